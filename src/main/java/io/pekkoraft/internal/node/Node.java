@@ -129,6 +129,9 @@ public final class Node implements Extension {
       NodeStore.get(system).quarantine().ifPresent(it -> it.enableIf(this::hasOtherReplicas));
       NodeStore.get(system).open();
     }
+    if (environment.isReal && !system.settings().config().hasPath(MIGRATING)) {
+      DataDirectory.deleteMigrationProgress(DataDirectory.of(system));
+    }
 
     this.scrub =
         Placement.hasDataDir(system) && environment.isReal

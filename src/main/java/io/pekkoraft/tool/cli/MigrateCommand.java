@@ -3,49 +3,42 @@ package io.pekkoraft.tool.cli;
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
 import io.pekkoraft.internal.common.util.Namespace;
+import io.pekkoraft.internal.common.util.PrintableText;
 import io.pekkoraft.tool.migration.Export;
-import io.pekkoraft.tool.migration.Import;
-import io.pekkoraft.tool.migration.JdbcDatabase;
-import io.pekkoraft.tool.migration.JdbcSource;
 import io.pekkoraft.tool.migration.JdbcStorage;
 import io.pekkoraft.tool.migration.MigrationNode;
 import io.pekkoraft.tool.migration.Passes;
 import io.pekkoraft.tool.migration.RaftStorage;
 import io.pekkoraft.tool.migration.RequiredIncludes;
 import java.io.File;
-import java.nio.charset.StandardCharsets;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Scanner;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletionException;
+import java.util.function.Function;
+import org.apache.pekko.actor.typed.ActorSystem;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/** Copies an application's data between pekko-persistence-jdbc and the replicated journal. */
+/** Copies an application's data between another journal and the replicated journal. */
 @Command(
     name = "migrate",
     description = {
-      "Copies events, snapshots and durable states from or to the PostgreSQL tables of"
+      "Copies events, snapshots and durable states from another journal, or back to"
           + " pekko-persistence-jdbc.",
       "The command runs in place of one of the application's nodes. If it is interrupted, run it"
           + " again."
     },
-    subcommands = {
-      MigrateCommand.FromJdbc.class,
-      MigrateCommand.ToJdbc.class,
-      MigrateCommand.Serve.class
-    })
+    subcommands = {FromJdbcCommand.class, MigrateCommand.ToJdbc.class, MigrateCommand.Serve.class})
 final class MigrateCommand {
   private static final String DATA_DIRECTORY = "pekko-raft.data-dir";
   private static final String NO_CLUSTER =
       "The configuration is not that of a cluster node: it does not include pekko-raft.";
-  private static final String CHECKED = "Everything can be copied. Nothing was changed.";
-  private static final String EQUAL = "Both sides are equal. ";
+  static final String CHECKED = "Everything can be copied. Nothing was changed.";
+  static final String EQUAL = "Both sides are equal. ";
 
   abstract static class Subcommand extends CliCommand implements Callable<Integer> {
 
@@ -108,76 +101,29 @@ final class MigrateCommand {
   }
 
   @Command(
-      name = "from-jdbc",
-      description =
-          "Copies into the replicated journal what has changed in the tables since the last run."
-              + " Projections keep their offsets.")
-  static final class FromJdbc extends Copy {
-    private static final String RUN_AGAIN =
-        "To finish, stop the application, and run the command without --live.";
-    private static final String ANSWER =
-        "Press Enter to catch up. To finish, stop the application, and type `stopped`.";
-
-    @Option(
-        names = "--live",
-        description =
-            "Copies while the old application runs. A last run without this option copies the"
-                + " rest.")
-    private boolean isLive;
-
-    @Option(
-        names = "--ask",
-        description =
-            "Like --live, but keeps the node running, and copies again for each line of standard"
-                + " input. The line `stopped` starts the final copy.")
-    private boolean asks;
-
-    @Option(
-        names = "--skip-outdated-snapshots",
-        description = "Leaves out a snapshot that is too large, if its entity has a newer one.")
-    private boolean skipsOutdatedSnapshots;
-
-    @Override
-    String between(JdbcStorage tables, RaftStorage journal, Passes passes) {
-      var source = tables.asSource(skipsOutdatedSnapshots);
-      if (!asks || isDryRun) {
-        return run(source, journal, passes, !isLive);
-      }
-      var answers = new Scanner(System.in, StandardCharsets.UTF_8);
-      do {
-        warn(run(source, journal, passes, /* isFinal= */ false));
-        if (!answers.hasNextLine()) {
-          throw new CommandException(
-              ExitCode.FAILED, "The input has ended before the final copy. " + RUN_AGAIN);
-        }
-      } while (!answers.nextLine().strip().equals("stopped"));
-      return run(source, journal, passes, /* isFinal= */ true);
-    }
-
-    private String run(JdbcSource source, RaftStorage journal, Passes passes, boolean isFinal) {
-      var copy = Import.plan(source, journal, passes);
-      warn("New or changed persistence ids: " + copy.changedIds() + ".");
-      var skipped =
-          skipsOutdatedSnapshots
-              ? " Outdated snapshots left out: " + source.skippedSnapshots() + "."
-              : "";
-      if (isDryRun) {
-        return CHECKED + skipped;
-      }
-      return isFinal
-          ? EQUAL + copy.finish() + skipped + "\nProjections continue from their stored offsets."
-          : "Copied so far. " + copy.copy() + skipped + "\n" + (asks ? ANSWER : RUN_AGAIN);
-    }
-  }
-
-  @Command(
       name = "to-jdbc",
       description =
           "Copies the replicated journal of a stopped application into the tables, and compares"
               + " both.")
   static final class ToJdbc extends Copy {
+    @Mixin private JdbcOptions jdbc;
+
+    @Option(
+        names = "--namespace",
+        paramLabel = "NAME",
+        description = "The namespace in the replicated journal, for one of several tenants.")
+    String namespace;
+
     @Override
-    String between(JdbcStorage tables, RaftStorage journal, Passes passes) {
+    public Integer call() throws InterruptedException {
+      var tenant = Namespace.named(Objects.requireNonNullElse(namespace, ""));
+      try (var database = jdbc.database()) {
+        var tables = new JdbcStorage(database, jdbc.tableNames);
+        return onNode(system -> new RaftStorage(system, tenant), journal -> copy(journal, tables));
+      }
+    }
+
+    private String copy(RaftStorage journal, JdbcStorage tables) {
       var others = namespace == null ? journal.otherNamespaces() : List.of();
       if (!others.isEmpty()) {
         throw new CommandException(
@@ -186,7 +132,7 @@ final class MigrateCommand {
                 + others
                 + ". Copy each into its own tables with --namespace; '' is the default one.");
       }
-      var copy = new Export(journal, tables, passes);
+      var copy = new Export(journal, tables, passes());
       if (isDryRun) {
         copy.check();
         return CHECKED;
@@ -208,24 +154,6 @@ final class MigrateCommand {
 
   abstract static class Copy extends Subcommand {
     @Option(
-        names = "--url",
-        paramLabel = "JDBC-URL",
-        description = "The database. With a password, prefer the variable PEKKO_RAFT_JDBC_URL.")
-    private String url;
-
-    @Option(
-        names = "--table",
-        paramLabel = "DEFAULT=NAME",
-        description = "Another name for event_journal, event_tag, snapshot or durable_state.")
-    private Map<String, String> tableNames = new HashMap<>();
-
-    @Option(
-        names = "--namespace",
-        paramLabel = "NAME",
-        description = "The namespace in the replicated journal, for one of several tenants.")
-    String namespace;
-
-    @Option(
         names = "--no-cluster",
         description = "Confirms that the application runs in one JVM, without Pekko Cluster.")
     private boolean isWithoutCluster;
@@ -235,32 +163,14 @@ final class MigrateCommand {
 
     @Mixin private ProgressBar progress;
 
-    /** Returns the result to print. */
-    abstract String between(JdbcStorage tables, RaftStorage journal, Passes passes);
-
-    @Override
-    public Integer call() throws InterruptedException {
-      if (url == null) { // As the option's default value, each $$ in a password would become $.
-        url = System.getenv("PEKKO_RAFT_JDBC_URL");
-      }
-      if (url == null || !url.startsWith("jdbc:postgresql:")) {
-        throw new CommandException(
-            ExitCode.USAGE,
-            "Set --url or PEKKO_RAFT_JDBC_URL to jdbc:postgresql://HOST/DATABASE?user=USER. Other"
-                + " databases are not supported.");
-      }
-      if (!JdbcStorage.TABLES.containsAll(tableNames.keySet())) {
-        throw new CommandException(
-            ExitCode.USAGE, "--table must begin with one of " + JdbcStorage.TABLES + ".");
-      }
-      try (var database = new JdbcDatabase(url)) {
-        var tables = new JdbcStorage(database, tableNames);
-        copyWith(tables, Namespace.named(Objects.requireNonNullElse(namespace, "")));
-        return ExitCode.OK;
-      }
+    final Passes passes() {
+      return new Passes(progress);
     }
 
-    private void copyWith(JdbcStorage tables, Namespace tenant) throws InterruptedException {
+    /** Starts the node, runs the copy, and prints its result. */
+    final int onNode(
+        Function<ActorSystem<?>, RaftStorage> storage, Function<RaftStorage, String> copy)
+        throws InterruptedException {
       var settings = settings();
       if (MigrationNode.isForCluster(settings) == isWithoutCluster) {
         throw new CommandException(
@@ -271,10 +181,11 @@ final class MigrateCommand {
       }
       try (var node = MigrationNode.startForCopy(settings)) {
         warn("Waiting for the groups. On a cluster, run `migrate serve` on the other nodes.");
-        var journal = new RaftStorage(node.system(), tenant);
+        var journal = storage.apply(node.system());
         warn("The replicated journal is " + node.awaitAllNodes() + ".");
         journal.guardDirectory();
-        out().println(between(tables, journal, new Passes(progress)));
+        out().println(PrintableText.lines(copy.apply(journal)));
+        return ExitCode.OK;
       }
     }
   }

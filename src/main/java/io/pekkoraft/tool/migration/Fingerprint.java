@@ -1,11 +1,11 @@
 package io.pekkoraft.tool.migration;
 
-import com.fasterxml.jackson.annotation.JsonFormat;
 import io.pekkoraft.internal.eventstore.IdSummary;
-import org.jspecify.annotations.Nullable;
+import io.pekkoraft.internal.eventstore.RecordInput;
+import io.pekkoraft.internal.eventstore.RecordOutput;
+import java.util.List;
 
 /** Identifies the rows of one persistence id. Any insertion, update or deletion changes it. */
-@JsonFormat(shape = JsonFormat.Shape.ARRAY)
 record Fingerprint(Rows events, Rows snapshots, Rows state) {
   static final Fingerprint NONE = new Fingerprint(Rows.NONE, Rows.NONE, Rows.NONE);
 
@@ -19,14 +19,44 @@ record Fingerprint(Rows events, Rows snapshots, Rows state) {
    * @param last the highest sequence number or revision
    * @param count without the rows that are marked as deleted
    * @param hash the sum of the rows' hashes, so that later rows can be added
+   * @param maxBytes of the largest row, which decides how many are read at once
    */
-  @JsonFormat(shape = JsonFormat.Shape.ARRAY)
-  record Rows(long last, long count, long hash) {
-    static final Rows NONE = new Rows(-1, 0, 0);
+  record Rows(long last, long count, long hash, long maxBytes) {
+    static final Rows NONE = new Rows(-1, 0, 0, 0);
+
+    static Rows of(Item item, long hash) {
+      return new Rows(item.number(), item instanceof Item.Deletion ? 0 : 1, hash, item.bytes());
+    }
+
+    private static Rows read(RecordInput in) {
+      return new Rows(in.number() - 1, in.number(), in.number(), in.number());
+    }
 
     Rows plus(Rows others) {
-      return new Rows(Math.max(last, others.last), count + others.count, hash + others.hash);
+      return new Rows(
+          Math.max(last, others.last),
+          count + others.count,
+          hash + others.hash,
+          Math.max(maxBytes, others.maxBytes));
     }
+  }
+
+  static Fingerprint decode(byte[] value) {
+    var in = new RecordInput(value);
+    return new Fingerprint(Rows.read(in), Rows.read(in), Rows.read(in));
+  }
+
+  byte[] encode() {
+    var out = new RecordOutput();
+    for (var rows : List.of(events, snapshots, state)) {
+      out.number(rows.last + 1).number(rows.count).number(rows.hash).number(rows.maxBytes);
+    }
+    return out.toArray();
+  }
+
+  Fingerprint plus(Fingerprint more) {
+    return new Fingerprint(
+        events.plus(more.events), snapshots.plus(more.snapshots), state.plus(more.state));
   }
 
   Rows of(Part part) {
@@ -46,9 +76,8 @@ record Fingerprint(Rows events, Rows snapshots, Rows state) {
   }
 
   /** Whether the event store has reached exactly these numbers. */
-  boolean matches(@Nullable IdSummary head) {
-    return head != null
-        && head.highestSequenceNr() == Math.max(0, events.last)
+  boolean matches(IdSummary head) {
+    return head.highestSequenceNr() == Math.max(0, events.last)
         && head.revision() == Math.max(0, state.last);
   }
 }

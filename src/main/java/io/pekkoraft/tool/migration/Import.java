@@ -1,140 +1,183 @@
 package io.pekkoraft.tool.migration;
 
+import io.pekkoraft.internal.common.util.Stages;
 import io.pekkoraft.tool.migration.Fingerprint.Part;
 import io.pekkoraft.tool.migration.Fingerprint.Rows;
-import io.pekkoraft.tool.migration.JdbcSource.Row;
-import java.time.Duration;
+import io.pekkoraft.tool.migration.Fingerprints.OfId;
+import io.pekkoraft.tool.migration.SourceIndex.Range;
+import java.util.ArrayList;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
-import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
+import org.apache.pekko.Done;
 
 /**
- * One run of the copy from the tables into the event store. It copies the rows that were added
- * since the last run. An id whose earlier rows have changed is removed and copied again.
+ * One run of the copy from a {@link Source} into the event store. It copies the rows that were
+ * added since the last run. An id whose earlier rows have changed is removed and copied again.
  *
  * <p>So a run may remove data, and accepts only a target that no application has written: one that
  * is empty, is marked as an unfinished import, or has not changed since an import finished.
+ *
+ * <p>What it knows of each id is on disk. It reads and writes the ids in chunks, because a round
+ * trip for each id would take longer than the work.
  */
-public final class Import {
-  /** How much work a killed process loses. */
-  private static final Duration SAVE_INTERVAL = Duration.ofSeconds(30);
-
-  private final JdbcSource source;
+public final class Import implements AutoCloseable {
+  private final Source source;
   private final RaftStorage target;
   private final Passes passes;
-  private final String version;
-  private final Map<String, Fingerprint> wanted;
+  private final Scratch scratch;
   private final ImportLog log;
+  private final Scan scan;
+  private final SourceIndex index;
+
+  /** The ids of the source. */
+  private final Fingerprints wanted;
+
+  /** The ids of the target. One whose rows are not known has {@link Fingerprint#NONE}. */
+  private final Fingerprints held;
 
   /** The ids to copy, each with the rows that stay in the target. */
-  private final Map<String, Fingerprint> changed = new HashMap<>();
+  private final Fingerprints changed;
 
-  private final Set<String> outdatedIds;
-  private final Set<String> outdatedSnapshots = new HashSet<>();
-  private long savedAtNanos;
+  private final Fingerprints outdatedIds;
+  private final Fingerprints outdatedSnapshots;
+  private long changedIds;
+
+  /** Of the ids that are unchanged, or that this run has copied. */
+  private Totals totals = new Totals(0, 0, 0, 0);
+
+  private volatile boolean hasSourceMoved;
+
+  /** An id that is to be copied. */
+  private record Task(String id, Fingerprint kept, Fingerprint wanted) {
+    long rows() {
+      return wanted.events().count() - kept.events().count();
+    }
+  }
 
   /**
-   * Finds what is to be done, and changes nothing.
+   * Finds what is to be done, and does not change the target. Only one run may be open on a node.
    *
    * @throws IllegalStateException with all obstacles
    */
-  public static Import plan(JdbcSource source, RaftStorage target, Passes passes) {
-    return Passes.explained(Passes.UNCHANGED, () -> new Import(source, target, passes));
+  public static Import plan(Source source, RaftStorage target, RowRules rules, Passes passes) {
+    return Passes.explained(Passes.UNCHANGED, () -> new Import(source, target, rules, passes));
   }
 
-  private Import(JdbcSource source, RaftStorage target, Passes passes) {
+  private Import(Source source, RaftStorage target, RowRules rules, Passes passes) {
     this.source = source;
     this.target = target;
     this.passes = passes;
-    this.version = source.version();
-    var scan = CompletableFuture.supplyAsync(source::scan);
-    var heads = target.heads();
-    var earlier = check(heads.isEmpty());
-    this.wanted = scan.join();
-    Passes.require(!wanted.isEmpty(), Passes.EMPTY);
-    this.log =
-        new ImportLog(earlier.mark(), earlier.source(), List.of(), new ConcurrentHashMap<>());
-    this.outdatedIds = new HashSet<>(heads.keySet());
-
-    var partlyCopied = new HashMap<String, Fingerprint>();
-    wanted.forEach(
-        (id, now) -> {
-          var copied = earlier.copied().get(id);
-          if (copied == null || !copied.matches(heads.get(id))) {
-            changed.put(id, Fingerprint.NONE);
-          } else if (copied.equals(now)) {
-            log.copied().put(id, copied);
-            outdatedIds.remove(id);
-          } else {
-            partlyCopied.put(id, copied);
-          }
-        });
-    keepUnchangedRows(partlyCopied);
-  }
-
-  /** Returns the log of the earlier runs into this target, or a new one. */
-  private ImportLog check(boolean isTargetEmpty) {
-    var obstacles = source.obstacles();
-    var identity = source.identity();
-    var mark = target.mark();
-    var earlier =
-        ImportLog.read(target.logFile())
-            .filter(
-                found ->
-                    mark.map(found.mark()::equals)
-                        .orElseGet(() -> found.finishedAt().equals(target.lastOffsets())));
-    if (earlier.isEmpty() && mark.isEmpty() && !isTargetEmpty) {
-      obstacles.add(
-          "The target has data that an application may have written. It must be empty, or hold an"
-              + " unused copy that this node has made. Check the data directory and the"
-              + " namespace.");
+    var opened = new ArrayList<Scratch>();
+    try {
+      var store = new Scratch(target.workDirectory().resolve("copied"), /* isTemporary= */ false);
+      opened.add(store);
+      this.scratch = new Scratch(target.workDirectory().resolve("run"), /* isTemporary= */ true);
+      opened.add(scratch);
+      this.log = ImportLog.of(store, target, source.identity());
+      this.scan = new Scan(rules, scratch, log);
+      this.index = source.index(scan);
+      this.wanted = new Fingerprints(scratch.table("wanted"));
+      this.held = new Fingerprints(scratch.table("held"));
+      this.changed = new Fingerprints(scratch.table("changed"));
+      this.outdatedIds = new Fingerprints(scratch.table("outdated-ids"));
+      this.outdatedSnapshots = new Fingerprints(scratch.table("outdated-snapshots"));
+      findChanges();
+    } catch (RuntimeException e) {
+      opened.forEach(Scratch::close);
+      throw e;
     }
-    earlier
-        .map(ImportLog::source)
-        .filter(other -> !other.equals(identity))
-        .ifPresent(
-            other ->
-                obstacles.add(
-                    "The target holds a copy of "
-                        + other
-                        + ", but the source is "
-                        + identity
-                        + ". Check the URL, or use empty data directories."));
-    Passes.requireNone(obstacles);
-    return earlier.orElseGet(
-        () -> new ImportLog(UUID.randomUUID().toString(), identity, List.of(), Map.of()));
   }
 
-  private void keepUnchangedRows(Map<String, Fingerprint> partlyCopied) {
-    var keepEvents = source.onlyAppended(Part.EVENTS, partlyCopied, wanted);
-    var keepSnapshots = source.onlyAppended(Part.SNAPSHOTS, partlyCopied, wanted);
-    partlyCopied.forEach(
-        (id, copied) -> {
-          if (!keepEvents.contains(id) || !copied.state().equals(wanted.get(id).state())) {
-            changed.put(id, Fingerprint.NONE);
-            return;
-          }
-          outdatedIds.remove(id);
-          if (keepSnapshots.contains(id)) {
-            changed.put(id, copied);
-          } else {
-            changed.put(id, new Fingerprint(copied.events(), Rows.NONE, copied.state()));
-            outdatedSnapshots.add(id);
-          }
-        });
+  private void findChanges() {
+    var listing = CompletableFuture.runAsync(this::listTarget);
+    passes.step(
+        "reading the source",
+        () ->
+            index.scan((id, rows) -> wanted.put(id, wanted.get(id).map(rows::plus).orElse(rows))));
+    listing.join();
+    held.all()
+        .filter(old -> old.value().equals(Fingerprint.NONE) || wanted.get(old.id()).isEmpty())
+        .forEach(old -> outdatedIds.put(old.id(), old.value()));
+    wanted.all().forEach(this::compare);
+    forEachTask("checking", this::check);
+    scan.findings().requireNoObstacles();
+    Passes.require(totals.ids() + changedIds > 0, Passes.EMPTY);
+  }
+
+  private void listTarget() {
+    var copied = log.copied();
+    target.forEachHead(
+        (id, head) ->
+            held.put(id, copied.get(id).filter(it -> it.matches(head)).orElse(Fingerprint.NONE)));
+  }
+
+  private void compare(OfId now) {
+    var copied = held.get(now.id()).orElse(Fingerprint.NONE);
+    if (copied.equals(now.value())) {
+      count(copied);
+    } else {
+      changed.put(now.id(), copied);
+      changedIds++;
+    }
+  }
+
+  /** Decides which rows of the target stay, and checks the rows that are to be copied. */
+  private void check(List<Task> tasks) {
+    var partlyCopied = tasks.stream().filter(task -> !task.kept.equals(Fingerprint.NONE)).toList();
+    var keepsEvents = hasOnlyGainedRows(Part.EVENTS, partlyCopied);
+    var keepsSnapshots = hasOnlyGainedRows(Part.SNAPSHOTS, partlyCopied);
+    for (var task : partlyCopied) {
+      if (!keepsEvents.test(task) || !task.kept.state().equals(task.wanted.state())) {
+        outdatedIds.put(task.id, task.kept);
+        changed.put(task.id, Fingerprint.NONE);
+      } else if (!keepsSnapshots.test(task)) {
+        outdatedSnapshots.put(task.id, task.kept);
+        changed.put(task.id, new Fingerprint(task.kept.events(), Rows.NONE, task.kept.state()));
+      }
+    }
+    var decided =
+        tasks.stream()
+            .map(it -> new Task(it.id, changed.get(it.id).orElseThrow(), it.wanted))
+            .toList();
+    for (var part : Part.values()) {
+      index.check(part, missing(part, decided));
+    }
+  }
+
+  private Predicate<Task> hasOnlyGainedRows(Part part, List<Task> tasks) {
+    var added = new HashMap<String, Rows>();
+    index.read(part, missing(part, tasks), (row, rows) -> added.merge(row.id(), rows, Rows::plus));
+    return task ->
+        task.kept
+            .of(part)
+            .plus(added.getOrDefault(task.id, Rows.NONE))
+            .equals(task.wanted.of(part));
+  }
+
+  private static List<Range> missing(Part part, List<Task> tasks) {
+    return tasks.stream()
+        .filter(task -> !task.kept.of(part).equals(task.wanted.of(part)))
+        .map(task -> new Range(task.id, task.kept.of(part).last(), task.wanted.of(part)))
+        .toList();
+  }
+
+  private void forEachTask(String pass, Consumer<List<Task>> action) {
+    var tasks =
+        changed.all().map(it -> new Task(it.id(), it.value(), wanted.get(it.id()).orElseThrow()));
+    passes.forEachChunk(pass, changedIds, tasks, Task::rows, action);
   }
 
   /** The number of ids that have new or changed rows. */
-  public int changedIds() {
-    return changed.size();
+  public long changedIds() {
+    return changedIds;
   }
 
   /** Copies while the application may run, and leaves the target marked as unfinished. */
@@ -143,18 +186,57 @@ public final class Import {
         Passes.INCOMPLETE,
         () -> {
           target.setMark(log.mark());
-          save(); // Without the ids that are about to change.
+          // An interruption would leave these ids with unknown rows.
+          Stream.concat(changed.all(), outdatedIds.all())
+              .map(OfId::id)
+              .forEach(log.copied()::remove);
+          log.save(target, List.of());
           // All removals come first, because another id may have got the offset of a removed event.
-          passes.forEachId("removing changed ids", outdatedIds, target::purge);
-          passes.forEachId("removing old snapshots", outdatedSnapshots, target::deleteSnapshots);
-          try {
-            passes.forEachId("copying", changed.keySet(), this::copy);
-          } finally {
-            save();
-          }
-          return new Totals(
-              log.copied().size(), count(Part.EVENTS), count(Part.SNAPSHOTS), count(Part.STATE));
+          remove("removing changed ids", outdatedIds, target::purge);
+          remove("removing old snapshots", outdatedSnapshots, target::deleteSnapshots);
+          forEachTask("copying", this::copy);
+          return totals;
         });
+  }
+
+  private void remove(
+      String pass, Fingerprints ids, Function<String, CompletionStage<Done>> removal) {
+    passes.forEachChunk(
+        pass,
+        ids.all().count(),
+        ids.all(),
+        old -> old.value().events().count(),
+        chunk -> Stages.all(chunk.stream().map(OfId::id).map(removal).toList()).join());
+  }
+
+  /** Records the rows that were really read, so the next run notices what has changed meanwhile. */
+  private void copy(List<Task> tasks) {
+    var copied = new HashMap<String, Fingerprint>();
+    tasks.forEach(task -> copied.put(task.id, task.kept));
+    for (var part : Part.values()) {
+      var batch = new RowBatch(target);
+      index.read(
+          part,
+          missing(part, tasks),
+          (row, rows) -> {
+            var before = copied.get(row.id());
+            var isGap = row.item() instanceof Item.Deletion && before.events().count() > 0;
+            if (!isGap) {
+              batch.add(row);
+            }
+            copied.put(row.id(), before.plus(part, rows));
+          });
+      batch.flush();
+    }
+    copied.forEach(log.copied()::put);
+    copied.values().forEach(this::count);
+    if (tasks.stream().anyMatch(task -> !copied.get(task.id).equals(task.wanted))) {
+      hasSourceMoved = true;
+    }
+  }
+
+  private synchronized void count(Fingerprint id) {
+    totals = totals.plus(id);
   }
 
   /**
@@ -168,66 +250,41 @@ public final class Import {
         "The database is a standby, which may lack the last writes. Use the primary for the final"
             + " copy. "
             + Passes.UNCHANGED);
-    var totals = copy();
+    copy();
     return Passes.explained(
         Passes.INCOMPLETE,
         () -> {
-          var heads = target.heads();
-          Passes.require(
-              log.copied().equals(wanted) && source.restsAt(wanted, version), Passes.MOVED);
-          Passes.require(
-              heads.size() == wanted.size()
-                  && wanted.keySet().stream().allMatch(id -> wanted.get(id).matches(heads.get(id)))
-                  && target.mark().equals(Optional.of(log.mark())),
-              "Another process has changed the target during the copy.");
+          passes.step("comparing", this::requireEqual);
+          source.complete(target, scan);
           target.removeMark();
-          new ImportLog(log.mark(), log.source(), target.lastOffsets(), wanted)
-              .write(target.logFile());
+          log.save(target, target.lastOffsets());
           return totals;
         });
   }
 
-  /** Records the rows that were really read, so the next run notices what has changed meanwhile. */
-  private void copy(String id) {
-    var copied = changed.get(id);
-    for (var part : Part.values()) {
-      var last = wanted.get(id).of(part).last();
-      while (copied.of(part).last() < last) {
-        var page = source.page(part, id, copied.of(part).last(), last);
-        if (page.isEmpty()) {
-          break;
-        }
-        target.write(id, withoutGaps(page, copied.of(part).count() > 0));
-        copied =
-            copied.plus(part, page.stream().map(Row::fingerprint).reduce(Rows.NONE, Rows::plus));
-      }
+  private void requireEqual() {
+    var foreign = "Another process has changed the target during the copy.";
+    var ids = new AtomicLong();
+    Passes.require(!hasSourceMoved, Passes.MOVED);
+    target.forEachHead(
+        (id, head) -> {
+          Passes.require(wanted.get(id).filter(it -> it.matches(head)).isPresent(), foreign);
+          ids.incrementAndGet();
+        });
+    Passes.require(index.isAtRest(), Passes.MOVED);
+    Passes.require(
+        ids.get() == totals.ids() && target.mark().equals(Optional.of(log.mark())), foreign);
+  }
+
+  /** See {@link Source#continuation}. */
+  public String continuation() {
+    return source.continuation(scan);
+  }
+
+  @Override
+  public void close() {
+    try (scratch) {
+      log.store().close();
     }
-    log.copied().put(id, copied);
-    saveIfDue();
-  }
-
-  /** Of the rows marked as deleted, only the last before the first event is a deletion. */
-  private static List<Row> withoutGaps(List<Row> page, boolean followsAnEvent) {
-    Predicate<Row> isMarked = row -> row.item() instanceof Item.Deletion;
-    var deletion = page.stream().takeWhile(isMarked).reduce((earlier, later) -> later);
-    return Stream.concat(
-            deletion.filter(row -> !followsAnEvent).stream(),
-            page.stream().filter(isMarked.negate()))
-        .toList();
-  }
-
-  private long count(Part part) {
-    return log.copied().values().stream().mapToLong(rows -> rows.of(part).count()).sum();
-  }
-
-  private synchronized void saveIfDue() {
-    if (System.nanoTime() - savedAtNanos > SAVE_INTERVAL.toNanos()) {
-      save();
-    }
-  }
-
-  private synchronized void save() {
-    log.write(target.logFile());
-    savedAtNanos = System.nanoTime();
   }
 }

@@ -1,51 +1,66 @@
 package io.pekkoraft.tool.migration;
 
-import com.fasterxml.jackson.databind.ObjectMapper;
-import io.pekkoraft.internal.common.files.ChecksummedFile;
-import io.pekkoraft.internal.common.files.DataDirectory;
-import java.io.IOException;
-import java.io.UncheckedIOException;
-import java.nio.file.Path;
+import io.pekkoraft.internal.eventstore.RecordInput;
+import io.pekkoraft.internal.eventstore.RecordOutput;
 import java.util.List;
-import java.util.Map;
-import java.util.Optional;
+import java.util.UUID;
 
 /**
- * What the earlier runs of an import have copied, in a file of the copying node. Invariant: the
- * event store holds exactly the rows of each fingerprint. Without the file, everything is copied
- * again.
+ * What the earlier runs of an import have copied, on the disk of the copying node. Without it,
+ * everything is copied again.
  *
  * @param mark is in the event store while the import is unfinished: see {@link RaftStorage#mark}
- * @param source see {@link JdbcSource#identity}
- * @param finishedAt the last offsets of the groups when the import finished; otherwise empty
+ * @param source see {@link Source#identity}
  */
-record ImportLog(
-    String mark, String source, List<Long> finishedAt, Map<String, Fingerprint> copied) {
-  private static final ObjectMapper JSON = new ObjectMapper();
+record ImportLog(Scratch store, String mark, String source) {
+  private static final String HEADERS = "headers";
 
-  static Optional<ImportLog> read(Path file) {
-    try {
-      var text = new ChecksummedFile(file).read();
-      return text.isEmpty()
-          ? Optional.empty()
-          : Optional.of(JSON.readValue(text.get(), ImportLog.class));
-    } catch (IOException e) {
-      throw new UncheckedIOException(
-          "["
-              + file
-              + "] can't be read: "
-              + e.getMessage()
-              + ". Delete it to copy everything again.",
-          e);
+  /**
+   * Returns the log of the earlier runs into a target, or a new one.
+   *
+   * @throws IllegalStateException if the target has other data
+   */
+  static ImportLog of(Scratch store, RaftStorage target, String source) {
+    var mark = target.mark();
+    var header = store.table(HEADERS).get(Scratch.key(target.name())).map(RecordInput::new);
+    if (header.isPresent()) {
+      var earlier = new ImportLog(store, header.get().text(), header.get().text());
+      var finishedAt = header.get().list(RecordInput::number);
+      if (mark.map(earlier.mark::equals).orElseGet(() -> finishedAt.equals(target.lastOffsets()))) {
+        Passes.require(
+            earlier.source.equals(source),
+            "The target holds a copy of "
+                + earlier.source
+                + ", but the source is "
+                + source
+                + ". Check the source, or use empty data directories.");
+        return earlier;
+      }
     }
+    Passes.require(
+        mark.isPresent() || target.isEmpty(),
+        "The target has data that an application may have written. It must be empty, or hold an"
+            + " unused copy that this node has made. Check the data directory and the namespace.");
+    return new ImportLog(store, UUID.randomUUID().toString(), source);
   }
 
-  void write(Path file) {
-    try {
-      DataDirectory.create(file.getParent());
-      new ChecksummedFile(file).write(JSON.writeValueAsString(this));
-    } catch (IOException e) {
-      throw new UncheckedIOException(e);
-    }
+  /** Invariant: if an id is in the event store, it has exactly the rows of its fingerprint. */
+  Fingerprints copied() {
+    return new Fingerprints(table(""));
+  }
+
+  Scratch.Table table(String name) {
+    return store.table(mark + name);
+  }
+
+  /**
+   * Makes the log durable, with all changes of its tables.
+   *
+   * @param finishedAt the last offsets of the groups if the import has finished; otherwise empty
+   */
+  void save(RaftStorage target, List<Long> finishedAt) {
+    var header = new RecordOutput().text(mark).text(source).list(finishedAt, RecordOutput::number);
+    store.table(HEADERS).put(Scratch.key(target.name()), header.toArray());
+    store.sync();
   }
 }

@@ -3,7 +3,10 @@ package io.pekkoraft.tool.migration;
 import io.pekkoraft.internal.common.util.Bytes;
 import io.pekkoraft.internal.eventstore.EventRecord;
 import io.pekkoraft.internal.eventstore.Payload;
+import io.pekkoraft.internal.eventstore.RecordInput;
+import io.pekkoraft.internal.eventstore.RecordOutput;
 import io.pekkoraft.internal.eventstore.SnapshotRecord;
+import io.pekkoraft.tool.migration.Fingerprint.Part;
 import java.util.Optional;
 import java.util.Set;
 
@@ -15,9 +18,57 @@ public sealed interface Item {
   /** For messages, such as "event 7". */
   String name();
 
-  /** The size of the payload. */
+  /** The size of the payload and the metadata. */
   default int bytes() {
     return 0;
+  }
+
+  private static int sizeOf(Payload payload, Optional<Payload> metadata) {
+    return payload.bytes().size() + metadata.map(present -> present.bytes().size()).orElse(0);
+  }
+
+  default Part part() {
+    if (this instanceof Event || this instanceof Deletion) {
+      return Part.EVENTS;
+    }
+    return this instanceof Snapshot ? Part.SNAPSHOTS : Part.STATE;
+  }
+
+  /** The sequence number or the revision. */
+  default long number() {
+    if (this instanceof Event event) {
+      return event.value.sequenceNr();
+    } else if (this instanceof Snapshot snapshot) {
+      return snapshot.value.sequenceNr();
+    }
+    return this instanceof Deletion deletion ? deletion.sequenceNr : ((State) this).revision;
+  }
+
+  /** Encodes it for a {@link Scratch}. Equal items give equal bytes. */
+  default RecordOutput write(RecordOutput out) {
+    if (this instanceof Event event) {
+      return out.number('e').event(event.value);
+    } else if (this instanceof Snapshot snapshot) {
+      out.number('s').number(number()).number(snapshot.value.timestamp());
+      return out.payload(snapshot.value.payload())
+          .optional(snapshot.value.metadata(), RecordOutput::payload);
+    } else if (this instanceof State state) {
+      out.number('r').number(number()).number(state.timestamp);
+      return out.payload(state.payload).text(state.tag);
+    }
+    return out.number('d').number(number());
+  }
+
+  static Item read(RecordInput in) {
+    return switch (in.integer()) {
+      case 'e' -> new Event(in.event());
+      case 's' ->
+          new Snapshot(
+              new SnapshotRecord(
+                  in.number(), in.number(), in.payload(), in.optional(RecordInput::payload)));
+      case 'r' -> new State(in.number(), in.number(), in.payload(), in.text());
+      default -> new Deletion(in.number());
+    };
   }
 
   /** The events up to this number are deleted, and their numbers must not be used again. */
@@ -48,7 +99,7 @@ public sealed interface Item {
 
     @Override
     public int bytes() {
-      return value.payload().bytes().size();
+      return sizeOf(value.payload(), value.metadata());
     }
   }
 
@@ -60,7 +111,7 @@ public sealed interface Item {
 
     @Override
     public int bytes() {
-      return value.payload().bytes().size();
+      return sizeOf(value.payload(), value.metadata());
     }
   }
 

@@ -11,6 +11,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Queue;
+import java.util.Set;
+import java.util.TreeSet;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.logging.Level;
 import java.util.logging.Logger;
@@ -26,6 +28,10 @@ public final class JdbcDatabase implements AutoCloseable {
 
   interface SqlFunction<A, R> {
     R apply(A argument) throws SQLException;
+  }
+
+  interface RowVisitor {
+    void visit(ResultSet row) throws SQLException;
   }
 
   public JdbcDatabase(String url) {
@@ -44,6 +50,40 @@ public final class JdbcDatabase implements AutoCloseable {
             }
             return values;
           }
+        });
+  }
+
+  /** Reads a result of any size, and holds only {@code fetchRows} of it in memory. */
+  void stream(String sql, int fetchRows, RowVisitor visitor, Object... parameters) {
+    withConnection(
+        connection -> {
+          connection.setAutoCommit(false); // Otherwise PostgreSQL's driver fetches all rows.
+          try (var statement = connection.prepareStatement(sql)) {
+            statement.setFetchSize(fetchRows);
+            bind(statement, List.of(parameters));
+            for (var rows = statement.executeQuery(); rows.next(); ) {
+              visitor.visit(rows);
+            }
+          }
+          connection.setAutoCommit(true);
+          return Done.done();
+        });
+  }
+
+  /** The qualified names of the tables in all schemas that have a column. */
+  Set<String> tablesWith(String column) {
+    return withConnection(
+        connection -> {
+          var tables = new TreeSet<String>();
+          try (var rows = connection.getMetaData().getColumns(null, null, "%", column)) {
+            while (rows.next()) {
+              var schema =
+                  Objects.requireNonNullElse(
+                      rows.getString("TABLE_SCHEM"), rows.getString("TABLE_CAT"));
+              tables.add(schema + "." + rows.getString("TABLE_NAME"));
+            }
+          }
+          return tables;
         });
   }
 

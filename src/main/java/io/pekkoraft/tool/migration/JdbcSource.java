@@ -1,346 +1,321 @@
 package io.pekkoraft.tool.migration;
 
 import io.pekkoraft.internal.eventstore.Offsets;
-import io.pekkoraft.internal.eventstore.SizeLimit;
 import io.pekkoraft.tool.migration.Fingerprint.Part;
 import io.pekkoraft.tool.migration.Fingerprint.Rows;
+import io.pekkoraft.tool.migration.RowRules.Outline;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.util.ArrayList;
-import java.util.HashMap;
+import java.util.EnumMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
-import java.util.Set;
-import java.util.stream.Collectors;
+import java.util.Optional;
+import java.util.StringJoiner;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.BiConsumer;
+import java.util.function.Consumer;
 import java.util.stream.Stream;
 
 /**
- * The tables of pekko-persistence-jdbc as the source of an import, while the application may write
- * them. Thread-safe.
+ * The tables of pekko-persistence-jdbc in PostgreSQL as the source of an import, while the
+ * application may write them. Thread-safe.
  *
  * <p>Changes are found by {@link Fingerprint}s, never by the highest {@code ordering}: that column
  * has gaps, a transaction may commit a lower value later, and deletions leave no trace in it. The
  * hash of a row covers its {@code xmin}, the transaction that wrote it, so no payload is read.
  */
-public final class JdbcSource {
-  private static final int PAGE_ROWS = 256;
-  private static final int PAGE_BYTES = 128 << 10;
-
-  /** For the keys, manifests and tags beside a payload. */
-  private static final int MARGIN_BYTES = 64 << 10;
-
+public final class JdbcSource implements Source {
+  private static final int FETCH_ROWS = 4096;
+  private static final int FETCH_BYTES = 512 << 10;
   private static final String TAG_HASH = "hashtextextended(tag, event_id)";
-  private static final String SUMS =
-      "persistence_id, max(number), count(*) FILTER (WHERE NOT deleted), sum(hash)";
+  private static final String NO_TAGS = "(SELECT 0::bigint AS event_id, '' AS tag WHERE false)";
 
-  record Tables(String events, String tags, String snapshots, String states) {}
-
-  /**
-   * @param offset for an event or state, its position in the plugin's queries
-   * @param item a {@link Item.Deletion} for an event that is marked as deleted
-   */
-  record Row(Rows fingerprint, long offset, Item item) {}
+  /** Runs a subquery for each of the ranges. */
+  private static final String IN_RANGES =
+      "SELECT r.* FROM unnest(?::text[], ?::bigint[], ?::bigint[]) AS wanted(id, low, high),"
+          + " LATERAL (%s) r";
 
   private final JdbcDatabase database;
-  private final Tables tables;
-  private final boolean skipsOutdatedSnapshots;
+  private final Map<Part, String> tables = new EnumMap<>(Part.class);
+  private final Optional<String> tags;
+  private final List<String> unusedTables = new ArrayList<>();
 
   /**
-   * @param skipsOutdatedSnapshots whether a snapshot that is too large is left out if its id has a
-   *     newer one
+   * @param database is closed with this source
+   * @param names see {@link JdbcTables#find}
+   * @throws IllegalStateException if the database can't be reached, or a table may be overlooked
    */
-  JdbcSource(JdbcDatabase database, Tables tables, boolean skipsOutdatedSnapshots) {
+  public JdbcSource(JdbcDatabase database, Map<String, String> names) {
     this.database = database;
-    this.tables = tables;
-    this.skipsOutdatedSnapshots = skipsOutdatedSnapshots;
+    find(names, "event_journal", JdbcRows.EVENT, "persistence_id", "ordering")
+        .ifPresent(name -> tables.put(Part.EVENTS, name));
+    find(names, "snapshot", JdbcRows.SNAPSHOT, "sequence_number", "created")
+        .ifPresent(name -> tables.put(Part.SNAPSHOTS, name));
+    find(names, "durable_state", JdbcRows.STATE, "state_payload")
+        .ifPresent(name -> tables.put(Part.STATE, name));
+    this.tags = find(names, "event_tag", List.of("tag"), "event_id", "tag");
+    Passes.require(!tables.isEmpty(), Passes.EMPTY);
+  }
+
+  private Optional<String> find(
+      Map<String, String> names, String table, List<String> columns, String... typicalColumns) {
+    var found = JdbcTables.find(database, names, table, typicalColumns);
+    found.ifPresentOrElse(name -> database.widths(name, columns), () -> unusedTables.add(table));
+    return found;
   }
 
   /** A table, with the columns that all parts have: number, place, deleted, row_hash and bytes. */
   private String rows(Part part) {
     var columns =
-        "(SELECT *, %s AS number, %s AS place, hashtextextended(xmin::text, %2$s) AS row_hash, %s"
-            + " AS bytes%s FROM %s r)";
-    var metadata = " + coalesce(octet_length(meta_payload), 0)";
-    var unmarked = ", false AS deleted";
-    return switch (part) {
-      case EVENTS ->
-          sql(
-              columns,
-              "sequence_number",
-              "ordering",
-              "octet_length(event_payload)" + metadata,
-              "",
-              tables.events);
-      case SNAPSHOTS ->
-          sql(
-              columns,
-              "sequence_number",
-              "sequence_number",
-              "octet_length(snapshot_payload)" + metadata,
-              unmarked,
-              tables.snapshots);
-      case STATE ->
-          sql(
-              columns,
-              "revision",
-              "global_offset",
-              "octet_length(state_payload)",
-              unmarked,
-              tables.states);
-    };
-  }
-
-  /** The rows to copy, with the column hash, which for an event includes its tags. */
-  private String copied(Part part) {
-    return part == Part.EVENTS
-        ? sql(
-            """
-            (SELECT *, row_hash + tag_hash AS hash FROM %s r, LATERAL (
-              SELECT coalesce(array_agg(tag), '{}') AS tags, coalesce(sum(%s), 0) AS tag_hash
-              FROM %s WHERE event_id = ordering) t)
-            """,
-            rows(part), TAG_HASH, tables.tags)
-        : sql("(SELECT *, row_hash AS hash FROM %s r WHERE NOT (%s))", rows(part), isSkipped(part));
-  }
-
-  private String isSkipped(Part part) {
-    return part == Part.SNAPSHOTS && skipsOutdatedSnapshots
-        ? sql(
-            "bytes > %d AND number < (SELECT max(sequence_number) FROM %s n WHERE n.persistence_id"
-                + " = r.persistence_id)",
-            maxBytes(part), tables.snapshots)
-        : "false";
-  }
-
-  private static int maxBytes(Part part) {
-    var limit =
+        "%s AS number, %s AS place, hashtextextended(xmin::text, %2$s) AS row_hash, %s AS bytes";
+    var metadata =
+        " + CASE WHEN meta_ser_id IS NULL THEN 0 ELSE coalesce(octet_length(meta_payload), 0) END";
+    var added =
         switch (part) {
-          case EVENTS -> SizeLimit.EVENTS;
-          case SNAPSHOTS -> SizeLimit.SNAPSHOT;
-          case STATE -> SizeLimit.STATE;
+          case EVENTS ->
+              sql(
+                  columns,
+                  "sequence_number",
+                  "ordering",
+                  "CASE WHEN deleted THEN 0 ELSE octet_length(event_payload)" + metadata + " END");
+          case SNAPSHOTS ->
+              sql(
+                  columns,
+                  "sequence_number",
+                  "sequence_number",
+                  "octet_length(snapshot_payload)" + metadata);
+          case STATE -> sql(columns, "revision", "global_offset", "octet_length(state_payload)");
         };
-    return limit.bytes() - MARGIN_BYTES;
+    var unmarked = part == Part.EVENTS ? "" : ", false AS deleted";
+    return sql("(SELECT *, %s%s FROM %s r)", added, unmarked, tables.get(part));
   }
 
   /** Hashes of other tables can't be compared. */
-  String identity() {
-    return database
-        .query(
-            "SELECT 'table ' || ?::regclass::oid || ' of database ' || current_database()",
-            row -> row.getString(1),
-            tables.events)
-        .get(0);
+  @Override
+  public String identity() {
+    return value(
+        "SELECT 'table ' || ?::regclass::oid || ' of database ' || current_database()",
+        tables.values().iterator().next());
   }
 
-  /**
-   * The fingerprints of all ids, at one instant. A join finds the tags faster than lookups would.
-   */
-  Map<String, Fingerprint> scan() {
-    var query =
-        sql(
-            """
-            SELECT %1$s, 'EVENTS' FROM (SELECT *, row_hash AS hash FROM %2$s r) r GROUP BY 1 UNION ALL
-            SELECT %1$s, 'SNAPSHOTS' FROM %3$s r GROUP BY 1 UNION ALL
-            SELECT %1$s, 'STATE' FROM %4$s r GROUP BY 1 UNION ALL
-            SELECT persistence_id, -1, 0, sum(%5$s), 'EVENTS' FROM %6$s JOIN %7$s ON event_id = ordering GROUP BY 1
-            """,
-            SUMS,
-            rows(Part.EVENTS),
-            copied(Part.SNAPSHOTS),
-            copied(Part.STATE),
-            TAG_HASH,
-            tables.events,
-            tables.tags);
-    var all = new HashMap<String, Fingerprint>();
-    database.query(
-        query,
-        row ->
-            all.put(
-                row.getString(1),
-                all.getOrDefault(row.getString(1), Fingerprint.NONE)
-                    .plus(Part.valueOf(row.getString(5)), sums(row))));
-    return all;
+  @Override
+  public boolean isStandby() {
+    return Boolean.parseBoolean(value("SELECT pg_is_in_recovery()::text"));
   }
 
-  /** The ids whose part has at most gained higher rows between two fingerprints. */
-  Set<String> onlyAppended(
-      Part part, Map<String, Fingerprint> before, Map<String, Fingerprint> after) {
-    var ids = before.keySet().toArray(String[]::new);
-    var added = new HashMap<String, Rows>();
-    database.query(
-        sql(
-            """
-            SELECT added.* FROM unnest(?::text[], ?::bigint[], ?::bigint[]) AS wanted(id, low, high), LATERAL (
-              SELECT %s FROM %s r WHERE persistence_id = id AND number > low AND number <= high GROUP BY 1) added
-            """,
-            SUMS, copied(part)),
-        row -> added.put(row.getString(1), sums(row)),
-        ids,
-        Stream.of(ids).mapToLong(id -> before.get(id).of(part).last()).toArray(),
-        Stream.of(ids).mapToLong(id -> after.get(id).of(part).last()).toArray());
-    return Stream.of(ids)
-        .filter(
-            id ->
-                before
-                    .get(id)
-                    .of(part)
-                    .plus(added.getOrDefault(id, Rows.NONE))
-                    .equals(after.get(id).of(part)))
-        .collect(Collectors.toSet());
+  @Override
+  public SourceIndex index(Scan scan) {
+    unusedTables.forEach(
+        table -> scan.findings().difference("These tables are taken as unused.", table));
+    return new Index(scan.rules());
   }
 
-  /** PostgreSQL's sum has any size; its low 64 bits are those of a sum of longs. */
-  private static Rows sums(ResultSet row) throws SQLException {
-    return new Rows(row.getLong(2), row.getLong(3), row.getBigDecimal(4).longValue());
-  }
+  private final class Index implements SourceIndex {
+    private final RowRules rules;
+    private final String versionBeforeScan = version();
+    private Fingerprint scanned = Fingerprint.NONE;
 
-  /** The next rows with numbers above {@code after}, up to {@code to}. A large row comes alone. */
-  List<Row> page(Part part, String id, long after, long to) {
-    var query =
-        sql(
-            """
-            SELECT * FROM (SELECT *, sum(bytes) OVER (ORDER BY number) AS total FROM (
-              SELECT * FROM %s r WHERE persistence_id = ? AND number > ? AND number <= ? ORDER BY number LIMIT %d) r) r
-            WHERE total <= %d OR total = bytes ORDER BY number
-            """,
-            copied(part), PAGE_ROWS, PAGE_BYTES);
-    return database.query(query, row -> rowOf(part, row), id, after, to);
-  }
+    Index(RowRules rules) {
+      this.rules = rules;
+    }
 
-  private static Row rowOf(Part part, ResultSet row) throws SQLException {
-    var number = row.getLong("number");
-    var isDeleted = row.getBoolean("deleted");
-    var item =
-        switch (part) {
-          case EVENTS ->
-              isDeleted ? new Item.Deletion(number) : new Item.Event(JdbcRows.event(row));
-          case SNAPSHOTS -> new Item.Snapshot(JdbcRows.snapshot(row));
-          case STATE -> JdbcRows.state(row);
-        };
-    return new Row(
-        new Rows(number, isDeleted ? 0 : 1, row.getBigDecimal("hash").longValue()),
-        row.getLong("place"),
-        item);
-  }
+    /** The rows that are not left out. */
+    private String copied(Part part) {
+      return sql("(SELECT * FROM %s r WHERE NOT (%s))", rows(part), isSkipped(part));
+    }
 
-  /** All rows that the event store can't take, each with its remedy. */
-  List<String> obstacles() {
-    var found = new ArrayList<String>();
-    for (var part : Part.values()) {
+    private String isSkipped(Part part) {
+      return part == Part.SNAPSHOTS && rules.skipsOutdatedSnapshots()
+          ? sql(
+              "bytes > %d AND number < (SELECT max(sequence_number) FROM %s n WHERE"
+                  + " n.persistence_id = r.persistence_id)",
+              RowRules.maxBytes(part), tables.get(part))
+          : "false";
+    }
+
+    @Override
+    public void scan(BiConsumer<String, Fingerprint> fingerprints) {
+      scanned = sumOfAll(fingerprints);
+      report(Part.SNAPSHOTS, isSkipped(Part.SNAPSHOTS), rules::reportSkipped);
+      for (var part : List.of(Part.EVENTS, Part.STATE)) {
+        var isShared = "place IN (SELECT place FROM %s r GROUP BY 1 HAVING count(*) > 1)";
+        if (tables.containsKey(part) && (part == Part.STATE || !isOrderingUnique())) {
+          report(part, sql(isShared, rows(part)), rules::reportSharedOffset);
+        }
+      }
+    }
+
+    private void report(Part part, String condition, Consumer<Outline> finding) {
+      if (tables.containsKey(part)) {
+        var query = "SELECT persistence_id, number, place, bytes FROM %s r WHERE %s";
+        database.stream(
+            sql(query, rows(part), condition),
+            FETCH_ROWS,
+            row -> finding.accept(outline(part, row)));
+      }
+    }
+
+    /** Scans all tables at one instant. A join finds the tags faster than lookups would. */
+    private Fingerprint sumOfAll(BiConsumer<String, Fingerprint> fingerprints) {
+      var ofRows =
+          "SELECT persistence_id, '%s', max(number), count(*) FILTER (WHERE NOT deleted),"
+              + " sum(row_hash), max(bytes) FROM %s r GROUP BY 1";
+      var ofTags =
+          "SELECT persistence_id, 'EVENTS', -1, 0, sum(%s), 0 FROM %s JOIN %s t ON event_id ="
+              + " ordering GROUP BY 1";
+      var query = new StringJoiner(" UNION ALL ");
+      tables.keySet().forEach(part -> query.add(sql(ofRows, part, copied(part))));
+      if (tables.containsKey(Part.EVENTS)) {
+        query.add(sql(ofTags, TAG_HASH, tables.get(Part.EVENTS), tags.orElse(NO_TAGS)));
+      }
+      var sum = new AtomicReference<>(Fingerprint.NONE);
+      database.stream(
+          query.toString(),
+          FETCH_ROWS,
+          row -> {
+            // PostgreSQL's sum has any size; its low 64 bits are those of a sum of longs.
+            var hash = row.getBigDecimal(5).longValue();
+            var rows = new Rows(row.getLong(3), row.getLong(4), hash, row.getLong(6));
+            var found = Fingerprint.NONE.plus(Part.valueOf(row.getString(2)), rows);
+            fingerprints.accept(row.getString(1), found);
+            sum.updateAndGet(found::plus);
+          });
+      return sum.get();
+    }
+
+    /** The database returns only the rows that may break a rule. */
+    @Override
+    public void check(Part part, List<Range> ranges) {
       var query =
-          sql(
-              """
-              SELECT persistence_id, number, bytes FROM %s r WHERE NOT (%s)
-              AND (bytes > %d AND NOT deleted OR least(number, place) < %d OR place >= %d)
-              """,
-              rows(part),
-              isSkipped(part),
-              maxBytes(part),
-              part == Part.SNAPSHOTS ? 0 : 1,
-              Offsets.IMPORT_LIMIT);
-      found.addAll(database.query(query, row -> obstacle(part, row)));
+          """
+          SELECT *, deleted AND number = high AND EXISTS (SELECT FROM %1$s e WHERE persistence_id = id AND NOT deleted) AS ends
+          FROM (SELECT persistence_id, number, place, bytes, deleted, lag(place) OVER (ORDER BY number) AS previous
+            FROM %1$s r WHERE persistence_id = id AND number >= CASE WHEN low < 0 THEN %2$d ELSE low END) r
+          WHERE bytes > %3$d OR least(number, place) < 1 OR place >= %4$d OR place < previous OR deleted AND number = high
+          """;
+      var limit = Offsets.IMPORT_LIMIT;
+      stream(
+          sql(query, copied(part), Long.MIN_VALUE, RowRules.maxBytes(part), limit),
+          ranges,
+          FETCH_ROWS,
+          row -> {
+            rules.check(outline(part, row), row.getLong("previous"), limit);
+            if (row.getBoolean("ends")) {
+              rules.reportDeletedEnd(outline(part, row));
+            }
+          });
     }
-    found.addAll(
-        database.query(
-            sql(
-                """
-                SELECT persistence_id FROM %1$s WHERE persistence_id IN (SELECT persistence_id FROM %1$s WHERE deleted)
-                GROUP BY 1 HAVING max(sequence_number) > max(sequence_number) FILTER (WHERE NOT deleted)
-                """,
-                tables.events),
-            row ->
-                "The last event of "
-                    + row.getString(1)
-                    + " is marked as deleted, but earlier ones are not, so its sequence number"
-                    + " can't be kept. Persist one more event for this id."));
-    found.addAll(
-        database.query(
-            sql("SELECT global_offset FROM %s GROUP BY 1 HAVING count(*) > 1", tables.states),
-            row ->
-                "Several durable states have the global_offset "
-                    + row.getLong(1)
-                    + ". Give each a new one from the column's sequence."));
-    return found;
-  }
 
-  private static String obstacle(Part part, ResultSet row) throws SQLException {
-    var kind =
-        switch (part) {
-          case EVENTS -> "Event ";
-          case SNAPSHOTS -> "Snapshot ";
-          case STATE -> "Revision ";
-        };
-    var name = kind + row.getLong("number") + " of " + row.getString("persistence_id");
-    if (row.getLong("bytes") <= maxBytes(part)) {
-      return name + " has a number or an offset that is not between 1 and 2^53. Correct the row.";
+    @Override
+    public void read(Part part, List<Range> ranges, BiConsumer<Row, Rows> rows) {
+      var query =
+          """
+          SELECT * FROM %s r, LATERAL (
+            SELECT coalesce(array_agg(tag), '{}') AS tags, sum(%s) AS tag_hash FROM %s t WHERE event_id = place) t
+          WHERE persistence_id = id AND number > low AND number <= high ORDER BY number
+          """;
+      var tagTable = tags.filter(any -> part == Part.EVENTS).orElse(NO_TAGS);
+      var maxBytes = ranges.stream().mapToLong(range -> range.all().maxBytes()).max().orElse(0);
+      var fetchRows = (int) Math.min(FETCH_ROWS, 1 + FETCH_BYTES / (1 + maxBytes));
+      stream(
+          sql(query, copied(part), TAG_HASH, tagTable),
+          ranges,
+          fetchRows,
+          row -> {
+            var item = itemOf(part, row);
+            var tagHash = row.getBigDecimal("tag_hash");
+            var hash = row.getLong("row_hash") + (tagHash == null ? 0 : tagHash.longValue());
+            rows.accept(
+                new Row(row.getString("persistence_id"), item, row.getLong("place")),
+                Rows.of(item, hash));
+          });
     }
-    return name
-        + " has "
-        + row.getLong("bytes")
-        + " bytes; at most "
-        + maxBytes(part)
-        + " can be copied. Replace it by a smaller one."
-        + (part == Part.SNAPSHOTS
-            ? " If a newer one exists, --skip-outdated-snapshots leaves it out."
-            : "");
+
+    @Override
+    public boolean isAtRest() {
+      var before = lastOffsets();
+      return !isBeingWritten()
+          && (version().equals(versionBeforeScan) || sumOfAll((id, rows) -> {}).equals(scanned))
+          && !isBeingWritten()
+          && lastOffsets().equals(before);
+    }
   }
 
-  public long skippedSnapshots() {
-    return database
-        .query(
-            sql(
-                "SELECT count(*) FROM %s r WHERE %s",
-                rows(Part.SNAPSHOTS), isSkipped(Part.SNAPSHOTS)),
-            row -> row.getLong(1))
-        .get(0);
+  private void stream(
+      String subquery,
+      List<SourceIndex.Range> ranges,
+      int fetchRows,
+      JdbcDatabase.RowVisitor visitor) {
+    if (!ranges.isEmpty()) {
+      database.stream(
+          sql(IN_RANGES, subquery),
+          fetchRows,
+          visitor,
+          ranges.stream().map(SourceIndex.Range::id).toArray(String[]::new),
+          ranges.stream().mapToLong(SourceIndex.Range::after).toArray(),
+          ranges.stream().mapToLong(range -> range.all().last()).toArray());
+    }
   }
 
-  boolean isStandby() {
-    return database.query("SELECT pg_is_in_recovery()", row -> row.getBoolean(1)).get(0);
+  private static Outline outline(Part part, ResultSet row) throws SQLException {
+    return new Outline(part, row.getString(1), row.getLong(2), row.getLong(3), row.getLong(4));
+  }
+
+  private static Item itemOf(Part part, ResultSet row) throws SQLException {
+    return switch (part) {
+      case EVENTS ->
+          row.getBoolean("deleted")
+              ? new Item.Deletion(row.getLong("number"))
+              : new Item.Event(JdbcRows.event(row));
+      case SNAPSHOTS -> new Item.Snapshot(JdbcRows.snapshot(row));
+      case STATE -> JdbcRows.state(row);
+    };
+  }
+
+  /** The plugin's schema has such an index, which spares a scan. */
+  private boolean isOrderingUnique() {
+    var query =
+        """
+        SELECT 1 FROM pg_index JOIN pg_attribute ON attrelid = indrelid AND attnum = ALL (indkey)
+        WHERE indrelid = ?::regclass AND attname = 'ordering' AND indisunique AND indisvalid AND indpred IS NULL
+        """;
+    return !database.query(query, row -> true, tables.get(Part.EVENTS)).isEmpty();
   }
 
   /** Changes whenever a transaction ends that has written anything on this server. */
-  String version() {
-    return database.query("SELECT txid_current_snapshot()::text", row -> row.getString(1)).get(0);
+  private String version() {
+    return value("SELECT txid_current_snapshot()::text");
   }
 
-  /**
-   * Whether the tables still have the fingerprints of a scan, and no transaction is about to change
-   * them.
-   *
-   * @param scannedAfter the {@link #version} before that scan
-   */
-  boolean restsAt(Map<String, Fingerprint> expected, String scannedAfter) {
-    var before = lastOffsets();
-    return !isBeingWritten()
-        && (version().equals(scannedAfter) || scan().equals(expected))
-        && !isBeingWritten()
-        && lastOffsets().equals(before);
-  }
-
-  private List<Long> lastOffsets() {
-    return database
-        .query(
-            sql(
-                "SELECT (SELECT max(ordering) FROM %s), (SELECT max(global_offset) FROM %s)",
-                tables.events, tables.states),
-            row -> List.of(row.getLong(1), row.getLong(2)))
-        .get(0);
+  private List<String> lastOffsets() {
+    return Stream.of(Part.EVENTS, Part.STATE)
+        .filter(tables::containsKey)
+        .map(part -> value(sql("SELECT coalesce(max(place), 0) FROM %s r", rows(part))))
+        .toList();
   }
 
   private boolean isBeingWritten() {
     var query =
         """
         SELECT 1 FROM pg_locks JOIN pg_database ON database = oid AND datname = current_database()
-        WHERE mode = 'RowExclusiveLock' AND relation IN (?::regclass, ?::regclass, ?::regclass, ?::regclass)
+        WHERE mode = 'RowExclusiveLock' AND relation = ANY (?::text[]::regclass[])
         """;
-    return !database
-        .query(query, row -> true, tables.events, tables.tags, tables.snapshots, tables.states)
-        .isEmpty();
+    Object names = Stream.concat(tables.values().stream(), tags.stream()).toArray(String[]::new);
+    return !database.query(query, row -> true, names).isEmpty();
+  }
+
+  private String value(String query, Object... parameters) {
+    return database.query(query, row -> row.getString(1), parameters).get(0);
   }
 
   private static String sql(String template, Object... parts) {
     return String.format(Locale.ROOT, template, parts);
+  }
+
+  @Override
+  public void close() {
+    database.close();
   }
 }

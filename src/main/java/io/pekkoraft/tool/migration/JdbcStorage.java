@@ -82,14 +82,6 @@ public final class JdbcStorage {
     return new Table(name, columns, database.widths(name, columns));
   }
 
-  /** See {@link JdbcSource#JdbcSource}. */
-  public JdbcSource asSource(boolean skipsOutdatedSnapshots) {
-    return new JdbcSource(
-        database,
-        new JdbcSource.Tables(journal.name, tags.name, snapshots.name, states.name),
-        skipsOutdatedSnapshots);
-  }
-
   List<String> ids() {
     var union =
         Stream.of(journal, snapshots, states)

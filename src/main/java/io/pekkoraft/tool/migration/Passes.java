@@ -1,7 +1,10 @@
 package io.pekkoraft.tool.migration;
 
 import io.pekkoraft.internal.common.util.Causes;
+import java.util.ArrayList;
 import java.util.Collection;
+import java.util.Iterator;
+import java.util.List;
 import java.util.Objects;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
@@ -10,6 +13,8 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.Semaphore;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
+import java.util.function.ToLongFunction;
+import java.util.stream.Stream;
 
 /** Runs the passes of a migration over the persistence ids. */
 public record Passes(Progress progress) {
@@ -22,8 +27,11 @@ public record Passes(Progress progress) {
   static final String EMPTY =
       "The source is empty. Check the direction, the URL, the namespace and the data directory.";
 
-  /** The ids that are processed at a time, each with a connection to the database. */
+  /** The chunks that are processed at a time, each with a connection to the database. */
   private static final int THREADS = 16;
+
+  private static final int CHUNK_IDS = 128;
+  private static final int CHUNK_ROWS = 2048;
 
   /** Its methods are called one at a time. */
   public interface Progress {
@@ -44,24 +52,40 @@ public record Passes(Progress progress) {
     }
   }
 
+  /** Shows a pass whose length is not known. */
+  void step(String pass, Runnable action) {
+    progress.begin(pass, 1);
+    try {
+      action.run();
+    } finally {
+      progress.end();
+    }
+  }
+
+  void forEachId(String pass, Collection<String> ids, Consumer<String> action) {
+    forEachChunk(pass, ids.size(), ids.stream(), id -> CHUNK_ROWS, one -> one.forEach(action));
+  }
+
   /**
    * Stops at the first failure that is no {@link Obstacle}. No action is still running when it
    * returns.
    *
+   * @param rows how many an id has, so that long histories are spread over the threads
    * @throws IllegalStateException with all obstacles
    */
-  void forEachId(String pass, Collection<String> ids, Consumer<String> action) {
-    progress.begin(pass, ids.size());
+  <T> void forEachChunk(
+      String pass, long count, Stream<T> ids, ToLongFunction<T> rows, Consumer<List<T>> action) {
+    progress.begin(pass, count);
     var threads = Executors.newFixedThreadPool(THREADS);
     var idle = new Semaphore(THREADS);
     var failure = new CompletableFuture<Void>();
     var obstacles = new ConcurrentLinkedQueue<String>();
     try {
       for (var rest = ids.iterator(); !failure.isDone() && rest.hasNext(); ) {
-        var id = rest.next();
+        var chunk = nextChunk(rest, rows);
         idle.acquireUninterruptibly();
-        CompletableFuture.runAsync(() -> action.accept(id), threads)
-            .thenRun(this::advance)
+        CompletableFuture.runAsync(() -> action.accept(chunk), threads)
+            .thenRun(() -> advance(chunk))
             .whenComplete(
                 (done, thrown) -> {
                   if (Causes.unwrapped(thrown) instanceof Obstacle obstacle) {
@@ -83,8 +107,18 @@ public record Passes(Progress progress) {
     requireNone(obstacles);
   }
 
-  private synchronized void advance() {
-    progress.advance();
+  private static <T> List<T> nextChunk(Iterator<T> ids, ToLongFunction<T> rows) {
+    var chunk = new ArrayList<T>();
+    for (var sum = 0L; sum < CHUNK_ROWS && chunk.size() < CHUNK_IDS && ids.hasNext(); ) {
+      var id = ids.next();
+      chunk.add(id);
+      sum += rows.applyAsLong(id);
+    }
+    return chunk;
+  }
+
+  private synchronized void advance(List<?> chunk) {
+    chunk.forEach(id -> progress.advance());
   }
 
   static void requireNone(Collection<String> obstacles) {

@@ -1,8 +1,8 @@
 package io.pekkoraft.tool.migration;
 
-import io.pekkoraft.RaftException.CommandRefused;
 import io.pekkoraft.internal.common.files.DataDirectory;
 import io.pekkoraft.internal.common.util.Bytes;
+import io.pekkoraft.internal.common.util.Causes;
 import io.pekkoraft.internal.common.util.Namespace;
 import io.pekkoraft.internal.common.util.Stages;
 import io.pekkoraft.internal.eventstore.EventPage;
@@ -28,26 +28,33 @@ import io.pekkoraft.internal.eventstore.StateRecord;
 import io.pekkoraft.internal.eventstore.client.EventClient;
 import io.pekkoraft.internal.eventstore.client.IdListing;
 import io.pekkoraft.internal.node.Node;
-import io.pekkoraft.tool.migration.JdbcSource.Row;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.concurrent.CompletionException;
-import java.util.stream.Collectors;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.BiConsumer;
+import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
+import org.apache.pekko.Done;
 import org.apache.pekko.actor.typed.ActorSystem;
 
 /**
- * One namespace of the event store, through any node. Ids are local. Thread-safe for different ids.
+ * The event store through any node: one namespace with local ids, or all with qualified ids.
+ * Thread-safe for different ids.
  */
 public final class RaftStorage {
   private static final int IDS_PER_PAGE = 10_000;
 
   /** Has a durable state for each namespace with an unfinished import. */
   private static final Namespace MARKS = Namespace.named("pekko-raft-migration");
+
+  /** No real namespace has this name. */
+  private static final Namespace ALL = new Namespace("*");
 
   private final EventClient client;
   private final Duration timeout;
@@ -64,12 +71,27 @@ public final class RaftStorage {
     this.directory = Path.of(DataDirectory.of(system));
   }
 
-  Path logFile() {
-    return directory.resolve("migration").resolve("copied-" + namespace.name());
+  public static RaftStorage ofAllNamespaces(ActorSystem<?> system) {
+    return new RaftStorage(system, ALL);
+  }
+
+  String name() {
+    return namespace.name();
+  }
+
+  private String qualify(String id) {
+    return namespace == ALL ? id : namespace.qualify(id);
+  }
+
+  Path workDirectory() {
+    return directory.resolve(DataDirectory.MIGRATION_PROGRESS);
   }
 
   /** Identifies the import into this namespace, while it is unfinished. */
   Optional<String> mark() {
+    Passes.require(
+        namespace == ALL || ask(new LoadState(MARKS.qualify(ALL.name()))).isEmpty(),
+        "The replicated journal holds an unfinished copy of an export. Finish that first.");
     return ask(new LoadState(markId())).flatMap(StateRecord::payload).map(Payload::manifest);
   }
 
@@ -129,9 +151,25 @@ public final class RaftStorage {
   }
 
   Map<String, IdSummary> heads() {
-    return list(namespace.prefix())
-        .filter(head -> namespace.contains(head.persistenceId()))
-        .collect(Collectors.toMap(head -> Namespace.local(head.persistenceId()), head -> head));
+    var heads = new HashMap<String, IdSummary>();
+    forEachHead(heads::put);
+    return heads;
+  }
+
+  /** Loads one page at a time. */
+  void forEachHead(BiConsumer<String, IdSummary> action) {
+    UnaryOperator<String> local = namespace == ALL ? id -> id : Namespace::local;
+    ownHeads().forEach(head -> action.accept(local.apply(head.persistenceId()), head));
+  }
+
+  boolean isEmpty() {
+    return ownHeads().findAny().isEmpty();
+  }
+
+  private Stream<IdSummary> ownHeads() {
+    return namespace == ALL
+        ? list("").filter(head -> !MARKS.contains(head.persistenceId()))
+        : list(namespace.prefix()).filter(head -> namespace.contains(head.persistenceId()));
   }
 
   private Stream<IdSummary> list(String prefix) {
@@ -147,7 +185,7 @@ public final class RaftStorage {
 
   /** The items of an id, in their order. The stream loads one page at a time. */
   Stream<Item> read(String localId) {
-    var id = namespace.qualify(localId);
+    var id = qualify(localId);
     var first = eventsAfter(id, 0);
     var events =
         Paging.stream(
@@ -183,89 +221,100 @@ public final class RaftStorage {
         .orElseGet(Item.DeletedState::new);
   }
 
-  void purge(String localId) {
-    var isGone = false;
-    while (!isGone) {
-      isGone = ask(new Purge(namespace.qualify(localId)));
-    }
+  CompletionStage<Done> purge(String localId) {
+    return send(new Purge(qualify(localId)))
+        .thenCompose(isGone -> isGone ? done() : purge(localId));
   }
 
-  void deleteSnapshots(String localId) {
-    ask(new DeleteSnapshots(namespace.qualify(localId), SnapshotCriteria.ALL));
+  CompletionStage<Done> deleteSnapshots(String localId) {
+    return send(new DeleteSnapshots(qualify(localId), SnapshotCriteria.ALL));
   }
 
-  /** Stores the next rows of one table with their offsets, reads them back, and compares them. */
-  void write(String localId, List<Row> rows) {
-    var id = namespace.qualify(localId);
+  /** Stores the next rows of one id and part with their offsets, reads them back, and compares. */
+  CompletionStage<Done> write(List<Row> rows) {
+    var id = qualify(rows.get(0).id());
     var events = new ArrayList<EventRecord>();
     var offsets = new ArrayList<Long>();
-    try {
-      for (var row : rows) {
-        if (row.item() instanceof Item.Event event) {
-          events.add(event.value());
-          offsets.add(row.offset());
-        } else {
-          requireSame(id, List.of(row.item()), writeAndRead(id, row));
-        }
+    var steps = done();
+    for (var row : rows) {
+      if (row.item() instanceof Item.Event event) {
+        events.add(event.value());
+        offsets.add(row.offset());
+      } else {
+        steps =
+            steps
+                .thenCompose(done -> writeAndRead(id, row))
+                .thenApply(read -> requireSame(Optional.of(row.item()), read));
       }
-      if (!events.isEmpty()) {
-        requireSame(id, events, appendAndRead(id, events, offsets));
-      }
-    } catch (CompletionException e) {
-      if (e.getCause() instanceof CommandRefused refused
-          && refused.reason() == CommandRefused.Reason.TOO_LARGE) {
-        throw new Passes.Obstacle(
-            "The target can't store "
-                + localId
-                + " from "
-                + rows.get(0).item().name()
-                + " on. "
-                + refused.getMessage());
-      }
-      throw e;
     }
+    if (!events.isEmpty()) {
+      steps =
+          steps
+              .thenCompose(done -> send(Append.imported(id, events, offsets)))
+              .thenCompose(done -> requireStored(id, events, offsets));
+    }
+    return steps.exceptionally(
+        failure -> {
+          var cause = Causes.unwrapped(failure);
+          var place = id + " from " + rows.get(0).item().name();
+          throw new IllegalStateException(
+              "The target has not stored " + place + " on. " + cause.getMessage(), cause);
+        });
   }
 
-  private List<EventRecord> appendAndRead(String id, List<EventRecord> events, List<Long> offsets) {
-    ask(Append.imported(id, events, offsets));
-    var page = eventsAfter(id, events.get(0).sequenceNr() - 1);
-    var stored = new ArrayList<>(page.events());
-    while (page.hasMore()) {
-      page = eventsAfter(id, page.nextSequenceNr() - 1);
-      stored.addAll(page.events());
-    }
-    return stored;
+  private CompletionStage<Done> requireStored(
+      String id, List<EventRecord> events, List<Long> offsets) {
+    return send(new Replay(id, events.get(0).sequenceNr(), Long.MAX_VALUE, Long.MAX_VALUE))
+        .thenCompose(
+            page -> {
+              var all = events.size();
+              var read = page.hasMore() ? Math.min(page.events().size(), all - 1) : all;
+              requireSame(events.subList(0, read), page.events());
+              requireSame(offsets.subList(0, read), page.offsets());
+              return read == all
+                  ? done()
+                  : requireStored(id, events.subList(read, all), offsets.subList(read, all));
+            });
   }
 
-  private List<? extends Item> writeAndRead(String id, Row row) {
+  private CompletionStage<Optional<Item>> writeAndRead(String id, Row row) {
     if (row.item() instanceof Item.Deletion deletion) {
-      ask(Append.imported(id, List.of(deletion.placeholder()), List.of(row.offset())));
-      ask(new DeleteEvents(id, deletion.sequenceNr()));
-      return List.of(new Item.Deletion(eventsAfter(id, 0).deletedTo()));
+      return send(Append.imported(id, List.of(deletion.placeholder()), List.of(row.offset())))
+          .thenCompose(done -> send(new DeleteEvents(id, deletion.sequenceNr())))
+          .thenCompose(done -> send(new Replay(id, 1, Long.MAX_VALUE, 0)))
+          .thenApply(page -> Optional.of(new Item.Deletion(page.deletedTo())));
     } else if (row.item() instanceof Item.Snapshot snapshot) {
-      ask(new SaveSnapshot(id, snapshot.value()));
-      return snapshotUpTo(id, Long.MAX_VALUE).stream().map(Item.Snapshot::new).toList();
+      return send(new SaveSnapshot(id, snapshot.value()))
+          .thenCompose(done -> send(new LoadSnapshot(id, SnapshotCriteria.ALL)))
+          .thenApply(read -> read.map(Item.Snapshot::new));
     }
     var state = (Item.State) row.item();
-    ask(
-        new SaveState(
-            id,
-            new StateRecord(
-                state.revision(),
-                state.timestamp(),
-                StateRecord.MIGRATION_WRITE_ID,
-                Optional.of(state.payload()),
-                state.tag()),
-            row.offset()));
-    return ask(new LoadState(id)).map(RaftStorage::itemOf).stream().toList();
+    var record =
+        new StateRecord(
+            state.revision(),
+            state.timestamp(),
+            StateRecord.MIGRATION_WRITE_ID,
+            Optional.of(state.payload()),
+            state.tag());
+    return send(new SaveState(id, record, row.offset()))
+        .thenCompose(done -> send(new LoadState(id)))
+        .thenApply(read -> read.map(RaftStorage::itemOf));
   }
 
-  private static void requireSame(String id, List<?> written, List<?> read) {
-    Passes.require(
-        written.equals(read), "The target returns other data for " + id + " than was written.");
+  private static Done requireSame(Object written, Object read) {
+    Passes.require(written.equals(read), "It returns other data than was written.");
+    return Done.done();
+  }
+
+  private static CompletionStage<Done> done() {
+    return CompletableFuture.completedFuture(Done.done());
+  }
+
+  private <R> CompletionStage<R> send(IdRequest<R> request) {
+    return client.ask(request, timeout);
   }
 
   private <R> R ask(IdRequest<R> request) {
-    return client.ask(request, timeout).toCompletableFuture().join();
+    return send(request).toCompletableFuture().join();
   }
 }

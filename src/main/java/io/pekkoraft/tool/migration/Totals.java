@@ -4,6 +4,14 @@ import java.util.Locale;
 
 /** What a copy holds. */
 public record Totals(long ids, long events, long snapshots, long states) {
+  Totals plus(Fingerprint id) {
+    return new Totals(
+        ids + 1,
+        events + id.events().count(),
+        snapshots + id.snapshots().count(),
+        states + id.state().count());
+  }
+
   @Override
   public String toString() {
     return String.format(

@@ -8,6 +8,7 @@ import com.typesafe.config.ConfigFactory;
 import io.pekkoraft.FullTier;
 import io.pekkoraft.PersistenceSystems;
 import io.pekkoraft.Postgres;
+import io.pekkoraft.internal.common.files.DataDirectory;
 import io.pekkoraft.internal.common.util.Namespace;
 import io.pekkoraft.internal.eventstore.EventRequest.Purge;
 import io.pekkoraft.internal.eventstore.Feed;
@@ -15,7 +16,6 @@ import io.pekkoraft.internal.eventstore.SizeLimit;
 import io.pekkoraft.internal.eventstore.TestEvents;
 import io.pekkoraft.internal.plugin.PluginStore;
 import io.pekkoraft.internal.plugin.query.Feeds;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.SQLException;
 import java.util.HashMap;
@@ -29,6 +29,7 @@ import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.persistence.query.Offset;
 import org.apache.pekko.stream.javadsl.Sink;
 import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.DisplayName;
@@ -56,7 +57,8 @@ class ImportAndExportTest implements Passes.Progress {
   private Runnable afterEachId;
   private Postgres postgres;
   private JdbcDatabase database;
-  private JdbcStorage tables;
+  private Import openRun;
+  private Findings findings;
   private JdbcStorage back;
   private PersistenceSystems systems;
   private ActorSystem<Void> system;
@@ -80,7 +82,6 @@ class ImportAndExportTest implements Passes.Progress {
     postgres.execute("ALTER SCHEMA public RENAME TO back; CREATE SCHEMA public");
     postgres.jdbcPlugins();
     database = new JdbcDatabase(postgres.url());
-    tables = new JdbcStorage(database, Map.of());
     back =
         new JdbcStorage(
             database,
@@ -108,7 +109,21 @@ class ImportAndExportTest implements Passes.Progress {
   }
 
   private Import plan() {
-    return Import.plan(tables.asSource(false), journal, passes);
+    return plan(Map.of(), false);
+  }
+
+  private Import plan(Map<String, String> names, boolean isLenient) {
+    closeRun();
+    findings = new Findings(line -> {});
+    var rules = new RowRules(findings, isLenient, isLenient);
+    openRun = Import.plan(new JdbcSource(database, names), journal, rules, passes);
+    return openRun;
+  }
+
+  @AfterEach
+  void closeRun() {
+    Optional.ofNullable(openRun).ifPresent(Import::close);
+    openRun = null;
   }
 
   private Totals export() {
@@ -176,16 +191,18 @@ class ImportAndExportTest implements Passes.Progress {
             INSERT INTO durable_state VALUES (1, 'large', 41, 'state', 9, NULL, NULL, 6), (2, 's', 1, '', 9, 'm', 't', 7)
             """);
 
+    var interrupted = plan();
     afterEachId =
         () -> {
           throw new IllegalStateException("Connection lost.");
         };
-    assertThatThrownBy(plan()::finish)
+    assertThatThrownBy(interrupted::finish)
         .hasMessageContainingAll("Connection lost.", "again to continue");
     afterEachId = () -> {};
     assertThatThrownBy(this::export).hasMessageContaining("is an unfinished copy");
     assertThat(plan().changedIds()).isLessThan(5);
-    Files.delete(journal.logFile());
+    closeRun();
+    DataDirectory.deleteTree(journal.workDirectory());
     assertThat(plan().finish()).isEqualTo(new Totals(5, 750, 3, 2));
 
     postgres.execute(
@@ -276,6 +293,8 @@ class ImportAndExportTest implements Passes.Progress {
         EVENTS.formatted("a", "n = 2", 1, "1, 2")
             + EVENTS.formatted("z", "false", SizeLimit.EVENTS.bytes(), "4, 4")
             + events("zero", "0, 0")
+            + events("negative", "-3, -3")
+            + events("unordered", "3, 2, -1")
             + """
             INSERT INTO snapshot VALUES ('s', 1, 5, 9, '', convert_to(repeat('s', %d), 'UTF8')), ('s', 2, 5, 9, '', 's');
             INSERT INTO snapshot SELECT 'newest', 1, 5, 9, '', snapshot_payload FROM snapshot WHERE sequence_number = 1;
@@ -285,17 +304,19 @@ class ImportAndExportTest implements Passes.Progress {
 
     assertThatThrownBy(this::plan)
         .hasMessageContainingAll(
-            "The last event of a is marked",
+            "is marked as deleted",
+            "Event 2 of a",
+            "Event -3 of negative",
+            "Event 3 of unordered",
             "Event 4 of z",
             "Event 0 of zero",
             "Snapshot 1 of s ",
             "--skip-outdated-snapshots",
-            "global_offset 8")
+            "has the offset 8")
         .hasMessageEndingWith(Passes.UNCHANGED);
-    var skipping = tables.asSource(true);
-    assertThatThrownBy(() -> Import.plan(skipping, journal, passes))
+    assertThatThrownBy(() -> plan(Map.of(), true))
         .hasMessageContaining("Snapshot 1 of newest")
-        .hasMessageNotContaining("Snapshot 1 of s ");
+        .hasMessageNotContainingAny("Snapshot 1 of s ", "unordered");
     assertThat(journal.heads()).isEmpty();
 
     postgres.execute(
@@ -305,8 +326,37 @@ class ImportAndExportTest implements Passes.Progress {
         DELETE FROM snapshot WHERE persistence_id = 'newest';
         DELETE FROM durable_state
         """);
-    assertThat(Import.plan(skipping, journal, passes).finish()).isEqualTo(new Totals(2, 1, 1, 0));
-    assertThat(skipping.skippedSnapshots()).isOne();
+    assertThat(plan(Map.of(), true).finish()).isEqualTo(new Totals(2, 1, 1, 0));
+    assertThat(findings.differences()).contains("Snapshot 1 of s");
+  }
+
+  @Test
+  @DisplayName("unused tables need not exist, but a table in another schema is not overlooked")
+  void unusedTables() throws Exception {
+    postgres.execute(
+        events("a", "1, 2")
+            + """
+            ALTER TABLE event_tag RENAME TO labels;
+            ALTER TABLE durable_state RENAME TO other;
+            ALTER TABLE other RENAME state_payload TO other;
+            ALTER TABLE back.durable_state RENAME state_payload TO other
+            """);
+    try {
+      assertThatThrownBy(this::plan).hasMessageContaining("[back.event_tag, public.labels] may");
+      assertThatThrownBy(() -> plan(Map.of("event_tag", "lables"), false))
+          .hasMessageContaining("lables does not exist");
+
+      assertThat(plan(Map.of("event_tag", ""), false).finish()).isEqualTo(new Totals(1, 2, 0, 0));
+      assertThat(findings.differences()).contains("unused", "event_tag", "durable_state");
+    } finally {
+      postgres.execute(
+          """
+          ALTER TABLE labels RENAME TO event_tag;
+          ALTER TABLE other RENAME TO durable_state;
+          ALTER TABLE durable_state RENAME other TO state_payload;
+          ALTER TABLE back.durable_state RENAME other TO state_payload
+          """);
+    }
   }
 
   @Test
@@ -318,7 +368,7 @@ class ImportAndExportTest implements Passes.Progress {
         .hasMessageContaining("legacy schema");
     plan().finish();
     export();
-    assertThatThrownBy(() -> Import.plan(back.asSource(false), journal, passes))
+    assertThatThrownBy(() -> plan(Map.of("event_journal", "back.event_journal"), false))
         .hasMessageContaining("holds a copy of table");
 
     await(PluginStore.get(system).ask(TestEvents.append(namespace.qualify("i".repeat(256)), 1, 1)));

@@ -14,6 +14,7 @@ import io.pekkoraft.Notebook;
 import io.pekkoraft.PersistenceSystems;
 import io.pekkoraft.Postgres;
 import io.pekkoraft.guide.Transaction;
+import io.pekkoraft.internal.common.files.DataDirectory;
 import io.pekkoraft.internal.eventstore.TestEvents;
 import io.pekkoraft.internal.plugin.ScriptedActor;
 import io.pekkoraft.persistence.javadsl.RaftReadJournal;
@@ -122,7 +123,10 @@ class JdbcMigrationTest {
       assertThat(in.out()).contains("ids: 3, events: 2, snapshots: 1, durable states: 1.");
       assertThat(in.err()).contains("100 %  copying", "without Pekko Cluster");
       try (var systems = new PersistenceSystems(directory, 3)) {
+        var progress = directory.resolve("data").resolve(DataDirectory.MIGRATION_PROGRESS);
+        assertThat(progress).exists();
         var raft = systems.start("data", "");
+        assertThat(progress).as("the ids that no erasure would reach").doesNotExist();
         assertThat(run(raft, "a", writing("4"))).startsWith("2:1+2", "3:3", "3:recovered", "4:4");
         assertThat(run(raft, "deleted", ScriptedActor::finish)).startsWith("2:recovered");
         assertThat(await(states(raft).getObject("s")).value()).contains("two");
@@ -158,7 +162,7 @@ class JdbcMigrationTest {
   @DisplayName("a missing table, and a configuration that may not be the intended one, are refused")
   void refusals() throws Exception {
     assertThat(migrate("from-jdbc", "--table=snapshot=other").exits(1).err())
-        .contains("The table other must have");
+        .contains("The table other does not exist");
     migrate("from-jdbc", "--table=snapshots=other").exits(2);
     assertThat(
             Shell.run("migrate", "from-jdbc", configOf("data"), "--url=" + postgres.url())

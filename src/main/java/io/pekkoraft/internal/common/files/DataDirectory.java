@@ -23,6 +23,9 @@ public final class DataDirectory {
   /** The setting that replaces {@code data-dir} by a temporary directory. */
   public static final String TEMPORARY = "pekko-raft.temporary-data-dir";
 
+  /** The subdirectory in which a migration keeps persistence ids, and payloads during a run. */
+  public static final String MIGRATION_PROGRESS = "migration-progress";
+
   private static final String UNFINISHED_MIGRATION = "unfinished-migration";
   private static final boolean WINDOWS = File.separatorChar == '\\';
 
@@ -101,10 +104,19 @@ public final class DataDirectory {
           "["
               + directory
               + "] holds an unfinished copy of another journal. Stop the old application, and run"
-              + " `migrate from-jdbc` without --live. If that has already said that both sides are"
+              + " `migrate` again without --live. If that has already said that both sides are"
               + " equal, remove `"
               + UNFINISHED_MIGRATION
               + "` from this directory.");
+    }
+  }
+
+  /** Deletes the files of a finished migration, which no erasure would reach. */
+  public static void deleteMigrationProgress(String directory) {
+    try {
+      deleteTree(Path.of(directory, MIGRATION_PROGRESS));
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
     }
   }
 

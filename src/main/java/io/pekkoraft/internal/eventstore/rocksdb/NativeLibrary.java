@@ -12,7 +12,7 @@ import org.rocksdb.RocksDB;
  * Loads RocksDB's native library. By itself, RocksDB unpacks the library under a new temporary name
  * at each start, and deletes it only at an orderly exit, so each kill would leave 17 MB behind.
  */
-final class NativeLibrary {
+public final class NativeLibrary {
   private static boolean loaded;
 
   private NativeLibrary() {}
@@ -35,7 +35,7 @@ final class NativeLibrary {
   }
 
   /** Loads the library through a temporary directory, which exists only meanwhile. */
-  static synchronized void load() {
+  public static synchronized void load() {
     if (loaded) {
       return;
     }

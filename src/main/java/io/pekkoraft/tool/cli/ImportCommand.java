@@ -1,0 +1,133 @@
+package io.pekkoraft.tool.cli;
+
+import io.pekkoraft.internal.common.util.Namespace;
+import io.pekkoraft.tool.migration.Findings;
+import io.pekkoraft.tool.migration.Import;
+import io.pekkoraft.tool.migration.RaftStorage;
+import io.pekkoraft.tool.migration.RowRules;
+import io.pekkoraft.tool.migration.Source;
+import java.io.IOException;
+import java.io.PrintWriter;
+import java.io.UncheckedIOException;
+import java.io.Writer;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Scanner;
+import org.apache.pekko.actor.typed.ActorSystem;
+import picocli.CommandLine.Option;
+
+/** A subcommand of {@code migrate} that copies a {@link Source} into the replicated journal. */
+abstract class ImportCommand extends MigrateCommand.Copy {
+  @Option(
+      names = "--skip-outdated-snapshots",
+      description = "Leaves out a snapshot that is too large, if its entity has a newer one.")
+  private boolean skipsOutdatedSnapshots;
+
+  @Option(
+      names = "--accept-unordered-offsets",
+      description = "Copies an event even if its offset is lower than that of its predecessor.")
+  private boolean acceptsUnorderedOffsets;
+
+  @Option(
+      names = "--report",
+      paramLabel = "FILE",
+      description = "Writes all obstacles and differences to this new file, one in each line.")
+  private Path reportFile;
+
+  /** Checks the options, and connects. The node has not started yet. */
+  abstract Source open();
+
+  RaftStorage target(ActorSystem<?> system) {
+    return RaftStorage.ofAllNamespaces(system);
+  }
+
+  /** Returns the result to print. */
+  String copy(Source source, RaftStorage journal) {
+    return run(source, journal, /* isFinal= */ true);
+  }
+
+  @Override
+  public final Integer call() throws InterruptedException {
+    if (reportFile != null && Files.exists(reportFile)) {
+      throw new CommandException(ExitCode.USAGE, reportFile + " exists. Give --report a new file.");
+    }
+    try (var source = open()) {
+      return onNode(this::target, journal -> copy(source, journal));
+    }
+  }
+
+  final String run(Source source, RaftStorage journal, boolean isFinal) {
+    try (var report =
+        new PrintWriter(
+            reportFile == null ? Writer.nullWriter() : Files.newBufferedWriter(reportFile))) {
+      var findings = new Findings(report::println);
+      var rules = new RowRules(findings, skipsOutdatedSnapshots, acceptsUnorderedOffsets);
+      try (var copy = Import.plan(source, journal, rules, passes())) {
+        if (report.checkError()) {
+          throw new IOException(reportFile + " can't be written. Nothing was changed.");
+        }
+        warn("New or changed persistence ids: " + copy.changedIds() + ".");
+        var result =
+            isDryRun
+                ? MigrateCommand.CHECKED
+                : isFinal
+                    ? MigrateCommand.EQUAL + copy.finish() + "\n" + copy.continuation()
+                    : "Copied so far. " + copy.copy();
+        var differences = findings.differences();
+        return differences.isEmpty() ? result : result + "\nExceptions:\n" + differences;
+      }
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+
+  /** For the journal of one tenant, which the old application may still write. */
+  abstract static class Live extends ImportCommand {
+    private static final String RUN_AGAIN =
+        "To finish, stop the application, and run the command without --live.";
+    private static final String ANSWER =
+        "Press Enter to catch up. To finish, stop the application, and type `stopped`.";
+
+    @Option(
+        names = "--live",
+        description =
+            "Copies while the old application runs. A last run without this option copies the"
+                + " rest.")
+    private boolean isLive;
+
+    @Option(
+        names = "--ask",
+        description =
+            "Like --live, but keeps the node running, and copies again for each line of standard"
+                + " input. The line `stopped` starts the final copy.")
+    private boolean asks;
+
+    @Option(
+        names = "--namespace",
+        paramLabel = "NAME",
+        description = "The namespace in the replicated journal, for one of several tenants.")
+    private String namespace = "";
+
+    @Override
+    RaftStorage target(ActorSystem<?> system) {
+      return new RaftStorage(system, Namespace.named(namespace));
+    }
+
+    @Override
+    String copy(Source source, RaftStorage journal) {
+      if (!asks || isDryRun) {
+        return run(source, journal, !isLive) + (isLive && !isDryRun ? "\n" + RUN_AGAIN : "");
+      }
+      var answers = new Scanner(System.in, StandardCharsets.UTF_8);
+      do {
+        warn(run(source, journal, /* isFinal= */ false) + "\n" + ANSWER);
+        if (!answers.hasNextLine()) {
+          throw new CommandException(
+              ExitCode.FAILED, "The input has ended before the final copy. " + RUN_AGAIN);
+        }
+      } while (!answers.nextLine().strip().equals("stopped"));
+      return run(source, journal, /* isFinal= */ true);
+    }
+  }
+}

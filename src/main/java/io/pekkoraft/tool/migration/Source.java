@@ -1,0 +1,35 @@
+package io.pekkoraft.tool.migration;
+
+/**
+ * Another journal, which an {@link Import} copies and never changes. A new kind of journal
+ * implements {@link RowSource}.
+ */
+public interface Source extends AutoCloseable {
+  /**
+   * Names the journal, without secrets, such as "keyspace shop of cluster east". A target that
+   * holds a copy of another identity is refused.
+   */
+  String identity();
+
+  /** Begins a run. */
+  SourceIndex index(Scan scan);
+
+  /** Whether it is a replica that may lack the last writes. The final copy refuses it. */
+  default boolean isStandby() {
+    return false;
+  }
+
+  /**
+   * Writes what belongs to no entity, at the end of the final copy. The target is still marked as
+   * unfinished, so the next run calls this again after an interruption.
+   */
+  default void complete(RaftStorage target, Scan scan) {}
+
+  /** Tells the operator where projections continue, after the final copy. */
+  default String continuation(Scan scan) {
+    return "Projections continue from their stored offsets.";
+  }
+
+  @Override
+  default void close() {}
+}

@@ -1,0 +1,28 @@
+package io.pekkoraft.tool.migration;
+
+import io.pekkoraft.tool.migration.Fingerprint.Part;
+import io.pekkoraft.tool.migration.Fingerprint.Rows;
+import java.util.List;
+import java.util.function.BiConsumer;
+
+/** Reads a {@link Source} by persistence id, during one run. Thread-safe. */
+interface SourceIndex {
+  /**
+   * The rows of an id with numbers above {@code after}, up to the last of {@code all}.
+   *
+   * @param all what the scan has found in the part
+   */
+  record Range(String id, long after, Rows all) {}
+
+  /** Passes on fingerprints in any order. Those of one id add up to its fingerprint. */
+  void scan(BiConsumer<String, Fingerprint> fingerprints);
+
+  /** Applies the {@link RowRules} to rows that are to be copied, unless the scan has done so. */
+  default void check(Part part, List<Range> ranges) {}
+
+  /** Passes on each row with its fingerprint. The rows of an id come by ascending number. */
+  void read(Part part, List<Range> ranges, BiConsumer<Row, Rows> rows);
+
+  /** Whether the source still has the rows of the scan, and no write is about to change them. */
+  boolean isAtRest();
+}
