@@ -43,6 +43,14 @@ public abstract class AdminDirectives extends AllDirectives {
     return post(() -> extractRequest(request -> unless(AdminGuard.refusalToRead(request), inner)));
   }
 
+  /** Like {@link #adminRead}, for a read of so much data that it goes into the {@link AuditLog}. */
+  final Route auditedRead(Supplier<Route> inner) {
+    return post(
+        () ->
+            extractRequest(
+                request -> AuditLog.WITHOUT_BODY.around(request, () -> adminRead(inner))));
+  }
+
   /** Responds with status 204 when an action has completed. */
   protected final Route noContent(CompletionStage<?> action) {
     return completeWithFuture(

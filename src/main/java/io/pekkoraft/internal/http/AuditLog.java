@@ -12,7 +12,10 @@ import org.apache.pekko.http.javadsl.server.Route;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Logs the admin requests that ask for a change, including those that are refused. */
+/**
+ * Logs the admin requests that ask for a change, a backup or an export, including those that are
+ * refused.
+ */
 final class AuditLog extends AllDirectives {
   private static final Logger LOG = LoggerFactory.getLogger("io.pekkoraft.audit");
   private static final AtomicLong NUMBERS = new AtomicLong();

@@ -38,7 +38,7 @@ final class BackupRoute extends AdminDirectives {
         PathMatchers.segment("raft").slash("backup"),
         () ->
             concat(
-                pathEnd(() -> adminRead(() -> complete(stream()))),
+                pathEnd(() -> auditedRead(() -> complete(stream()))),
                 path("complete", () -> adminRead(() -> extractRequest(this::announce)))));
   }
 

@@ -57,6 +57,7 @@ public final class NodeRoutes extends AllDirectives {
             new ArchiveRoute(system).route(),
             pages,
             new MonitoringRoute(system).route(),
+            pathPrefixTest(PathMatchers.segment("raft").slash("export"), this::eventStore),
             pathPrefixTest(PathMatchers.segment("raft").slash("placement"), this::eventStore),
             pathPrefixTest(PathMatchers.segment("raft").slash("entities"), this::eventStore),
             pathPrefixTest(PathMatchers.segment("raft").slash("projections"), this::eventStore));
@@ -127,6 +128,7 @@ public final class NodeRoutes extends AllDirectives {
           HttpProblem.of(StatusCodes.NOT_FOUND, "This node runs no event store.").response());
     }
     return concat(
+        new ExportRoute(system).route(),
         new PlacementRoute(system).route(),
         new EntitiesRoute(RaftStore.get(system)).route(),
         new ProjectionsRoute(system).route());

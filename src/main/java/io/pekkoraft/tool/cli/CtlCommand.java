@@ -44,6 +44,7 @@ final class CtlCommand extends HttpCommand {
           new CommandGroup(
               "Back up and restore",
               BackupCommand.Create.class,
+              ExportCommand.class,
               ArchiveCommands.Ranges.class,
               ArchiveCommands.Claim.class,
               ArchiveCommands.Undelete.class),

@@ -60,6 +60,10 @@ public final class BackupNode implements Extension {
     service();
   }
 
+  public Optional<EventGroups> eventGroups() {
+    return eventGroups;
+  }
+
   /** The transport may start later than this extension, and a group in one JVM has none. */
   private synchronized Optional<TypedService<Known, Known>> service() {
     var node = RaftNode.find(system);

@@ -77,7 +77,7 @@ public final class BackupSource implements BackupContent {
       for (var name : names) {
         plainGroups.add(takeSnapshot(exports, name));
       }
-      cut = eventGroups.map(data -> patiently(() -> takeCut(data), CUT_BACKOFF));
+      cut = eventGroups.map(data -> awaitCut(data, isCancelled));
     } catch (RuntimeException e) {
       close();
       throw e;
@@ -100,6 +100,11 @@ public final class BackupSource implements BackupContent {
     return Files.isDirectory(Path.of(directory, StorageEngine.DIRECTORY));
   }
 
+  /** Repeats the attempt to take a cut, and asks {@code isCancelled} after each failure. */
+  public static ConsistentCut awaitCut(EventGroups data, BooleanSupplier isCancelled) {
+    return patiently(() -> takeCut(data), CUT_BACKOFF, isCancelled);
+  }
+
   /** Before it is placed, this node may be configured for fewer groups than the cluster has. */
   private static ConsistentCut takeCut(EventGroups data) {
     if (!data.placement().placed().toCompletableFuture().isDone()) {
@@ -109,8 +114,8 @@ public final class BackupSource implements BackupContent {
   }
 
   private BackupManifest.PlainGroup takeSnapshot(SnapshotExports exports, String group) {
-    var barrier = patiently(() -> exports.barrier(group), SNAPSHOT_BACKOFF);
-    var snapshot = patiently(() -> exports.export(group, barrier), SNAPSHOT_BACKOFF);
+    var barrier = patiently(() -> exports.barrier(group), SNAPSHOT_BACKOFF, isCancelled);
+    var snapshot = patiently(() -> exports.export(group, barrier), SNAPSHOT_BACKOFF, isCancelled);
     snapshots.add(snapshot);
     return new BackupManifest.PlainGroup(
         group,
@@ -121,7 +126,8 @@ public final class BackupSource implements BackupContent {
         snapshot.isLocal());
   }
 
-  private <T> T patiently(Supplier<T> attempt, Duration backoff) {
+  private static <T> T patiently(
+      Supplier<T> attempt, Duration backoff, BooleanSupplier isCancelled) {
     var start = System.nanoTime();
     while (true) {
       try {
@@ -163,7 +169,7 @@ public final class BackupSource implements BackupContent {
 
   @Override
   public Mutations nextPage(int index) {
-    return cut.orElseThrow().nextPage(index);
+    return cut.orElseThrow().view(index).nextPage();
   }
 
   @Override

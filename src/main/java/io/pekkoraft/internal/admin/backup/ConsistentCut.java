@@ -6,7 +6,6 @@ import io.pekkoraft.internal.common.util.Causes;
 import io.pekkoraft.internal.common.util.GroupLayout;
 import io.pekkoraft.internal.eventstore.GroupState;
 import io.pekkoraft.internal.eventstore.replica.Fence;
-import io.pekkoraft.internal.eventstore.replica.Mutations;
 import io.pekkoraft.internal.eventstore.replica.ReplicaCommand;
 import io.pekkoraft.internal.eventstore.transfer.ViewService;
 import io.pekkoraft.internal.eventstore.transfer.ViewService.RemoteView;
@@ -122,7 +121,7 @@ public final class ConsistentCut implements AutoCloseable {
     }
   }
 
-  GroupLayout layout() {
+  public GroupLayout layout() {
     return layout;
   }
 
@@ -203,13 +202,13 @@ public final class ConsistentCut implements AutoCloseable {
     return results;
   }
 
-  /** See {@link RemoteView#nextPage}. */
-  Mutations nextPage(int index) {
+  /** The view of a group. Get it anew for each page. */
+  public RemoteView view(int index) {
     // Keeps the views of the groups whose turn comes later.
     if (System.nanoTime() - renewedNanos > ViewService.LEASE.toNanos() / 6) {
       renew();
     }
-    return views.get(layout.numberAt(index)).join().nextPage();
+    return views.get(layout.numberAt(index)).join();
   }
 
   private void renew() {

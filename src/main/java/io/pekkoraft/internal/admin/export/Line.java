@@ -3,6 +3,7 @@ package io.pekkoraft.internal.admin.export;
 import static com.fasterxml.jackson.annotation.JsonFormat.Shape.STRING;
 
 import com.fasterxml.jackson.annotation.JsonFormat;
+import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.JsonSubTypes;
 import com.fasterxml.jackson.annotation.JsonSubTypes.Type;
 import com.fasterxml.jackson.annotation.JsonTypeInfo;
@@ -10,8 +11,6 @@ import com.fasterxml.jackson.databind.JsonNode;
 import io.pekkoraft.internal.eventstore.Feed;
 import io.pekkoraft.internal.eventstore.Payload;
 import io.pekkoraft.internal.eventstore.ProjectionState;
-import io.pekkoraft.internal.eventstore.schema.OffsetGaps.Gap;
-import io.pekkoraft.internal.eventstore.schema.TimeMark;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
@@ -32,20 +31,22 @@ import java.util.Optional;
   @Type(name = "projection", value = Line.Projection.class),
   @Type(name = "offset", value = Line.Offset.class),
   @Type(name = "row", value = Line.Row.class),
-  @Type(name = "order", value = Line.Order.class),
+  @Type(name = "refused-offset", value = Line.RefusedOffset.class),
   @Type(name = "end", value = Line.End.class)
 })
 public sealed interface Line {
   int FORMAT = 1;
 
   /**
-   * @param offset all writes up to it precede the export, so the next one may begin after it
+   * @param offset of the last write in the export
+   * @param next no later write gets an offset up to this one, so the next export may begin after it
    * @param partial empty for a full export
    */
   record Header(
       int format,
       Optional<Instant> timestamp,
       @JsonFormat(shape = STRING) long offset,
+      @JsonFormat(shape = STRING) long next,
       Optional<Selection> partial)
       implements Line {}
 
@@ -54,7 +55,20 @@ public sealed interface Line {
       Optional<String> namespace,
       Optional<String> prefix,
       Optional<String> tag,
-      @JsonFormat(shape = STRING) Optional<Long> after) {}
+      @JsonFormat(shape = STRING) Optional<Long> after) {
+    /**
+     * As in all tools, a prefix or a tag is one of the default namespace unless another is named.
+     */
+    public Selection {
+      if (namespace.isEmpty() && (prefix.isPresent() || tag.isPresent())) {
+        namespace = Optional.of("");
+      }
+    }
+
+    boolean isPartial() {
+      return namespace.isPresent() || after.isPresent();
+    }
+  }
 
   /**
    * See {@link io.pekkoraft.internal.eventstore.schema.Head}.
@@ -72,10 +86,14 @@ public sealed interface Line {
       Optional<Origin> origin)
       implements Line {}
 
+  /**
+   * @param skipped the unused numbers directly before it, which tell a gap from a missing line
+   */
   record Event(
       String namespace,
       String id,
       long sequenceNr,
+      @JsonInclude(JsonInclude.Include.NON_DEFAULT) long skipped,
       @JsonFormat(shape = STRING) long offset,
       Optional<Instant> timestamp,
       List<String> tags,
@@ -129,7 +147,6 @@ public sealed interface Line {
 
   record Projection(
       String projection,
-      long generation,
       ProjectionState.Origin start,
       boolean paused,
       List<Instance> instances,
@@ -150,17 +167,8 @@ public sealed interface Line {
   record Row(String projection, String key, Value payload, List<byte[]> indexKeys)
       implements Line {}
 
-  /**
-   * What one group knows of its offsets: their times, and those that belong to a lost history.
-   *
-   * @param offset the highest that it has assigned or promised
-   */
-  record Order(
-      @JsonFormat(shape = STRING) long offset,
-      List<TimeMark> timeMarks,
-      List<Gap> gaps,
-      @JsonFormat(shape = STRING) List<Long> refused)
-      implements Line {}
+  /** An offset of a lost history, from which no query may resume. */
+  record RefusedOffset(@JsonFormat(shape = STRING) long offset) implements Line {}
 
   /**
    * @param count of the lines between the header and this one

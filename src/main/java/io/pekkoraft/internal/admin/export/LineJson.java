@@ -1,8 +1,5 @@
 package io.pekkoraft.internal.admin.export;
 
-import static com.fasterxml.jackson.annotation.JsonFormat.Shape.STRING;
-
-import com.fasterxml.jackson.annotation.JsonFormat;
 import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.JsonInclude.Include;
 import com.fasterxml.jackson.databind.MapperFeature;
@@ -10,8 +7,6 @@ import com.fasterxml.jackson.databind.json.JsonMapper;
 import com.fasterxml.jackson.databind.module.SimpleModule;
 import com.fasterxml.jackson.databind.ser.std.ToStringSerializerBase;
 import io.pekkoraft.internal.admin.api.AdminJson;
-import io.pekkoraft.internal.eventstore.schema.OffsetGaps.Gap;
-import io.pekkoraft.internal.eventstore.schema.TimeMark;
 import java.time.Instant;
 import java.time.format.DateTimeFormatter;
 import java.time.format.DateTimeFormatterBuilder;
@@ -25,26 +20,7 @@ public final class LineJson {
     return AdminJson.builder()
         .defaultPropertyInclusion(JsonInclude.Value.construct(Include.NON_ABSENT, Include.ALWAYS))
         .disable(MapperFeature.AUTO_DETECT_IS_GETTERS)
-        .addMixIn(TimeMark.class, OffsetsAsStrings.class)
-        .addMixIn(Gap.class, OffsetsAsStrings.class)
         .addModule(new SimpleModule().addSerializer(Instant.class, new Time()));
-  }
-
-  private interface OffsetsAsStrings {
-    @JsonFormat(shape = STRING)
-    long first();
-
-    @JsonFormat(shape = STRING)
-    long last();
-
-    @JsonFormat(shape = STRING)
-    long lineStart();
-
-    @JsonFormat(shape = STRING)
-    long after();
-
-    @JsonFormat(shape = STRING)
-    long to();
   }
 
   /** Always has three decimals, so that times can be compared as text. */

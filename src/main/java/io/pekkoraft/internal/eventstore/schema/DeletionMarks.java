@@ -41,13 +41,19 @@ final class DeletionMarks {
 
   /** An older format has no marks, but also no view that has seen the deleted events. */
   void putIn(MutationBuilder change) {
-    if (hasEvents && change.format() >= FormatVersions.PROJECTIONS) {
-      var topics = new TreeSet<>(tags.size() > MAX_TAGS ? Set.of(ANY_TAG) : tags);
-      topics.add(new Topic(Kind.EVENTS_BY_TYPE, Index.typeOf(id)).hash());
-      topics.add(allEventsOf(id));
-      topics.forEach(
-          topic -> change.put(Keys.deletionMark(Slices.sliceOf(id), topic), new byte[0]));
+    if (change.format() >= FormatVersions.PROJECTIONS) {
+      keys().forEach(key -> change.put(key, new byte[0]));
     }
+  }
+
+  List<byte[]> keys() {
+    if (!hasEvents) {
+      return List.of();
+    }
+    var topics = new TreeSet<>(tags.size() > MAX_TAGS ? Set.of(ANY_TAG) : tags);
+    topics.add(new Topic(Kind.EVENTS_BY_TYPE, Index.typeOf(id)).hash());
+    topics.add(allEventsOf(id));
+    return topics.stream().map(topic -> Keys.deletionMark(Slices.sliceOf(id), topic)).toList();
   }
 
   static boolean find(FindDeletions request, StoreView view) {

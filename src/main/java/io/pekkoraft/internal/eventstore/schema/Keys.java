@@ -45,6 +45,9 @@ import java.util.stream.IntStream;
 final class Keys {
   static final int MAX_NAME_BYTES = 4096;
   static final byte[] CEILING = {'c'};
+  static final byte[] DELETION_MARKS = {'x'};
+  static final byte[] HEADS = {'h'};
+  static final byte[] REFUSED_OFFSETS = {'r'};
   static final byte[] FENCED_NODES = {'f'};
   static final byte[] LAST_OFFSET = {'n'};
   static final byte[] OPEN_TIME_MARK = {'t'};

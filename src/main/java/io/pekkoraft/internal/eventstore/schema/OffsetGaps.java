@@ -28,7 +28,7 @@ public final class OffsetGaps {
    * names all slices, and means those of its group. So when slices move, both groups must limit
    * their gaps with {@link #within}.
    */
-  public record Gap(long after, long to, int firstSlice, int lastSlice) {
+  record Gap(long after, long to, int firstSlice, int lastSlice) {
     Gap(long after, long to) {
       this(after, to, 0, Slices.COUNT - 1);
     }

@@ -5,6 +5,7 @@ import io.pekkoraft.internal.common.util.Slices;
 import io.pekkoraft.internal.eventstore.ProjectionRequests;
 import io.pekkoraft.internal.eventstore.RecordOutput;
 import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 
 /**
@@ -22,6 +23,7 @@ import java.util.Arrays;
  */
 final class ProjectionKeys {
   static final byte[] HEADERS = {'j'};
+  static final byte[] CONTENT = {'w'};
 
   /** All keys of this generation begin with it, and those of earlier ones are lower. */
   final byte[] prefix;
@@ -39,6 +41,13 @@ final class ProjectionKeys {
   static byte[] header(String name) {
     var bytes = Keys.name(name);
     return Keys.begin('j', sliceOf(name), bytes.length).put(bytes).array();
+  }
+
+  /** The name in any key but a header. */
+  static String nameOf(byte[] key) {
+    var lengthAt = 1 + Short.BYTES;
+    var length = ByteBuffer.wrap(key).getShort(lengthAt);
+    return new String(key, lengthAt + Short.BYTES, length, StandardCharsets.UTF_8);
   }
 
   private static int sliceOf(String name) {

@@ -136,9 +136,13 @@ final class ProjectionRules {
         Keys.endOf(ProjectionKeys.HEADERS),
         (key, value) -> names.add(Keys.idOf(key)));
     return names.stream()
-        .map(it -> new ProjectionRules(it, store).state(Optional.empty()))
+        .map(it -> stateOf(it, store))
         .filter(state -> state.header().exists())
         .toList();
+  }
+
+  static ProjectionState stateOf(String name, StoreView store) {
+    return new ProjectionRules(name, store).state(Optional.empty());
   }
 
   private Optional<ViewState> view() {

@@ -52,7 +52,7 @@ public final class ViewService {
 
   private record Opened(long view, long lastBatch, Optional<GroupState> state) {}
 
-  private record Read(long view, Bytes from) {}
+  private record Read(long view, Bytes from, int maxBytes, boolean isCompared) {}
 
   /**
    * @param check empty without other replicas to compare with
@@ -78,7 +78,7 @@ public final class ViewService {
     this.opening =
         new TypedService<>(node, "raft-view-open/1", Open.class, Opened.class, this::onOpen);
     this.reading =
-        new TypedService<>(node, "raft-view-read/1", Read.class, Page.class, this::onRead);
+        new TypedService<>(node, "raft-view-read/2", Read.class, Page.class, this::onRead);
     this.renewal =
         new TypedService<>(node, "raft-view-renew/1", Long.class, Empty.class, this::onRenew);
     this.closing =
@@ -128,14 +128,25 @@ public final class ViewService {
      *     data
      */
     public Mutations nextPage() {
+      var page = page(nextKey, PinnedView.PAGE_BYTES, /* isCompared= */ true);
+      nextKey = page.nextKey();
+      hasEnded = page.puts().size() == 0;
+      if (hasEnded) {
+        close();
+      }
+      return page.puts();
+    }
+
+    /**
+     * Like {@link #nextPage}, from any key on. See {@link PinnedView#page}.
+     *
+     * @param isCompared whether all keys up to the page's end are compared with the other replicas
+     */
+    public Page page(Bytes from, int maxBytes, boolean isCompared) {
       try {
-        var page = reading.call(node, new Read(opened.view(), nextKey), TIMEOUT).join();
-        nextKey = page.nextKey();
-        hasEnded = page.puts().size() == 0;
-        if (hasEnded) {
-          close();
-        }
-        return page.puts();
+        return reading
+            .call(node, new Read(opened.view(), from, maxBytes, isCompared), TIMEOUT)
+            .join();
       } catch (CompletionException e) {
         var name = Placement.groupName(group);
         var holder = node.map(address -> "node " + address.hostPort()).orElse("this node");
@@ -187,8 +198,10 @@ public final class ViewService {
     var export = exports.use(request.view());
     return CompletableFuture.supplyAsync(
         () -> {
-          var page = export.view().page(request.from(), PinnedView.PAGE_BYTES);
-          export.check().ifPresent(check -> check.compareThrough(page.nextKey()));
+          var page = export.view().page(request.from(), request.maxBytes());
+          if (request.isCompared()) {
+            export.check().ifPresent(check -> check.compareThrough(page.nextKey()));
+          }
           return page;
         },
         blocking);

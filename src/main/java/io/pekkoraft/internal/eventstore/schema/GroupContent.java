@@ -1,0 +1,166 @@
+package io.pekkoraft.internal.eventstore.schema;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.pekkoraft.internal.eventstore.EventRecord;
+import io.pekkoraft.internal.eventstore.ProjectionRequests.RowChange;
+import io.pekkoraft.internal.eventstore.ProjectionState;
+import io.pekkoraft.internal.eventstore.SnapshotCriteria;
+import io.pekkoraft.internal.eventstore.SnapshotRecord;
+import io.pekkoraft.internal.eventstore.StateRecord;
+import io.pekkoraft.internal.eventstore.replica.StoreView;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Collection;
+import java.util.List;
+import java.util.Optional;
+import java.util.TreeSet;
+import java.util.function.BiConsumer;
+import java.util.function.BiPredicate;
+import java.util.function.Consumer;
+import java.util.function.LongConsumer;
+import java.util.function.ObjLongConsumer;
+
+/**
+ * Visits all that a group has, record by record and in the order of the slices. Like any reader, it
+ * leaves out the keys of unfinished changes and those that await their sweep, and it fails where
+ * data is missing.
+ */
+public record GroupContent(StoreView view) {
+  /** Gets the events of one id. */
+  public interface EventVisitor {
+    /**
+     * @param skipped the unused sequence numbers since the previous event or the deleted ones
+     */
+    void visit(EventRecord event, long offset, long skipped);
+  }
+
+  public long lastOffset() {
+    return WriterHandover.lastOffset(view);
+  }
+
+  public void heads(BiConsumer<String, Head> visitor) {
+    scan(Keys.HEADS, (key, value) -> visitor.accept(Keys.idOf(key), Head.decode(value)));
+  }
+
+  /**
+   * @param isWanted gets the offset and the tags, before a large payload is loaded
+   */
+  public void events(
+      String id, Head head, BiPredicate<Long, Collection<String>> isWanted, EventVisitor visitor) {
+    EventScan.Visitor ifWanted =
+        (stored, bytes) -> {
+          if (isWanted.test(stored.offset(), stored.event().tags())) {
+            var sinceDeleted = stored.event().sequenceNr() - 1 - head.deletedTo();
+            visitor.visit(
+                stored.load(view), stored.offset(), Math.min(stored.skipped(), sinceDeleted));
+          }
+          return true;
+        };
+    new EventScan(id, head, view).run(1, Long.MAX_VALUE, ifWanted);
+  }
+
+  /** Whether the last event of an id has at most this offset, and so all its events have. */
+  public boolean endsBy(String id, Head head, long offset) {
+    var last = view.get(new Keys(id).event(head.highest()));
+    return last.isPresent() && Events.Stored.decode(last.get()).offset() <= offset;
+  }
+
+  /** The newest first. */
+  public void snapshots(String id, Head head, Consumer<SnapshotRecord> visitor) {
+    var next = Snapshots.load(id, SnapshotCriteria.ALL, head, view);
+    while (next.isPresent()) {
+      visitor.accept(next.get());
+      next = Snapshots.load(id, SnapshotCriteria.upTo(next.get().sequenceNr() - 1), head, view);
+    }
+  }
+
+  /** Visits the durable state or its tombstone, with its offset. */
+  public void state(String id, Head head, ObjLongConsumer<StateRecord> visitor) {
+    States.read(id, head, view).ifPresent(it -> visitor.accept(it.load(view), it.offset()));
+  }
+
+  /** Visits the slice and the topic of each mark, also of those that a sweep has yet to write. */
+  public void deletionMarks(BiConsumer<Integer, Integer> visitor) {
+    var due = new TreeSet<byte[]>(Arrays::compareUnsigned);
+    scan(Keys.SWEEP_MARKS, (key, value) -> due.addAll(marksOfUnswept(Keys.idOf(key))));
+    Consumer<byte[]> visit =
+        key ->
+            visitor.accept(
+                Keys.sliceOf(key), ByteBuffer.wrap(key).getInt(key.length - Integer.BYTES));
+    scan(
+        Keys.DELETION_MARKS,
+        (key, value) -> {
+          due.add(key);
+          due.headSet(key, true).forEach(visit);
+          due.headSet(key, true).clear();
+        });
+    due.forEach(visit);
+  }
+
+  private List<byte[]> marksOfUnswept(String id) {
+    var keys = new Keys(id);
+    var head = Head.read(view, id);
+    var marks = new DeletionMarks(id);
+    view.scan(
+        Keys.after(keys.event(head.sweptTo())),
+        Keys.after(keys.event(head.deletedTo())),
+        (key, value) -> {
+          marks.add(Events.Stored.decode(value).event());
+          return true;
+        });
+    return marks.keys();
+  }
+
+  public void refusedOffsets(LongConsumer visitor) {
+    scan(Keys.REFUSED_OFFSETS, (key, value) -> visitor.accept(Keys.numberOf(key)));
+  }
+
+  /** Includes those that were paused or given an offset before their start, and lack a header. */
+  public List<ProjectionState> projections() {
+    var headers = new TreeSet<byte[]>(Arrays::compareUnsigned);
+    scan(ProjectionKeys.HEADERS, (key, value) -> headers.add(key));
+    var name = projectionFrom(ProjectionKeys.CONTENT);
+    while (name.isPresent()) {
+      headers.add(ProjectionKeys.header(name.get()));
+      name = projectionFrom(new ProjectionKeys(name.get(), Integer.MAX_VALUE).prefix);
+    }
+    return headers.stream()
+        .map(header -> ProjectionRules.stateOf(Keys.idOf(header), view))
+        .filter(
+            it ->
+                it.header().exists()
+                    || it.header().pause().isPaused()
+                    || !it.instances().isEmpty()
+                    || !it.offsets().isEmpty())
+        .toList();
+  }
+
+  private Optional<String> projectionFrom(byte[] from) {
+    var first = new ArrayList<byte[]>();
+    view.scan(from, Keys.endOf(ProjectionKeys.CONTENT), (key, value) -> !first.add(key));
+    return first.stream().findFirst().map(ProjectionKeys::nameOf);
+  }
+
+  public void rows(ProjectionState projection, Consumer<RowChange> visitor) {
+    var keys = new ProjectionKeys(projection.name(), projection.header().generation());
+    scan(
+        keys.row(""),
+        (key, value) -> {
+          var row = Rows.Stored.decode(value);
+          var rowKey = new String(keys.positionOf(key), UTF_8);
+          visitor.accept(new RowChange(rowKey, Optional.of(row.value()), row.indexKeys()));
+        });
+  }
+
+  private void scan(byte[] prefix, BiConsumer<byte[], byte[]> visitor) {
+    view.scan(
+        prefix,
+        Keys.endOf(prefix),
+        (key, value) -> {
+          visitor.accept(key, value);
+          return true;
+        });
+  }
+}
