@@ -159,6 +159,31 @@ class JdbcMigrationTest {
   }
 
   @Test
+  @DisplayName("after a killed and resumed copy, random histories recover as under the plugin")
+  void randomHistories() throws Exception {
+    var jdbc = ActorSystem.create(Behaviors.empty(), "jdbc", ConfigFactory.load(jdbcPlugins));
+    try (var systems = new PersistenceSystems(directory, 3)) {
+      var histories =
+          new RandomHistories(jdbc, "jdbc-read-journal", Long.getLong("migration.seed", 1));
+      histories.write(150);
+      RandomHistories.killDuringCopy(command("from-jdbc"));
+      assertThat(guardedNodes()).isOne();
+
+      var resumed = migrate("from-jdbc", "--live").exits(0);
+      assertThat(resumed.out()).contains("Persistence ids: 145,");
+      assertThat(resumed.err()).contains("changed persistence ids").doesNotContain("ids: 145.");
+      histories.write(50);
+      migrate("from-jdbc").exits(0);
+
+      var raft = systems.start("data", "");
+      histories.assertSameRecovery(raft);
+      histories.assertSameTags(raft, /* keepsOffsets= */ true);
+    } finally {
+      PersistenceSystems.stop(jdbc);
+    }
+  }
+
+  @Test
   @DisplayName("a missing table, and a configuration that may not be the intended one, are refused")
   void refusals() throws Exception {
     assertThat(migrate("from-jdbc", "--table=snapshot=other").exits(1).err())
@@ -345,6 +370,10 @@ class JdbcMigrationTest {
   }
 
   private Shell.Outcome migrate(String direction, String... options) throws Exception {
+    return Shell.run(command(direction, options));
+  }
+
+  private String[] command(String direction, String... options) throws IOException {
     var command =
         new ArrayList<>(
             List.of(
@@ -357,7 +386,7 @@ class JdbcMigrationTest {
     if (nodes.size() == 1) {
       command.add("--no-cluster");
     }
-    return Shell.run(command.toArray(String[]::new));
+    return command.toArray(String[]::new);
   }
 
   private static Consumer<ScriptedActor> writing(String... events) {

@@ -1,0 +1,187 @@
+package io.pekkoraft.tool.migration;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.pekkoraft.PersistenceSystems;
+import io.pekkoraft.internal.common.util.Bytes;
+import io.pekkoraft.internal.common.util.Namespace;
+import io.pekkoraft.internal.eventstore.EventRecord;
+import io.pekkoraft.internal.eventstore.Offsets;
+import io.pekkoraft.internal.eventstore.Payload;
+import io.pekkoraft.internal.eventstore.SizeLimit;
+import io.pekkoraft.internal.eventstore.SnapshotRecord;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Random;
+import java.util.Set;
+import java.util.UUID;
+import java.util.function.Consumer;
+import java.util.stream.IntStream;
+import java.util.stream.LongStream;
+import org.apache.pekko.actor.typed.ActorSystem;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestInstance;
+import org.junit.jupiter.api.io.TempDir;
+
+/** What the pipeline does for each {@link RowSource}. Each case has its own namespace. */
+@TestInstance(TestInstance.Lifecycle.PER_CLASS)
+class RowSourceTest implements RowSource, Passes.Progress {
+  private final List<Row> rows = new ArrayList<>();
+  private final List<String> report = new ArrayList<>();
+  private final Map<String, Long> idsByPass = new HashMap<>();
+  private PersistenceSystems systems;
+  private ActorSystem<Void> system;
+  private RaftStorage journal;
+
+  @Override
+  public String identity() {
+    return "a list";
+  }
+
+  @Override
+  public void read(Scan scan, Consumer<Row> consumer) {
+    Collections.shuffle(rows, new Random(1));
+    rows.forEach(consumer);
+  }
+
+  @Override
+  public void begin(String pass, long ids) {
+    idsByPass.put(pass, ids);
+  }
+
+  @Override
+  public void advance() {}
+
+  @BeforeAll
+  void start(@TempDir Path directory) {
+    systems = new PersistenceSystems(directory);
+    system = systems.start("data", "");
+  }
+
+  @AfterAll
+  void stop() {
+    systems.close();
+  }
+
+  @BeforeEach
+  void emptyBothSides() {
+    rows.clear();
+    report.clear();
+    journal = new RaftStorage(system, Namespace.named(UUID.randomUUID().toString()));
+  }
+
+  private Import plan(boolean isLenient) {
+    var rules = new RowRules(new Findings(report::add), isLenient, isLenient);
+    return Import.plan(this, journal, rules, new Passes(this));
+  }
+
+  private Totals finish(boolean isLenient) {
+    try (var run = plan(isLenient)) {
+      return run.finish();
+    }
+  }
+
+  private static Payload payload(int bytes) {
+    return new Payload(-7, "m", Bytes.wrap(new byte[bytes]));
+  }
+
+  private Item add(String id, Item item, long offset) {
+    rows.add(new Row(id, item, offset));
+    return item;
+  }
+
+  private Item event(String id, long number, long offset) {
+    var event =
+        new EventRecord(number, 5, "w", payload(600), "v1", Optional.of(payload(1)), Set.of("t"));
+    return add(id, new Item.Event(event), offset);
+  }
+
+  private Item snapshot(String id, long number, int bytes) {
+    return add(id, new Item.Snapshot(new SnapshotRecord(number, 5, payload(bytes))), 0);
+  }
+
+  @Test
+  @DisplayName("rows in any order are copied, and a second run writes only what has changed")
+  void repeatedCopy() {
+    var expected = new ArrayList<>(List.of(add("long", new Item.Deletion(9), 9)));
+    LongStream.range(10, 1000).forEach(number -> expected.add(event("long", number, number)));
+    add("long", new Item.Deletion(1000), 1000);
+    expected.add(event("long", 1001, 1001));
+    var state = add("same", new Item.State(7, 5, payload(1), "t"), 10);
+    event("edited", 1, 1);
+    event("removed", 1, 2);
+    finish(false);
+
+    rows.removeIf(row -> row.offset() <= 2);
+    event("edited", 1, 2);
+    expected.add(event("long", 1002, 1002));
+    expected.add(snapshot("long", 0, 1));
+
+    assertThat(finish(false)).isEqualTo(new Totals(3, 993, 1, 1));
+    assertThat(idsByPass).containsEntry("removing changed ids", 2L).containsEntry("copying", 2L);
+    assertThat(journal.read("long").toList()).isEqualTo(expected);
+    assertThat(journal.read("same")).containsExactly(state);
+    assertThat(journal.read("removed")).isEmpty();
+    assertThat(journal.workDirectory().resolve("run")).as("the payloads").doesNotExist();
+  }
+
+  @Test
+  @DisplayName("a source that changes during the final copy leaves it unfinished")
+  void movingSource() {
+    event("a", 1, 1);
+    try (var run = plan(false)) {
+      snapshot("a", 1, 1);
+      assertThatThrownBy(run::finish).hasMessageContaining(Passes.MOVED);
+    }
+    assertThat(journal.mark()).isPresent();
+  }
+
+  @Test
+  @DisplayName("the check names the first cases of each obstacle, reports all, and writes nothing")
+  void obstacles() {
+    event("twice", 1, 1);
+    event("twice", 1, 2);
+    event("cut", 1, 3);
+    add("cut", new Item.Deletion(2), 4);
+    event("zero", 0, 5);
+    event("far", 1, Offsets.IMPORT_LIMIT);
+    IntStream.range(0, 100).forEach(i -> event("colliding" + i, 1, 3));
+
+    assertThatThrownBy(() -> plan(true))
+        .hasMessageContainingAll(
+            "Event 1 of twice",
+            "Event 2 of cut",
+            "Event 0 of zero",
+            "Event 1 of far",
+            "and 80 more");
+    assertThat(report).filteredOn(line -> line.contains("has the offset 3")).hasSize(100);
+    assertThat(journal.isEmpty()).isTrue();
+  }
+
+  @Test
+  @DisplayName("unordered offsets and a large outdated snapshot wait for the operator's decision")
+  void decisions() {
+    event("a", 1, 2);
+    event("a", 2, 1);
+    snapshot("a", 1, SizeLimit.SNAPSHOT.bytes());
+    snapshot("a", 2, 1);
+    assertThatThrownBy(() -> plan(false))
+        .hasMessageContainingAll("--accept-unordered-offsets", "--skip-outdated-snapshots");
+    report.clear();
+
+    assertThat(finish(true)).isEqualTo(new Totals(1, 2, 1, 0));
+    assertThat(report)
+        .map(line -> line.split("\t")[0])
+        .containsExactly("Event 2 of a", "Snapshot 1 of a");
+  }
+}
