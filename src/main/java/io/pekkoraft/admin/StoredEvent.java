@@ -3,14 +3,13 @@ package io.pekkoraft.admin;
 import java.time.Instant;
 import java.util.Set;
 import org.apache.pekko.annotation.DoNotInherit;
-import org.apache.pekko.util.ByteString;
 
-/**
- * An event as the event store holds it. {@code StoredEntities.deserialize} returns the event
- * object.
- */
+/** An event as the event store holds it. */
 @DoNotInherit
-public interface StoredEvent {
+public interface StoredEvent extends StoredPayload {
+  /** The persistence id of its entity, without the namespace. */
+  String persistenceId();
+
   /** The number of the event within its entity, from 1. */
   long sequenceNr();
 
@@ -20,17 +19,8 @@ public interface StoredEvent {
   /** The time of the write in whole milliseconds, by the clock of the leader's node. */
   Instant timestamp();
 
-  /** The identifier of the Pekko serializer that has written {@link #bytes}. */
-  int serializerId();
-
-  /** The manifest of that serializer, often a class name. */
-  String manifest();
-
   /** The manifest of the event adapter; empty if there is none. */
   String adapterManifest();
-
-  /** The output of the serializer. */
-  ByteString bytes();
 
   /** The tags by which {@code eventsByTag} finds the event. */
   Set<String> tags();

@@ -172,14 +172,14 @@ record Checks(Nodes nodes, Model model) {
       var expected =
           model.histories(type).stream()
               .filter(History::exists)
-              .map(history -> history.entity().name());
+              .map(history -> history.entity().persistenceId());
       var found =
           nodes.ask(
               node ->
                   await(
                       RaftStore.get(node)
-                          .storedEntities(type.name())
-                          .ids(Optional.empty(), StoredEntities.MAX_PAGE_SIZE)));
+                          .storedEntities()
+                          .ids(type.name() + "|", Optional.empty(), StoredEntities.MAX_PAGE_SIZE)));
       assertThat(found)
           .as("the ids of %s", type)
           .containsExactlyInAnyOrderElementsOf(expected.toList());

@@ -156,8 +156,8 @@ sealed interface Step {
                 node ->
                     await(
                         RaftStore.get(node)
-                            .storedEntities(type.name())
-                            .delete(history.entity().name())));
+                            .storedEntities()
+                            .delete(history.entity().persistenceId())));
         history.deleted(Interval.since(begin));
       }
     }

@@ -295,14 +295,12 @@ public sealed interface EventRequest<R> {
       implements EventRequest<List<IdSummary>> {}
 
   /**
-   * Lists the entity types that have entities, sorted by name.
+   * Lists the application's named namespaces that have a persistence id, even a deleted one.
    *
    * @param slice the first slice
    * @param lastSlice the last slice, in the same group
    */
-  record ListTypes(int slice, int lastSlice) implements EventRequest<List<String>> {
-    public static final int MAX_TYPES = 1000;
-  }
+  record ListNamespaces(int slice, int lastSlice) implements EventRequest<List<String>> {}
 
   /**
    * Finds the offsets of a group that were assigned at or after a time. Times are microseconds

@@ -4,13 +4,13 @@ import io.pekkoraft.admin.backup.BackupException;
 import io.pekkoraft.internal.admin.api.ArchiveApi.EntityRequest;
 import io.pekkoraft.internal.admin.api.ArchiveApi.RangesRequest;
 import io.pekkoraft.internal.admin.api.ArchiveApi.Reply;
-import io.pekkoraft.internal.admin.api.EntityApi.EventsPage;
+import io.pekkoraft.internal.admin.api.EntityApi;
+import io.pekkoraft.internal.admin.api.EntityApi.ItemsPage;
 import io.pekkoraft.internal.admin.archive.ArchiveNode;
 import io.pekkoraft.internal.admin.archive.ArchiveReads;
-import io.pekkoraft.internal.common.util.PersistenceIds;
 import io.pekkoraft.internal.eventstore.EventPage;
 import io.pekkoraft.internal.eventstore.SequenceConflict;
-import io.pekkoraft.internal.eventstore.client.StoredEventValue;
+import io.pekkoraft.internal.eventstore.client.StoredValues;
 import io.pekkoraft.store.javadsl.RaftStore;
 import java.util.Map;
 import java.util.Optional;
@@ -26,15 +26,13 @@ import org.apache.pekko.http.javadsl.server.Route;
  * The routes of this node's archive. They need the admin token, if one is set.
  *
  * <pre>
- *   POST /raft/archive/ranges     {"verify"?}                          what can be restored
- *   POST /raft/archive/events     {"type", "entity", "time", "from"?}  a page of events as of a time
- *   POST /raft/archive/undelete   {"type", "entity", "time"}           409 if the entity exists
- *   POST /raft/archive/claim                                           409 if it needs no consent
+ *   POST /raft/archive/ranges     {"verify"?}                            what can be restored
+ *   POST /raft/archive/events     {"namespace"?, "id", "time", "from"?}  a page of events as of a time
+ *   POST /raft/archive/undelete   {"namespace"?, "id", "time"}           409 if the entity exists
+ *   POST /raft/archive/claim                                             409 if it needs no consent
  * </pre>
  */
 final class ArchiveRoute extends AdminDirectives {
-  private static final int PAGE_SIZE = 1000;
-
   private final ArchiveNode node;
   private final RaftStore store;
 
@@ -75,16 +73,12 @@ final class ArchiveRoute extends AdminDirectives {
         reads().entity(idOf(request), request.time()),
         "page",
         copy -> {
-          var entities = store.storedEntities(request.type());
-          var page = copy.events(request.from().orElse(1L), PAGE_SIZE);
-          var views =
-              StoredEventValue.allOf(page).stream()
-                  .map(event -> EntitiesRoute.view(event, entities))
-                  .toList();
+          var entities = store.storedEntities().inNamespace(request.namespace().orElse(""));
+          var page = copy.events(request.from().orElse(1L), EntityApi.PAGE_SIZE);
           return CompletableFuture.completedStage(
-              new EventsPage(
-                  entities.groupOf(request.entity()),
-                  views,
+              new ItemsPage(
+                  entities.groupOf(request.id()),
+                  StoredItems.of(StoredValues.events(request.id(), page), entities),
                   Optional.of(page).filter(EventPage::hasMore).map(EventPage::nextSequenceNr)));
         });
   }
@@ -97,7 +91,7 @@ final class ArchiveRoute extends AdminDirectives {
   }
 
   private static String idOf(EntityRequest request) {
-    return PersistenceIds.of(request.type(), request.entity());
+    return EntitiesRoute.namespaceOf(request.namespace()).qualify(request.id());
   }
 
   /**

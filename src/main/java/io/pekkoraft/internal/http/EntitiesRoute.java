@@ -1,27 +1,28 @@
 package io.pekkoraft.internal.http;
 
-import com.fasterxml.jackson.databind.JsonNode;
+import static io.pekkoraft.internal.admin.api.EntityApi.PAGE_SIZE;
+
 import io.pekkoraft.admin.StoredEvent;
 import io.pekkoraft.internal.admin.api.EntityApi.DeleteRequest;
 import io.pekkoraft.internal.admin.api.EntityApi.DeletedEntity;
-import io.pekkoraft.internal.admin.api.EntityApi.EventView;
-import io.pekkoraft.internal.admin.api.EntityApi.EventsPage;
-import io.pekkoraft.internal.admin.api.EntityApi.EventsRequest;
+import io.pekkoraft.internal.admin.api.EntityApi.FindRequest;
+import io.pekkoraft.internal.admin.api.EntityApi.FoundPage;
 import io.pekkoraft.internal.admin.api.EntityApi.IdsPage;
 import io.pekkoraft.internal.admin.api.EntityApi.IdsRequest;
+import io.pekkoraft.internal.admin.api.EntityApi.ItemsPage;
+import io.pekkoraft.internal.admin.api.EntityApi.NamespaceNames;
+import io.pekkoraft.internal.admin.api.EntityApi.ReadRequest;
 import io.pekkoraft.internal.admin.api.EntityApi.RemovalPage;
 import io.pekkoraft.internal.admin.api.EntityApi.RemovalRequest;
-import io.pekkoraft.internal.admin.api.EntityApi.TypeNames;
-import io.pekkoraft.internal.common.util.ApplicationCode;
-import io.pekkoraft.internal.common.util.ApplicationCode.ApplicationFailure;
+import io.pekkoraft.internal.common.util.Namespace;
+import io.pekkoraft.store.javadsl.EventFilter;
 import io.pekkoraft.store.javadsl.RaftStore;
 import io.pekkoraft.store.javadsl.StoredEntities;
 import java.time.Duration;
-import java.util.Locale;
 import java.util.Optional;
-import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.function.Supplier;
 import org.apache.pekko.http.javadsl.model.StatusCodes;
 import org.apache.pekko.http.javadsl.server.PathMatchers;
 import org.apache.pekko.http.javadsl.server.Route;
@@ -29,19 +30,20 @@ import org.apache.pekko.http.javadsl.server.Route;
 /**
  * The routes with which an operator lists, reads and deletes {@linkplain StoredEntities stored
  * entities}. All but the first show the application's data, so they need the admin token, if one is
- * set.
+ * set. Each body may have a {@code "namespace"}.
  *
  * <pre>
- *   GET  /raft/entities/types                                                the names of the types
- *   POST /raft/entities/list          {"type", "after"?, "limit"?}           a page of ids
- *   POST /raft/entities/events        {"type", "entity", "from"?, "limit"?}  a page of events
- *   POST /raft/entities/delete        {"type", "entity"}                     404 if there is no such entity
+ *   GET  /raft/entities/namespaces
+ *   POST /raft/entities/list          {"prefix"?, "after"?, "limit"?}        a page of ids
+ *   POST /raft/entities/events        {"id", "from"?, "limit"?}              a page of events
+ *   POST /raft/entities/snapshots     {"id", "from"?}                        one snapshot, or none
+ *   POST /raft/entities/state         {"id"}                                 the state, or none
+ *   POST /raft/entities/find          {"tag"?, "since"?, "until"?, "after"?, "limit"?}
+ *   POST /raft/entities/delete        {"id"}                                 404 if there is no such entity
  *   POST /raft/entities/remove-type   {"type", "after"?, "minIdleSeconds"?}  409 if the type is in use
  * </pre>
  */
 final class EntitiesRoute extends AdminDirectives {
-  private static final int PAGE_SIZE = 1000;
-
   private final RaftStore store;
 
   EntitiesRoute(RaftStore store) {
@@ -53,11 +55,12 @@ final class EntitiesRoute extends AdminDirectives {
         PathMatchers.segment("raft").slash("entities"),
         () ->
             concat(
-                path(
-                    "types",
-                    () -> get(() -> answer(store.storedTypes().thenApply(TypeNames::new)))),
+                path("namespaces", () -> get(() -> answer(namespaces()))),
                 path("list", () -> adminRead(answer(IdsRequest.class, this::list))),
-                path("events", () -> adminRead(answer(EventsRequest.class, this::events))),
+                path("events", () -> adminRead(answer(ReadRequest.class, this::events))),
+                path("snapshots", () -> adminRead(answer(ReadRequest.class, this::snapshots))),
+                path("state", () -> adminRead(answer(ReadRequest.class, this::state))),
+                path("find", () -> adminRead(answer(FindRequest.class, this::find))),
                 path("delete", () -> adminPost(answer(DeleteRequest.class, this::deleteEntity))),
                 path(
                     "remove-type",
@@ -70,49 +73,90 @@ final class EntitiesRoute extends AdminDirectives {
     return size;
   }
 
+  private CompletionStage<NamespaceNames> namespaces() {
+    return store.storedEntities().namespaces().thenApply(NamespaceNames::new);
+  }
+
   private CompletionStage<IdsPage> list(IdsRequest request) {
+    var entities = entitiesOf(request.namespace());
     var limit = pageSize(request.limit());
-    return entitiesOf(request.type())
-        .ids(request.after(), limit)
+    return valid(() -> entities.ids(request.prefix().orElse(""), request.after(), limit))
         .thenApply(ids -> new IdsPage(ids, ids.stream().skip(limit - 1).findFirst()));
   }
 
-  private CompletionStage<EventsPage> events(EventsRequest request) {
-    var entities = entitiesOf(request.type());
-    var entity = notBlank("entity", request.entity());
+  private CompletionStage<ItemsPage> events(ReadRequest request) {
+    var entities = entitiesOf(request.namespace());
+    var id = request.id();
     long from = request.from().orElse(1L);
     require(from >= 0, "\"from\" must not be negative.");
     return entities
-        .events(entity, from, pageSize(request.limit()))
+        .events(id, from, pageSize(request.limit()))
         .thenCompose(
             events -> {
-              var views = events.stream().map(event -> view(event, entities)).toList();
+              var items = StoredItems.of(events, entities);
               // The size of a page does not show whether it is the last.
               var later =
                   events.isEmpty()
                       ? CompletableFuture.completedStage(events)
-                      : entities.events(entity, events.get(events.size() - 1).sequenceNr() + 1, 1);
+                      : entities.events(id, events.get(events.size() - 1).sequenceNr() + 1, 1);
               return later
                   .thenApply(found -> found.stream().map(StoredEvent::sequenceNr).findFirst())
-                  .thenApply(next -> new EventsPage(entities.groupOf(entity), views, next));
+                  .thenApply(next -> new ItemsPage(entities.groupOf(id), items, next));
             });
   }
 
+  private CompletionStage<ItemsPage> snapshots(ReadRequest request) {
+    var entities = entitiesOf(request.namespace());
+    var id = request.id();
+    return entities
+        .snapshot(id, request.from().orElse(Long.MAX_VALUE))
+        .thenApply(
+            found ->
+                new ItemsPage(
+                    entities.groupOf(id),
+                    found.stream().map(it -> StoredItems.of(id, it, entities)).toList(),
+                    found.map(it -> it.sequenceNr() - 1)));
+  }
+
+  private CompletionStage<ItemsPage> state(ReadRequest request) {
+    var entities = entitiesOf(request.namespace());
+    var id = request.id();
+    return entities
+        .state(id)
+        .thenApply(found -> found.stream().map(it -> StoredItems.of(id, it, entities)).toList())
+        .thenApply(items -> new ItemsPage(entities.groupOf(id), items, Optional.empty()));
+  }
+
+  private CompletionStage<FoundPage> find(FindRequest request) {
+    var entities = entitiesOf(request.namespace());
+    long after = valid(() -> Long.valueOf(request.after().orElse("0")));
+    return entities
+        .findEvents(valid(() -> filterOf(request)), after, pageSize(request.limit()))
+        .thenApply(
+            page ->
+                new FoundPage(
+                    StoredItems.of(page.events(), entities),
+                    page.next().stream().mapToObj(Long::toString).findAny()));
+  }
+
+  private static EventFilter filterOf(FindRequest request) {
+    var filter = EventFilter.all();
+    filter = request.tag().map(filter::withTag).orElse(filter);
+    filter = request.since().map(filter::since).orElse(filter);
+    return request.until().map(filter::until).orElse(filter);
+  }
+
   private CompletionStage<DeletedEntity> deleteEntity(DeleteRequest request) {
-    return entitiesOf(request.type())
-        .delete(notBlank("entity", request.entity()))
+    return entitiesOf(request.namespace())
+        .delete(request.id())
         .thenApply(
             existed -> {
               if (!existed) {
                 throw new ProblemException(
                     StatusCodes.NOT_FOUND,
-                    String.format(
-                        Locale.ROOT,
-                        "There is no entity %s of type %s. Check its type and id.",
-                        request.entity(),
-                        request.type()));
+                    "There is no entity " + request.id() + ". Check its id and namespace.");
               }
-              return new DeletedEntity(request.entity());
+              return new DeletedEntity(request.id());
             });
   }
 
@@ -120,54 +164,35 @@ final class EntitiesRoute extends AdminDirectives {
     var minIdle =
         request.minIdleSeconds().map(Duration::ofSeconds).orElse(StoredEntities.DEFAULT_MIN_IDLE);
     require(!minIdle.isNegative(), "\"minIdleSeconds\" must not be negative.");
-    var removal = entitiesOf(request.type()).removeSome(request.after(), minIdle);
+    var removal =
+        valid(
+            () ->
+                entitiesOf(request.namespace())
+                    .removeSome(request.type(), request.after(), minIdle));
     return failingWith(StatusCodes.CONFLICT, IllegalStateException.class, removal)
         .thenApply(step -> new RemovalPage(step.removed(), step.last()));
   }
 
-  private StoredEntities entitiesOf(String type) {
+  private StoredEntities entitiesOf(Optional<String> namespace) {
+    return store.storedEntities().inNamespace(namespaceOf(namespace).name());
+  }
+
+  static Namespace namespaceOf(Optional<String> name) {
+    return valid(() -> Namespace.named(name.orElse("")));
+  }
+
+  /** Answers an illegal argument of a call with status 400. */
+  static <T> T valid(Supplier<T> call) {
     try {
-      return store.storedEntities(notBlank("type", type));
+      return call.get();
     } catch (IllegalArgumentException e) {
       throw ProblemException.badRequest(e.getMessage());
     }
-  }
-
-  private static String notBlank(String field, String value) {
-    require(!value.isBlank(), "\"" + field + "\" must not be blank.");
-    return value;
   }
 
   private static void require(boolean isValid, String rule) {
     if (!isValid) {
       throw ProblemException.badRequest(rule);
     }
-  }
-
-  static EventView view(StoredEvent event, StoredEntities entities) {
-    var tree = Optional.<JsonNode>empty();
-    var text = Optional.<String>empty();
-    var unreadable = Optional.<String>empty();
-    try {
-      tree = ApplicationCode.call(() -> entities.json(event));
-      if (tree.isEmpty()) {
-        text = Optional.of(ApplicationCode.call(() -> "" + entities.deserialize(event)));
-      }
-    } catch (ApplicationFailure e) {
-      unreadable = Optional.of(e.getMessage());
-    }
-    var bytes = event.bytes().toArray();
-    return new EventView(
-        event.sequenceNr(),
-        Optional.of(Long.toString(event.offset())),
-        event.timestamp(),
-        event.serializerId(),
-        event.manifest(),
-        event.adapterManifest(),
-        bytes,
-        new TreeSet<>(event.tags()),
-        tree,
-        text,
-        unreadable);
   }
 }

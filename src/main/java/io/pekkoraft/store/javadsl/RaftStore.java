@@ -5,15 +5,12 @@ import static java.util.Objects.requireNonNull;
 import io.pekkoraft.admin.ClusterStatus;
 import io.pekkoraft.internal.admin.status.ClusterMonitor;
 import io.pekkoraft.internal.common.util.ExtensionKey;
-import io.pekkoraft.internal.common.util.PrintableText;
+import io.pekkoraft.internal.common.util.Namespace;
 import io.pekkoraft.internal.common.util.RaftDispatchers;
-import io.pekkoraft.internal.eventstore.ProjectionRequests;
-import io.pekkoraft.internal.eventstore.client.IdListing;
 import io.pekkoraft.internal.node.Node;
 import io.pekkoraft.internal.placement.Placement;
 import io.pekkoraft.javadsl.RaftGroup;
 import java.util.List;
-import java.util.SortedSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import org.apache.pekko.Done;
@@ -31,7 +28,7 @@ import org.apache.pekko.actor.typed.ExtensionId;
  * store.status().thenAccept(status -> log.info(status.summary()));
  * store.placement().drain("node-3");
  * store.backups().create(Path.of("/backups/monday"));
- * store.storedEntities("Customer").delete("c-17").thenCompose(existed -> store.erase());
+ * store.storedEntities().delete("customer-17").thenCompose(existed -> store.erase());
  * }</pre>
  *
  * <p>With {@code include "pekko-raft-persistence"}, the store starts with the actor system.
@@ -119,39 +116,11 @@ public final class RaftStore implements Extension {
   }
 
   /**
-   * Lists, reads and deletes the stored entities of a type, which need not run on any node.
-   *
-   * @param typeName the name of an {@code EntityTypeKey}, which is the part of a persistence id
-   *     before the {@code |}
-   * @throws IllegalArgumentException if the name is empty, contains {@code |}, or is reserved for
-   *     projections
+   * Lists, reads and deletes stored entities by their persistence ids. The result covers the
+   * default namespace; {@link StoredEntities#inNamespace} selects another.
    */
-  public StoredEntities storedEntities(String typeName) {
-    if (typeName.isEmpty() || typeName.contains("|")) {
-      throw new IllegalArgumentException(
-          "The name of an entity type must not be empty or contain '|', but was \""
-              + PrintableText.line(typeName)
-              + "\".");
-    }
-    if (ProjectionRequests.nameOf(typeName).isPresent()) {
-      throw new IllegalArgumentException(
-          PrintableText.line(typeName) + " is a projection, not an entity type.");
-    }
-    var node = Node.get(system);
-    return new StoredEntities(system, node.client(), node.removalGuard(), typeName);
-  }
-
-  /**
-   * The names of the types that have {@linkplain #storedEntities stored entities}, about 1000 at
-   * most. A type may stay in the list after more than a million of its entities were deleted.
-   *
-   * @return fails with a {@link io.pekkoraft.RaftException} if a group does not answer within
-   *     {@code pekko-raft.client.timeout}
-   */
-  public CompletionStage<SortedSet<String>> storedTypes() {
-    var timeout = system.settings().config().getDuration("pekko-raft.client.timeout");
-    return IdListing.types(Node.get(system).client(), timeout)
-        .whenCompleteAsync((types, failure) -> {}, RaftDispatchers.clients(system));
+  public StoredEntities storedEntities() {
+    return new StoredEntities(system, Namespace.DEFAULT);
   }
 
   /**

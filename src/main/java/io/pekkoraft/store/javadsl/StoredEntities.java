@@ -4,28 +4,37 @@ import com.fasterxml.jackson.databind.JsonNode;
 import io.pekkoraft.RaftException;
 import io.pekkoraft.RaftException.Overloaded;
 import io.pekkoraft.admin.StoredEvent;
-import io.pekkoraft.internal.common.util.Bytes;
+import io.pekkoraft.admin.StoredPayload;
+import io.pekkoraft.admin.StoredSnapshot;
+import io.pekkoraft.admin.StoredState;
 import io.pekkoraft.internal.common.util.Causes;
+import io.pekkoraft.internal.common.util.Namespace;
 import io.pekkoraft.internal.common.util.PersistenceIds;
 import io.pekkoraft.internal.common.util.RaftDispatchers;
 import io.pekkoraft.internal.common.util.Slices;
 import io.pekkoraft.internal.eventstore.EventRequest.DeleteEntity;
 import io.pekkoraft.internal.eventstore.EventRequest.Describe;
 import io.pekkoraft.internal.eventstore.EventRequest.IdRequest;
+import io.pekkoraft.internal.eventstore.EventRequest.LoadSnapshot;
+import io.pekkoraft.internal.eventstore.EventRequest.LoadState;
 import io.pekkoraft.internal.eventstore.EventRequest.Purge;
 import io.pekkoraft.internal.eventstore.EventRequest.Replay;
+import io.pekkoraft.internal.eventstore.Feed;
 import io.pekkoraft.internal.eventstore.IdSummary;
-import io.pekkoraft.internal.eventstore.Payload;
 import io.pekkoraft.internal.eventstore.SequenceConflict;
+import io.pekkoraft.internal.eventstore.SnapshotCriteria;
 import io.pekkoraft.internal.eventstore.client.EventClient;
 import io.pekkoraft.internal.eventstore.client.IdListing;
 import io.pekkoraft.internal.eventstore.client.PayloadCodec;
-import io.pekkoraft.internal.eventstore.client.StoredEventValue;
-import io.pekkoraft.internal.node.RemovalGuard;
+import io.pekkoraft.internal.eventstore.client.StoredValues;
+import io.pekkoraft.internal.node.Node;
 import io.pekkoraft.internal.placement.Placement;
+import io.pekkoraft.internal.plugin.PluginStore;
+import io.pekkoraft.internal.plugin.query.EventSearch;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
@@ -35,14 +44,15 @@ import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.annotation.DoNotInherit;
 
 /**
- * Lists, reads and deletes the stored entities of one type, from any node. No handler runs, so the
- * type need not be started, and its classes need not exist. It covers persistent actors on the
- * replicated journal whose persistence ids have the form {@code Type|id}.
+ * Lists, reads and deletes the stored entities of one namespace, from any node. An entity is all
+ * that is stored under one persistence id, of any form: events, snapshots and a durable state. No
+ * handler runs, so the entity need not be started, and its classes need not exist.
  *
  * <pre>{@code
- * var customers = RaftStore.get(system).storedEntities("Customer");
- * customers.events("c-17", 1, 100)
- *     .thenAccept(page -> page.forEach(event -> log.info("{}", customers.deserialize(event))));
+ * var stored = RaftStore.get(system).storedEntities();
+ * stored.ids("Customer|", Optional.empty(), 100).thenAccept(ids -> log.info("{}", ids));
+ * stored.events("Customer|c-17", 1, 100)
+ *     .thenAccept(page -> page.forEach(event -> log.info("{}", stored.deserialize(event))));
  * }</pre>
  *
  * <p>Thread-safe; callbacks may block. A stage fails with a {@link RaftException} if a group does
@@ -58,38 +68,57 @@ public final class StoredEntities {
   private static final int REMOVALS_PER_STEP = 500;
   private static final int DELETE_ATTEMPTS = 10;
 
-  private final String type;
-  private final String prefix;
+  private final ActorSystem<?> system;
+  private final Namespace namespace;
   private final EventClient client;
-  private final RemovalGuard removalGuard;
   private final Duration timeout;
   private final Executor callbacks;
   private final PayloadCodec codec;
 
-  StoredEntities(
-      ActorSystem<?> system, EventClient client, RemovalGuard removalGuard, String type) {
-    this.type = type;
-    this.prefix = PersistenceIds.of(type, "");
-    this.client = client;
-    this.removalGuard = removalGuard;
+  StoredEntities(ActorSystem<?> system, Namespace namespace) {
+    this.system = system;
+    this.namespace = namespace;
+    this.client = Node.get(system).client();
     this.timeout = system.settings().config().getDuration("pekko-raft.client.timeout");
     this.callbacks = RaftDispatchers.clients(system);
     this.codec = new PayloadCodec(system);
   }
 
   /**
-   * A page of the ids of the entities that have stored something and are not deleted. The order is
+   * The same operations on another namespace.
+   *
+   * @param name the setting {@code namespace} of a plugin's section; empty for the default
+   *     namespace
+   * @throws IllegalArgumentException if no namespace can have this name
+   */
+  public StoredEntities inNamespace(String name) {
+    return new StoredEntities(system, Namespace.named(name));
+  }
+
+  /**
+   * The sorted names of all namespaces in the store, apart from the default one. A namespace stays
+   * in the list while the store keeps the sequence number of one of its deleted entities.
+   */
+  public CompletionStage<List<String>> namespaces() {
+    return forCaller(IdListing.namespaces(client, timeout));
+  }
+
+  /**
+   * A page of the persistence ids that have stored something and are not deleted. The order is
    * stable, but not alphabetical. The pages hold each entity that exists throughout exactly once.
    *
+   * @param prefix with which the ids begin, such as {@code "Customer|"} for an entity type; empty
+   *     for all ids
    * @param after the last id of the previous page; empty for the first page
    * @param limit from 1 to {@link #MAX_PAGE_SIZE}. A page with fewer ids is the last
-   * @throws IllegalArgumentException if {@code limit} is out of range
+   * @throws IllegalArgumentException if {@code limit} is out of range, or {@code after} lacks the
+   *     prefix
    */
-  public CompletionStage<List<String>> ids(Optional<String> after, int limit) {
+  public CompletionStage<List<String>> ids(String prefix, Optional<String> after, int limit) {
     requirePageSize(limit);
     return forCaller(
-        list(IdSummary::exists, after, limit)
-            .thenApply(page -> page.stream().map(this::entityId).toList()));
+        list(prefix, IdSummary::exists, after, limit)
+            .thenApply(page -> page.stream().map(this::localId).toList()));
   }
 
   /**
@@ -101,29 +130,83 @@ public final class StoredEntities {
    * @throws IllegalArgumentException if {@code limit} is out of range
    */
   public CompletionStage<List<StoredEvent>> events(
-      String entityId, long fromSequenceNr, int limit) {
+      String persistenceId, long fromSequenceNr, int limit) {
     requirePageSize(limit);
     return forCaller(
-        ask(new Replay(prefix.concat(entityId), fromSequenceNr, Long.MAX_VALUE, limit))
-            .thenApply(StoredEventValue::allOf));
-  }
-
-  /** The event object, before event adapters. Throws the serializer's exception if it fails. */
-  public Object deserialize(StoredEvent event) {
-    return codec.decode(payloadOf(event));
+        ask(new Replay(namespace.qualify(persistenceId), fromSequenceNr, Long.MAX_VALUE, limit))
+            .thenApply(page -> StoredValues.events(persistenceId, page)));
   }
 
   /**
-   * The event as JSON, if one of Pekko's Jackson serializers has written it. Its class is needed
-   * only if the event is compressed; then this method throws like {@link #deserialize}.
+   * The newest snapshot of an entity up to a sequence number. Snapshots can be large, so they are
+   * read one at a time: to get all, repeat the call with the number of the result minus one.
+   *
+   * @param maxSequenceNr inclusive; {@code Long.MAX_VALUE} for the snapshot that a recovery loads
    */
-  public Optional<JsonNode> json(StoredEvent event) {
-    return codec.json(payloadOf(event));
+  public CompletionStage<Optional<StoredSnapshot>> snapshot(
+      String persistenceId, long maxSequenceNr) {
+    var criteria = SnapshotCriteria.upTo(maxSequenceNr);
+    return forCaller(
+        ask(new LoadSnapshot(namespace.qualify(persistenceId), criteria))
+            .thenApply(found -> found.map(StoredValues::snapshot)));
+  }
+
+  /** The durable state of an entity; empty if it has none, or has deleted it. */
+  public CompletionStage<Optional<StoredState>> state(String persistenceId) {
+    return forCaller(
+        ask(new LoadState(namespace.qualify(persistenceId)))
+            .thenApply(found -> found.flatMap(StoredValues::state)));
+  }
+
+  /** A page of {@link #findEvents}. */
+  @DoNotInherit
+  public interface FoundEvents {
+    /** The events, in the order of their offsets. There may be none, although a page follows. */
+    List<StoredEvent> events();
+
+    /** The {@code afterOffset} of the next page; empty if this is the last. */
+    OptionalLong next();
+  }
+
+  private record Found(List<StoredEvent> events, OptionalLong next) implements FoundEvents {}
+
+  /**
+   * A page of the events of a tag or a time range, across entities. A page also ends when it has
+   * about 1 MiB, or when 16 MiB were searched. Events that were put back from the archive have old
+   * timestamps and new offsets, so a range that ends before their return may lack them.
+   *
+   * @param afterOffset 0 for the first page
+   * @param limit from 1 to {@link #MAX_PAGE_SIZE}
+   * @throws IllegalArgumentException if {@code limit} is out of range
+   * @throws IllegalStateException if this node lacks the plugins of {@code pekko-raft-persistence},
+   *     whose queries and timeout the search uses
+   */
+  public CompletionStage<FoundEvents> findEvents(EventFilter filter, long afterOffset, int limit) {
+    requirePageSize(limit);
+    var kind = filter.tag.isPresent() ? Feed.Kind.EVENTS_BY_TAG : Feed.Kind.ALL_EVENTS;
+    var feed = new Feed(kind, namespace.qualify(filter.tag.orElse("")));
+    var search = new EventSearch(PluginStore.get(system), feed, filter.since, filter.until);
+    return search
+        .run(afterOffset, limit, system)
+        .thenApplyAsync(events -> new Found(events, search.next()), callbacks);
+  }
+
+  /** The stored object, before any adapter. Throws the serializer's exception if it fails. */
+  public Object deserialize(StoredPayload stored) {
+    return codec.decode(StoredValues.payloadOf(stored));
+  }
+
+  /**
+   * The payload as JSON, if one of Pekko's Jackson serializers has written it. Its class is not
+   * needed. Throws an unchecked exception if it is malformed, or exceeds 32 MiB uncompressed.
+   */
+  public Optional<JsonNode> json(StoredPayload stored) {
+    return codec.json(StoredValues.payloadOf(stored));
   }
 
   /** The name of the group that stores an entity, whether or not it exists. */
-  public String groupOf(String entityId) {
-    var slice = Slices.sliceOf(prefix.concat(entityId));
+  public String groupOf(String persistenceId) {
+    var slice = Slices.sliceOf(namespace.qualify(persistenceId));
     return Placement.groupName(client.layout().numberOfSlice(slice));
   }
 
@@ -135,8 +218,8 @@ public final class StoredEntities {
    *
    * @return whether the entity existed. Fails with {@link Overloaded} if it keeps changing
    */
-  public CompletionStage<Boolean> delete(String entityId) {
-    return forCaller(delete(prefix.concat(entityId), 1));
+  public CompletionStage<Boolean> delete(String persistenceId) {
+    return forCaller(delete(namespace.qualify(persistenceId), 1));
   }
 
   /**
@@ -162,9 +245,9 @@ public final class StoredEntities {
                                     : CompletableFuture.failedStage(failure)));
   }
 
-  /** Like {@link #removeAll(Duration)}, with {@link #DEFAULT_MIN_IDLE}. */
-  public CompletionStage<Long> removeAll() {
-    return removeAll(DEFAULT_MIN_IDLE);
+  /** Like {@link #removeAll(String, Duration)}, with {@link #DEFAULT_MIN_IDLE}. */
+  public CompletionStage<Long> removeAll(String type) {
+    return removeAll(type, DEFAULT_MIN_IDLE);
   }
 
   /**
@@ -179,16 +262,17 @@ public final class StoredEntities {
    *     type was written within {@code minIdle}
    * @throws IllegalArgumentException if {@code minIdle} is negative
    */
-  public CompletionStage<Long> removeAll(Duration minIdle) {
-    return removeFrom(Optional.empty(), minIdle, 0);
+  public CompletionStage<Long> removeAll(String type, Duration minIdle) {
+    return removeFrom(type, Optional.empty(), minIdle, 0);
   }
 
-  private CompletionStage<Long> removeFrom(Optional<String> after, Duration minIdle, long before) {
-    return removeSome(after, minIdle)
+  private CompletionStage<Long> removeFrom(
+      String type, Optional<String> after, Duration minIdle, long before) {
+    return removeSome(type, after, minIdle)
         .thenCompose(
             step ->
                 step.last().isPresent()
-                    ? removeFrom(step.last(), minIdle, before + step.removed())
+                    ? removeFrom(type, step.last(), minIdle, before + step.removed())
                     : CompletableFuture.completedStage(before));
   }
 
@@ -205,25 +289,32 @@ public final class StoredEntities {
   private record RemovalStepValue(long removed, Optional<String> last) implements RemovalStep {}
 
   /**
-   * One step of {@link #removeAll(Duration)}, for a caller that shows progress.
+   * One step of {@link #removeAll(String, Duration)}, for a caller that shows progress.
    *
    * @param after empty for the first step
    */
-  public CompletionStage<RemovalStep> removeSome(Optional<String> after, Duration minIdle) {
+  public CompletionStage<RemovalStep> removeSome(
+      String type, Optional<String> after, Duration minIdle) {
+    if (type.isEmpty() || type.contains("|")) {
+      throw new IllegalArgumentException("An entity type must not be empty or contain '|'.");
+    }
     if (minIdle.isNegative()) {
       throw new IllegalArgumentException("minIdle must not be negative, but was " + minIdle + ".");
     }
     return forCaller(
-        list(id -> true, after, REMOVALS_PER_STEP)
+        list(PersistenceIds.of(type, ""), id -> true, after, REMOVALS_PER_STEP)
             .thenCompose(
                 page ->
-                    removalGuard.requireRetired(type, minIdle, timeout).thenApply(retired -> page))
+                    Node.get(system)
+                        .removalGuard()
+                        .requireRetired(namespace.qualify(type), minIdle, timeout)
+                        .thenApply(retired -> page))
             .thenCompose(
                 page -> {
                   RemovalStep step =
                       new RemovalStepValue(
                           page.stream().filter(IdSummary::exists).count(),
-                          page.stream().reduce((first, second) -> second).map(this::entityId));
+                          page.stream().reduce((first, second) -> second).map(this::localId));
                   var purges =
                       page.stream().map(id -> purge(id.persistenceId()).toCompletableFuture());
                   return CompletableFuture.allOf(purges.toArray(CompletableFuture<?>[]::new))
@@ -239,8 +330,12 @@ public final class StoredEntities {
   }
 
   private CompletionStage<List<IdSummary>> list(
-      Predicate<IdSummary> filter, Optional<String> after, int limit) {
-    return new IdListing(client, timeout, prefix, filter).page(after.map(prefix::concat), limit);
+      String prefix, Predicate<IdSummary> filter, Optional<String> after, int limit) {
+    if (!after.orElse(prefix).startsWith(prefix)) {
+      throw new IllegalArgumentException("after must be an id that begins with the prefix.");
+    }
+    return IdListing.of(client, timeout, namespace, prefix, filter)
+        .page(after.map(namespace::qualify), limit);
   }
 
   private <R> CompletionStage<R> ask(IdRequest<R> request) {
@@ -251,12 +346,8 @@ public final class StoredEntities {
     return stage.whenCompleteAsync((result, failure) -> {}, callbacks);
   }
 
-  private String entityId(IdSummary id) {
-    return id.persistenceId().substring(prefix.length());
-  }
-
-  private static Payload payloadOf(StoredEvent event) {
-    return new Payload(event.serializerId(), event.manifest(), Bytes.wrap(event.bytes().toArray()));
+  private String localId(IdSummary id) {
+    return Namespace.local(id.persistenceId());
   }
 
   private static void requirePageSize(int limit) {

@@ -22,7 +22,6 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.ITypeConverter;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.Parameters;
 import picocli.CommandLine.TypeConversionException;
 
 /** The commands for the archive of a running node. */
@@ -147,10 +146,7 @@ final class ArchiveCommands {
         "Puts a deleted entity back from the archive, as it was at a time.",
         "Projections receive its events again, with new offsets and higher sequence numbers."
       })
-  static final class Undelete extends EntityCommands.TypeSubcommand {
-    @Parameters(index = "1", paramLabel = "ENTITY", description = "Id of the entity.")
-    private String entity;
-
+  static final class Undelete extends EntityCommands.OfEntity {
     @Option(
         names = "--time",
         paramLabel = "TIME",
@@ -164,7 +160,7 @@ final class ArchiveCommands {
     @Override
     public Integer call() {
       var result =
-          ask(ctl, progress, "undelete", new EntityRequest(type, entity, time, Optional.empty()))
+          ask(ctl, progress, "undelete", new EntityRequest(namespace, id, time, Optional.empty()))
               .undeleted()
               .orElseThrow();
       return ctl.show(
@@ -173,10 +169,8 @@ final class ArchiveCommands {
               ctl.println(
                   String.format(
                       Locale.ROOT,
-                      "Entity %s of type %s is back with %s%s%s. Its sequence numbers are higher by"
-                          + " %d.",
-                      entity,
-                      type,
+                      "Entity %s is back with %s%s%s. Its sequence numbers are higher by %d.",
+                      name(),
                       BackupCommand.count(result.events(), "event"),
                       result.snapshot() ? " and a snapshot" : "",
                       result.state() ? " and its state" : "",

@@ -69,7 +69,7 @@ final class BackupCommand {
         ClusterCommands.bytes(backup.bytes()));
   }
 
-  static String count(int number, String noun) {
+  static String count(long number, String noun) {
     return number + " " + noun + (number == 1 ? "" : "s");
   }
 

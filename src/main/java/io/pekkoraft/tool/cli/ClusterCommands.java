@@ -206,6 +206,7 @@ final class ClusterCommands {
     for (; value >= 1024 && unit < BYTE_UNITS.size() - 1; unit++) {
       value /= 1024;
     }
-    return String.format(Locale.ROOT, "%.1f %s", value, BYTE_UNITS.get(unit));
+    return String.format(
+        Locale.ROOT, unit == 0 ? "%.0f %s" : "%.1f %s", value, BYTE_UNITS.get(unit));
   }
 }

@@ -50,9 +50,11 @@ final class CtlCommand extends HttpCommand {
               ArchiveCommands.Undelete.class),
           new CommandGroup(
               "Read and delete stored data",
-              EntityCommands.Types.class,
+              EntityCommands.Namespaces.class,
               EntityCommands.Entities.class,
               EntityCommands.Events.class,
+              EntityCommands.Snapshots.class,
+              EntityCommands.State.class,
               EntityCommands.Delete.class,
               EntityCommands.RemoveType.class,
               EraseCommand.class),

@@ -1,24 +1,27 @@
 package io.pekkoraft.tool.cli;
 
-import com.fasterxml.jackson.annotation.JsonInclude;
 import io.pekkoraft.internal.admin.api.ArchiveApi;
+import io.pekkoraft.internal.admin.api.EntityApi;
 import io.pekkoraft.internal.admin.api.EntityApi.DeleteRequest;
 import io.pekkoraft.internal.admin.api.EntityApi.DeletedEntity;
-import io.pekkoraft.internal.admin.api.EntityApi.EventView;
-import io.pekkoraft.internal.admin.api.EntityApi.EventsPage;
-import io.pekkoraft.internal.admin.api.EntityApi.EventsRequest;
+import io.pekkoraft.internal.admin.api.EntityApi.FindRequest;
+import io.pekkoraft.internal.admin.api.EntityApi.FoundPage;
 import io.pekkoraft.internal.admin.api.EntityApi.IdsPage;
 import io.pekkoraft.internal.admin.api.EntityApi.IdsRequest;
+import io.pekkoraft.internal.admin.api.EntityApi.Item;
+import io.pekkoraft.internal.admin.api.EntityApi.ItemsPage;
+import io.pekkoraft.internal.admin.api.EntityApi.NamespaceNames;
+import io.pekkoraft.internal.admin.api.EntityApi.PayloadView;
+import io.pekkoraft.internal.admin.api.EntityApi.ReadRequest;
 import io.pekkoraft.internal.admin.api.EntityApi.RemovalPage;
 import io.pekkoraft.internal.admin.api.EntityApi.RemovalRequest;
-import io.pekkoraft.internal.admin.api.EntityApi.TypeNames;
 import java.time.Instant;
+import java.util.List;
 import java.util.Locale;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
-import java.util.function.Supplier;
 import java.util.stream.Stream;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -29,7 +32,7 @@ import picocli.CommandLine.Parameters;
 final class EntityCommands {
   private EntityCommands() {}
 
-  private static <T> T post(CtlCommand ctl, String action, Object request, Class<T> result) {
+  static <T> T post(CtlCommand ctl, String action, Object request, Class<T> result) {
     return ctl.endpoints().post("/raft/entities/" + action, request, result).value();
   }
 
@@ -41,96 +44,223 @@ final class EntityCommands {
         page -> next.apply(page).isPresent() ? fetch.apply(next.apply(page)) : null);
   }
 
-  private static Stream<String> ids(CtlCommand ctl, String type) {
-    Function<Optional<String>, IdsPage> fetch =
-        after -> post(ctl, "list", new IdsRequest(type, after, Optional.empty()), IdsPage.class);
-    return pages(fetch, IdsPage::next).flatMap(page -> page.entities().stream());
+  /** The simple name of the class, and the value. */
+  static String text(PayloadView payload) {
+    var size = ClusterCommands.bytes(payload.size());
+    return payload
+        .json()
+        .map(json -> payload.manifest().replaceFirst(".*[.$]", "") + " " + json)
+        .or(payload::text)
+        .orElseGet(
+            () ->
+                payload.manifest()
+                    + " ("
+                    + size
+                    + ") can't be shown: "
+                    + payload.unreadable().orElse(""));
   }
 
-  @Command(name = "types", description = "Lists the types that have stored entities.")
-  static final class Types extends CtlCommand.Subcommand {
-    @Option(
-        names = "--count",
-        description = "Counts the entities of each type, by listing all their ids.")
-    private boolean counts;
+  private static void printLine(CtlCommand ctl, Object item, String text) {
+    if (ctl.isJson()) {
+      ctl.printJson(item);
+    } else {
+      ctl.println(text);
+    }
+  }
 
+  @Command(name = "namespaces", description = "Lists the namespaces other than the default one.")
+  static final class Namespaces extends CtlCommand.Subcommand {
     @Override
     public Integer call() {
-      var table = counts ? new Table("TYPE", "ENTITIES") : new Table("TYPE");
-      @JsonInclude(JsonInclude.Include.NON_ABSENT)
-      record Row(String type, Optional<Long> entities) {}
-      for (var type :
-          ctl.endpoints().get("/raft/entities/types", TypeNames.class).value().types()) {
-        var row = new Row(type, counts ? Optional.of(ids(ctl, type).count()) : Optional.empty());
-        table.row(Stream.concat(Stream.of(type), row.entities().stream()).toArray());
-        if (ctl.isJson()) {
-          ctl.printJson(row);
-        }
-      }
-      if (!ctl.isJson()) {
-        table.print(ctl.out());
+      var names = ctl.endpoints().get("/raft/entities/namespaces", NamespaceNames.class).value();
+      names.namespaces().forEach(name -> printLine(ctl, name, name));
+      if (names.namespaces().isEmpty()) {
+        ctl.warn("The store has only the default namespace.");
       }
       return ExitCode.OK;
     }
   }
 
-  /** A subcommand that concerns one entity type. */
-  abstract static class TypeSubcommand extends CtlCommand.Subcommand {
-    @Parameters(index = "0", paramLabel = "TYPE", description = "Name of the entity type.")
-    String type;
+  /** A subcommand that concerns the entities of one namespace. */
+  abstract static class InNamespace extends CtlCommand.Subcommand {
+    static final String ID_HELP =
+        "Persistence id, such as 'Cart|17'. If it begins with a hyphen, put it last, after --.";
 
-    final void printLine(Object item, String text) {
-      if (ctl.isJson()) {
-        ctl.printJson(item);
-      } else {
-        ctl.println(text);
+    @Option(
+        names = {"-n", "--namespace"},
+        paramLabel = "NAME",
+        description = "One of `ctl namespaces`, instead of the default namespace.")
+    Optional<String> namespace = Optional.empty();
+
+    private long printed;
+
+    final Stream<String> ids(String prefix) {
+      Function<Optional<String>, IdsPage> fetch =
+          after -> {
+            var request = new IdsRequest(namespace, Optional.of(prefix), after, Optional.empty());
+            return post(ctl, "list", request, IdsPage.class);
+          };
+      return pages(fetch, IdsPage::next).flatMap(page -> page.ids().stream());
+    }
+
+    final void print(Object item, String text) {
+      printLine(ctl, item, text);
+      printed++;
+    }
+
+    /** Prints an item on one line, and on a terminal a heading before the first. */
+    final void printItem(Item item, boolean withId) {
+      if (printed == 0 && StandardOutput.isTerminal() && !ctl.isJson()) {
+        ctl.println(columns("NUMBER", "TIME", withId ? "ID AND VALUE" : "VALUE"));
       }
+      var number = item.sequenceNr().or(item::revision).orElseThrow();
+      var id = withId ? item.id() + "  " : "";
+      var tags = item.tags().isEmpty() ? "" : "  tags: " + String.join(", ", item.tags());
+      print(item, columns(number, item.timestamp(), id + text(item.payload()) + tags));
+    }
+
+    private static String columns(Object number, Object time, String value) {
+      return String.format(Locale.ROOT, "%-6s  %-24s  %s", number, time, value);
+    }
+
+    /** Ends the command. An empty output gets an explanation on standard error. */
+    final int explainIfEmpty(String missing, String advice) {
+      if (printed == 0) {
+        var place = namespace.map("Namespace "::concat).orElse("The default namespace");
+        ctl.warn(place + " has no " + missing + ". See also " + advice + ".");
+      }
+      return ExitCode.OK;
     }
   }
 
-  /** A subcommand that destroys data. */
-  abstract static class Destructive extends TypeSubcommand {
-    @Mixin private Confirmation confirmation;
+  /** A subcommand that concerns one persistence id. */
+  abstract static class OfEntity extends InNamespace {
+    @Parameters(index = "0", paramLabel = "ID", description = ID_HELP)
+    String id;
 
-    final void confirm(Supplier<String> victim) {
-      confirmation.require(
-          ctl,
-          () ->
-              "permanently deletes "
-                  + victim.get()
-                  + ", with all events, snapshots and states. Rows of views stay");
+    /** The entity, for messages. */
+    final String name() {
+      return id + namespace.map(" in namespace "::concat).orElse("");
+    }
+
+    final Stream<Item> items(String action) {
+      Function<Optional<Long>, ItemsPage> fetch =
+          from ->
+              post(
+                  ctl,
+                  action,
+                  new ReadRequest(namespace, id, from, Optional.empty()),
+                  ItemsPage.class);
+      return pages(fetch, ItemsPage::next).flatMap(page -> page.items().stream());
+    }
+  }
+
+  /** The option that ends a listing early. */
+  static final class Limit {
+    @Option(names = "--limit", paramLabel = "LINES", description = "Prints at most so many lines.")
+    private long lines = Long.MAX_VALUE;
+
+    long lines() {
+      require(lines > 0, "--limit must be at least 1.");
+      return lines;
+    }
+
+    Optional<Integer> pageSize() {
+      return Optional.of((int) Math.min(lines(), EntityApi.PAGE_SIZE));
+    }
+  }
+
+  private static void require(boolean isValid, String rule) {
+    if (!isValid) {
+      throw new CommandException(ExitCode.USAGE, rule);
     }
   }
 
   @Command(
       name = "entities",
-      description =
-          "Lists the ids of the entities of a type, one on each line, in no particular order.")
-  static final class Entities extends TypeSubcommand {
+      description = "Lists persistence ids, one on each line, in no particular order.")
+  static final class Entities extends InNamespace {
+    @Option(
+        names = "--prefix",
+        paramLabel = "PREFIX",
+        description = "Beginning of the ids, such as 'Cart|' for an entity type.")
+    private String prefix = "";
+
+    @Option(names = "--count", description = "Prints only their number, after listing them all.")
+    private boolean counts;
+
+    @Mixin private Limit limit;
+
     @Override
     public Integer call() {
-      ids(ctl, type).forEach(id -> printLine(id, id));
-      return ExitCode.OK;
+      var ids = ids(prefix).limit(limit.lines());
+      var lines = counts ? Stream.of(ids.count()) : ids;
+      lines.forEach(line -> print(line, line.toString()));
+      return explainIfEmpty(prefix.isEmpty() ? "entities" : "such entities", "`ctl namespaces`");
+    }
+  }
+
+  @Command(name = "snapshots", description = "Prints the snapshots of an entity, the newest first.")
+  static final class Snapshots extends OfEntity {
+    @Mixin private Limit limit;
+
+    @Override
+    public Integer call() {
+      items("snapshots").limit(limit.lines()).forEach(item -> printItem(item, false));
+      return explainIfEmpty("snapshot of " + id, "`ctl events` and `ctl entities`");
+    }
+  }
+
+  @Command(name = "state", description = "Prints the durable state of an entity, and its revision.")
+  static final class State extends OfEntity {
+    @Override
+    public Integer call() {
+      items("state").forEach(item -> printItem(item, false));
+      return explainIfEmpty("durable state of " + id, "`ctl events` and `ctl entities`");
     }
   }
 
   @Command(
       name = "events",
       description = {
-        "Prints the events of an entity, one on each line: sequence number, time, event and tags.",
-        "With --json, each line also has the serialized event in base64."
+        "Prints the events of an entity, of a tag or of a time range, one on each line.",
+        "With --json, each line also has the offset, and the serialized event in base64."
       })
-  static final class Events extends TypeSubcommand {
+  static final class Events extends InNamespace {
     private static final long FOLLOW_INTERVAL_MILLIS = 250;
 
-    @Parameters(index = "1", paramLabel = "ENTITY", description = "Id of the entity.")
-    private String entity;
+    @Parameters(arity = "0..1", paramLabel = "ID", description = ID_HELP)
+    private String id;
 
     @Option(
         names = "--from",
         paramLabel = "NUMBER",
-        description = "First sequence number. Default: 1.")
-    private long from = 1;
+        description = "First sequence number of the ID. Default: 1.")
+    private Optional<Long> from = Optional.empty();
+
+    @Option(
+        names = "--time",
+        paramLabel = "TIME",
+        converter = ArchiveCommands.Time.class,
+        description = "Reads the ID from the archive, as it was at a time.")
+    private Instant time;
+
+    @Option(names = "--tag", paramLabel = "TAG", description = "Only events with this tag.")
+    private Optional<String> tag = Optional.empty();
+
+    @Option(
+        names = "--since",
+        paramLabel = "TIME",
+        converter = ArchiveCommands.Time.class,
+        description = "Only events from this time on, such as 2027-01-31T14:05:00Z.")
+    private Optional<Instant> since = Optional.empty();
+
+    @Option(
+        names = "--until",
+        paramLabel = "TIME",
+        converter = ArchiveCommands.Time.class,
+        description = "Only events before this time.")
+    private Optional<Instant> until = Optional.empty();
 
     @Option(
         names = {"-f", "--follow"},
@@ -138,27 +268,34 @@ final class EntityCommands {
             "Waits for further events, also while no node answers, until you press Ctrl-C.")
     private boolean follows;
 
-    @Option(
-        names = "--time",
-        paramLabel = "TIME",
-        converter = ArchiveCommands.Time.class,
-        description =
-            "Reads the entity from the archive, as it was at a time such as 2027-01-31T14:05:00Z.")
-    private Instant time;
-
+    @Mixin private Limit limit;
     @Mixin private ProgressBar progress;
+
+    /** How far a search has come. */
+    private Optional<String> afterOffset = Optional.empty();
+
+    private long linesLeft;
 
     @Override
     public Integer call() throws InterruptedException {
-      if (follows && time != null) {
-        throw new CommandException(ExitCode.USAGE, "Use either --follow or --time.");
-      }
-      if (StandardOutput.isTerminal() && !ctl.isJson()) {
-        ctl.println(columns("NUMBER", "TIME", "EVENT"));
-      }
+      var isSearch = tag.isPresent() || since.isPresent() || until.isPresent();
+      require(isSearch == (id == null), "Give either an ID, or any of --tag, --since and --until.");
+      require(!isSearch || from.isEmpty() && time == null, "--from and --time need an ID.");
+      require(!follows || time == null && until.isEmpty(), "--follow excludes --time and --until.");
+      linesLeft = limit.lines();
       printNewEvents();
+      if (follows) {
+        follow();
+      }
+      return isSearch
+          ? explainIfEmpty("such events", "`ctl namespaces`")
+          : explainIfEmpty(
+              "such events of " + id, "`ctl state`, `ctl snapshots` and `ctl entities`");
+    }
+
+    private void follow() throws InterruptedException {
       var isFailing = false;
-      while (follows) {
+      while (linesLeft > 0) {
         ctl.out().flush();
         TimeUnit.MILLISECONDS.sleep(FOLLOW_INTERVAL_MILLIS);
         try {
@@ -174,60 +311,59 @@ final class EntityCommands {
           isFailing = true;
         }
       }
-      return ExitCode.OK;
     }
 
-    private EventsPage fetch(Optional<Long> next) {
+    private ItemsPage read(Optional<Long> next) {
+      var first = next.or(() -> from);
       if (time != null) {
-        var past = new ArchiveApi.EntityRequest(type, entity, time, Optional.of(next.orElse(from)));
+        var past = new ArchiveApi.EntityRequest(namespace, id, time, first);
         return ArchiveCommands.ask(ctl, progress, "events", past).page().orElseThrow();
       }
-      var request =
-          new EventsRequest(type, entity, Optional.of(next.orElse(from)), Optional.empty());
-      return post(ctl, "events", request, EventsPage.class);
+      var request = new ReadRequest(namespace, id, first, limit.pageSize());
+      return post(ctl, "events", request, ItemsPage.class);
+    }
+
+    private FoundPage find(Optional<String> next) {
+      ctl.out().flush(); // Many empty pages may follow.
+      afterOffset = next.or(() -> afterOffset);
+      var request = new FindRequest(namespace, tag, since, until, afterOffset, limit.pageSize());
+      return post(ctl, "find", request, FoundPage.class);
     }
 
     private void printNewEvents() {
-      pages(this::fetch, EventsPage::next)
-          .flatMap(page -> page.events().stream())
-          .forEach(
-              event -> {
-                printLine(event, text(event));
-                from = event.sequenceNr() + 1;
-              });
+      var pages =
+          id == null
+              ? pages(this::find, FoundPage::next).map(FoundPage::items)
+              : pages(this::read, ItemsPage::next).map(ItemsPage::items);
+      pages.flatMap(List::stream).limit(linesLeft).forEach(this::printEvent);
     }
 
-    private static String columns(Object number, Object time, String event) {
-      return String.format(Locale.ROOT, "%-6s  %-24s  %s", number, time, event);
+    private void printEvent(Item event) {
+      printItem(event, id == null);
+      linesLeft--;
+      from = event.sequenceNr().map(number -> number + 1);
+      afterOffset = event.offset();
     }
+  }
 
-    private static String text(EventView event) {
-      var tags = event.tags().isEmpty() ? "" : "  tags: " + String.join(", ", event.tags());
-      return columns(event.sequenceNr(), event.timestamp(), payload(event) + tags);
-    }
-
-    private static String payload(EventView event) {
-      return event
-          .event()
-          .map(json -> event.manifest().replaceFirst(".*[.$]", "") + " " + json)
-          .or(event::text)
-          .orElse(event.manifest() + " can't be read: " + event.unreadable().orElse(""));
-    }
+  private static String deletionOf(String victim) {
+    return "permanently deletes "
+        + victim
+        + ", with all events, snapshots and states. Rows of views stay";
   }
 
   @Command(
       name = "delete-entity",
       description = "Deletes the stored data of an entity. Stop a persistent actor first.")
-  static final class Delete extends Destructive {
-    @Parameters(index = "1", paramLabel = "ENTITY", description = "Id of the entity.")
-    private String entity;
+  static final class Delete extends OfEntity {
+    @Mixin private Confirmation confirmation;
 
     @Override
     public Integer call() {
-      var name = "entity " + entity + " of type " + type;
-      confirm(() -> name);
+      var name = "entity " + name();
+      confirmation.require(ctl, () -> deletionOf(name));
       return ctl.show(
-          post(ctl, "delete", new DeleteRequest(type, entity), DeletedEntity.class),
+          post(ctl, "delete", new DeleteRequest(namespace, id), DeletedEntity.class),
           () ->
               ctl.println(
                   "Deleted "
@@ -244,7 +380,12 @@ final class EntityCommands {
         "Refused while Cluster Sharding runs the type, or if it was written lately.",
         "If the command is interrupted, run it again."
       })
-  static final class RemoveType extends Destructive {
+  static final class RemoveType extends InNamespace {
+    @Parameters(index = "0", paramLabel = "TYPE", description = "Name of the entity type.")
+    private String type;
+
+    @Mixin private Confirmation confirmation;
+
     @Option(
         names = "--min-idle",
         paramLabel = "SECONDS",
@@ -258,14 +399,18 @@ final class EntityCommands {
       if (minIdleSeconds != null && minIdleSeconds < 0) {
         throw new CommandException(ExitCode.USAGE, "--min-idle must not be negative.");
       }
-      confirm(() -> "every entity of type " + type + " (now " + ids(ctl, type).count() + ")");
+      confirmation.require(
+          ctl,
+          () ->
+              deletionOf(
+                  "every entity of type " + type + " (now " + ids(type + "|").count() + ")"));
       pages(this::removeSome, RemovalPage::next).forEach(this::showProgress);
       record Result(String type, long removed) {}
       return ctl.show(new Result(type, removed), () -> ctl.println(summary()));
     }
 
     private RemovalPage removeSome(Optional<String> after) {
-      var request = new RemovalRequest(type, after, Optional.ofNullable(minIdleSeconds));
+      var request = new RemovalRequest(namespace, type, after, Optional.ofNullable(minIdleSeconds));
       return post(ctl, "remove-type", request, RemovalPage.class);
     }
 

@@ -70,10 +70,18 @@ final class ProjectionCommands {
 
     private void print(ProjectionStatus status) {
       var size =
-          status.view().map(it -> ", " + it.rows() + " rows, " + ClusterCommands.bytes(it.bytes()));
+          status
+              .view()
+              .map(
+                  it ->
+                      ", "
+                          + BackupCommand.count(it.rows(), "row")
+                          + ", "
+                          + ClusterCommands.bytes(it.bytes()));
       ctl.println(status.name() + ": " + AdminJson.word(status.state()) + size.orElse(""));
       var table =
           new Table("INSTANCE", "STATE", "NODE", "OFFSET", "LAG S", "FAILURES", "LAST FAILURE");
+      var advice = "(see `ctl projections " + status.name() + "`)";
       for (var instance : status.instances()) {
         table.styledRow(
             instance.state().compareTo(ProjectionStatus.State.FAILING) >= 0 ? "red" : "",
@@ -83,9 +91,7 @@ final class ProjectionCommands {
             instance.offset(),
             instance.lagMillis().map(millis -> ClusterCommands.decimal(millis / 1e3)),
             instance.failuresInARow(),
-            instance
-                .lastFailure()
-                .map(it -> it.time() + " " + it.text().orElse("(see `ctl projections NAME`)")));
+            instance.lastFailure().map(it -> it.time() + " " + it.text().orElse(advice)));
       }
       table.print(ctl.out());
       status
@@ -171,9 +177,9 @@ final class ProjectionCommands {
     private String effect() {
       var view = statusOf(ctl, name).view();
       return view.isPresent()
-          ? "deletes all "
-              + view.get().rows()
-              + " rows of view "
+          ? "deletes the "
+              + BackupCommand.count(view.get().rows(), "row")
+              + " of view "
               + name
               + ", which is incomplete until it has processed all events again"
           : "makes projection "
@@ -196,7 +202,10 @@ final class ProjectionCommands {
     }
 
     private String effect() {
-      var rows = statusOf(ctl, name).view().map(view -> " and all " + view.rows() + " rows");
+      var rows =
+          statusOf(ctl, name)
+              .view()
+              .map(view -> " and its " + BackupCommand.count(view.rows(), "row"));
       return "permanently deletes the offsets"
           + rows.orElse("")
           + " of projection "

@@ -86,6 +86,6 @@ final class Table {
   }
 
   private static boolean isNumber(String cell) {
-    return cell.matches("[0-9]+(\\.[0-9]+( [KMGT]?i?B)?)?");
+    return cell.matches("[0-9]+(\\.[0-9]+)?( [KMGT]?i?B)?");
   }
 }

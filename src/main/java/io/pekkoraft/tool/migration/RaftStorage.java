@@ -51,7 +51,7 @@ public final class RaftStorage {
   private static final int IDS_PER_PAGE = 10_000;
 
   /** Has a durable state for each namespace with an unfinished import. */
-  private static final Namespace MARKS = Namespace.named("pekko-raft-migration");
+  private static final Namespace MARKS = Namespace.MIGRATION_MARKS;
 
   /** No real namespace has this name. */
   private static final Namespace ALL = new Namespace("*");

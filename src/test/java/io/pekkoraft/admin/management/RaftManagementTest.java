@@ -33,7 +33,7 @@ import org.junit.jupiter.api.Test;
 /** The three ways to serve the console and the admin routes. */
 class RaftManagementTest {
   private static final String TOKEN = "0123456789abcdef0123";
-  private static final String SHOWS = "{\"type\": \"Show\"}";
+  private static final String SHOWS = "{\"prefix\": \"Show|\"}";
 
   private final List<ActorTestKit> kits = new ArrayList<>();
   private final HttpClient client =
@@ -74,7 +74,7 @@ class RaftManagementTest {
     var system = start("pekko-raft.http.port = " + port);
     assertThat(get(url + "/").body()).contains("console.js");
     assertThat(get(url + "/raft/cluster").body()).contains("No group has started");
-    assertThat(get(url + "/raft/entities/types").statusCode()).isEqualTo(404);
+    assertThat(get(url + "/raft/entities/namespaces").statusCode()).isEqualTo(404);
     assertThat(get(url + "/health/alive").statusCode()).isEqualTo(200);
 
     await(RaftGroup.spawn(system, "kv", PeerId.setOf("p1"), KeyValue::new).admin().members());

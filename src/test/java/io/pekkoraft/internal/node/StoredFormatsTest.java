@@ -264,7 +264,7 @@ class StoredFormatsTest {
       awaitValue(app::row, Optional::isPresent);
       app.deposit("kept", 5);
       app.deposit("deleted", 9);
-      await(RaftStore.get(app.system).storedEntities("Account").delete("deleted"));
+      await(RaftStore.get(app.system).storedEntities().delete("Account|deleted"));
       await(app.sum.propose(new SumMachine.Add(40)));
       for (var group : Node.get(app.system).groups()) {
         await(group.admin().takeSnapshot(group.admin().peers().first(), TIMEOUT));
@@ -383,8 +383,8 @@ class StoredFormatsTest {
 
     try (var systems = new PersistenceSystems(directory)) {
       var system = systems.start("new", "pekko-raft.client.timeout = 60s");
-      var stored = RaftStore.get(system).storedEntities("Note");
-      assertThat(await(stored.events("kept", 1, 10)))
+      var stored = RaftStore.get(system).storedEntities();
+      assertThat(await(stored.events("Note|kept", 1, 10)))
           .as("the events that retention has left")
           .allMatch(event -> event.tags().contains("notes"))
           .extracting(stored::deserialize)

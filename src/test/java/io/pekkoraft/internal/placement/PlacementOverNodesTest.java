@@ -294,11 +294,11 @@ class PlacementOverNodesTest {
                 == 2);
     writeFirstEvent("n1", "Account|ann");
     writeFirstEvent("n1", "Old|1");
-    var accounts = store.storedEntities("Account");
+    var stored = store.storedEntities();
 
-    assertThatThrownBy(() -> await(accounts.removeAll(Duration.ZERO)))
+    assertThatThrownBy(() -> await(stored.removeAll("Account", Duration.ZERO)))
         .hasMessageContaining("Cluster Sharding runs Account on node");
-    assertThat(await(store.storedEntities("Old").removeAll(Duration.ZERO))).isOne();
-    assertThat(await(accounts.ids(Optional.empty(), 9))).containsExactly("ann");
+    assertThat(await(stored.removeAll("Old", Duration.ZERO))).isOne();
+    assertThat(await(stored.ids("Account|", Optional.empty(), 9))).containsExactly("Account|ann");
   }
 }

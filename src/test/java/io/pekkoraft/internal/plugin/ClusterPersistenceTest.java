@@ -174,16 +174,16 @@ class ClusterPersistenceTest {
     assertThatThrownBy(() -> await(store.ask(TestEvents.append(id(0), 1, 1))))
         .hasCauseInstanceOf(SequenceConflict.class);
 
-    var notes = RaftStore.get(node).storedEntities("Note");
-    var ids = await(notes.ids(Optional.empty(), 100));
+    var notes = RaftStore.get(node).storedEntities();
+    var ids = await(notes.ids("Note|", Optional.empty(), 100));
     assertThat(ids).hasSize(ENTITIES);
     assertThat(await(notes.events(ids.get(0), 1, 2))).hasSize(2);
     assertThat(await(notes.delete(ids.get(0)))).isTrue();
-    assertThatThrownBy(() -> await(notes.removeAll(Duration.ZERO)))
+    assertThatThrownBy(() -> await(notes.removeAll("Note", Duration.ZERO)))
         .hasMessageContaining("n2 has not said whether it runs Note");
     Cluster.get(node).down(killed);
     awaitValue(() -> Node.get(node).placement().roster().get("n2"), NodeRoster.Entry::hasStopped);
-    assertThat(await(notes.removeAll(Duration.ZERO))).isEqualTo(ENTITIES - 1);
+    assertThat(await(notes.removeAll("Note", Duration.ZERO))).isEqualTo(ENTITIES - 1);
   }
 
   /** Writes 20 000 events at once, an event of 16 MiB and a snapshot of 64 MiB, and reads them. */

@@ -217,7 +217,8 @@ class PluginSettingsTest {
     assertThat(await(ofB("Cart|1", actor -> actor.deleteSnapshot(2))))
         .as("an unreadable snapshot is optional")
         .startsWith("1:b", "1:c");
-    assertThat(await(RaftStore.get(system).storedEntities("@b:Cart").delete("1"))).isTrue();
+    assertThat(await(RaftStore.get(system).storedEntities().inNamespace("b").delete("Cart|1")))
+        .isTrue();
     assertThat(all(b.currentPersistenceIds())).isEmpty();
     assertThat(await(ofA("Cart|1", ScriptedActor::finish))).startsWith("2:of a", "2:recovered");
   }

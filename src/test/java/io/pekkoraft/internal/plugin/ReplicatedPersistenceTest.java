@@ -64,8 +64,8 @@ class ReplicatedPersistenceTest {
     system = systems.start("data", "");
   }
 
-  private StoredEntities stored(String type) {
-    return RaftStore.get(system).storedEntities(type);
+  private StoredEntities stored() {
+    return RaftStore.get(system).storedEntities();
   }
 
   private void assertStopsAtWrite(ActorRef<Notebook.Write> notebook) {
@@ -112,7 +112,7 @@ class ReplicatedPersistenceTest {
     var notebook = Notebook.spawn(system, "Deleted|1");
     await(write(system, notebook, "a", "."));
 
-    assertThat(await(stored("Deleted").delete("1"))).isTrue();
+    assertThat(await(stored().delete("Deleted|1"))).isTrue();
 
     assertStopsAtWrite(notebook);
     assertThat(await(write(system, "Deleted|1", "b"))).isEqualTo("b");
@@ -256,8 +256,8 @@ class ReplicatedPersistenceTest {
     await(write(system, "Shown|1", "a", "b", "c", "d", "e"));
     await(PluginStore.get(system).ask(new DeleteEvents("Shown|1", 2)));
 
-    var events = await(stored("Shown").events("1", 1, 10));
-    assertThat(events).extracting(stored("Shown")::deserialize).containsExactly("C", "D", "E");
+    var events = await(stored().events("Shown|1", 1, 10));
+    assertThat(events).extracting(stored()::deserialize).containsExactly("C", "D", "E");
     assertThat(events).extracting(StoredEvent::tags).containsOnly(Set.of("notes"));
     assertThat(events).allMatch(event -> event.timestamp().toEpochMilli() >= system.startTime());
   }
@@ -267,24 +267,23 @@ class ReplicatedPersistenceTest {
       "a type is listed page by page without its deleted entities, and removed without others")
   void listsAndRemoves() throws Exception {
     var store = PluginStore.get(system);
-    var ids = IntStream.range(0, 4000).mapToObj(Integer::toString).toList();
-    for (var written :
-        ids.stream().map(id -> store.ask(TestEvents.append("Old|" + id, 1, 1))).toList()) {
+    var ids = IntStream.range(0, 4000).mapToObj(id -> "Old|" + id).sorted().toList();
+    for (var written : ids.stream().map(id -> store.ask(TestEvents.append(id, 1, 1))).toList()) {
       await(written);
     }
     await(write(system, "Older|1", "a"));
-    var old = stored("Old");
-    await(old.delete("0"));
+    var old = stored();
+    await(old.delete("Old|0"));
 
-    var listed = new ArrayList<>(await(old.ids(Optional.empty(), 2500)));
-    listed.addAll(await(old.ids(Optional.of(listed.get(2499)), 2500)));
-    listed.sort(Comparator.comparing(Integer::valueOf));
+    var listed = new ArrayList<>(await(old.ids("Old|", Optional.empty(), 2500)));
+    listed.addAll(await(old.ids("Old|", Optional.of(listed.get(2499)), 2500)));
+    listed.sort(Comparator.naturalOrder());
     assertThat(listed).isEqualTo(ids.subList(1, 4000));
 
-    assertThat(await(old.removeAll(Duration.ZERO))).isEqualTo(3999);
-    assertThat(await(old.ids(Optional.empty(), 1))).isEmpty();
+    assertThat(await(old.removeAll("Old", Duration.ZERO))).isEqualTo(3999);
+    assertThat(await(old.ids("Old|", Optional.empty(), 1))).isEmpty();
     assertThat(await(store.ask(new Describe("Old|0"))).highestSequenceNr()).isZero();
-    assertThat(await(stored("Older").ids(Optional.empty(), 9))).containsExactly("1");
+    assertThat(await(old.ids("Old", Optional.empty(), 9))).containsExactly("Older|1");
   }
 
   @Test

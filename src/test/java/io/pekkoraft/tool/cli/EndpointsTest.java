@@ -121,7 +121,7 @@ class EndpointsTest {
   void noUpgrade() throws IOException {
     var endpoint = serve(200, "{\"deleted\": \"1\"}").toString();
 
-    Shell.run("ctl", "-e", endpoint, "delete-entity", "Cart", "1", "--yes").exits(ExitCode.OK);
+    Shell.run("ctl", "-e", endpoint, "delete-entity", "Cart|1", "--yes").exits(ExitCode.OK);
 
     assertThat(servers.get(0).lastHeaders().getFirst("Upgrade")).isNull();
   }

@@ -122,7 +122,7 @@ class EntityCommandsTest {
     var out = new ByteArrayOutputStream();
     var follower =
         new Thread(
-            () -> Shell.run(out, "ctl", "-e", endpoint, "events", "Show", "lear", "-f", "--json"));
+            () -> Shell.run(out, "ctl", "-e", endpoint, "events", "Show|lear", "-f", "--json"));
     follower.start();
     try {
       var probe = kit.createTestProbe();
@@ -175,21 +175,22 @@ class EntityCommandsTest {
 
   @Test
   @DisplayName(
-      "an entity is listed and its events are shown, until it is deleted with its type and --yes")
+      "an entity is listed and its events are shown, until it is deleted with its id and --yes")
   void deletesEntity() throws Exception {
     createEntity("tempest");
-    ctl("delete-entity", "Other", "tempest", "--yes").exits(ExitCode.FAILED);
-    assertThat(ctl("delete-entity", "Show", "tempest").exits(ExitCode.FAILED).err())
-        .contains("entity tempest of type Show");
-    assertThat(ctl("entities", "Show").exits(ExitCode.OK).out()).contains("tempest");
-    assertThat(ctl("events", "Show", "tempest").exits(ExitCode.OK).out())
+    ctl("delete-entity", "Other|tempest", "--yes").exits(ExitCode.FAILED);
+    assertThat(ctl("delete-entity", "Show|tempest").exits(ExitCode.FAILED).err())
+        .contains("entity Show|tempest");
+    assertThat(ctl("entities", "--prefix=Show|").exits(ExitCode.OK).out()).contains("tempest");
+    assertThat(ctl("events", "Show|tempest").exits(ExitCode.OK).out())
         .startsWith("1 ")
         .contains("A1", "ann");
 
-    ctl("delete-entity", "Show", "tempest", "--yes").exits(ExitCode.OK);
+    ctl("delete-entity", "Show|tempest", "--yes").exits(ExitCode.OK);
 
-    assertThat(ctl("entities", "Show").exits(ExitCode.OK).out()).doesNotContain("tempest");
-    assertThat(ctl("events", "Show", "tempest").exits(ExitCode.OK).out()).isEmpty();
+    assertThat(ctl("entities", "--prefix=Show|").exits(ExitCode.OK).out())
+        .doesNotContain("tempest");
+    assertThat(ctl("events", "Show|tempest").exits(ExitCode.OK).out()).isEmpty();
   }
 
   @Test
@@ -204,12 +205,14 @@ class EntityCommandsTest {
       await(written);
     }
     assertThat(
-            ctl("events", "Old", "7", "--from", "2", "--json")
+            ctl("events", "Old|7", "--from", "2", "--json")
                 .exits(ExitCode.OK)
                 .json()
+                .get("payload")
                 .has("unreadable"))
         .isTrue();
-    assertThat(ctl("types", "--count").exits(ExitCode.OK).out()).containsPattern("Old +1200");
+    assertThat(ctl("entities", "--prefix=Old|", "--count").exits(ExitCode.OK).out())
+        .isEqualToIgnoringNewLines("1200");
     assertThat(ctl("remove-type", "Old").exits(ExitCode.FAILED).err()).contains("now 1200");
 
     assertThat(ctl("remove-type", "Old", "--yes").exits(ExitCode.FAILED).err())
@@ -219,7 +222,6 @@ class EntityCommandsTest {
     assertThat(ctl("remove-type", "Old", "--yes", "--min-idle=0").exits(ExitCode.OK).out())
         .contains("1200");
 
-    assertThat(ctl("entities", "Old").exits(ExitCode.OK).out()).isEmpty();
-    assertThat(ctl("types").exits(ExitCode.OK).out()).doesNotContain("Old");
+    assertThat(ctl("entities", "--prefix=Old|").exits(ExitCode.OK).out()).isEmpty();
   }
 }

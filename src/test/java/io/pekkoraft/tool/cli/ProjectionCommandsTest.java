@@ -190,7 +190,7 @@ class ProjectionCommandsTest {
         "paused", it -> it.state() == State.PAUSED && it.lagMillis().equals(Optional.of(0L)));
     var number = nodes.deposit("store", "bob").changes();
     var event =
-        await(RaftStore.get(worker).storedEntities("Account").events("bob", number, 1)).get(0);
+        await(RaftStore.get(worker).storedEntities().events("Account|bob", number, 1)).get(0);
     long lag = awaitInstance("paused", it -> it.lagMillis().orElse(0L) > 0).lagMillis().get();
     assertThat(Instant.now().minusMillis(lag)).isAfter(event.timestamp().minusSeconds(1));
     for (var group : RaftStore.get(nodes.system("store")).groups()) {
@@ -311,7 +311,7 @@ class ProjectionCommandsTest {
     awaitText("/metrics", "retired");
     assertThat(ctl("drop", "retired", "--yes").exits(ExitCode.FAILED).err()).contains("pause it");
     ctl("pause", "retired", "--instance", "all").exits(ExitCode.OK);
-    assertThat(ctl("drop", "retired").exits(ExitCode.FAILED).err()).contains("all 2 rows");
+    assertThat(ctl("drop", "retired").exits(ExitCode.FAILED).err()).contains("its 2 rows");
 
     ctl("drop", "retired", "--yes").exits(ExitCode.OK);
 
@@ -342,7 +342,7 @@ class ProjectionCommandsTest {
   @DisplayName("the rows of a deleted entity stay, and only a forced rebuild may lose them")
   void rebuildAfterDeletion() throws Exception {
     runView("history");
-    assertThat(ctl("delete-entity", "Account", ANN, "--yes").exits(ExitCode.OK).out())
+    assertThat(ctl("delete-entity", "Account|" + ANN, "--yes").exits(ExitCode.OK).out())
         .contains("Rows of views stay");
 
     assertThat(ctl("rebuild", "history", "--yes").exits(ExitCode.FAILED).err())

@@ -18,7 +18,7 @@ public interface ArchiveApi {
    * @param from the first sequence number of a page of events
    */
   @JsonInclude(JsonInclude.Include.NON_ABSENT)
-  record EntityRequest(String type, String entity, Instant time, Optional<Long> from) {}
+  record EntityRequest(Optional<String> namespace, String id, Instant time, Optional<Long> from) {}
 
   /**
    * @param shift what was added to the sequence numbers
@@ -30,6 +30,6 @@ public interface ArchiveApi {
   record Reply(
       Optional<BackupProgress> pending,
       Optional<List<RestorableRange>> ranges,
-      Optional<EntityApi.EventsPage> page,
+      Optional<EntityApi.ItemsPage> page,
       Optional<Undeleted> undeleted) {}
 }

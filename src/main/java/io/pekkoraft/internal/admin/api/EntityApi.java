@@ -6,63 +6,103 @@ import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.JsonProperty;
 import com.fasterxml.jackson.databind.JsonNode;
 import java.time.Instant;
-import java.util.Collection;
 import java.util.List;
 import java.util.Optional;
-import java.util.SortedSet;
 
 /**
  * The requests and responses that concern stored entities. While a page has {@code next}, the
- * client repeats its request with that value as {@code after} or {@code from}.
+ * client repeats its request with that value as {@code after} or {@code from}. Ids, prefixes and
+ * tags are local to the {@code namespace}; without one, to the default namespace. Offsets are
+ * strings, because JavaScript and jq would round the numbers.
  */
 public interface EntityApi {
-  record TypeNames(Collection<String> types) {}
+  /** The default and the maximum of a {@code limit}. */
+  int PAGE_SIZE = 1000;
+
+  record NamespaceNames(List<String> namespaces) {}
 
   @JsonInclude(NON_ABSENT)
-  record IdsRequest(String type, Optional<String> after, Optional<Integer> limit) {}
+  record IdsRequest(
+      Optional<String> namespace,
+      Optional<String> prefix,
+      Optional<String> after,
+      Optional<Integer> limit) {}
 
   @JsonInclude(NON_ABSENT)
-  record IdsPage(List<String> entities, Optional<String> next) {}
-
-  @JsonInclude(NON_ABSENT)
-  record EventsRequest(String type, String entity, Optional<Long> from, Optional<Integer> limit) {}
-
-  @JsonInclude(NON_ABSENT)
-  record EventsPage(String group, List<EventView> events, Optional<Long> next) {}
+  record IdsPage(List<String> ids, Optional<String> next) {}
 
   /**
-   * A stored event. Only one of the last three components is present.
-   *
-   * @param offset as a string, because JavaScript and jq would round the number
-   * @param event the event, if Jackson has serialized it
-   * @param text the {@code toString} of any other event
-   * @param unreadable why the node can't deserialize the event
+   * @param from the first sequence number. Events ascend from it, and snapshots descend
    */
   @JsonInclude(NON_ABSENT)
-  record EventView(
-      long sequenceNr,
+  record ReadRequest(
+      Optional<String> namespace, String id, Optional<Long> from, Optional<Integer> limit) {}
+
+  @JsonInclude(NON_ABSENT)
+  record ItemsPage(String group, List<Item> items, Optional<Long> next) {}
+
+  @JsonInclude(NON_ABSENT)
+  record FindRequest(
+      Optional<String> namespace,
+      Optional<String> tag,
+      Optional<Instant> since,
+      Optional<Instant> until,
+      Optional<String> after,
+      Optional<Integer> limit) {}
+
+  @JsonInclude(NON_ABSENT)
+  record FoundPage(List<Item> items, Optional<String> next) {}
+
+  /**
+   * An event, a snapshot or a durable state. A state has a revision instead of a sequence number,
+   * and only an event has an offset and an adapter manifest.
+   */
+  @JsonInclude(NON_ABSENT)
+  record Item(
+      String id,
+      Optional<Long> sequenceNr,
+      Optional<Long> revision,
       Optional<String> offset,
       Instant timestamp,
+      Optional<String> adapterManifest,
+      List<String> tags,
+      PayloadView payload) {}
+
+  /**
+   * Only one of the last three components is present.
+   *
+   * @param size in bytes
+   * @param base64 absent if the payload is too large to be shown
+   * @param json the value, if Jackson has serialized it
+   * @param text the {@code toString} of any other value
+   * @param unreadable why the node can't show the value
+   */
+  @JsonInclude(NON_ABSENT)
+  record PayloadView(
       int serializerId,
       String manifest,
-      String adapterManifest,
-      byte[] base64,
-      SortedSet<String> tags,
-      Optional<JsonNode> event,
+      int size,
+      Optional<byte[]> base64,
+      Optional<JsonNode> json,
       Optional<String> text,
       Optional<String> unreadable) {
-    public EventView {
+    public PayloadView {
       // Jackson reads a missing tree as a NullNode.
-      event = event.filter(tree -> text.isEmpty() && unreadable.isEmpty());
+      json = json.filter(tree -> text.isEmpty() && unreadable.isEmpty());
     }
   }
 
-  record DeleteRequest(String type, String entity) {}
+  @JsonInclude(NON_ABSENT)
+  record DeleteRequest(Optional<String> namespace, String id) {}
 
   record DeletedEntity(String deleted) {}
 
   @JsonInclude(NON_ABSENT)
-  record RemovalRequest(String type, Optional<String> after, Optional<Long> minIdleSeconds) {}
+  record RemovalRequest(
+      Optional<String> namespace,
+      String type,
+      Optional<String> after,
+      Optional<Long> minIdleSeconds) {}
 
   @JsonInclude(NON_ABSENT)
   record RemovalPage(@JsonProperty(required = true) long removed, Optional<String> next) {}

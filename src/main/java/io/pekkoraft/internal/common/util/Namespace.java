@@ -11,12 +11,18 @@ public record Namespace(String name) {
   private static final NameRule RULE = new NameRule("A namespace", 64);
   public static final Namespace DEFAULT = new Namespace("");
 
+  /** Has a durable state for each namespace with an unfinished import. Users can't name it. */
+  public static final Namespace MIGRATION_MARKS = new Namespace("pekko-raft-migration");
+
   /**
-   * @throws IllegalArgumentException if the name is invalid
+   * @throws IllegalArgumentException if the name is invalid or reserved
    */
   public static Namespace named(String name) {
     if (!name.isEmpty()) {
       RULE.require(name);
+    }
+    if (name.equals(MIGRATION_MARKS.name)) {
+      throw new IllegalArgumentException("The namespace " + name + " is reserved.");
     }
     return new Namespace(name);
   }
@@ -42,6 +48,16 @@ public record Namespace(String name) {
   /** All qualified names of this namespace begin with the result. */
   public String prefix() {
     return qualify("");
+  }
+
+  /**
+   * If a local name begins with {@code localPrefix}, its qualified name begins with the result.
+   * Other names may do so too: in the default namespace, the prefix {@code @a} must find both
+   * {@code @ab} and {@code @:@a:b}.
+   */
+  public String prefix(String localPrefix) {
+    var qualified = qualify(localPrefix);
+    return localPrefix.startsWith("@") && qualified.equals(localPrefix) ? "@" : qualified;
   }
 
   private static int qualifierLength(String text) {

@@ -1,16 +1,16 @@
 package io.pekkoraft.internal.eventstore.client;
 
 import io.pekkoraft.internal.common.util.GroupLayout;
+import io.pekkoraft.internal.common.util.Namespace;
 import io.pekkoraft.internal.common.util.Slices;
+import io.pekkoraft.internal.common.util.Stages;
 import io.pekkoraft.internal.eventstore.EventRequest.ListIds;
-import io.pekkoraft.internal.eventstore.EventRequest.ListTypes;
+import io.pekkoraft.internal.eventstore.EventRequest.ListNamespaces;
 import io.pekkoraft.internal.eventstore.IdSummary;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.SortedSet;
-import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Predicate;
@@ -36,25 +36,37 @@ public final class IdListing {
     this.filter = filter;
   }
 
-  /** The entity types in all groups. */
-  public static CompletionStage<SortedSet<String>> types(EventClient client, Duration timeout) {
-    return client.inOneLayout(layout -> types(client, layout, timeout));
+  /**
+   * Lists the ids of a namespace whose local names begin with a prefix. Pages have qualified ids.
+   */
+  public static IdListing of(
+      EventClient client,
+      Duration timeout,
+      Namespace namespace,
+      String prefix,
+      Predicate<IdSummary> filter) {
+    Predicate<String> matches =
+        id -> namespace.contains(id) && Namespace.local(id).startsWith(prefix);
+    return new IdListing(
+        client,
+        timeout,
+        namespace.prefix(prefix),
+        filter.and(id -> matches.test(id.persistenceId())));
   }
 
-  private static CompletionStage<SortedSet<String>> types(
-      EventClient client, GroupLayout layout, Duration timeout) {
-    CompletionStage<SortedSet<String>> all = CompletableFuture.completedStage(new TreeSet<>());
-    for (var group : layout.numbers()) {
-      var request = new ListTypes(layout.firstSliceOf(group), layout.lastSliceOf(group));
-      all =
-          all.thenCombine(
-              client.ask(layout, request, timeout),
-              (types, more) -> {
-                types.addAll(more);
-                return types;
-              });
-    }
-    return all;
+  /** The result of {@link ListNamespaces} over all groups, sorted. */
+  public static CompletionStage<List<String>> namespaces(EventClient client, Duration timeout) {
+    return client
+        .inOneLayout(
+            layout ->
+                Stages.all(
+                    layout.numbers().stream()
+                        .map(
+                            it ->
+                                new ListNamespaces(layout.firstSliceOf(it), layout.lastSliceOf(it)))
+                        .map(request -> client.ask(layout, request, timeout))
+                        .toList()))
+        .thenApply(groups -> groups.stream().flatMap(List::stream).distinct().sorted().toList());
   }
 
   /**

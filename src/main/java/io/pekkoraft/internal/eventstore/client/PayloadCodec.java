@@ -1,8 +1,6 @@
 package io.pekkoraft.internal.eventstore.client;
 
-import com.fasterxml.jackson.databind.DeserializationFeature;
 import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import io.pekkoraft.RaftException.CommandRefused;
 import io.pekkoraft.internal.common.pekko.JacksonSerializers;
 import io.pekkoraft.internal.common.util.ApplicationCode.ApplicationFailure;
@@ -11,8 +9,6 @@ import io.pekkoraft.internal.common.util.Causes;
 import io.pekkoraft.internal.common.util.Stages;
 import io.pekkoraft.internal.eventstore.Payload;
 import io.pekkoraft.internal.raft.serialization.Deserializer;
-import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -116,23 +112,8 @@ public final class PayloadCodec {
 
   /** The payload as JSON, with all digits of its numbers; empty unless Jackson has written it. */
   public Optional<JsonNode> json(Payload payload) {
-    var bytes = payload.bytes().toArray();
     return OptionConverters.toJava(serialization.serializerByIdentity().get(payload.serializerId()))
         .flatMap(JacksonSerializers::mapperOf)
-        .map(
-            mapper -> {
-              try {
-                return mapper
-                    .reader()
-                    .with(DeserializationFeature.USE_BIG_DECIMAL_FOR_FLOATS)
-                    .with(new JsonNodeFactory(/* bigDecimalExact= */ true))
-                    .readTree(
-                        JacksonSerializers.isCompressed(bytes)
-                            ? mapper.writeValueAsBytes(decode(payload))
-                            : bytes);
-              } catch (IOException e) {
-                throw new UncheckedIOException(e);
-              }
-            });
+        .map(mapper -> PayloadJson.read(mapper, payload));
   }
 }

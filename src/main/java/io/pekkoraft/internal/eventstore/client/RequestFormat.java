@@ -28,7 +28,7 @@ import io.pekkoraft.internal.eventstore.EventRequest.FindTime;
 import io.pekkoraft.internal.eventstore.EventRequest.Import;
 import io.pekkoraft.internal.eventstore.EventRequest.KeepBatches;
 import io.pekkoraft.internal.eventstore.EventRequest.ListIds;
-import io.pekkoraft.internal.eventstore.EventRequest.ListTypes;
+import io.pekkoraft.internal.eventstore.EventRequest.ListNamespaces;
 import io.pekkoraft.internal.eventstore.EventRequest.LoadSnapshot;
 import io.pekkoraft.internal.eventstore.EventRequest.LoadState;
 import io.pekkoraft.internal.eventstore.EventRequest.Purge;
@@ -140,7 +140,7 @@ public final class RequestFormat {
           new Kind<>("save-state/3", SaveState.class, DONE),
           new Kind<>("delete-state/1", DeleteState.class, DONE),
           new Kind<>("list-ids/1", ListIds.class),
-          new Kind<>("list-types/1", ListTypes.class),
+          new Kind<>("list-namespaces/1", ListNamespaces.class),
           new Kind<>("register-projection/1", Register.class),
           new Kind<>("commit-projection/1", Commit.class),
           new Kind<>("backfill-indexes/1", Backfill.class),

@@ -14,7 +14,7 @@ import io.pekkoraft.internal.eventstore.EventRequest.Fetch;
 import io.pekkoraft.internal.eventstore.EventRequest.FindTime;
 import io.pekkoraft.internal.eventstore.EventRequest.IdRequest;
 import io.pekkoraft.internal.eventstore.EventRequest.ListIds;
-import io.pekkoraft.internal.eventstore.EventRequest.ListTypes;
+import io.pekkoraft.internal.eventstore.EventRequest.ListNamespaces;
 import io.pekkoraft.internal.eventstore.EventRequest.LoadSnapshot;
 import io.pekkoraft.internal.eventstore.EventRequest.LoadState;
 import io.pekkoraft.internal.eventstore.EventRequest.Purge;
@@ -180,8 +180,8 @@ public final class RequestRules {
             decideFromHead(ofId, head).orElseGet(() -> decide(ofId, head, view)),
             Optional.of(head));
       }
-      if (request instanceof ListTypes types) {
-        return new Decided(result(TypeScan.read(types, view)), Optional.empty());
+      if (request instanceof ListNamespaces namespaces) {
+        return new Decided(result(NamespaceScan.read(namespaces, view)), Optional.empty());
       }
       if (request instanceof FindTime time) {
         return new Decided(result(TimeSearch.read(time, view)), Optional.empty());

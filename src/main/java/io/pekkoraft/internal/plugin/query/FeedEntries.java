@@ -49,20 +49,25 @@ record FeedEntries(Readers readers, EventClient client, ClusterClock clock, Dura
     return offset instanceof Sequence sequence ? Math.max(0, sequence.value()) : 0;
   }
 
-  /**
-   * Imported offsets tell no time, so these entries are filtered by their timestamps. They need not
-   * be read if the feed has another entry before the time, because they are older than that one,
-   * unless the clock of an exporting store was ahead.
-   */
   private Source<Entry, NotUsed> fromTime(FeedQuery query, TimeStart start) {
-    var whole = of(FeedQuery.resuming(query.feed(), 0, query.isLive()));
-    var rest = start.mayPrecedeExport() ? whole : of(query);
-    return of(FeedQuery.resuming(query.feed(), start.importedTo(), false))
-        .take(1)
-        .fold(whole, (unused, first) -> first.offset() <= query.after() ? rest : whole)
-        .flatMapConcat(chosen -> chosen)
+    var feed = query.feed();
+    return offsetBefore(feed, start)
+        .flatMapConcat(
+            after -> of(new FeedQuery(feed, SequenceRange.ALL, after, 0, query.isLive())))
         .filter(start::includes)
         .dropWhile(start::isTooEarly);
+  }
+
+  /**
+   * The one offset after which a query from a time must read. Imported offsets tell no time, so it
+   * reads all these entries, unless the feed has another entry before the time: they are older than
+   * that one, if the clock of an exporting store was not ahead.
+   */
+  Source<Long, NotUsed> offsetBefore(Feed feed, TimeStart start) {
+    var rest = start.mayPrecedeExport() ? 0 : start.after();
+    return of(FeedQuery.resuming(feed, start.importedTo(), false))
+        .take(1)
+        .fold(0L, (unused, first) -> first.offset() <= start.after() ? rest : 0L);
   }
 
   private Source<Entry, NotUsed> withChangedStates(

@@ -141,12 +141,7 @@ public record Feeds(PluginStore store) {
   public Source<String, NotUsed> ids(
       Predicate<IdSummary> filter, Optional<String> after, long limit) {
     var namespace = store.namespace();
-    var listing =
-        new IdListing(
-            store.client(),
-            store.timeout(),
-            namespace.prefix(),
-            filter.and(id -> namespace.contains(id.persistenceId())));
+    var listing = IdListing.of(store.client(), store.timeout(), namespace, "", filter);
     var size = (int) Math.max(1, Math.min(limit, IDS_PER_PAGE));
     return Source.unfoldAsync(
             after.map(namespace::qualify),
@@ -163,7 +158,7 @@ public record Feeds(PluginStore store) {
         .take(limit);
   }
 
-  private FeedEntries entries() {
+  FeedEntries entries() {
     return new FeedEntries(store.readers(), store.client(), store.clock(), store.timeout());
   }
 

@@ -80,6 +80,19 @@ record TimeStart(
     return !Offsets.isImported(importedTo()) && millis <= Offsets.microsOf(importedTo()) / 1000;
   }
 
+  /**
+   * All offsets above this one were assigned at or after the time. Unlike {@link #after}, it also
+   * covers the writes that have followed when a clock was set back.
+   */
+  long lastBefore() {
+    var last = importedTo();
+    for (var group : ranges.values()) {
+      var open = group.ranges().stream().filter(range -> range.to() >= group.end()).findAny();
+      last = Math.max(last, open.map(TimeRanges.Range::after).orElse(group.end()));
+    }
+    return last;
+  }
+
   boolean includes(Entry entry) {
     var group = ranges.get(layout.numberOfSlice(Slices.sliceOf(entry.persistenceId())));
     return entry.offset() <= group.importedTo()

@@ -14,7 +14,7 @@ import io.pekkoraft.admin.RaftStatus.FollowerStatus;
 import io.pekkoraft.admin.RaftStatus.FollowerStatus.State;
 import io.pekkoraft.admin.RaftStatus.Role;
 import io.pekkoraft.admin.VersionedConfiguration;
-import io.pekkoraft.internal.admin.api.EntityApi.EventView;
+import io.pekkoraft.internal.admin.api.EntityApi.PayloadView;
 import io.pekkoraft.internal.admin.api.GroupApi.PeerStatus;
 import io.pekkoraft.internal.common.values.RaftStatusValue;
 import io.pekkoraft.internal.common.values.RaftStatusValue.FollowerValue;
@@ -97,14 +97,13 @@ class AdminJsonTest {
   @Test
   @DisplayName("the numbers in an event keep their digits, and an event without JSON gets none")
   void events() {
-    for (var content : List.of("\"event\":[1.10,0.12345678901234567890123]", "\"text\":\"Sold\"")) {
+    for (var content : List.of("\"json\":[1.10,0.12345678901234567890123]", "\"text\":\"Sold\"")) {
       var json =
           """
-          {"sequenceNr":1,"timestamp":"2026-01-01T00:00:00Z","serializerId":33,"manifest":"Sold",\
-          "adapterManifest":"","base64":"AQI=","tags":[],%s}\
+          {"serializerId":33,"manifest":"Sold","size":2,"base64":"AQI=",%s}\
           """
               .formatted(content);
-      var event = AdminJson.read(json.getBytes(StandardCharsets.UTF_8), EventView.class);
+      var event = AdminJson.read(json.getBytes(StandardCharsets.UTF_8), PayloadView.class);
       assertThat(AdminJson.tree(event)).hasToString(json);
     }
   }

@@ -163,7 +163,7 @@ class ArchiveOverNodesTest {
     var node = nodes.get(1);
     await(Notebook.write(node, "Note|deleted", "a", ".", "b"));
     var time = " --time " + awaitArchived();
-    assertThat(ctl("undelete-entity Note deleted" + time).exits(1).err()).contains("exists");
+    assertThat(ctl("undelete-entity Note|deleted" + time).exits(1).err()).contains("exists");
     var seen = new CopyOnWriteArrayList<Object>();
     var live =
         queries(node)
@@ -172,13 +172,13 @@ class ArchiveOverNodesTest {
             .runForeach(it -> seen.add(it.event()), node);
     awaitUntil(() -> seen.size() == 3);
     var offset = ((Sequence) eventsAfter(Offset.noOffset(), node).get(0).offset()).value();
-    assertThat(ctl("--json events Note deleted").exits(0).out()).contains("\"" + offset + "\"");
-    ctl("delete-entity Note deleted --yes").exits(0);
+    assertThat(ctl("--json events Note|deleted").exits(0).out()).contains("\"" + offset + "\"");
+    ctl("delete-entity Note|deleted --yes").exits(0);
 
-    assertThat(ctl("events Note deleted" + time).exits(0).out()).hasLineCount(3);
-    assertThat(ctl("events Note deleted --time " + awaitArchived()).exits(1).err())
+    assertThat(ctl("events Note|deleted" + time).exits(0).out()).hasLineCount(3);
+    assertThat(ctl("events Note|deleted --time " + awaitArchived()).exits(1).err())
         .contains("has no entity");
-    assertThat(ctl("undelete-entity Note deleted" + time).exits(0).out())
+    assertThat(ctl("undelete-entity Note|deleted" + time).exits(0).out())
         .contains("3 events and a snapshot");
 
     await(live);

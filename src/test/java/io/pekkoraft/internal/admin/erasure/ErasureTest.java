@@ -204,7 +204,7 @@ class ErasureTest {
     assertThatThrownBy(() -> await(RaftStore.get(n1).erase()))
         .hasMessageContaining("Node n3 has not erased.")
         .hasMessageNotContaining("n2");
-    ctl("delete-entity Note a --yes").exits(0);
+    ctl("delete-entity Note|a --yes").exits(0);
     assertThat(ctl("erase --wait 90").exits(1).out()).contains("Still to erase: n3.");
 
     isOver.set(true);
@@ -223,11 +223,11 @@ class ErasureTest {
     assertThat(await(Notebook.write(returned, "Note|kept", "!")))
         .isEqualToIgnoringCase(kept.text() + "!");
 
-    ctl("undelete-entity Note a --time 2020-01-01T00:00:00Z").exits(1);
+    ctl("undelete-entity Note|a --time 2020-01-01T00:00:00Z").exits(1);
     assertThat(
             String.join("\n", audit.list.stream().map(ILoggingEvent::getFormattedMessage).toList()))
         .containsSubsequence(
-            "from 127.0.0.1: /raft/entities/delete {\"type\":\"Note\",\"entity\":\"a\"}",
+            "from 127.0.0.1: /raft/entities/delete {\"id\":\"Note|a\"}",
             "status 200",
             "/raft/placement/erase",
             "/raft/archive/undelete",

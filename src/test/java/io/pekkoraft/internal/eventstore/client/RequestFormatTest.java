@@ -16,7 +16,7 @@ import io.pekkoraft.internal.eventstore.EventRequest.DeleteState;
 import io.pekkoraft.internal.eventstore.EventRequest.Describe;
 import io.pekkoraft.internal.eventstore.EventRequest.Fetch;
 import io.pekkoraft.internal.eventstore.EventRequest.ListIds;
-import io.pekkoraft.internal.eventstore.EventRequest.ListTypes;
+import io.pekkoraft.internal.eventstore.EventRequest.ListNamespaces;
 import io.pekkoraft.internal.eventstore.EventRequest.LoadSnapshot;
 import io.pekkoraft.internal.eventstore.EventRequest.LoadState;
 import io.pekkoraft.internal.eventstore.EventRequest.Purge;
@@ -82,7 +82,7 @@ class RequestFormatTest {
             new LoadState("A|1"),
             new DeleteState("A|1", 2, 6),
             new ListIds(0, 1023, "A|", "", 5),
-            new ListTypes(0, 1023),
+            new ListNamespaces(0, 1023),
             new DeleteEntity("A|1", 2),
             new EventRequest.Undelete(
                 "A|1",

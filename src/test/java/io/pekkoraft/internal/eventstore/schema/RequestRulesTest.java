@@ -22,7 +22,7 @@ import io.pekkoraft.internal.eventstore.EventRequest.DeleteEvents;
 import io.pekkoraft.internal.eventstore.EventRequest.DeleteSnapshots;
 import io.pekkoraft.internal.eventstore.EventRequest.DeleteState;
 import io.pekkoraft.internal.eventstore.EventRequest.Describe;
-import io.pekkoraft.internal.eventstore.EventRequest.ListTypes;
+import io.pekkoraft.internal.eventstore.EventRequest.ListNamespaces;
 import io.pekkoraft.internal.eventstore.EventRequest.LoadSnapshot;
 import io.pekkoraft.internal.eventstore.EventRequest.LoadState;
 import io.pekkoraft.internal.eventstore.EventRequest.Purge;
@@ -84,17 +84,18 @@ class RequestRulesTest {
   }
 
   @Test
-  @DisplayName("a type is listed once, unless all its entities are deleted")
-  void types() {
+  @DisplayName("each namespace of the application is listed once, also among ids that begin with @")
+  void namespaces() {
     for (var id = 0; id < 300; id++) {
-      for (var type : List.of("Cart|", "Carton|", "Car|", "untyped-")) {
-        store.execute(append(type + id, 1, 1));
+      for (var prefix : List.of("Cart|", "@a", "@:@x:", "@b:", "@b-2:", "@bb:", "@b:@y:")) {
+        store.execute(append(prefix + id, 1, 1));
       }
     }
-    store.execute(append("Gone|1", 1, 1));
-    store.execute(new DeleteEntity("Gone|1", 1));
+    store.execute(append("@only:@a1", 1, 1)); // It follows @a1 in the same slice.
+    store.execute(append("@pekko-raft-migration:b", 1, 1));
 
-    assertThat(store.execute(new ListTypes(0, 1023))).containsExactly("Car", "Cart", "Carton");
+    assertThat(store.execute(new ListNamespaces(0, 1023)))
+        .containsExactly("b", "b-2", "bb", "only");
   }
 
   @Test

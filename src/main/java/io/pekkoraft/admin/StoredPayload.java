@@ -1,0 +1,20 @@
+package io.pekkoraft.admin;
+
+import org.apache.pekko.annotation.DoNotInherit;
+import org.apache.pekko.util.ByteString;
+
+/**
+ * An event, a snapshot or a durable state in its serialized form. {@code
+ * StoredEntities.deserialize} returns the object.
+ */
+@DoNotInherit
+public interface StoredPayload {
+  /** The identifier of the Pekko serializer that has written {@link #bytes}. */
+  int serializerId();
+
+  /** The manifest of that serializer, often a class name. */
+  String manifest();
+
+  /** The output of the serializer. */
+  ByteString bytes();
+}

@@ -1,0 +1,18 @@
+package io.pekkoraft.admin;
+
+import java.time.Instant;
+import java.util.Optional;
+import org.apache.pekko.annotation.DoNotInherit;
+
+/** A durable state as the event store holds it. */
+@DoNotInherit
+public interface StoredState extends StoredPayload {
+  /** The number of its last change, from 1. */
+  long revision();
+
+  /** The time of that change, in whole milliseconds. */
+  Instant timestamp();
+
+  /** The tag by which {@code changes} finds the state, if it has one. */
+  Optional<String> tag();
+}

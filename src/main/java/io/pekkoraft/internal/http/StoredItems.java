@@ -1,0 +1,86 @@
+package io.pekkoraft.internal.http;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import io.pekkoraft.admin.StoredEvent;
+import io.pekkoraft.admin.StoredPayload;
+import io.pekkoraft.admin.StoredSnapshot;
+import io.pekkoraft.admin.StoredState;
+import io.pekkoraft.internal.admin.api.EntityApi.Item;
+import io.pekkoraft.internal.admin.api.EntityApi.PayloadView;
+import io.pekkoraft.internal.common.util.ApplicationCode;
+import io.pekkoraft.internal.common.util.ApplicationCode.ApplicationFailure;
+import io.pekkoraft.internal.eventstore.client.StoredValues;
+import io.pekkoraft.store.javadsl.StoredEntities;
+import java.util.List;
+import java.util.Optional;
+
+/** Makes stored values readable for a response. Runs the application's serializers. */
+final class StoredItems {
+  /** A look at a snapshot of 72 MiB must not exhaust the heap of a serving node. */
+  private static final int MAX_SHOWN_BYTES = 4 << 20;
+
+  private StoredItems() {}
+
+  static List<Item> of(List<StoredEvent> events, StoredEntities entities) {
+    return events.stream().map(event -> of(event, entities)).toList();
+  }
+
+  static Item of(StoredEvent event, StoredEntities entities) {
+    return new Item(
+        event.persistenceId(),
+        Optional.of(event.sequenceNr()),
+        Optional.empty(),
+        Optional.of(Long.toString(event.offset())),
+        event.timestamp(),
+        Optional.of(event.adapterManifest()),
+        event.tags().stream().sorted().toList(),
+        payload(event, entities));
+  }
+
+  static Item of(String id, StoredSnapshot snapshot, StoredEntities entities) {
+    return new Item(
+        id,
+        Optional.of(snapshot.sequenceNr()),
+        Optional.empty(),
+        Optional.empty(),
+        snapshot.timestamp(),
+        Optional.empty(),
+        List.of(),
+        payload(snapshot, entities));
+  }
+
+  static Item of(String id, StoredState state, StoredEntities entities) {
+    return new Item(
+        id,
+        Optional.empty(),
+        Optional.of(state.revision()),
+        Optional.empty(),
+        state.timestamp(),
+        Optional.empty(),
+        state.tag().stream().toList(),
+        payload(state, entities));
+  }
+
+  static PayloadView payload(StoredPayload stored, StoredEntities entities) {
+    var bytes = StoredValues.payloadOf(stored).bytes();
+    var base64 = Optional.<byte[]>empty();
+    var json = Optional.<JsonNode>empty();
+    var text = Optional.<String>empty();
+    var unreadable = Optional.<String>empty();
+    if (bytes.size() > MAX_SHOWN_BYTES) {
+      unreadable = Optional.of("It exceeds 4 MiB. `pekko-raft ctl export` has it.");
+    } else {
+      base64 = Optional.of(bytes.toArray());
+      try {
+        json = ApplicationCode.call(() -> entities.json(stored));
+        if (json.isEmpty()) {
+          text = Optional.of(ApplicationCode.call(() -> "" + entities.deserialize(stored)));
+        }
+      } catch (ApplicationFailure e) {
+        unreadable = Optional.of(e.getMessage());
+      }
+    }
+    return new PayloadView(
+        stored.serializerId(), stored.manifest(), bytes.size(), base64, json, text, unreadable);
+  }
+}
