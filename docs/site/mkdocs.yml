@@ -42,6 +42,7 @@ nav:
       - docs/guide/jobs.md
       - docs/guide/downing.md
       - Migration: docs/guide/migration.md
+      - Export: docs/guide/export.md
       - docs/guide/scala.md
       - Reference application: samples/README.md
       - docs/guide/demos.md
@@ -89,6 +90,7 @@ nav:
           - Placement: docs/internals/decisions/placement.md
           - Backup: docs/internals/decisions/backup.md
           - Archive: docs/internals/decisions/archive.md
+          - Export: docs/internals/decisions/export.md
           - Regrouping: docs/internals/decisions/regrouping.md
           - One order: docs/internals/decisions/order.md
           - Views: docs/internals/decisions/views.md
