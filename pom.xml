@@ -81,6 +81,7 @@
     <opentelemetry.version>1.56.0</opentelemetry.version>
     <selenium.version>4.39.0</selenium.version>
     <snakeyaml.version>2.4</snakeyaml.version>
+    <mariadb.version>3.5.6</mariadb.version>
     <h2.version>2.3.232</h2.version>
   </properties>
 
@@ -283,6 +284,13 @@
       <groupId>org.apache.pekko</groupId>
       <artifactId>pekko-persistence-jdbc_${scala.binary.version}</artifactId>
       <version>${pekko-persistence-jdbc.version}</version>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <!-- Under the LGPL, so no jar of ours contains it. Users pass it to `migrate`. -->
+      <groupId>org.mariadb.jdbc</groupId>
+      <artifactId>mariadb-java-client</artifactId>
+      <version>${mariadb.version}</version>
       <scope>test</scope>
     </dependency>
     <dependency>
@@ -732,6 +740,31 @@
                   <artifactId>pekko-discovery_${scala.binary.version}</artifactId>
                   <version>1.1.3</version>
                 </artifactItem>
+              </artifactItems>
+            </configuration>
+          </execution>
+          <execution>
+            <!-- For JdbcSourcesTest, which lets Akka write tables, and passes a driver to migrate. -->
+            <id>jdbc-sources</id>
+            <phase>process-test-resources</phase>
+            <goals><goal>copy</goal></goals>
+            <configuration>
+              <skip>${maven.test.skip}</skip>
+              <outputDirectory>${project.build.directory}/jdbc-sources</outputDirectory>
+              <stripVersion>true</stripVersion>
+              <artifactItems>
+                <artifactItem><groupId>com.typesafe.akka</groupId><artifactId>akka-actor_2.13</artifactId><version>2.6.21</version></artifactItem>
+                <artifactItem><groupId>com.typesafe.akka</groupId><artifactId>akka-stream_2.13</artifactId><version>2.6.21</version></artifactItem>
+                <artifactItem><groupId>com.typesafe.akka</groupId><artifactId>akka-protobuf-v3_2.13</artifactId><version>2.6.21</version></artifactItem>
+                <artifactItem><groupId>com.typesafe.akka</groupId><artifactId>akka-persistence_2.13</artifactId><version>2.6.21</version></artifactItem>
+                <artifactItem><groupId>com.typesafe.akka</groupId><artifactId>akka-persistence-query_2.13</artifactId><version>2.6.21</version></artifactItem>
+                <artifactItem><groupId>com.lightbend.akka</groupId><artifactId>akka-persistence-jdbc_2.13</artifactId><version>5.1.0</version></artifactItem>
+                <artifactItem><groupId>com.typesafe.slick</groupId><artifactId>slick_2.13</artifactId><version>3.3.3</version></artifactItem>
+                <artifactItem><groupId>com.typesafe.slick</groupId><artifactId>slick-hikaricp_2.13</artifactId><version>3.3.3</version></artifactItem>
+                <artifactItem><groupId>com.typesafe</groupId><artifactId>ssl-config-core_2.13</artifactId><version>0.4.3</version></artifactItem>
+                <artifactItem><groupId>org.scala-lang.modules</groupId><artifactId>scala-java8-compat_2.13</artifactId><version>1.0.0</version></artifactItem>
+                <artifactItem><groupId>org.scala-lang.modules</groupId><artifactId>scala-collection-compat_2.13</artifactId><version>2.0.0</version></artifactItem>
+                <artifactItem><groupId>com.mysql</groupId><artifactId>mysql-connector-j</artifactId><version>9.4.0</version></artifactItem>
               </artifactItems>
             </configuration>
           </execution>

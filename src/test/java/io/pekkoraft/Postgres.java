@@ -1,25 +1,17 @@
 package io.pekkoraft;
 
-import com.typesafe.config.Config;
-import com.typesafe.config.ConfigFactory;
 import java.io.File;
 import java.io.IOException;
 import java.io.UncheckedIOException;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.sql.Connection;
-import java.sql.DriverManager;
-import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
-import java.util.Map;
-import java.util.TreeMap;
 import java.util.stream.Stream;
 
 /** A PostgreSQL server of the test's own, without a password. */
-public final class Postgres implements AutoCloseable {
+public final class Postgres implements SqlServer {
   private static final File VERSIONS = new File("/usr/lib/postgresql");
 
   /** PostgreSQL refuses to run as root. */
@@ -77,61 +69,14 @@ public final class Postgres implements AutoCloseable {
         .orElseGet(() -> Programs.require("postgresql", "initdb").getParent());
   }
 
-  /** The JDBC URL, which includes the user. */
+  @Override
   public String url() {
     return "jdbc:postgresql://" + host + ":" + port + "/postgres?user=postgres";
   }
 
-  public Connection connect() throws SQLException {
-    return DriverManager.getConnection(url());
-  }
-
-  /** Executes statements that are separated by semicolons, each in its own transaction. */
-  public void execute(String script) throws SQLException {
-    try (var connection = connect();
-        var statement = connection.createStatement()) {
-      for (var sql : script.split(";")) {
-        statement.execute(sql);
-      }
-    }
-  }
-
-  /** The rows of a query with two columns, as text. */
-  public Map<String, String> pairs(String query) throws SQLException {
-    try (var connection = connect();
-        var rows = connection.createStatement().executeQuery(query)) {
-      var pairs = new TreeMap<String, String>();
-      while (rows.next()) {
-        pairs.put(rows.getString(1), rows.getString(2));
-      }
-      return pairs;
-    }
-  }
-
-  /**
-   * Creates the tables of pekko-persistence-jdbc, and returns settings that make it the default
-   * plugins.
-   */
-  public Config jdbcPlugins() throws IOException, SQLException {
-    try (var schema =
-        Postgres.class.getResourceAsStream("/schema/postgres/postgres-create-schema.sql")) {
-      execute(new String(schema.readAllBytes(), StandardCharsets.UTF_8));
-    }
-    return ConfigFactory.parseString(
-        """
-        pekko.persistence.journal.plugin = jdbc-journal
-        pekko.persistence.snapshot-store.plugin = jdbc-snapshot-store
-        pekko.persistence.state.plugin = jdbc-durable-state-store
-        jdbc-journal.use-shared-db = slick
-        jdbc-snapshot-store.use-shared-db = slick
-        jdbc-read-journal.use-shared-db = slick
-        jdbc-durable-state-store.use-shared-db = slick
-        pekko-persistence-jdbc.shared-databases.slick {
-          profile = "slick.jdbc.PostgresProfile$"
-          db { url = "%s", numThreads = 4, maxConnections = 4, minConnections = 1 }
-        }
-        """
-            .formatted(url()));
+  @Override
+  public String dialect() {
+    return "Postgres";
   }
 
   private void run(String program, String... arguments) throws IOException {
