@@ -16,6 +16,9 @@
   <!-- The command line prints why it cannot listen on a port. -->
   <logger name="org.apache.pekko.io.TcpListener" level="OFF"/>
 
+  <!-- Warns of each table that `migrate` looks for and does not find. -->
+  <logger name="org.mariadb.jdbc" level="OFF"/>
+
   <!-- These warn about each failed connection to an unreachable node. -->
   <logger name="org.apache.pekko.stream.Materializer" level="ERROR"/>
   <logger name="org.apache.pekko.remote.RemoteActorRefProvider" level="ERROR"/>

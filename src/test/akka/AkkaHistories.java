@@ -37,7 +37,9 @@ public class AkkaHistories {
     try {
       for (var i = 0; i < directories.length; i++) {
         var settings = ConfigFactory.parseFile(Path.of(directories[i], "settings").toFile());
-        var system = ActorSystem.create("old", ConfigFactory.load(settings));
+        var system =
+            ActorSystem.create(
+                "old", settings.withFallback(ConfigFactory.defaultReferenceUnresolved()).resolve());
         write(system, new Random(i));
         Files.write(Path.of(directories[i], "report"), read(system));
         system.terminate();

@@ -1,9 +1,14 @@
 package io.pekkoraft.tool.cli;
 
+import io.pekkoraft.tool.migration.JdbcRowSource;
 import io.pekkoraft.tool.migration.JdbcSource;
+import io.pekkoraft.tool.migration.JdbcTables;
 import io.pekkoraft.tool.migration.Source;
+import java.util.HashSet;
+import java.util.Set;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
 
 /** Copies the tables of pekko-persistence-jdbc into the replicated journal. */
 @Command(
@@ -14,11 +19,29 @@ import picocli.CommandLine.Mixin;
 final class FromJdbcCommand extends ImportCommand.Live {
   @Mixin private JdbcOptions jdbc;
 
+  @Option(
+      names = "--tag-separator",
+      paramLabel = "TEXT",
+      description = "The plugin's setting tagSeparator, for the legacy schema.")
+  private String tagSeparator = "";
+
+  @Option(
+      names = "--merge-id",
+      paramLabel = "ID",
+      description = "The spelling for all persistence ids that MySQL takes as equal to this one.")
+  private Set<String> ids = new HashSet<>();
+
+  @Option(names = "--merge-tag", paramLabel = "TAG", description = "Like --merge-id, for tags.")
+  private Set<String> tags = new HashSet<>();
+
   @Override
   Source open() {
     var database = jdbc.database();
     try {
-      return new JdbcSource(database, jdbc.tableNames);
+      var tables = new JdbcTables(database, jdbc.tableNames);
+      return tables.areReadAsWhole()
+          ? new JdbcRowSource(tables, tagSeparator, ids, tags)
+          : new JdbcSource(tables);
     } catch (RuntimeException e) {
       database.close();
       throw e;

@@ -30,6 +30,11 @@ abstract class ImportCommand extends MigrateCommand.Copy {
   private boolean acceptsUnorderedOffsets;
 
   @Option(
+      names = "--rename-akka-classes",
+      description = "Replaces a class of Akka in a manifest by that of Pekko.")
+  private boolean renamesAkkaClasses;
+
+  @Option(
       names = "--report",
       paramLabel = "FILE",
       description = "Writes all obstacles and differences to this new file, one in each line.")
@@ -62,7 +67,9 @@ abstract class ImportCommand extends MigrateCommand.Copy {
         new PrintWriter(
             reportFile == null ? Writer.nullWriter() : Files.newBufferedWriter(reportFile))) {
       var findings = new Findings(report::println);
-      var rules = new RowRules(findings, skipsOutdatedSnapshots, acceptsUnorderedOffsets);
+      var rules =
+          new RowRules(
+              findings, skipsOutdatedSnapshots, acceptsUnorderedOffsets, renamesAkkaClasses);
       try (var copy = Import.plan(source, journal, rules, passes())) {
         if (report.checkError()) {
           throw new IOException(reportFile + " can't be written. Nothing was changed.");

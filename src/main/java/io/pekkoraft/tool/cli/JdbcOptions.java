@@ -2,6 +2,11 @@ package io.pekkoraft.tool.cli;
 
 import io.pekkoraft.tool.migration.JdbcDatabase;
 import io.pekkoraft.tool.migration.JdbcStorage;
+import java.io.File;
+import java.io.UncheckedIOException;
+import java.net.MalformedURLException;
+import java.net.URL;
+import java.net.URLClassLoader;
 import java.util.HashMap;
 import java.util.Map;
 import picocli.CommandLine.Option;
@@ -22,20 +27,39 @@ final class JdbcOptions {
               + " that a table of the source is unused.")
   Map<String, String> tableNames = new HashMap<>();
 
+  @Option(
+      names = "--driver",
+      paramLabel = "JAR",
+      description = "The JDBC driver of MariaDB or MySQL, which is not included.")
+  private File driver;
+
   JdbcDatabase database() {
     if (url == null) { // As the option's default value, each $$ in a password would become $.
       url = System.getenv("PEKKO_RAFT_JDBC_URL");
     }
-    if (url == null || !url.startsWith("jdbc:postgresql:")) {
+    // A driver may print the USER:PASSWORD@ before a host as a malformed port.
+    if (url == null || !url.matches("jdbc:(postgresql|mariadb|mysql):(?!//[^/?]*@).*")) {
       throw new CommandException(
           ExitCode.USAGE,
-          "Set --url or PEKKO_RAFT_JDBC_URL to jdbc:postgresql://HOST/DATABASE?user=USER. Other"
-              + " databases are not supported.");
+          "Set --url or PEKKO_RAFT_JDBC_URL to jdbc:postgresql://HOST/DATABASE?user=USER, or the"
+              + " same with jdbc:mariadb or jdbc:mysql. Other databases are not supported.");
     }
     if (!JdbcStorage.TABLES.containsAll(tableNames.keySet())) {
       throw new CommandException(
           ExitCode.USAGE, "--table must begin with one of " + JdbcStorage.TABLES + ".");
     }
-    return new JdbcDatabase(url);
+    return new JdbcDatabase(url, drivers());
+  }
+
+  private ClassLoader drivers() {
+    var own = JdbcOptions.class.getClassLoader();
+    if (driver != null && !driver.isFile()) {
+      throw new CommandException(ExitCode.USAGE, "--driver " + driver + " is no file.");
+    }
+    try {
+      return driver == null ? own : new URLClassLoader(new URL[] {driver.toURI().toURL()}, own);
+    } catch (MalformedURLException e) {
+      throw new UncheckedIOException(e);
+    }
   }
 }

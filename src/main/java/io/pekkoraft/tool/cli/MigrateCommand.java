@@ -4,17 +4,12 @@ import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
 import io.pekkoraft.internal.common.util.Namespace;
 import io.pekkoraft.internal.common.util.PrintableText;
-import io.pekkoraft.tool.migration.Export;
-import io.pekkoraft.tool.migration.JdbcStorage;
 import io.pekkoraft.tool.migration.MigrationNode;
 import io.pekkoraft.tool.migration.Passes;
 import io.pekkoraft.tool.migration.RaftStorage;
 import io.pekkoraft.tool.migration.RequiredIncludes;
 import java.io.File;
-import java.util.List;
-import java.util.Locale;
 import java.util.Map;
-import java.util.Objects;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletionException;
 import java.util.function.Function;
@@ -32,7 +27,7 @@ import picocli.CommandLine.Option;
       "The command runs in place of one of the application's nodes. If it is interrupted, run it"
           + " again."
     },
-    subcommands = {FromJdbcCommand.class, MigrateCommand.ToJdbc.class, MigrateCommand.Serve.class})
+    subcommands = {FromJdbcCommand.class, ToJdbcCommand.class, MigrateCommand.Serve.class})
 final class MigrateCommand {
   private static final String DATA_DIRECTORY = "pekko-raft.data-dir";
   private static final String NO_CLUSTER =
@@ -97,58 +92,6 @@ final class MigrateCommand {
       } catch (CompletionException e) {
         return "Waiting for a quorum.";
       }
-    }
-  }
-
-  @Command(
-      name = "to-jdbc",
-      description =
-          "Copies the replicated journal of a stopped application into the tables, and compares"
-              + " both.")
-  static final class ToJdbc extends Copy {
-    @Mixin private JdbcOptions jdbc;
-
-    @Option(
-        names = "--namespace",
-        paramLabel = "NAME",
-        description = "The namespace in the replicated journal, for one of several tenants.")
-    String namespace;
-
-    @Override
-    public Integer call() throws InterruptedException {
-      var tenant = Namespace.named(Objects.requireNonNullElse(namespace, ""));
-      try (var database = jdbc.database()) {
-        var tables = new JdbcStorage(database, jdbc.tableNames);
-        return onNode(system -> new RaftStorage(system, tenant), journal -> copy(journal, tables));
-      }
-    }
-
-    private String copy(RaftStorage journal, JdbcStorage tables) {
-      var others = namespace == null ? journal.otherNamespaces() : List.of();
-      if (!others.isEmpty()) {
-        throw new CommandException(
-            ExitCode.USAGE,
-            "The journal also has the namespaces "
-                + others
-                + ". Copy each into its own tables with --namespace; '' is the default one.");
-      }
-      var copy = new Export(journal, tables, passes());
-      if (isDryRun) {
-        copy.check();
-        return CHECKED;
-      }
-      return EQUAL
-          + copy.run()
-          + String.format(
-              Locale.ROOT,
-              """
-
-              The stored offsets of projections are not valid for the tables. Before the application starts,
-              delete the offset and view of each projection, or, if it had processed everything, set its
-              current_offset to '%d' (events) or '%d' (durable states).\
-              """,
-              tables.lastEventOffset(),
-              tables.lastStateOffset());
     }
   }
 

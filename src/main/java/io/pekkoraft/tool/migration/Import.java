@@ -222,7 +222,7 @@ public final class Import implements AutoCloseable {
             var before = copied.get(row.id());
             var isGap = row.item() instanceof Item.Deletion && before.events().count() > 0;
             if (!isGap) {
-              batch.add(row);
+              batch.add(scan.rules().renamed(row));
             }
             copied.put(row.id(), before.plus(part, rows));
           });

@@ -1,16 +1,19 @@
 package io.pekkoraft.tool.migration;
 
 import java.sql.Connection;
-import java.sql.DriverManager;
+import java.sql.Driver;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Properties;
 import java.util.Queue;
+import java.util.ServiceLoader;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.ConcurrentLinkedQueue;
@@ -23,7 +26,17 @@ public final class JdbcDatabase implements AutoCloseable {
   /** The driver logs a URL that it can't parse, with its password. The field keeps the level. */
   private static final Logger DRIVER_LOG = Logger.getLogger("org.postgresql");
 
+  private static final String NO_DRIVER =
+      "The driver for this URL is not included, because of its licence. Get"
+          + " org.mariadb.jdbc:mariadb-java-client (for jdbc:mariadb:) or"
+          + " com.mysql:mysql-connector-j (for jdbc:mysql:) from Maven Central, and pass its jar to"
+          + " --driver.";
+
+  /** The SQLSTATE in PostgreSQL, and in MySQL. */
+  private static final Set<String> MISSING_TABLE = Set.of("42P01", "42S02");
+
   private final String url;
+  private final Driver driver;
   private final Queue<Connection> idle = new ConcurrentLinkedQueue<>();
 
   interface SqlFunction<A, R> {
@@ -34,9 +47,47 @@ public final class JdbcDatabase implements AutoCloseable {
     void visit(ResultSet row) throws SQLException;
   }
 
-  public JdbcDatabase(String url) {
-    this.url = url;
+  /**
+   * @param drivers has the JDBC driver for the URL
+   * @throws IllegalStateException if it has none
+   */
+  public JdbcDatabase(String url, ClassLoader drivers) {
     DRIVER_LOG.setLevel(Level.OFF);
+    this.url = url;
+    var product = "." + url.split(":")[1] + ".";
+    this.driver =
+        ServiceLoader.load(Driver.class, drivers).stream()
+            .filter(found -> found.type().getName().contains(product))
+            .findFirst()
+            .orElseThrow(() -> new IllegalStateException(NO_DRIVER))
+            .get();
+  }
+
+  /** Also true for MariaDB. Otherwise it is PostgreSQL. */
+  public boolean isMySql() {
+    return !url.startsWith("jdbc:postgresql:");
+  }
+
+  static String sql(String template, Object... parts) {
+    return String.format(Locale.ROOT, template, parts);
+  }
+
+  /** The first column of the first row. */
+  String value(String sql, Object... parameters) {
+    return query(sql, row -> row.getString(1), parameters).get(0);
+  }
+
+  /** Like {@link #value}, but MySQL includes the changes of open transactions. */
+  String uncommittedValue(String sql) {
+    return withConnection(
+        connection -> {
+          try (var statement = connection.createStatement()) {
+            statement.execute("SET TRANSACTION ISOLATION LEVEL READ UNCOMMITTED"); // For one query.
+            var row = statement.executeQuery(sql);
+            row.next();
+            return row.getString(1);
+          }
+        });
   }
 
   <T> List<T> query(String sql, SqlFunction<ResultSet, T> readRow, Object... parameters) {
@@ -59,7 +110,8 @@ public final class JdbcDatabase implements AutoCloseable {
         connection -> {
           connection.setAutoCommit(false); // Otherwise PostgreSQL's driver fetches all rows.
           try (var statement = connection.prepareStatement(sql)) {
-            statement.setFetchSize(fetchRows);
+            // MySQL's own driver streams only with this value.
+            statement.setFetchSize(url.startsWith("jdbc:mysql:") ? Integer.MIN_VALUE : fetchRows);
             bind(statement, List.of(parameters));
             for (var rows = statement.executeQuery(); rows.next(); ) {
               visitor.visit(rows);
@@ -87,29 +139,27 @@ public final class JdbcDatabase implements AutoCloseable {
         });
   }
 
-  /** The width of each of the columns, which for text is in characters. */
-  Map<String, Integer> widths(String table, List<String> columns) {
+  /**
+   * The columns of a table with their widths, which for text are in characters; none if it is
+   * missing.
+   */
+  Map<String, Integer> columns(String table) {
     return withConnection(
         connection -> {
           try (var statement = connection.createStatement()) {
             var metadata =
-                statement
-                    .executeQuery(
-                        "SELECT " + String.join(", ", columns) + " FROM " + table + " LIMIT 0")
-                    .getMetaData();
+                statement.executeQuery("SELECT * FROM " + table + " LIMIT 0").getMetaData();
             var widths = new HashMap<String, Integer>();
-            for (var i = 0; i < columns.size(); i++) {
-              widths.put(columns.get(i), metadata.getPrecision(i + 1));
+            for (var i = 1; i <= metadata.getColumnCount(); i++) {
+              widths.put(
+                  metadata.getColumnName(i).toLowerCase(Locale.ROOT), metadata.getPrecision(i));
             }
             return widths;
           } catch (SQLException e) {
-            throw new SQLException(
-                e.getMessage()
-                    + "\nThe table "
-                    + table
-                    + " must have the schema of pekko-persistence-jdbc 1.1, even if the application"
-                    + " does not use it. Create it, or give its name: see --help.",
-                e);
+            if (MISSING_TABLE.contains(String.valueOf(e.getSQLState()))) {
+              return Map.of();
+            }
+            throw e;
           }
         });
   }
@@ -157,11 +207,17 @@ public final class JdbcDatabase implements AutoCloseable {
     }
   }
 
-  /** Compiling a statement would take PostgreSQL longer than running it. */
+  /**
+   * Compiling a statement would take PostgreSQL longer than running it. MySQL would cut a list of
+   * tags after 1 KiB.
+   */
   private Connection connect() throws SQLException {
-    var connection = DriverManager.getConnection(url);
+    var connection = driver.connect(url, new Properties());
+    if (connection == null) {
+      throw new SQLException("Unable to parse the URL.");
+    }
     try (var statement = connection.createStatement()) {
-      statement.execute("SET jit = off");
+      statement.execute(isMySql() ? "SET group_concat_max_len = 1 << 30" : "SET jit = off");
       return connection;
     } catch (SQLException e) {
       connection.close();

@@ -19,6 +19,7 @@ final class JdbcRows {
       List.of(
           "persistence_id",
           "sequence_number",
+          "ordering",
           "deleted",
           "writer",
           "write_timestamp",
@@ -44,28 +45,33 @@ final class JdbcRows {
       List.of(
           "persistence_id",
           "revision",
+          "global_offset",
           "state_timestamp",
           "tag",
           "state_serial_id",
           "state_serial_manifest",
           "state_payload");
+  static final List<String> LEGACY_EVENT =
+      List.of("persistence_id", "sequence_number", "ordering", "deleted", "tags", "message");
+  static final List<String> LEGACY_SNAPSHOT =
+      List.of("persistence_id", "sequence_number", "created", "snapshot");
 
   private JdbcRows() {}
 
-  /** The values of {@link #EVENT}, followed by an array of the tags. */
-  static List<Object> values(String id, EventRecord event, boolean isDeleted) {
+  /** The values of {@link #EVENT}. */
+  static List<Object> values(String id, EventRecord event, long offset, boolean isDeleted) {
     var values =
         new ArrayList<Object>(
             List.of(
                 id,
                 event.sequenceNr(),
+                offset,
                 isDeleted,
                 event.writer(),
                 event.timestamp(),
                 event.adapterManifest()));
     add(values, Optional.of(event.payload()));
     add(values, event.metadata());
-    values.add(event.tags().toArray(String[]::new));
     return values;
   }
 
@@ -76,31 +82,30 @@ final class JdbcRows {
     return values;
   }
 
-  static List<Object> values(String id, Item.State state) {
+  static List<Object> values(String id, Item.State state, long offset) {
     var payload = state.payload();
     return Arrays.asList(
         id,
         state.revision(),
+        offset,
         state.timestamp(),
         state.tag().isEmpty() ? null : state.tag(),
         payload.serializerId(),
         payload.manifest().isEmpty() ? null : payload.manifest(),
-        arrayOf(payload));
+        payload.bytes().toArray());
   }
 
   private static void add(List<Object> values, Optional<Payload> payload) {
     values.add(payload.map(Payload::serializerId).orElse(null));
     values.add(payload.map(Payload::manifest).orElse(null));
-    values.add(payload.map(JdbcRows::arrayOf).orElse(null));
-  }
-
-  private static byte[] arrayOf(Payload payload) {
-    var array = new byte[payload.bytes().size()];
-    payload.bytes().buffer().get(array);
-    return array;
+    values.add(payload.map(present -> present.bytes().toArray()).orElse(null));
   }
 
   static EventRecord event(ResultSet row) throws SQLException {
+    return event(row, Set.of((String[]) row.getArray("tags").getArray()));
+  }
+
+  static EventRecord event(ResultSet row, Set<String> tags) throws SQLException {
     return new EventRecord(
         row.getLong("sequence_number"),
         timestamp(row, "write_timestamp"),
@@ -108,7 +113,7 @@ final class JdbcRows {
         payload(row, "event"),
         text(row, "adapter_manifest"),
         metadata(row),
-        Set.of((String[]) row.getArray("tags").getArray()));
+        tags);
   }
 
   static SnapshotRecord snapshot(ResultSet row) throws SQLException {
@@ -143,11 +148,11 @@ final class JdbcRows {
   }
 
   /** An unknown time becomes 1, because the event store replaces 0 by the time of the write. */
-  private static long timestamp(ResultSet row, String column) throws SQLException {
+  static long timestamp(ResultSet row, String column) throws SQLException {
     return Math.max(1, row.getLong(column));
   }
 
-  private static String text(ResultSet row, String column) throws SQLException {
+  static String text(ResultSet row, String column) throws SQLException {
     return Objects.requireNonNullElse(row.getString(column), "");
   }
 }

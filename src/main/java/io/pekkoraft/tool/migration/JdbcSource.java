@@ -1,22 +1,21 @@
 package io.pekkoraft.tool.migration;
 
+import static io.pekkoraft.tool.migration.JdbcDatabase.sql;
+
 import io.pekkoraft.internal.eventstore.Offsets;
 import io.pekkoraft.tool.migration.Fingerprint.Part;
 import io.pekkoraft.tool.migration.Fingerprint.Rows;
 import io.pekkoraft.tool.migration.RowRules.Outline;
+import io.pekkoraft.tool.migration.SourceIndex.Range;
 import java.sql.ResultSet;
 import java.sql.SQLException;
-import java.util.ArrayList;
-import java.util.EnumMap;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.StringJoiner;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
-import java.util.stream.Stream;
 
 /**
  * The tables of pekko-persistence-jdbc in PostgreSQL as the source of an import, while the
@@ -38,32 +37,18 @@ public final class JdbcSource implements Source {
           + " LATERAL (%s) r";
 
   private final JdbcDatabase database;
-  private final Map<Part, String> tables = new EnumMap<>(Part.class);
+  private final JdbcTables schema;
+  private final Map<Part, String> tables;
   private final Optional<String> tags;
-  private final List<String> unusedTables = new ArrayList<>();
 
   /**
-   * @param database is closed with this source
-   * @param names see {@link JdbcTables#find}
-   * @throws IllegalStateException if the database can't be reached, or a table may be overlooked
+   * @param schema its database is closed with this source
    */
-  public JdbcSource(JdbcDatabase database, Map<String, String> names) {
-    this.database = database;
-    find(names, "event_journal", JdbcRows.EVENT, "persistence_id", "ordering")
-        .ifPresent(name -> tables.put(Part.EVENTS, name));
-    find(names, "snapshot", JdbcRows.SNAPSHOT, "sequence_number", "created")
-        .ifPresent(name -> tables.put(Part.SNAPSHOTS, name));
-    find(names, "durable_state", JdbcRows.STATE, "state_payload")
-        .ifPresent(name -> tables.put(Part.STATE, name));
-    this.tags = find(names, "event_tag", List.of("tag"), "event_id", "tag");
-    Passes.require(!tables.isEmpty(), Passes.EMPTY);
-  }
-
-  private Optional<String> find(
-      Map<String, String> names, String table, List<String> columns, String... typicalColumns) {
-    var found = JdbcTables.find(database, names, table, typicalColumns);
-    found.ifPresentOrElse(name -> database.widths(name, columns), () -> unusedTables.add(table));
-    return found;
+  public JdbcSource(JdbcTables schema) {
+    this.schema = schema;
+    this.database = schema.database();
+    this.tables = schema.parts();
+    this.tags = schema.tags();
   }
 
   /** A table, with the columns that all parts have: number, place, deleted, row_hash and bytes. */
@@ -92,23 +77,24 @@ public final class JdbcSource implements Source {
     return sql("(SELECT *, %s%s FROM %s r)", added, unmarked, tables.get(part));
   }
 
-  /** Hashes of other tables can't be compared. */
   @Override
   public String identity() {
-    return value(
-        "SELECT 'table ' || ?::regclass::oid || ' of database ' || current_database()",
-        tables.values().iterator().next());
+    return schema.identity();
   }
 
   @Override
   public boolean isStandby() {
-    return Boolean.parseBoolean(value("SELECT pg_is_in_recovery()::text"));
+    return schema.isStandby();
+  }
+
+  @Override
+  public String continuation(Scan scan) {
+    return schema.continuation();
   }
 
   @Override
   public SourceIndex index(Scan scan) {
-    unusedTables.forEach(
-        table -> scan.findings().difference("These tables are taken as unused.", table));
+    schema.check(scan.findings());
     return new Index(scan.rules());
   }
 
@@ -191,17 +177,26 @@ public final class JdbcSource implements Source {
       var query =
           """
           SELECT *, deleted AND number = high AND EXISTS (SELECT FROM %1$s e WHERE persistence_id = id AND NOT deleted) AS ends
-          FROM (SELECT persistence_id, number, place, bytes, deleted, lag(place) OVER (ORDER BY number) AS previous
+          FROM (SELECT persistence_id, number, place, bytes, deleted, %5$s AS manifest,
+              lag(CASE WHEN NOT deleted THEN place END) OVER (ORDER BY number) AS previous
             FROM %1$s r WHERE persistence_id = id AND number >= CASE WHEN low < 0 THEN %2$d ELSE low END) r
           WHERE bytes > %3$d OR least(number, place) < 1 OR place >= %4$d OR place < previous OR deleted AND number = high
+            OR manifest LIKE 'akka.%%'
           """;
       var limit = Offsets.IMPORT_LIMIT;
+      var manifest =
+          switch (part) {
+            case EVENTS -> "CASE WHEN deleted THEN '' ELSE event_ser_manifest END";
+            case SNAPSHOTS -> "snapshot_ser_manifest";
+            case STATE -> "state_serial_manifest";
+          };
       stream(
-          sql(query, copied(part), Long.MIN_VALUE, RowRules.maxBytes(part), limit),
+          sql(query, copied(part), Long.MIN_VALUE, RowRules.maxBytes(part), limit, manifest),
           ranges,
           FETCH_ROWS,
           row -> {
             rules.check(outline(part, row), row.getLong("previous"), limit);
+            rules.checkManifest(outline(part, row), JdbcRows.text(row, "manifest"));
             if (row.getBoolean("ends")) {
               rules.reportDeletedEnd(outline(part, row));
             }
@@ -235,11 +230,11 @@ public final class JdbcSource implements Source {
 
     @Override
     public boolean isAtRest() {
-      var before = lastOffsets();
-      return !isBeingWritten()
+      var before = schema.lastOffsets();
+      return !schema.isBeingWritten()
           && (version().equals(versionBeforeScan) || sumOfAll((id, rows) -> {}).equals(scanned))
-          && !isBeingWritten()
-          && lastOffsets().equals(before);
+          && !schema.isBeingWritten()
+          && schema.lastOffsets().equals(before);
     }
   }
 
@@ -286,32 +281,7 @@ public final class JdbcSource implements Source {
 
   /** Changes whenever a transaction ends that has written anything on this server. */
   private String version() {
-    return value("SELECT txid_current_snapshot()::text");
-  }
-
-  private List<String> lastOffsets() {
-    return Stream.of(Part.EVENTS, Part.STATE)
-        .filter(tables::containsKey)
-        .map(part -> value(sql("SELECT coalesce(max(place), 0) FROM %s r", rows(part))))
-        .toList();
-  }
-
-  private boolean isBeingWritten() {
-    var query =
-        """
-        SELECT 1 FROM pg_locks JOIN pg_database ON database = oid AND datname = current_database()
-        WHERE mode = 'RowExclusiveLock' AND relation = ANY (?::text[]::regclass[])
-        """;
-    Object names = Stream.concat(tables.values().stream(), tags.stream()).toArray(String[]::new);
-    return !database.query(query, row -> true, names).isEmpty();
-  }
-
-  private String value(String query, Object... parameters) {
-    return database.query(query, row -> row.getString(1), parameters).get(0);
-  }
-
-  private static String sql(String template, Object... parts) {
-    return String.format(Locale.ROOT, template, parts);
+    return database.value("SELECT txid_current_snapshot()::text");
   }
 
   @Override

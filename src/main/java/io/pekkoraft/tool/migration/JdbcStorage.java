@@ -1,13 +1,10 @@
 package io.pekkoraft.tool.migration;
 
-import io.pekkoraft.internal.eventstore.EventRecord;
-import io.pekkoraft.internal.eventstore.SnapshotRecord;
+import java.sql.ResultSet;
 import java.util.ArrayList;
-import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
-import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
@@ -27,6 +24,10 @@ public final class JdbcStorage {
   private final Table states;
 
   private record Table(String name, List<String> columns, Map<String, Integer> widths) {
+    boolean exists() {
+      return !widths.isEmpty();
+    }
+
     String insert() {
       return "INSERT INTO "
           + name
@@ -38,6 +39,9 @@ public final class JdbcStorage {
     }
 
     List<String> refusals(List<?> values) {
+      if (!exists()) {
+        return List.of("Create the table " + name + ".");
+      }
       var reasons = new ArrayList<String>();
       for (var i = 0; i < columns.size(); i++) {
         if (values.get(i) instanceof String text) {
@@ -54,138 +58,154 @@ public final class JdbcStorage {
     }
   }
 
-  private record Row(Table table, List<Object> values) {}
+  private record Insert(Table table, List<Object> values) {}
 
   /**
    * @param names other names for some of the {@link #TABLES}, as they are written in SQL
-   * @throws IllegalStateException if the database can't be reached, or lacks a table or column
+   * @throws IllegalStateException if the database can't be reached, or a table has another schema
    */
   public JdbcStorage(JdbcDatabase database, Map<String, String> names) {
     this.database = database;
-    var legacy =
-        "SELECT 1 FROM pg_attribute WHERE attname = 'message' AND attrelid ="
-            + " coalesce(to_regclass(?), to_regclass('journal'))";
-    Passes.require(
-        database
-            .query(legacy, row -> true, names.getOrDefault("event_journal", "event_journal"))
-            .isEmpty(),
-        "The legacy schema with the table `journal` is not supported. Move to the schema of"
-            + " pekko-persistence-jdbc 1.1 first, with that plugin's migrator.");
+    Passes.require(!database.isMySql(), "The tables to write must be in PostgreSQL.");
     this.journal = table(names, "event_journal", JdbcRows.EVENT);
-    this.tags = table(names, "event_tag", List.of("tag"));
+    this.tags = table(names, "event_tag", List.of("event_id", "tag"));
     this.snapshots = table(names, "snapshot", JdbcRows.SNAPSHOT);
     this.states = table(names, "durable_state", JdbcRows.STATE);
   }
 
   private Table table(Map<String, String> names, String defaultName, List<String> columns) {
     var name = names.getOrDefault(defaultName, defaultName);
-    return new Table(name, columns, database.widths(name, columns));
+    var widths = name.isEmpty() ? Map.<String, Integer>of() : database.columns(name);
+    Passes.require(
+        widths.isEmpty() || widths.keySet().containsAll(columns),
+        "The table "
+            + name
+            + " must have the current schema of pekko-persistence-jdbc 1.1, not the legacy"
+            + " schema.");
+    return new Table(name.isEmpty() ? defaultName : name, columns, widths);
+  }
+
+  /** A missing table has no rows. The query names the table as {@code %s}. */
+  private <T> List<T> select(
+      Table table,
+      String query,
+      JdbcDatabase.SqlFunction<ResultSet, T> readRow,
+      Object... parameters) {
+    return table.exists()
+        ? database.query(query.replace("%s", table.name), readRow, parameters)
+        : List.of();
   }
 
   List<String> ids() {
-    var union =
-        Stream.of(journal, snapshots, states)
-            .map(table -> "SELECT persistence_id FROM " + table.name)
-            .collect(Collectors.joining(" UNION "));
-    return database.query(union, row -> row.getString(1));
+    var query = "SELECT DISTINCT persistence_id FROM %s";
+    return Stream.of(journal, snapshots, states)
+        .flatMap(table -> select(table, query, row -> row.getString(1)).stream())
+        .distinct()
+        .toList();
   }
 
-  /** The items of an id, in their order. The stream loads one page at a time. */
-  Stream<Item> read(String id) {
+  /**
+   * The rows of an id, as {@link RaftStorage#read} has them. The stream loads one page at a time.
+   */
+  Stream<Row> read(String id) {
     var events =
-        Paging.stream(eventsAfter(id, Long.MIN_VALUE), last -> eventsAfter(id, last.sequenceNr()));
+        Paging.stream(
+            eventsAfter(id, Long.MIN_VALUE), last -> eventsAfter(id, last.item().number()));
     var newestFirst =
         Paging.stream(
-            snapshotUpTo(id, Long.MAX_VALUE), last -> snapshotUpTo(id, last.sequenceNr() - 1));
+            snapshotUpTo(id, Long.MAX_VALUE), last -> snapshotUpTo(id, last.item().number() - 1));
     var state =
-        database.query(
-            "SELECT * FROM " + states.name + " WHERE persistence_id = ?", JdbcRows::state, id);
-    return Paging.concat(
-        List.of(
-            deletion(id).stream(),
-            events.<Item>map(Item.Event::new),
-            newestFirst.<Item>map(Item.Snapshot::new),
-            state.stream()));
+        select(
+            states,
+            "SELECT * FROM %s WHERE persistence_id = ?",
+            row -> new Row(id, JdbcRows.state(row), row.getLong("global_offset")),
+            id);
+    return Paging.concat(List.of(deletion(id).stream(), events, newestFirst, state.stream()));
   }
 
   /** The plugin marks the last of the deleted events. */
-  private Optional<Item> deletion(String id) {
+  private List<Row> deletion(String id) {
     var sql =
-        "SELECT sequence_number FROM "
-            + journal.name
-            + " WHERE persistence_id = ? AND deleted ORDER BY 1 DESC LIMIT 1";
-    return database.<Item>query(sql, row -> new Item.Deletion(row.getLong(1)), id).stream()
-        .findAny();
+        "SELECT sequence_number FROM %s WHERE persistence_id = ? AND deleted ORDER BY 1 DESC LIMIT"
+            + " 1";
+    return select(journal, sql, row -> new Row(id, new Item.Deletion(row.getLong(1)), 0), id);
   }
 
-  private List<EventRecord> eventsAfter(String id, long sequenceNr) {
+  private List<Row> eventsAfter(String id, long sequenceNr) {
+    var tagsOfEvent = "ARRAY(SELECT tag FROM " + tags.name + " WHERE event_id = ordering)";
     var sql =
-        "SELECT *, ARRAY(SELECT tag FROM "
-            + tags.name
-            + " WHERE event_id = ordering) AS tags FROM "
-            + journal.name
-            + " WHERE persistence_id = ? AND sequence_number > ? AND NOT deleted"
+        "SELECT *, "
+            + (tags.exists() ? tagsOfEvent : "'{}'::text[]")
+            + " AS tags FROM %s WHERE persistence_id = ? AND sequence_number > ? AND NOT deleted"
             + " ORDER BY sequence_number LIMIT "
             + EVENTS_PER_PAGE;
-    return database.query(sql, JdbcRows::event, id, sequenceNr);
+    return select(
+        journal,
+        sql,
+        row -> new Row(id, new Item.Event(JdbcRows.event(row)), row.getLong("ordering")),
+        id,
+        sequenceNr);
   }
 
-  private List<SnapshotRecord> snapshotUpTo(String id, long sequenceNr) {
+  private List<Row> snapshotUpTo(String id, long number) {
     var sql =
-        "SELECT * FROM "
-            + snapshots.name
-            + " WHERE persistence_id = ? AND sequence_number <= ?"
-            + " ORDER BY sequence_number DESC LIMIT 1";
-    return database.query(sql, JdbcRows::snapshot, id, sequenceNr);
+        "SELECT * FROM %s WHERE persistence_id = ? AND sequence_number <= ? ORDER BY"
+            + " sequence_number DESC LIMIT 1";
+    return select(
+        snapshots,
+        sql,
+        row -> new Row(id, new Item.Snapshot(JdbcRows.snapshot(row)), 0),
+        id,
+        number);
   }
 
-  /** Why {@link #write} would refuse the item, and what to do. */
-  List<String> refusals(String id, Item item) {
-    var row = rowOf(id, item);
-    var reasons = row.table.refusals(row.values);
-    if (item instanceof Item.Event event) {
-      event.value().tags().forEach(tag -> reasons.addAll(tags.refusals(List.of(tag))));
-    }
-    return reasons;
+  /** Why {@link #write} would refuse the row, and what to do. */
+  List<String> refusals(Row row) {
+    return insertsOf(row).flatMap(it -> it.table.refusals(it.values).stream()).toList();
   }
 
-  /** Adds the next items of an id, in one transaction. */
-  void write(String id, List<Item> items) {
-    var insertEvent =
-        "WITH event AS ("
-            + journal.insert()
-            + " RETURNING ordering) INSERT INTO "
-            + tags.name
-            + " (event_id, tag) SELECT ordering, unnest(?) FROM event";
-    var batches = new HashMap<String, List<List<?>>>();
-    for (var item : items) {
-      var row = rowOf(id, item);
-      var sql = row.table == journal ? insertEvent : row.table.insert();
-      batches.computeIfAbsent(sql, absent -> new ArrayList<>()).add(row.values);
+  /** Lets the tables assign only higher offsets from now on. */
+  void reserveOffsetsUpTo(long last) {
+    var sql =
+        "SELECT setval(s, greatest(nextval(s) - 1, ?, 1)) FROM pg_get_serial_sequence('%s', ?) s";
+    JdbcDatabase.SqlFunction<ResultSet, Long> value = row -> row.getLong(1);
+    Passes.require(
+        !select(journal, sql, value, last, "ordering").contains(0L)
+            && !select(states, sql, value, last, "global_offset").contains(0L),
+        "The columns ordering and global_offset must own their sequences, as BIGSERIAL does.");
+  }
+
+  /** Adds the next rows of an id, in one transaction. */
+  void write(List<Row> rows) {
+    var batches = new LinkedHashMap<String, List<List<?>>>(); // Events precede their tags.
+    for (var insert : rows.stream().map(this::withOffset).flatMap(this::insertsOf).toList()) {
+      batches.computeIfAbsent(insert.table.insert(), sql -> new ArrayList<>()).add(insert.values);
     }
     database.update(batches);
   }
 
-  private Row rowOf(String id, Item item) {
-    if (item instanceof Item.Deletion deletion) {
-      return new Row(journal, JdbcRows.values(id, deletion.placeholder(), /* isDeleted= */ true));
-    } else if (item instanceof Item.Event event) {
-      return new Row(journal, JdbcRows.values(id, event.value(), /* isDeleted= */ false));
-    } else if (item instanceof Item.Snapshot snapshot) {
-      return new Row(snapshots, JdbcRows.values(id, snapshot.value()));
+  /** No query returns a deletion, so any unused offset will do. */
+  private Row withOffset(Row row) {
+    var sql = "SELECT nextval(pg_get_serial_sequence(?, 'ordering'))";
+    return row.item() instanceof Item.Deletion
+        ? new Row(row.id(), row.item(), Long.parseLong(database.value(sql, journal.name)))
+        : row;
+  }
+
+  private Stream<Insert> insertsOf(Row row) {
+    var id = row.id();
+    if (row.item() instanceof Item.Deletion deletion) {
+      var values = JdbcRows.values(id, deletion.placeholder(), row.offset(), /* isDeleted= */ true);
+      return Stream.of(new Insert(journal, values));
+    } else if (row.item() instanceof Item.Event event) {
+      var values = JdbcRows.values(id, event.value(), row.offset(), /* isDeleted= */ false);
+      return Stream.concat(
+          Stream.of(new Insert(journal, values)),
+          event.value().tags().stream().map(tag -> new Insert(tags, List.of(row.offset(), tag))));
+    } else if (row.item() instanceof Item.Snapshot snapshot) {
+      return Stream.of(new Insert(snapshots, JdbcRows.values(id, snapshot.value())));
     }
-    return new Row(states, JdbcRows.values(id, (Item.State) item));
-  }
-
-  public long lastEventOffset() {
-    return database
-        .query("SELECT max(ordering) FROM " + journal.name, row -> row.getLong(1))
-        .get(0);
-  }
-
-  public long lastStateOffset() {
-    return database
-        .query("SELECT max(global_offset) FROM " + states.name, row -> row.getLong(1))
-        .get(0);
+    return Stream.of(
+        new Insert(states, JdbcRows.values(id, (Item.State) row.item(), row.offset())));
   }
 }

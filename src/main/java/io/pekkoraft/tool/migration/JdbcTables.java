@@ -1,34 +1,76 @@
 package io.pekkoraft.tool.migration;
 
-import java.sql.SQLException;
+import static io.pekkoraft.tool.migration.JdbcDatabase.sql;
+
+import io.pekkoraft.tool.migration.Fingerprint.Part;
+import java.util.ArrayList;
+import java.util.EnumMap;
+import java.util.EnumSet;
+import java.util.HashMap;
+import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Stream;
 
-/** Finds the tables of a source. An unused one need not exist, but none may be overlooked. */
-final class JdbcTables {
-  /** The SQLSTATE of a missing table in PostgreSQL, and in MySQL. */
-  private static final Set<String> MISSING = Set.of("42P01", "42S02");
+/** The tables of a source. An unused one need not exist, but none may be overlooked. */
+public final class JdbcTables {
+  private static final String JOURNAL = "event_journal";
 
-  private JdbcTables() {}
+  private final JdbcDatabase database;
+  private final Map<String, String> names;
+  private final Map<Part, String> parts = new EnumMap<>(Part.class);
+  private final Set<Part> legacyParts = EnumSet.noneOf(Part.class);
+  private final List<String> unused = new ArrayList<>();
+  private final Optional<String> tags;
 
   /**
-   * @param names the operator's names by the default ones; empty for a table that is unused
+   * @param given the operator's names by the default ones; empty for a table that is unused
+   * @throws IllegalStateException if the database can't be reached, or a table may be overlooked
+   */
+  public JdbcTables(JdbcDatabase database, Map<String, String> given) {
+    this.database = database;
+    this.names = new HashMap<>(given);
+    if (!names.containsKey(JOURNAL)
+        && database.columns("journal").keySet().containsAll(JdbcRows.LEGACY_EVENT)) {
+      Passes.require(
+          database.columns(JOURNAL).isEmpty(),
+          "The database has the current and the legacy schema. Say which the application uses:"
+              + " --table event_journal=event_journal or --table event_journal=journal.");
+      names.put(JOURNAL, "journal");
+    }
+    find(JOURNAL, "persistence_id", "ordering")
+        .ifPresent(name -> add(Part.EVENTS, name, JdbcRows.EVENT, JdbcRows.LEGACY_EVENT));
+    find("snapshot", "sequence_number", "created")
+        .ifPresent(name -> add(Part.SNAPSHOTS, name, JdbcRows.SNAPSHOT, JdbcRows.LEGACY_SNAPSHOT));
+    find("durable_state", "state_payload")
+        .ifPresent(name -> add(Part.STATE, name, JdbcRows.STATE, JdbcRows.STATE));
+    this.tags = isLegacy(Part.EVENTS) ? Optional.empty() : find("event_tag", "event_id", "tag");
+    Passes.require(!parts.isEmpty(), Passes.EMPTY);
+  }
+
+  private void add(Part part, String table, List<String> current, List<String> legacy) {
+    parts.put(part, table);
+    var columns = database.columns(table).keySet();
+    if (!columns.containsAll(current)) {
+      Passes.require(
+          columns.containsAll(legacy),
+          "The table " + table + " must have the columns " + current + ".");
+      legacyParts.add(part);
+    }
+  }
+
+  /**
    * @param typicalColumns by which such a table is recognized under another name
    * @return the name in SQL; empty if the table is unused
-   * @throws IllegalStateException if the table is missing, but was named or may have another name
    */
-  static Optional<String> find(
-      JdbcDatabase database,
-      Map<String, String> names,
-      String defaultName,
-      String... typicalColumns) {
+  private Optional<String> find(String defaultName, String... typicalColumns) {
     var name = names.getOrDefault(defaultName, defaultName);
     if (name.isEmpty()) {
+      unused.add(defaultName);
       return Optional.empty();
-    } else if (exists(database, name)) {
+    } else if (!database.columns(name).isEmpty()) {
       return Optional.of(name);
     }
     Passes.require(
@@ -43,19 +85,113 @@ final class JdbcTables {
                 + " %1$s=NAME. If the application has no such table, pass --table %1$s= instead.",
             defaultName,
             similar));
+    unused.add(defaultName);
     return Optional.empty();
   }
 
-  static boolean exists(JdbcDatabase database, String table) {
-    try {
-      database.query("SELECT 1 FROM " + table + " LIMIT 0", row -> true);
-      return true;
-    } catch (IllegalStateException e) {
-      if (e.getCause() instanceof SQLException cause
-          && MISSING.contains(String.valueOf(cause.getSQLState()))) {
-        return false;
-      }
-      throw e;
+  JdbcDatabase database() {
+    return database;
+  }
+
+  Map<Part, String> parts() {
+    return parts;
+  }
+
+  Optional<String> tags() {
+    return tags;
+  }
+
+  boolean isLegacy(Part part) {
+    return legacyParts.contains(part);
+  }
+
+  /** Whether they need a {@link JdbcRowSource} instead of a {@link JdbcSource}. */
+  public boolean areReadAsWhole() {
+    return database.isMySql() || !legacyParts.isEmpty();
+  }
+
+  void check(Findings findings) {
+    unused.forEach(table -> findings.difference("These tables are taken as unused.", table));
+    if (tags.filter(name -> database.columns(name).containsKey("persistence_id")).isPresent()) {
+      Passes.require(
+          database
+              .value(sql("SELECT count(*) FROM %s WHERE event_id IS NULL", tags.get()))
+              .equals("0"),
+          "Some tags have no event_id. Set it to the ordering of their events.");
     }
+  }
+
+  /** Hashes of other tables can't be compared. */
+  String identity() {
+    return database.value(
+        database.isMySql()
+            ? "SELECT concat_ws(' ', 'table', ?, 'of database', database())"
+            : "SELECT 'table ' || ?::regclass::oid || ' of database ' || current_database()",
+        firstTable());
+  }
+
+  private String firstTable() {
+    return parts.values().iterator().next();
+  }
+
+  /**
+   * Only a privileged user may ask MySQL whether it replicates, but a replica is usually read-only.
+   */
+  boolean isStandby() {
+    var query =
+        database.isMySql()
+            ? "SHOW GLOBAL VARIABLES WHERE Variable_name IN ('read_only', 'innodb_read_only') AND"
+                + " Value <> 'OFF'"
+            : "SELECT 1 WHERE pg_is_in_recovery()";
+    return !database.query(query, row -> true).isEmpty();
+  }
+
+  boolean isBeingWritten() {
+    if (database.isMySql()) {
+      return parts.keySet().stream().anyMatch(this::hasUncommittedRows);
+    }
+    var query =
+        """
+        SELECT 1 FROM pg_locks JOIN pg_database ON database = oid AND datname = current_database()
+        WHERE mode = 'RowExclusiveLock' AND relation = ANY (?::text[]::regclass[])
+        """;
+    Object all = Stream.concat(parts.values().stream(), tags.stream()).toArray(String[]::new);
+    return !database.query(query, row -> true, all).isEmpty();
+  }
+
+  /** Each write of the plugin changes this sum. MySQL shows its locks only to a privileged user. */
+  private boolean hasUncommittedRows(Part part) {
+    var summed =
+        switch (part) {
+          case EVENTS -> "ordering + deleted";
+          case SNAPSHOTS -> "created";
+          case STATE -> "revision";
+        };
+    var query = sql("SELECT concat_ws(' ', count(*), sum(%s)) FROM %s", summed, parts.get(part));
+    return !database.uncommittedValue(query).equals(database.value(query));
+  }
+
+  /** The highest offset of the events, and that of the durable states. */
+  List<String> lastOffsets() {
+    return List.of(highest(Part.EVENTS, "ordering"), highest(Part.STATE, "global_offset"));
+  }
+
+  private String highest(Part part, String column) {
+    return parts.containsKey(part)
+        ? database.value(sql("SELECT coalesce(max(%s), 0) FROM %s", column, parts.get(part)))
+        : "0";
+  }
+
+  String continuation() {
+    var text =
+        """
+        Projections continue from their stored offsets.
+        If the old application starts again later, it lacks the new events, and its projections skip its own.
+        To let it fail instead, run: ALTER TABLE %s RENAME TO %s_migrated;
+        Note for a fallback (docs/guide/way-back.md): events end at offset %s, durable states at %s.\
+        """;
+    var last = lastOffsets();
+    var plainName = firstTable().replaceAll(".*\\.|\\W", "");
+    return sql(text, firstTable(), plainName, last.get(0), last.get(1));
   }
 }

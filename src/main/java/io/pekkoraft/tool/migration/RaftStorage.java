@@ -19,15 +19,21 @@ import io.pekkoraft.internal.eventstore.EventRequest.Replay;
 import io.pekkoraft.internal.eventstore.EventRequest.SaveSnapshot;
 import io.pekkoraft.internal.eventstore.EventRequest.SaveState;
 import io.pekkoraft.internal.eventstore.EventRequest.Watch;
+import io.pekkoraft.internal.eventstore.Feed;
+import io.pekkoraft.internal.eventstore.FeedPage;
 import io.pekkoraft.internal.eventstore.GroupProgress;
 import io.pekkoraft.internal.eventstore.IdSummary;
 import io.pekkoraft.internal.eventstore.Payload;
+import io.pekkoraft.internal.eventstore.ProjectionRequests.ListProjections;
+import io.pekkoraft.internal.eventstore.ProjectionState;
 import io.pekkoraft.internal.eventstore.SnapshotCriteria;
 import io.pekkoraft.internal.eventstore.SnapshotRecord;
 import io.pekkoraft.internal.eventstore.StateRecord;
 import io.pekkoraft.internal.eventstore.client.EventClient;
 import io.pekkoraft.internal.eventstore.client.IdListing;
+import io.pekkoraft.internal.eventstore.reader.FeedQuery;
 import io.pekkoraft.internal.node.Node;
+import io.pekkoraft.internal.plugin.PluginStore;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -38,7 +44,11 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.BiConsumer;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.apache.pekko.Done;
 import org.apache.pekko.actor.typed.ActorSystem;
@@ -56,6 +66,7 @@ public final class RaftStorage {
   /** No real namespace has this name. */
   private static final Namespace ALL = new Namespace("*");
 
+  private final ActorSystem<?> system;
   private final EventClient client;
   private final Duration timeout;
   private final Namespace namespace;
@@ -65,6 +76,7 @@ public final class RaftStorage {
   public RaftStorage(ActorSystem<?> system, Namespace namespace) {
     var node = Node.get(system);
     node.ready().toCompletableFuture().join();
+    this.system = system;
     this.client = node.client();
     this.timeout = system.settings().config().getDuration("pekko-raft.persistence.timeout");
     this.namespace = namespace;
@@ -183,26 +195,56 @@ public final class RaftStorage {
                 .join());
   }
 
-  /** The items of an id, in their order. The stream loads one page at a time. */
-  Stream<Item> read(String localId) {
+  /**
+   * The rows of an id, in the order of {@link Item}. Only events have their offsets. The stream
+   * loads one page at a time.
+   */
+  Stream<Row> read(String localId) {
     var id = qualify(localId);
     var first = eventsAfter(id, 0);
     var events =
         Paging.stream(
-            first.events(),
+            rowsOf(localId, first),
             last ->
-                last.sequenceNr() == first.highestSequenceNr()
+                last.item().number() == first.highestSequenceNr()
                     ? List.of()
-                    : eventsAfter(id, last.sequenceNr()).events());
+                    : rowsOf(localId, eventsAfter(id, last.item().number())));
     var snapshots =
         Paging.stream(
             snapshotUpTo(id, Long.MAX_VALUE), last -> snapshotUpTo(id, last.sequenceNr() - 1));
+    Function<Item, Row> toRow = item -> new Row(localId, item, 0);
     return Paging.concat(
         List.of(
-            Stream.of(first.deletedTo()).filter(to -> to > 0).<Item>map(Item.Deletion::new),
-            events.<Item>map(Item.Event::new),
-            snapshots.<Item>map(Item.Snapshot::new),
-            ask(new LoadState(id)).map(RaftStorage::itemOf).stream()));
+            Stream.of(first.deletedTo()).filter(to -> to > 0).map(Item.Deletion::new).map(toRow),
+            events,
+            snapshots.map(Item.Snapshot::new).map(toRow),
+            ask(new LoadState(id)).map(RaftStorage::itemOf).map(toRow).stream()));
+  }
+
+  private static List<Row> rowsOf(String id, EventPage page) {
+    return IntStream.range(0, page.events().size())
+        .mapToObj(i -> new Row(id, new Item.Event(page.events().get(i)), page.offsets().get(i)))
+        .toList();
+  }
+
+  /** Reads a feed of this namespace to its end. */
+  void forEachEntry(Feed.Kind kind, String name, Consumer<FeedPage.Entry> action) {
+    var query = FeedQuery.resuming(new Feed(kind, qualify(name)), 0, /* isLive= */ false);
+    var reader = PluginStore.get(system).readers().open(query);
+    try {
+      Supplier<List<FeedPage.Entry>> next = () -> reader.next().toCompletableFuture().join();
+      Paging.stream(next.get(), last -> next.get()).forEach(action);
+    } finally {
+      reader.close();
+    }
+  }
+
+  List<ProjectionState> projections() {
+    var layout = client.layout();
+    return layout.numbers().stream()
+        .map(group -> new ListProjections(layout.firstSliceOf(group), /* mayBeStale= */ false))
+        .flatMap(list -> client.ask(layout, list, timeout).toCompletableFuture().join().stream())
+        .toList();
   }
 
   private EventPage eventsAfter(String id, long sequenceNr) {

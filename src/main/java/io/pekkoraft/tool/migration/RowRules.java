@@ -9,9 +9,13 @@ import io.pekkoraft.tool.migration.Fingerprint.Part;
  * @param skipsOutdatedSnapshots whether a snapshot that is too large is left out if its id has a
  *     newer one
  * @param acceptsUnorderedOffsets whether an event may have a lower offset than its predecessor
+ * @param renamesAkkaClasses see {@link AkkaClasses}
  */
 public record RowRules(
-    Findings findings, boolean skipsOutdatedSnapshots, boolean acceptsUnorderedOffsets) {
+    Findings findings,
+    boolean skipsOutdatedSnapshots,
+    boolean acceptsUnorderedOffsets,
+    boolean renamesAkkaClasses) {
   /** For the keys, manifests and tags beside a payload. */
   private static final int MARGIN_BYTES = 64 << 10;
 
@@ -69,6 +73,26 @@ public record RowRules(
               + " --accept-unordered-offsets copies it as it is.",
           row.name());
     }
+  }
+
+  void checkManifest(Outline row, String manifest) {
+    if (manifest.startsWith(AkkaClasses.PACKAGE)) {
+      var outcome =
+          AkkaClasses.nameInPekko(manifest).isPresent() ? "" : " (not known, so it stays)";
+      findings.ambiguity(
+          renamesAkkaClasses,
+          "A manifest names a class of Akka, which Pekko can't load. --rename-akka-classes stores"
+              + " Pekko's name instead. Unconfirmed deliveries keep their akka:// addresses, and"
+              + " never arrive: see docs/guide/from-akka.md.",
+          row.name() + ": " + manifest + outcome);
+    }
+  }
+
+  /** The row to store. A running application may have replaced the one that was checked. */
+  Row renamed(Row row) {
+    var renamed = AkkaClasses.renamed(row);
+    Passes.require(renamesAkkaClasses || renamed == row, Passes.MOVED);
+    return renamed;
   }
 
   void reportSkipped(Outline snapshot) {

@@ -35,6 +35,6 @@ public final class Scan {
 
   /** A further scan, whose findings are not printed. */
   Scan repeated() {
-    return new Scan(new RowRules(new Findings(line -> {}), false, false), scratch, log);
+    return new Scan(new RowRules(new Findings(line -> {}), false, false, false), scratch, log);
   }
 }

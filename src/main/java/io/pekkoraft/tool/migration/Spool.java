@@ -7,6 +7,7 @@ import io.pekkoraft.internal.eventstore.RecordOutput;
 import io.pekkoraft.tool.migration.Fingerprint.Part;
 import io.pekkoraft.tool.migration.Fingerprint.Rows;
 import io.pekkoraft.tool.migration.RowRules.Outline;
+import io.pekkoraft.tool.migration.SourceIndex.Range;
 import java.nio.ByteBuffer;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
@@ -97,6 +98,7 @@ final class Spool implements SourceIndex {
     var part = outline.part();
     var isNative = source.hasNativeOffsets();
     rules.check(outline, previousOffset, isNative ? Long.MAX_VALUE : Offsets.IMPORT_LIMIT);
+    AkkaClasses.payloadOf(row.item()).ifPresent(it -> rules.checkManifest(outline, it.manifest()));
     if (successor.isPresent()
         && (part == Part.STATE || successor.get().item().number() == outline.number())) {
       scan.findings()

@@ -22,6 +22,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Collectors;
@@ -81,7 +82,7 @@ class ImportAndExportTest implements Passes.Progress {
     postgres.jdbcPlugins();
     postgres.execute("ALTER SCHEMA public RENAME TO back; CREATE SCHEMA public");
     postgres.jdbcPlugins();
-    database = new JdbcDatabase(postgres.url());
+    database = new JdbcDatabase(postgres.url(), getClass().getClassLoader());
     back =
         new JdbcStorage(
             database,
@@ -115,8 +116,8 @@ class ImportAndExportTest implements Passes.Progress {
   private Import plan(Map<String, String> names, boolean isLenient) {
     closeRun();
     findings = new Findings(line -> {});
-    var rules = new RowRules(findings, isLenient, isLenient);
-    openRun = Import.plan(new JdbcSource(database, names), journal, rules, passes);
+    var rules = new RowRules(findings, isLenient, isLenient, isLenient);
+    openRun = Import.plan(new JdbcSource(new JdbcTables(database, names)), journal, rules, passes);
     return openRun;
   }
 
@@ -127,14 +128,15 @@ class ImportAndExportTest implements Passes.Progress {
   }
 
   private Totals export() {
-    return new Export(journal, back, passes).run();
+    var offsets = new ProjectionOffsets(database, Optional.empty(), Set.of(), List.of());
+    return Export.plan(journal, back, offsets, passes).run();
   }
 
   private static String events(String id, String numbers) {
     return EVENTS.formatted(id, "false", 1, numbers);
   }
 
-  /** Compares the offsets in the event store, and all other columns after the way back. */
+  /** Compares the offsets in the event store, and all columns after the way back. */
   private void assertEqualToTables() throws Exception {
     assertThat(offsets(new Feed(Feed.Kind.ALL_EVENTS, "")))
         .isEqualTo(
@@ -150,12 +152,12 @@ class ImportAndExportTest implements Passes.Progress {
     for (var query :
         List.of(
             """
-            SELECT to_jsonb(r) - 'ordering', ARRAY(SELECT tag FROM $.event_tag WHERE event_id = ordering ORDER BY 1)
+            SELECT to_jsonb(r), ARRAY(SELECT tag FROM $.event_tag WHERE event_id = ordering ORDER BY 1)
             FROM $.event_journal r WHERE NOT deleted
             """,
             "SELECT persistence_id, max(sequence_number) FROM $.event_journal GROUP BY 1",
             "SELECT md5(r::text), 1 FROM $.snapshot r",
-            "SELECT to_jsonb(r) - 'global_offset', 1 FROM $.durable_state r")) {
+            "SELECT to_jsonb(r), 1 FROM $.durable_state r")) {
       assertThat(postgres.pairs(query.replace("$", "back")))
           .isEqualTo(postgres.pairs(query.replace("$", "public")));
     }
@@ -364,7 +366,7 @@ class ImportAndExportTest implements Passes.Progress {
       "another source, the legacy schema, and a target that an application has used are refused")
   void wrongSides() throws Exception {
     postgres.execute(events("a", "1, 2") + "CREATE TABLE journal (message bytea)");
-    assertThatThrownBy(() -> new JdbcStorage(database, Map.of("event_journal", "absent")))
+    assertThatThrownBy(() -> new JdbcStorage(database, Map.of("event_journal", "journal")))
         .hasMessageContaining("legacy schema");
     plan().finish();
     export();
@@ -381,5 +383,46 @@ class ImportAndExportTest implements Passes.Progress {
             "at event 2 of a",
             "at event 1 of b",
             Passes.UNCHANGED);
+  }
+
+  @Test
+  @DisplayName(
+      "on the way back, no new event gets the offset of a deleted one that a projection holds")
+  void heldOffset() throws Exception {
+    postgres.execute(events("kept", "1, 2") + events("deleted", "1, 5"));
+    postgres.execute(
+        """
+        CREATE TABLE offsets (projection_name text, projection_key text, current_offset text, manifest text,
+          mergeable bool, last_updated bigint, PRIMARY KEY (projection_name, projection_key));
+        INSERT INTO offsets VALUES ('idle', '', '7', 'SEQ'), ('kafka', '', '99', 'LNG'), ('tenant', '', 1::bigint << 60, 'SEQ')
+        """);
+    plan().finish();
+    await(PluginStore.get(system).ask(new Purge(namespace.qualify("deleted"))));
+    await(PluginStore.get(system).ask(TestEvents.append(namespace.qualify("kept"), 3, 3)));
+    var stored = "SELECT projection_name, current_offset || manifest FROM offsets";
+    var before = postgres.pairs(stored);
+    var offsets =
+        new ProjectionOffsets(
+            database, Optional.of("offsets"), Set.of("idle", "kafka"), List.of(Long.MAX_VALUE));
+    var onlyEvents =
+        new JdbcStorage(
+            database,
+            Map.of(
+                "event_journal",
+                "back.event_journal",
+                "event_tag",
+                "",
+                "snapshot",
+                "",
+                "durable_state",
+                "absent"));
+
+    var export = Export.plan(journal, onlyEvents, offsets, passes);
+    export.run();
+
+    assertThat(export.translateOffsets()).contains("The offset " + Long.MAX_VALUE + " becomes 8.");
+    assertThat(postgres.pairs("SELECT sequence_number, ordering FROM back.event_journal"))
+        .isEqualTo(Map.of("1", "1", "2", "2", "3", "8"));
+    assertThat(postgres.pairs(stored)).isEqualTo(before);
   }
 }

@@ -18,6 +18,7 @@ import io.pekkoraft.internal.common.files.DataDirectory;
 import io.pekkoraft.internal.eventstore.TestEvents;
 import io.pekkoraft.internal.plugin.ScriptedActor;
 import io.pekkoraft.persistence.javadsl.RaftReadJournal;
+import io.pekkoraft.projection.javadsl.RaftProjection;
 import io.pekkoraft.tool.cli.Shell;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -29,15 +30,19 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
+import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import org.apache.pekko.Done;
 import org.apache.pekko.actor.testkit.typed.javadsl.TestProbe;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.ActorSystem;
@@ -50,10 +55,12 @@ import org.apache.pekko.persistence.query.PersistenceQuery;
 import org.apache.pekko.persistence.query.javadsl.CurrentEventsByTagQuery;
 import org.apache.pekko.persistence.state.DurableStateStoreRegistry;
 import org.apache.pekko.persistence.state.javadsl.DurableStateUpdateStore;
+import org.apache.pekko.projection.Projection;
 import org.apache.pekko.projection.ProjectionBehavior;
 import org.apache.pekko.projection.ProjectionId;
 import org.apache.pekko.projection.eventsourced.EventEnvelope;
 import org.apache.pekko.projection.eventsourced.javadsl.EventSourcedProvider;
+import org.apache.pekko.projection.javadsl.Handler;
 import org.apache.pekko.projection.jdbc.javadsl.JdbcHandler;
 import org.apache.pekko.projection.jdbc.javadsl.JdbcProjection;
 import org.apache.pekko.stream.javadsl.Sink;
@@ -74,6 +81,12 @@ class JdbcMigrationTest {
       jdbc-read-journal.refresh-interval = 100ms
       jdbc-read-journal.journal-sequence-retrieval { query-delay = 100ms, max-tries = 600 }
       """;
+
+  /** For tests with one write at a time, where no gap in the offsets is filled later. */
+  private static final String SKIP_GAPS =
+      "jdbc-read-journal.journal-sequence-retrieval.max-tries = 2";
+
+  private static final String OFFSET_TABLE = "--offset-table=pekko_projection_offset_store";
 
   private static Postgres postgres;
   private static Config jdbcPlugins;
@@ -98,7 +111,13 @@ class JdbcMigrationTest {
   }
 
   @BeforeEach
-  void emptyTables() throws SQLException {
+  void emptyDatabase() throws SQLException {
+    emptyTables();
+    postgres.execute("DROP TABLE IF EXISTS seen, pekko_projection_offset_store");
+    postgres.execute("CREATE TABLE seen (id text, number bigint, text text, position serial)");
+  }
+
+  private static void emptyTables() throws SQLException {
     for (var table : JdbcStorage.TABLES) {
       postgres.execute("TRUNCATE " + table + " RESTART IDENTITY CASCADE");
     }
@@ -107,7 +126,7 @@ class JdbcMigrationTest {
   @Test
   @DisplayName("actors, durable states and queries continue after the way in and after the way out")
   void applicationContinues() throws Exception {
-    var jdbc = ActorSystem.create(Behaviors.empty(), "jdbc", ConfigFactory.load(jdbcPlugins));
+    var jdbc = startOldBuild();
     try {
       run(jdbc, "a", writing("1", "2"));
       run(jdbc, "a", actor -> actor.saveSnapshot("1+2"));
@@ -138,11 +157,11 @@ class JdbcMigrationTest {
         assertThat(tagged(raft, RaftReadJournal.Identifier(), Offset.sequence(2)))
             .containsExactly("3", "4");
       }
-      assertThat(migrate("to-jdbc").exits(1).err())
+      assertThat(migrate("to-jdbc", "--offset-table=").exits(1).err())
           .contains("must be empty", "Nothing was changed");
       emptyTables();
 
-      var out = migrate("to-jdbc").exits(0).out();
+      var out = migrate("to-jdbc", "--offset-table=", "--offset=2").exits(0).out();
 
       assertThat(run(jdbc, "a", ScriptedActor::finish))
           .startsWith("2:1+2", "3:3", "4:4", "4:recovered");
@@ -150,9 +169,9 @@ class JdbcMigrationTest {
       assertThat(await(states(jdbc).getObject("s")).value()).contains("three");
       await(states(jdbc).upsertObject("s", 4, "four", ""));
       assertThat(await(states(jdbc).getObject("gone")).value()).isEmpty();
-      assertThat(
-              tagged(jdbc, "jdbc-read-journal", Offset.sequence(Long.parseLong(out.split("'")[1]))))
-          .containsExactly("z");
+      assertThat(out).contains("The offset 2 becomes 2.", "No offset was written.");
+      assertThat(tagged(jdbc, "jdbc-read-journal", Offset.sequence(2)))
+          .containsExactly("3", "4", "z");
     } finally {
       PersistenceSystems.stop(jdbc);
     }
@@ -184,6 +203,131 @@ class JdbcMigrationTest {
   }
 
   @Test
+  @DisplayName("after the way back, lagging projections get each event once, in the same order")
+  void wayBack() throws Exception {
+    var old = startOldBuild();
+    try (var systems = new PersistenceSystems(directory, 3)) {
+      writeNotes(old, "abc");
+      projectUpTo(old, "jdbc-read-journal", "abc");
+      writeNotes(old, "de");
+      migrate("from-jdbc").exits(0);
+      postgres.execute(
+          "INSERT INTO pekko_projection_offset_store SELECT unnest('{publish,idle}'::text[]),"
+              + " 'notes', '3', 'SEQ', false, 0");
+      var raft = systems.start("data", PROJECTION);
+      writeNotes(raft, "fgh");
+      projectUpTo(raft, RaftReadJournal.Identifier(), "abcdefgh");
+      await(states(raft).upsertObject("s", 1, "between", "t"));
+      writeNotes(raft, "ij");
+      publishAll(raft, 10);
+      writeNotes(raft, "klmnop");
+      PersistenceSystems.stop(raft);
+      emptyTables();
+
+      assertThat(migrate("to-jdbc").exits(2).err()).contains("--offset-table");
+      assertThat(migrate("to-jdbc", OFFSET_TABLE).exits(0).out())
+          .contains("[seen, notes] continues at 8, formerly ");
+      migrate("to-jdbc", OFFSET_TABLE).exits(0);
+
+      assertThat(
+              postgres.pairs(
+                  "SELECT projection_name, current_offset FROM pekko_projection_offset_store"))
+          .isEqualTo(Map.of("idle", "3", "seen", "8", "publish", "11"));
+      writeNotes(old, "qr");
+      projectUpTo(old, "jdbc-read-journal", "abcdefghijklmnopqr");
+    } finally {
+      PersistenceSystems.stop(old);
+    }
+  }
+
+  @Test
+  @DisplayName(
+      "an old build on its old tables fails, or projects all its writes, as the guide says")
+  void fallback() throws Exception {
+    var old = startOldBuild();
+    try (var systems = new PersistenceSystems(directory, 3)) {
+      writeNotes(old, "abc");
+      var out = migrate("from-jdbc").exits(0).out();
+      var raft = systems.start("data", PROJECTION);
+      writeNotes(raft, "de");
+      projectUpTo(raft, RaftReadJournal.Identifier(), "abcde");
+      var guide = Files.readString(Path.of("docs/guide/way-back.md"));
+
+      postgres.execute(find("(ALTER TABLE .*;)", out));
+      var recovery = run(old, "a", ScriptedActor::finish);
+      postgres.execute(find("(ALTER TABLE .*;)", guide));
+      writeNotes(old, "xy"); // Before the mistake is noticed.
+      postgres.execute(
+          find("(UPDATE [^;]*;)", guide)
+              .replace("carts", "seen")
+              .replace("1200", find("events end at offset (\\d+)", out)));
+      writeNotes(old, "z");
+
+      assertThat(recovery).isEmpty();
+      projectUpTo(old, "jdbc-read-journal", "abcdexyz");
+    } finally {
+      PersistenceSystems.stop(old);
+    }
+  }
+
+  private static String find(String group, String text) {
+    return Pattern.compile(group).matcher(text).results().findFirst().orElseThrow().group(1);
+  }
+
+  private static ActorSystem<?> startOldBuild() {
+    var settings = ConfigFactory.parseString(PROJECTION + SKIP_GAPS).withFallback(jdbcPlugins);
+    return ActorSystem.create(Behaviors.empty(), "jdbc", ConfigFactory.load(settings));
+  }
+
+  /** Three entities in different groups take turns. */
+  private static void writeNotes(ActorSystem<?> system, String letters) throws Exception {
+    for (var letter : letters.toCharArray()) {
+      await(Notebook.write(system, TestEvents.idInGroup("Note", letter % 3, 3), "" + letter));
+    }
+  }
+
+  private static void projectUpTo(ActorSystem<?> system, String journal, String expected)
+      throws Exception {
+    var projection = project(system, journal);
+    var view = "SELECT 1, coalesce(lower(string_agg(text, '' ORDER BY position)), '') FROM seen";
+    var last = expected.substring(expected.length() - 1);
+    assertThat(awaitValue(() -> postgres.pairs(view).get("1"), seen -> seen.contains(last)))
+        .isEqualTo(expected);
+    stop(system, projection);
+  }
+
+  /** Runs a projection that stores each offset in the event store before it handles the event. */
+  private static void publishAll(ActorSystem<?> raft, int events) throws Exception {
+    var published = new AtomicInteger();
+    var projection =
+        spawn(
+            raft,
+            RaftProjection.atMostOnce(
+                ProjectionId.of("publish", "notes"),
+                EventSourcedProvider.<String>eventsByTag(
+                    raft, RaftReadJournal.Identifier(), "notes"),
+                () ->
+                    Handler.fromFunction(
+                        envelope -> {
+                          published.incrementAndGet();
+                          return CompletableFuture.completedFuture(Done.done());
+                        })));
+    awaitUntil(() -> published.get() == events);
+    stop(raft, projection);
+  }
+
+  private static ActorRef<ProjectionBehavior.Command> spawn(
+      ActorSystem<?> system, Projection<?> projection) {
+    return system.systemActorOf(
+        ProjectionBehavior.create(projection), UUID.randomUUID().toString(), Props.empty());
+  }
+
+  private static void stop(ActorSystem<?> system, ActorRef<ProjectionBehavior.Command> projection) {
+    projection.tell(ProjectionBehavior.stopMessage());
+    TestProbe.create(system).expectTerminated(projection, Notebook.TIMEOUT);
+  }
+
+  @Test
   @DisplayName("a missing table, and a configuration that may not be the intended one, are refused")
   void refusals() throws Exception {
     assertThat(migrate("from-jdbc", "--table=snapshot=other").exits(1).err())
@@ -202,7 +346,6 @@ class JdbcMigrationTest {
   @Test
   @DisplayName("an application is copied under load, and its projection continues from its offset")
   void underLoad() throws Exception {
-    postgres.execute("CREATE TABLE seen (id text, number bigint, text text, position serial)");
     var offsets = "SELECT xmin, r::text FROM pekko_projection_offset_store r";
     var view = "SELECT id, lower(string_agg(text, '' ORDER BY position)) FROM seen GROUP BY 1";
     var old =
@@ -224,8 +367,7 @@ class JdbcMigrationTest {
           .hasStackTraceContaining("unfinished copy");
 
       // The projection stops first, so it has to read imported events.
-      projection.tell(ProjectionBehavior.stopMessage());
-      TestProbe.create(old).expectTerminated(projection, Notebook.TIMEOUT);
+      stop(old, projection);
       stopAfterMoreWrites(load);
       PersistenceSystems.stop(old);
       var stored = postgres.pairs(offsets);
@@ -338,7 +480,7 @@ class JdbcMigrationTest {
             () -> Transaction.begin(postgres.url()),
             () -> JdbcHandler.fromFunction(JdbcMigrationTest::record),
             system);
-    return system.systemActorOf(ProjectionBehavior.create(projection), "seen", Props.empty());
+    return spawn(system, projection);
   }
 
   private static void record(Transaction transaction, List<EventEnvelope<String>> events) {

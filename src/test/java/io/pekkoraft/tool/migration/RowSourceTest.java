@@ -81,7 +81,7 @@ class RowSourceTest implements RowSource, Passes.Progress {
   }
 
   private Import plan(boolean isLenient) {
-    var rules = new RowRules(new Findings(report::add), isLenient, isLenient);
+    var rules = new RowRules(new Findings(report::add), isLenient, isLenient, false);
     return Import.plan(this, journal, rules, new Passes(this));
   }
 
@@ -129,9 +129,9 @@ class RowSourceTest implements RowSource, Passes.Progress {
 
     assertThat(finish(false)).isEqualTo(new Totals(3, 993, 1, 1));
     assertThat(idsByPass).containsEntry("removing changed ids", 2L).containsEntry("copying", 2L);
-    assertThat(journal.read("long").toList()).isEqualTo(expected);
-    assertThat(journal.read("same")).containsExactly(state);
-    assertThat(journal.read("removed")).isEmpty();
+    assertThat(journal.read("long").map(Row::item).toList()).isEqualTo(expected);
+    assertThat(journal.read("same").map(Row::item)).containsExactly(state);
+    assertThat(journal.read("removed").map(Row::item)).isEmpty();
     assertThat(journal.workDirectory().resolve("run")).as("the payloads").doesNotExist();
   }
 

@@ -1,0 +1,83 @@
+package io.pekkoraft.tool.cli;
+
+import io.pekkoraft.internal.common.util.Namespace;
+import io.pekkoraft.tool.migration.Export;
+import io.pekkoraft.tool.migration.JdbcStorage;
+import io.pekkoraft.tool.migration.ProjectionOffsets;
+import io.pekkoraft.tool.migration.RaftStorage;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+
+/** Copies the replicated journal into the tables of pekko-persistence-jdbc. */
+@Command(
+    name = "to-jdbc",
+    description =
+        "Copies the replicated journal of a stopped application into the tables, and compares"
+            + " both.")
+final class ToJdbcCommand extends MigrateCommand.Copy {
+  @Mixin private JdbcOptions jdbc;
+
+  @Option(
+      names = "--namespace",
+      paramLabel = "NAME",
+      description = "The namespace in the replicated journal, for one of several tenants.")
+  private String namespace;
+
+  @Option(
+      names = "--offset-table",
+      required = true,
+      paramLabel = "NAME",
+      description =
+          "The table of JdbcProjection whose offsets are translated, such as"
+              + " pekko_projection_offset_store; '' for none. With an offset of the replicated"
+              + " journal, a projection would skip all events.")
+  private String offsetTable;
+
+  @Option(
+      names = "--projection",
+      paramLabel = "NAME",
+      description =
+          "Translates only the offsets of these projections, if others read another journal.")
+  private Set<String> projections = new HashSet<>();
+
+  @Option(
+      names = "--offset",
+      paramLabel = "NUMBER",
+      description = "Prints the translation of an offset that is stored elsewhere.")
+  private List<Long> otherOffsets = new ArrayList<>();
+
+  @Override
+  public Integer call() throws InterruptedException {
+    var tenant = Namespace.named(Objects.requireNonNullElse(namespace, ""));
+    try (var database = jdbc.database()) {
+      var tables = new JdbcStorage(database, jdbc.tableNames);
+      var table = Optional.of(offsetTable).filter(name -> !name.isEmpty());
+      var offsets = new ProjectionOffsets(database, table, projections, otherOffsets);
+      return onNode(
+          system -> new RaftStorage(system, tenant), journal -> copy(journal, tables, offsets));
+    }
+  }
+
+  private String copy(RaftStorage journal, JdbcStorage tables, ProjectionOffsets offsets) {
+    var isOneOfSeveral = namespace != null || !journal.otherNamespaces().isEmpty();
+    if (isOneOfSeveral && (namespace == null || !offsetTable.isEmpty() && projections.isEmpty())) {
+      throw new CommandException(
+          ExitCode.USAGE,
+          "Copy each namespace into its own tables with --namespace, and name its projections with"
+              + " --projection. '' is the default one; further ones are "
+              + journal.otherNamespaces()
+              + ".");
+    }
+    var copy = Export.plan(journal, tables, offsets, passes());
+    return isDryRun
+        ? MigrateCommand.CHECKED
+        : MigrateCommand.EQUAL + copy.run() + "\n" + String.join("\n", copy.translateOffsets());
+  }
+}

@@ -1,0 +1,56 @@
+package io.pekkoraft.tool.migration;
+
+import io.pekkoraft.internal.eventstore.Payload;
+import io.pekkoraft.internal.eventstore.SnapshotRecord;
+import java.util.Optional;
+
+/**
+ * Handles manifests that name a class of Akka, such as the snapshot of {@code AtLeastOnceDelivery}.
+ * An exact copy of such a value fails to load, because Pekko has the class under another name.
+ */
+final class AkkaClasses {
+  static final String PACKAGE = "akka.";
+
+  private AkkaClasses() {}
+
+  static Optional<Payload> payloadOf(Item item) {
+    if (item instanceof Item.Event event) {
+      return Optional.of(event.value().payload());
+    } else if (item instanceof Item.Snapshot snapshot) {
+      return Optional.of(snapshot.value().payload());
+    }
+    return item instanceof Item.State state ? Optional.of(state.payload()) : Optional.empty();
+  }
+
+  /** Empty unless Pekko has that class: an application may have its own in Akka's package. */
+  static Optional<String> nameInPekko(String manifest) {
+    return Optional.of(manifest)
+        .filter(name -> name.startsWith(PACKAGE))
+        .map(name -> "org.apache.pekko." + name.substring(PACKAGE.length()))
+        .filter(
+            name -> AkkaClasses.class.getResource("/" + name.replace('.', '/') + ".class") != null);
+  }
+
+  static Row renamed(Row row) {
+    return payloadOf(row.item())
+        .flatMap(AkkaClasses::renamed)
+        .map(payload -> new Row(row.id(), withPayload(row.item(), payload), row.offset()))
+        .orElse(row);
+  }
+
+  private static Optional<Payload> renamed(Payload payload) {
+    return nameInPekko(payload.manifest())
+        .map(name -> new Payload(payload.serializerId(), name, payload.bytes()));
+  }
+
+  private static Item withPayload(Item item, Payload payload) {
+    if (item instanceof Item.Snapshot snapshot) {
+      var old = snapshot.value();
+      return new Item.Snapshot(
+          new SnapshotRecord(old.sequenceNr(), old.timestamp(), payload, old.metadata()));
+    } else if (item instanceof Item.State state) {
+      return new Item.State(state.revision(), state.timestamp(), payload, state.tag());
+    }
+    return new Item.Event(((Item.Event) item).value().withPayload(payload));
+  }
+}
