@@ -6,14 +6,10 @@ import com.fasterxml.jackson.core.JsonFactory;
 import com.fasterxml.jackson.core.StreamReadConstraints;
 import com.fasterxml.jackson.databind.node.TextNode;
 import com.fasterxml.jackson.dataformat.cbor.CBORFactory;
-import java.io.ByteArrayInputStream;
+import io.pekkoraft.internal.eventstore.client.PayloadJson;
 import java.io.IOException;
 import java.io.StringWriter;
-import java.nio.ByteBuffer;
 import java.util.Optional;
-import java.util.zip.GZIPInputStream;
-import net.jpountz.lz4.LZ4Factory;
-import org.apache.pekko.serialization.jackson.JacksonSerializer;
 
 /**
  * Shows a payload as JSON, without the application's classes and settings. So an import gets the
@@ -29,9 +25,6 @@ public final class ReadablePayload {
 
   /** An application may give Jackson further ids. Their payloads begin like any object of it. */
   private static final byte CBOR_OBJECT = (byte) 0xbf;
-
-  /** A magic number and the length. */
-  private static final int LZ4_HEADER_BYTES = 8;
 
   /** Bounds the memory for a payload that was compressed very well. */
   private static final int MAX_BYTES = 128 << 20;
@@ -53,7 +46,7 @@ public final class ReadablePayload {
       return Optional.of(TextNode.valueOf(new String(bytes, UTF_8)).toString());
     }
     try {
-      var plain = decompressed(bytes);
+      var plain = PayloadJson.uncompressed(bytes, MAX_BYTES);
       if (plain.length == 0) {
         return Optional.empty();
       } else if (serializerId == JACKSON_CBOR || plain[0] == CBOR_OBJECT) {
@@ -63,19 +56,6 @@ public final class ReadablePayload {
     } catch (IOException | RuntimeException notOfJackson) {
       return Optional.empty();
     }
-  }
-
-  private static byte[] decompressed(byte[] bytes) throws IOException {
-    if (JacksonSerializer.isGZipped(bytes)) {
-      try (var in = new GZIPInputStream(new ByteArrayInputStream(bytes))) {
-        return in.readNBytes(MAX_BYTES);
-      }
-    } else if (JacksonSerializer.isLZ4(bytes)) {
-      var length = Math.min(MAX_BYTES, ByteBuffer.wrap(bytes).getInt(Integer.BYTES));
-      var lz4 = LZ4Factory.safeInstance().safeDecompressor();
-      return lz4.decompress(bytes, LZ4_HEADER_BYTES, bytes.length - LZ4_HEADER_BYTES, length);
-    }
-    return bytes;
   }
 
   private static Optional<String> copy(JsonFactory format, byte[] bytes) throws IOException {

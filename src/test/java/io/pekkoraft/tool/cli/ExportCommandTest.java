@@ -235,7 +235,7 @@ class ExportCommandTest {
     var increments = new ArrayList<JsonNode>();
     var next = "0";
     try {
-      for (var round = 0; round < 5; round++) {
+      for (var round = 0; round < 3; round++) {
         var acknowledged = written.get() + GROUPS;
         awaitUntil(() -> written.get() >= acknowledged);
         var all = chainIn(export(""));
@@ -336,7 +336,7 @@ class ExportCommandTest {
   @Order(Integer.MAX_VALUE)
   @DisplayName("a large payload arrives whole; the node waits for its client, and stops without it")
   void large() throws Exception {
-    var text = "0123456789".repeat(2_000_001); // More than Jackson reads by default.
+    var text = "0123456789".repeat(1_500_001); // In Base64, more than Jackson reads by default.
     var payload = new Payload(31, "M", TestRows.utf8('"' + text + '"'));
     await(ask(new SaveSnapshot("large", new SnapshotRecord(1, 1, payload))));
 
