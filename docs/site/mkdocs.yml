@@ -65,6 +65,7 @@ nav:
       - docs/operations/dashboard.md
       - docs/operations/projections.md
       - docs/operations/backup.md
+      - docs/operations/stored-data.md
       - docs/operations/erasure.md
       - docs/operations/upgrades.md
       - docs/operations/failures.md

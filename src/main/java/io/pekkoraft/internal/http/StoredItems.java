@@ -9,6 +9,8 @@ import io.pekkoraft.internal.admin.api.EntityApi.Item;
 import io.pekkoraft.internal.admin.api.EntityApi.PayloadView;
 import io.pekkoraft.internal.common.util.ApplicationCode;
 import io.pekkoraft.internal.common.util.ApplicationCode.ApplicationFailure;
+import io.pekkoraft.internal.common.util.Bytes;
+import io.pekkoraft.internal.eventstore.client.PayloadJson;
 import io.pekkoraft.internal.eventstore.client.StoredValues;
 import io.pekkoraft.store.javadsl.StoredEntities;
 import java.util.List;
@@ -63,14 +65,13 @@ final class StoredItems {
 
   static PayloadView payload(StoredPayload stored, StoredEntities entities) {
     var bytes = StoredValues.payloadOf(stored).bytes();
-    var base64 = Optional.<byte[]>empty();
+    var base64 = Optional.of(bytes).filter(it -> it.size() <= MAX_SHOWN_BYTES).map(Bytes::toArray);
     var json = Optional.<JsonNode>empty();
     var text = Optional.<String>empty();
     var unreadable = Optional.<String>empty();
-    if (bytes.size() > MAX_SHOWN_BYTES) {
+    if (base64.isEmpty() || PayloadJson.uncompressedSize(base64.get()) > MAX_SHOWN_BYTES) {
       unreadable = Optional.of("It exceeds 4 MiB. `pekko-raft ctl export` has it.");
     } else {
-      base64 = Optional.of(bytes.toArray());
       try {
         json = ApplicationCode.call(() -> entities.json(stored));
         if (json.isEmpty()) {

@@ -10,6 +10,7 @@ import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
 import java.util.zip.GZIPInputStream;
 import net.jpountz.lz4.LZ4Factory;
 
@@ -43,6 +44,17 @@ public final class PayloadJson {
     }
   }
 
+  /** The size that a payload has had before any compression, as the payload states it. */
+  public static int uncompressedSize(byte[] bytes) {
+    if (bytes.length < LZ4_HEADER_BYTES || !JacksonSerializers.isCompressed(bytes)) {
+      return bytes.length;
+    }
+    var buffer = ByteBuffer.wrap(bytes);
+    return bytes[0] == GZIP_FIRST_BYTE
+        ? buffer.order(ByteOrder.LITTLE_ENDIAN).getInt(bytes.length - Integer.BYTES)
+        : buffer.getInt(Integer.BYTES);
+  }
+
   /** Undoes gzip or LZ4, and throws if that would give more than {@code maxBytes}. */
   public static byte[] uncompressed(byte[] bytes, int maxBytes) throws IOException {
     if (!JacksonSerializers.isCompressed(bytes)) {
@@ -54,7 +66,7 @@ public final class PayloadJson {
         return plain;
       }
     }
-    var size = ByteBuffer.wrap(bytes).getInt(Integer.BYTES);
+    var size = uncompressedSize(bytes);
     requireSmall(size, maxBytes);
     var lz4 = LZ4Factory.safeInstance().safeDecompressor();
     return lz4.decompress(bytes, LZ4_HEADER_BYTES, bytes.length - LZ4_HEADER_BYTES, size);

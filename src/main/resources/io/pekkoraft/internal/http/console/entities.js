@@ -1,71 +1,86 @@
-// Lists the entities of a type, and shows the events of one.
+// Lists persistence ids, and shows the events, snapshots and state of one, or the events of a tag or a time.
 
 import { $, el, redraw, text } from './dom.js';
 import { getJson, keepDigits, post } from './api.js';
 
-const PAGE = 50;
+/** For each request: the field that the user types, the field that continues it, and how much is shown at a time. */
+const SUBJECTS = {
+  list: { field: 'prefix', cursor: 'after', batch: 50, hint: 'prefix, or empty for all', found: 'Persistence ids, in no particular order.', none: 'There is no such id.' },
+  events: { field: 'id', cursor: 'from', batch: 50, found: 'Events, the oldest first.', none: 'This id has no events. It may have snapshots or a durable state.' },
+  snapshots: { field: 'id', cursor: 'from', batch: 5, found: 'Snapshots, the newest first.', none: 'This id has no snapshot.' },
+  state: { field: 'id', batch: 1, found: 'The durable state, with its revision.', none: 'This id has no durable state.' },
+  find: { field: 'tag', cursor: 'after', batch: 50, hint: 'tag, or empty for all', found: 'Events, in the order of their offsets.', none: 'There is no such event.' },
+};
+const MAX_BATCH_CHARACTERS = 1 << 20;
 
-const types = new Set();
-let listedAt = null; // The cluster's condition at the last listing of the types.
+let listedAt = null; // The cluster's condition at the last listing of the namespaces.
 let lookups = 0; // Identifies the latest look-up, so that a late answer to an earlier one is dropped.
+let field = 'prefix';
+let name = ''; // Kept apart from the input, which would drop the line breaks of a listed id.
 
 /** Shows the form only where it works. */
-export function offerEntities({ eventStore, access, traffic, condition }) {
+export function offerEntities({ eventStore, access, condition }) {
   $('entities-card').hidden = !eventStore;
   $('lookup').hidden = !access.payloads;
   if (!access.payloads) {
     text($('lookup-note'), 'This server shows entities only with an admin token. Set pekko-raft.http.admin-token on the node.');
-  } else if (eventStore) {
-    // Names in parentheses stand for several types, or none.
-    addTypes(traffic.map(({ type }) => type).filter((type) => !type.startsWith('(')));
-    if (condition !== listedAt) { // A listing wakes all groups, so it is not repeated regularly.
-      listedAt = condition;
-      listTypes();
-    }
+  } else if (eventStore && condition !== listedAt) { // A listing wakes all groups, so it is not repeated regularly.
+    listedAt = condition;
+    listNamespaces();
   }
 }
 
-function addTypes(names) {
-  names.forEach((name) => types.add(name));
-  const chosen = $('type').value;
-  redraw($('type'), [...types].sort(), (sorted) => sorted.map((type) => el('option', { value: type, selected: type === chosen }, type)));
-  if (!lookups) {
-    text($('lookup-note'), types.size ? 'Look up an entity to read its events.' : 'No type is known yet.');
-  }
-}
-
-async function listTypes() {
+async function listNamespaces() {
   try {
-    addTypes((await getJson('raft/entities/types')).types);
+    const { namespaces } = await getJson('raft/entities/namespaces');
+    redraw($('namespaces'), namespaces, (names) => names.map((value) => el('option', { value })));
+    $('namespace').hidden &&= !namespaces.length;
   } catch {
-    // A group is unavailable. The types with traffic can still be looked up.
+    $('namespace').hidden = false; // A group is unavailable. The user can still type a name.
   }
 }
+
+function choose(action, newName) {
+  field = SUBJECTS[action].field;
+  name = newName;
+  $('subject').value = action;
+  Object.assign($('entity'), { value: name, required: field === 'id', placeholder: SUBJECTS[action].hint ?? 'persistence id' });
+  $('range').hidden = $('since').disabled = $('until').disabled = action !== 'find';
+}
+
+const timeOf = (input) => (input.disabled || !input.value ? undefined : new Date(input.valueAsNumber).toISOString());
 
 function lookUp() {
-  const [type, entity] = [$('type').value, $('entity').value];
   lookups++;
   $('ids').replaceChildren();
   $('stored').replaceChildren();
-  if (entity === '') {
-    load('list', { type }, 'after', (page) => showIds(type, page));
-  } else {
-    load('events', { type, entity }, 'from', (page) => showEvents(type, entity, page));
-  }
+  load($('subject').value, { namespace: $('namespace').value, [field]: name || undefined, since: timeOf($('since')), until: timeOf($('until')) });
 }
 
-/** Shows one page, and offers the next. `cursor` names the field that continues the request. */
-async function load(action, request, cursor, show) {
+/** Shows one batch, and offers the next. A batch may take many pages, because a page of a search can be empty. */
+async function load(action, request) {
+  const { cursor, batch, found, none } = SUBJECTS[action];
   const lookup = lookups;
+  const list = $(action === 'list' ? 'ids' : 'stored');
+  const wanted = list.children.length + batch;
+  let characters = 0;
+  let page;
   $('more').hidden = true;
+  text($('lookup-note'), 'Searching\u2026');
   try {
-    const response = await post(`raft/entities/${action}`, { ...request, limit: PAGE });
-    const page = JSON.parse(await response.text(), keepDigits);
-    if (lookup === lookups) {
-      show(page);
-      $('more').hidden = page.next === undefined;
-      $('more').onclick = () => load(action, { ...request, [cursor]: page.next }, cursor, show);
-    }
+    do {
+      const body = await (await post(`raft/entities/${action}`, { ...request, limit: wanted - list.children.length })).text();
+      if (lookup !== lookups) {
+        return;
+      }
+      characters += body.length;
+      page = JSON.parse(body, keepDigits);
+      list.append(...rowsOf(page, request));
+      request = { ...request, [cursor]: page.next };
+    } while ('next' in page && list.children.length < wanted && characters < MAX_BATCH_CHARACTERS);
+    $('more').hidden = !('next' in page);
+    $('more').onclick = () => load(action, request);
+    text($('lookup-note'), (list.children.length || 'next' in page ? found : none) + (page.group ? ` The id belongs to group ${page.group}.` : ''));
   } catch (failure) {
     if (lookup === lookups) {
       text($('lookup-note'), failure.message);
@@ -73,33 +88,43 @@ async function load(action, request, cursor, show) {
   }
 }
 
-function showIds(type, { entities }) {
-  const open = (id) => () => {
-    $('entity').value = id;
+function rowsOf({ ids, items }, request) {
+  return ids ? ids.map((id) => el('li', {}, link(id, request.namespace)))
+    : items.map((item) => itemRow(item, 'id' in request ? '' : link(item.id, request.namespace)));
+}
+
+function link(id, namespace) {
+  const open = () => {
+    $('namespace').value = namespace;
+    choose('events', id);
     lookUp();
   };
-  $('ids').append(...entities.map((id) => el('li', {}, el('button', { type: 'button', onclick: open(id) }, id))));
-  text($('lookup-note'), $('ids').children.length ? `Entities of type ${type}, in no particular order.` : `There is no entity of type ${type}.`);
+  return el('button', { type: 'button', onclick: open }, id);
 }
 
-function showEvents(type, entity, { events, group }) {
-  $('stored').append(...events.map(eventItem));
-  text($('lookup-note'), $('stored').children.length
-    ? `Events of ${type} ${entity}, stored in group ${group}.`
-    : `${type} ${entity} has no stored events.`);
-}
-
-function eventItem(event) {
-  const payload = 'event' in event ? JSON.stringify(event.event, null, 2)
-    : event.text ?? `It can't be read: ${event.unreadable}\nbase64: ${event.base64}`;
+function itemRow({ sequenceNr, revision, timestamp, tags, payload }, entity) {
+  const value = 'json' in payload ? JSON.stringify(payload.json, null, 2)
+    : payload.text ?? `It can't be shown: ${payload.unreadable}${payload.base64 ? `\nbase64: ${payload.base64}` : ''}`;
   return el('li', {},
     el('div', {},
-      el('b', { title: event.manifest }, `${event.sequenceNr} \u00b7 ${event.manifest.replace(/.*[.$]/, '') || 'event'}`),
-      el('small', {}, event.timestamp),
-      event.tags.length ? el('small', {}, `tags: ${event.tags.join(', ')}`) : ''),
-    el('pre', {}, payload));
+      el('b', { title: payload.manifest }, `${sequenceNr ?? revision} \u00b7 ${payload.manifest.replace(/.*[.$]/, '') || 'value'}`),
+      el('small', {}, timestamp),
+      tags.length ? el('small', {}, `tags: ${tags.join(', ')}`) : '',
+      entity),
+    el('pre', {}, value));
 }
 
+choose('list', '');
+$('entity').addEventListener('input', () => {
+  name = $('entity').value;
+});
+$('subject').addEventListener('change', () => {
+  const action = $('subject').value;
+  choose(action, action === 'find' || field === 'tag' ? '' : name);
+  if (name) {
+    lookUp();
+  }
+});
 $('lookup').addEventListener('submit', (event) => {
   event.preventDefault();
   lookUp();

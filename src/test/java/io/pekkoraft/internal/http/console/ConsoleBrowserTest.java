@@ -8,6 +8,10 @@ import com.typesafe.config.ConfigFactory;
 import io.pekkoraft.Browser;
 import io.pekkoraft.FreePorts;
 import io.pekkoraft.FullTier;
+import io.pekkoraft.internal.eventstore.EventRequest.SaveSnapshot;
+import io.pekkoraft.internal.eventstore.EventRequest.SaveState;
+import io.pekkoraft.internal.eventstore.TestEvents;
+import io.pekkoraft.internal.node.Node;
 import io.pekkoraft.persistence.javadsl.RaftReadJournal;
 import io.pekkoraft.projection.View;
 import io.pekkoraft.projection.javadsl.RaftProjection;
@@ -50,6 +54,7 @@ import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.TestMethodOrder;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.openqa.selenium.Keys;
 import org.openqa.selenium.WebElement;
 
 /**
@@ -224,17 +229,60 @@ class ConsoleBrowserTest {
         "n1 shows that the reader on n4 has no lag",
         () -> browser.text("#readers").matches("(?s).*events by type Show\\s+n4\\s+1\\s+none"));
 
-    browser.click("#type option[value=Show]");
-
+    browser.find("#entity").sendKeys("Show|");
     browser.click("#lookup button");
     browser.await("the page asks for the token", () -> browser.find("#token").isDisplayed());
     assertThat(browser.count("#ids li")).isZero();
     browser.find("#token").sendKeys(TOKEN + "\n");
     awaitText("#ids", "hamlet");
-    browser.find("#entity").sendKeys("hamlet\n");
+    browser.click("#ids button");
 
     awaitText("#stored", "\"seat\": \"C5\"");
     assertSaysFirst("healthy", HEALTHY);
+    showsAnyIdOfATenant();
+  }
+
+  private void showsAnyIdOfATenant() throws Exception {
+    var client = Node.get(nodes.get("n1")).client();
+    var id = "@b:thing:<i>lamp\n/1";
+    for (var write :
+        List.of(
+            TestEvents.append(id, 1, 51),
+            new SaveSnapshot(id, TestEvents.snapshot(1, 1)),
+            new SaveSnapshot(id, TestEvents.snapshot(2, 1)),
+            new SaveState(id, TestEvents.state(1, 1, 1)))) {
+      await(client.ask(write, Duration.ofSeconds(30)));
+    }
+    visit();
+    browser.await("the namespace is offered", () -> browser.count("#namespaces [value=b]") == 1);
+    browser.find("#namespace").sendKeys("b");
+    browser.click("#lookup button");
+    awaitText("#ids", "thing:<i>lamp");
+    browser.click("#ids button");
+    awaitItems("the oldest first", 50);
+    browser.click("#more");
+    awaitItems("the oldest first", 51);
+    browser.find("#subject [value=snapshots]").click();
+    awaitItems("the newest first", 2);
+    browser.find("#subject [value=state]").click();
+    awaitItems("its revision", 1);
+
+    browser.find("#subject [value=find]").click();
+    browser.find("#entity").sendKeys("a\n");
+    awaitItems("their offsets", 50);
+    browser.find("#entity").sendKeys(Keys.BACK_SPACE);
+    browser.run("document.getElementById('since').value = '2020-01-01T00:00'");
+    browser.click("#lookup button");
+    awaitItems("no such event", 0);
+    browser.find("#namespace").clear();
+    browser.click("#lookup button");
+    awaitText("#stored", "Show|hamlet");
+    assertSaysFirst("search", HEALTHY);
+  }
+
+  private void awaitItems(String note, int count) {
+    awaitText("#lookup-note", note);
+    browser.await(count + " items are shown", () -> browser.count("#stored li") == count);
   }
 
   @Test
