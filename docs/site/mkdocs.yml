@@ -42,6 +42,9 @@ nav:
       - docs/guide/jobs.md
       - docs/guide/downing.md
       - Migration: docs/guide/migration.md
+      - docs/guide/from-mysql.md
+      - docs/guide/from-akka.md
+      - docs/guide/way-back.md
       - Export: docs/guide/export.md
       - docs/guide/scala.md
       - Reference application: samples/README.md

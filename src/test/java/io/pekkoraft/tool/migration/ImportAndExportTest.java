@@ -411,7 +411,7 @@ class ImportAndExportTest implements Passes.Progress {
                 "event_journal",
                 "back.event_journal",
                 "event_tag",
-                "",
+                "back.event_tag",
                 "snapshot",
                 "",
                 "durable_state",

@@ -16,8 +16,11 @@ import io.pekkoraft.Postgres;
 import io.pekkoraft.guide.Transaction;
 import io.pekkoraft.internal.common.files.DataDirectory;
 import io.pekkoraft.internal.eventstore.TestEvents;
+import io.pekkoraft.internal.plugin.PluginStore;
 import io.pekkoraft.internal.plugin.ScriptedActor;
+import io.pekkoraft.internal.plugin.view.StoredProjection;
 import io.pekkoraft.persistence.javadsl.RaftReadJournal;
+import io.pekkoraft.projection.View;
 import io.pekkoraft.projection.javadsl.RaftProjection;
 import io.pekkoraft.tool.cli.Shell;
 import java.io.IOException;
@@ -212,7 +215,7 @@ class JdbcMigrationTest {
       writeNotes(old, "de");
       migrate("from-jdbc").exits(0);
       postgres.execute(
-          "INSERT INTO pekko_projection_offset_store SELECT unnest('{publish,idle}'::text[]),"
+          "INSERT INTO pekko_projection_offset_store SELECT unnest('{publish,view}'::text[]),"
               + " 'notes', '3', 'SEQ', false, 0");
       var raft = systems.start("data", PROJECTION);
       writeNotes(raft, "fgh");
@@ -220,6 +223,7 @@ class JdbcMigrationTest {
       await(states(raft).upsertObject("s", 1, "between", "t"));
       writeNotes(raft, "ij");
       publishAll(raft, 10);
+      fillView(raft);
       writeNotes(raft, "klmnop");
       PersistenceSystems.stop(raft);
       emptyTables();
@@ -232,7 +236,7 @@ class JdbcMigrationTest {
       assertThat(
               postgres.pairs(
                   "SELECT projection_name, current_offset FROM pekko_projection_offset_store"))
-          .isEqualTo(Map.of("idle", "3", "seen", "8", "publish", "11"));
+          .isEqualTo(Map.of("view", "3", "seen", "8", "publish", "11"));
       writeNotes(old, "qr");
       projectUpTo(old, "jdbc-read-journal", "abcdefghijklmnopqr");
     } finally {
@@ -314,6 +318,20 @@ class JdbcMigrationTest {
                         })));
     awaitUntil(() -> published.get() == events);
     stop(raft, projection);
+  }
+
+  private static void fillView(ActorSystem<?> raft) throws Exception {
+    var source =
+        EventSourcedProvider.<String>eventsByTag(raft, RaftReadJournal.Identifier(), "notes");
+    spawn(
+        raft,
+        RaftProjection.exactlyOnce(
+            ProjectionId.of("view", "notes"),
+            source,
+            View.of("view", String.class),
+            (rows, envelope) -> rows.put(envelope.event(), "")));
+    var stored = StoredProjection.of(PluginStore.get(raft), "view");
+    awaitValue(() -> await(stored.state(Optional.empty())), state -> !state.offsets().isEmpty());
   }
 
   private static ActorRef<ProjectionBehavior.Command> spawn(

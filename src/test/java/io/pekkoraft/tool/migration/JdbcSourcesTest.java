@@ -58,6 +58,7 @@ class JdbcSourcesTest {
       jdbc-read-journal.journal-sequence-retrieval { query-delay = 50ms, max-tries = 2 }
       """;
 
+  private static final boolean IS_SHORT = Boolean.getBoolean("tests.short");
   private static final String SEPARATOR = "--tag-separator=;";
   private static final String EVENT =
       "INSERT INTO event_journal VALUES (DEFAULT, false, '%s', %s, 'w', 1, '', 'x', 20, '', NULL,"
@@ -108,7 +109,7 @@ class JdbcSourcesTest {
         new RandomHistories(old, "jdbc-read-journal", Long.getLong("migration.seed", 1));
     histories.write(150);
 
-    if (isLegacy && Boolean.getBoolean("tests.short")) {
+    if (isLegacy && IS_SHORT) {
       migrate(SEPARATOR, "--live").exits(0);
     } else {
       RandomHistories.killDuringCopy(command("data", SEPARATOR));
@@ -224,6 +225,7 @@ class JdbcSourcesTest {
       cases.add(new AkkaCase(server, /* isLegacy= */ true));
       cases.add(new AkkaCase(server, /* isLegacy= */ false));
     }
+    cases.removeIf(each -> IS_SHORT && each.isLegacy == (each.server == postgres));
     writeWithAkka(cases);
 
     for (var written : cases) {
@@ -252,6 +254,13 @@ class JdbcSourcesTest {
           .isEqualTo(Files.readAllLines(directory.resolve(written.name()).resolve("report")));
       PersistenceSystems.stop(raft);
     }
+  }
+
+  @Test
+  @DisplayName("a password before the host is refused, and not printed")
+  void passwordInUrl() throws Exception {
+    url = url.replace("//", "//shop:secret@");
+    assertThat(migrate().exits(2).err()).contains("?user=USER").doesNotContain("secret");
   }
 
   private record AkkaCase(SqlServer server, boolean isLegacy) {
