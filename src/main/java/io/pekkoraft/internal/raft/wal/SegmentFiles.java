@@ -69,8 +69,13 @@ final class SegmentFiles {
         manifest.segments().stream()
             .map(extent -> file(directory, extent.number()))
             .collect(Collectors.toSet());
+    var newest = file(directory, manifest.newest().number());
     for (Path file : list(directory)) {
-      if (!listed.contains(file)) {
+      if (file.compareTo(newest) > 0) {
+        // Not reused: a power cut could undo its renaming and tear its next header, and the scan
+        // takes a newer segment without a header for damage.
+        Files.delete(file);
+      } else if (!listed.contains(file)) {
         remove(file);
       }
     }

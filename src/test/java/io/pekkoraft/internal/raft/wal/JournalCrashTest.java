@@ -10,6 +10,7 @@ import io.pekkoraft.Seeds;
 import io.pekkoraft.admin.WalException;
 import io.pekkoraft.internal.raft.wal.ModelDisk.Defect;
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -72,6 +73,28 @@ public class JournalCrashTest {
       losses += story.reportedLosses;
     }
     assertThat(losses).isPositive();
+  }
+
+  @Test
+  @DisplayName("a log opens after two crashes in a row that each interrupt the start of a segment")
+  void interruptedStarts() throws IOException {
+    var random = new Random(1);
+    for (int round = 0; round < 500; round++) {
+      var disk = new ModelDisk(random, Defect.NONE);
+      var log = SegmentedLog.open(LogScan.requireIntact(disk.directory()), SMALL_SEGMENT_BYTES);
+      var header = new Segment.Header(log.manifest().journalId(), 2, log.end());
+      var unlisted = new SegmentFiles(disk.directory(), SMALL_SEGMENT_BYTES).create(header);
+      // A recycled file has the full size.
+      disk.file(unlisted.file().toString()).write(ByteBuffer.allocate(1), SMALL_SEGMENT_BYTES - 1);
+
+      var resumed = SegmentedLog.open(LogScan.requireIntact(disk.directory()), SMALL_SEGMENT_BYTES);
+      resumed.append(List.of(event("hot", 1, "kept")));
+      disk.scheduleFault(1 + round % 3, /* kills= */ true);
+      assertThatThrownBy(resumed::startSegment).isInstanceOf(ModelDisk.Killed.class);
+      disk.restart();
+
+      assertThat(LogScan.requireIntact(disk.directory()).lostEnd()).isEmpty();
+    }
   }
 
   @ParameterizedTest
