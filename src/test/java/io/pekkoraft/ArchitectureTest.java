@@ -562,7 +562,7 @@ class ArchitectureTest {
     "internal.group.A, internal.eventstore.replica.B",
     "internal.eventstore.A, internal.downing.B",
     "internal.eventstore.A, persistence.javadsl.RaftReadJournal",
-    "internal.admin.A, store.javadsl.StoredEntities$RemovalStep",
+    "internal.admin.A, store.javadsl.StoredEntities$FoundEvents",
     "internal.raft.A, javadsl.RaftGroup"
   })
   void refusedDependencies(String user, String used) {

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.pekkoraft.Marker;
 import io.pekkoraft.admin.backup.RestoreDrill;
+import io.pekkoraft.model.Entity.Event;
 import io.pekkoraft.model.Entity.Reply;
 import io.pekkoraft.model.Entity.State;
 import io.pekkoraft.model.Entity.Type;
@@ -71,7 +72,11 @@ record Checks(Nodes nodes, Model model) {
 
   private void eventsById() throws Exception {
     for (var history : model.histories(Type.LEDGER)) {
-      assertThat(eventsOf(history.entity())).containsExactlyElementsOf(history.events().keySet());
+      assertThat(eventsOf(history.entity()))
+          .containsExactlyElementsOf(history.events().keySet())
+          .allMatch(
+              it -> ((Event) it.event()).remark().equals(history.remarkOf(it.sequenceNr())),
+              "has the payload of its last replacement");
     }
     for (var history : model.histories(Type.SENSOR)) {
       // Retention may have deleted all but the newest events.

@@ -82,7 +82,7 @@ final class Clients implements AutoCloseable {
       var tags =
           Entity.TAGS.stream().filter(tag -> type == Type.LEDGER && random.nextBoolean()).toList();
       var padding = random.nextInt(200) == 0 ? secret.repeat(LARGE_BYTES / secret.length()) : "";
-      events.add(new Event(random.nextLong(), secret, tags, padding));
+      events.add(new Event(random.nextLong(), secret, tags, padding, ""));
     }
     return events;
   }

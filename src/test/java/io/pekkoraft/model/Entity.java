@@ -33,9 +33,28 @@ record Entity(Type type, String name) {
    * @param serial tells it from all other events
    * @param secret the text that is searched in the files after an erasure
    * @param padding makes some events so large that they are stored in pieces
+   * @param remark is what a replacement changes. The event stays equal, so states and views do too
    */
-  record Event(long serial, String secret, List<String> tags, String padding)
+  record Event(long serial, String secret, List<String> tags, String padding, String remark)
       implements CborSerializable {
+    Event withRemark(String text) {
+      return new Event(serial, secret, tags, padding, text);
+    }
+
+    private List<Object> content() {
+      return List.of(serial, secret, tags, padding);
+    }
+
+    @Override
+    public boolean equals(Object other) {
+      return other instanceof Event that && content().equals(that.content());
+    }
+
+    @Override
+    public int hashCode() {
+      return content().hashCode();
+    }
+
     @Override
     public String toString() {
       return "event %x %s".formatted(serial, tags);

@@ -31,6 +31,12 @@ final class History {
 
   private record Pending(List<Event> events, Instant begin) {}
 
+  /**
+   * @param versions how many the entity had then. A write follows, so a restore with more has it
+   */
+  private record Replacement(long sequenceNr, String remark, int versions) {}
+
+  private final List<Replacement> replacements = new ArrayList<>();
   private final Entity entity;
   private final List<Version> versions;
   private final Map<Reply, Pending> pending = new HashMap<>();
@@ -95,7 +101,30 @@ final class History {
   History upTo(Reply restored) {
     var replies = versions.stream().map(Version::reply).toList();
     assertThat(restored).as("the restored version of %s", entity).isIn(replies);
-    return new History(entity, versions.subList(0, replies.indexOf(restored) + 1));
+    var copy = new History(entity, versions.subList(0, replies.indexOf(restored) + 1));
+    replacements.stream()
+        .filter(it -> it.versions() < copy.versions.size())
+        .forEach(copy.replacements::add);
+    return copy;
+  }
+
+  void replaced(long sequenceNr, String remark) {
+    replacements.add(new Replacement(sequenceNr, remark, versions.size()));
+  }
+
+  String remarkOf(long sequenceNr) {
+    return replacements.stream()
+        .filter(it -> it.sequenceNr() == sequenceNr)
+        .map(Replacement::remark)
+        .reduce("", (older, newer) -> newer);
+  }
+
+  /** The remarks that a later replacement has removed. */
+  List<String> replacedRemarks() {
+    return replacements.stream()
+        .filter(it -> !it.remark().equals(remarkOf(it.sequenceNr())))
+        .map(Replacement::remark)
+        .toList();
   }
 
   /** The events since the last deletion of the entity in their order, each with its time. */

@@ -19,7 +19,7 @@ class ModelTest {
   private final History history = model.histories().get(0);
 
   private static Reply begin(History history, long serial) {
-    return history.begin(List.of(new Event(serial, "secret", List.of(), "")));
+    return history.begin(List.of(new Event(serial, "secret", List.of(), "", "")));
   }
 
   private Map<Entity, Reply> current() {

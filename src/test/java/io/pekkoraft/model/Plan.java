@@ -22,7 +22,7 @@ final class Plan {
     var plan = new Plan(seed);
     var steps = new ArrayList<Step>(List.of(new Step.FoundCluster()));
     for (var round = 0; round < rounds; round++) {
-      steps.addAll(plan.round());
+      steps.addAll(plan.withRepairs(plan.round()));
     }
     return steps;
   }
@@ -43,6 +43,21 @@ final class Plan {
             List.of(delete(), new Step.Erase(delete())),
             List.of(new Step.BackUp(), new Step.Restore(Medium.BACKUP)),
             List.of(new Step.ChooseInstant(), new Step.Restore(Medium.ARCHIVE))));
+  }
+
+  /**
+   * One replacement precedes all faults. Another follows the saved instants, so a restore undoes
+   * it.
+   */
+  private List<Step> withRepairs(List<Step> round) {
+    var steps = new ArrayList<>(round);
+    var lastSave =
+        Math.max(steps.indexOf(new Step.BackUp()), steps.indexOf(new Step.ChooseInstant()));
+    steps.add(lastSave + 1, new Step.Replace());
+    steps.add(
+        random.nextInt(steps.size()), new Step.CleanUp(random.nextInt(Model.ENTITIES_PER_TYPE)));
+    steps.add(0, new Step.Replace());
+    return steps;
   }
 
   private Step.Restart restart(Fault fault) {

@@ -5,7 +5,11 @@ import static io.pekkoraft.Futures.awaitValue;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.pekkoraft.HttpTestClient;
+import io.pekkoraft.Marker;
+import io.pekkoraft.admin.Cleanup;
 import io.pekkoraft.admin.LayoutStatus;
+import io.pekkoraft.admin.RepairOption;
+import io.pekkoraft.admin.RepairReport;
 import io.pekkoraft.admin.management.RaftManagement;
 import io.pekkoraft.model.Entity.Type;
 import io.pekkoraft.model.Run.Medium;
@@ -164,6 +168,60 @@ sealed interface Step {
   }
 
   /**
+   * Like {@link Delete}, by prefix and with a preview. The view has caught up, so nothing is
+   * refused.
+   */
+  record CleanUp(int index) implements Step {
+    @Override
+    public void apply(Run run) throws Exception {
+      for (var type : Type.values()) {
+        var history = run.model().histories(type).get(index);
+        var prefix = history.entity().persistenceId().replaceFirst("..$", "");
+        var cleanup = Cleanup.ofPrefix(Cleanup.Data.ENTITIES, prefix).with(RepairOption.IN_USE);
+        var begin = Interval.now();
+        run.nodes()
+            .ask(
+                node -> {
+                  var entities = RaftStore.get(node).storedEntities();
+                  var report = await(entities.cleanUp(cleanup, await(entities.preview(cleanup))));
+                  assertThat(report.with(RepairReport.Status.REFUSED)).isEmpty();
+                  Nodes.retryUnless(report.with(RepairReport.Status.SKIPPED).isEmpty(), report);
+                  return report;
+                });
+        history.deleted(Interval.since(begin));
+      }
+    }
+  }
+
+  /** Replaces the first event of each ledger twice, so that an erasure has a payload to remove. */
+  record Replace() implements Step {
+    @Override
+    public void apply(Run run) throws Exception {
+      run.writeEachEntity();
+      var ledgers = run.model().histories(Type.LEDGER);
+      for (var i = 0; i < ledgers.size(); i++) {
+        // Each combination of small and large payloads.
+        replace(run.nodes(), ledgers.get(i), i % 2 * 100_000);
+        replace(run.nodes(), ledgers.get(i), i / 2 * 100_000);
+      }
+      run.writeEachEntity();
+    }
+
+    private static void replace(Nodes nodes, History history, int padding) throws Exception {
+      var first = history.events().keySet().iterator().next();
+      var event =
+          ((Entity.Event) first.event()).withRemark(Marker.random().text() + " ".repeat(padding));
+      nodes.ask(
+          node -> {
+            var entities = RaftStore.get(node).storedEntities();
+            var old = await(entities.events(first.persistenceId(), first.sequenceNr(), 1)).get(0);
+            return await(entities.replaceEvent(old, event));
+          });
+      history.replaced(first.sequenceNr(), event.remark());
+    }
+  }
+
+  /**
    * Erases, and then searches all files for the payloads that were deleted or replaced before.
    *
    * @param first gives it work even if a restore has undone the earlier deletions
@@ -175,6 +233,7 @@ sealed interface Step {
       var deleted = new LinkedHashMap<String, Entity>();
       for (var history : run.model().histories()) {
         history.deletedSecrets().forEach(secret -> deleted.put(secret, history.entity()));
+        history.replacedRemarks().forEach(remark -> deleted.put(remark.strip(), history.entity()));
       }
       run.underLoad(clients -> run.nodes().ask(node -> await(RaftStore.get(node).erase())));
       for (var secret : deleted.keySet()) {

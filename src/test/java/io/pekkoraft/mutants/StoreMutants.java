@@ -21,6 +21,27 @@ final class StoreMutants {
   static Stream<Mutant> all() {
     return Stream.of(
         mutant(
+            "a replaced payload is only overwritten",
+            "own: an erasure reaches all files",
+            Story.ENTITY_REPAIR,
+            edit("internal/eventstore/schema/Replacement.java", "change.delete(key);", "")),
+        mutant(
+            "a replacement ignores the hash of the old payload",
+            EVIDENCE,
+            Story.ENTITY_REPAIR,
+            edit(
+                "internal/eventstore/schema/Replacement.java",
+                "!payload.sha256().equals(request.expectedSha256())",
+                "false")),
+        mutant(
+            "a cleanup deletes an id that was written since its preview",
+            EVIDENCE,
+            Story.ENTITY_REPAIR,
+            edit(
+                "internal/eventstore/schema/Deletion.java",
+                "else if (head.exists())",
+                "else if (false)")),
+        mutant(
             "a copy misses the deletions of keys that it has",
             COPY,
             Story.COPIES,

@@ -209,8 +209,64 @@ public sealed interface EventRequest<R> {
    * Deletes events, snapshots and durable state atomically, and leaves a tombstone. The deletion of
    * an entity that exists uses up a sequence number, so that a writer with the old state in memory
    * gets a {@link SequenceConflict}. The result is the new highest sequence number.
+   *
+   * @param expectedVersion an {@link Inventory#version}, which also notices new snapshots and
+   *     states
+   * @param keepsState whether a durable state under the same id stays
    */
-  record DeleteEntity(String persistenceId, long expectedSequenceNr) implements IdRequest<Long> {}
+  record DeleteEntity(
+      String persistenceId,
+      long expectedSequenceNr,
+      Optional<String> expectedVersion,
+      boolean keepsState)
+      implements IdRequest<Long> {
+    public DeleteEntity(String persistenceId, long expectedSequenceNr) {
+      this(persistenceId, expectedSequenceNr, Optional.empty(), false);
+    }
+  }
+
+  /**
+   * Lets the numbers of deleted events, or of a deleted state, begin at 1 again. It deletes no
+   * payload: if one was written meanwhile, it fails with a {@link SequenceConflict}.
+   *
+   * @param sequenceNr the highest one; 0 keeps it
+   * @param revision the stored one; 0 keeps it
+   */
+  record ResetNumbers(String persistenceId, long sequenceNr, long revision)
+      implements IdRequest<Done> {}
+
+  /**
+   * Reads what an entity has stored, without payloads.
+   *
+   * @param events those whose {@linkplain Inventory#lastOffsets feeds} are asked for
+   */
+  record Inspect(String persistenceId, SequenceRange events) implements IdRequest<Inventory> {
+    public Inspect(String persistenceId) {
+      this(persistenceId, new SequenceRange(1, 0));
+    }
+  }
+
+  /**
+   * Replaces the payload of an event atomically, and keeps all else of it. The request may be
+   * repeated. If it fails, it may have deleted snapshots.
+   *
+   * @param expectedSha256 of the payload that it replaces: see {@link Payload#sha256}
+   * @param dropsSnapshots whether the snapshots that include the event are deleted first
+   * @param firstEvent these snapshots are only deleted while the event with this number is not
+   */
+  record ReplaceEvent(
+      String persistenceId,
+      long sequenceNr,
+      String expectedSha256,
+      Payload payload,
+      boolean dropsSnapshots,
+      long firstEvent)
+      implements Insertion {
+    @Override
+    public long payloadBytes() {
+      return payload.bytes().size();
+    }
+  }
 
   /**
    * Deletes an entity and also its tombstone, so that its sequence numbers begin at 1 again. The

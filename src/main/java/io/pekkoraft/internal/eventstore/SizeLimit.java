@@ -3,6 +3,7 @@ package io.pekkoraft.internal.eventstore;
 import io.pekkoraft.RaftException.CommandRefused;
 import io.pekkoraft.internal.eventstore.EventRequest.Append;
 import io.pekkoraft.internal.eventstore.EventRequest.Insertion;
+import io.pekkoraft.internal.eventstore.EventRequest.ReplaceEvent;
 import io.pekkoraft.internal.eventstore.EventRequest.SaveState;
 
 /**
@@ -33,7 +34,10 @@ public enum SizeLimit {
    */
   public static void check(EventRequest<?> request) {
     if (request instanceof Insertion write) {
-      var limit = write instanceof Append ? EVENTS : write instanceof SaveState ? STATE : SNAPSHOT;
+      var limit =
+          write instanceof Append || write instanceof ReplaceEvent
+              ? EVENTS
+              : write instanceof SaveState ? STATE : SNAPSHOT;
       limit.require(write.payloadBytes());
     }
   }

@@ -9,4 +9,8 @@ public record SnapshotCriteria(
   public static SnapshotCriteria upTo(long maxSequenceNr) {
     return new SnapshotCriteria(0, maxSequenceNr, 0, Long.MAX_VALUE);
   }
+
+  public static SnapshotCriteria between(long minSequenceNr, long maxSequenceNr) {
+    return new SnapshotCriteria(minSequenceNr, maxSequenceNr, Long.MIN_VALUE, Long.MAX_VALUE);
+  }
 }

@@ -14,6 +14,9 @@ import java.util.Optional;
  */
 public record StateRecord(
     long revision, long timestamp, long writeId, Optional<Payload> payload, String tag) {
+  /** Of a write by a tool. No actor can take over its revision. */
+  public static final long ADMIN_WRITE_ID = 0;
+
   /** Of each state that a migration writes. Such a state may begin at any revision. */
   public static final long MIGRATION_WRITE_ID = 1;
 }

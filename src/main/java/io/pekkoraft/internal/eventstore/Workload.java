@@ -40,6 +40,7 @@ public enum Workload {
       var isLarge =
           request instanceof Append append && append.events().size() > MAX_SMALL_EVENTS
               || request instanceof EventRequest.Undelete
+              || request instanceof EventRequest.ReplaceEvent
               || insertion.payloadBytes() > MAX_SMALL_BYTES;
       return isLarge ? LARGE_WRITE : WRITE;
     } else if (request instanceof Describe
@@ -52,6 +53,8 @@ public enum Workload {
     } else if (request instanceof DeleteEvents
         || request instanceof DeleteSnapshots
         || request instanceof Purge
+        || request instanceof EventRequest.Inspect
+        || request instanceof EventRequest.ResetNumbers
         || request instanceof Sweep) {
       return DELETION;
     }

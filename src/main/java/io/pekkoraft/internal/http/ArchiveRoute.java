@@ -1,6 +1,7 @@
 package io.pekkoraft.internal.http;
 
 import io.pekkoraft.admin.backup.BackupException;
+import io.pekkoraft.internal.admin.api.ArchiveApi;
 import io.pekkoraft.internal.admin.api.ArchiveApi.EntityRequest;
 import io.pekkoraft.internal.admin.api.ArchiveApi.RangesRequest;
 import io.pekkoraft.internal.admin.api.ArchiveApi.Reply;
@@ -28,7 +29,7 @@ import org.apache.pekko.http.javadsl.server.Route;
  * <pre>
  *   POST /raft/archive/ranges     {"verify"?}                            what can be restored
  *   POST /raft/archive/events     {"namespace"?, "id", "time", "from"?}  a page of events as of a time
- *   POST /raft/archive/undelete   {"namespace"?, "id", "time"}           409 if the entity exists
+ *   POST /raft/archive/undelete   {"namespace"?, "id", "time", "force"?} 409 if the entity exists
  *   POST /raft/archive/claim                                             409 if it needs no consent
  * </pre>
  */
@@ -49,7 +50,9 @@ final class ArchiveRoute extends AdminDirectives {
                 path("ranges", () -> adminRead(answer(RangesRequest.class, this::ranges))),
                 path("events", () -> adminRead(answer(EntityRequest.class, this::events))),
                 path("claim", () -> adminPost(() -> answer(withConflicts(node.claim())))),
-                path("undelete", () -> adminPost(answer(EntityRequest.class, this::undelete)))));
+                path(
+                    "undelete",
+                    () -> adminPost(answer(ArchiveApi.UndeleteRequest.class, this::undelete)))));
   }
 
   private ArchiveReads reads() {
@@ -83,11 +86,12 @@ final class ArchiveRoute extends AdminDirectives {
         });
   }
 
-  private CompletionStage<?> undelete(EntityRequest request) {
+  private CompletionStage<?> undelete(ArchiveApi.UndeleteRequest request) {
+    var id = EntitiesRoute.namespaceOf(request.namespace()).qualify(request.id());
     return reply(
-        reads().entity(idOf(request), request.time()),
+        reads().entity(id, request.time()),
         "undeleted",
-        copy -> reads().undelete(idOf(request), copy));
+        copy -> reads().undelete(id, copy, request.force()));
   }
 
   private static String idOf(EntityRequest request) {

@@ -3,8 +3,6 @@ package io.pekkoraft.internal.http;
 import static io.pekkoraft.internal.admin.api.EntityApi.PAGE_SIZE;
 
 import io.pekkoraft.admin.StoredEvent;
-import io.pekkoraft.internal.admin.api.EntityApi.DeleteRequest;
-import io.pekkoraft.internal.admin.api.EntityApi.DeletedEntity;
 import io.pekkoraft.internal.admin.api.EntityApi.FindRequest;
 import io.pekkoraft.internal.admin.api.EntityApi.FoundPage;
 import io.pekkoraft.internal.admin.api.EntityApi.IdsPage;
@@ -12,25 +10,21 @@ import io.pekkoraft.internal.admin.api.EntityApi.IdsRequest;
 import io.pekkoraft.internal.admin.api.EntityApi.ItemsPage;
 import io.pekkoraft.internal.admin.api.EntityApi.NamespaceNames;
 import io.pekkoraft.internal.admin.api.EntityApi.ReadRequest;
-import io.pekkoraft.internal.admin.api.EntityApi.RemovalPage;
-import io.pekkoraft.internal.admin.api.EntityApi.RemovalRequest;
 import io.pekkoraft.internal.common.util.Namespace;
 import io.pekkoraft.store.javadsl.EventFilter;
 import io.pekkoraft.store.javadsl.RaftStore;
 import io.pekkoraft.store.javadsl.StoredEntities;
-import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
-import org.apache.pekko.http.javadsl.model.StatusCodes;
 import org.apache.pekko.http.javadsl.server.PathMatchers;
 import org.apache.pekko.http.javadsl.server.Route;
 
 /**
- * The routes with which an operator lists, reads and deletes {@linkplain StoredEntities stored
- * entities}. All but the first show the application's data, so they need the admin token, if one is
- * set. Each body may have a {@code "namespace"}.
+ * The routes with which an operator lists and reads {@linkplain StoredEntities stored entities}.
+ * All but the first show the application's data, so they need the admin token, if one is set. Each
+ * body may have a {@code "namespace"}.
  *
  * <pre>
  *   GET  /raft/entities/namespaces
@@ -39,8 +33,6 @@ import org.apache.pekko.http.javadsl.server.Route;
  *   POST /raft/entities/snapshots     {"id", "from"?}                        one snapshot, or none
  *   POST /raft/entities/state         {"id"}                                 the state, or none
  *   POST /raft/entities/find          {"tag"?, "since"?, "until"?, "after"?, "limit"?}
- *   POST /raft/entities/delete        {"id"}                                 404 if there is no such entity
- *   POST /raft/entities/remove-type   {"type", "after"?, "minIdleSeconds"?}  409 if the type is in use
  * </pre>
  */
 final class EntitiesRoute extends AdminDirectives {
@@ -60,11 +52,7 @@ final class EntitiesRoute extends AdminDirectives {
                 path("events", () -> adminRead(answer(ReadRequest.class, this::events))),
                 path("snapshots", () -> adminRead(answer(ReadRequest.class, this::snapshots))),
                 path("state", () -> adminRead(answer(ReadRequest.class, this::state))),
-                path("find", () -> adminRead(answer(FindRequest.class, this::find))),
-                path("delete", () -> adminPost(answer(DeleteRequest.class, this::deleteEntity))),
-                path(
-                    "remove-type",
-                    () -> adminPost(answer(RemovalRequest.class, this::removeType)))));
+                path("find", () -> adminRead(answer(FindRequest.class, this::find)))));
   }
 
   private static int pageSize(Optional<Integer> limit) {
@@ -144,33 +132,6 @@ final class EntitiesRoute extends AdminDirectives {
     filter = request.tag().map(filter::withTag).orElse(filter);
     filter = request.since().map(filter::since).orElse(filter);
     return request.until().map(filter::until).orElse(filter);
-  }
-
-  private CompletionStage<DeletedEntity> deleteEntity(DeleteRequest request) {
-    return entitiesOf(request.namespace())
-        .delete(request.id())
-        .thenApply(
-            existed -> {
-              if (!existed) {
-                throw new ProblemException(
-                    StatusCodes.NOT_FOUND,
-                    "There is no entity " + request.id() + ". Check its id and namespace.");
-              }
-              return new DeletedEntity(request.id());
-            });
-  }
-
-  private CompletionStage<RemovalPage> removeType(RemovalRequest request) {
-    var minIdle =
-        request.minIdleSeconds().map(Duration::ofSeconds).orElse(StoredEntities.DEFAULT_MIN_IDLE);
-    require(!minIdle.isNegative(), "\"minIdleSeconds\" must not be negative.");
-    var removal =
-        valid(
-            () ->
-                entitiesOf(request.namespace())
-                    .removeSome(request.type(), request.after(), minIdle));
-    return failingWith(StatusCodes.CONFLICT, IllegalStateException.class, removal)
-        .thenApply(step -> new RemovalPage(step.removed(), step.last()));
   }
 
   private StoredEntities entitiesOf(Optional<String> namespace) {

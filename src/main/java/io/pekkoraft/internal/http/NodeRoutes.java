@@ -131,6 +131,7 @@ public final class NodeRoutes extends AllDirectives {
         new ExportRoute(system).route(),
         new PlacementRoute(system).route(),
         new EntitiesRoute(RaftStore.get(system)).route(),
+        new RepairRoute(system).route(),
         new ProjectionsRoute(system).route());
   }
 }

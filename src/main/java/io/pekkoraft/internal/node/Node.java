@@ -153,7 +153,7 @@ public final class Node implements Extension {
             placement::evictions);
     this.client = new EventRouter(system, placement, raft, writers);
     EventServer.start(system, placement, writers);
-    this.removalGuard = new RemovalGuard(system, placement, client);
+    this.removalGuard = new RemovalGuard(system, placement);
     system.systemActorOf(
         LeadershipLog.create(placement), "raft-leadership-log", RaftDispatchers.PEERS);
 

@@ -70,7 +70,7 @@ public final class PluginSections {
         .anyMatch(lifted -> config.hasPath(lifted) && config.getValue(lifted).equals(section));
   }
 
-  private static boolean definesPlugin(ConfigObject section, String kind) {
+  static boolean definesPlugin(ConfigObject section, String kind) {
     return section.containsKey("class")
         && String.valueOf(section.get("class").unwrapped()).startsWith(PLUGINS + kind);
   }

@@ -48,6 +48,20 @@ public final class PluginStore {
     return new PluginStore(Plugins.get(system), section, path);
   }
 
+  /**
+   * For a tool that works on the data of a plugin.
+   *
+   * @throws IllegalArgumentException unless the id is that of a replicated plugin
+   */
+  public static PluginStore of(ClassicActorSystemProvider system, String pluginId) {
+    var config = system.classicSystem().settings().config();
+    if (!config.hasPath(pluginId)
+        || !PluginSections.definesPlugin(config.getObject(pluginId), "")) {
+      throw new IllegalArgumentException(pluginId + " is not the id of a replicated plugin.");
+    }
+    return of(system, config.getConfig(pluginId), pluginId);
+  }
+
   /** For the default journal. */
   public static PluginStore get(ClassicActorSystemProvider system) {
     var config = system.classicSystem().settings().config();

@@ -1,4 +1,4 @@
-/** For projections and other readers of events, in Java: the read journal of Persistence Query. */
+/** For Java: the read journal of Persistence Query, and the tools that delete stored data. */
 @NullMarked
 package io.pekkoraft.persistence.javadsl;
 

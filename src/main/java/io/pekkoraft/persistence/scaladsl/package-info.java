@@ -1,4 +1,4 @@
-/** For projections and other readers of events, in Scala: the read journal of Persistence Query. */
+/** For Scala: the read journal of Persistence Query, and the tools that delete stored data. */
 @NullMarked
 package io.pekkoraft.persistence.scaladsl;
 

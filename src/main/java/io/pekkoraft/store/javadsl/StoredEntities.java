@@ -3,25 +3,22 @@ package io.pekkoraft.store.javadsl;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.pekkoraft.RaftException;
 import io.pekkoraft.RaftException.Overloaded;
+import io.pekkoraft.admin.Cleanup;
+import io.pekkoraft.admin.RepairOption;
+import io.pekkoraft.admin.RepairReport;
 import io.pekkoraft.admin.StoredEvent;
 import io.pekkoraft.admin.StoredPayload;
 import io.pekkoraft.admin.StoredSnapshot;
 import io.pekkoraft.admin.StoredState;
-import io.pekkoraft.internal.common.util.Causes;
 import io.pekkoraft.internal.common.util.Namespace;
-import io.pekkoraft.internal.common.util.PersistenceIds;
 import io.pekkoraft.internal.common.util.RaftDispatchers;
 import io.pekkoraft.internal.common.util.Slices;
-import io.pekkoraft.internal.eventstore.EventRequest.DeleteEntity;
-import io.pekkoraft.internal.eventstore.EventRequest.Describe;
 import io.pekkoraft.internal.eventstore.EventRequest.IdRequest;
 import io.pekkoraft.internal.eventstore.EventRequest.LoadSnapshot;
 import io.pekkoraft.internal.eventstore.EventRequest.LoadState;
-import io.pekkoraft.internal.eventstore.EventRequest.Purge;
 import io.pekkoraft.internal.eventstore.EventRequest.Replay;
 import io.pekkoraft.internal.eventstore.Feed;
 import io.pekkoraft.internal.eventstore.IdSummary;
-import io.pekkoraft.internal.eventstore.SequenceConflict;
 import io.pekkoraft.internal.eventstore.SnapshotCriteria;
 import io.pekkoraft.internal.eventstore.client.EventClient;
 import io.pekkoraft.internal.eventstore.client.IdListing;
@@ -31,22 +28,25 @@ import io.pekkoraft.internal.node.Node;
 import io.pekkoraft.internal.placement.Placement;
 import io.pekkoraft.internal.plugin.PluginStore;
 import io.pekkoraft.internal.plugin.query.EventSearch;
+import io.pekkoraft.internal.plugin.repair.CleanupRun;
+import io.pekkoraft.internal.plugin.repair.EntityChanges;
+import io.pekkoraft.internal.plugin.repair.EventReplacement;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 import java.util.function.Predicate;
-import org.apache.pekko.Done;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.annotation.DoNotInherit;
 
 /**
- * Lists, reads and deletes the stored entities of one namespace, from any node. An entity is all
- * that is stored under one persistence id, of any form: events, snapshots and a durable state. No
- * handler runs, so the entity need not be started, and its classes need not exist.
+ * Lists, reads, repairs and deletes the stored entities of one namespace, from any node. An entity
+ * is all that is stored under one persistence id, of any form: events, snapshots and a durable
+ * state. No handler runs, so the entity need not be started, and its classes need not exist.
  *
  * <pre>{@code
  * var stored = RaftStore.get(system).storedEntities();
@@ -62,18 +62,13 @@ public final class StoredEntities {
   /** The maximum {@code limit} of a page. */
   public static final int MAX_PAGE_SIZE = 10_000;
 
-  /** The time for which a type must not have been written before its removal: one hour. */
-  public static final Duration DEFAULT_MIN_IDLE = Duration.ofHours(1);
-
-  private static final int REMOVALS_PER_STEP = 500;
-  private static final int DELETE_ATTEMPTS = 10;
-
   private final ActorSystem<?> system;
   private final Namespace namespace;
   private final EventClient client;
   private final Duration timeout;
   private final Executor callbacks;
   private final PayloadCodec codec;
+  private final EntityChanges changes;
 
   StoredEntities(ActorSystem<?> system, Namespace namespace) {
     this.system = system;
@@ -82,6 +77,7 @@ public final class StoredEntities {
     this.timeout = system.settings().config().getDuration("pekko-raft.client.timeout");
     this.callbacks = RaftDispatchers.clients(system);
     this.codec = new PayloadCodec(system);
+    this.changes = new EntityChanges(client, timeout, namespace);
   }
 
   /**
@@ -214,119 +210,78 @@ public final class StoredEntities {
    * Deletes the events, snapshots and durable state of an entity, permanently. A running persistent
    * actor keeps its state until its next write, which fails. The payloads leave the disks within
    * {@code pekko-raft.event-store.erase-within}; the id and its highest sequence number stay, and
-   * so do the {@linkplain ProjectionAdmin#deleteRow rows of views}.
+   * so do the {@linkplain ProjectionAdmin#deleteRow rows of views}. It does not wait for
+   * projections; a {@linkplain #preview cleanup} checks them.
    *
    * @return whether the entity existed. Fails with {@link Overloaded} if it keeps changing
    */
   public CompletionStage<Boolean> delete(String persistenceId) {
-    return forCaller(delete(namespace.qualify(persistenceId), 1));
+    return forCaller(changes.deleteEntity(persistenceId, /* keepsState= */ false));
   }
 
   /**
-   * A deletion names the sequence number, so that a delayed copy of it can't delete later events.
-   */
-  private CompletionStage<Boolean> delete(String persistenceId, int attempt) {
-    if (attempt > DELETE_ATTEMPTS) {
-      return CompletableFuture.failedStage(
-          new Overloaded(
-              persistenceId + " keeps changing. Stop its commands, and delete it again."));
-    }
-    return ask(new Describe(persistenceId))
-        .thenCompose(
-            entity ->
-                !entity.exists()
-                    ? CompletableFuture.completedStage(attempt > 1)
-                    : ask(new DeleteEntity(persistenceId, entity.highestSequenceNr()))
-                        .thenApply(tombstone -> true)
-                        .exceptionallyCompose(
-                            failure ->
-                                Causes.unwrapped(failure) instanceof SequenceConflict
-                                    ? delete(persistenceId, attempt + 1)
-                                    : CompletableFuture.failedStage(failure)));
-  }
-
-  /** Like {@link #removeAll(String, Duration)}, with {@link #DEFAULT_MIN_IDLE}. */
-  public CompletionStage<Long> removeAll(String type) {
-    return removeAll(type, DEFAULT_MIN_IDLE);
-  }
-
-  /**
-   * Removes everything that a retired type has stored, permanently, entity by entity. Before each
-   * step, it checks that the type is not in use. An idle persistent actor outside Cluster Sharding
-   * is not noticed: it fails at its next write, and recovers empty.
+   * What a cleanup would change. A change is refused if its entity could no longer recover, or if a
+   * {@code RaftProjection} has not reached its events. The report needs about 400 bytes of heap for
+   * each id.
    *
-   * @param minIdle the type must have no event or durable state that is younger; zero omits this
-   *     check
-   * @return the number of removed entities. Fails with an {@link IllegalStateException} if Cluster
-   *     Sharding runs the type on any node, if a member of the cluster does not answer, or if the
-   *     type was written within {@code minIdle}
-   * @throws IllegalArgumentException if {@code minIdle} is negative
+   * @return fails with an {@link IllegalStateException} if the cleanup would delete all entities,
+   *     or those of a prefix that may be {@linkplain RepairOption#IN_USE in use}
    */
-  public CompletionStage<Long> removeAll(String type, Duration minIdle) {
-    return removeFrom(type, Optional.empty(), minIdle, 0);
+  public CompletionStage<RepairReport> preview(Cleanup cleanup) {
+    return CompletableFuture.supplyAsync(
+        () -> CleanupRun.previewAll(runOf(cleanup)::preview), callbacks);
   }
-
-  private CompletionStage<Long> removeFrom(
-      String type, Optional<String> after, Duration minIdle, long before) {
-    return removeSome(type, after, minIdle)
-        .thenCompose(
-            step ->
-                step.last().isPresent()
-                    ? removeFrom(type, step.last(), minIdle, before + step.removed())
-                    : CompletableFuture.completedStage(before));
-  }
-
-  /** The result of {@link #removeSome}. */
-  @DoNotInherit
-  public interface RemovalStep {
-    /** The number of removed entities, without those that were already deleted. */
-    long removed();
-
-    /** The argument for the next step; empty if nothing was left. */
-    Optional<String> last();
-  }
-
-  private record RemovalStepValue(long removed, Optional<String> last) implements RemovalStep {}
 
   /**
-   * One step of {@link #removeAll(String, Duration)}, for a caller that shows progress.
+   * Makes the planned changes of a preview permanently, and writes them to the audit log. It checks
+   * each again, and skips the ids that were written since.
    *
-   * @param after empty for the first step
+   * @param preview of the same cleanup
+   * @return has the refused and skipped changes too. Fails like {@link #preview}; some changes may
+   *     be made then
    */
-  public CompletionStage<RemovalStep> removeSome(
-      String type, Optional<String> after, Duration minIdle) {
-    if (type.isEmpty() || type.contains("|")) {
-      throw new IllegalArgumentException("An entity type must not be empty or contain '|'.");
-    }
-    if (minIdle.isNegative()) {
-      throw new IllegalArgumentException("minIdle must not be negative, but was " + minIdle + ".");
-    }
-    return forCaller(
-        list(PersistenceIds.of(type, ""), id -> true, after, REMOVALS_PER_STEP)
-            .thenCompose(
-                page ->
-                    Node.get(system)
-                        .removalGuard()
-                        .requireRetired(namespace.qualify(type), minIdle, timeout)
-                        .thenApply(retired -> page))
-            .thenCompose(
-                page -> {
-                  RemovalStep step =
-                      new RemovalStepValue(
-                          page.stream().filter(IdSummary::exists).count(),
-                          page.stream().reduce((first, second) -> second).map(this::localId));
-                  var purges =
-                      page.stream().map(id -> purge(id.persistenceId()).toCompletableFuture());
-                  return CompletableFuture.allOf(purges.toArray(CompletableFuture<?>[]::new))
-                      .thenApply(all -> step);
-                }));
+  public CompletionStage<RepairReport> cleanUp(Cleanup cleanup, RepairReport preview) {
+    return CompletableFuture.supplyAsync(
+        () -> CleanupRun.applyAll(preview, runOf(cleanup)::apply), callbacks);
   }
 
-  private CompletionStage<Done> purge(String persistenceId) {
-    return ask(new Purge(persistenceId))
-        .thenCompose(
-            isGone ->
-                isGone ? CompletableFuture.completedStage(Done.done()) : purge(persistenceId));
+  private CleanupRun runOf(Cleanup cleanup) {
+    return new CleanupRun(system, cleanup, changes, Node.get(system).removalGuard()::requireUnused);
+  }
+
+  /**
+   * Replaces the payload of an event, and deletes the snapshots that include it. The event keeps
+   * its number, offset, time, tags and metadata, so projections do not get it again. The old bytes
+   * are {@linkplain RaftStore#erase erased} like deleted ones. Stop the entity's actor first.
+   *
+   * @param old as it was read from this namespace
+   * @param event as the journal stores it, after any adapter; up to 32 MiB when serialized
+   * @param options {@link RepairOption#KEEP_SNAPSHOTS} or {@link RepairOption#FORCE}
+   * @return has no change if the event has this payload already. Fails with an {@link
+   *     IllegalStateException} if the event has changed since it was read, or if the entity could
+   *     not recover without those snapshots
+   */
+  public CompletionStage<RepairReport> replaceEvent(
+      StoredEvent old, Object event, RepairOption... options) {
+    var hash = StoredValues.payloadOf(old).sha256();
+    var chosen = Set.copyOf(List.of(options));
+    return codec
+        .encodeAsync(event)
+        .thenApplyAsync(
+            payload -> {
+              var report =
+                  new EventReplacement(old.persistenceId(), old.sequenceNr(), hash, payload, chosen)
+                      .run(changes, codec, /* isPreview= */ false);
+              var refused = report.with(RepairReport.Status.REFUSED);
+              if (!refused.isEmpty()) {
+                throw new IllegalStateException(
+                    old.persistenceId()
+                        + " is unchanged. "
+                        + String.join(" ", refused.get(0).risks()));
+              }
+              return report;
+            },
+            callbacks);
   }
 
   private CompletionStage<List<IdSummary>> list(

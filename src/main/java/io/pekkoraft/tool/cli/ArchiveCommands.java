@@ -3,7 +3,7 @@ package io.pekkoraft.tool.cli;
 import io.pekkoraft.admin.backup.ArchiveStatus;
 import io.pekkoraft.admin.backup.RestorableRange;
 import io.pekkoraft.admin.backup.RestoreDrill;
-import io.pekkoraft.internal.admin.api.ArchiveApi.EntityRequest;
+import io.pekkoraft.internal.admin.api.ArchiveApi;
 import io.pekkoraft.internal.admin.api.ArchiveApi.RangesRequest;
 import io.pekkoraft.internal.admin.api.ArchiveApi.Reply;
 import java.io.PrintWriter;
@@ -155,12 +155,19 @@ final class ArchiveCommands {
         description = "A time before the deletion, such as 2027-01-31T14:05:00Z.")
     private Instant time;
 
+    @Option(names = "--force", description = "Also brings back payloads that were replaced since.")
+    private boolean forces;
+
     @Mixin private ProgressBar progress;
 
     @Override
     public Integer call() {
       var result =
-          ask(ctl, progress, "undelete", new EntityRequest(namespace, id, time, Optional.empty()))
+          ask(
+                  ctl,
+                  progress,
+                  "undelete",
+                  new ArchiveApi.UndeleteRequest(namespace, id, time, forces))
               .undeleted()
               .orElseThrow();
       return ctl.show(

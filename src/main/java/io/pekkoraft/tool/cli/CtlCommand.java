@@ -49,14 +49,19 @@ final class CtlCommand extends HttpCommand {
               ArchiveCommands.Claim.class,
               ArchiveCommands.Undelete.class),
           new CommandGroup(
-              "Read and delete stored data",
+              "Read stored data",
               EntityCommands.Namespaces.class,
               EntityCommands.Entities.class,
               EntityCommands.Events.class,
               EntityCommands.Snapshots.class,
-              EntityCommands.State.class,
-              EntityCommands.Delete.class,
-              EntityCommands.RemoveType.class,
+              EntityCommands.State.class),
+          new CommandGroup(
+              "Change and delete stored data",
+              RepairCommands.ReplaceEvent.class,
+              RepairCommands.DropSnapshots.class,
+              RepairCommands.DeleteEvents.class,
+              RepairCommands.DeleteEntity.class,
+              RepairCommands.CleanUp.class,
               EraseCommand.class),
           new CommandGroup(
               "Operate projections and views",

@@ -2,8 +2,6 @@ package io.pekkoraft.tool.cli;
 
 import io.pekkoraft.internal.admin.api.ArchiveApi;
 import io.pekkoraft.internal.admin.api.EntityApi;
-import io.pekkoraft.internal.admin.api.EntityApi.DeleteRequest;
-import io.pekkoraft.internal.admin.api.EntityApi.DeletedEntity;
 import io.pekkoraft.internal.admin.api.EntityApi.FindRequest;
 import io.pekkoraft.internal.admin.api.EntityApi.FoundPage;
 import io.pekkoraft.internal.admin.api.EntityApi.IdsPage;
@@ -13,8 +11,6 @@ import io.pekkoraft.internal.admin.api.EntityApi.ItemsPage;
 import io.pekkoraft.internal.admin.api.EntityApi.NamespaceNames;
 import io.pekkoraft.internal.admin.api.EntityApi.PayloadView;
 import io.pekkoraft.internal.admin.api.EntityApi.ReadRequest;
-import io.pekkoraft.internal.admin.api.EntityApi.RemovalPage;
-import io.pekkoraft.internal.admin.api.EntityApi.RemovalRequest;
 import java.time.Instant;
 import java.util.List;
 import java.util.Locale;
@@ -28,7 +24,7 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** Lists, reads and deletes stored entities. */
+/** Lists and reads stored entities. */
 final class EntityCommands {
   private EntityCommands() {}
 
@@ -170,7 +166,7 @@ final class EntityCommands {
     }
   }
 
-  private static void require(boolean isValid, String rule) {
+  static void require(boolean isValid, String rule) {
     if (!isValid) {
       throw new CommandException(ExitCode.USAGE, rule);
     }
@@ -343,86 +339,6 @@ final class EntityCommands {
       linesLeft--;
       from = event.sequenceNr().map(number -> number + 1);
       afterOffset = event.offset();
-    }
-  }
-
-  private static String deletionOf(String victim) {
-    return "permanently deletes "
-        + victim
-        + ", with all events, snapshots and states. Rows of views stay";
-  }
-
-  @Command(
-      name = "delete-entity",
-      description = "Deletes the stored data of an entity. Stop a persistent actor first.")
-  static final class Delete extends OfEntity {
-    @Mixin private Confirmation confirmation;
-
-    @Override
-    public Integer call() {
-      var name = "entity " + name();
-      confirmation.require(ctl, () -> deletionOf(name));
-      return ctl.show(
-          post(ctl, "delete", new DeleteRequest(namespace, id), DeletedEntity.class),
-          () ->
-              ctl.println(
-                  "Deleted "
-                      + name
-                      + ". A persistent actor that still runs keeps its state in memory."
-                      + " Rows of views stay; `ctl delete-row` deletes them."));
-    }
-  }
-
-  @Command(
-      name = "remove-type",
-      description = {
-        "Deletes all entities of a type permanently.",
-        "Refused while Cluster Sharding runs the type, or if it was written lately.",
-        "If the command is interrupted, run it again."
-      })
-  static final class RemoveType extends InNamespace {
-    @Parameters(index = "0", paramLabel = "TYPE", description = "Name of the entity type.")
-    private String type;
-
-    @Mixin private Confirmation confirmation;
-
-    @Option(
-        names = "--min-idle",
-        paramLabel = "SECONDS",
-        description = "Time for which the type must not have been written. Default: 3600.")
-    private Long minIdleSeconds;
-
-    private long removed;
-
-    @Override
-    public Integer call() {
-      if (minIdleSeconds != null && minIdleSeconds < 0) {
-        throw new CommandException(ExitCode.USAGE, "--min-idle must not be negative.");
-      }
-      confirmation.require(
-          ctl,
-          () ->
-              deletionOf(
-                  "every entity of type " + type + " (now " + ids(type + "|").count() + ")"));
-      pages(this::removeSome, RemovalPage::next).forEach(this::showProgress);
-      record Result(String type, long removed) {}
-      return ctl.show(new Result(type, removed), () -> ctl.println(summary()));
-    }
-
-    private RemovalPage removeSome(Optional<String> after) {
-      var request = new RemovalRequest(namespace, type, after, Optional.ofNullable(minIdleSeconds));
-      return post(ctl, "remove-type", request, RemovalPage.class);
-    }
-
-    private void showProgress(RemovalPage page) {
-      removed += page.removed();
-      if (StandardOutput.isTerminal() && !ctl.isJson()) {
-        ctl.out().append(summary()).append('\r').flush();
-      }
-    }
-
-    private String summary() {
-      return "Removed entities of type " + type + ": " + removed;
     }
   }
 }

@@ -134,7 +134,7 @@ class RaftManagementTest {
     assertThat(get(url).body()).contains("console.js");
     assertThat(post(url + "/raft/entities/list", SHOWS)).isEqualTo(401);
     assertThat(post(url + "/raft/entities/list", SHOWS, "X-Admin-Token", TOKEN)).isEqualTo(200);
-    assertThat(Shell.run("ctl", "-e", url, "--token", TOKEN, "remove-type", "Old", "--yes").err())
+    assertThat(Shell.run("ctl", "-e", url, "--token", TOKEN, "drop", "old", "--yes").err())
         .contains("route-providers-read-only");
   }
 }

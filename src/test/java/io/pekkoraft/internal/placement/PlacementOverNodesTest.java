@@ -11,8 +11,10 @@ import io.pekkoraft.FourEventLoops;
 import io.pekkoraft.FreePorts;
 import io.pekkoraft.FullTier;
 import io.pekkoraft.PeerId;
+import io.pekkoraft.admin.Cleanup;
 import io.pekkoraft.admin.NodeInfo;
 import io.pekkoraft.admin.RaftEvent.PeerFailed;
+import io.pekkoraft.admin.RepairReport;
 import io.pekkoraft.admin.health.Health;
 import io.pekkoraft.admin.management.RaftManagement;
 import io.pekkoraft.internal.common.files.FormatMarker;
@@ -294,11 +296,18 @@ class PlacementOverNodesTest {
                 == 2);
     writeFirstEvent("n1", "Account|ann");
     writeFirstEvent("n1", "Old|1");
+    writeFirstEvent("n1", "account-7");
     var stored = store.storedEntities();
 
-    assertThatThrownBy(() -> await(stored.removeAll("Account", Duration.ZERO)))
-        .hasMessageContaining("Cluster Sharding runs Account on node");
-    assertThat(await(stored.removeAll("Old", Duration.ZERO))).isOne();
+    for (var prefix : List.of("Account|", "Acc", "account-")) {
+      assertThatThrownBy(
+              () -> await(stored.preview(Cleanup.ofPrefix(Cleanup.Data.ENTITIES, prefix))))
+          .hasMessageContaining("Cluster Sharding runs Account on node");
+    }
+    var old = Cleanup.ofPrefix(Cleanup.Data.ENTITIES, "Old|");
+    assertThat(
+            await(stored.cleanUp(old, await(stored.preview(old)))).with(RepairReport.Status.DONE))
+        .hasSize(1);
     assertThat(await(stored.ids("Account|", Optional.empty(), 9))).containsExactly("Account|ann");
   }
 }

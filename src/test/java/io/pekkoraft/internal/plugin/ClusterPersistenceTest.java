@@ -12,7 +12,10 @@ import io.pekkoraft.FourEventLoops;
 import io.pekkoraft.FullTier;
 import io.pekkoraft.Notebook;
 import io.pekkoraft.PersistenceSystems;
+import io.pekkoraft.admin.Cleanup;
 import io.pekkoraft.admin.PlacementStatus;
+import io.pekkoraft.admin.RepairOption;
+import io.pekkoraft.admin.RepairReport;
 import io.pekkoraft.internal.eventstore.SequenceConflict;
 import io.pekkoraft.internal.eventstore.TestEvents;
 import io.pekkoraft.internal.node.Node;
@@ -21,7 +24,6 @@ import io.pekkoraft.internal.transport.node.RaftNode;
 import io.pekkoraft.persistence.javadsl.RaftReadJournal;
 import io.pekkoraft.store.javadsl.RaftStore;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.Arrays;
 import java.util.Collections;
 import java.util.List;
@@ -179,11 +181,16 @@ class ClusterPersistenceTest {
     assertThat(ids).hasSize(ENTITIES);
     assertThat(await(notes.events(ids.get(0), 1, 2))).hasSize(2);
     assertThat(await(notes.delete(ids.get(0)))).isTrue();
-    assertThatThrownBy(() -> await(notes.removeAll("Note", Duration.ZERO)))
-        .hasMessageContaining("n2 has not said whether it runs Note");
+    var all = Cleanup.ofPrefix(Cleanup.Data.ENTITIES, "Note|");
+    assertThatThrownBy(() -> await(notes.preview(all)))
+        .hasMessageContaining("n2 has not said which types it runs");
     Cluster.get(node).down(killed);
     awaitValue(() -> Node.get(node).placement().roster().get("n2"), NodeRoster.Entry::hasStopped);
-    assertThat(await(notes.removeAll("Note", Duration.ZERO))).isEqualTo(ENTITIES - 1);
+    assertThatThrownBy(() -> await(notes.preview(all))).hasMessageContaining("was written at");
+    var inUse = all.with(RepairOption.IN_USE);
+    assertThat(
+            await(notes.cleanUp(inUse, await(notes.preview(inUse)))).with(RepairReport.Status.DONE))
+        .hasSize(ENTITIES - 1);
   }
 
   /** Writes 20 000 events at once, an event of 16 MiB and a snapshot of 64 MiB, and reads them. */

@@ -10,6 +10,9 @@ import io.pekkoraft.Effect;
 import io.pekkoraft.Notebook;
 import io.pekkoraft.PersistenceSystems;
 import io.pekkoraft.RaftException.CommandRefused;
+import io.pekkoraft.admin.Cleanup;
+import io.pekkoraft.admin.RepairOption;
+import io.pekkoraft.admin.RepairReport;
 import io.pekkoraft.admin.StoredEvent;
 import io.pekkoraft.internal.eventstore.EventRequest.DeleteEvents;
 import io.pekkoraft.internal.eventstore.EventRequest.Describe;
@@ -20,7 +23,6 @@ import io.pekkoraft.internal.plugin.state.ReplicatedDurableStateStore;
 import io.pekkoraft.store.javadsl.RaftStore;
 import io.pekkoraft.store.javadsl.StoredEntities;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -280,7 +282,9 @@ class ReplicatedPersistenceTest {
     listed.sort(Comparator.naturalOrder());
     assertThat(listed).isEqualTo(ids.subList(1, 4000));
 
-    assertThat(await(old.removeAll("Old", Duration.ZERO))).isEqualTo(3999);
+    var all = Cleanup.ofPrefix(Cleanup.Data.ENTITIES, "Old|").with(RepairOption.RESET_NUMBERS);
+    assertThat(await(old.cleanUp(all, await(old.preview(all)))).with(RepairReport.Status.DONE))
+        .hasSize(4000);
     assertThat(await(old.ids("Old|", Optional.empty(), 1))).isEmpty();
     assertThat(await(store.ask(new Describe("Old|0"))).highestSequenceNr()).isZero();
     assertThat(await(old.ids("Old", Optional.empty(), 9))).containsExactly("Older|1");

@@ -119,9 +119,9 @@ class EndpointsTest {
   @Test
   @DisplayName("ctl offers no upgrade to HTTP/2, so it works whether or not a server has that on")
   void noUpgrade() throws IOException {
-    var endpoint = serve(200, "{\"deleted\": \"1\"}").toString();
+    var endpoint = serve(200, "{\"ids\": []}").toString();
 
-    Shell.run("ctl", "-e", endpoint, "delete-entity", "Cart|1", "--yes").exits(ExitCode.OK);
+    Shell.run("ctl", "-e", endpoint, "entities").exits(ExitCode.OK);
 
     assertThat(servers.get(0).lastHeaders().getFirst("Upgrade")).isNull();
   }

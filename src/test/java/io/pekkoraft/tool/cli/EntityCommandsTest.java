@@ -179,8 +179,8 @@ class EntityCommandsTest {
   void deletesEntity() throws Exception {
     createEntity("tempest");
     ctl("delete-entity", "Other|tempest", "--yes").exits(ExitCode.FAILED);
-    assertThat(ctl("delete-entity", "Show|tempest").exits(ExitCode.FAILED).err())
-        .contains("entity Show|tempest");
+    assertThat(ctl("delete-entity", "Show|tempest").exits(ExitCode.FAILED).out())
+        .contains("Show|tempest: delete events 1 to 1");
     assertThat(ctl("entities", "--prefix=Show|").exits(ExitCode.OK).out()).contains("tempest");
     assertThat(ctl("events", "Show|tempest").exits(ExitCode.OK).out())
         .startsWith("1 ")
@@ -194,7 +194,7 @@ class EntityCommandsTest {
   }
 
   @Test
-  @DisplayName("a type is shown without its classes, and removed unless it was written lately")
+  @DisplayName("a type is shown without its classes, and removed with --yes")
   void removesType() throws Exception {
     var client = Node.get(kit.system()).client();
     for (var written :
@@ -213,14 +213,9 @@ class EntityCommandsTest {
         .isTrue();
     assertThat(ctl("entities", "--prefix=Old|", "--count").exits(ExitCode.OK).out())
         .isEqualToIgnoringNewLines("1200");
-    assertThat(ctl("remove-type", "Old").exits(ExitCode.FAILED).err()).contains("now 1200");
+    assertThat(ctl("cleanup", "--prefix=Old|").exits(ExitCode.FAILED).err()).contains("1200");
 
-    assertThat(ctl("remove-type", "Old", "--yes").exits(ExitCode.FAILED).err())
-        .contains("was written at", "--min-idle");
-    ctl("remove-type", "Old", "--yes", "--min-idle=-1").exits(ExitCode.USAGE);
-
-    assertThat(ctl("remove-type", "Old", "--yes", "--min-idle=0").exits(ExitCode.OK).out())
-        .contains("1200");
+    assertThat(ctl("cleanup", "--prefix=Old|", "--yes").exits(ExitCode.OK).out()).contains("1200");
 
     assertThat(ctl("entities", "--prefix=Old|").exits(ExitCode.OK).out()).isEmpty();
   }

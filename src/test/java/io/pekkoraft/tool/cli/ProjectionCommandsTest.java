@@ -342,7 +342,8 @@ class ProjectionCommandsTest {
   @DisplayName("the rows of a deleted entity stay, and only a forced rebuild may lose them")
   void rebuildAfterDeletion() throws Exception {
     runView("history");
-    assertThat(ctl("delete-entity", "Account|" + ANN, "--yes").exits(ExitCode.OK).out())
+    // The stopped projections of the other tests may be behind.
+    assertThat(ctl("delete-entity", "Account|" + ANN, "--yes", "--force").exits(ExitCode.OK).out())
         .contains("Rows of views stay");
 
     assertThat(ctl("rebuild", "history", "--yes").exits(ExitCode.FAILED).err())

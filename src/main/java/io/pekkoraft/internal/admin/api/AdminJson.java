@@ -19,6 +19,7 @@ import com.fasterxml.jackson.datatype.jdk8.Jdk8Module;
 import io.pekkoraft.LogIndex;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.Term;
+import io.pekkoraft.admin.Cleanup;
 import io.pekkoraft.admin.ClusterStatus;
 import io.pekkoraft.admin.GroupId;
 import io.pekkoraft.admin.LayoutStatus;
@@ -26,6 +27,8 @@ import io.pekkoraft.admin.NodeInfo;
 import io.pekkoraft.admin.PlacementStatus;
 import io.pekkoraft.admin.Problem;
 import io.pekkoraft.admin.ProjectionStatus;
+import io.pekkoraft.admin.RepairOption;
+import io.pekkoraft.admin.RepairReport;
 import io.pekkoraft.internal.common.values.ValueModule;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -150,6 +153,9 @@ public final class AdminJson {
       addWords(NodeInfo.Membership.class);
       addWords(ErasureApi.State.class);
       addWords(ProjectionStatus.State.class);
+      addWords(Cleanup.Data.class);
+      addWords(RepairOption.class);
+      addWords(RepairReport.Status.class);
     }
 
     /** A newer node may report a kind that this version lacks. */

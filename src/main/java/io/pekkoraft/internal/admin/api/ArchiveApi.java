@@ -21,6 +21,12 @@ public interface ArchiveApi {
   record EntityRequest(Optional<String> namespace, String id, Instant time, Optional<Long> from) {}
 
   /**
+   * @param force whether to bring back payloads that were replaced since the time
+   */
+  @JsonInclude(JsonInclude.Include.NON_ABSENT)
+  record UndeleteRequest(Optional<String> namespace, String id, Instant time, boolean force) {}
+
+  /**
    * @param shift what was added to the sequence numbers
    */
   record Undeleted(int events, boolean snapshot, boolean state, long shift) {}

@@ -3,11 +3,14 @@ package io.pekkoraft.internal.admin.api;
 import static com.fasterxml.jackson.annotation.JsonInclude.Include.NON_ABSENT;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
-import com.fasterxml.jackson.annotation.JsonProperty;
 import com.fasterxml.jackson.databind.JsonNode;
+import io.pekkoraft.admin.Cleanup;
+import io.pekkoraft.admin.RepairOption;
 import java.time.Instant;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 
 /**
  * The requests and responses that concern stored entities. While a page has {@code next}, the
@@ -92,18 +95,32 @@ public interface EntityApi {
     }
   }
 
+  /**
+   * @param after the {@code next} of the previous page
+   */
   @JsonInclude(NON_ABSENT)
-  record DeleteRequest(Optional<String> namespace, String id) {}
+  record PreviewRequest(Optional<String> namespace, Cleanup cleanup, Optional<String> after) {}
 
-  record DeletedEntity(String deleted) {}
-
+  /**
+   * @param versions from the preview, by persistence id
+   */
   @JsonInclude(NON_ABSENT)
-  record RemovalRequest(
+  record CleanupRequest(
+      Optional<String> namespace, Cleanup cleanup, Map<String, String> versions) {}
+
+  /**
+   * @param sha256 of the bytes of the old payload, in hexadecimal digits
+   * @param fromJson whether {@code base64} has JSON in UTF-8, which the node serializes
+   */
+  @JsonInclude(NON_ABSENT)
+  record ReplaceRequest(
       Optional<String> namespace,
-      String type,
-      Optional<String> after,
-      Optional<Long> minIdleSeconds) {}
-
-  @JsonInclude(NON_ABSENT)
-  record RemovalPage(@JsonProperty(required = true) long removed, Optional<String> next) {}
+      String id,
+      long sequenceNr,
+      String sha256,
+      int serializerId,
+      String manifest,
+      byte[] base64,
+      boolean fromJson,
+      Set<RepairOption> options) {}
 }

@@ -4,7 +4,8 @@ import io.pekkoraft.admin.backup.BackupProgress;
 import io.pekkoraft.admin.backup.RestorableRange;
 import io.pekkoraft.internal.admin.api.ArchiveApi;
 import io.pekkoraft.internal.common.values.BackupProgressValue;
-import io.pekkoraft.internal.eventstore.EventRequest.Describe;
+import io.pekkoraft.internal.eventstore.EventRequest.Inspect;
+import io.pekkoraft.internal.eventstore.SequenceConflict;
 import io.pekkoraft.internal.eventstore.client.EventClient;
 import io.pekkoraft.internal.eventstore.schema.EntityCopy;
 import java.time.Duration;
@@ -99,10 +100,22 @@ public final class ArchiveReads {
         });
   }
 
-  public CompletionStage<ArchiveApi.Undeleted> undelete(String persistenceId, EntityCopy copy) {
+  public CompletionStage<ArchiveApi.Undeleted> undelete(
+      String persistenceId, EntityCopy copy, boolean force) {
     return client
-        .ask(new Describe(persistenceId), WRITE_TIMEOUT)
-        .thenApplyAsync(stored -> copy.undelete(stored.highestSequenceNr()), executor)
+        .ask(new Inspect(persistenceId), WRITE_TIMEOUT)
+        .thenApplyAsync(
+            stored -> {
+              if (stored.replacedAt() > copy.replacedAt() && !force) {
+                throw new SequenceConflict(
+                    "An event of "
+                        + persistenceId
+                        + " was replaced after that time, and its old payload would return. Choose"
+                        + " a time after the replacement, or accept that with --force.");
+              }
+              return copy.undelete(stored.highest());
+            },
+            executor)
         .thenCompose(
             request ->
                 client

@@ -3,6 +3,7 @@ package io.pekkoraft.internal.eventstore.client;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.pekkoraft.RaftException.CommandRefused;
 import io.pekkoraft.internal.common.pekko.JacksonSerializers;
+import io.pekkoraft.internal.common.util.ApplicationCode;
 import io.pekkoraft.internal.common.util.ApplicationCode.ApplicationFailure;
 import io.pekkoraft.internal.common.util.Bytes;
 import io.pekkoraft.internal.common.util.Causes;
@@ -108,6 +109,32 @@ public final class PayloadCodec {
   /** If not, each result of this codec is complete when it is returned. */
   public boolean hasAsyncSerializer() {
     return serialization.serializerByIdentity().values().exists(AsyncSerializer.class::isInstance);
+  }
+
+  /**
+   * The opposite of {@link #json}. The value passes through its class, because JSON lacks the
+   * binary and decimal types of CBOR. If the class does not accept it, the result is unreadable
+   * too. It blocks.
+   *
+   * @throws IllegalArgumentException if the serializer is not one of Jackson
+   */
+  public Payload fromJson(int serializerId, String manifest, JsonNode json) {
+    var mapper =
+        OptionConverters.toJava(serialization.serializerByIdentity().get(serializerId))
+            .flatMap(JacksonSerializers::mapperOf)
+            .orElseThrow(
+                () ->
+                    new IllegalArgumentException(
+                        "Serializer " + serializerId + " does not write JSON."));
+    var literal =
+        new Payload(
+            serializerId,
+            manifest,
+            Bytes.wrap(ApplicationCode.call(() -> mapper.writeValueAsBytes(json))));
+    return decodeAsync(literal)
+        .thenCompose(this::encodeAsync)
+        .exceptionally(failure -> literal)
+        .join();
   }
 
   /** The payload as JSON, with all digits of its numbers; empty unless Jackson has written it. */

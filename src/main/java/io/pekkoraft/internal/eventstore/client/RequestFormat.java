@@ -26,6 +26,7 @@ import io.pekkoraft.internal.eventstore.EventRequest.Export;
 import io.pekkoraft.internal.eventstore.EventRequest.Fetch;
 import io.pekkoraft.internal.eventstore.EventRequest.FindTime;
 import io.pekkoraft.internal.eventstore.EventRequest.Import;
+import io.pekkoraft.internal.eventstore.EventRequest.Inspect;
 import io.pekkoraft.internal.eventstore.EventRequest.KeepBatches;
 import io.pekkoraft.internal.eventstore.EventRequest.ListIds;
 import io.pekkoraft.internal.eventstore.EventRequest.ListNamespaces;
@@ -34,7 +35,9 @@ import io.pekkoraft.internal.eventstore.EventRequest.LoadState;
 import io.pekkoraft.internal.eventstore.EventRequest.Purge;
 import io.pekkoraft.internal.eventstore.EventRequest.ReadState;
 import io.pekkoraft.internal.eventstore.EventRequest.Recover;
+import io.pekkoraft.internal.eventstore.EventRequest.ReplaceEvent;
 import io.pekkoraft.internal.eventstore.EventRequest.Replay;
+import io.pekkoraft.internal.eventstore.EventRequest.ResetNumbers;
 import io.pekkoraft.internal.eventstore.EventRequest.SaveSnapshot;
 import io.pekkoraft.internal.eventstore.EventRequest.SaveState;
 import io.pekkoraft.internal.eventstore.EventRequest.Undelete;
@@ -133,7 +136,10 @@ public final class RequestFormat {
           new Kind<>("save-snapshot/3", SaveSnapshot.class, DONE),
           new Kind<>("delete-snapshots/1", DeleteSnapshots.class, DONE),
           new Kind<>("delete-events/1", DeleteEvents.class, DONE),
-          new Kind<>("delete-entity/1", DeleteEntity.class),
+          new Kind<>("delete-entity/2", DeleteEntity.class),
+          new Kind<>("reset-numbers/1", ResetNumbers.class, DONE),
+          new Kind<>("inspect/1", Inspect.class),
+          new Kind<>("replace-event/1", ReplaceEvent.class, DONE),
           new Kind<>("undelete/2", Undelete.class, DONE),
           new Kind<>("purge/1", Purge.class),
           new Kind<>("load-state/3", LoadState.class),

@@ -1,5 +1,8 @@
 package io.pekkoraft.internal.eventstore.schema;
 
+import io.pekkoraft.internal.eventstore.EventRequest.DeleteEntity;
+import io.pekkoraft.internal.eventstore.EventRequest.ResetNumbers;
+import io.pekkoraft.internal.eventstore.SequenceConflict;
 import io.pekkoraft.internal.eventstore.SnapshotCriteria;
 import io.pekkoraft.internal.eventstore.replica.StoreView;
 import java.util.List;
@@ -50,15 +53,24 @@ final class Deletion {
   }
 
   /** Leaves a tombstone, whose number makes an actor with the old state fail at its next write. */
-  Decision<Long> ofEntity(long expectedSequenceNr) {
-    head.requireHighest(id, expectedSequenceNr);
-    if (!head.exists()) {
+  Decision<Long> ofEntity(DeleteEntity request) {
+    if (request.expectedVersion().isEmpty()) {
+      head.requireHighest(id, request.expectedSequenceNr());
+    } else if (head.exists()) {
+      requireUnchanged(
+          request.expectedVersion().get().equals(new Inspection(id, head, view).version()));
+    }
+    var keepsState = request.keepsState() && head.revision() > 0;
+    if (!head.exists() || keepsState && head.highest() == head.erasedAt() && !hasSnapshots()) {
       return change -> head.highest();
     }
-    var state = erase();
+    var state = States.find(id, head, view).filter(it -> !keepsState);
+    erase(state);
     return change -> {
-      // The same for a durable state. Its readers also learn of the deletion by the tombstone.
-      if (head.revision() > 0) {
+      if (keepsState) {
+        head = head.existing();
+      } else if (head.revision() > 0) {
+        // The same for a durable state. Its readers also learn of the deletion by the tombstone.
         head = head.withRevision(head.revision() + 1);
         States.put(States.tombstone(id, head.revision(), States.ADMIN_WRITE_ID), state, change);
       }
@@ -67,8 +79,55 @@ final class Deletion {
     };
   }
 
+  /** A number that is 0 already was reset by an earlier attempt. */
+  Decision<Done> reset(ResetNumbers request) {
+    if (isMarked) { // The head hides the keys that are left, so they go first.
+      var sweep = sweep();
+      return change -> {
+        sweep.applyTo(change);
+        change.followWith(MutationBuilder.FollowUp.REPEAT);
+        return Done.done();
+      };
+    }
+    if (request.sequenceNr() > 0 && head.highest() > 0) {
+      requireUnchanged(
+          head.highest() == request.sequenceNr() && head.deletedTo() == head.highest());
+      garbage.offer(idEntry(), 0, List.of());
+      head = head.withoutSequenceNrs();
+    }
+    if (request.revision() > 0 && head.revision() > 0) {
+      var state = States.find(id, head, view);
+      requireUnchanged(
+          head.revision() == request.revision() && state.flatMap(States.Stored::blob).isEmpty());
+      garbage.offer(keys.state(), 0, dependentKeys(state));
+      head = head.withRevision(0);
+    }
+    if (head.highest() == 0 && head.revision() == 0 && !hasSnapshots()) {
+      head = Head.NONE;
+    }
+    return head.equals(before) ? change -> Done.done() : sweep();
+  }
+
+  private void requireUnchanged(boolean isUnchanged) {
+    if (!isUnchanged) {
+      throw new SequenceConflict(id + " was written meanwhile. Stop its actor, and try again.");
+    }
+  }
+
+  private boolean hasSnapshots() {
+    return !Snapshots.list(keys, head, 1, view).isEmpty();
+  }
+
+  private byte[] idEntry() {
+    return Keys.indexEntry(Index.IDS, Index.name(id, ""), head.firstOffset());
+  }
+
+  private List<byte[]> dependentKeys(Optional<States.Stored> state) {
+    return state.map(stored -> stored.dependentKeys(id)).orElse(List.of());
+  }
+
   Decision<Boolean> purge() {
-    erase();
+    erase(States.find(id, head, view));
     // The head goes last, because it hides the keys that are left.
     head = garbage.hasMore() ? head.withRevision(0) : Head.NONE;
     return change -> {
@@ -78,18 +137,13 @@ final class Deletion {
     };
   }
 
-  /** Returns the durable state, whose own key the caller replaces or deletes. */
-  private Optional<States.Stored> erase() {
-    var state = States.find(id, head, view);
+  /** The caller replaces or deletes the state's own key. */
+  private void erase(Optional<States.Stored> state) {
     // First, because only the first record is certain to be accepted, and no later sweep would find
     // these keys.
-    garbage.offer(
-        Keys.indexEntry(Index.IDS, Index.name(id, ""), head.firstOffset()),
-        0,
-        state.map(stored -> stored.dependentKeys(id)).orElse(List.of()));
+    garbage.offer(idEntry(), 0, dependentKeys(state));
     head = head.erased(Snapshots.newestSequenceNr(keys, view));
     collect();
-    return state;
   }
 
   private void collect() {

@@ -56,6 +56,11 @@ public final class EntityCopy {
     return value.map(present -> key.length + present.length).orElse(0);
   }
 
+  /** The offset at which a payload of the entity was last replaced, or 0. */
+  public long replacedAt() {
+    return Replacement.lastOffset(keys, data);
+  }
+
   public boolean exists() {
     return Head.read(data, id).exists();
   }

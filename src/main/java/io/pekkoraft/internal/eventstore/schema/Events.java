@@ -95,6 +95,13 @@ final class Events {
     }
   }
 
+  /** Empty if the event is deleted, or was never stored. */
+  static Optional<Stored> find(Keys keys, long sequenceNr, Head head, StoreView view) {
+    return head.deletedTo() < sequenceNr && sequenceNr <= head.highest()
+        ? view.get(keys.event(sequenceNr)).map(Stored::decode)
+        : Optional.empty();
+  }
+
   /** False for a repetition and for a conflict. Only the stored events tell these apart. */
   static boolean follows(Append request, Head head) {
     return request.events().get(0).sequenceNr() > head.highest();

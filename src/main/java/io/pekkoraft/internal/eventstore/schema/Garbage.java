@@ -39,6 +39,10 @@ final class Garbage {
     return hasMore;
   }
 
+  boolean isEmpty() {
+    return keys.isEmpty();
+  }
+
   void deleteIn(MutationBuilder change) {
     keys.forEach(change::delete);
   }

@@ -101,6 +101,10 @@ public record Head(
     return new Head(newDeletedTo, newDeletedTo, sweptTo, newErasedAt, 0, revision, true, false);
   }
 
+  Head withoutSequenceNrs() {
+    return new Head(0, 0, 0, 0, 0, revision, exists, mayHaveSnapshots);
+  }
+
   Head withSnapshot() {
     return new Head(highest, deletedTo, sweptTo, erasedAt, firstOffset, revision, true, true);
   }

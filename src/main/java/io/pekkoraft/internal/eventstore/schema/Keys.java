@@ -27,6 +27,7 @@ import java.util.stream.IntStream;
  * w slice name ...        its other keys: see {@link ProjectionKeys}
  * x slice topic           events of the topic were deleted: see {@link DeletionMarks}
  * i slice                 the last offset of an imported export: see {@link Imports}
+ * y slice id              a payload of the id was replaced: see {@link Replacement}
  * index name offset       persistence id and sequence number: see {@link Index}
  * l ~offset slice         the gap after the offset, from that slice on: see {@link OffsetGaps}
  * r slice offset          an offset that was refused
@@ -77,6 +78,10 @@ final class Keys {
     return key('g', slice, id);
   }
 
+  byte[] replacementMark() {
+    return key('y', slice, id);
+  }
+
   byte[] stagingMark() {
     return key('u', slice, id);
   }
@@ -95,7 +100,7 @@ final class Keys {
       return false;
     }
     return switch (key[0]) {
-      case 'h', 'd' -> Arrays.equals(key, key((char) key[0], slice, id));
+      case 'h', 'd', 'y' -> Arrays.equals(key, key((char) key[0], slice, id));
       case 'e', 's' -> Arrays.equals(key, numbered((char) key[0], numberOf(key)));
       default -> key[0] == 'p';
     };

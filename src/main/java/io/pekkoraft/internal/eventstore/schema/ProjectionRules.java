@@ -74,12 +74,17 @@ final class ProjectionRules {
   }
 
   static Decision<?> requiringFormat(Decision<?> write) {
+    return requiringFormat("projections", write);
+  }
+
+  static Decision<?> requiringFormat(String data, Decision<?> write) {
     return change -> {
       if (change.format() < FormatVersions.PROJECTIONS) {
         throw new CommandRefused(
             CommandRefused.Reason.UPGRADE_NOT_FINALIZED,
-            "The event store still has the format of release 0.1.0, which can't store projections."
-                + " Run `pekko-raft ctl upgrade finalize`; after it, you can't roll back to"
+            "The event store still has the format of release 0.1.0, which can't store "
+                + data
+                + ". Run `pekko-raft ctl upgrade finalize`; after it, you can't roll back to"
                 + " 0.1.0.");
       }
       return write.applyTo(change);

@@ -13,13 +13,16 @@ import io.pekkoraft.internal.eventstore.EventRequest.Describe;
 import io.pekkoraft.internal.eventstore.EventRequest.Fetch;
 import io.pekkoraft.internal.eventstore.EventRequest.FindTime;
 import io.pekkoraft.internal.eventstore.EventRequest.IdRequest;
+import io.pekkoraft.internal.eventstore.EventRequest.Inspect;
 import io.pekkoraft.internal.eventstore.EventRequest.ListIds;
 import io.pekkoraft.internal.eventstore.EventRequest.ListNamespaces;
 import io.pekkoraft.internal.eventstore.EventRequest.LoadSnapshot;
 import io.pekkoraft.internal.eventstore.EventRequest.LoadState;
 import io.pekkoraft.internal.eventstore.EventRequest.Purge;
 import io.pekkoraft.internal.eventstore.EventRequest.Recover;
+import io.pekkoraft.internal.eventstore.EventRequest.ReplaceEvent;
 import io.pekkoraft.internal.eventstore.EventRequest.Replay;
+import io.pekkoraft.internal.eventstore.EventRequest.ResetNumbers;
 import io.pekkoraft.internal.eventstore.EventRequest.SaveSnapshot;
 import io.pekkoraft.internal.eventstore.EventRequest.SaveState;
 import io.pekkoraft.internal.eventstore.EventRequest.Sweep;
@@ -234,7 +237,13 @@ public final class RequestRules {
     } else if (request instanceof DeleteEvents delete) {
       return new Deletion(id, head, view).ofEvents(delete.toSequenceNr());
     } else if (request instanceof DeleteEntity delete) {
-      return new Deletion(id, head, view).ofEntity(delete.expectedSequenceNr());
+      return new Deletion(id, head, view).ofEntity(delete);
+    } else if (request instanceof ResetNumbers reset) {
+      return new Deletion(id, head, view).reset(reset);
+    } else if (request instanceof Inspect inspect) {
+      return result(new Inspection(id, head, view).read(inspect.events()));
+    } else if (request instanceof ReplaceEvent replace) {
+      return Replacement.decide(replace, head, view);
     } else if (request instanceof Undelete undelete) {
       return Undeletion.decide(undelete, head, view);
     } else if (request instanceof ImportSlice slice) {

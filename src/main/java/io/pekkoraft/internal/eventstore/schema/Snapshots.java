@@ -2,6 +2,7 @@ package io.pekkoraft.internal.eventstore.schema;
 
 import io.pekkoraft.internal.eventstore.EventRequest.DeleteSnapshots;
 import io.pekkoraft.internal.eventstore.EventRequest.SaveSnapshot;
+import io.pekkoraft.internal.eventstore.Inventory;
 import io.pekkoraft.internal.eventstore.Payload;
 import io.pekkoraft.internal.eventstore.RecordInput;
 import io.pekkoraft.internal.eventstore.RecordOutput;
@@ -10,6 +11,7 @@ import io.pekkoraft.internal.eventstore.SnapshotCriteria;
 import io.pekkoraft.internal.eventstore.SnapshotRecord;
 import io.pekkoraft.internal.eventstore.replica.StoreView;
 import java.util.ArrayList;
+import java.util.List;
 import java.util.Optional;
 import java.util.function.Predicate;
 import org.apache.pekko.Done;
@@ -89,6 +91,21 @@ final class Snapshots {
                     stored.timestamp(),
                     stored.blob().load(view),
                     stored.metadata()));
+  }
+
+  /** The newest {@code max} snapshots that are not deleted. */
+  static List<Inventory.Snapshot> list(Keys keys, Head head, int max, StoreView view) {
+    var found = new ArrayList<Inventory.Snapshot>();
+    if (head.mayHaveSnapshots()) {
+      select(
+          keys,
+          SnapshotCriteria.between(head.erasedAt(), Long.MAX_VALUE),
+          view,
+          it ->
+              found.add(new Inventory.Snapshot(it.sequenceNr(), it.timestamp()))
+                  && found.size() < max);
+    }
+    return found;
   }
 
   static long newestSequenceNr(Keys keys, StoreView view) {

@@ -14,7 +14,7 @@ import org.apache.pekko.Done;
 /** Saves, loads and deletes the durable state of one persistence id. */
 final class States {
   /** Of the tombstone that the deletion of a whole entity writes. */
-  static final long ADMIN_WRITE_ID = 0;
+  static final long ADMIN_WRITE_ID = StateRecord.ADMIN_WRITE_ID;
 
   private States() {}
 

@@ -1,5 +1,6 @@
 package io.pekkoraft.internal.placement.cluster;
 
+import java.util.List;
 import org.apache.pekko.actor.ExtensionId;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.cluster.sharding.ClusterSharding;
@@ -11,11 +12,11 @@ public final class ShardRegions {
 
   private ShardRegions() {}
 
-  /** Whether this node has started a region, typed or classic. A proxy does not count. */
-  public static boolean hasRegion(ActorSystem<?> system, String typeName) {
+  /** The types whose regions this node has started, typed or classic. A proxy does not count. */
+  public static List<String> typesOf(ActorSystem<?> system) {
     var id = system.dynamicAccess().getObjectFor(SHARDING, ClassTag.Object());
-    return id.isSuccess()
-        && system.classicSystem().hasExtension((ExtensionId<?>) id.get())
-        && ClusterSharding.get(system.classicSystem()).getShardTypeNames().contains(typeName);
+    return id.isSuccess() && system.classicSystem().hasExtension((ExtensionId<?>) id.get())
+        ? List.copyOf(ClusterSharding.get(system.classicSystem()).getShardTypeNames())
+        : List.of();
   }
 }

@@ -227,7 +227,8 @@ class ErasureTest {
     assertThat(
             String.join("\n", audit.list.stream().map(ILoggingEvent::getFormattedMessage).toList()))
         .containsSubsequence(
-            "from 127.0.0.1: /raft/entities/delete {\"id\":\"Note|a\"}",
+            "from 127.0.0.1: /raft/entities/cleanup {",
+            "Change of Note|a: delete the entity.",
             "status 200",
             "/raft/placement/erase",
             "/raft/archive/undelete",

@@ -45,6 +45,7 @@ import io.pekkoraft.internal.eventstore.ProjectionState.StoredOffset;
 import io.pekkoraft.internal.eventstore.RecordInput;
 import io.pekkoraft.internal.eventstore.RecordOutput;
 import io.pekkoraft.internal.eventstore.Sender;
+import io.pekkoraft.internal.eventstore.SequenceRange;
 import io.pekkoraft.internal.eventstore.SnapshotCriteria;
 import io.pekkoraft.internal.eventstore.TestEvents;
 import io.pekkoraft.internal.eventstore.TestRows;
@@ -90,7 +91,11 @@ class RequestFormatTest {
                 new EventPage(TestEvents.append("A|1", 2, 2).events(), List.of(7L), false, 2, 1, 0),
                 Optional.of(TestEvents.snapshot(1, 3)),
                 Optional.of(TestEvents.state(1, -5, 3))),
-            new Purge("A|1"))
+            new EventRequest.ReplaceEvent(
+                "A|1", 5, TestEvents.payload(2).sha256(), TestEvents.payload(3), true, 5),
+            new EventRequest.Inspect("A|1", SequenceRange.ALL),
+            new Purge("A|1"),
+            new EventRequest.ResetNumbers("A|1", 1, 2))
         .forEach(this::assertGolden);
     assertGolden(
         new EventRequest.FindTime(1, 2, 3, 4),

@@ -1,0 +1,103 @@
+package io.pekkoraft.internal.eventstore.schema;
+
+import io.pekkoraft.internal.eventstore.EventRequest.Append;
+import io.pekkoraft.internal.eventstore.Feed.Kind;
+import io.pekkoraft.internal.eventstore.Inventory;
+import io.pekkoraft.internal.eventstore.SequenceRange;
+import io.pekkoraft.internal.eventstore.replica.StoreView;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+
+/**
+ * Reads an {@link Inventory}. It accepts missing records, so that a damaged entity can be deleted.
+ */
+final class Inspection {
+  /** Limits the time for which a long history occupies a reader thread. */
+  private static final int MAX_EVENT_BYTES = 16 << 20;
+
+  private final String id;
+  private final Keys keys;
+  private final Head head;
+  private final StoreView view;
+  private final Map<Integer, Long> lastOffsets = new TreeMap<>();
+  private long eventBytes;
+  private long unreadTo;
+
+  Inspection(String persistenceId, Head head, StoreView view) {
+    this.id = persistenceId;
+    this.keys = new Keys(persistenceId);
+    this.head = head;
+    this.view = view;
+  }
+
+  /** The first offset tells two histories apart that have reached the same number after a reset. */
+  String version() {
+    var snapshot =
+        Snapshots.list(keys, head, 1, view).stream()
+            .map(it -> "-" + it.sequenceNr() + "-" + it.timestamp())
+            .findFirst();
+    return head.firstOffset() + "-" + head.highest() + "-" + head.revision() + snapshot.orElse("");
+  }
+
+  Inventory read(SequenceRange events) {
+    var from = Math.max(events.from(), head.deletedTo() + 1);
+    var to = Math.min(events.to(), head.highest());
+    if (from <= to) {
+      view.scanBackward(keys.event(from), Keys.after(keys.event(to)), this::visit);
+    }
+    var times = new ArrayList<>(List.of(0L));
+    Events.find(keys, head.highest(), head, view)
+        .ifPresent(it -> times.add(it.event().timestamp()));
+    var snapshots = Snapshots.list(keys, head, Integer.MAX_VALUE, view);
+    snapshots.forEach(it -> times.add(it.timestamp()));
+    var state = States.find(id, head, view).filter(it -> it.blob().isPresent());
+    state.ifPresent(
+        it -> {
+          times.add(it.timestamp());
+          add(new Topic(Kind.STATES_BY_TYPE, Index.typeOf(id)), it.offset());
+          add(new Topic(Kind.STATES_BY_TAG, Index.name(id, it.tag())), it.offset());
+        });
+    return new Inventory(
+        head.summary(id),
+        version(),
+        head.erasedAt(),
+        firstEvent(),
+        snapshots,
+        state.isPresent(),
+        Collections.max(times),
+        Replacement.lastOffset(keys, view),
+        lastOffsets,
+        unreadTo);
+  }
+
+  /** The head does not tell it: a migrated history may begin at any number. */
+  private long firstEvent() {
+    var found = new ArrayList<Long>();
+    if (head.deletedTo() < head.highest()) {
+      view.scan(
+          keys.event(head.deletedTo() + 1),
+          Keys.after(keys.event(head.highest())),
+          (key, value) -> !found.add(Keys.numberOf(key)));
+    }
+    return found.isEmpty() ? head.highest() + 1 : found.get(0);
+  }
+
+  private boolean visit(byte[] key, byte[] value) {
+    var stored = Events.Stored.decode(value);
+    eventBytes += key.length + value.length;
+    if (eventBytes > MAX_EVENT_BYTES) {
+      unreadTo = stored.offset();
+      return false;
+    }
+    Topic.forEachOf(
+        new Append(id, Append.ANY, List.of(stored.event())), topic -> add(topic, stored.offset()));
+    return true;
+  }
+
+  private void add(Topic topic, long offset) {
+    lastOffsets.merge(topic.hash(), offset, Math::max);
+  }
+}

@@ -1,0 +1,291 @@
+package io.pekkoraft.internal.plugin.repair;
+
+import static java.util.concurrent.CompletableFuture.completedStage;
+
+import io.pekkoraft.admin.Cleanup;
+import io.pekkoraft.admin.Cleanup.Data;
+import io.pekkoraft.admin.RepairOption;
+import io.pekkoraft.admin.RepairReport;
+import io.pekkoraft.admin.RepairReport.Change;
+import io.pekkoraft.admin.RepairReport.Status;
+import io.pekkoraft.internal.common.util.ClusterClock;
+import io.pekkoraft.internal.common.util.Namespace;
+import io.pekkoraft.internal.common.util.Stages;
+import io.pekkoraft.internal.eventstore.IdSummary;
+import io.pekkoraft.internal.eventstore.Inventory;
+import io.pekkoraft.internal.eventstore.SequenceRange;
+import io.pekkoraft.internal.eventstore.client.IdListing;
+import io.pekkoraft.internal.eventstore.client.PayloadCodec;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Collections;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletionStage;
+import java.util.function.BiConsumer;
+import java.util.function.Function;
+import org.apache.pekko.actor.typed.ActorSystem;
+
+/**
+ * Previews and applies a {@link Cleanup}, page by page. It keeps nothing between two calls, so any
+ * node can serve the next page. Applying checks everything again. The methods block.
+ */
+public final class CleanupRun {
+  /** The maximum number of ids in one call. */
+  private static final int PAGE_SIZE = 500;
+
+  /** Even with escapes, the ids and versions of a page fit into an HTTP request. */
+  private static final int PAGE_CHARS = 5000;
+
+  private final Cleanup cleanup;
+  private final EntityChanges store;
+  private final BiConsumer<List<Inventory>, Duration> requireUnused;
+  private final PayloadCodec codec;
+  private final ClusterClock clock;
+  private final boolean hasOtherSnapshotStore;
+
+  /**
+   * @param next the argument for the next page; empty after the last
+   */
+  public record Page(RepairReport report, Optional<String> next) {}
+
+  /**
+   * @param requireUnused gets a timeout, and throws an {@link IllegalStateException} if the
+   *     application may use any of the entities
+   */
+  public CleanupRun(
+      ActorSystem<?> system,
+      Cleanup cleanup,
+      EntityChanges store,
+      BiConsumer<List<Inventory>, Duration> requireUnused) {
+    this.cleanup = cleanup;
+    this.store = store;
+    this.requireUnused = requireUnused;
+    this.codec = new PayloadCodec(system);
+    this.clock = ClusterClock.get(system);
+    var config = system.settings().config();
+    var plugin = config.getString("pekko.persistence.snapshot-store.plugin");
+    this.hasOtherSnapshotStore =
+        !plugin.isEmpty() && !config.getString(plugin + ".class").startsWith("io.pekkoraft.");
+    if (deletesManyEntities() && cleanup.id().isEmpty() && cleanup.minAge().isEmpty()) {
+      throw new IllegalStateException(
+          "The empty prefix would delete all entities. Give a prefix or an age.");
+    }
+  }
+
+  /** Reads all pages of a preview. */
+  public static RepairReport previewAll(Function<Optional<String>, Page> preview) {
+    var reports = new ArrayList<RepairReport>();
+    var after = Optional.<String>empty();
+    do {
+      var page = preview.apply(after);
+      reports.add(page.report());
+      after = page.next();
+    } while (after.isPresent());
+    return RepairReport.of(reports);
+  }
+
+  /** Applies the planned changes of a preview. The result also has the refused ones. */
+  public static RepairReport applyAll(
+      RepairReport preview, Function<Map<String, String>, RepairReport> apply) {
+    var reports =
+        new ArrayList<>(List.of(new RepairReport(preview.with(Status.REFUSED), List.of())));
+    for (var left = preview.with(Status.PLANNED).iterator(); left.hasNext(); ) {
+      var versions = new LinkedHashMap<String, String>();
+      for (var chars = 0; left.hasNext() && chars < PAGE_CHARS && versions.size() < PAGE_SIZE; ) {
+        var change = left.next();
+        versions.put(change.id(), change.version());
+        chars += change.id().length() + change.version().length();
+      }
+      reports.add(apply.apply(versions));
+    }
+    return RepairReport.of(reports);
+  }
+
+  public Page preview(Optional<String> after) {
+    var ids = cleanup.byPrefix() ? idsAfter(after) : List.of(cleanup.id());
+    var consequences = new Consequences(store, codec);
+    var changes = inspect(ids).stream().flatMap(it -> plan(it, consequences).stream()).toList();
+    return new Page(consequences.report(changes), ids.stream().skip(PAGE_SIZE - 1).findFirst());
+  }
+
+  /**
+   * @param versions from the preview, by persistence id
+   */
+  public RepairReport apply(Map<String, String> versions) {
+    var consequences = new Consequences(store, codec);
+    var results = new ArrayList<CompletionStage<Change>>();
+    for (var entity : inspect(versions.keySet())) {
+      var id = Namespace.local(entity.id());
+      if (entity.version().equals(versions.get(id))) {
+        plan(entity, consequences).ifPresent(change -> results.add(apply(entity, change)));
+      } else {
+        results.add(
+            completedStage(new Change(id, entity.version(), Status.SKIPPED, "", List.of())));
+      }
+    }
+    return consequences.report(store.await(Stages.all(results)));
+  }
+
+  private CompletionStage<Change> apply(Inventory entity, Change change) {
+    if (change.status() == Status.REFUSED) {
+      return completedStage(change);
+    }
+    CompletionStage<Boolean> result =
+        switch (cleanup.data()) {
+          case ENTITIES -> deleteEntity(entity, change.id());
+          case EVENTS ->
+              store.deleteEventsTo(change.id(), lastEvent(entity)).thenApply(done -> true);
+          case SNAPSHOTS ->
+              store.deleteSnapshots(entity, cleanup.from(), lastSnapshot()).thenApply(done -> true);
+        };
+    return result.thenApply(
+        isDone -> Consequences.ended(change, isDone ? Status.DONE : Status.SKIPPED));
+  }
+
+  private CompletionStage<Boolean> deleteEntity(Inventory entity, String id) {
+    return store
+        .tryToDelete(entity.summary(), Optional.of(entity.version()), /* keepsState= */ false)
+        .thenCompose(
+            isDone -> {
+              var resets = isDone && has(RepairOption.RESET_NUMBERS);
+              return store.reset(id, resets, resets).thenApply(done -> isDone);
+            });
+  }
+
+  private List<String> idsAfter(Optional<String> after) {
+    var listing =
+        IdListing.of(
+            store.client(), store.timeout(), store.namespace(), cleanup.id(), this::isStored);
+    return store.await(listing.page(after.map(store.namespace()::qualify), PAGE_SIZE)).stream()
+        .map(it -> Namespace.local(it.persistenceId()))
+        .toList();
+  }
+
+  /** A reset also concerns the tombstones of earlier deletions. */
+  private boolean isStored(IdSummary id) {
+    return id.exists()
+        || has(RepairOption.RESET_NUMBERS) && id.highestSequenceNr() + id.revision() > 0;
+  }
+
+  private List<Inventory> inspect(Collection<String> ids) {
+    var selected =
+        ids.stream()
+            .filter(
+                id -> cleanup.byPrefix() ? id.startsWith(cleanup.id()) : id.equals(cleanup.id()));
+    var entities = store.await(Stages.all(selected.map(store::inspect).toList()));
+    if (deletesManyEntities() && !has(RepairOption.IN_USE)) {
+      requireUnused.accept(entities, store.timeout());
+    }
+    return entities;
+  }
+
+  private boolean deletesManyEntities() {
+    return cleanup.byPrefix() && cleanup.data() == Data.ENTITIES && !has(RepairOption.ONLY_EMPTY);
+  }
+
+  /** While a jump of the clock is on probation, the earlier of its two times counts. */
+  public static boolean isYoungerThan(Duration age, Inventory entity, ClusterClock clock) {
+    var now = clock.now();
+    var millis = Math.min(now.micros(), now.steadyMicros()) / 1000 - entity.writtenAt();
+    return entity.hasData() && Duration.ofMillis(millis).compareTo(age) < 0;
+  }
+
+  /** Empty if the id is not selected, or has nothing to delete. */
+  private Optional<Change> plan(Inventory entity, Consequences consequences) {
+    if (!isStored(entity.summary())
+        || has(RepairOption.ONLY_EMPTY) && entity.hasData()
+        || cleanup.minAge().filter(age -> isYoungerThan(age, entity, clock)).isPresent()) {
+      return Optional.empty();
+    }
+    var parts = parts(entity);
+    if (parts.isEmpty()) {
+      return Optional.empty();
+    }
+    return Optional.of(
+        Consequences.change(
+            entity,
+            "delete " + String.join(", ", parts),
+            risks(entity, consequences),
+            cleanup.options()));
+  }
+
+  private List<String> parts(Inventory entity) {
+    var parts = new ArrayList<String>();
+    if (entity.firstEvent() <= lastEvent(entity)) {
+      parts.add("events " + entity.firstEvent() + " to " + lastEvent(entity));
+    }
+    var snapshots = entity.snapshotsIn(cleanup.from(), lastSnapshot());
+    if (cleanup.data() != Data.EVENTS && !snapshots.isEmpty()) {
+      parts.add(describe(snapshots));
+    }
+    if (cleanup.data() == Data.ENTITIES) {
+      if (entity.hasState()) {
+        parts.add("the durable state");
+      }
+      parts.add(
+          has(RepairOption.RESET_NUMBERS) ? "the id with its numbers" : "the listing of the id");
+    }
+    return parts;
+  }
+
+  static String describe(List<Long> snapshots) {
+    return snapshots.size() == 1
+        ? "snapshot " + snapshots.get(0)
+        : snapshots.size()
+            + " snapshots from "
+            + Collections.min(snapshots)
+            + " to "
+            + snapshots.get(0);
+  }
+
+  private List<String> risks(Inventory entity, Consequences consequences) {
+    var risks = new ArrayList<String>();
+    switch (cleanup.data()) {
+      case ENTITIES -> {
+        consequences.note("A running actor keeps its state until its next write, which fails.");
+        consequences.note("Rows of views stay; `ctl delete-row` deletes them.");
+        risks.addAll(consequences.forProjections(entity, SequenceRange.ALL, /* withState= */ true));
+        if (cleanup.byPrefix() && hasOtherSnapshotStore && !entity.hasData()) {
+          risks.add("It looks empty, but may have a snapshot in the application's other store.");
+        }
+      }
+      case EVENTS -> {
+        consequences.note("Snapshots and running actors still include the deleted events.");
+        var last = lastEvent(entity);
+        risks.addAll(
+            consequences.ofRecovering(entity, entity.newestSnapshot(Long.MAX_VALUE), last + 1));
+        risks.addAll(
+            consequences.forProjections(
+                entity, new SequenceRange(1, last), /* withState= */ false));
+      }
+      case SNAPSHOTS -> {
+        consequences.note(EventReplacement.RUNNING_ACTOR);
+        risks.addAll(consequences.ofDeletingSnapshots(entity, cleanup.from(), lastSnapshot()));
+      }
+    }
+    return risks;
+  }
+
+  private long lastEvent(Inventory entity) {
+    return switch (cleanup.data()) {
+      case ENTITIES -> entity.highest();
+      case EVENTS ->
+          Math.min(
+              entity.highest(),
+              cleanup.to().or(() -> entity.newestSnapshot(Long.MAX_VALUE)).orElse(0L));
+      case SNAPSHOTS -> 0;
+    };
+  }
+
+  private long lastSnapshot() {
+    return cleanup.to().orElse(Long.MAX_VALUE);
+  }
+
+  private boolean has(RepairOption option) {
+    return cleanup.options().contains(option);
+  }
+}

@@ -1,0 +1,168 @@
+package io.pekkoraft.internal.plugin.repair;
+
+import io.pekkoraft.admin.RepairOption;
+import io.pekkoraft.admin.RepairReport;
+import io.pekkoraft.admin.RepairReport.Change;
+import io.pekkoraft.admin.RepairReport.Status;
+import io.pekkoraft.internal.common.util.ApplicationCode;
+import io.pekkoraft.internal.common.util.ApplicationCode.ApplicationFailure;
+import io.pekkoraft.internal.common.util.GroupLayout;
+import io.pekkoraft.internal.common.util.Namespace;
+import io.pekkoraft.internal.common.util.Slices;
+import io.pekkoraft.internal.common.util.Stages;
+import io.pekkoraft.internal.eventstore.EventRequest.Inspect;
+import io.pekkoraft.internal.eventstore.EventRequest.LoadSnapshot;
+import io.pekkoraft.internal.eventstore.Feed;
+import io.pekkoraft.internal.eventstore.Inventory;
+import io.pekkoraft.internal.eventstore.Payload;
+import io.pekkoraft.internal.eventstore.ProjectionRequests.ListProjections;
+import io.pekkoraft.internal.eventstore.ProjectionState;
+import io.pekkoraft.internal.eventstore.SequenceRange;
+import io.pekkoraft.internal.eventstore.SnapshotCriteria;
+import io.pekkoraft.internal.eventstore.client.PayloadCodec;
+import io.pekkoraft.internal.eventstore.schema.Topic;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletionStage;
+import org.apache.pekko.persistence.query.Sequence;
+
+/**
+ * Finds out what changes mean for recoveries and projections. The checks return the risks, and
+ * collect notes on what stays. It knows the projections as they were at its creation. The methods
+ * block. Not thread-safe.
+ */
+final class Consequences {
+  private final EntityChanges store;
+  private final PayloadCodec codec;
+  private final List<ProjectionState> projections;
+  private final Set<String> notes = new LinkedHashSet<>();
+
+  Consequences(EntityChanges store, PayloadCodec codec) {
+    this.store = store;
+    this.codec = codec;
+    this.projections =
+        store.await(store.client().inOneLayout(this::projectionsIn)).stream()
+            .flatMap(List::stream)
+            .toList();
+  }
+
+  private CompletionStage<List<List<ProjectionState>>> projectionsIn(GroupLayout layout) {
+    return Stages.all(
+        layout.numbers().stream()
+            .map(group -> new ListProjections(layout.firstSliceOf(group), /* mayBeStale= */ false))
+            .map(request -> store.client().ask(layout, request, store.timeout()))
+            .toList());
+  }
+
+  void note(String sentence) {
+    notes.add(sentence);
+  }
+
+  RepairReport report(List<Change> changes) {
+    return new RepairReport(changes, List.copyOf(notes));
+  }
+
+  static Change change(
+      Inventory entity, String description, List<String> risks, Set<RepairOption> options) {
+    var status =
+        risks.isEmpty() || options.contains(RepairOption.FORCE) ? Status.PLANNED : Status.REFUSED;
+    return new Change(
+        Namespace.local(entity.id()), entity.version(), status, description, List.copyOf(risks));
+  }
+
+  static Change ended(Change planned, Status status) {
+    return new Change(
+        planned.id(), planned.version(), status, planned.description(), planned.risks());
+  }
+
+  /** Only the loss of the newest snapshot changes a recovery. */
+  List<String> ofDeletingSnapshots(Inventory entity, long from, long to) {
+    var newest = entity.newestSnapshot(Long.MAX_VALUE).filter(it -> from <= it && it <= to);
+    if (newest.isEmpty()) {
+      return List.of();
+    } else if (newest.get() > entity.highest() || entity.highest() == entity.erasedAt()) {
+      return List.of(
+          "It could not recover: this store has no events for snapshot " + newest.get() + ".");
+    }
+    return ofRecovering(entity, entity.newestSnapshot(from - 1), entity.firstEvent());
+  }
+
+  /** For an entity that would be left with a snapshot, and with the events from a number on. */
+  List<String> ofRecovering(Inventory entity, Optional<Long> snapshot, long firstEvent) {
+    var needed = snapshot.orElse(entity.erasedAt()) + 1;
+    if (needed < firstEvent) {
+      return List.of(
+          "It could not recover without events " + needed + " to " + (firstEvent - 1) + ".");
+    }
+    return snapshot
+        .flatMap(
+            it -> store.await(store.ask(new LoadSnapshot(entity.id(), SnapshotCriteria.upTo(it)))))
+        .flatMap(it -> whyUnreadable(it.payload()))
+        .map(
+            reason ->
+                List.of("It could not recover from snapshot " + snapshot.get() + ": " + reason))
+        .orElse(List.of());
+  }
+
+  Optional<String> whyUnreadable(Payload payload) {
+    try {
+      ApplicationCode.call(() -> codec.decode(payload));
+      return Optional.empty();
+    } catch (ApplicationFailure e) {
+      return Optional.of(e.getMessage());
+    }
+  }
+
+  /**
+   * Returns the risks of deleting events, and perhaps the state. Notes the projections that read
+   * them.
+   */
+  List<String> forProjections(Inventory entity, SequenceRange events, boolean withState) {
+    if (projections.isEmpty() || !entity.hasData()) {
+      return List.of();
+    }
+    var inFeeds = store.await(store.ask(new Inspect(entity.id(), events)));
+    var risks = new LinkedHashSet<String>();
+    for (var projection : projections) {
+      var name = (projection.view().isPresent() ? "View " : "Projection ") + projection.name();
+      if (projection.header().exists() && projection.instances().isEmpty()) {
+        risks.add(name + " has not started since its rebuild, and may need this data.");
+      }
+      for (var instance : projection.instances()) {
+        var last =
+            instance.sources().stream()
+                .filter(feed -> withState || !feed.isOfStates())
+                .mapToLong(feed -> lastOffset(inFeeds, feed))
+                .reduce(0, Math::max);
+        if (last > 0) {
+          note(name + " keeps what it has computed from the old data.");
+          if (offsetOf(projection, instance.key()) < last) {
+            risks.add(name + " has not reached this data in instance " + instance.key() + ".");
+          }
+        }
+      }
+    }
+    return List.copyOf(risks);
+  }
+
+  private long lastOffset(Inventory entity, Feed feed) {
+    if (!feed.contains(Slices.sliceOf(entity.id())) || !store.namespace().contains(feed.name())) {
+      return 0;
+    }
+    var inDoubt = feed.kind() == Feed.Kind.EVENTS_BY_TAG ? entity.unreadTo() : 0;
+    return entity.lastOffsets().getOrDefault(new Topic(feed.kind(), feed.name()).hash(), inDoubt);
+  }
+
+  /** An offset that this store has not given out proves no progress. */
+  private long offsetOf(ProjectionState projection, String instance) {
+    var stored =
+        projection.offsets().stream()
+            .filter(it -> it.key().equals(instance) && !it.isOfPartition())
+            .flatMap(it -> it.value().stream())
+            .filter(it -> whyUnreadable(it).isEmpty())
+            .findFirst();
+    return stored.map(codec::decode).orElse(null) instanceof Sequence offset ? offset.value() : 0;
+  }
+}

@@ -1,0 +1,220 @@
+package io.pekkoraft.internal.plugin.repair;
+
+import static java.util.concurrent.CompletableFuture.completedStage;
+
+import io.pekkoraft.RaftException.Overloaded;
+import io.pekkoraft.internal.common.util.Causes;
+import io.pekkoraft.internal.common.util.Namespace;
+import io.pekkoraft.internal.common.util.PrintableText;
+import io.pekkoraft.internal.common.util.Stages;
+import io.pekkoraft.internal.common.util.SystemClock;
+import io.pekkoraft.internal.eventstore.EventRequest.DeleteEntity;
+import io.pekkoraft.internal.eventstore.EventRequest.DeleteEvents;
+import io.pekkoraft.internal.eventstore.EventRequest.DeleteSnapshots;
+import io.pekkoraft.internal.eventstore.EventRequest.DeleteState;
+import io.pekkoraft.internal.eventstore.EventRequest.Describe;
+import io.pekkoraft.internal.eventstore.EventRequest.IdRequest;
+import io.pekkoraft.internal.eventstore.EventRequest.Inspect;
+import io.pekkoraft.internal.eventstore.EventRequest.ResetNumbers;
+import io.pekkoraft.internal.eventstore.IdSummary;
+import io.pekkoraft.internal.eventstore.Inventory;
+import io.pekkoraft.internal.eventstore.SequenceConflict;
+import io.pekkoraft.internal.eventstore.SnapshotCriteria;
+import io.pekkoraft.internal.eventstore.StateRecord;
+import io.pekkoraft.internal.eventstore.client.EventClient;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Function;
+import java.util.stream.IntStream;
+import org.apache.pekko.Done;
+import org.apache.pekko.persistence.SnapshotMetadata;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Changes the stored entities of a namespace without their actors, and writes each change to the
+ * audit log. It takes local persistence ids, and checks no consequences. Each deletion names what
+ * it has seen, so that a delayed copy of it can't delete later data. Thread-safe; callbacks must
+ * not block.
+ *
+ * @param timeout for each request
+ */
+public record EntityChanges(EventClient client, Duration timeout, Namespace namespace) {
+  private static final Logger AUDIT = LoggerFactory.getLogger("io.pekkoraft.audit");
+  private static final int DELETE_ATTEMPTS = 10;
+  private static final int MAX_TIMEOUTS_PER_WAIT = 10;
+  private static final CompletionStage<Done> NOTHING = completedStage(Done.done());
+
+  <R> CompletionStage<R> ask(IdRequest<R> request) {
+    return client.ask(request, timeout);
+  }
+
+  /**
+   * Blocks. Requests do not end if the actor system terminates, so the JDK limits the wait.
+   *
+   * @throws IllegalStateException if another writer has come first
+   */
+  <R> R await(CompletionStage<R> requests) {
+    try {
+      return Stages.await(
+          SystemClock.JDK.orTimeout(
+              requests.toCompletableFuture(), timeout.multipliedBy(MAX_TIMEOUTS_PER_WAIT)));
+    } catch (SequenceConflict e) {
+      throw new IllegalStateException(e.getMessage(), e);
+    }
+  }
+
+  /** The change is logged before it takes effect, so that a crash can't hide it. */
+  <R> CompletionStage<R> write(String action, IdRequest<R> request) {
+    var id = PrintableText.line(request.persistenceId());
+    AUDIT.info("Change of {}: {}.", id, action);
+    return ask(request)
+        .whenComplete(
+            (result, failure) -> {
+              if (failure != null) {
+                AUDIT.info(
+                    "Change of {} has failed: {}",
+                    id,
+                    PrintableText.line(Causes.reasonOf(failure)));
+              }
+            });
+  }
+
+  CompletionStage<Inventory> inspect(String id) {
+    return ask(new Inspect(namespace.qualify(id)));
+  }
+
+  private CompletionStage<IdSummary> describe(String id) {
+    return ask(new Describe(namespace.qualify(id)));
+  }
+
+  /** Deletes whatever the entity has now, and returns whether it existed. */
+  public CompletionStage<Boolean> deleteEntity(String id, boolean keepsState) {
+    return deleteEntity(id, keepsState, 1);
+  }
+
+  private CompletionStage<Boolean> deleteEntity(String id, boolean keepsState, int attempt) {
+    if (attempt > DELETE_ATTEMPTS) {
+      throw new Overloaded(id + " keeps changing. Stop its commands, and delete it again.");
+    }
+    return describe(id)
+        .thenCompose(
+            entity ->
+                !entity.exists()
+                    ? completedStage(attempt > 1)
+                    : tryToDelete(entity, Optional.empty(), keepsState)
+                        .thenCompose(
+                            isDone ->
+                                isDone
+                                    ? completedStage(true)
+                                    : deleteEntity(id, keepsState, attempt + 1)));
+  }
+
+  /** Returns false if the entity was written meanwhile. */
+  CompletionStage<Boolean> tryToDelete(
+      IdSummary entity, Optional<String> version, boolean keepsState) {
+    var request =
+        new DeleteEntity(entity.persistenceId(), entity.highestSequenceNr(), version, keepsState);
+    return write(keepsState ? "delete all events and snapshots" : "delete the entity", request)
+        .thenApply(tombstone -> true)
+        .exceptionallyCompose(
+            failure ->
+                Causes.unwrapped(failure) instanceof SequenceConflict
+                    ? completedStage(false)
+                    : CompletableFuture.failedStage(failure));
+  }
+
+  public CompletionStage<Done> deleteEventsTo(String id, long max) {
+    return describe(id)
+        .thenCompose(
+            entity -> {
+              var to = Math.min(max, entity.highestSequenceNr());
+              return write(
+                  "delete the events up to " + to, new DeleteEvents(entity.persistenceId(), to));
+            });
+  }
+
+  public CompletionStage<Done> deleteSnapshots(String id) {
+    return inspect(id).thenCompose(entity -> deleteSnapshots(entity, 0, Long.MAX_VALUE));
+  }
+
+  CompletionStage<Done> deleteSnapshots(Inventory entity, long from, long max) {
+    return entity
+        .newestSnapshot(max)
+        .map(
+            to ->
+                write(
+                    "delete the snapshots from " + from + " to " + to,
+                    new DeleteSnapshots(entity.id(), SnapshotCriteria.between(from, to))))
+        .orElse(NOTHING);
+  }
+
+  public CompletionStage<Done> deleteEventsBeforeSnapshot(String id) {
+    return inspect(id)
+        .thenCompose(
+            it ->
+                it.newestSnapshot(Long.MAX_VALUE)
+                    .map(to -> deleteEventsTo(id, to))
+                    .orElse(NOTHING));
+  }
+
+  /** Keeps the newest snapshots while either bound asks for it, and returns the oldest of them. */
+  public CompletionStage<Optional<SnapshotMetadata>> deleteOldSnapshots(
+      String id, int toKeep, long keepAfterMillis) {
+    return inspect(id)
+        .thenCompose(
+            entity -> {
+              var all = entity.snapshots();
+              var oldestKept =
+                  IntStream.range(0, all.size())
+                      .takeWhile(i -> i < toKeep || all.get(i).timestamp() > keepAfterMillis)
+                      .mapToObj(all::get)
+                      .reduce((newer, older) -> older);
+              return Stages.mapIfPresent(
+                  oldestKept,
+                  it ->
+                      deleteSnapshots(entity, 0, it.sequenceNr() - 1)
+                          .thenApply(
+                              done -> new SnapshotMetadata(id, it.sequenceNr(), it.timestamp())));
+            });
+  }
+
+  public CompletionStage<Done> deleteState(String id) {
+    return inspect(id)
+        .thenCompose(
+            entity -> {
+              var request =
+                  new DeleteState(
+                      entity.id(), entity.summary().revision() + 1, StateRecord.ADMIN_WRITE_ID);
+              return entity.hasState() ? write("delete the durable state", request) : NOTHING;
+            });
+  }
+
+  /** Resets the chosen numbers, whose data must be deleted. */
+  public CompletionStage<Done> reset(String id, boolean sequenceNr, boolean revision) {
+    if (!sequenceNr && !revision) {
+      return NOTHING;
+    }
+    return describe(id)
+        .thenApply(
+            it ->
+                new ResetNumbers(
+                    it.persistenceId(),
+                    sequenceNr ? it.highestSequenceNr() : 0,
+                    revision ? it.revision() : 0))
+        .thenCompose(request -> write("reset its numbers", request));
+  }
+
+  /** Changes one id after the other, up to the first failure. */
+  public static CompletionStage<Done> inTurn(
+      List<String> ids, Function<String, CompletionStage<Done>> change) {
+    var last = NOTHING;
+    for (var id : List.copyOf(ids)) {
+      last = last.thenCompose(done -> change.apply(id));
+    }
+    return last;
+  }
+}

@@ -1,0 +1,96 @@
+package io.pekkoraft.internal.plugin.repair;
+
+import io.pekkoraft.admin.RepairOption;
+import io.pekkoraft.admin.RepairReport;
+import io.pekkoraft.admin.RepairReport.Status;
+import io.pekkoraft.internal.common.util.ApplicationCode;
+import io.pekkoraft.internal.common.util.ApplicationCode.ApplicationFailure;
+import io.pekkoraft.internal.eventstore.EventRequest.ReplaceEvent;
+import io.pekkoraft.internal.eventstore.EventRequest.Replay;
+import io.pekkoraft.internal.eventstore.Payload;
+import io.pekkoraft.internal.eventstore.SequenceRange;
+import io.pekkoraft.internal.eventstore.client.PayloadCodec;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+
+/**
+ * The replacement of one event's payload.
+ *
+ * @param id the local persistence id
+ * @param expectedSha256 of the old payload
+ */
+public record EventReplacement(
+    String id, long sequenceNr, String expectedSha256, Payload payload, Set<RepairOption> options) {
+  static final String RUNNING_ACTOR =
+      "A running actor keeps its state, and saves it with its next snapshot. Restart it.";
+
+  /**
+   * Checks the replacement, and makes it unless it is refused or a preview. It blocks.
+   *
+   * @return has no change if the event has the new payload already
+   * @throws IllegalStateException if the event has neither payload, or does not exist
+   */
+  public RepairReport run(EntityChanges store, PayloadCodec codec, boolean isPreview) {
+    var entity = store.await(store.inspect(id));
+    var stored =
+        store.await(store.ask(new Replay(entity.id(), sequenceNr, sequenceNr, 1))).events();
+    if (stored.stream().anyMatch(it -> it.payload().equals(payload))) {
+      return new RepairReport(List.of(), List.of());
+    } else if (stored.stream().noneMatch(it -> it.payload().sha256().equals(expectedSha256))) {
+      throw new IllegalStateException(
+          id
+              + " has no event "
+              + sequenceNr
+              + " with the given old payload. Check the namespace, and read the event again.");
+    }
+
+    var consequences = new Consequences(store, codec);
+    if (isPreview) {
+      consequences.note("Old: " + show(stored.get(0).payload(), codec));
+      consequences.note("New: " + show(payload, codec));
+    }
+    consequences.note(RUNNING_ACTOR);
+    // Only for its notes: a projection that is behind loses nothing.
+    consequences.forProjections(
+        entity, new SequenceRange(sequenceNr, sequenceNr), /* withState= */ false);
+    var risks = new ArrayList<String>();
+    consequences
+        .whyUnreadable(payload)
+        .ifPresent(reason -> risks.add("The new payload can't be deserialized: " + reason));
+    var action = "replace the payload of event " + sequenceNr;
+    var drops = !options.contains(RepairOption.KEEP_SNAPSHOTS);
+    var snapshots = entity.snapshotsIn(sequenceNr, Long.MAX_VALUE);
+    if (!snapshots.isEmpty() && drops) {
+      action += ", delete " + CleanupRun.describe(snapshots);
+      consequences
+          .ofDeletingSnapshots(entity, sequenceNr, Long.MAX_VALUE)
+          .forEach(risk -> risks.add(risk + " Consider keeping the snapshots."));
+    } else if (!snapshots.isEmpty()) {
+      consequences.note(
+          "The old event stays part of "
+              + CleanupRun.describe(snapshots)
+              + ", and so of each recovery.");
+    }
+
+    var change = Consequences.change(entity, action, risks, options);
+    if (!isPreview && change.status() == Status.PLANNED) {
+      store.await(
+          store.write(
+              action,
+              new ReplaceEvent(
+                  entity.id(), sequenceNr, expectedSha256, payload, drops, entity.firstEvent())));
+      change = Consequences.ended(change, Status.DONE);
+    }
+    return consequences.report(List.of(change));
+  }
+
+  private static String show(Payload value, PayloadCodec codec) {
+    try {
+      return ApplicationCode.call(
+          () -> codec.json(value).map(Object::toString).orElseGet(() -> "" + codec.decode(value)));
+    } catch (ApplicationFailure unreadable) {
+      return value.bytes().toString();
+    }
+  }
+}

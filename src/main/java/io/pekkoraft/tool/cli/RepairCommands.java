@@ -1,0 +1,372 @@
+package io.pekkoraft.tool.cli;
+
+import static io.pekkoraft.tool.cli.EntityCommands.require;
+
+import com.fasterxml.jackson.databind.DeserializationFeature;
+import io.pekkoraft.admin.Cleanup;
+import io.pekkoraft.admin.Cleanup.Data;
+import io.pekkoraft.admin.RepairOption;
+import io.pekkoraft.admin.RepairReport;
+import io.pekkoraft.admin.RepairReport.Change;
+import io.pekkoraft.admin.RepairReport.Status;
+import io.pekkoraft.internal.admin.api.AdminJson;
+import io.pekkoraft.internal.admin.api.EntityApi.CleanupRequest;
+import io.pekkoraft.internal.admin.api.EntityApi.Item;
+import io.pekkoraft.internal.admin.api.EntityApi.PreviewRequest;
+import io.pekkoraft.internal.admin.api.EntityApi.ReplaceRequest;
+import io.pekkoraft.internal.common.util.Bytes;
+import io.pekkoraft.internal.common.util.Namespace;
+import io.pekkoraft.internal.common.util.Slices;
+import io.pekkoraft.internal.eventstore.Payload;
+import io.pekkoraft.internal.plugin.repair.CleanupRun;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.EnumSet;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Supplier;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/** Replaces and deletes stored data. Each command shows a preview, and then asks. */
+final class RepairCommands {
+  private static final Duration TIMEOUT = Duration.ofSeconds(30);
+  private static final int MAX_LISTED = 20;
+  private static final String RESET_HELP =
+      "Also removes the sequence number and revision, so that an id begins at 1 again.";
+
+  private RepairCommands() {}
+
+  abstract static class Repair extends EntityCommands.InNamespace {
+    @Option(
+        names = "--force",
+        description = "Accepts that an entity can't recover, or that a projection misses events.")
+    private boolean forces;
+
+    @Mixin private Confirmation confirmation;
+
+    final Set<RepairOption> options(Map<RepairOption, Boolean> flags) {
+      var options = EnumSet.allOf(RepairOption.class);
+      options.removeIf(it -> !(it == RepairOption.FORCE ? forces : flags.getOrDefault(it, false)));
+      return options;
+    }
+
+    final <T> T post(String action, Object request, Class<T> result) {
+      return ctl.endpoints(TIMEOUT).post("/raft/entities/" + action, request, result).value();
+    }
+
+    /** With {@code --json}, prints one report: the result, or else the preview. */
+    final int run(RepairReport preview, Supplier<RepairReport> apply) {
+      var planned = preview.with(Status.PLANNED);
+      list("To change:", planned);
+      list("Refused without --force:", preview.with(Status.REFUSED));
+      var result = preview;
+      if (!planned.isEmpty()) {
+        preview.notes().forEach(this::say);
+        confirm(preview, planned.size());
+        result = apply.get();
+        var known = Set.copyOf(preview.with(Status.REFUSED));
+        list(
+            "Refused now:",
+            result.with(Status.REFUSED).stream().filter(it -> !known.contains(it)).toList());
+        list("Skipped:", result.with(Status.SKIPPED));
+      }
+      var refused = result.with(Status.REFUSED).size();
+      var skipped = result.with(Status.SKIPPED).size();
+      var summary =
+          String.format(
+              Locale.ROOT,
+              "Changed: %d. Refused: %d. Skipped: %d.",
+              result.with(Status.DONE).size(),
+              refused,
+              skipped);
+      ctl.show(result, () -> say(summary));
+      return refused + skipped == 0 ? ExitCode.OK : ExitCode.FAILED;
+    }
+
+    private void confirm(RepairReport preview, int ids) {
+      try {
+        confirmation.require(
+            ctl, () -> "permanently changes " + BackupCommand.count(ids, "persistence id"));
+      } catch (CommandException noConsent) {
+        ctl.show(preview, () -> {});
+        throw noConsent;
+      }
+    }
+
+    private void list(String heading, List<Change> changes) {
+      if (!changes.isEmpty()) {
+        say(heading);
+      }
+      for (var change : changes.subList(0, Math.min(changes.size(), MAX_LISTED))) {
+        say(
+            "  "
+                + change.id()
+                + ": "
+                + (change.status() == Status.SKIPPED
+                    ? "written since the preview"
+                    : change.description()));
+        change.risks().forEach(risk -> say("    " + risk));
+      }
+      if (changes.size() > MAX_LISTED) {
+        say("  and " + (changes.size() - MAX_LISTED) + " more, which --json lists");
+      }
+    }
+
+    private void say(String line) {
+      if (!ctl.isJson()) {
+        ctl.println(line);
+        ctl.out().flush();
+      }
+    }
+  }
+
+  abstract static class Deleting extends Repair {
+    @Mixin private ProgressBar progress;
+    private double applied;
+
+    final int run(Cleanup cleanup) {
+      var preview =
+          CleanupRun.previewAll(
+              after -> {
+                // Ids are listed in the order of their slices.
+                var slice =
+                    after
+                        .map(id -> Namespace.named(namespace.orElse("")).qualify(id))
+                        .map(Slices::sliceOf);
+                slice.ifPresent(it -> progress.show((double) it / Slices.COUNT, "Preview"));
+                return post(
+                    "preview-cleanup",
+                    new PreviewRequest(namespace, cleanup, after),
+                    CleanupRun.Page.class);
+              });
+      progress.end();
+      if (preview.changes().isEmpty() && !cleanup.byPrefix()) {
+        throw new CommandException(
+            ExitCode.FAILED,
+            cleanup.id()
+                + " has no such data to delete. Check the id, the namespace and the numbers.");
+      }
+      return run(preview, () -> apply(cleanup, preview));
+    }
+
+    private RepairReport apply(Cleanup cleanup, RepairReport preview) {
+      var total = preview.with(Status.PLANNED).size();
+      try {
+        return CleanupRun.applyAll(
+            preview,
+            versions -> {
+              var report =
+                  post(
+                      "cleanup",
+                      new CleanupRequest(namespace, cleanup, versions),
+                      RepairReport.class);
+              applied += versions.size();
+              progress.show(applied / total, "Deleting");
+              return report;
+            });
+      } finally {
+        progress.end();
+      }
+    }
+  }
+
+  abstract static class DeletingOfId extends Deleting {
+    @Parameters(paramLabel = "ID", description = ID_HELP)
+    private String id;
+
+    final int run(Data data, long from, Optional<Long> to, Map<RepairOption, Boolean> flags) {
+      require(
+          0 <= from && from <= to.orElse(from), "The sequence numbers must be a range from 0 on.");
+      return run(new Cleanup(data, id, false, from, to, Optional.empty(), options(flags)));
+    }
+  }
+
+  @Command(
+      name = "delete-entity",
+      description = "Deletes the stored data of an entity. Stop a persistent actor first.")
+  static final class DeleteEntity extends DeletingOfId {
+    @Option(names = "--reset", description = RESET_HELP)
+    private boolean resets;
+
+    @Override
+    public Integer call() {
+      return run(Data.ENTITIES, 0, Optional.empty(), Map.of(RepairOption.RESET_NUMBERS, resets));
+    }
+  }
+
+  @Command(
+      name = "delete-events",
+      description = "Deletes the events of an entity that its snapshot includes.")
+  static final class DeleteEvents extends DeletingOfId {
+    @Option(
+        names = "--to",
+        paramLabel = "NUMBER",
+        description = "Last sequence number. Default: that of the newest snapshot.")
+    private Optional<Long> to = Optional.empty();
+
+    @Override
+    public Integer call() {
+      return run(Data.EVENTS, 0, to, Map.of());
+    }
+  }
+
+  @Command(
+      name = "drop-snapshots",
+      description = "Deletes snapshots of an entity, by default all. Stop its actor first.")
+  static final class DropSnapshots extends DeletingOfId {
+    @Option(names = "--from", paramLabel = "NUMBER", description = "First sequence number.")
+    private long from;
+
+    @Option(names = "--to", paramLabel = "NUMBER", description = "Last sequence number.")
+    private Optional<Long> to = Optional.empty();
+
+    @Override
+    public Integer call() {
+      return run(Data.SNAPSHOTS, from, to, Map.of());
+    }
+  }
+
+  @Command(
+      name = "cleanup",
+      description = {
+        "Deletes entities, their old events or their snapshots, by prefix and age.",
+        "If the command is interrupted, run it again."
+      })
+  static final class CleanUp extends Deleting {
+    @Option(
+        names = "--prefix",
+        required = true,
+        paramLabel = "PREFIX",
+        description = "Beginning of the ids, such as 'Cart|' for an entity type.")
+    private String prefix;
+
+    @Option(
+        names = "--delete",
+        paramLabel = "DATA",
+        description = "entities (default), events (up to the newest snapshot) or snapshots.")
+    private Data data = Data.ENTITIES;
+
+    @Option(
+        names = "--older-than",
+        paramLabel = "AGE",
+        description = "Only ids whose newest data has this age, such as 90d or 12h.")
+    private Optional<String> age = Optional.empty();
+
+    @Option(names = "--only-empty", description = "Only ids without events, snapshots or state.")
+    private boolean onlyEmpty;
+
+    @Option(
+        names = "--in-use",
+        description = "Accepts that the entities are sharded, or that one was written lately.")
+    private boolean inUse;
+
+    @Option(names = "--reset", description = RESET_HELP)
+    private boolean resets;
+
+    @Override
+    public Integer call() {
+      var options =
+          options(
+              Map.of(
+                  RepairOption.ONLY_EMPTY,
+                  onlyEmpty,
+                  RepairOption.IN_USE,
+                  inUse,
+                  RepairOption.RESET_NUMBERS,
+                  resets));
+      return run(
+          new Cleanup(data, prefix, true, 0, Optional.empty(), age.map(CleanUp::parse), options));
+    }
+
+    /** There is no "m", which one operator would read as minutes and another as months. */
+    private static Duration parse(String age) {
+      require(age.matches("[0-9]{1,5}[dh]"), "--older-than takes days or hours, as in 90d or 12h.");
+      return Duration.parse((age.endsWith("d") ? "P" : "PT") + age);
+    }
+  }
+
+  @Command(
+      name = "replace-event",
+      description = {
+        "Replaces the payload of an event, and deletes the snapshots that include it.",
+        "Its number, offset, time and tags stay. Stop its actor first."
+      })
+  static final class ReplaceEvent extends Repair {
+    private static final int STRING_SERIALIZER = 20;
+
+    @Parameters(
+        paramLabel = "FILE",
+        description =
+            "One event of `ctl events --json`, with an edited payload.json or payload.text.")
+    private Path file;
+
+    @Option(
+        names = "--bytes",
+        paramLabel = "FILE",
+        description = "The new payload as its serializer writes it, such as Protobuf.")
+    private Path bytes;
+
+    @Option(names = "--keep-snapshots", description = "Keeps the snapshots that include the event.")
+    private boolean keepsSnapshots;
+
+    @Override
+    public Integer call() throws IOException {
+      var event = readEvent();
+      var shown = event.payload();
+      require(
+          event.offset().isPresent()
+              && event.sequenceNr().isPresent()
+              && shown.base64().isPresent(),
+          file + " must have an event with its payload.base64, which identifies the old payload.");
+      var old =
+          new Payload(shown.serializerId(), shown.manifest(), Bytes.wrap(shown.base64().get()));
+      var edited =
+          shown
+              .json()
+              .filter(json -> !json.isNull())
+              .map(Object::toString)
+              .or(() -> shown.text().filter(text -> shown.serializerId() == STRING_SERIALIZER));
+      require(
+          bytes != null || edited.isPresent(),
+          "The event is neither JSON nor a string. Give its new payload with --bytes.");
+      var request =
+          new ReplaceRequest(
+              namespace,
+              event.id(),
+              event.sequenceNr().get(),
+              old.sha256(),
+              shown.serializerId(),
+              shown.manifest(),
+              bytes == null
+                  ? edited.get().getBytes(StandardCharsets.UTF_8)
+                  : Files.readAllBytes(bytes),
+              bytes == null && shown.json().isPresent(),
+              options(Map.of(RepairOption.KEEP_SNAPSHOTS, keepsSnapshots)));
+      var preview = post("preview-replacement", request, RepairReport.class);
+      if (preview.changes().isEmpty()) {
+        ctl.warn("The event has this payload already. Its class may ignore the edited field.");
+      }
+      return run(preview, () -> post("replacement", request, RepairReport.class));
+    }
+
+    private Item readEvent() {
+      var strict = AdminJson.builder().enable(DeserializationFeature.FAIL_ON_TRAILING_TOKENS);
+      try {
+        return strict.build().readValue(file.toFile(), Item.class);
+      } catch (IOException e) {
+        throw new CommandException(
+            ExitCode.USAGE,
+            file + " must have one event of `ctl events --json`: " + e.getMessage());
+      }
+    }
+  }
+}
