@@ -69,6 +69,7 @@ nav:
       - docs/operations/projections.md
       - docs/operations/backup.md
       - docs/operations/stored-data.md
+      - docs/operations/repair.md
       - docs/operations/erasure.md
       - docs/operations/upgrades.md
       - docs/operations/failures.md
