@@ -345,6 +345,8 @@ class ArchitectureTest {
               "io.pekkoraft.persistence..")
           .and()
           .resideOutsideOfPackage("io.pekkoraft.tool.demo")
+          .and() // Only parses what other journals have stored.
+          .doNotHaveFullyQualifiedName("io.pekkoraft.tool.migration.PekkoEnvelopes")
           .should()
           .dependOnClassesThat(resideInAPackage("org.apache.pekko.persistence.."))
           .because(
