@@ -63,7 +63,9 @@ final class ProgressBar implements Passes.Progress {
   @Override
   public void advance() {
     completedSteps++;
-    show((double) completedSteps / steps, pass);
+    if (isShown()) {
+      show((double) completedSteps / steps, pass);
+    }
   }
 
   /** Removes the bar. */

@@ -41,17 +41,15 @@ record Fingerprint(Rows events, Rows snapshots, Rows state) {
     }
   }
 
-  static Fingerprint decode(byte[] value) {
-    var in = new RecordInput(value);
+  static Fingerprint read(RecordInput in) {
     return new Fingerprint(Rows.read(in), Rows.read(in), Rows.read(in));
   }
 
-  byte[] encode() {
-    var out = new RecordOutput();
+  RecordOutput write(RecordOutput out) {
     for (var rows : List.of(events, snapshots, state)) {
       out.number(rows.last + 1).number(rows.count).number(rows.hash).number(rows.maxBytes);
     }
-    return out.toArray();
+    return out;
   }
 
   Fingerprint plus(Fingerprint more) {

@@ -1,5 +1,7 @@
 package io.pekkoraft.tool.migration;
 
+import io.pekkoraft.internal.eventstore.RecordInput;
+import io.pekkoraft.internal.eventstore.RecordOutput;
 import java.util.Optional;
 import java.util.stream.Stream;
 
@@ -8,20 +10,26 @@ record Fingerprints(Scratch.Table table) {
   record OfId(String id, Fingerprint value) {}
 
   Optional<Fingerprint> get(String id) {
-    return table.get(Scratch.key(id)).map(Fingerprint::decode);
+    return table.get(Scratch.key(id)).map(RecordInput::new).map(Fingerprint::read);
   }
 
   void put(String id, Fingerprint value) {
-    table.put(Scratch.key(id), value.encode());
+    table.put(Scratch.key(id), value.write(new RecordOutput()).toArray());
   }
 
   void remove(String id) {
-    get(id).ifPresent(present -> table.delete(Scratch.key(id)));
+    var key = Scratch.key(id);
+    if (table.contains(key)) {
+      table.delete(key);
+    }
   }
 
   Stream<OfId> all() {
     return table
         .entries()
-        .map(entry -> new OfId(Scratch.textOf(entry.key()), Fingerprint.decode(entry.value())));
+        .map(
+            entry ->
+                new OfId(
+                    Scratch.textOf(entry.key()), Fingerprint.read(new RecordInput(entry.value()))));
   }
 }

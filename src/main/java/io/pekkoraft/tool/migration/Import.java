@@ -1,6 +1,7 @@
 package io.pekkoraft.tool.migration;
 
 import io.pekkoraft.internal.common.util.Stages;
+import io.pekkoraft.tool.migration.Comparison.Pair;
 import io.pekkoraft.tool.migration.Fingerprint.Part;
 import io.pekkoraft.tool.migration.Fingerprint.Rows;
 import io.pekkoraft.tool.migration.Fingerprints.OfId;
@@ -15,7 +16,7 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Predicate;
-import java.util.stream.Stream;
+import java.util.stream.Collectors;
 import org.apache.pekko.Done;
 
 /**
@@ -37,14 +38,8 @@ public final class Import implements AutoCloseable {
   private final Scan scan;
   private final SourceIndex index;
 
-  /** The ids of the source. */
-  private final Fingerprints wanted;
-
-  /** The ids of the target. One whose rows are not known has {@link Fingerprint#NONE}. */
-  private final Fingerprints held;
-
-  /** The ids to copy, each with the rows that stay in the target. */
-  private final Fingerprints changed;
+  /** The {@link Pair} of each id to copy. */
+  private final Scratch.Table changed;
 
   private final Fingerprints outdatedIds;
   private final Fingerprints outdatedSnapshots;
@@ -54,13 +49,6 @@ public final class Import implements AutoCloseable {
   private Totals totals = new Totals(0, 0, 0, 0);
 
   private volatile boolean hasSourceMoved;
-
-  /** An id that is to be copied. */
-  private record Task(String id, Fingerprint kept, Fingerprint wanted) {
-    long rows() {
-      return wanted.events().count() - kept.events().count();
-    }
-  }
 
   /**
    * Finds what is to be done, and does not change the target. Only one run may be open on a node.
@@ -84,9 +72,7 @@ public final class Import implements AutoCloseable {
       this.log = ImportLog.of(store, target, source.identity());
       this.scan = new Scan(rules, scratch, log);
       this.index = source.index(scan);
-      this.wanted = new Fingerprints(scratch.table("wanted"));
-      this.held = new Fingerprints(scratch.table("held"));
-      this.changed = new Fingerprints(scratch.table("changed"));
+      this.changed = scratch.table("changed");
       this.outdatedIds = new Fingerprints(scratch.table("outdated-ids"));
       this.outdatedSnapshots = new Fingerprints(scratch.table("outdated-snapshots"));
       findChanges();
@@ -97,82 +83,92 @@ public final class Import implements AutoCloseable {
   }
 
   private void findChanges() {
-    var listing = CompletableFuture.runAsync(this::listTarget);
+    var comparison =
+        CompletableFuture.supplyAsync(() -> new Comparison(listTarget(), this::classify));
     passes.step(
-        "reading the source",
-        () ->
-            index.scan((id, rows) -> wanted.put(id, wanted.get(id).map(rows::plus).orElse(rows))));
-    listing.join();
-    held.all()
-        .filter(old -> old.value().equals(Fingerprint.NONE) || wanted.get(old.id()).isEmpty())
-        .forEach(old -> outdatedIds.put(old.id(), old.value()));
-    wanted.all().forEach(this::compare);
-    forEachTask("checking", this::check);
+        "reading the source", () -> index.scan((id, rows) -> comparison.join().add(id, rows)));
+    comparison.join().end();
+    forEachChanged("checking", this::check);
     scan.findings().requireNoObstacles();
     Passes.require(totals.ids() + changedIds > 0, Passes.EMPTY);
   }
 
-  private void listTarget() {
+  /** Returns the ids of the target whose rows are known. The others are outdated. */
+  private Fingerprints listTarget() {
+    var held = new Fingerprints(scratch.table("held"));
     var copied = log.copied();
     target.forEachHead(
         (id, head) ->
-            held.put(id, copied.get(id).filter(it -> it.matches(head)).orElse(Fingerprint.NONE)));
+            copied
+                .get(id)
+                .filter(rows -> rows.matches(head))
+                .ifPresentOrElse(
+                    rows -> held.put(id, rows), () -> outdatedIds.put(id, Fingerprint.NONE)));
+    return held;
   }
 
-  private void compare(OfId now) {
-    var copied = held.get(now.id()).orElse(Fingerprint.NONE);
-    if (copied.equals(now.value())) {
-      count(copied);
+  private void classify(Pair pair) {
+    if (pair.wanted().equals(Fingerprint.NONE)) {
+      outdatedIds.put(pair.id(), pair.kept());
+    } else if (pair.wanted().equals(pair.kept())) {
+      count(pair.kept());
     } else {
-      changed.put(now.id(), copied);
+      schedule(pair, pair.kept());
       changedIds++;
     }
   }
 
+  private Pair schedule(Pair pair, Fingerprint kept) {
+    var scheduled = new Pair(pair.id(), kept, pair.wanted());
+    changed.put(Scratch.key(pair.id()), scheduled.encode());
+    return scheduled;
+  }
+
   /** Decides which rows of the target stay, and checks the rows that are to be copied. */
-  private void check(List<Task> tasks) {
-    var partlyCopied = tasks.stream().filter(task -> !task.kept.equals(Fingerprint.NONE)).toList();
+  private void check(List<Pair> pairs) {
+    var byNovelty =
+        pairs.stream()
+            .collect(Collectors.partitioningBy(pair -> pair.kept().equals(Fingerprint.NONE)));
+    var decided = new ArrayList<>(byNovelty.get(true));
+    var partlyCopied = byNovelty.get(false);
     var keepsEvents = hasOnlyGainedRows(Part.EVENTS, partlyCopied);
     var keepsSnapshots = hasOnlyGainedRows(Part.SNAPSHOTS, partlyCopied);
-    for (var task : partlyCopied) {
-      if (!keepsEvents.test(task) || !task.kept.state().equals(task.wanted.state())) {
-        outdatedIds.put(task.id, task.kept);
-        changed.put(task.id, Fingerprint.NONE);
-      } else if (!keepsSnapshots.test(task)) {
-        outdatedSnapshots.put(task.id, task.kept);
-        changed.put(task.id, new Fingerprint(task.kept.events(), Rows.NONE, task.kept.state()));
+    for (var pair : partlyCopied) {
+      var kept = pair.kept();
+      if (!keepsEvents.test(pair) || !kept.state().equals(pair.wanted().state())) {
+        outdatedIds.put(pair.id(), kept);
+        kept = Fingerprint.NONE;
+      } else if (!keepsSnapshots.test(pair)) {
+        outdatedSnapshots.put(pair.id(), kept);
+        kept = new Fingerprint(kept.events(), Rows.NONE, kept.state());
       }
+      decided.add(schedule(pair, kept));
     }
-    var decided =
-        tasks.stream()
-            .map(it -> new Task(it.id, changed.get(it.id).orElseThrow(), it.wanted))
-            .toList();
     for (var part : Part.values()) {
       index.check(part, missing(part, decided));
     }
   }
 
-  private Predicate<Task> hasOnlyGainedRows(Part part, List<Task> tasks) {
+  private Predicate<Pair> hasOnlyGainedRows(Part part, List<Pair> pairs) {
     var added = new HashMap<String, Rows>();
-    index.read(part, missing(part, tasks), (row, rows) -> added.merge(row.id(), rows, Rows::plus));
-    return task ->
-        task.kept
+    index.read(part, missing(part, pairs), (row, rows) -> added.merge(row.id(), rows, Rows::plus));
+    return pair ->
+        pair.kept()
             .of(part)
-            .plus(added.getOrDefault(task.id, Rows.NONE))
-            .equals(task.wanted.of(part));
+            .plus(added.getOrDefault(pair.id(), Rows.NONE))
+            .equals(pair.wanted().of(part));
   }
 
-  private static List<Range> missing(Part part, List<Task> tasks) {
-    return tasks.stream()
-        .filter(task -> !task.kept.of(part).equals(task.wanted.of(part)))
-        .map(task -> new Range(task.id, task.kept.of(part).last(), task.wanted.of(part)))
+  private static List<Range> missing(Part part, List<Pair> pairs) {
+    return pairs.stream()
+        .filter(pair -> !pair.kept().of(part).equals(pair.wanted().of(part)))
+        .map(pair -> new Range(pair.id(), pair.kept().of(part).last(), pair.wanted().of(part)))
         .toList();
   }
 
-  private void forEachTask(String pass, Consumer<List<Task>> action) {
-    var tasks =
-        changed.all().map(it -> new Task(it.id(), it.value(), wanted.get(it.id()).orElseThrow()));
-    passes.forEachChunk(pass, changedIds, tasks, Task::rows, action);
+  private void forEachChanged(String pass, Consumer<List<Pair>> action) {
+    passes.forEachChunk(
+        pass, changedIds, changed.entries().map(Pair::decode), Pair::missingEvents, action);
   }
 
   /** The number of ids that have new or changed rows. */
@@ -187,14 +183,13 @@ public final class Import implements AutoCloseable {
         () -> {
           target.setMark(log.mark());
           // An interruption would leave these ids with unknown rows.
-          Stream.concat(changed.all(), outdatedIds.all())
-              .map(OfId::id)
-              .forEach(log.copied()::remove);
+          changed.entries().map(Pair::decode).map(Pair::id).forEach(log.copied()::remove);
+          outdatedIds.all().map(OfId::id).forEach(log.copied()::remove);
           log.save(target, List.of());
           // All removals come first, because another id may have got the offset of a removed event.
           remove("removing changed ids", outdatedIds, target::purge);
           remove("removing old snapshots", outdatedSnapshots, target::deleteSnapshots);
-          forEachTask("copying", this::copy);
+          forEachChanged("copying", this::copy);
           return totals;
         });
   }
@@ -210,14 +205,14 @@ public final class Import implements AutoCloseable {
   }
 
   /** Records the rows that were really read, so the next run notices what has changed meanwhile. */
-  private void copy(List<Task> tasks) {
+  private void copy(List<Pair> pairs) {
     var copied = new HashMap<String, Fingerprint>();
-    tasks.forEach(task -> copied.put(task.id, task.kept));
+    pairs.forEach(pair -> copied.put(pair.id(), pair.kept()));
     for (var part : Part.values()) {
       var batch = new RowBatch(target);
       index.read(
           part,
-          missing(part, tasks),
+          missing(part, pairs),
           (row, rows) -> {
             var before = copied.get(row.id());
             var isGap = row.item() instanceof Item.Deletion && before.events().count() > 0;
@@ -230,7 +225,7 @@ public final class Import implements AutoCloseable {
     }
     copied.forEach(log.copied()::put);
     copied.values().forEach(this::count);
-    if (tasks.stream().anyMatch(task -> !copied.get(task.id).equals(task.wanted))) {
+    if (pairs.stream().anyMatch(pair -> !copied.get(pair.id()).equals(pair.wanted()))) {
       hasSourceMoved = true;
     }
   }
@@ -264,11 +259,12 @@ public final class Import implements AutoCloseable {
 
   private void requireEqual() {
     var foreign = "Another process has changed the target during the copy.";
+    var copied = log.copied();
     var ids = new AtomicLong();
     Passes.require(!hasSourceMoved, Passes.MOVED);
     target.forEachHead(
         (id, head) -> {
-          Passes.require(wanted.get(id).filter(it -> it.matches(head)).isPresent(), foreign);
+          Passes.require(copied.get(id).filter(it -> it.matches(head)).isPresent(), foreign);
           ids.incrementAndGet();
         });
     Passes.require(index.isAtRest(), Passes.MOVED);

@@ -29,6 +29,8 @@ public final class JdbcSource implements Source {
   private static final int FETCH_ROWS = 4096;
   private static final int FETCH_BYTES = 512 << 10;
   private static final String TAG_HASH = "hashtextextended(tag, event_id)";
+  private static final String ID_ORDER =
+      "length(convert_to(persistence_id, 'UTF8')), convert_to(persistence_id, 'UTF8')";
   private static final String NO_TAGS = "(SELECT 0::bigint AS event_id, '' AS tag WHERE false)";
 
   /** Runs a subquery for each of the ranges. */
@@ -151,7 +153,7 @@ public final class JdbcSource implements Source {
       var ofTags =
           "SELECT persistence_id, 'EVENTS', -1, 0, sum(%s), 0 FROM %s JOIN %s t ON event_id ="
               + " ordering GROUP BY 1";
-      var query = new StringJoiner(" UNION ALL ");
+      var query = new StringJoiner(" UNION ALL ", "SELECT * FROM (", ") r ORDER BY " + ID_ORDER);
       tables.keySet().forEach(part -> query.add(sql(ofRows, part, copied(part))));
       if (tables.containsKey(Part.EVENTS)) {
         query.add(sql(ofTags, TAG_HASH, tables.get(Part.EVENTS), tags.orElse(NO_TAGS)));

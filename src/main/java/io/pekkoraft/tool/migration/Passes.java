@@ -30,7 +30,7 @@ public record Passes(Progress progress) {
   /** The chunks that are processed at a time, each with a connection to the database. */
   private static final int THREADS = 16;
 
-  private static final int CHUNK_IDS = 128;
+  private static final int CHUNK_IDS = 64;
   private static final int CHUNK_ROWS = 2048;
 
   /** Its methods are called one at a time. */

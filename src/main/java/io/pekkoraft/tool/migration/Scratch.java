@@ -117,6 +117,11 @@ public final class Scratch implements AutoCloseable {
       return Optional.ofNullable(access(() -> database.get(stored(key))));
     }
 
+    /** For a key that is absent, this is faster than {@link #get}. */
+    public boolean contains(byte[] key) {
+      return access(() -> database.keyMayExist(stored(key), null)) && get(key).isPresent();
+    }
+
     /** The stream loads one page at a time, and need not be closed. */
     public Stream<Entry> entries() {
       return between(prefix, end);

@@ -14,7 +14,10 @@ interface SourceIndex {
    */
   record Range(String id, long after, Rows all) {}
 
-  /** Passes on fingerprints in any order. Those of one id add up to its fingerprint. */
+  /**
+   * Passes on fingerprints in the order of their ids' {@link Scratch#key}. Those of one id add up
+   * to its fingerprint.
+   */
   void scan(BiConsumer<String, Fingerprint> fingerprints);
 
   /** Applies the {@link RowRules} to rows that are to be copied, unless the scan has done so. */

@@ -109,7 +109,9 @@ final class Spool implements SourceIndex {
     if (part != Part.SNAPSHOTS) {
       var namespace = isNative ? Namespace.of(row.id()) : Namespace.DEFAULT;
       var key = Scratch.key(namespace.name(), part.ordinal(), row.offset());
-      offsets.get(key).ifPresent(taken -> rules.reportSharedOffset(outline));
+      if (offsets.contains(key)) {
+        rules.reportSharedOffset(outline);
+      }
       offsets.put(key, new byte[0]);
     }
   }
