@@ -76,12 +76,21 @@ public final class RecordOutput {
    */
   public static byte[] utf8(String text) {
     var bytes = text.getBytes(UTF_8);
-    if (!new String(bytes, UTF_8).equals(text)) {
+    if (hasSurrogate(text) && !new String(bytes, UTF_8).equals(text)) {
       throw new CommandRefused(
           CommandRefused.Reason.NOT_SERIALIZABLE,
           "The name " + text + " is not valid Unicode: it has an unpaired surrogate.");
     }
     return bytes;
+  }
+
+  private static boolean hasSurrogate(String text) {
+    for (var i = 0; i < text.length(); i++) {
+      if (Character.isSurrogate(text.charAt(i))) {
+        return true;
+      }
+    }
+    return false;
   }
 
   public <T> RecordOutput optional(Optional<T> value, BiConsumer<RecordOutput, T> write) {

@@ -1,5 +1,6 @@
 package io.pekkoraft.tool.migration;
 
+import java.nio.charset.StandardCharsets;
 import java.sql.Connection;
 import java.sql.Driver;
 import java.sql.PreparedStatement;
@@ -17,9 +18,11 @@ import java.util.ServiceLoader;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.function.Consumer;
 import java.util.logging.Level;
 import java.util.logging.Logger;
 import org.apache.pekko.Done;
+import org.postgresql.PGConnection;
 
 /** Runs statements, on as many connections as there are concurrent callers. Thread-safe. */
 public final class JdbcDatabase implements AutoCloseable {
@@ -118,6 +121,25 @@ public final class JdbcDatabase implements AutoCloseable {
             }
           }
           connection.setAutoCommit(true);
+          return Done.done();
+        });
+  }
+
+  /**
+   * Streams a result of PostgreSQL whose fields need no escapes. Unlike the cursor of {@link
+   * #stream}, this lets the server use parallel workers.
+   */
+  void copyOut(String sql, Consumer<String[]> visitor) {
+    withConnection(
+        connection -> {
+          var rows =
+              connection
+                  .unwrap(PGConnection.class)
+                  .getCopyAPI()
+                  .copyOut("COPY (" + sql + ") TO STDOUT");
+          for (var line = rows.readFromCopy(); line != null; line = rows.readFromCopy()) {
+            visitor.accept(new String(line, StandardCharsets.UTF_8).stripTrailing().split("\t"));
+          }
           return Done.done();
         });
   }

@@ -7,8 +7,11 @@ import io.pekkoraft.tool.migration.Fingerprint.Part;
 import io.pekkoraft.tool.migration.Fingerprint.Rows;
 import io.pekkoraft.tool.migration.RowRules.Outline;
 import io.pekkoraft.tool.migration.SourceIndex.Range;
+import java.math.BigInteger;
+import java.nio.charset.StandardCharsets;
 import java.sql.ResultSet;
 import java.sql.SQLException;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -29,8 +32,6 @@ public final class JdbcSource implements Source {
   private static final int FETCH_ROWS = 4096;
   private static final int FETCH_BYTES = 512 << 10;
   private static final String TAG_HASH = "hashtextextended(tag, event_id)";
-  private static final String ID_ORDER =
-      "length(convert_to(persistence_id, 'UTF8')), convert_to(persistence_id, 'UTF8')";
   private static final String NO_TAGS = "(SELECT 0::bigint AS event_id, '' AS tag WHERE false)";
 
   /** Runs a subquery for each of the ranges. */
@@ -148,26 +149,31 @@ public final class JdbcSource implements Source {
     /** Scans all tables at one instant. A join finds the tags faster than lookups would. */
     private Fingerprint sumOfAll(BiConsumer<String, Fingerprint> fingerprints) {
       var ofRows =
-          "SELECT persistence_id, '%s', max(number), count(*) FILTER (WHERE NOT deleted),"
-              + " sum(row_hash), max(bytes) FROM %s r GROUP BY 1";
+          "SELECT convert_to(persistence_id, 'UTF8'), '%s', max(number), count(*) FILTER (WHERE NOT"
+              + " deleted), sum(row_hash), max(bytes) FROM %s r GROUP BY persistence_id";
       var ofTags =
-          "SELECT persistence_id, 'EVENTS', -1, 0, sum(%s), 0 FROM %s JOIN %s t ON event_id ="
-              + " ordering GROUP BY 1";
-      var query = new StringJoiner(" UNION ALL ", "SELECT * FROM (", ") r ORDER BY " + ID_ORDER);
+          "SELECT convert_to(persistence_id, 'UTF8'), 'EVENTS', -1, 0, sum(%s), 0 FROM %s JOIN %s t"
+              + " ON event_id = ordering GROUP BY persistence_id";
+      var sorted =
+          "SELECT encode(id, 'hex'), part, high, n, hash, bytes FROM (%s) r(id, part, high, n,"
+              + " hash, bytes) ORDER BY length(id), id";
+      var query = new StringJoiner(" UNION ALL ");
       tables.keySet().forEach(part -> query.add(sql(ofRows, part, copied(part))));
       if (tables.containsKey(Part.EVENTS)) {
         query.add(sql(ofTags, TAG_HASH, tables.get(Part.EVENTS), tags.orElse(NO_TAGS)));
       }
       var sum = new AtomicReference<>(Fingerprint.NONE);
-      database.stream(
-          query.toString(),
-          FETCH_ROWS,
+      database.copyOut(
+          sql(sorted, query),
           row -> {
             // PostgreSQL's sum has any size; its low 64 bits are those of a sum of longs.
-            var hash = row.getBigDecimal(5).longValue();
-            var rows = new Rows(row.getLong(3), row.getLong(4), hash, row.getLong(6));
-            var found = Fingerprint.NONE.plus(Part.valueOf(row.getString(2)), rows);
-            fingerprints.accept(row.getString(1), found);
+            var hash = new BigInteger(row[4]).longValue();
+            var rows =
+                new Rows(
+                    Long.parseLong(row[2]), Long.parseLong(row[3]), hash, Long.parseLong(row[5]));
+            var found = Fingerprint.NONE.plus(Part.valueOf(row[1]), rows);
+            fingerprints.accept(
+                new String(HexFormat.of().parseHex(row[0]), StandardCharsets.UTF_8), found);
             sum.updateAndGet(found::plus);
           });
       return sum.get();

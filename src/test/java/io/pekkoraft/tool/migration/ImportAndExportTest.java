@@ -182,7 +182,7 @@ class ImportAndExportTest implements Passes.Progress {
   @DisplayName("every column survives a round trip that is interrupted in both directions")
   void interruptedRoundTrip() throws Exception {
     postgres.execute(
-        EVENTS.formatted("gaps|ü", "n IN (1, 77)", 1, "1, 1500, 2")
+        EVENTS.formatted("gaps|\t\\ü", "n IN (1, 77)", 1, "1, 1500, 2")
             + EVENTS.formatted("deleted", "true", 1, "8, 9")
             + EVENTS.formatted("large", "false", "60000 * n::int", "1, 3, 2")
             + """
