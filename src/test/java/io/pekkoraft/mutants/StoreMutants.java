@@ -134,7 +134,7 @@ final class StoreMutants {
             edit(
                 "internal/eventstore/writer/WriterSession.java",
                 "fenced.requireAbsent(job.sender);",
-                "if (job.request instanceof Insertion) fenced.requireAbsent(job.sender);")),
+                "if (job.request.addsData()) fenced.requireAbsent(job.sender);")),
         mutant(
             "a new writer forgets the evicted nodes",
             EVICTION,
