@@ -48,6 +48,8 @@
     <netty-4.2.version>4.2.21.Final</netty-4.2.version>
     <bouncycastle.version>1.87</bouncycastle.version>
     <pekko-http.version>1.3.0</pekko-http.version>
+    <cassandra-driver.version>4.19.4</cassandra-driver.version>
+    <pekko-persistence-cassandra.version>1.1.0</pekko-persistence-cassandra.version>
     <pekko-persistence-jdbc.version>1.1.1</pekko-persistence-jdbc.version>
     <pekko-projection.version>1.0.0</pekko-projection.version>
     <postgresql.version>42.7.13</postgresql.version>
@@ -273,6 +275,29 @@
       <optional>true</optional>
     </dependency>
     <dependency>
+      <!-- For `migrate from-cassandra`. -->
+      <groupId>org.apache.cassandra</groupId>
+      <artifactId>java-driver-core</artifactId>
+      <version>${cassandra-driver.version}</version>
+      <optional>true</optional>
+      <exclusions>
+        <!-- Serves only the timestamps of writes, and has copyleft licences. -->
+        <exclusion>
+          <groupId>com.github.jnr</groupId>
+          <artifactId>jnr-posix</artifactId>
+        </exclusion>
+        <!-- These would replace the versions that Pekko brings. -->
+        <exclusion>
+          <groupId>com.typesafe</groupId>
+          <artifactId>config</artifactId>
+        </exclusion>
+        <exclusion>
+          <groupId>org.reactivestreams</groupId>
+          <artifactId>reactive-streams</artifactId>
+        </exclusion>
+      </exclusions>
+    </dependency>
+    <dependency>
       <groupId>ch.qos.logback</groupId>
       <artifactId>logback-classic</artifactId>
       <version>${logback.version}</version>
@@ -291,6 +316,25 @@
       <groupId>org.mariadb.jdbc</groupId>
       <artifactId>mariadb-java-client</artifactId>
       <version>${mariadb.version}</version>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>org.apache.pekko</groupId>
+      <artifactId>pekko-persistence-cassandra_${scala.binary.version}</artifactId>
+      <version>${pekko-persistence-cassandra.version}</version>
+      <scope>test</scope>
+      <exclusions>
+        <!-- It stays where the bill of materials has it: below Cluster Sharding. -->
+        <exclusion>
+          <groupId>org.apache.pekko</groupId>
+          <artifactId>pekko-cluster-tools_${scala.binary.version}</artifactId>
+        </exclusion>
+      </exclusions>
+    </dependency>
+    <dependency>
+      <groupId>org.apache.pekko</groupId>
+      <artifactId>pekko-projection-cassandra_${scala.binary.version}</artifactId>
+      <version>${pekko-projection.version}</version>
       <scope>test</scope>
     </dependency>
     <dependency>
@@ -744,7 +788,7 @@
             </configuration>
           </execution>
           <execution>
-            <!-- For JdbcSourcesTest, which lets Akka write tables, and passes a driver to migrate. -->
+            <!-- For JdbcSourcesTest and CassandraMigrationTest, which let Akka write tables. The first also passes a driver to migrate. -->
             <id>jdbc-sources</id>
             <phase>process-test-resources</phase>
             <goals><goal>copy</goal></goals>
@@ -759,6 +803,8 @@
                 <artifactItem><groupId>com.typesafe.akka</groupId><artifactId>akka-persistence_2.13</artifactId><version>2.6.21</version></artifactItem>
                 <artifactItem><groupId>com.typesafe.akka</groupId><artifactId>akka-persistence-query_2.13</artifactId><version>2.6.21</version></artifactItem>
                 <artifactItem><groupId>com.lightbend.akka</groupId><artifactId>akka-persistence-jdbc_2.13</artifactId><version>5.1.0</version></artifactItem>
+                <artifactItem><groupId>com.typesafe.akka</groupId><artifactId>akka-persistence-cassandra_2.13</artifactId><version>1.0.6</version></artifactItem>
+                <artifactItem><groupId>com.lightbend.akka</groupId><artifactId>akka-stream-alpakka-cassandra_2.13</artifactId><version>2.0.2</version></artifactItem>
                 <artifactItem><groupId>com.typesafe.slick</groupId><artifactId>slick_2.13</artifactId><version>3.3.3</version></artifactItem>
                 <artifactItem><groupId>com.typesafe.slick</groupId><artifactId>slick-hikaricp_2.13</artifactId><version>3.3.3</version></artifactItem>
                 <artifactItem><groupId>com.typesafe</groupId><artifactId>ssl-config-core_2.13</artifactId><version>0.4.3</version></artifactItem>

@@ -43,6 +43,7 @@ nav:
       - docs/guide/downing.md
       - Migration: docs/guide/migration.md
       - docs/guide/from-mysql.md
+      - From Cassandra: docs/guide/from-cassandra.md
       - docs/guide/from-akka.md
       - docs/guide/way-back.md
       - Export: docs/guide/export.md
@@ -103,6 +104,7 @@ nav:
           - Downing: docs/internals/decisions/downing.md
           - Erasure: docs/internals/decisions/erasure.md
           - Deleting data: docs/internals/decisions/deletion.md
+          - The copy from Cassandra: docs/internals/decisions/cassandra.md
           - Elections: docs/internals/decisions/elections.md
           - Replication: docs/internals/decisions/replication.md
           - Reads: docs/internals/decisions/reads.md

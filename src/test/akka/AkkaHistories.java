@@ -6,10 +6,10 @@ import akka.persistence.RecoveryCompleted;
 import akka.persistence.SaveSnapshotSuccess;
 import akka.persistence.SnapshotOffer;
 import akka.persistence.fsm.PersistentFSM;
-import akka.persistence.jdbc.query.javadsl.JdbcReadJournal;
 import akka.persistence.journal.Tagged;
 import akka.persistence.query.Offset;
 import akka.persistence.query.PersistenceQuery;
+import akka.persistence.query.javadsl.CurrentEventsByTagQuery;
 import akka.stream.javadsl.Sink;
 import com.typesafe.config.ConfigFactory;
 import java.nio.file.Files;
@@ -24,8 +24,8 @@ import java.util.function.Consumer;
 import scala.Option;
 
 /**
- * Lets Akka 2.6 write random histories with akka-persistence-jdbc, and reports what Akka reads
- * back. JdbcSourcesTest runs this file in a JVM of its own, because that plugin clashes with
+ * Lets Akka 2.6 write random histories with its JDBC or Cassandra plugin, and reports what Akka
+ * reads back. The tests run this file in a JVM of its own, because those plugins clash with
  * Pekko's.
  *
  * <p>Each argument is a directory with the file {@code settings}. It gets the file {@code report}.
@@ -77,7 +77,9 @@ public class AkkaHistories {
     }
     var journal =
         PersistenceQuery.get(system)
-            .getReadJournalFor(JdbcReadJournal.class, JdbcReadJournal.Identifier());
+            .getReadJournalFor(
+                CurrentEventsByTagQuery.class,
+                System.getProperty("read-journal", "jdbc-read-journal"));
     for (var tag : List.of("red", "blue")) {
       var events =
           journal

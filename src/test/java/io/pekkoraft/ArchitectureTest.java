@@ -105,6 +105,8 @@ class ArchitectureTest {
           List.of("..plugin.projection", "io.pekkoraft.projection.*"),
           "org.pcollections..",
           List.of(),
+          "com.datastax..",
+          List.of(),
           "java.sql..",
           List.of());
 

@@ -28,6 +28,11 @@ public final class Programs {
             () -> missing(name + " is missing: install " + condaPackage + " from conda-forge"));
   }
 
+  /** Like {@link #require}, for a file that a command installs. */
+  public static Path requireFile(Path file, String command) {
+    return Files.exists(file) ? file : missing(file + " is missing: " + command);
+  }
+
   private static Optional<Path> find(String name) {
     return Stream.of(System.getenv("PATH").split(File.pathSeparator))
         .map(directory -> Path.of(directory, name))

@@ -30,6 +30,11 @@ public record EventRecord(
         sequenceNr, newTimestamp, writer, payload, adapterManifest, metadata, tags);
   }
 
+  public EventRecord withTags(Set<String> newTags) {
+    return new EventRecord(
+        sequenceNr, timestamp, writer, payload, adapterManifest, metadata, newTags);
+  }
+
   public EventRecord withSequenceNr(long number) {
     return new EventRecord(number, timestamp, writer, payload, adapterManifest, metadata, tags);
   }

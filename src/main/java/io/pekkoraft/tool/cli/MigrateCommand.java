@@ -27,7 +27,12 @@ import picocli.CommandLine.Option;
       "The command runs in place of one of the application's nodes. If it is interrupted, run it"
           + " again."
     },
-    subcommands = {FromJdbcCommand.class, ToJdbcCommand.class, MigrateCommand.Serve.class})
+    subcommands = {
+      FromJdbcCommand.class,
+      FromCassandraCommand.class,
+      ToJdbcCommand.class,
+      MigrateCommand.Serve.class
+    })
 final class MigrateCommand {
   private static final String DATA_DIRECTORY = "pekko-raft.data-dir";
   private static final String NO_CLUSTER =

@@ -252,8 +252,11 @@ final class RandomHistories {
 
     /** The events, and then the highest sequence number. */
     List<Object> replay(String id, long from) {
-      toJournal(
-          new JournalProtocol.ReplayMessages(from, Long.MAX_VALUE, Long.MAX_VALUE, id, self()));
+      var request =
+          new JournalProtocol.ReplayMessages(from, Long.MAX_VALUE, Long.MAX_VALUE, id, self());
+      // The Cassandra journal watches the sender, and fails if one actor recovers two ids.
+      var sender = Adapter.toClassic(TestProbe.create(system).getRef());
+      Persistence.get(system).journalFor("", ConfigFactory.empty()).tell(request, sender);
       var seen = new ArrayList<>();
       var reply = expect(Object.class);
       while (reply instanceof JournalProtocol.ReplayedMessage message) {
