@@ -95,7 +95,7 @@ final class JournalMutants {
             Story.REQUESTS,
             edit(
                 "internal/eventstore/schema/Deletion.java",
-                "head.requireHighest(id, expectedSequenceNr);",
+                "head.requireHighest(id, request.expectedSequenceNr());",
                 "")),
         mutant(
             "a deletion leaves no mark for the next writer",
