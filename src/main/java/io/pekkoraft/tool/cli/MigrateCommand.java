@@ -28,7 +28,7 @@ import picocli.CommandLine.Option;
           + " again."
     },
     subcommands = {
-      FromJdbcCommand.class,
+      FromJdbcCommand.class, FromExportCommand.class,
       FromCassandraCommand.class,
       ToJdbcCommand.class,
       MigrateCommand.Serve.class

@@ -25,7 +25,8 @@ record Fingerprint(Rows events, Rows snapshots, Rows state) {
     static final Rows NONE = new Rows(-1, 0, 0, 0);
 
     static Rows of(Item item, long hash) {
-      return new Rows(item.number(), item instanceof Item.Deletion ? 0 : 1, hash, item.bytes());
+      var count = item instanceof Item.Deletion || item instanceof Item.Head ? 0 : 1;
+      return new Rows(item.number(), count, hash, item.bytes());
     }
 
     private static Rows read(RecordInput in) {

@@ -90,7 +90,7 @@ public final class Import implements AutoCloseable {
     comparison.join().end();
     forEachChanged("checking", this::check);
     scan.findings().requireNoObstacles();
-    Passes.require(totals.ids() + changedIds > 0, Passes.EMPTY);
+    Passes.require(totals.ids() + changedIds > 0 || source.mayLackEntities(), Passes.EMPTY);
   }
 
   /** Returns the ids of the target whose rows are known. The others are outdated. */
@@ -189,6 +189,7 @@ public final class Import implements AutoCloseable {
           // All removals come first, because another id may have got the offset of a removed event.
           remove("removing changed ids", outdatedIds, target::purge);
           remove("removing old snapshots", outdatedSnapshots, target::deleteSnapshots);
+          source.prepare(target);
           forEachChanged("copying", this::copy);
           return totals;
         });

@@ -28,7 +28,7 @@ public sealed interface Item {
   }
 
   default Part part() {
-    if (this instanceof Event || this instanceof Deletion) {
+    if (this instanceof Event || this instanceof Deletion || this instanceof Head) {
       return Part.EVENTS;
     }
     return this instanceof Snapshot ? Part.SNAPSHOTS : Part.STATE;
@@ -40,6 +40,10 @@ public sealed interface Item {
       return event.value.sequenceNr();
     } else if (this instanceof Snapshot snapshot) {
       return snapshot.value.sequenceNr();
+    } else if (this instanceof Head head) {
+      return head.deletedTo;
+    } else if (this instanceof DeletedState deleted) {
+      return deleted.revision;
     }
     return this instanceof Deletion deletion ? deletion.sequenceNr : ((State) this).revision;
   }
@@ -55,6 +59,10 @@ public sealed interface Item {
     } else if (this instanceof State state) {
       out.number('r').number(number()).number(state.timestamp);
       return out.payload(state.payload).text(state.tag);
+    } else if (this instanceof Head head) {
+      return out.number('h').number(number()).number(head.erasedAt).flag(head.exists);
+    } else if (this instanceof DeletedState deleted) {
+      return out.number('t').number(number()).number(deleted.timestamp).text(deleted.tag);
     }
     return out.number('d').number(number());
   }
@@ -67,6 +75,8 @@ public sealed interface Item {
               new SnapshotRecord(
                   in.number(), in.number(), in.payload(), in.optional(RecordInput::payload)));
       case 'r' -> new State(in.number(), in.number(), in.payload(), in.text());
+      case 'h' -> new Head(in.number(), in.number(), in.flag());
+      case 't' -> new DeletedState(in.number(), in.number(), in.text());
       default -> new Deletion(in.number());
     };
   }
@@ -88,6 +98,21 @@ public sealed interface Item {
     @Override
     public String name() {
       return "the deletion of the events up to " + sequenceNr;
+    }
+  }
+
+  /**
+   * The numbers of an exported id, which precede its events. The offset of its row may be 0.
+   *
+   * @see io.pekkoraft.internal.eventstore.ImportRequests.ImportHead
+   */
+  record Head(long deletedTo, long erasedAt, boolean exists) implements Item {
+    /** Of an id that has never had a deletion. */
+    static final Head PLAIN = new Head(0, 0, true);
+
+    @Override
+    public String name() {
+      return "its sequence numbers";
     }
   }
 
@@ -130,8 +155,8 @@ public sealed interface Item {
     }
   }
 
-  /** It is never copied, because pekko-persistence-jdbc keeps no row for a deleted state. */
-  record DeletedState() implements Item {
+  /** Only an export has it: pekko-persistence-jdbc keeps no row for a deleted state. */
+  record DeletedState(long revision, long timestamp, String tag) implements Item {
     @Override
     public String name() {
       return "a deleted durable state";

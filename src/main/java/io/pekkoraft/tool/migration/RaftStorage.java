@@ -7,6 +7,7 @@ import io.pekkoraft.internal.common.util.Namespace;
 import io.pekkoraft.internal.common.util.Stages;
 import io.pekkoraft.internal.eventstore.EventPage;
 import io.pekkoraft.internal.eventstore.EventRecord;
+import io.pekkoraft.internal.eventstore.EventRequest;
 import io.pekkoraft.internal.eventstore.EventRequest.Append;
 import io.pekkoraft.internal.eventstore.EventRequest.DeleteEvents;
 import io.pekkoraft.internal.eventstore.EventRequest.DeleteSnapshots;
@@ -23,6 +24,7 @@ import io.pekkoraft.internal.eventstore.Feed;
 import io.pekkoraft.internal.eventstore.FeedPage;
 import io.pekkoraft.internal.eventstore.GroupProgress;
 import io.pekkoraft.internal.eventstore.IdSummary;
+import io.pekkoraft.internal.eventstore.ImportRequests.ImportHead;
 import io.pekkoraft.internal.eventstore.Payload;
 import io.pekkoraft.internal.eventstore.ProjectionRequests.ListProjections;
 import io.pekkoraft.internal.eventstore.ProjectionState;
@@ -34,6 +36,7 @@ import io.pekkoraft.internal.eventstore.client.IdListing;
 import io.pekkoraft.internal.eventstore.reader.FeedQuery;
 import io.pekkoraft.internal.node.Node;
 import io.pekkoraft.internal.plugin.PluginStore;
+import io.pekkoraft.internal.plugin.view.StoredProjection;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -47,6 +50,7 @@ import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
+import java.util.function.IntFunction;
 import java.util.function.UnaryOperator;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -136,20 +140,27 @@ public final class RaftStorage {
 
   /** Any write to any namespace changes the result, and no other cluster has the same. */
   List<Long> lastOffsets() {
-    return client
-        .inOneLayout(
-            layout ->
-                Stages.all(
-                    layout.numbers().stream()
-                        .map(
-                            group ->
-                                client.ask(layout, Watch.end(layout.firstSliceOf(group)), timeout))
-                        .map(
-                            reply ->
-                                reply.thenApply(GroupProgress::lastOffset).toCompletableFuture())
-                        .toList()))
-        .toCompletableFuture()
-        .join();
+    return askAllGroups(Watch::end).map(GroupProgress::lastOffset).toList();
+  }
+
+  /** Of all namespaces. */
+  List<ProjectionState> projections() {
+    return askAllGroups(slice -> new ListProjections(slice, false)).flatMap(List::stream).toList();
+  }
+
+  StoredProjection projection(String name) {
+    return new StoredProjection(name, client, timeout);
+  }
+
+  private <R> Stream<R> askAllGroups(IntFunction<EventRequest<R>> ofSlice) {
+    var replies =
+        client.inOneLayout(
+            layout -> {
+              var requests =
+                  layout.numbers().stream().map(layout::firstSliceOf).map(ofSlice::apply);
+              return Stages.all(requests.map(it -> client.ask(layout, it, timeout)).toList());
+            });
+    return replies.toCompletableFuture().join().stream();
   }
 
   /** The names of the further namespaces that have data. */
@@ -175,7 +186,22 @@ public final class RaftStorage {
   }
 
   boolean isEmpty() {
-    return ownHeads().findAny().isEmpty();
+    return ownHeads().findAny().isEmpty() && projections().stream().noneMatch(this::isOwn);
+  }
+
+  /** An offset that a projection has stored would make it skip the imported events. */
+  private boolean isOwn(ProjectionState projection) {
+    var sources = projection.instances().stream().flatMap(it -> it.sources().stream());
+    return namespace == ALL
+        || !projection.offsets().isEmpty()
+            && sources.anyMatch(feed -> namespace.contains(feed.name()));
+  }
+
+  /** Keeps an application from starting on an empty target if the source is refused. */
+  public void markIfEmpty() {
+    if (mark().isEmpty() && isEmpty()) {
+      setMark("unchecked");
+    }
   }
 
   private Stream<IdSummary> ownHeads() {
@@ -255,12 +281,22 @@ public final class RaftStorage {
     return ask(new LoadSnapshot(id, SnapshotCriteria.upTo(sequenceNr))).stream().toList();
   }
 
+  private static StateRecord stateOf(Item item) {
+    var writeId = StateRecord.MIGRATION_WRITE_ID;
+    if (item instanceof Item.DeletedState it) {
+      return new StateRecord(it.revision(), it.timestamp(), writeId, Optional.empty(), it.tag());
+    }
+    var state = (Item.State) item;
+    return new StateRecord(
+        state.revision(), state.timestamp(), writeId, Optional.of(state.payload()), state.tag());
+  }
+
   private static Item itemOf(StateRecord state) {
     return state
         .payload()
         .<Item>map(
             payload -> new Item.State(state.revision(), state.timestamp(), payload, state.tag()))
-        .orElseGet(Item.DeletedState::new);
+        .orElseGet(() -> new Item.DeletedState(state.revision(), state.timestamp(), state.tag()));
   }
 
   CompletionStage<Done> purge(String localId) {
@@ -325,20 +361,18 @@ public final class RaftStorage {
           .thenCompose(done -> send(new DeleteEvents(id, deletion.sequenceNr())))
           .thenCompose(done -> send(new Replay(id, 1, Long.MAX_VALUE, 0)))
           .thenApply(page -> Optional.of(new Item.Deletion(page.deletedTo())));
+    } else if (row.item() instanceof Item.Head head) {
+      return send(new ImportHead(
+              id, head.deletedTo(), head.erasedAt(), row.offset(), head.exists()))
+          .thenCompose(done -> send(new Replay(id, 1, Long.MAX_VALUE, 0)))
+          .thenApply(
+              page -> Optional.of(new Item.Head(page.deletedTo(), page.erasedAt(), head.exists())));
     } else if (row.item() instanceof Item.Snapshot snapshot) {
       return send(new SaveSnapshot(id, snapshot.value()))
           .thenCompose(done -> send(new LoadSnapshot(id, SnapshotCriteria.ALL)))
           .thenApply(read -> read.map(Item.Snapshot::new));
     }
-    var state = (Item.State) row.item();
-    var record =
-        new StateRecord(
-            state.revision(),
-            state.timestamp(),
-            StateRecord.MIGRATION_WRITE_ID,
-            Optional.of(state.payload()),
-            state.tag());
-    return send(new SaveState(id, record, row.offset()))
+    return send(new SaveState(id, stateOf(row.item()), row.offset()))
         .thenCompose(done -> send(new LoadState(id)))
         .thenApply(read -> read.map(RaftStorage::itemOf));
   }
@@ -352,11 +386,11 @@ public final class RaftStorage {
     return CompletableFuture.completedFuture(Done.done());
   }
 
-  private <R> CompletionStage<R> send(IdRequest<R> request) {
+  <R> CompletionStage<R> send(IdRequest<R> request) {
     return client.ask(request, timeout);
   }
 
-  private <R> R ask(IdRequest<R> request) {
+  <R> R ask(IdRequest<R> request) {
     return send(request).toCompletableFuture().join();
   }
 }

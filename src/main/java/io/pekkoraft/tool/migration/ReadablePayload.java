@@ -19,8 +19,8 @@ public final class ReadablePayload {
   /** The ids of Pekko's serializers. */
   private static final int STRING = 20;
 
-  private static final int JACKSON_JSON = 31;
-  private static final int JACKSON_CBOR = 33;
+  static final int JACKSON_JSON = 31;
+  static final int JACKSON_CBOR = 33;
   private static final int QUERY_OFFSET = 39;
 
   /** An application may give Jackson further ids. Their payloads begin like any object of it. */
@@ -40,9 +40,17 @@ public final class ReadablePayload {
 
   private ReadablePayload() {}
 
+  static boolean isText(int serializerId, String manifest) {
+    return serializerId == STRING || isSequence(serializerId, manifest);
+  }
+
+  static boolean isSequence(int serializerId, String manifest) {
+    return serializerId == QUERY_OFFSET && manifest.equals("SEQ");
+  }
+
   /** JSON on one line, with all digits of its numbers; empty for bytes of any other kind. */
   public static Optional<String> of(int serializerId, String manifest, byte[] bytes) {
-    if (serializerId == STRING || serializerId == QUERY_OFFSET && manifest.equals("SEQ")) {
+    if (isText(serializerId, manifest)) {
       return Optional.of(TextNode.valueOf(new String(bytes, UTF_8)).toString());
     }
     try {

@@ -19,6 +19,14 @@ public interface Source extends AutoCloseable {
     return false;
   }
 
+  /** Whether a source without entities is no sign of a mistake. It is asked after the scan. */
+  default boolean mayLackEntities() {
+    return false;
+  }
+
+  /** Writes what must precede the entities, in each run. The target is marked as unfinished. */
+  default void prepare(RaftStorage target) {}
+
   /**
    * Writes what belongs to no entity, at the end of the final copy. The target is still marked as
    * unfinished, so the next run calls this again after an interruption.

@@ -63,7 +63,9 @@ final class Spool implements SourceIndex {
         rows.delete(stored.key);
         continue;
       }
-      check(row, previousOffset, successor);
+      if (!(row.item() instanceof Item.Head)) {
+        check(row, previousOffset, successor);
+      }
       sum = sum.plus(stored.fingerprint);
       previousOffset = row.item() instanceof Item.Event ? row.offset() : previousOffset;
       if (successor.isEmpty()) {

@@ -4,6 +4,7 @@ import static com.fasterxml.jackson.annotation.JsonFormat.Shape.STRING;
 
 import com.fasterxml.jackson.annotation.JsonFormat;
 import com.fasterxml.jackson.annotation.JsonInclude;
+import com.fasterxml.jackson.annotation.JsonProperty;
 import com.fasterxml.jackson.annotation.JsonSubTypes;
 import com.fasterxml.jackson.annotation.JsonSubTypes.Type;
 import com.fasterxml.jackson.annotation.JsonTypeInfo;
@@ -136,7 +137,10 @@ public sealed interface Line {
    * @param json the command line adds it, which spares the node the work and the memory
    */
   record Value(
-      int serializerId, String manifest, Optional<JsonNode> json, Optional<byte[]> base64) {
+      @JsonProperty(required = true) int serializerId,
+      String manifest,
+      Optional<JsonNode> json,
+      Optional<byte[]> base64) {
     static Value of(Payload payload) {
       var bytes = Optional.of(payload.bytes().toArray());
       return new Value(payload.serializerId(), payload.manifest(), Optional.empty(), bytes);

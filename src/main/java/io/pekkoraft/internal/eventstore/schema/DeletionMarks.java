@@ -1,5 +1,7 @@
 package io.pekkoraft.internal.eventstore.schema;
 
+import static io.pekkoraft.internal.eventstore.schema.Topic.ANY_TAG;
+
 import io.pekkoraft.internal.common.util.FormatVersions;
 import io.pekkoraft.internal.common.util.Slices;
 import io.pekkoraft.internal.eventstore.EventRecord;
@@ -19,8 +21,6 @@ import java.util.stream.IntStream;
  * A mark has only a slice and the hash of a {@link Topic}, since a tag may name a person.
  */
 final class DeletionMarks {
-  /** Stands for all tags, so that the marks of one batch stay few. */
-  private static final int ANY_TAG = 0;
 
   private static final int MAX_TAGS = 256;
 

@@ -11,6 +11,9 @@ import java.util.function.Consumer;
 
 /** Connects a write with the feeds to which it may add entries. */
 public record Topic(Kind kind, String name) {
+  /** The hash of a deletion mark that stands for all tags, where they are many or unknown. */
+  public static final int ANY_TAG = 0;
+
   /** The deletion of a state does not name its tag, so all tags of states share a topic. */
   private static final Topic TAGGED_STATES = new Topic(Kind.STATES_BY_TAG, "");
 

@@ -1,0 +1,106 @@
+package io.pekkoraft.tool.migration;
+
+import io.pekkoraft.internal.common.util.Bytes;
+import io.pekkoraft.internal.common.util.Namespace;
+import io.pekkoraft.internal.common.util.Slices;
+import io.pekkoraft.internal.eventstore.Offsets;
+import io.pekkoraft.internal.eventstore.Payload;
+import io.pekkoraft.internal.eventstore.RecordInput;
+import io.pekkoraft.internal.eventstore.RecordOutput;
+import java.nio.charset.StandardCharsets;
+import java.util.function.Consumer;
+
+/**
+ * Gives the rows of an export their offsets. An offset names the slice of its id, so a renamed id
+ * gets that of its new slice in the same microsecond. Another group may have assigned this one too.
+ * So such rows wait until all offsets are known, and then take the next free microsecond.
+ */
+final class ExportedOffsets {
+  private final long exportedTo;
+  private final Consumer<Row> out;
+  private final Scratch.Table taken;
+  private final Scratch.Table waiting;
+  private final Scratch.Table moved;
+  private long last;
+  private long lastMoved;
+
+  ExportedOffsets(long exportedTo, Scan scan, Consumer<Row> out) {
+    Passes.require(
+        0 <= exportedTo && exportedTo < Offsets.at(Long.MAX_VALUE), "No store has such an offset.");
+    this.exportedTo = exportedTo;
+    this.last = exportedTo;
+    this.out = out;
+    this.taken = scan.table("taken-offsets");
+    this.waiting = scan.table("renamed-rows");
+    this.moved = scan.table("moved-offsets");
+  }
+
+  /** An event or a state without an offset follows all that was exported, and earlier lines. */
+  void add(Row row, String exportedId) {
+    var slice = Slices.sliceOf(row.id());
+    var offset = row.offset();
+    if (offset != 0) {
+      Passes.require(
+          Offsets.isImportable(offset, exportedId)
+              && (Offsets.isImported(offset) || offset <= exportedTo),
+          "The offset must be the exported one, or between 1 and 2^53, or absent.");
+    } else if (row.item() instanceof Item.Head || row.item() instanceof Item.Snapshot) {
+      out.accept(row);
+      return;
+    } else {
+      last = Offsets.next(last, slice);
+      offset = last;
+    }
+    Passes.require(take(row, offset), "Another line has the same offset. Give each its own.");
+    if (offset == Offsets.inSlice(offset, slice)) {
+      out.accept(new Row(row.id(), row.item(), offset));
+    } else {
+      var key = Scratch.key("", offset);
+      Passes.require(waiting.get(key).isEmpty(), "Another renamed line has the same offset.");
+      waiting.put(key, row.item().write(new RecordOutput().text(row.id())).toArray());
+    }
+  }
+
+  private boolean take(Row row, long offset) {
+    var key = Scratch.key(Namespace.of(row.id()).name(), row.item().part().ordinal(), offset);
+    var isFree = taken.get(key).isEmpty();
+    taken.put(key, new byte[0]);
+    return isFree;
+  }
+
+  /** Passes the waiting rows on, in their old order, and returns the highest offset. */
+  long finish() {
+    waiting.entries().forEach(this::move);
+    return Math.max(last, lastMoved);
+  }
+
+  private void move(Scratch.Entry entry) {
+    var in = new RecordInput(entry.value());
+    var row = new Row(in.text(), Item.read(in), Scratch.numberOf(entry.key(), 0));
+    var slice = Slices.sliceOf(row.id());
+    var offset = Offsets.inSlice(Math.max(row.offset(), lastMoved), slice);
+    while (offset <= lastMoved || !take(row, offset)) {
+      offset = Offsets.next(offset, slice);
+    }
+    lastMoved = offset;
+    moved.put(entry.key(), new RecordOutput().number(offset - row.offset()).toArray());
+    out.accept(new Row(row.id(), row.item(), offset));
+  }
+
+  /** Lets the stored offset of a projection follow its event, which it would else get again. */
+  Payload follow(Payload stored) {
+    if (!ReadablePayload.isSequence(stored.serializerId(), stored.manifest())) {
+      return stored;
+    }
+    var offset = Long.parseLong(new String(stored.bytes().toArray(), StandardCharsets.UTF_8));
+    offset +=
+        moved
+            .get(Scratch.key("", Offsets.ofWhole(offset)))
+            .map(distance -> new RecordInput(distance).number())
+            .orElse(0L);
+    return new Payload(
+        stored.serializerId(),
+        stored.manifest(),
+        Bytes.wrap(RecordOutput.utf8(Long.toString(offset))));
+  }
+}

@@ -1,0 +1,77 @@
+package io.pekkoraft.tool.migration;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import com.fasterxml.jackson.dataformat.cbor.CBORFactory;
+import io.pekkoraft.internal.admin.export.Line;
+import io.pekkoraft.internal.common.util.Bytes;
+import io.pekkoraft.internal.eventstore.Payload;
+import io.pekkoraft.internal.eventstore.RecordOutput;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.math.BigDecimal;
+import java.math.MathContext;
+import java.math.RoundingMode;
+
+/** Finds the bytes of a payload in an export, which may have them, their JSON, or both. */
+final class ExportedPayloads {
+  private static final ObjectMapper CBOR = new ObjectMapper(new CBORFactory());
+  private static final int DIGITS_OF_DOUBLE = 17;
+
+  private ExportedPayloads() {}
+
+  static Payload of(Line.Value value) {
+    var json = value.json().filter(it -> !it.isNull());
+    Passes.require(json.isPresent() || !isEdited(value), "A payload needs `base64` or `json`.");
+    try {
+      var bytes = isEdited(value) ? encode(value, json.get()) : value.base64().orElseThrow();
+      Passes.require(
+          isEdited(value) || json.isEmpty() || isShownBy(value, bytes, json.get()),
+          "The `json` of a payload differs from its `base64`. Delete the one that is not to be"
+              + " stored.");
+      return new Payload(value.serializerId(), value.manifest(), Bytes.wrap(bytes));
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+
+  /** An export has the bytes of each payload. */
+  static boolean isEdited(Line.Value value) {
+    return value.base64().isEmpty();
+  }
+
+  private static byte[] encode(Line.Value value, JsonNode json) throws IOException {
+    if (json.isTextual() && ReadablePayload.isText(value.serializerId(), value.manifest())) {
+      return RecordOutput.utf8(json.textValue());
+    }
+    return switch (value.serializerId()) {
+      case ReadablePayload.JACKSON_JSON -> ExportFile.JSON.writeValueAsBytes(json);
+      case ReadablePayload.JACKSON_CBOR -> CBOR.writeValueAsBytes(json);
+      default ->
+          throw new IllegalStateException(
+              "This payload of serializer " + value.serializerId() + " needs `base64`.");
+    };
+  }
+
+  private static boolean isShownBy(Line.Value value, byte[] bytes, JsonNode json)
+      throws IOException {
+    var shown = ReadablePayload.of(value.serializerId(), value.manifest(), bytes);
+    return shown.isPresent()
+        && ExportFile.JSON
+            .readTree(shown.get())
+            .equals((stored, given) -> isSame(stored, given) ? 0 : 1, json);
+  }
+
+  /** jq 1.6 rounds each number that passes it to a double, which is no edit. */
+  private static boolean isSame(JsonNode stored, JsonNode given) {
+    if (!stored.isNumber() || !given.isNumber() || !Double.isFinite(stored.doubleValue())) {
+      return stored.equals(given);
+    }
+    var number = given.decimalValue().stripTrailingZeros();
+    var digits =
+        new MathContext(Math.min(number.precision(), DIGITS_OF_DOUBLE), RoundingMode.HALF_EVEN);
+    return number.compareTo(stored.decimalValue()) == 0
+        || given.doubleValue() == stored.doubleValue()
+            && number.compareTo(new BigDecimal(stored.doubleValue(), digits)) == 0;
+  }
+}

@@ -1,0 +1,148 @@
+package io.pekkoraft.tool.migration;
+
+import io.pekkoraft.internal.admin.export.Line;
+import io.pekkoraft.internal.common.util.Bytes;
+import io.pekkoraft.internal.common.util.Stages;
+import io.pekkoraft.internal.eventstore.ImportRequests.ImportProjection;
+import io.pekkoraft.internal.eventstore.ProjectionRequests.Commit;
+import io.pekkoraft.internal.eventstore.ProjectionRequests.Outcome;
+import io.pekkoraft.internal.eventstore.ProjectionRequests.RowChange;
+import io.pekkoraft.internal.eventstore.ProjectionRequests.Transaction;
+import io.pekkoraft.internal.eventstore.ProjectionState;
+import io.pekkoraft.internal.eventstore.ProjectionState.Header;
+import io.pekkoraft.internal.eventstore.ProjectionState.Instance;
+import io.pekkoraft.internal.eventstore.ProjectionState.Origin;
+import io.pekkoraft.internal.eventstore.ProjectionState.Pause;
+import io.pekkoraft.internal.eventstore.ProjectionState.StoredOffset;
+import io.pekkoraft.internal.eventstore.RecordInput;
+import io.pekkoraft.internal.eventstore.RecordOutput;
+import io.pekkoraft.internal.eventstore.ViewState;
+import io.pekkoraft.internal.eventstore.ViewState.Indexes;
+import io.pekkoraft.internal.eventstore.ViewState.Reservation;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+
+/** One projection of an export. Its rows wait on disk until the entities are copied. */
+final class ExportedProjection {
+  private static final int COMMIT_BYTES = 256 << 10;
+
+  private final Line.Projection line;
+  private final long number;
+  private final Map<Map.Entry<String, Boolean>, StoredOffset> offsets = new HashMap<>();
+  private final Scratch.Table rows;
+  private long rowCount;
+  private boolean hasEditedRows;
+
+  /**
+   * @param number of the line
+   */
+  ExportedProjection(Line.Projection line, long number, Scan scan) {
+    Passes.require(!line.projection().isEmpty(), "The line needs a `projection`.");
+    this.line = line;
+    this.number = number;
+    this.rows = scan.table("rows-" + number);
+  }
+
+  void add(Line.Offset offset) {
+    var stored =
+        StoredOffset.initial(offset.key(), offset.partition())
+            .next(0, offset.payload().map(ExportedPayloads::of));
+    var earlier = offsets.put(Map.entry(offset.key(), offset.partition()), stored);
+    Passes.require(earlier == null, "An earlier offset of the projection has the same key.");
+  }
+
+  void add(Line.Row row) {
+    var key = Scratch.key(row.key());
+    Passes.require(rows.get(key).isEmpty(), "An earlier row of the view has the same key.");
+    var value = new RecordOutput().payload(ExportedPayloads.of(row.payload()));
+    rows.put(key, value.list(row.indexKeys(), (out, it) -> out.bytes(Bytes.wrap(it))).toArray());
+    rowCount++;
+    hasEditedRows |= ExportedPayloads.isEdited(row.payload());
+  }
+
+  void finish(ExportedOffsets moves) {
+    long expected = line.view().map(Line.View::rows).orElse(0L);
+    ExportFile.atLine(
+        number,
+        () -> {
+          Passes.require(
+              rowCount == expected,
+              "The view has " + expected + " rows, but the file has " + rowCount + ".");
+          offsets.replaceAll((key, offset) -> offset.next(0, offset.value().map(moves::follow)));
+        });
+  }
+
+  boolean isOutdatedBy(ExportedFeeds feeds) {
+    return line.start() == Origin.OUTDATED
+        || !offsets.isEmpty()
+            && line.instances().stream()
+                .flatMap(it -> it.sources().stream())
+                .anyMatch(feeds::isEdited);
+  }
+
+  /** The target must not have the projection. */
+  void write(RaftStorage target, boolean isOutdated) {
+    var stored = target.projection(line.projection());
+    var generation = Stages.await(stored.state(Optional.empty())).header().generation();
+    var start = line.start() == Origin.OUTDATED ? Origin.CREATED : line.start();
+    // The later pause counts, and an export has the one that counts for each instance.
+    var header =
+        new Header(generation, isOutdated ? Origin.OUTDATED : start, new Pause(line.paused(), 1));
+    var instances =
+        line.instances().stream()
+            .map(it -> new Instance(it.key(), new Pause(it.paused(), 2), it.sources()))
+            .toList();
+    var view = line.view().map(it -> ViewState.EMPTY.withIndexes(indexesOf(it)));
+    target.ask(
+        new ImportProjection(
+            new ProjectionState(
+                line.projection(), header, view, instances, List.copyOf(offsets.values()))));
+    for (var rest = rows.entries().map(ExportedProjection::changeOf).iterator(); rest.hasNext(); ) {
+      var changes = new ArrayList<RowChange>();
+      for (var bytes = 0; bytes < COMMIT_BYTES && rest.hasNext(); ) {
+        var change = rest.next();
+        changes.add(change);
+        bytes += change.bytes();
+      }
+      commit(target, generation, changes);
+    }
+  }
+
+  /** Only the application can compute the index keys of an edited row, which a backfill does. */
+  private Indexes indexesOf(Line.View view) {
+    return hasEditedRows
+        ? new Indexes(view.indexes(), List.of(), Optional.of(Bytes.EMPTY), 0)
+        : new Indexes(
+            view.indexes(), view.completeIndexes(), view.backfillFrom().map(Bytes::wrap), 0);
+  }
+
+  private static RowChange changeOf(Scratch.Entry row) {
+    var in = new RecordInput(row.value());
+    return new RowChange(
+        Scratch.textOf(row.key()), Optional.of(in.payload()), in.list(RecordInput::bytes));
+  }
+
+  private void commit(RaftStorage target, long generation, List<RowChange> changes) {
+    var indexes = line.view().orElseThrow().indexes();
+    var transaction =
+        new Transaction(Optional.empty(), indexes, List.of(), changes, new Reservation(0, 0, 0, 0));
+    var outcome =
+        target.ask(new Commit(line.projection(), generation, List.of(), Optional.of(transaction)));
+    if (outcome == Outcome.TOO_LARGE) {
+      Passes.require(
+          changes.size() > 1,
+          "A row of view "
+              + line.projection()
+              + " is too large. Raise pekko-raft.proposals.max-command-size.");
+      commit(target, generation, changes.subList(0, changes.size() / 2));
+      commit(target, generation, changes.subList(changes.size() / 2, changes.size()));
+    } else {
+      Passes.require(
+          outcome == Outcome.COMMITTED,
+          "Another process has changed view " + line.projection() + ".");
+    }
+  }
+}
