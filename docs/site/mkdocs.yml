@@ -47,6 +47,7 @@ nav:
       - docs/guide/from-akka.md
       - docs/guide/way-back.md
       - Export: docs/guide/export.md
+      - Import: docs/guide/import.md
       - docs/guide/scala.md
       - Reference application: samples/README.md
       - docs/guide/demos.md
@@ -97,6 +98,7 @@ nav:
           - Backup: docs/internals/decisions/backup.md
           - Archive: docs/internals/decisions/archive.md
           - Export: docs/internals/decisions/export.md
+          - Import: docs/internals/decisions/import.md
           - Regrouping: docs/internals/decisions/regrouping.md
           - One order: docs/internals/decisions/order.md
           - Views: docs/internals/decisions/views.md

@@ -270,7 +270,8 @@ public sealed interface EventRequest<R> {
 
   /**
    * Deletes an entity and also its tombstone, so that its sequence numbers begin at 1 again. The
-   * result is false if keys are left, and the request has to be repeated.
+   * result is false if keys are left, and the request has to be repeated. It is for a migration
+   * that copies the id again, so it leaves no deletion marks.
    */
   record Purge(String persistenceId) implements IdRequest<Boolean> {}
 

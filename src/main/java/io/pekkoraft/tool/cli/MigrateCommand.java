@@ -28,7 +28,9 @@ import picocli.CommandLine.Option;
           + " again."
     },
     subcommands = {
-      FromJdbcCommand.class, FromExportCommand.class,
+      FromJdbcCommand.class,
+      FromExportCommand.class,
+      FromExportCommand.class,
       FromCassandraCommand.class,
       ToJdbcCommand.class,
       MigrateCommand.Serve.class

@@ -49,8 +49,8 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.Function;
-import java.util.function.Supplier;
 import java.util.function.IntFunction;
+import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -263,14 +263,6 @@ public final class RaftStorage {
     } finally {
       reader.close();
     }
-  }
-
-  List<ProjectionState> projections() {
-    var layout = client.layout();
-    return layout.numbers().stream()
-        .map(group -> new ListProjections(layout.firstSliceOf(group), /* mayBeStale= */ false))
-        .flatMap(list -> client.ask(layout, list, timeout).toCompletableFuture().join().stream())
-        .toList();
   }
 
   private EventPage eventsAfter(String id, long sequenceNr) {

@@ -62,7 +62,7 @@ class ExportFileTest {
 
   private List<Row> read(String text, boolean acceptsEdits) throws IOException {
     Files.writeString(file, text.replace('\'', '"'));
-    var scan = new Scan(new RowRules(new Findings(line -> {}), false, false), scratch, null);
+    var scan = new Scan(new RowRules(new Findings(line -> {}), false, false, false), scratch, null);
     var rows = new ArrayList<Row>();
     new ExportSource(file, acceptsEdits, Set.of()).read(scan, rows::add);
     scan.findings().requireNoObstacles();

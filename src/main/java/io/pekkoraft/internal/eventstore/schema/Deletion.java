@@ -132,7 +132,7 @@ final class Deletion {
     head = garbage.hasMore() ? head.withRevision(0) : Head.NONE;
     return change -> {
       change.delete(keys.state());
-      write(change);
+      writeKeys(change);
       return !garbage.hasMore();
     };
   }
@@ -169,12 +169,18 @@ final class Deletion {
   }
 
   private void write(MutationBuilder change) {
-    garbage.deleteIn(change);
+    writeKeys(change);
     deleted.putIn(change);
+    if (garbage.hasMore()) {
+      change.followWith(MutationBuilder.FollowUp.SWEEP);
+    }
+  }
+
+  private void writeKeys(MutationBuilder change) {
+    garbage.deleteIn(change);
     change.putHead(keys, head);
     if (garbage.hasMore()) {
       change.put(keys.sweepMark(), new byte[0]);
-      change.followWith(MutationBuilder.FollowUp.SWEEP);
     } else if (isMarked) { // Each page of a feed would pass a needless deletion.
       change.delete(keys.sweepMark());
     }

@@ -297,16 +297,16 @@ class RequestRulesTest {
   }
 
   @Test
-  @DisplayName("a purged entity leaves no key of its own")
+  @DisplayName("a purged entity leaves no key, not even a deletion mark")
   void purge() {
     appendThousands();
     store.execute(new SaveSnapshot(ID, snapshot(9999, 100_000)));
     store.execute(new SaveState(ID, state(1, 1, 100_000)));
 
     assertThat(store.execute(new Purge(ID))).isFalse();
-    assertThat(store.execute(new Purge(ID))).isTrue();
+    assertThat(Stream.generate(() -> store.execute(new Purge(ID))).limit(100)).contains(true);
 
-    assertThat(keyKinds(store)).isEqualTo("n" + DELETION_MARKS);
+    assertThat(keyKinds(store)).isEqualTo("n");
   }
 
   @Test

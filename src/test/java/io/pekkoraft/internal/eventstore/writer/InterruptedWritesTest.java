@@ -22,6 +22,7 @@ import io.pekkoraft.internal.node.Node;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.LongStream;
+import java.util.stream.Stream;
 import org.apache.pekko.Done;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
@@ -110,8 +111,8 @@ class InterruptedWritesTest {
 
     assertThat(group.leader.run(write)).isCompletedWithValue(Done.done());
     assertThat(visibleIn(group.data)).isEqualTo(visibleIn(model));
-    group.leader.run(new Purge(ID));
-    assertThat(group.leader.run(new Purge(ID))).isCompletedWithValue(true);
+    var purges = Stream.generate(() -> group.leader.run(new Purge(ID)).getNow(false));
+    assertThat(purges.limit(100).anyMatch(isGone -> isGone)).isTrue();
     assertThat(dataKeys(group)).isEmpty();
     return isInterrupted;
   }

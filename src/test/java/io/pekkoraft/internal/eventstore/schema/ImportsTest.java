@@ -1,0 +1,67 @@
+package io.pekkoraft.internal.eventstore.schema;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.pekkoraft.internal.common.util.GroupLayout;
+import io.pekkoraft.internal.common.util.Slices;
+import io.pekkoraft.internal.eventstore.EventRequest.Append;
+import io.pekkoraft.internal.eventstore.ImportRequests.ImportHead;
+import io.pekkoraft.internal.eventstore.ImportRequests.ImportSlice;
+import io.pekkoraft.internal.eventstore.Offsets;
+import io.pekkoraft.internal.eventstore.SequenceConflict;
+import io.pekkoraft.internal.eventstore.TestEvents;
+import io.pekkoraft.internal.eventstore.replica.Mutations;
+import java.util.List;
+import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Test;
+
+class ImportsTest {
+  private static final String ID = "A|1";
+  private static final int SLICE = Slices.sliceOf(ID);
+  private static final long LAST = Offsets.next(Offsets.at(TestEvents.START_MICROS), SLICE);
+
+  private final InMemoryEventGroup store =
+      new InMemoryEventGroup(TestEvents.MAX_BATCH_BYTES, () -> 42);
+
+  @Test
+  @DisplayName("the imported offsets are no part of the first gap, and later ones still are")
+  void gap() {
+    store.write(OffsetGaps.step(0, 2 * LAST));
+    store.execute(new ImportSlice(SLICE, LAST, List.of(), List.of()));
+
+    assertThat(OffsetGaps.contain(store, LAST)).isFalse();
+    assertThat(OffsetGaps.contain(store, Offsets.next(LAST, SLICE))).isTrue();
+  }
+
+  @Test
+  @DisplayName("a regrouping moves the end of the imported history with its slice")
+  void regrouping() {
+    var end = Mutations.builder().put(Keys.lastImportedOffset(1023), new byte[1]).build();
+
+    var parts = Regrouping.divide(end, new GroupLayout(0, 1), 0, new GroupLayout(1, 2));
+    assertThat(parts.values()).map(Mutations::size).containsExactly(0, end.size());
+  }
+
+  @Test
+  @DisplayName("an offset that is ahead of the store, or of another slice, is refused")
+  void wrongOffsets() {
+    var events = TestEvents.append(ID, 1, 1).events();
+
+    assertThatThrownBy(() -> store.execute(Append.imported(ID, events, List.of(LAST))))
+        .hasMessageContaining("ahead");
+    assertThatThrownBy(() -> Append.imported("A|2", events, List.of(LAST)))
+        .hasMessageContaining("slice");
+  }
+
+  @Test
+  @DisplayName("a head may be imported twice, but a late attempt can't hide the events after it")
+  void head() {
+    var head = new ImportHead(ID, 4, 2, 7, true);
+    store.execute(head);
+    store.execute(head);
+    store.execute(TestEvents.append(ID, 5, 6));
+
+    assertThatThrownBy(() -> store.execute(head)).isInstanceOf(SequenceConflict.class);
+  }
+}
