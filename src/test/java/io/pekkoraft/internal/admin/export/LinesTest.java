@@ -181,6 +181,8 @@ class LinesTest {
     Stream.of("x", "@b:x", "@:@b:x").forEach(id -> group.execute(append(id, 1, 1)));
     group.execute(new SaveState("x", state(1, 9, 2)));
 
+    assertThat(names(new Selection(empty(), Optional.of("x"), empty(), empty()), 0))
+        .containsExactly("entity x", "event x 1", "state x");
     assertThat(names(new Selection(empty(), Optional.of("@"), empty(), empty()), 0))
         .containsExactly("entity @b:x", "event @b:x 1");
     assertThat(names(new Selection(Optional.of("b"), empty(), Optional.of("a"), empty()), 0))
