@@ -30,7 +30,6 @@ import picocli.CommandLine.Option;
     subcommands = {
       FromJdbcCommand.class,
       FromExportCommand.class,
-      FromExportCommand.class,
       FromCassandraCommand.class,
       ToJdbcCommand.class,
       MigrateCommand.Serve.class
