@@ -34,11 +34,16 @@ final class FromJdbcCommand extends ImportCommand.Live {
   @Option(names = "--merge-tag", paramLabel = "TAG", description = "Like --merge-id, for tags.")
   private Set<String> tags = new HashSet<>();
 
+  @Option(
+      names = "--drop-deleted",
+      description = "Leaves out the events that an old plugin has only marked as deleted.")
+  private boolean dropsDeleted;
+
   @Override
   Source open() {
     var database = jdbc.database();
     try {
-      var tables = new JdbcTables(database, jdbc.tableNames);
+      var tables = new JdbcTables(database, jdbc.tableNames, dropsDeleted);
       return tables.areReadAsWhole()
           ? new JdbcRowSource(tables, tagSeparator, ids, tags)
           : new JdbcSource(tables);

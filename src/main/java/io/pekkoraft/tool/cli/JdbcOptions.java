@@ -9,10 +9,15 @@ import java.net.URL;
 import java.net.URLClassLoader;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.regex.Pattern;
 import picocli.CommandLine.Option;
 
 /** The options that name the tables of pekko-persistence-jdbc. */
 final class JdbcOptions {
+  /** An error would print it as a part of the port, the database or the user. */
+  private static final Pattern MISPLACED_PASSWORD =
+      Pattern.compile("^[^?]*(@|password=)|\\?.*[;,? ]password=");
+
   @Option(
       names = "--url",
       paramLabel = "JDBC-URL",
@@ -37,12 +42,14 @@ final class JdbcOptions {
     if (url == null) { // As the option's default value, each $$ in a password would become $.
       url = System.getenv("PEKKO_RAFT_JDBC_URL");
     }
-    // A driver may print the USER:PASSWORD@ before a host as a malformed port.
-    if (url == null || !url.matches("jdbc:(postgresql|mariadb|mysql):(?!//[^/?]*@).*")) {
+    if (url == null
+        || !url.matches("jdbc:(postgresql|mariadb|mysql):.*")
+        || MISPLACED_PASSWORD.matcher(url).find()) {
       throw new CommandException(
           ExitCode.USAGE,
-          "Set --url or PEKKO_RAFT_JDBC_URL to jdbc:postgresql://HOST/DATABASE?user=USER, or the"
-              + " same with jdbc:mariadb or jdbc:mysql. Other databases are not supported.");
+          "Set --url or PEKKO_RAFT_JDBC_URL to"
+              + " jdbc:postgresql://HOST/DATABASE?user=USER&password=PASSWORD, or the same with"
+              + " jdbc:mariadb or jdbc:mysql. Other databases are not supported.");
     }
     if (!JdbcStorage.TABLES.containsAll(tableNames.keySet())) {
       throw new CommandException(

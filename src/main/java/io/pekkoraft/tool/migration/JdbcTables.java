@@ -17,6 +17,11 @@ import java.util.stream.Stream;
 /** The tables of a source. An unused one need not exist, but none may be overlooked. */
 public final class JdbcTables {
   private static final String JOURNAL = "event_journal";
+  private static final int FETCH_IDS = 1000;
+  private static final String LOGICALLY_DELETED =
+      "These ids have events that are only marked as deleted. The queries of Akka's plugin before"
+          + " 5.1 still return those, but the copy lacks them. Let such projections catch up, and"
+          + " pass --drop-deleted.";
 
   private final JdbcDatabase database;
   private final Map<String, String> names;
@@ -24,12 +29,15 @@ public final class JdbcTables {
   private final Set<Part> legacyParts = EnumSet.noneOf(Part.class);
   private final List<String> unused = new ArrayList<>();
   private final Optional<String> tags;
+  private final boolean dropsDeleted;
 
   /**
    * @param given the operator's names by the default ones; empty for a table that is unused
+   * @param dropsDeleted whether events that an old plugin has only marked as deleted are left out
    * @throws IllegalStateException if the database can't be reached, or a table may be overlooked
    */
-  public JdbcTables(JdbcDatabase database, Map<String, String> given) {
+  public JdbcTables(JdbcDatabase database, Map<String, String> given, boolean dropsDeleted) {
+    this.dropsDeleted = dropsDeleted;
     this.database = database;
     this.names = new HashMap<>(given);
     if (!names.containsKey(JOURNAL)
@@ -112,6 +120,14 @@ public final class JdbcTables {
 
   void check(Findings findings) {
     unused.forEach(table -> findings.difference("These tables are taken as unused.", table));
+    if (parts.containsKey(Part.EVENTS)) {
+      // Later plugins keep one such row, for its number.
+      var query = "SELECT persistence_id FROM %s WHERE deleted GROUP BY 1 HAVING count(*) > 1";
+      database.stream(
+          sql(query, parts.get(Part.EVENTS)),
+          FETCH_IDS,
+          row -> findings.ambiguity(dropsDeleted, LOGICALLY_DELETED, row.getString(1)));
+    }
     if (tags.filter(name -> database.columns(name).containsKey("persistence_id")).isPresent()) {
       Passes.require(
           database

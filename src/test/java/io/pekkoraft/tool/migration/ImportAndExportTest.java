@@ -117,7 +117,8 @@ class ImportAndExportTest implements Passes.Progress {
     closeRun();
     findings = new Findings(line -> {});
     var rules = new RowRules(findings, isLenient, isLenient, isLenient);
-    openRun = Import.plan(new JdbcSource(new JdbcTables(database, names)), journal, rules, passes);
+    var tables = new JdbcTables(database, names, /* dropsDeleted= */ true);
+    openRun = Import.plan(new JdbcSource(tables), journal, rules, passes);
     return openRun;
   }
 

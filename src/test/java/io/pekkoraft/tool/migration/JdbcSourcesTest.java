@@ -2,6 +2,7 @@ package io.pekkoraft.tool.migration;
 
 import static io.pekkoraft.Futures.await;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.typesafe.config.ConfigFactory;
 import io.pekkoraft.ChildJvm;
@@ -168,7 +169,7 @@ class JdbcSourcesTest {
     url = url.replace("root", "reader");
     try (var late = mariaDb.connect();
         var database = new JdbcDatabase(url, getClass().getClassLoader())) {
-      var tables = new JdbcTables(database, Map.of());
+      var tables = new JdbcTables(database, Map.of(), /* dropsDeleted= */ false);
       late.setAutoCommit(false);
       for (var write :
           List.of(
@@ -190,6 +191,26 @@ class JdbcSourcesTest {
       mariaDb.execute("SET GLOBAL read_only = OFF");
     }
     assertThat(migrate().exits(0).out()).contains("ids: 2, events: 3, snapshots: 1");
+  }
+
+  @Test
+  @DisplayName("events that an old plugin has only marked as deleted wait for a decision")
+  void logicalDeletion() throws Exception {
+    for (var server : List.of(mariaDb, postgres)) {
+      server.jdbcPlugins(/* isLegacy= */ true);
+      server.execute(
+          """
+          INSERT INTO journal (persistence_id, sequence_number, deleted, message)
+          VALUES ('logical', 1, true, ''), ('logical', 2, true, ''), ('physical', 2, true, '')
+          """);
+      var findings = new Findings(line -> {});
+      try (var database = new JdbcDatabase(server.url(), getClass().getClassLoader())) {
+        new JdbcTables(database, Map.of(), /* dropsDeleted= */ false).check(findings);
+      }
+      assertThatThrownBy(findings::requireNoObstacles)
+          .hasMessageEndingWith("--drop-deleted.\n  logical");
+    }
+    assertThat(migrate("--drop-deleted").exits(0).out()).contains("events: 0", "  logical");
   }
 
   @Test
@@ -257,10 +278,18 @@ class JdbcSourcesTest {
   }
 
   @Test
-  @DisplayName("a password before the host is refused, and not printed")
+  @DisplayName("a misplaced password is refused, and not printed")
   void passwordInUrl() throws Exception {
-    url = url.replace("//", "//shop:secret@");
-    assertThat(migrate().exits(2).err()).contains("?user=USER").doesNotContain("secret");
+    for (var wrong :
+        List.of(
+            url.replace("//", "//shop:secret@"),
+            url.replace("//", "//shop:secret/1@"),
+            url.replace("//", "sequential://shop:secret@"),
+            url.replace("?user=root", "&password=secret"),
+            url + ";password=secret")) {
+      url = wrong;
+      assertThat(migrate().exits(2).err()).contains("?user=USER").doesNotContain("secret");
+    }
   }
 
   private record AkkaCase(SqlServer server, boolean isLegacy) {
