@@ -37,8 +37,9 @@ final class FromCassandraCommand extends ImportCommand.Live {
   @Option(
       names = "--consistency",
       paramLabel = "LEVEL",
-      description = "Of the reads: QUORUM (the default), LOCAL_QUORUM or ALL.")
-  private CassandraTables.Consistency consistency = CassandraTables.Consistency.QUORUM;
+      description =
+          "Of the reads: ALL (the default), or QUORUM or LOCAL_QUORUM, which may miss snapshots.")
+  private CassandraTables.Consistency consistency = CassandraTables.Consistency.ALL;
 
   @Option(
       names = "--duplicates",

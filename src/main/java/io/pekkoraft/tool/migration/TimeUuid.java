@@ -30,11 +30,14 @@ record TimeUuid(long ticks, long node) {
     return new TimeUuid(uuid.timestamp(), uuid.getLeastSignificantBits() ^ LOWER_SIGN_BITS);
   }
 
-  /** A time before the plugin existed, which few other ids have. */
+  /**
+   * A time before the plugin existed, which few other ids have. It is late enough that {@link
+   * Renumbering} replaces its offset, which a projection may hold.
+   */
   static TimeUuid beforeEventsOf(String id) {
     var hash = new CRC32();
     hash.update(id.getBytes(StandardCharsets.UTF_8));
-    return new TimeUuid(TICKS_AT_2010 + hash.getValue() * TICKS_PER_MILLI, 0);
+    return new TimeUuid(TICKS_AT_2010 + ((1L << 32) + hash.getValue()) * TICKS_PER_MILLI, 0);
   }
 
   boolean isAfter(TimeUuid other) {

@@ -76,6 +76,7 @@ class CassandraHistoryTest {
     deletedTo = 2;
     assertThat(copy(row("A2", 1), row("B2", 2), row("B3", 3)).history()).isEqualTo("deleted2 B3");
     assertThat(copy().history()).isEqualTo("deleted2");
+    assertThat(Renumbering.stays(copy().offset(0))).as("on the way back").isFalse();
   }
 
   @Test
