@@ -18,6 +18,10 @@ public final class ExportSource implements RowSource {
   private static final String OUTDATED =
       "These projections have read what was edited, and won't run until they are rebuilt."
           + " --accept-edits confirms that, and --keep-projection exempts one.";
+  private static final String LOST_PLACE =
+      "These projections may skip or repeat events, which have moved between their instances or"
+          + " past their offsets. Remove --keep-projection. If one had processed everything, you"
+          + " can instead set all its offsets in the file to the header's `offset`.";
 
   private final Path file;
   private final boolean acceptsEdits;
@@ -77,6 +81,8 @@ public final class ExportSource implements RowSource {
           if (projection.isOutdatedBy(feeds) && !keptProjections.contains(name)) {
             outdated.add(name);
             scan.findings().ambiguity(acceptsEdits, OUTDATED, name);
+          } else if (keptProjections.contains(name) && projection.hasLostItsPlace(feeds)) {
+            scan.findings().obstacle(LOST_PLACE, name);
           }
         });
   }

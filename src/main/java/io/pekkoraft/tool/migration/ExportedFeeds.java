@@ -30,6 +30,10 @@ final class ExportedFeeds {
   private static final byte[] PRESENT = {};
   private static final int MARKS_PER_REQUEST = 2000;
 
+  // These stand in a key in the place of a slice.
+  private static final int LEFT_SLICE = -1;
+  private static final int LEFT_TOPIC = -2;
+
   private final Consumer<String> report;
 
   /** By topic and slice. */
@@ -96,6 +100,11 @@ final class ExportedFeeds {
       if (changesAll || !newTopics.contains(topic)) {
         edit(topic, Slices.sliceOf(before.persistenceId()));
       }
+      if (!newTopics.contains(topic)) {
+        edit(topic, LEFT_TOPIC);
+      } else if (slice != Slices.sliceOf(before.persistenceId())) {
+        edit(topic, LEFT_SLICE);
+      }
     }
     for (var topic : newTopics) {
       if (changesAll || !oldTopics.contains(topic)) {
@@ -152,6 +161,14 @@ final class ExportedFeeds {
                 .anyMatch(
                     slice ->
                         isMarked(slice, Topic.of(feed).hash()) || isMarked(slice, Topic.ANY_TAG));
+  }
+
+  /** Whether lines may have moved to another tag, type or range of slices. */
+  boolean hasLostLines(Feed feed) {
+    var hasAllSlices = feed.equals(new Feed(feed.kind(), feed.name()));
+    var from = Scratch.key(feed.name(), feed.kind().ordinal(), LEFT_TOPIC);
+    var to = Scratch.key(feed.name(), feed.kind().ordinal(), hasAllSlices ? LEFT_SLICE : 0);
+    return edited.entries(from, to).findAny().isPresent();
   }
 
   private boolean isMarked(int slice, int topic) {

@@ -8,6 +8,7 @@ import io.pekkoraft.internal.eventstore.Payload;
 import io.pekkoraft.internal.eventstore.RecordInput;
 import io.pekkoraft.internal.eventstore.RecordOutput;
 import java.nio.charset.StandardCharsets;
+import java.util.Optional;
 import java.util.function.Consumer;
 
 /**
@@ -20,7 +21,11 @@ final class ExportedOffsets {
   private final Consumer<Row> out;
   private final Scratch.Table taken;
   private final Scratch.Table waiting;
+
+  /** How far each row has moved, by its exported offset. */
   private final Scratch.Table moved;
+
+  private long maxDistance;
   private long last;
   private long lastMoved;
 
@@ -53,6 +58,7 @@ final class ExportedOffsets {
     }
     Passes.require(take(row, offset), "Another line has the same offset. Give each its own.");
     if (offset == Offsets.inSlice(offset, slice)) {
+      moved.put(Scratch.key("", offset), new RecordOutput().number(0).toArray());
       out.accept(new Row(row.id(), row.item(), offset));
     } else {
       var key = Scratch.key("", offset);
@@ -83,24 +89,38 @@ final class ExportedOffsets {
       offset = Offsets.next(offset, slice);
     }
     lastMoved = offset;
+    maxDistance = Math.max(maxDistance, Math.abs(offset - row.offset()));
     moved.put(entry.key(), new RecordOutput().number(offset - row.offset()).toArray());
     out.accept(new Row(row.id(), row.item(), offset));
   }
 
   /** Lets the stored offset of a projection follow its event, which it would else get again. */
   Payload follow(Payload stored) {
-    if (!ReadablePayload.isSequence(stored.serializerId(), stored.manifest())) {
-      return stored;
-    }
-    var offset = Long.parseLong(new String(stored.bytes().toArray(), StandardCharsets.UTF_8));
-    offset +=
-        moved
-            .get(Scratch.key("", Offsets.ofWhole(offset)))
-            .map(distance -> new RecordInput(distance).number())
-            .orElse(0L);
-    return new Payload(
-        stored.serializerId(),
-        stored.manifest(),
-        Bytes.wrap(RecordOutput.utf8(Long.toString(offset))));
+    return numberOf(stored)
+        .map(offset -> Bytes.wrap(RecordOutput.utf8(Long.toString(afterMove(offset)))))
+        .map(bytes -> new Payload(stored.serializerId(), stored.manifest(), bytes))
+        .orElse(stored);
+  }
+
+  /** Whether a row is on the other side of a stored offset after the moves. */
+  boolean isCrossed(Payload stored) {
+    var offset = Offsets.ofWhole(numberOf(stored).orElse(0L));
+    return moved
+        .entries(
+            Scratch.key("", offset - 2 * maxDistance),
+            Scratch.key("", offset + 2 * maxDistance + 1))
+        .map(entry -> Scratch.numberOf(entry.key(), 0))
+        .anyMatch(row -> (row <= offset) != (afterMove(row) <= afterMove(offset)));
+  }
+
+  private long afterMove(long offset) {
+    var distance = moved.get(Scratch.key("", Offsets.ofWhole(offset)));
+    return offset + distance.map(it -> new RecordInput(it).number()).orElse(0L);
+  }
+
+  private static Optional<Long> numberOf(Payload stored) {
+    return Optional.of(stored)
+        .filter(it -> ReadablePayload.isSequence(it.serializerId(), it.manifest()))
+        .map(it -> Long.valueOf(new String(it.bytes().toArray(), StandardCharsets.UTF_8)));
   }
 }

@@ -3,6 +3,7 @@ package io.pekkoraft.tool.migration;
 import io.pekkoraft.internal.admin.export.Line;
 import io.pekkoraft.internal.common.util.Bytes;
 import io.pekkoraft.internal.common.util.Stages;
+import io.pekkoraft.internal.eventstore.Feed;
 import io.pekkoraft.internal.eventstore.ImportRequests.ImportProjection;
 import io.pekkoraft.internal.eventstore.ProjectionRequests.Commit;
 import io.pekkoraft.internal.eventstore.ProjectionRequests.Outcome;
@@ -24,6 +25,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.stream.Stream;
 
 /** One projection of an export. Its rows wait on disk until the entities are copied. */
 final class ExportedProjection {
@@ -35,6 +37,7 @@ final class ExportedProjection {
   private final Scratch.Table rows;
   private long rowCount;
   private boolean hasEditedRows;
+  private boolean hasCrossedOffset;
 
   /**
    * @param number of the line
@@ -71,16 +74,33 @@ final class ExportedProjection {
           Passes.require(
               rowCount == expected,
               "The view has " + expected + " rows, but the file has " + rowCount + ".");
+          hasCrossedOffset =
+              offsets.values().stream()
+                  .flatMap(it -> it.value().stream())
+                  .anyMatch(moves::isCrossed);
           offsets.replaceAll((key, offset) -> offset.next(0, offset.value().map(moves::follow)));
         });
   }
 
   boolean isOutdatedBy(ExportedFeeds feeds) {
     return line.start() == Origin.OUTDATED
-        || !offsets.isEmpty()
-            && line.instances().stream()
-                .flatMap(it -> it.sources().stream())
-                .anyMatch(feeds::isEdited);
+        || !offsets.isEmpty() && sources().anyMatch(feeds::isEdited);
+  }
+
+  /**
+   * Whether it may skip or repeat events that have passed its offset, or gone to another instance.
+   */
+  boolean hasLostItsPlace(ExportedFeeds feeds) {
+    var places =
+        line.instances().stream()
+            .map(it -> Optional.ofNullable(offsets.get(Map.entry(it.key(), false))))
+            .map(offset -> offset.flatMap(StoredOffset::value));
+    return hasCrossedOffset
+        || places.distinct().count() > 1 && sources().anyMatch(feeds::hasLostLines);
+  }
+
+  private Stream<Feed> sources() {
+    return line.instances().stream().flatMap(it -> it.sources().stream());
   }
 
   /** The target must not have the projection. */

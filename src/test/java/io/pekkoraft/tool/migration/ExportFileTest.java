@@ -60,11 +60,11 @@ class ExportFileTest {
     file = directory.resolve("export.jsonl");
   }
 
-  private List<Row> read(String text, boolean acceptsEdits) throws IOException {
+  private List<Row> read(String text, boolean acceptsEdits, String... kept) throws IOException {
     Files.writeString(file, text.replace('\'', '"'));
     var scan = new Scan(new RowRules(new Findings(line -> {}), false, false, false), scratch, null);
     var rows = new ArrayList<Row>();
-    new ExportSource(file, acceptsEdits, Set.of()).read(scan, rows::add);
+    new ExportSource(file, acceptsEdits, Set.of(kept)).read(scan, rows::add);
     scan.findings().requireNoObstacles();
     return rows;
   }
@@ -145,6 +145,32 @@ class ExportFileTest {
     assertThatThrownBy(() -> read(lost, false)).hasMessageEndingWith("  p");
     assertThatThrownBy(() -> read(gained.replace("['t']", "['u']"), false))
         .hasMessageEndingWith("events by tag u");
+  }
+
+  @Test
+  @DisplayName("a projection is not kept if events pass its offset, or go to another instance")
+  void keptProjection() throws IOException {
+    var atB =
+        FILE.replace(
+            "'key':'k'}",
+            "'key':'k','payload':{'serializerId':39,'manifest':'SEQ','json':'" + OF_B + "'}}");
+    var below = "'" + TestEvents.idInGroup("N", 0, Slices.COUNT) + "'";
+    var above = "'" + TestEvents.idInGroup("N", 1023, Slices.COUNT) + "'";
+    var withTwo = atB.replace("'instances':[", "'instances':[{'key':'second'},");
+    var bySlices =
+        withTwo.replace(
+            "'EVENTS_BY_TAG','name':'t','maxSlice':1023", "'ALL_EVENTS','maxSlice':511");
+
+    read(withTwo.replace("'a'", below), true, "p");
+    read(atB.replace("'b'", above), true, "p");
+    for (var edited :
+        List.of(
+            atB.replace("'a'", above),
+            atB.replace("'b'", below),
+            bySlices.replace("'b'", above),
+            withTwo.replace("},'origin':'AWIA'", "},'origin':'AWIBAXQ='"))) {
+      assertThatThrownBy(() -> read(edited, true, "p")).hasMessageContaining("skip or repeat");
+    }
   }
 
   @Test
