@@ -168,8 +168,7 @@ public final class StoredEntities {
 
   /**
    * A page of the events of a tag or a time range, across entities. A page also ends when it has
-   * about 1 MiB, or when 16 MiB were searched. Events that were put back from the archive have old
-   * timestamps and new offsets, so a range that ends before their return may lack them.
+   * about 1 MiB, or when 16 MiB were searched.
    *
    * @param afterOffset 0 for the first page
    * @param limit from 1 to {@link #MAX_PAGE_SIZE}

@@ -36,6 +36,8 @@ public final class FeedReader {
   private static final Comparator<Cursor> NEXT_FIRST =
       Comparator.comparingLong(Cursor::bound).thenComparing(cursor -> !cursor.hasEntry());
 
+  final boolean isListed;
+
   private final Readers readers;
   private final FeedQuery query;
   private List<GroupWatch> groups = List.of();
@@ -69,9 +71,10 @@ public final class FeedReader {
   private @Nullable Throwable failure;
   private volatile long behindSinceMillis = CAUGHT_UP;
 
-  FeedReader(Readers readers, FeedQuery query) {
+  FeedReader(Readers readers, FeedQuery query, boolean isListed) {
     this.readers = readers;
     this.query = query;
+    this.isListed = isListed;
 
     this.end = query.isLive() ? Long.MAX_VALUE : 0;
   }

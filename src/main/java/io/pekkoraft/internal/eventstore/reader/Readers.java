@@ -84,7 +84,15 @@ public final class Readers {
 
   /** The caller must close the reader. */
   public FeedReader open(FeedQuery query) {
-    var reader = new FeedReader(this, query);
+    return open(query, /* isListed= */ true);
+  }
+
+  /**
+   * @param isListed false for an operator's search. The status would show its tag without a token,
+   *     and the age of its events as a lag
+   */
+  public FeedReader open(FeedQuery query, boolean isListed) {
+    var reader = new FeedReader(this, query, isListed);
     open.add(reader);
     host.execute(
         () -> {
@@ -97,9 +105,9 @@ public final class Readers {
     return reader;
   }
 
-  /** The readers that have not ended, in any order. */
+  /** The listed readers that have not ended, in any order. */
   public List<FeedReader> running() {
-    return List.copyOf(open);
+    return open.stream().filter(reader -> reader.isListed).toList();
   }
 
   /** An offset that separates the writes acknowledged before the call from those begun after it. */
@@ -180,7 +188,7 @@ public final class Readers {
     watch(layout);
     var failure =
         new IllegalStateException("An internal error has ended the query. Run it again.", cause);
-    running().forEach(reader -> reader.failed(failure));
+    List.copyOf(open).forEach(reader -> reader.failed(failure));
   }
 
   /** Passes the exception of any task to {@link #failAll}. */

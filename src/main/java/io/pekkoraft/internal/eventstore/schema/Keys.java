@@ -28,6 +28,7 @@ import java.util.stream.IntStream;
  * x slice topic           events of the topic were deleted: see {@link DeletionMarks}
  * i slice                 the last offset of an imported export: see {@link Imports}
  * y slice id              a payload of the id was replaced: see {@link Replacement}
+ * z slice offset          the offsets of events that were put back: see {@link Undeletion}
  * index name offset       persistence id and sequence number: see {@link Index}
  * l ~offset slice         the gap after the offset, from that slice on: see {@link OffsetGaps}
  * r slice offset          an offset that was refused
@@ -55,6 +56,7 @@ final class Keys {
   static final byte[] STAGING_MARKS = {'u'};
   static final byte[] FORMAT_VERSION = {'v'};
   static final byte[] SWEEP_MARKS = {'g'};
+  static final byte[] UNDELETION_MARKS = {'z'};
   private static final int ID_START = 3;
 
   private final int slice;
@@ -80,6 +82,10 @@ final class Keys {
 
   byte[] replacementMark() {
     return key('y', slice, id);
+  }
+
+  byte[] undeletionMark(long lastOffset) {
+    return begin('z', slice, Long.BYTES).putLong(lastOffset).array();
   }
 
   byte[] stagingMark() {

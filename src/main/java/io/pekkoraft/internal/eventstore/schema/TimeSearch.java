@@ -47,7 +47,8 @@ final class TimeSearch {
     return new TimeRanges(
         search.joinedRanges(),
         WriterHandover.lastOffset(view),
-        Imports.lastOffset(view, request.slice()));
+        Imports.lastOffset(view, request.slice()),
+        Undeletion.offsets(view));
   }
 
   private void visit(List<TimeMark> marks) {

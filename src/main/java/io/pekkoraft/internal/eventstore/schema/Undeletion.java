@@ -1,19 +1,36 @@
 package io.pekkoraft.internal.eventstore.schema;
 
+import io.pekkoraft.internal.common.util.FormatVersions;
 import io.pekkoraft.internal.eventstore.EventRequest.Append;
 import io.pekkoraft.internal.eventstore.EventRequest.SaveSnapshot;
 import io.pekkoraft.internal.eventstore.EventRequest.SaveState;
 import io.pekkoraft.internal.eventstore.EventRequest.Undelete;
+import io.pekkoraft.internal.eventstore.RecordInput;
+import io.pekkoraft.internal.eventstore.RecordOutput;
 import io.pekkoraft.internal.eventstore.SequenceConflict;
 import io.pekkoraft.internal.eventstore.SnapshotRecord;
 import io.pekkoraft.internal.eventstore.StateRecord;
+import io.pekkoraft.internal.eventstore.TimeRanges.Range;
 import io.pekkoraft.internal.eventstore.replica.StoreView;
 import java.util.ArrayList;
+import java.util.List;
 import org.apache.pekko.Done;
 
-/** Writes the former data of a deleted entity behind its tombstone. */
+/**
+ * Writes the former data of a deleted entity behind its tombstone. The events have old timestamps
+ * at new offsets, so a mark tells a search by time where they are.
+ */
 final class Undeletion {
   private Undeletion() {}
+
+  static List<Range> offsets(StoreView view) {
+    var ranges = new ArrayList<Range>();
+    view.scan(
+        Keys.UNDELETION_MARKS,
+        Keys.endOf(Keys.UNDELETION_MARKS),
+        (key, floor) -> ranges.add(new Range(new RecordInput(floor).number(), Keys.numberOf(key))));
+    return ranges;
+  }
 
   static Decision<Done> decide(Undelete request, Head head, StoreView view) {
     var id = request.persistenceId();
@@ -59,7 +76,13 @@ final class Undeletion {
     }
     return change -> {
       change.putHead(new Keys(id), begun);
+      var floor = change.lastOffset();
       parts.forEach(part -> part.applyTo(change));
+      if (change.format() >= FormatVersions.PROJECTIONS) {
+        change.put(
+            new Keys(id).undeletionMark(change.lastOffset()),
+            new RecordOutput().number(floor).toArray());
+      }
       return Done.done();
     };
   }

@@ -25,7 +25,8 @@ import org.apache.pekko.stream.javadsl.Source;
  *
  * <p>Timestamps need not ascend with the offsets, so the search can't end at the first late event.
  * It asks the groups which offsets they have assigned in the range, and filters those. It must
- * filter all imported events, so a page also ends after some work, even if it is empty.
+ * filter all imported and undeleted events, so a page also ends after some work, even if it is
+ * empty.
  */
 public final class EventSearch {
   private static final int MAX_FOUND_BYTES = 1 << 20;
@@ -39,6 +40,7 @@ public final class EventSearch {
   private int room;
   private long foundBytes;
   private long readBytes;
+  private long readTo;
   private OptionalLong next = OptionalLong.empty();
 
   /**
@@ -50,7 +52,7 @@ public final class EventSearch {
   }
 
   EventSearch(FeedEntries entries, Feed feed, Instant since, Instant until) {
-    this.entries = entries;
+    this.entries = entries.unlisted();
     this.feed = feed;
     this.since = since;
     this.until = until;
@@ -62,7 +64,9 @@ public final class EventSearch {
     room = limit;
     return offsetsOf(since)
         .flatMapConcat(start -> entries.offsetBefore(feed, start))
-        .flatMapConcat(start -> candidates(Math.max(after, start)))
+        .flatMapConcat(
+            start -> offsetsOf(until).flatMapConcat(end -> candidates(Math.max(after, start), end)))
+        .filter(this::isUnread)
         .takeWhile(this::fitsPage)
         .filter(this::isInRange)
         .mapAsync(PARALLEL_LOOKUPS, this::withTags)
@@ -80,9 +84,23 @@ public final class EventSearch {
         TimeStart.find(feed, time, entries.clock().now(), entries.client(), entries.timeout()));
   }
 
-  private Source<Entry, NotUsed> candidates(long after) {
-    var all = entries.of(new FeedQuery(feed, SequenceRange.ALL, after, 0, false));
-    return offsetsOf(until).flatMapConcat(end -> all.takeWhile(entry -> !isBeyond(end, entry)));
+  private Source<Entry, NotUsed> candidates(long after, TimeStart end) {
+    var undeleted =
+        Source.from(end.undeletedAfter(Math.max(after, end.lastBefore())))
+            .flatMapConcat(
+                range -> entriesAfter(range.after()).takeWhile(it -> it.offset() <= range.to()));
+    return entriesAfter(after).takeWhile(entry -> !isBeyond(end, entry)).concat(undeleted);
+  }
+
+  private Source<Entry, NotUsed> entriesAfter(long offset) {
+    return entries.of(new FeedQuery(feed, SequenceRange.ALL, offset, 0, false));
+  }
+
+  /** The stretches of the candidates may overlap. */
+  private boolean isUnread(Entry entry) {
+    var before = readTo;
+    readTo = Math.max(readTo, entry.offset());
+    return readTo > before;
   }
 
   private static boolean isBeyond(TimeStart end, Entry entry) {

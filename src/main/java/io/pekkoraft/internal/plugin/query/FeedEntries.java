@@ -25,8 +25,18 @@ import org.apache.pekko.stream.javadsl.Source;
  * The stored entries of a feed as a stream. Each run has a {@link FeedReader}.
  *
  * @param timeout for each request
+ * @param isListed see {@link Readers#open(FeedQuery, boolean)}
  */
-record FeedEntries(Readers readers, EventClient client, ClusterClock clock, Duration timeout) {
+record FeedEntries(
+    Readers readers, EventClient client, ClusterClock clock, Duration timeout, boolean isListed) {
+  FeedEntries(Readers readers, EventClient client, ClusterClock clock, Duration timeout) {
+    this(readers, client, clock, timeout, true);
+  }
+
+  FeedEntries unlisted() {
+    return new FeedEntries(readers, client, clock, timeout, false);
+  }
+
   /** Begins after a {@link Sequence}, or at a {@link TimestampOffset}. */
   Source<Entry, NotUsed> from(Feed feed, Offset start, boolean isLive) {
     if (start instanceof TimestampOffset time) {
@@ -81,7 +91,7 @@ record FeedEntries(Readers readers, EventClient client, ClusterClock clock, Dura
   /** The reader is opened when the stream runs, because a source may run many times or never. */
   Source<Entry, NotUsed> of(FeedQuery query) {
     return Source.<List<Entry>, NotUsed>fromMaterializer(
-            (materializer, attributes) -> chunks(readers.open(query)))
+            (materializer, attributes) -> chunks(readers.open(query, isListed)))
         .mapMaterializedValue(unused -> NotUsed.getInstance())
         .mapConcat(chunk -> chunk);
   }

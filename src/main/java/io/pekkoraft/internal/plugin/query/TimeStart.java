@@ -13,7 +13,9 @@ import io.pekkoraft.internal.eventstore.client.EventClient;
 import io.pekkoraft.internal.eventstore.schema.TimeMark;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.Comparator;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -91,6 +93,16 @@ record TimeStart(
       last = Math.max(last, open.map(TimeRanges.Range::after).orElse(group.end()));
     }
     return last;
+  }
+
+  /** The offsets above {@code after} at which older events were put back. They may overlap. */
+  List<TimeRanges.Range> undeletedAfter(long after) {
+    return ranges.values().stream()
+        .flatMap(group -> group.undeleted().stream())
+        .filter(range -> range.to() > after)
+        .map(range -> new TimeRanges.Range(Math.max(after, range.after()), range.to()))
+        .sorted(Comparator.comparingLong(TimeRanges.Range::after))
+        .toList();
   }
 
   boolean includes(Entry entry) {

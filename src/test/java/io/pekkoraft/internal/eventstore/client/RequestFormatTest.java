@@ -99,7 +99,8 @@ class RequestFormatTest {
         .forEach(this::assertGolden);
     assertGolden(
         new EventRequest.FindTime(1, 2, 3, 4),
-        new TimeRanges(List.of(new TimeRanges.Range(5, 6)), 7, 4));
+        new TimeRanges(
+            List.of(new TimeRanges.Range(5, 6)), 7, 4, List.of(new TimeRanges.Range(6, 7))));
     assertGolden(Watch.until(1, 2), new GroupProgress(5, 4, 3, 2, Optional.of(List.of(-6))));
   }
 

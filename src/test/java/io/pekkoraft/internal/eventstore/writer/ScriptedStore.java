@@ -26,6 +26,7 @@ public final class ScriptedStore implements EventClient {
   private int unavailableGroup = -1;
   private int requests;
   private long fetchedBytes;
+  private Runnable beforeRequest = () -> {};
 
   public ScriptedStore() {
     this(16);
@@ -44,6 +45,7 @@ public final class ScriptedStore implements EventClient {
   @Override
   public synchronized <R> CompletableFuture<R> ask(
       GroupLayout layout, EventRequest<R> request, Duration timeout) {
+    beforeRequest.run();
     requests++;
     var number = Slices.groupOfSlice(request.slice(), groups.size());
     if (number == unavailableGroup) {
@@ -72,6 +74,10 @@ public final class ScriptedStore implements EventClient {
 
   public synchronized void pass(Duration time) {
     groups.forEach(group -> group.host.pass(time));
+  }
+
+  public synchronized void beforeEachRequest(Runnable action) {
+    beforeRequest = action;
   }
 
   public synchronized void loseQuorum(int group) {

@@ -4,13 +4,16 @@ import static io.pekkoraft.Futures.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.pekkoraft.admin.StoredEvent;
+import io.pekkoraft.internal.eventstore.EventPage;
 import io.pekkoraft.internal.eventstore.EventRequest.Append;
+import io.pekkoraft.internal.eventstore.EventRequest.Undelete;
 import io.pekkoraft.internal.eventstore.Feed;
 import io.pekkoraft.internal.eventstore.Offsets;
 import io.pekkoraft.internal.eventstore.TestEvents;
 import io.pekkoraft.internal.eventstore.TimeRanges;
 import io.pekkoraft.internal.eventstore.TimeRanges.Range;
 import io.pekkoraft.internal.eventstore.reader.ActorHost;
+import io.pekkoraft.internal.eventstore.reader.FeedReader;
 import io.pekkoraft.internal.eventstore.reader.Readers;
 import io.pekkoraft.internal.eventstore.writer.ScriptedStore;
 import java.time.Duration;
@@ -18,7 +21,9 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.concurrent.CopyOnWriteArrayList;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.DisplayName;
@@ -98,6 +103,37 @@ class EventSearchTest {
     assertThat(pages(minute(-10), minute(-5), 1)).hasToString("[[], [row 91], [row 92]]");
   }
 
+  private void undelete(String id, Instant time) {
+    var event = TestEvents.event(1, "w", 1).withTimestamp(time.toEpochMilli());
+    var history = new EventPage(List.of(event), List.of(), false, 1, 0, 0);
+    store.write(new Undelete(id, 0, history, Optional.empty(), Optional.empty()));
+    store.pass(Duration.ofMinutes(1));
+  }
+
+  @Test
+  @DisplayName("an undeleted event is found once, by its timestamp")
+  void undeleted() throws Exception {
+    writeEachMinute(3, 1);
+    undelete("a", minute(0));
+    undelete("b", minute(2));
+    undelete("c", minute(0));
+
+    assertThat(pages(minute(0), minute(1), 9)).hasToString("[[0 min, a, c]]");
+    assertThat(pages(minute(0), minute(1), 1)).hasToString("[[0 min], [a], [c]]");
+    assertThat(pages(minute(2), minute(3), 9)).hasToString("[[2 min, b]]");
+  }
+
+  @Test
+  @DisplayName("a search is not among the readers that the status shows")
+  void unlisted() throws Exception {
+    var listed = new CopyOnWriteArrayList<FeedReader>();
+    writeEachMinute(3, 1);
+    store.beforeEachRequest(() -> listed.addAll(readers.running()));
+
+    assertThat(pages(Instant.MIN, Instant.MAX, 9).get(0)).hasSize(3);
+    assertThat(listed).isEmpty();
+  }
+
   @Test
   @DisplayName("the writes before a time include those after a clock was set back")
   void clockSetBack() {
@@ -110,7 +146,7 @@ class EventSearchTest {
   }
 
   private long lastBefore(List<Range> late, long end) {
-    var ranges = new TimeRanges(late, end, Offsets.IMPORT_LIMIT - 1);
+    var ranges = new TimeRanges(late, end, Offsets.IMPORT_LIMIT - 1, List.of());
     return new TimeStart(0, false, store.layout(), Map.of(0, ranges)).lastBefore();
   }
 }
