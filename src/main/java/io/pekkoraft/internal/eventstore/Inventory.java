@@ -14,8 +14,8 @@ import java.util.Optional;
  * @param writtenAt the latest timestamp of its last event, its snapshots and its state, in
  *     milliseconds since 1970; 0 if it has none of them
  * @param replacedAt the offset at which a payload was last replaced, or 0
- * @param lastOffsets the highest offset that the requested events and the state have in each feed,
- *     by the hash of its topic
+ * @param lastOffsets the highest offset that the requested events and the state or its tombstone
+ *     have in each feed, by the hash of its topic
  * @param unreadTo 0, or the events up to this offset were too many to read, and may have any tag
  */
 public record Inventory(

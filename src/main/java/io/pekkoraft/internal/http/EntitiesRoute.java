@@ -11,6 +11,10 @@ import io.pekkoraft.internal.admin.api.EntityApi.ItemsPage;
 import io.pekkoraft.internal.admin.api.EntityApi.NamespaceNames;
 import io.pekkoraft.internal.admin.api.EntityApi.ReadRequest;
 import io.pekkoraft.internal.common.util.Namespace;
+import io.pekkoraft.internal.common.util.RaftDispatchers;
+import io.pekkoraft.internal.eventstore.IdSummary;
+import io.pekkoraft.internal.eventstore.client.IdListing;
+import io.pekkoraft.internal.node.Node;
 import io.pekkoraft.store.javadsl.EventFilter;
 import io.pekkoraft.store.javadsl.RaftStore;
 import io.pekkoraft.store.javadsl.StoredEntities;
@@ -18,6 +22,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
+import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.http.javadsl.server.PathMatchers;
 import org.apache.pekko.http.javadsl.server.Route;
 
@@ -36,10 +41,12 @@ import org.apache.pekko.http.javadsl.server.Route;
  * </pre>
  */
 final class EntitiesRoute extends AdminDirectives {
+  private final ActorSystem<?> system;
   private final RaftStore store;
 
-  EntitiesRoute(RaftStore store) {
-    this.store = store;
+  EntitiesRoute(ActorSystem<?> system) {
+    this.system = system;
+    this.store = RaftStore.get(system);
   }
 
   Route route() {
@@ -66,10 +73,16 @@ final class EntitiesRoute extends AdminDirectives {
   }
 
   private CompletionStage<IdsPage> list(IdsRequest request) {
-    var entities = entitiesOf(request.namespace());
-    var limit = pageSize(request.limit());
-    return valid(() -> entities.ids(request.prefix().orElse(""), request.after(), limit))
-        .thenApply(ids -> new IdsPage(ids, ids.stream().skip(limit - 1).findFirst()));
+    var listing =
+        IdListing.of(
+            Node.get(system).client(),
+            system.settings().config().getDuration("pekko-raft.client.timeout"),
+            namespaceOf(request.namespace()),
+            request.prefix().orElse(""),
+            IdSummary::exists);
+    return valid(() -> listing.step(request.after(), pageSize(request.limit())))
+        .thenApplyAsync(
+            step -> new IdsPage(step.localIds(), step.next()), RaftDispatchers.clients(system));
   }
 
   private CompletionStage<ItemsPage> events(ReadRequest request) {

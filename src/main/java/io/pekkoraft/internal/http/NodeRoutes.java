@@ -5,7 +5,6 @@ import io.pekkoraft.admin.ClusterStatus;
 import io.pekkoraft.internal.admin.api.ClusterApi.StopVerdict;
 import io.pekkoraft.internal.admin.status.ClusterMonitor;
 import io.pekkoraft.internal.admin.status.StopRules;
-import io.pekkoraft.store.javadsl.RaftStore;
 import java.util.Set;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.annotation.InternalApi;
@@ -130,7 +129,7 @@ public final class NodeRoutes extends AllDirectives {
     return concat(
         new ExportRoute(system).route(),
         new PlacementRoute(system).route(),
-        new EntitiesRoute(RaftStore.get(system)).route(),
+        new EntitiesRoute(system).route(),
         new RepairRoute(system).route(),
         new ProjectionsRoute(system).route());
   }

@@ -83,9 +83,15 @@ final class RepairRoute extends AdminDirectives {
   private RepairReport replace(ReplaceRequest request, boolean isPreview) {
     var codec = new PayloadCodec(system);
     var payload = EntitiesRoute.valid(() -> payloadOf(request, codec));
+    long offset = EntitiesRoute.valid(() -> Long.valueOf(request.offset()));
     return new EventReplacement(
-            request.id(), request.sequenceNr(), request.sha256(), payload, request.options())
-        .run(changesIn(request.namespace()), codec, isPreview);
+            request.id(),
+            request.sequenceNr(),
+            offset,
+            request.sha256(),
+            payload,
+            request.options())
+        .run(system, changesIn(request.namespace()), isPreview);
   }
 
   private static Payload payloadOf(ReplaceRequest request, PayloadCodec codec) {

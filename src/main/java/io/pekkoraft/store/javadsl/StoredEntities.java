@@ -269,8 +269,14 @@ public final class StoredEntities {
         .thenApplyAsync(
             payload -> {
               var report =
-                  new EventReplacement(old.persistenceId(), old.sequenceNr(), hash, payload, chosen)
-                      .run(changes, codec, /* isPreview= */ false);
+                  new EventReplacement(
+                          old.persistenceId(),
+                          old.sequenceNr(),
+                          old.offset(),
+                          hash,
+                          payload,
+                          chosen)
+                      .run(system, changes, /* isPreview= */ false);
               var refused = report.with(RepairReport.Status.REFUSED);
               if (!refused.isEmpty()) {
                 throw new IllegalStateException(

@@ -15,7 +15,6 @@ import io.pekkoraft.internal.admin.api.EntityApi.Item;
 import io.pekkoraft.internal.admin.api.EntityApi.PreviewRequest;
 import io.pekkoraft.internal.admin.api.EntityApi.ReplaceRequest;
 import io.pekkoraft.internal.common.util.Bytes;
-import io.pekkoraft.internal.common.util.Namespace;
 import io.pekkoraft.internal.common.util.Slices;
 import io.pekkoraft.internal.eventstore.Payload;
 import io.pekkoraft.internal.plugin.repair.CleanupRun;
@@ -138,10 +137,7 @@ final class RepairCommands {
           CleanupRun.previewAll(
               after -> {
                 // Ids are listed in the order of their slices.
-                var slice =
-                    after
-                        .map(id -> Namespace.named(namespace.orElse("")).qualify(id))
-                        .map(Slices::sliceOf);
+                var slice = after.map(Slices::sliceOf);
                 slice.ifPresent(it -> progress.show((double) it / Slices.COUNT, "Preview"));
                 return post(
                     "preview-cleanup",
@@ -343,6 +339,7 @@ final class RepairCommands {
               namespace,
               event.id(),
               event.sequenceNr().get(),
+              event.offset().get(),
               old.sha256(),
               shown.serializerId(),
               shown.manifest(),

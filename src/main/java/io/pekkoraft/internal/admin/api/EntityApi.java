@@ -14,9 +14,9 @@ import java.util.Set;
 
 /**
  * The requests and responses that concern stored entities. While a page has {@code next}, the
- * client repeats its request with that value as {@code after} or {@code from}. Ids, prefixes and
- * tags are local to the {@code namespace}; without one, to the default namespace. Offsets are
- * strings, because JavaScript and jq would round the numbers.
+ * client repeats its request with that value as {@code after} or {@code from}, even after an empty
+ * page. Ids, prefixes and tags are local to the {@code namespace}; without one, to the default
+ * namespace. Offsets are strings, because JavaScript and jq would round the numbers.
  */
 public interface EntityApi {
   /** The default and the maximum of a {@code limit}. */
@@ -117,6 +117,7 @@ public interface EntityApi {
       Optional<String> namespace,
       String id,
       long sequenceNr,
+      String offset,
       String sha256,
       int serializerId,
       String manifest,

@@ -1,5 +1,7 @@
 package io.pekkoraft.internal.eventstore.client;
 
+import static java.util.concurrent.CompletableFuture.completedStage;
+
 import io.pekkoraft.internal.common.util.GroupLayout;
 import io.pekkoraft.internal.common.util.Namespace;
 import io.pekkoraft.internal.common.util.Slices;
@@ -11,13 +13,13 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Predicate;
 
 /** Lists persistence ids across the groups, in the order of {@link ListIds}. */
 public final class IdListing {
   private static final int MAX_IDS_PER_REQUEST = 1000;
+  private static final int MAX_IDS_PER_STEP = 20_000;
 
   private final EventClient client;
   private final Duration timeout;
@@ -75,20 +77,46 @@ public final class IdListing {
    * @param after an id with the prefix, which need not exist; empty to begin with the first
    */
   public CompletionStage<List<IdSummary>> page(Optional<String> after, int limit) {
-    return client.inOneLayout(
-        layout ->
-            fill(
-                layout,
-                new ArrayList<>(),
-                after.map(Slices::sliceOf).orElse(0),
-                after.orElse(""),
-                limit));
+    return read(after, limit, Long.MAX_VALUE).thenApply(Step::ids);
   }
 
-  private CompletionStage<List<IdSummary>> fill(
-      GroupLayout layout, List<IdSummary> page, int slice, String after, int limit) {
-    if (slice == Slices.COUNT || page.size() == limit) {
-      return CompletableFuture.completedStage(page);
+  /**
+   * @param ids may be empty although more follow
+   * @param next the last id that was read, which need not pass the filter; empty at the end
+   */
+  public record Step(List<IdSummary> ids, Optional<String> next) {
+    public List<String> localIds() {
+      return ids.stream().map(id -> Namespace.local(id.persistenceId())).toList();
+    }
+  }
+
+  /**
+   * Like {@link #page}, but it also ends after some work. So an HTTP request is answered in time,
+   * even among millions of tombstones.
+   *
+   * @throws IllegalArgumentException if {@code after} is of another listing
+   */
+  public CompletionStage<Step> step(Optional<String> after, int limit) {
+    if (!after.orElse(prefix).startsWith(prefix)) {
+      throw new IllegalArgumentException("\"after\" must be the \"next\" of the previous page.");
+    }
+    return read(after, limit, MAX_IDS_PER_STEP);
+  }
+
+  private CompletionStage<Step> read(Optional<String> after, int limit, long maxRead) {
+    int slice = after.map(Slices::sliceOf).orElse(0);
+    return client.inOneLayout(
+        layout -> fill(layout, new ArrayList<>(), slice, after.orElse(""), limit, maxRead));
+  }
+
+  private CompletionStage<Step> fill(
+      GroupLayout layout, List<IdSummary> page, int slice, String after, int limit, long maxRead) {
+    if (page.size() == limit) {
+      return completedStage(new Step(page, Optional.of(page.get(limit - 1).persistenceId())));
+    } else if (slice == Slices.COUNT) {
+      return completedStage(new Step(page, Optional.empty()));
+    } else if (maxRead <= 0) {
+      return completedStage(new Step(page, Optional.of(after)));
     }
     var nextGroup = layout.lastSliceOf(layout.numberOfSlice(slice)) + 1;
     return client
@@ -97,10 +125,10 @@ public final class IdListing {
             ids -> {
               ids.stream().filter(filter).limit(limit - page.size()).forEach(page::add);
               if (ids.size() < MAX_IDS_PER_REQUEST) {
-                return fill(layout, page, nextGroup, "", limit);
+                return fill(layout, page, nextGroup, "", limit, maxRead);
               }
               var last = ids.get(ids.size() - 1).persistenceId();
-              return fill(layout, page, Slices.sliceOf(last), last, limit);
+              return fill(layout, page, Slices.sliceOf(last), last, limit, maxRead - ids.size());
             });
   }
 }

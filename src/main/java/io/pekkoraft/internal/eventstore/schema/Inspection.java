@@ -53,10 +53,11 @@ final class Inspection {
         .ifPresent(it -> times.add(it.event().timestamp()));
     var snapshots = Snapshots.list(keys, head, Integer.MAX_VALUE, view);
     snapshots.forEach(it -> times.add(it.timestamp()));
-    var state = States.find(id, head, view).filter(it -> it.blob().isPresent());
-    state.ifPresent(
+    var stateOrTombstone = States.find(id, head, view);
+    var state = stateOrTombstone.filter(it -> it.blob().isPresent());
+    state.ifPresent(it -> times.add(it.timestamp()));
+    stateOrTombstone.ifPresent(
         it -> {
-          times.add(it.timestamp());
           add(new Topic(Kind.STATES_BY_TYPE, Index.typeOf(id)), it.offset());
           add(new Topic(Kind.STATES_BY_TAG, Index.name(id, it.tag())), it.offset());
         });

@@ -15,7 +15,7 @@ import io.pekkoraft.internal.eventstore.IdSummary;
 import io.pekkoraft.internal.eventstore.Inventory;
 import io.pekkoraft.internal.eventstore.SequenceRange;
 import io.pekkoraft.internal.eventstore.client.IdListing;
-import io.pekkoraft.internal.eventstore.client.PayloadCodec;
+import io.pekkoraft.internal.plugin.repair.Consequences.StateChange;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -43,9 +43,8 @@ public final class CleanupRun {
   private final Cleanup cleanup;
   private final EntityChanges store;
   private final BiConsumer<List<Inventory>, Duration> requireUnused;
-  private final PayloadCodec codec;
+  private final ActorSystem<?> system;
   private final ClusterClock clock;
-  private final boolean hasOtherSnapshotStore;
 
   /**
    * @param next the argument for the next page; empty after the last
@@ -64,12 +63,8 @@ public final class CleanupRun {
     this.cleanup = cleanup;
     this.store = store;
     this.requireUnused = requireUnused;
-    this.codec = new PayloadCodec(system);
+    this.system = system;
     this.clock = ClusterClock.get(system);
-    var config = system.settings().config();
-    var plugin = config.getString("pekko.persistence.snapshot-store.plugin");
-    this.hasOtherSnapshotStore =
-        !plugin.isEmpty() && !config.getString(plugin + ".class").startsWith("io.pekkoraft.");
     if (deletesManyEntities() && cleanup.id().isEmpty() && cleanup.minAge().isEmpty()) {
       throw new IllegalStateException(
           "The empty prefix would delete all entities. Give a prefix or an age.");
@@ -106,17 +101,27 @@ public final class CleanupRun {
   }
 
   public Page preview(Optional<String> after) {
-    var ids = cleanup.byPrefix() ? idsAfter(after) : List.of(cleanup.id());
-    var consequences = new Consequences(store, codec);
+    if (!cleanup.byPrefix()) {
+      return new Page(previewOf(List.of(cleanup.id())), Optional.empty());
+    }
+    var listing =
+        IdListing.of(
+            store.client(), store.timeout(), store.namespace(), cleanup.id(), this::isStored);
+    var step = store.await(listing.step(after, PAGE_SIZE));
+    return new Page(previewOf(step.localIds()), step.next());
+  }
+
+  private RepairReport previewOf(List<String> ids) {
+    var consequences = new Consequences(system, store);
     var changes = inspect(ids).stream().flatMap(it -> plan(it, consequences).stream()).toList();
-    return new Page(consequences.report(changes), ids.stream().skip(PAGE_SIZE - 1).findFirst());
+    return consequences.report(changes);
   }
 
   /**
    * @param versions from the preview, by persistence id
    */
   public RepairReport apply(Map<String, String> versions) {
-    var consequences = new Consequences(store, codec);
+    var consequences = new Consequences(system, store);
     var results = new ArrayList<CompletionStage<Change>>();
     for (var entity : inspect(versions.keySet())) {
       var id = Namespace.local(entity.id());
@@ -154,15 +159,6 @@ public final class CleanupRun {
               var resets = isDone && has(RepairOption.RESET_NUMBERS);
               return store.reset(id, resets, resets).thenApply(done -> isDone);
             });
-  }
-
-  private List<String> idsAfter(Optional<String> after) {
-    var listing =
-        IdListing.of(
-            store.client(), store.timeout(), store.namespace(), cleanup.id(), this::isStored);
-    return store.await(listing.page(after.map(store.namespace()::qualify), PAGE_SIZE)).stream()
-        .map(it -> Namespace.local(it.persistenceId()))
-        .toList();
   }
 
   /** A reset also concerns the tombstones of earlier deletions. */
@@ -248,9 +244,14 @@ public final class CleanupRun {
       case ENTITIES -> {
         consequences.note("A running actor keeps its state until its next write, which fails.");
         consequences.note("Rows of views stay; `ctl delete-row` deletes them.");
-        risks.addAll(consequences.forProjections(entity, SequenceRange.ALL, /* withState= */ true));
-        if (cleanup.byPrefix() && hasOtherSnapshotStore && !entity.hasData()) {
-          risks.add("It looks empty, but may have a snapshot in the application's other store.");
+        var state = has(RepairOption.RESET_NUMBERS) ? StateChange.RESET : StateChange.DELETION;
+        risks.addAll(consequences.forProjections(entity, SequenceRange.ALL, state));
+        if (consequences.hasOtherSnapshotStore) {
+          consequences.note(
+              "Snapshots in the application's other store stay, and recoveries use them.");
+          if (cleanup.byPrefix() && !entity.hasData()) {
+            risks.add("It looks empty, but may have a snapshot in the application's other store.");
+          }
         }
       }
       case EVENTS -> {
@@ -259,8 +260,7 @@ public final class CleanupRun {
         risks.addAll(
             consequences.ofRecovering(entity, entity.newestSnapshot(Long.MAX_VALUE), last + 1));
         risks.addAll(
-            consequences.forProjections(
-                entity, new SequenceRange(1, last), /* withState= */ false));
+            consequences.forProjections(entity, new SequenceRange(1, last), StateChange.NONE));
       }
       case SNAPSHOTS -> {
         consequences.note(EventReplacement.RUNNING_ACTOR);

@@ -26,6 +26,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletionStage;
+import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.persistence.query.Sequence;
 
 /**
@@ -34,14 +35,29 @@ import org.apache.pekko.persistence.query.Sequence;
  * block. Not thread-safe.
  */
 final class Consequences {
+  /** What happens to a durable state. A deletion leaves a tombstone, which a reset removes. */
+  enum StateChange {
+    NONE,
+    DELETION,
+    RESET
+  }
+
+  /** Whether the application's default snapshot store is a plugin that a repair can't reach. */
+  final boolean hasOtherSnapshotStore;
+
   private final EntityChanges store;
   private final PayloadCodec codec;
   private final List<ProjectionState> projections;
   private final Set<String> notes = new LinkedHashSet<>();
 
-  Consequences(EntityChanges store, PayloadCodec codec) {
+  Consequences(ActorSystem<?> system, EntityChanges store) {
+    var config = system.settings().config();
+    var plugin = config.getString("pekko.persistence.snapshot-store.plugin");
+    this.hasOtherSnapshotStore =
+        !Set.of("", "pekko.persistence.no-snapshot-store").contains(plugin)
+            && !config.getString(plugin + ".class").startsWith("io.pekkoraft.");
     this.store = store;
-    this.codec = codec;
+    this.codec = new PayloadCodec(system);
     this.projections =
         store.await(store.client().inOneLayout(this::projectionsIn)).stream()
             .flatMap(List::stream)
@@ -82,9 +98,18 @@ final class Consequences {
     var newest = entity.newestSnapshot(Long.MAX_VALUE).filter(it -> from <= it && it <= to);
     if (newest.isEmpty()) {
       return List.of();
-    } else if (newest.get() > entity.highest() || entity.highest() == entity.erasedAt()) {
+    }
+    // A snapshot before the first event has a state that the application has brought from
+    // elsewhere.
+    var withoutEvents =
+        entity.snapshotsIn(from, to).stream()
+            .filter(it -> it > entity.highest() || it == entity.erasedAt())
+            .findFirst();
+    if (withoutEvents.isPresent()) {
       return List.of(
-          "It could not recover: this store has no events for snapshot " + newest.get() + ".");
+          "It could not recover: this store has no events for snapshot "
+              + withoutEvents.get()
+              + ".");
     }
     return ofRecovering(entity, entity.newestSnapshot(from - 1), entity.firstEvent());
   }
@@ -119,8 +144,10 @@ final class Consequences {
    * Returns the risks of deleting events, and perhaps the state. Notes the projections that read
    * them.
    */
-  List<String> forProjections(Inventory entity, SequenceRange events, boolean withState) {
-    if (projections.isEmpty() || !entity.hasData()) {
+  List<String> forProjections(Inventory entity, SequenceRange events, StateChange state) {
+    var losesTombstone = state == StateChange.RESET && entity.summary().revision() > 0;
+    var withState = losesTombstone || state == StateChange.DELETION && entity.hasState();
+    if (projections.isEmpty() || !entity.hasData() && !withState) {
       return List.of();
     }
     var inFeeds = store.await(store.ask(new Inspect(entity.id(), events)));
@@ -141,6 +168,12 @@ final class Consequences {
           if (offsetOf(projection, instance.key()) < last) {
             risks.add(name + " has not reached this data in instance " + instance.key() + ".");
           }
+        }
+        if (losesTombstone
+            && entity.hasState()
+            && instance.sources().stream()
+                .anyMatch(feed -> feed.isOfStates() && lastOffset(inFeeds, feed) > 0)) {
+          risks.add(name + " could miss the deletion of the state. First delete without a reset.");
         }
       }
     }

@@ -5,6 +5,7 @@ import io.pekkoraft.admin.RepairReport;
 import io.pekkoraft.admin.RepairReport.Status;
 import io.pekkoraft.internal.common.util.ApplicationCode;
 import io.pekkoraft.internal.common.util.ApplicationCode.ApplicationFailure;
+import io.pekkoraft.internal.eventstore.EventRecord;
 import io.pekkoraft.internal.eventstore.EventRequest.ReplaceEvent;
 import io.pekkoraft.internal.eventstore.EventRequest.Replay;
 import io.pekkoraft.internal.eventstore.Payload;
@@ -13,15 +14,22 @@ import io.pekkoraft.internal.eventstore.client.PayloadCodec;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
+import org.apache.pekko.actor.typed.ActorSystem;
 
 /**
  * The replacement of one event's payload.
  *
  * @param id the local persistence id
+ * @param offset of the event. Another namespace may have the same id, number and bytes
  * @param expectedSha256 of the old payload
  */
 public record EventReplacement(
-    String id, long sequenceNr, String expectedSha256, Payload payload, Set<RepairOption> options) {
+    String id,
+    long sequenceNr,
+    long offset,
+    String expectedSha256,
+    Payload payload,
+    Set<RepairOption> options) {
   static final String RUNNING_ACTOR =
       "A running actor keeps its state, and saves it with its next snapshot. Restart it.";
 
@@ -31,10 +39,10 @@ public record EventReplacement(
    * @return has no change if the event has the new payload already
    * @throws IllegalStateException if the event has neither payload, or does not exist
    */
-  public RepairReport run(EntityChanges store, PayloadCodec codec, boolean isPreview) {
+  public RepairReport run(ActorSystem<?> system, EntityChanges store, boolean isPreview) {
     var entity = store.await(store.inspect(id));
-    var stored =
-        store.await(store.ask(new Replay(entity.id(), sequenceNr, sequenceNr, 1))).events();
+    var page = store.await(store.ask(new Replay(entity.id(), sequenceNr, sequenceNr, 1)));
+    List<EventRecord> stored = page.offsets().contains(offset) ? page.events() : List.of();
     if (stored.stream().anyMatch(it -> it.payload().equals(payload))) {
       return new RepairReport(List.of(), List.of());
     } else if (stored.stream().noneMatch(it -> it.payload().sha256().equals(expectedSha256))) {
@@ -42,24 +50,31 @@ public record EventReplacement(
           id
               + " has no event "
               + sequenceNr
-              + " with the given old payload. Check the namespace, and read the event again.");
+              + " with the given offset and old payload. Check the namespace, and read the event"
+              + " again.");
     }
 
-    var consequences = new Consequences(store, codec);
+    var consequences = new Consequences(system, store);
     if (isPreview) {
+      var codec = new PayloadCodec(system);
       consequences.note("Old: " + show(stored.get(0).payload(), codec));
       consequences.note("New: " + show(payload, codec));
     }
     consequences.note(RUNNING_ACTOR);
     // Only for its notes: a projection that is behind loses nothing.
     consequences.forProjections(
-        entity, new SequenceRange(sequenceNr, sequenceNr), /* withState= */ false);
+        entity, new SequenceRange(sequenceNr, sequenceNr), Consequences.StateChange.NONE);
     var risks = new ArrayList<String>();
     consequences
         .whyUnreadable(payload)
         .ifPresent(reason -> risks.add("The new payload can't be deserialized: " + reason));
     var action = "replace the payload of event " + sequenceNr;
     var drops = !options.contains(RepairOption.KEEP_SNAPSHOTS);
+    if (drops && consequences.hasOtherSnapshotStore) {
+      risks.add(
+          "Snapshots in the application's other store may include the event. Delete them there, and"
+              + " then choose to keep the snapshots.");
+    }
     var snapshots = entity.snapshotsIn(sequenceNr, Long.MAX_VALUE);
     if (!snapshots.isEmpty() && drops) {
       action += ", delete " + CleanupRun.describe(snapshots);

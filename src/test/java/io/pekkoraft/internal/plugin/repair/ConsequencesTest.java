@@ -1,0 +1,131 @@
+package io.pekkoraft.internal.plugin.repair;
+
+import static io.pekkoraft.Futures.await;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import com.typesafe.config.ConfigFactory;
+import io.pekkoraft.admin.Cleanup;
+import io.pekkoraft.admin.Cleanup.Data;
+import io.pekkoraft.admin.RepairOption;
+import io.pekkoraft.admin.RepairReport;
+import io.pekkoraft.internal.common.util.Namespace;
+import io.pekkoraft.internal.eventstore.EventRequest.SaveSnapshot;
+import io.pekkoraft.internal.eventstore.EventRequest.SaveState;
+import io.pekkoraft.internal.eventstore.EventRequest.Watch;
+import io.pekkoraft.internal.eventstore.Feed;
+import io.pekkoraft.internal.eventstore.ProjectionRequests.Commit;
+import io.pekkoraft.internal.eventstore.ProjectionRequests.Register;
+import io.pekkoraft.internal.eventstore.ProjectionState.StoredOffset;
+import io.pekkoraft.internal.eventstore.TestEvents;
+import io.pekkoraft.internal.eventstore.client.PayloadCodec;
+import io.pekkoraft.internal.eventstore.writer.ScriptedStore;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
+import org.apache.pekko.persistence.query.Sequence;
+import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Test;
+
+/** What repairs refuse, on a store in memory. The application has another snapshot store. */
+class ConsequencesTest {
+  private static final String ID = "Cart|1";
+
+  @AutoClose("shutdownTestKit")
+  private static final ActorTestKit KIT =
+      ActorTestKit.create(
+          ConfigFactory.parseString(
+              "pekko.persistence.snapshot-store.plugin = pekko.persistence.snapshot-store.local"));
+
+  private final ScriptedStore store = new ScriptedStore(1);
+  private final EntityChanges changes =
+      new EntityChanges(store, Duration.ofMinutes(1), Namespace.DEFAULT);
+  private final PayloadCodec codec = new PayloadCodec(KIT.system());
+
+  private RepairReport preview(Cleanup cleanup) {
+    return new CleanupRun(KIT.system(), cleanup, changes, (entities, timeout) -> {})
+        .preview(Optional.empty())
+        .report();
+  }
+
+  private static String risks(RepairReport report) {
+    return String.join(" ", report.changes().get(0).risks());
+  }
+
+  private long append(String id) throws Exception {
+    store.write(TestEvents.append(id, 1, 1));
+    return await(changes.ask(TestEvents.replay(id, 1))).offsets().get(0);
+  }
+
+  private RepairReport replace(long offset, RepairOption... options) {
+    return new EventReplacement(
+            ID,
+            1,
+            offset,
+            TestEvents.payload(2).sha256(),
+            codec.encodeAsync("new").join(),
+            Set.of(options))
+        .run(KIT.system(), changes, /* isPreview= */ false);
+  }
+
+  private void catchUp() throws Exception {
+    var end = await(store.ask(store.layout(), Watch.end(0), Duration.ZERO)).lastOffset();
+    var value = Optional.of(codec.encodeAsync(new Sequence(end)).join());
+    var offset = new StoredOffset("1", false, Commit.ANY_REVISION, 0, value);
+    store.write(new Commit("carts", 0, List.of(offset), Optional.empty()));
+  }
+
+  @Test
+  @DisplayName("a reset is refused until the projections of a state have seen its deletion")
+  void resetOfState() throws Exception {
+    var deletion = Cleanup.ofId(Data.ENTITIES, ID);
+    var reset = deletion.with(RepairOption.RESET_NUMBERS);
+    store.write(new SaveState(ID, TestEvents.state(1, 5, 1)));
+    store.write(
+        new Register(
+            "carts", 0, "1", Optional.empty(), List.of(new Feed(Feed.Kind.STATES_BY_TAG, "t"))));
+    catchUp();
+    assertThat(risks(preview(reset))).contains("could miss the deletion");
+    assertThat(risks(preview(deletion))).isEmpty();
+
+    await(changes.deleteEntity(ID, /* keepsState= */ false));
+    assertThat(risks(preview(reset))).contains("has not reached");
+    catchUp();
+    assertThat(risks(preview(reset))).isEmpty();
+  }
+
+  @Test
+  @DisplayName("a snapshot before the first event is needed for a recovery")
+  void initialSnapshot() throws Exception {
+    store.write(new SaveSnapshot(ID, TestEvents.snapshot(0, 1)));
+    append(ID);
+    store.write(new SaveSnapshot(ID, TestEvents.snapshot(1, 1)));
+
+    assertThat(risks(preview(Cleanup.ofId(Data.SNAPSHOTS, ID))))
+        .contains("no events for snapshot 0");
+  }
+
+  @Test
+  @DisplayName("an event that was read from one namespace does not replace its twin in another")
+  void otherNamespace() throws Exception {
+    append(ID);
+    var foreign = append("@b:" + ID);
+
+    assertThatThrownBy(() -> replace(foreign, RepairOption.FORCE))
+        .hasMessageContaining("Check the namespace");
+  }
+
+  @Test
+  @DisplayName("snapshots in another plugin do not silently outlast a replacement or a deletion")
+  void otherSnapshotStore() throws Exception {
+    var offset = append(ID);
+
+    assertThat(risks(replace(offset))).contains("other store");
+    assertThat(risks(replace(offset, RepairOption.KEEP_SNAPSHOTS))).isEmpty();
+    assertThat(preview(Cleanup.ofId(Data.ENTITIES, ID)).notes())
+        .anyMatch(it -> it.contains("other store"));
+  }
+}
