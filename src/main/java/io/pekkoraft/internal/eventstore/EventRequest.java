@@ -226,6 +226,21 @@ public sealed interface EventRequest<R> {
   }
 
   /**
+   * Deletes events or snapshots only while the entity has what it is to recover from instead.
+   * Otherwise it fails with a {@link SequenceConflict}. It may be repeated.
+   *
+   * @param snapshots those to delete; empty to delete the events before {@code firstKeptEvent}
+   * @param keptSnapshot must exist
+   * @param firstKeptEvent must not be deleted
+   */
+  record Prune(
+      String persistenceId,
+      Optional<SnapshotCriteria> snapshots,
+      Optional<Long> keptSnapshot,
+      long firstKeptEvent)
+      implements IdRequest<Done> {}
+
+  /**
    * Lets the numbers of deleted events, or of a deleted state, begin at 1 again. It deletes no
    * payload: if one was written meanwhile, it fails with a {@link SequenceConflict}.
    *

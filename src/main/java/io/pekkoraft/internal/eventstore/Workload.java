@@ -52,6 +52,7 @@ public enum Workload {
       return RECOVERY;
     } else if (request instanceof DeleteEvents
         || request instanceof DeleteSnapshots
+        || request instanceof EventRequest.Prune
         || request instanceof Purge
         || request instanceof EventRequest.Inspect
         || request instanceof EventRequest.ResetNumbers

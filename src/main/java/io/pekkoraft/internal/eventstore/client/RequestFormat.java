@@ -32,6 +32,7 @@ import io.pekkoraft.internal.eventstore.EventRequest.ListIds;
 import io.pekkoraft.internal.eventstore.EventRequest.ListNamespaces;
 import io.pekkoraft.internal.eventstore.EventRequest.LoadSnapshot;
 import io.pekkoraft.internal.eventstore.EventRequest.LoadState;
+import io.pekkoraft.internal.eventstore.EventRequest.Prune;
 import io.pekkoraft.internal.eventstore.EventRequest.Purge;
 import io.pekkoraft.internal.eventstore.EventRequest.ReadState;
 import io.pekkoraft.internal.eventstore.EventRequest.Recover;
@@ -138,6 +139,7 @@ public final class RequestFormat {
           new Kind<>("delete-events/1", DeleteEvents.class, DONE),
           new Kind<>("delete-entity/2", DeleteEntity.class),
           new Kind<>("reset-numbers/1", ResetNumbers.class, DONE),
+          new Kind<>("prune/1", Prune.class, DONE),
           new Kind<>("inspect/1", Inspect.class),
           new Kind<>("replace-event/1", ReplaceEvent.class, DONE),
           new Kind<>("undelete/2", Undelete.class, DONE),

@@ -1,6 +1,8 @@
 package io.pekkoraft.internal.eventstore.schema;
 
 import io.pekkoraft.internal.eventstore.EventRequest.DeleteEntity;
+import io.pekkoraft.internal.eventstore.EventRequest.DeleteSnapshots;
+import io.pekkoraft.internal.eventstore.EventRequest.Prune;
 import io.pekkoraft.internal.eventstore.EventRequest.ResetNumbers;
 import io.pekkoraft.internal.eventstore.SequenceConflict;
 import io.pekkoraft.internal.eventstore.SnapshotCriteria;
@@ -42,6 +44,17 @@ final class Deletion {
   Decision<Done> ofEvents(long toSequenceNr) {
     head = head.withEventsDeletedTo(toSequenceNr);
     return head.equals(before) ? change -> Done.done() : sweep();
+  }
+
+  Decision<Done> prune(Prune request) {
+    requireUnchanged(head.deletedTo() < request.firstKeptEvent());
+    request
+        .keptSnapshot()
+        .ifPresent(it -> requireUnchanged(view.get(keys.snapshot(it)).isPresent()));
+    return request
+        .snapshots()
+        .map(criteria -> Snapshots.delete(new DeleteSnapshots(id, criteria), view))
+        .orElseGet(() -> ofEvents(request.firstKeptEvent() - 1));
   }
 
   Decision<Done> sweep() {

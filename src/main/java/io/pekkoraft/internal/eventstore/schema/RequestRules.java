@@ -18,6 +18,7 @@ import io.pekkoraft.internal.eventstore.EventRequest.ListIds;
 import io.pekkoraft.internal.eventstore.EventRequest.ListNamespaces;
 import io.pekkoraft.internal.eventstore.EventRequest.LoadSnapshot;
 import io.pekkoraft.internal.eventstore.EventRequest.LoadState;
+import io.pekkoraft.internal.eventstore.EventRequest.Prune;
 import io.pekkoraft.internal.eventstore.EventRequest.Purge;
 import io.pekkoraft.internal.eventstore.EventRequest.Recover;
 import io.pekkoraft.internal.eventstore.EventRequest.ReplaceEvent;
@@ -238,6 +239,8 @@ public final class RequestRules {
       return new Deletion(id, head, view).ofEvents(delete.toSequenceNr());
     } else if (request instanceof DeleteEntity delete) {
       return new Deletion(id, head, view).ofEntity(delete);
+    } else if (request instanceof Prune prune) {
+      return new Deletion(id, head, view).prune(prune);
     } else if (request instanceof ResetNumbers reset) {
       return new Deletion(id, head, view).reset(reset);
     } else if (request instanceof Inspect inspect) {

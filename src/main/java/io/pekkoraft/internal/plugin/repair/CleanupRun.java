@@ -11,9 +11,11 @@ import io.pekkoraft.admin.RepairReport.Status;
 import io.pekkoraft.internal.common.util.ClusterClock;
 import io.pekkoraft.internal.common.util.Namespace;
 import io.pekkoraft.internal.common.util.Stages;
+import io.pekkoraft.internal.eventstore.EventRequest.Prune;
 import io.pekkoraft.internal.eventstore.IdSummary;
 import io.pekkoraft.internal.eventstore.Inventory;
 import io.pekkoraft.internal.eventstore.SequenceRange;
+import io.pekkoraft.internal.eventstore.SnapshotCriteria;
 import io.pekkoraft.internal.eventstore.client.IdListing;
 import io.pekkoraft.internal.plugin.repair.Consequences.StateChange;
 import java.time.Duration;
@@ -142,13 +144,33 @@ public final class CleanupRun {
     CompletionStage<Boolean> result =
         switch (cleanup.data()) {
           case ENTITIES -> deleteEntity(entity, change.id());
-          case EVENTS ->
-              store.deleteEventsTo(change.id(), lastEvent(entity)).thenApply(done -> true);
-          case SNAPSHOTS ->
-              store.deleteSnapshots(entity, cleanup.from(), lastSnapshot()).thenApply(done -> true);
+          case EVENTS -> store.tryToWrite(change.description(), ofEvents(entity));
+          case SNAPSHOTS -> store.tryToWrite(change.description(), ofSnapshots(entity));
         };
     return result.thenApply(
         isDone -> Consequences.ended(change, isDone ? Status.DONE : Status.SKIPPED));
+  }
+
+  private Prune ofEvents(Inventory entity) {
+    return new Prune(
+        entity.id(),
+        Optional.empty(),
+        entity.newestSnapshot(Long.MAX_VALUE),
+        lastEvent(entity) + 1);
+  }
+
+  private Prune ofSnapshots(Inventory entity) {
+    long to = entity.newestSnapshot(lastSnapshot()).orElseThrow();
+    var kept =
+        entity
+            .newestSnapshot(Long.MAX_VALUE)
+            .filter(newest -> newest > to)
+            .or(() -> entity.newestSnapshot(cleanup.from() - 1));
+    return new Prune(
+        entity.id(),
+        Optional.of(SnapshotCriteria.between(cleanup.from(), to)),
+        kept,
+        entity.firstEvent());
   }
 
   private CompletionStage<Boolean> deleteEntity(Inventory entity, String id) {

@@ -118,8 +118,14 @@ public record EntityChanges(EventClient client, Duration timeout, Namespace name
       IdSummary entity, Optional<String> version, boolean keepsState) {
     var request =
         new DeleteEntity(entity.persistenceId(), entity.highestSequenceNr(), version, keepsState);
-    return write(keepsState ? "delete all events and snapshots" : "delete the entity", request)
-        .thenApply(tombstone -> true)
+    return tryToWrite(
+        keepsState ? "delete all events and snapshots" : "delete the entity", request);
+  }
+
+  /** Returns false if another writer has come first. */
+  CompletionStage<Boolean> tryToWrite(String action, IdRequest<?> request) {
+    return write(action, request)
+        .thenApply(result -> true)
         .exceptionallyCompose(
             failure ->
                 Causes.unwrapped(failure) instanceof SequenceConflict
@@ -138,17 +144,17 @@ public record EntityChanges(EventClient client, Duration timeout, Namespace name
   }
 
   public CompletionStage<Done> deleteSnapshots(String id) {
-    return inspect(id).thenCompose(entity -> deleteSnapshots(entity, 0, Long.MAX_VALUE));
+    return inspect(id).thenCompose(entity -> deleteSnapshots(entity, Long.MAX_VALUE));
   }
 
-  CompletionStage<Done> deleteSnapshots(Inventory entity, long from, long max) {
+  private CompletionStage<Done> deleteSnapshots(Inventory entity, long max) {
     return entity
         .newestSnapshot(max)
         .map(
             to ->
                 write(
-                    "delete the snapshots from " + from + " to " + to,
-                    new DeleteSnapshots(entity.id(), SnapshotCriteria.between(from, to))))
+                    "delete the snapshots up to " + to,
+                    new DeleteSnapshots(entity.id(), SnapshotCriteria.upTo(to))))
         .orElse(NOTHING);
   }
 
@@ -176,7 +182,7 @@ public record EntityChanges(EventClient client, Duration timeout, Namespace name
               return Stages.mapIfPresent(
                   oldestKept,
                   it ->
-                      deleteSnapshots(entity, 0, it.sequenceNr() - 1)
+                      deleteSnapshots(entity, it.sequenceNr() - 1)
                           .thenApply(
                               done -> new SnapshotMetadata(id, it.sequenceNr(), it.timestamp())));
             });

@@ -79,6 +79,8 @@ class RequestFormatTest {
             new Recover("A|1", SnapshotCriteria.ALL),
             new DeleteSnapshots("A|1", new SnapshotCriteria(1, 2, 3, 4)),
             new DeleteEvents("A|1", 1),
+            new EventRequest.Prune(
+                "A|1", Optional.of(new SnapshotCriteria(1, 2, 3, 4)), Optional.of(1L), 2),
             new SaveState("A|1", TestEvents.state(1, -5, 3)),
             new LoadState("A|1"),
             new DeleteState("A|1", 2, 6),

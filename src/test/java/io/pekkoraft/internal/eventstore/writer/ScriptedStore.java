@@ -14,6 +14,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
 import java.util.stream.Stream;
 
 /**
@@ -26,7 +27,7 @@ public final class ScriptedStore implements EventClient {
   private int unavailableGroup = -1;
   private int requests;
   private long fetchedBytes;
-  private Runnable beforeRequest = () -> {};
+  private Consumer<EventRequest<?>> beforeRequest = request -> {};
 
   public ScriptedStore() {
     this(16);
@@ -45,7 +46,7 @@ public final class ScriptedStore implements EventClient {
   @Override
   public synchronized <R> CompletableFuture<R> ask(
       GroupLayout layout, EventRequest<R> request, Duration timeout) {
-    beforeRequest.run();
+    beforeRequest.accept(request);
     requests++;
     var number = Slices.groupOfSlice(request.slice(), groups.size());
     if (number == unavailableGroup) {
@@ -76,7 +77,7 @@ public final class ScriptedStore implements EventClient {
     groups.forEach(group -> group.host.pass(time));
   }
 
-  public synchronized void beforeEachRequest(Runnable action) {
+  public synchronized void beforeEachRequest(Consumer<EventRequest<?>> action) {
     beforeRequest = action;
   }
 

@@ -128,7 +128,7 @@ class EventSearchTest {
   void unlisted() throws Exception {
     var listed = new CopyOnWriteArrayList<FeedReader>();
     writeEachMinute(3, 1);
-    store.beforeEachRequest(() -> listed.addAll(readers.running()));
+    store.beforeEachRequest(request -> listed.addAll(readers.running()));
 
     assertThat(pages(Instant.MIN, Instant.MAX, 9).get(0)).hasSize(3);
     assertThat(listed).isEmpty();

@@ -9,14 +9,18 @@ import io.pekkoraft.admin.Cleanup;
 import io.pekkoraft.admin.Cleanup.Data;
 import io.pekkoraft.admin.RepairOption;
 import io.pekkoraft.admin.RepairReport;
+import io.pekkoraft.admin.RepairReport.Status;
 import io.pekkoraft.internal.common.util.Namespace;
+import io.pekkoraft.internal.eventstore.EventRequest.Prune;
 import io.pekkoraft.internal.eventstore.EventRequest.SaveSnapshot;
 import io.pekkoraft.internal.eventstore.EventRequest.SaveState;
 import io.pekkoraft.internal.eventstore.EventRequest.Watch;
 import io.pekkoraft.internal.eventstore.Feed;
+import io.pekkoraft.internal.eventstore.ProjectionRequests.Clear;
 import io.pekkoraft.internal.eventstore.ProjectionRequests.Commit;
 import io.pekkoraft.internal.eventstore.ProjectionRequests.Register;
 import io.pekkoraft.internal.eventstore.ProjectionState.StoredOffset;
+import io.pekkoraft.internal.eventstore.SnapshotRecord;
 import io.pekkoraft.internal.eventstore.TestEvents;
 import io.pekkoraft.internal.eventstore.client.PayloadCodec;
 import io.pekkoraft.internal.eventstore.writer.ScriptedStore;
@@ -29,6 +33,8 @@ import org.apache.pekko.persistence.query.Sequence;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** What repairs refuse, on a store in memory. The application has another snapshot store. */
 class ConsequencesTest {
@@ -45,10 +51,17 @@ class ConsequencesTest {
       new EntityChanges(store, Duration.ofMinutes(1), Namespace.DEFAULT);
   private final PayloadCodec codec = new PayloadCodec(KIT.system());
 
+  private CleanupRun runOf(Cleanup cleanup) {
+    return new CleanupRun(KIT.system(), cleanup, changes, (entities, timeout) -> {});
+  }
+
   private RepairReport preview(Cleanup cleanup) {
-    return new CleanupRun(KIT.system(), cleanup, changes, (entities, timeout) -> {})
-        .preview(Optional.empty())
-        .report();
+    return runOf(cleanup).preview(Optional.empty()).report();
+  }
+
+  private Status cleanUp(Data data) {
+    var cleanup = Cleanup.ofId(data, ID);
+    return CleanupRun.applyAll(preview(cleanup), runOf(cleanup)::apply).changes().get(0).status();
   }
 
   private static String risks(RepairReport report) {
@@ -76,6 +89,43 @@ class ConsequencesTest {
     var value = Optional.of(codec.encodeAsync(new Sequence(end)).join());
     var offset = new StoredOffset("1", false, Commit.ANY_REVISION, 0, value);
     store.write(new Commit("carts", 0, List.of(offset), Optional.empty()));
+  }
+
+  @ParameterizedTest
+  @CsvSource({"EVENTS, SNAPSHOTS", "SNAPSHOTS, EVENTS"})
+  @DisplayName("of two cleanups that each rely on what the other deletes, the slower is skipped")
+  void rivals(Data slow, Data fast) throws Exception {
+    append(ID);
+    store.write(new SaveSnapshot(ID, new SnapshotRecord(1, 7, codec.encodeAsync("s").join())));
+    store.beforeEachRequest(
+        request -> {
+          if (request instanceof Prune) {
+            store.beforeEachRequest(later -> {});
+            assertThat(cleanUp(fast)).isEqualTo(Status.DONE);
+          }
+        });
+
+    assertThat(cleanUp(slow)).isEqualTo(Status.SKIPPED);
+    assertThat(await(changes.inspect(ID)).hasData()).isTrue();
+  }
+
+  @Test
+  @DisplayName("a projection that has not started since its rebuild may need any event")
+  void rebuilt() throws Exception {
+    append(ID);
+    store.write(new Register("carts", 0, "1", Optional.empty(), List.of()));
+    store.write(new Clear("carts", 0, /* drops= */ false));
+
+    assertThat(risks(preview(Cleanup.ofId(Data.ENTITIES, ID)))).contains("since its rebuild");
+  }
+
+  @Test
+  @DisplayName("an id that looks empty may have a snapshot in another plugin")
+  void looksEmpty() throws Exception {
+    append(ID);
+    await(changes.deleteEventsTo(ID, 1));
+
+    assertThat(risks(preview(Cleanup.ofPrefix(Data.ENTITIES, "Cart|")))).contains("looks empty");
   }
 
   @Test
