@@ -1,6 +1,7 @@
 package io.pekkoraft.internal.eventstore;
 
 import io.pekkoraft.internal.common.util.Slices;
+import java.util.concurrent.TimeUnit;
 
 /**
  * The positions in the one order over all groups. Each write has at least one offset, and each
@@ -30,6 +31,8 @@ public final class Offsets {
   /** In 2095. A wall clock beyond it counts as standing still, so that no offset overflows. */
   private static final long MAX_MICROS = EPOCH_MICROS + (63L << 45);
 
+  private static final long RESERVED_MICROS = TimeUnit.DAYS.toMicros(30);
+
   private Offsets() {}
 
   /**
@@ -52,6 +55,17 @@ public final class Offsets {
     return ((Math.max(floor, IMPORT_LIMIT) >> TIME_SHIFT) + 1) << TIME_SHIFT
         | (long) slice << SLICE_SHIFT
         | ALL_PARTS;
+  }
+
+  /**
+   * The offset after which a store continues an exported history. The old store may have run on,
+   * and a projection may have kept one of its later offsets. The new store never assigns those of
+   * the next 30 days, so it can refuse them.
+   */
+  public static long reservedAfter(long exportedTo) {
+    return isImported(exportedTo)
+        ? exportedTo
+        : Math.max(exportedTo, at(microsOf(exportedTo) + RESERVED_MICROS));
   }
 
   public static int sliceOf(long offset) {

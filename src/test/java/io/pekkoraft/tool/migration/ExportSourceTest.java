@@ -58,6 +58,7 @@ import org.apache.pekko.actor.typed.Props;
 import org.apache.pekko.persistence.query.EventEnvelope;
 import org.apache.pekko.persistence.query.Offset;
 import org.apache.pekko.persistence.query.PersistenceQuery;
+import org.apache.pekko.persistence.query.Sequence;
 import org.apache.pekko.projection.ProjectionBehavior;
 import org.apache.pekko.projection.ProjectionId;
 import org.apache.pekko.projection.eventsourced.javadsl.EventSourcedProvider;
@@ -84,6 +85,7 @@ class ExportSourceTest {
   private PersistenceSystems systems;
   private List<EventEnvelope> notes;
   private long lostOffset;
+  private long laterOffset;
 
   /** An application in one JVM. */
   private final class App implements AutoCloseable {
@@ -209,6 +211,8 @@ class ExportSourceTest {
       old.ask(TestRows.register("cleared", TestRows.INDEXES));
       await(old.projections.rebuild("cleared", true));
       old.export("all.jsonl");
+      old.persist("later", 1, "", "later", 0);
+      laterOffset = ((Sequence) old.tagged("later", Offset.noOffset()).get(0).offset()).value();
     }
   }
 
@@ -264,6 +268,7 @@ class ExportSourceTest {
           .extracting(EventEnvelope::event)
           .containsExactly("C", "D");
       assertRefused(app, lostOffset);
+      assertRefused(app, laterOffset);
 
       app.persist("timed", 4, "new", "times", 0);
       assertThat(since(app, Instant.ofEpochMilli(9000))).containsExactly("middle", "late", "new");

@@ -75,8 +75,9 @@ public final class OffsetGaps {
    */
   static boolean contain(StoreView view, long offset) {
     var slice = Offsets.sliceOf(offset);
-    if (offset <= Imports.lastOffset(view, slice)) {
-      return view.get(Keys.refusedOffset(offset)).isPresent();
+    var importedTo = Imports.lastOffset(view, slice);
+    if (offset <= Offsets.reservedAfter(importedTo)) {
+      return offset > importedTo || view.get(Keys.refusedOffset(offset)).isPresent();
     }
     var latest = new ArrayList<Gap>();
     view.scan(

@@ -359,7 +359,7 @@ final class WriterSession {
       return;
     }
     if (job.request instanceof ImportSlice imported) {
-      watermark.skipTo(imported.lastOffset());
+      watermark.skipTo(Offsets.reservedAfter(imported.lastOffset()));
     }
     var outcome = outcomeOf(job, decision);
     if (outcome instanceof Answer answer) {

@@ -35,6 +35,18 @@ class ImportsTest {
   }
 
   @Test
+  @DisplayName(
+      "offsets that the old store has assigned after its export are refused, also beyond the first"
+          + " gap")
+  void afterTheExport() {
+    store.execute(new ImportSlice(SLICE, LAST, List.of(), List.of()));
+
+    assertThat(OffsetGaps.contain(store, Offsets.next(LAST, SLICE))).isTrue();
+    assertThat(OffsetGaps.contain(store, Offsets.next(Offsets.reservedAfter(LAST), SLICE)))
+        .isFalse();
+  }
+
+  @Test
   @DisplayName("a regrouping moves the end of the imported history with its slice")
   void regrouping() {
     var end = Mutations.builder().put(Keys.lastImportedOffset(1023), new byte[1]).build();
