@@ -17,6 +17,7 @@ import java.util.Optional;
  * @param lastOffsets the highest offset that the requested events and the state or its tombstone
  *     have in each feed, by the hash of its topic
  * @param unreadTo 0, or the events up to this offset were too many to read, and may have any tag
+ * @param lastGap the highest of the requested numbers that is missing after an event, or 0
  */
 public record Inventory(
     IdSummary summary,
@@ -28,7 +29,8 @@ public record Inventory(
     long writtenAt,
     long replacedAt,
     Map<Integer, Long> lastOffsets,
-    long unreadTo) {
+    long unreadTo,
+    long lastGap) {
   public record Snapshot(long sequenceNr, long timestamp) {}
 
   public String id() {

@@ -25,6 +25,8 @@ final class Inspection {
   private final Map<Integer, Long> lastOffsets = new TreeMap<>();
   private long eventBytes;
   private long unreadTo;
+  private long expected;
+  private long lastGap;
 
   Inspection(String persistenceId, Head head, StoreView view) {
     this.id = persistenceId;
@@ -46,6 +48,7 @@ final class Inspection {
     var from = Math.max(events.from(), head.deletedTo() + 1);
     var to = Math.min(events.to(), head.highest());
     if (from <= to) {
+      expected = to;
       view.scanBackward(keys.event(from), Keys.after(keys.event(to)), this::visit);
     }
     var times = new ArrayList<>(List.of(0L));
@@ -71,7 +74,8 @@ final class Inspection {
         Collections.max(times),
         Replacement.lastOffset(keys, view),
         lastOffsets,
-        unreadTo);
+        unreadTo,
+        lastGap);
   }
 
   /** The head does not tell it: a migrated history may begin at any number. */
@@ -87,6 +91,10 @@ final class Inspection {
   }
 
   private boolean visit(byte[] key, byte[] value) {
+    if (Keys.numberOf(key) < expected) {
+      lastGap = Math.max(lastGap, expected);
+    }
+    expected = Keys.numberOf(key) - 1;
     var stored = Events.Stored.decode(value);
     eventBytes += key.length + value.length;
     if (eventBytes > MAX_EVENT_BYTES) {

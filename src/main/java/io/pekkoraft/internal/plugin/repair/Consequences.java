@@ -111,7 +111,17 @@ final class Consequences {
               + withoutEvents.get()
               + ".");
     }
-    return ofRecovering(entity, entity.newestSnapshot(from - 1), entity.firstEvent());
+    var kept = entity.newestSnapshot(from - 1);
+    // The scan begins at the first event, so that it also sees a gap directly after the snapshot.
+    var gap =
+        store
+            .await(store.ask(new Inspect(entity.id(), new SequenceRange(1, newest.get()))))
+            .lastGap();
+    if (gap > kept.orElse(0L)) {
+      return List.of(
+          "It could not recover without event " + gap + ", unless that write was rejected.");
+    }
+    return ofRecovering(entity, kept, entity.firstEvent());
   }
 
   /** For an entity that would be left with a snapshot, and with the events from a number on. */

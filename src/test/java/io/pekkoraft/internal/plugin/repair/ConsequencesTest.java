@@ -11,6 +11,7 @@ import io.pekkoraft.admin.RepairOption;
 import io.pekkoraft.admin.RepairReport;
 import io.pekkoraft.admin.RepairReport.Status;
 import io.pekkoraft.internal.common.util.Namespace;
+import io.pekkoraft.internal.eventstore.EventRequest.Append;
 import io.pekkoraft.internal.eventstore.EventRequest.Prune;
 import io.pekkoraft.internal.eventstore.EventRequest.SaveSnapshot;
 import io.pekkoraft.internal.eventstore.EventRequest.SaveState;
@@ -156,6 +157,16 @@ class ConsequencesTest {
 
     assertThat(risks(preview(Cleanup.ofId(Data.SNAPSHOTS, ID))))
         .contains("no events for snapshot 0");
+  }
+
+  @Test
+  @DisplayName("a snapshot is needed if a migrated history lacks an event before it")
+  void gap() throws Exception {
+    append(ID);
+    store.write(Append.imported(ID, TestEvents.append(ID, 3, 3).events(), List.of()));
+    store.write(new SaveSnapshot(ID, TestEvents.snapshot(3, 1)));
+
+    assertThat(risks(preview(Cleanup.ofId(Data.SNAPSHOTS, ID)))).contains("without event 2");
   }
 
   @Test
