@@ -129,7 +129,9 @@ final class MigrateCommand {
                 : NO_CLUSTER + " If the application runs in one JVM, add --no-cluster.");
       }
       try (var node = MigrationNode.startForCopy(settings)) {
-        warn("Waiting for the groups. On a cluster, run `migrate serve` on the other nodes.");
+        if (!isWithoutCluster) {
+          warn("Waiting for the groups. Run `migrate serve` on the other nodes.");
+        }
         var journal = storage.apply(node.system());
         warn("The replicated journal is " + node.awaitAllNodes() + ".");
         journal.guardDirectory();

@@ -15,10 +15,16 @@ import java.util.stream.Stream;
 
 /** Turns the lines of entities into rows, and checks that each id has one complete history. */
 final class ExportedEntities {
+  private static final String WITHOUT_SNAPSHOT =
+      "No snapshot in the file includes the deleted events of these ids, so they recover without"
+          + " them. If they had one, add it and import again.";
+
   private final Line.Header header;
   private final ExportedOffsets offsets;
   private final ExportedFeeds feeds;
   private final Scratch.Table histories;
+  private final Scratch.Table withSnapshot;
+  private final Findings findings;
 
   /**
    * What the lines of an id have said so far.
@@ -56,6 +62,8 @@ final class ExportedEntities {
     this.offsets = offsets;
     this.feeds = feeds;
     this.histories = scan.table("histories");
+    this.withSnapshot = scan.table("with-snapshot");
+    this.findings = scan.findings();
   }
 
   void add(Line.Entity line, long number) {
@@ -127,6 +135,9 @@ final class ExportedEntities {
             ExportedPayloads.of(line.payload()),
             line.metadata().map(ExportedPayloads::of));
     offsets.add(new Row(id, new Item.Snapshot(snapshot), 0), history.exportedId);
+    if (line.sequenceNr() >= history.head.deletedTo()) {
+      withSnapshot.put(Scratch.key(id), new byte[0]);
+    }
   }
 
   void add(Line.State line) {
@@ -207,6 +218,10 @@ final class ExportedEntities {
             + ", but `highestSequenceNr` is "
             + history.highest
             + ".");
+    if (history.head.deletedTo() > history.head.erasedAt()
+        && withSnapshot.get(Scratch.key(id)).isEmpty()) {
+      findings.difference(WITHOUT_SNAPSHOT, id);
+    }
     // Most heads follow from their events, which spares a write.
     if (!history.head.equals(Item.Head.PLAIN) || history.highest == 0 || history.listedAt != 0) {
       offsets.add(new Row(id, history.head, history.listedAt), history.exportedId);

@@ -146,7 +146,9 @@ final class ExportedFeeds {
     var whole = Scratch.key(topic.name(), kind.ordinal());
     if (kind != Kind.IDS && kind != Kind.EVENTS_BY_ID && edited.get(whole).isEmpty()) {
       edited.put(whole, PRESENT);
-      report.accept((AdminJson.word(kind).replace('-', ' ') + " " + topic.name()).strip());
+      var name =
+          topic.name().isEmpty() && kind != Kind.ALL_EVENTS ? "(ids without a type)" : topic.name();
+      report.accept((AdminJson.word(kind).replace('-', ' ') + " " + name).strip());
     }
     edited.put(Scratch.key(topic.name(), kind.ordinal(), slice), PRESENT);
   }

@@ -69,7 +69,7 @@ public final class Import implements AutoCloseable {
       opened.add(store);
       this.scratch = new Scratch(target.workDirectory().resolve("run"), /* isTemporary= */ true);
       opened.add(scratch);
-      this.log = ImportLog.of(store, target, source.identity());
+      this.log = ImportLog.of(store, target, source);
       this.scan = new Scan(rules, scratch, log);
       this.index = source.index(scan);
       this.changed = scratch.table("changed");

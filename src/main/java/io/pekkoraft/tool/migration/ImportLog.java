@@ -12,7 +12,7 @@ import java.util.UUID;
  * @param mark is in the event store while the import is unfinished: see {@link RaftStorage#mark}
  * @param source see {@link Source#identity}
  */
-record ImportLog(Scratch store, String mark, String source) {
+record ImportLog(Scratch store, String mark, String source, String server) {
   private static final String HEADERS = "headers";
 
   /**
@@ -20,20 +20,28 @@ record ImportLog(Scratch store, String mark, String source) {
    *
    * @throws IllegalStateException if the target has other data
    */
-  static ImportLog of(Scratch store, RaftStorage target, String source) {
+  static ImportLog of(Scratch store, RaftStorage target, Source source) {
     var mark = target.mark();
     var header = store.table(HEADERS).get(Scratch.key(target.name())).map(RecordInput::new);
     if (header.isPresent()) {
-      var earlier = new ImportLog(store, header.get().text(), header.get().text());
+      var earlier = new ImportLog(store, header.get().text(), header.get().text(), source.server());
+      var lastServer = header.get().text();
       var finishedAt = header.get().list(RecordInput::number);
       if (mark.map(earlier.mark::equals).orElseGet(() -> finishedAt.equals(target.lastOffsets()))) {
         Passes.require(
-            earlier.source.equals(source),
+            earlier.source.equals(source.identity()),
             "The target holds a copy of "
                 + earlier.source
                 + ", but the source is "
-                + source
+                + source.identity()
                 + ". Check the source, or use empty data directories.");
+        Passes.require(
+            mark.isPresent() || lastServer.equals(earlier.server),
+            "The target holds a finished copy from "
+                + lastServer
+                + ", but the source is on "
+                + earlier.server
+                + ". Give another tenant its own --namespace, or use empty data directories.");
         return earlier;
       }
     }
@@ -41,7 +49,7 @@ record ImportLog(Scratch store, String mark, String source) {
         mark.isPresent() || target.isEmpty(),
         "The target has data that an application may have written. It must be empty, or hold an"
             + " unused copy that this node has made. Check the data directory and the namespace.");
-    return new ImportLog(store, UUID.randomUUID().toString(), source);
+    return new ImportLog(store, UUID.randomUUID().toString(), source.identity(), source.server());
   }
 
   /** Invariant: if an id is in the event store, it has exactly the rows of its fingerprint. */
@@ -59,7 +67,12 @@ record ImportLog(Scratch store, String mark, String source) {
    * @param finishedAt the last offsets of the groups if the import has finished; otherwise empty
    */
   void save(RaftStorage target, List<Long> finishedAt) {
-    var header = new RecordOutput().text(mark).text(source).list(finishedAt, RecordOutput::number);
+    var header =
+        new RecordOutput()
+            .text(mark)
+            .text(source)
+            .text(server)
+            .list(finishedAt, RecordOutput::number);
     store.table(HEADERS).put(Scratch.key(target.name()), header.toArray());
     store.sync();
   }

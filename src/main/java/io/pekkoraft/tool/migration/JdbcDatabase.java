@@ -21,6 +21,7 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.function.Consumer;
 import java.util.logging.Level;
 import java.util.logging.Logger;
+import java.util.regex.Pattern;
 import org.apache.pekko.Done;
 import org.postgresql.PGConnection;
 
@@ -159,6 +160,14 @@ public final class JdbcDatabase implements AutoCloseable {
           }
           return tables;
         });
+  }
+
+  /** The hosts and ports in the URL. */
+  String server() {
+    var hosts =
+        Pattern.compile("//([\\w.:,\\[\\]-]+)/")
+            .matcher(withConnection(connection -> connection.getMetaData().getURL()));
+    return hosts.find() ? hosts.group(1) : "";
   }
 
   /**

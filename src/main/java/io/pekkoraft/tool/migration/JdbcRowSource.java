@@ -144,6 +144,11 @@ public record JdbcRowSource(
   }
 
   @Override
+  public String server() {
+    return tables.database().server();
+  }
+
+  @Override
   public String identity() {
     return tables.identity();
   }

@@ -81,6 +81,11 @@ public final class JdbcSource implements Source {
   }
 
   @Override
+  public String server() {
+    return database.server();
+  }
+
+  @Override
   public String identity() {
     return schema.identity();
   }

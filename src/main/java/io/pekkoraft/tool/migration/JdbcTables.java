@@ -79,12 +79,14 @@ public final class JdbcTables {
       unused.add(defaultName);
       return Optional.empty();
     } else if (!database.columns(name).isEmpty()) {
+      if (!names.containsKey(defaultName) && !hasRows(name)) {
+        requireNoRenamedTable(name, typicalColumns);
+      }
       return Optional.of(name);
     }
     Passes.require(
         !names.containsKey(defaultName), "The table " + name + " does not exist. Check --table.");
-    var similar = database.tablesWith(typicalColumns[0]);
-    Stream.of(typicalColumns).skip(1).map(database::tablesWith).forEach(similar::retainAll);
+    var similar = tablesWith(typicalColumns);
     Passes.require(
         similar.isEmpty(),
         String.format(
@@ -95,6 +97,36 @@ public final class JdbcTables {
             similar));
     unused.add(defaultName);
     return Optional.empty();
+  }
+
+  /** The plugin's script may have left an empty table beside the one that the application uses. */
+  private void requireNoRenamedTable(String defaultName, String... typicalColumns) {
+    var filled =
+        tablesWith(typicalColumns).stream()
+            .map(table -> table.substring(table.indexOf('.') + 1))
+            .distinct()
+            .filter(
+                table ->
+                    table.matches("\\w+") && !database.columns(table).isEmpty() && hasRows(table))
+            .toList();
+    Passes.require(
+        filled.isEmpty(),
+        String.format(
+            Locale.ROOT,
+            "The table %1$s is empty, but %2$s may have its data. Say which the application uses,"
+                + " with --table %1$s=NAME.",
+            defaultName,
+            filled));
+  }
+
+  private Set<String> tablesWith(String... columns) {
+    var tables = database.tablesWith(columns[0]);
+    Stream.of(columns).skip(1).map(database::tablesWith).forEach(tables::retainAll);
+    return tables;
+  }
+
+  private boolean hasRows(String table) {
+    return !database.query(sql("SELECT 1 FROM %s LIMIT 1", table), row -> true).isEmpty();
   }
 
   JdbcDatabase database() {

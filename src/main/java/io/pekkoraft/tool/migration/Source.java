@@ -11,6 +11,14 @@ public interface Source extends AutoCloseable {
    */
   String identity();
 
+  /**
+   * Tells the servers of two tenants apart, whose tables have one identity. It may change until a
+   * copy has finished, as from a standby to the primary.
+   */
+  default String server() {
+    return "";
+  }
+
   /** Begins a run. */
   SourceIndex index(Scan scan);
 

@@ -53,6 +53,7 @@ class ExportFileTest {
 
   @AutoClose private Scratch scratch;
   private Path file;
+  private final List<String> report = new ArrayList<>();
 
   @BeforeAll
   void open(@TempDir Path directory) {
@@ -62,7 +63,8 @@ class ExportFileTest {
 
   private List<Row> read(String text, boolean acceptsEdits, String... kept) throws IOException {
     Files.writeString(file, text.replace('\'', '"'));
-    var scan = new Scan(new RowRules(new Findings(line -> {}), false, false, false), scratch, null);
+    var scan =
+        new Scan(new RowRules(new Findings(report::add), false, false, false), scratch, null);
     var rows = new ArrayList<Row>();
     new ExportSource(file, acceptsEdits, Set.of(kept)).read(scan, rows::add);
     scan.findings().requireNoObstacles();
@@ -114,6 +116,25 @@ class ExportFileTest {
       assertThatThrownBy(() -> read(part, true))
           .hasMessageStartingWith("Line " + part.split("\n", -1).length + " ");
     }
+  }
+
+  @Test
+  @DisplayName("the check lists an id whose deleted events no snapshot includes")
+  void missingSnapshot() throws IOException {
+    var text =
+        """
+        {'type':'header','format':1,'timestamp':1}
+        {'type':'entity','id':'whole','deletedTo':4,'highestSequenceNr':4}
+        {'type':'snapshot','id':'whole','sequenceNr':4,'payload':{'serializerId':31,'json':1}}
+        {'type':'entity','id':'cut','deletedTo':4,'highestSequenceNr':4}
+        {'type':'snapshot','id':'cut','sequenceNr':3,'payload':{'serializerId':31,'json':1}}
+        {'type':'end','count':4}
+        """;
+    report.clear();
+
+    read(text, false);
+
+    assertThat(report).singleElement().asString().startsWith("cut\tNo snapshot");
   }
 
   @Test

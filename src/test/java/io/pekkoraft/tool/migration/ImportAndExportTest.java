@@ -334,6 +334,20 @@ class ImportAndExportTest implements Passes.Progress {
   }
 
   @Test
+  @DisplayName("an empty table with the default name does not hide a renamed one")
+  void emptyDefault() throws Exception {
+    postgres.execute(
+        events("a", "1, 2")
+            + "DELETE FROM event_tag; CREATE TABLE labels AS SELECT 1 AS event_id, 't' AS tag");
+    try {
+      assertThatThrownBy(this::plan).hasMessageContaining("event_tag is empty, but [labels] may");
+      plan(Map.of("event_tag", "event_tag"), false).finish();
+    } finally {
+      postgres.execute("DROP TABLE labels");
+    }
+  }
+
+  @Test
   @DisplayName("unused tables need not exist, but a table in another schema is not overlooked")
   void unusedTables() throws Exception {
     postgres.execute(

@@ -42,6 +42,12 @@ class RowSourceTest implements RowSource, Passes.Progress {
   private PersistenceSystems systems;
   private ActorSystem<Void> system;
   private RaftStorage journal;
+  private String server = "";
+
+  @Override
+  public String server() {
+    return server;
+  }
 
   @Override
   public String identity() {
@@ -133,6 +139,21 @@ class RowSourceTest implements RowSource, Passes.Progress {
     assertThat(journal.read("same").map(Row::item)).containsExactly(state);
     assertThat(journal.read("removed").map(Row::item)).isEmpty();
     assertThat(journal.workDirectory().resolve("run")).as("the payloads").doesNotExist();
+  }
+
+  @Test
+  @DisplayName("another server may finish a copy, but does not replace a finished one")
+  void otherServer() {
+    event("a", 1, 1);
+    try (var run = plan(false)) {
+      run.copy();
+    }
+    server = "primary";
+    finish(false);
+
+    server = "other-tenant";
+
+    assertThatThrownBy(() -> plan(false)).hasMessageContainingAll("from primary", "--namespace");
   }
 
   @Test

@@ -104,8 +104,8 @@ public final class DataDirectory {
           "["
               + directory
               + "] holds an unfinished copy of another journal. Stop the old application, and run"
-              + " `migrate` again without --live. If that has already said that both sides are"
-              + " equal, remove `"
+              + " `migrate` to its end, so without --live. If that has already said that both sides"
+              + " are equal, remove `"
               + UNFINISHED_MIGRATION
               + "` from this directory.");
     }
