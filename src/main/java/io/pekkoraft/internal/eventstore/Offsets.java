@@ -1,7 +1,7 @@
 package io.pekkoraft.internal.eventstore;
 
 import io.pekkoraft.internal.common.util.Slices;
-import java.util.concurrent.TimeUnit;
+import java.time.Duration;
 
 /**
  * The positions in the one order over all groups. Each write has at least one offset, and each
@@ -31,7 +31,7 @@ public final class Offsets {
   /** In 2095. A wall clock beyond it counts as standing still, so that no offset overflows. */
   private static final long MAX_MICROS = EPOCH_MICROS + (63L << 45);
 
-  private static final long RESERVED_MICROS = TimeUnit.DAYS.toMicros(30);
+  private static final long RESERVED_MICROS = Duration.ofDays(30).toMillis() * 1000;
 
   private Offsets() {}
 
