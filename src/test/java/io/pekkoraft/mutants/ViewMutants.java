@@ -42,6 +42,16 @@ final class ViewMutants {
                 "read.revision() != revisionOf(read.key())",
                 "read.revision() != 0 && read.revision() != revisionOf(read.key())")),
         mutant(
+            "projection: a run counts as the only writer although another has written",
+            FOLD,
+            Story.RIVAL_INSTANCES,
+            edit(COMMITS, "run == view.lastWriter()", "true")),
+        mutant(
+            "projection: the only writer does not look for the index entries of a row",
+            INDEX,
+            Story.RIVAL_INSTANCES,
+            edit(COMMITS, "!view.indexes().mayHaveEntries()", "true")),
+        mutant(
             "projection: the changes of a failed handler are committed",
             FOLD,
             Story.RIVAL_INSTANCES,

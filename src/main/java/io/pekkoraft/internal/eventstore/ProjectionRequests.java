@@ -97,8 +97,15 @@ public final class ProjectionRequests {
 
   /**
    * @param revision 0 if the row was absent
+   * @param rowBytes what the row adds to its view, apart from index entries
    */
-  public record RowRead(String key, long revision) {
+  public record RowRead(String key, long revision, int rowBytes) {
+    public static RowRead of(Row row) {
+      var bytes =
+          row.value().isEmpty() ? 0 : new RowChange(row.key(), row.value(), List.of()).bytes();
+      return new RowRead(row.key(), row.revision(), bytes);
+    }
+
     /** About what it adds to a request. */
     public static int bytesOf(String key) {
       return key.length() + 24;

@@ -8,10 +8,13 @@ import java.util.Optional;
  * The numbers of a view, which change in one commit with its rows.
  *
  * @param bytes of its rows and index entries, with their keys and before compression
+ * @param lastWriter the run that has changed rows last; 0 for an operator
  */
-public record ViewState(long rows, long bytes, Indexes indexes, Optional<Reservation> reservation) {
+public record ViewState(
+    long rows, long bytes, Indexes indexes, Optional<Reservation> reservation, long lastWriter) {
   public static final ViewState EMPTY =
-      new ViewState(0, 0, new Indexes(List.of(), List.of(), Optional.empty(), 0), Optional.empty());
+      new ViewState(
+          0, 0, new Indexes(List.of(), List.of(), Optional.empty(), 0), Optional.empty(), 0);
 
   /**
    * Which secondary indexes can be trusted. Only the application can compute index entries, and
@@ -25,6 +28,10 @@ public record ViewState(long rows, long bytes, Indexes indexes, Optional<Reserva
    */
   public record Indexes(
       List<String> declared, List<String> complete, Optional<Bytes> backfillFrom, long changedAt) {
+    public boolean mayHaveEntries() {
+      return !declared.isEmpty() || backfillFrom.isPresent();
+    }
+
     public Indexes withBackfillFrom(Optional<Bytes> position) {
       return new Indexes(declared, complete, position, changedAt);
     }
@@ -58,14 +65,18 @@ public record ViewState(long rows, long bytes, Indexes indexes, Optional<Reserva
   }
 
   public ViewState withIndexes(Indexes next) {
-    return new ViewState(rows, bytes, next, reservation);
+    return new ViewState(rows, bytes, next, reservation, lastWriter);
   }
 
   public ViewState withReservation(Optional<Reservation> next) {
-    return new ViewState(rows, bytes, indexes, next);
+    return new ViewState(rows, bytes, indexes, next, lastWriter);
   }
 
   public ViewState plus(long moreRows, long moreBytes) {
-    return new ViewState(rows + moreRows, bytes + moreBytes, indexes, reservation);
+    return new ViewState(rows + moreRows, bytes + moreBytes, indexes, reservation, lastWriter);
+  }
+
+  public ViewState withLastWriter(long run) {
+    return new ViewState(rows, bytes, indexes, reservation, run);
   }
 }

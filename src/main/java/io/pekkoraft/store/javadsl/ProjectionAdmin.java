@@ -333,7 +333,7 @@ public final class ProjectionAdmin {
         new Transaction(
             Optional.empty(),
             List.of(),
-            List.of(new RowRead(row.key(), row.revision())),
+            List.of(RowRead.of(row)),
             List.of(new RowChange(row.key(), Optional.empty(), List.of())),
             new Reservation(0, 0, 0, 0));
     return new Commit(

@@ -57,6 +57,7 @@ import io.pekkoraft.internal.eventstore.ProjectionRequests.ReadRows;
 import io.pekkoraft.internal.eventstore.ProjectionRequests.Register;
 import io.pekkoraft.internal.eventstore.ProjectionRequests.ScanRows;
 import io.pekkoraft.internal.eventstore.ProjectionRequests.SetPaused;
+import io.pekkoraft.internal.eventstore.ProjectionRequests.Transaction;
 import io.pekkoraft.internal.eventstore.RecordInput;
 import io.pekkoraft.internal.eventstore.RecordOutput;
 import io.pekkoraft.internal.eventstore.Sender;
@@ -72,8 +73,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Requests and their results between nodes. A request begins with the manifest of its kind, whose
- * format never changes, and with its sender. An append and the page of a fetch are coded by hand,
- * because they are the hot paths. All else is CBOR.
+ * format never changes, and with its sender. An append, rows and the page of a fetch are coded by
+ * hand, because they are the hot paths. All else is CBOR.
  *
  * <p>Events and payloads are not part of the CBOR. They follow it as <em>attachments</em>, in their
  * order, because Jackson would copy them, and a snapshot may have 72 MiB.
@@ -83,6 +84,8 @@ public final class RequestFormat {
       RaftCbor.recordMapper()
           .enable(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES)
           .registerModule(attached(Payload.class, RecordOutput::payload, RecordInput::payload))
+          .registerModule(
+              attached(Transaction.class, RowFormat::writeTransaction, RowFormat::readTransaction))
           .registerModule(attached(EventRecord.class, RecordOutput::event, RecordInput::event));
 
   /** The Jackson attribute with the output or input of the attachments. */
@@ -157,7 +160,10 @@ public final class RequestFormat {
           new Kind<>("read-projection/1", ReadProjection.class),
           new Kind<>("list-projections/1", ListProjections.class),
           new Kind<>("find-deletions/1", FindDeletions.class),
-          new Kind<>("read-rows/1", ReadRows.class),
+          new Kind<>(
+              "read-rows/1",
+              ReadRows.class,
+              new Format<>(RowFormat::writeRows, RowFormat::readRows)),
           new Kind<>("scan-rows/1", ScanRows.class),
           new Kind<>("import-slice/1", ImportSlice.class, DONE),
           new Kind<>("import-head/1", ImportHead.class, DONE),

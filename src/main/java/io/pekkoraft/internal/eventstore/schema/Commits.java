@@ -5,10 +5,8 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.pekkoraft.internal.common.util.Bytes;
 import io.pekkoraft.internal.eventstore.ProjectionRequests.Backfill;
 import io.pekkoraft.internal.eventstore.ProjectionRequests.Commit;
-import io.pekkoraft.internal.eventstore.ProjectionRequests.IndexedRow;
 import io.pekkoraft.internal.eventstore.ProjectionRequests.Outcome;
 import io.pekkoraft.internal.eventstore.ProjectionRequests.RowChange;
-import io.pekkoraft.internal.eventstore.ProjectionRequests.RowRead;
 import io.pekkoraft.internal.eventstore.ProjectionRequests.Transaction;
 import io.pekkoraft.internal.eventstore.ProjectionState.StoredOffset;
 import io.pekkoraft.internal.eventstore.RecordOutput;
@@ -24,7 +22,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
 
 /**
  * Validates and applies the transactions of a projection, by optimistic concurrency control (Kung
@@ -43,21 +40,44 @@ final class Commits {
 
   private final Map<String, Integer> storedBytes = new LinkedHashMap<>();
 
+  private final Rows rows;
+
+  private Commits(ProjectionKeys keys, StoreView store) {
+    this.keys = keys;
+    this.rows = new Rows(keys, store);
+  }
+
   /**
    * @param kept what stays in memory of a row. A small request may delete thousands of large ones
    */
-  private Commits(
-      ProjectionKeys keys, Stream<String> rowKeys, UnaryOperator<Stored> kept, StoreView store) {
-    this.keys = keys;
-    new Rows(keys, store)
-        .lookUp(
-            rowKeys.distinct().toList(),
-            (key, value) -> {
-              var row = value.map(Stored::decode);
-              storedBytes.put(key, bytesOf(key, row));
-              row.map(kept).ifPresent(it -> stored.put(key, it));
-              return true;
-            });
+  private void load(String key, UnaryOperator<Stored> kept) {
+    if (!storedBytes.containsKey(key)) {
+      var row = rows.lookUp(key).map(Stored::decode);
+      storedBytes.put(key, bytesOf(key, row));
+      row.map(kept).ifPresent(it -> stored.put(key, it));
+    }
+  }
+
+  /**
+   * A run reads only after its previous commit. If nobody else has changed a row since, the rows
+   * are as it has read them, and a second lookup is needed only to find their index entries.
+   */
+  private void load(Transaction transaction, ViewState view) {
+    var run = transaction.reservation().run();
+    var isOnlyWriter = run != 0 && run == view.lastWriter();
+    for (var read : transaction.reads()) {
+      if (isOnlyWriter && read.revision() == 0) {
+        storedBytes.put(read.key(), 0);
+      } else if (isOnlyWriter && !view.indexes().mayHaveEntries()) {
+        storedBytes.put(read.key(), read.rowBytes());
+        stored.put(read.key(), Stored.at(read.revision()));
+      } else {
+        load(read.key(), Stored::withoutValue);
+      }
+    }
+    transaction.changes().forEach(row -> load(row.key(), Stored::withoutValue));
+    backfillFrom =
+        view.indexes().backfillFrom().map(position -> pastDeletedRows(position, transaction));
   }
 
   static Decision<Outcome> decide(
@@ -87,22 +107,13 @@ final class Commits {
       return change -> addIfItFits(offsets, change);
     }
     var transaction = commit.transaction().get();
-    var rows =
-        new Commits(
-            keys,
-            Stream.concat(
-                transaction.reads().stream().map(RowRead::key),
-                transaction.changes().stream().map(RowChange::key)),
-            Stored::withoutValue,
-            store);
-    rows.backfillFrom =
-        view.flatMap(it -> it.indexes().backfillFrom())
-            .map(position -> pastDeletedRows(position, transaction, new Rows(keys, store)));
-    return change ->
-        rows.commit(transaction, offsets.build(), view.orElse(ViewState.EMPTY), change);
+    var before = view.orElse(ViewState.EMPTY);
+    var rules = new Commits(keys, store);
+    rules.load(transaction, before);
+    return change -> rules.commit(transaction, offsets.build(), before, change);
   }
 
-  private static Bytes pastDeletedRows(Bytes position, Transaction transaction, Rows rows) {
+  private Bytes pastDeletedRows(Bytes position, Transaction transaction) {
     var deleted =
         transaction.changes().stream()
             .filter(row -> row.value().isEmpty())
@@ -148,6 +159,9 @@ final class Commits {
               view,
               batch);
     }
+    if (!transaction.changes().isEmpty()) {
+      view = view.withLastWriter(own.run());
+    }
     if (!view.equals(before)) {
       batch.put(keys.view(), ProjectionRecords.encode(view));
     }
@@ -166,11 +180,11 @@ final class Commits {
     if (backfill.basedOn() != view.indexes().changedAt()) {
       return change -> false;
     }
-    var rows = new Commits(keys, backfill.rows().stream().map(IndexedRow::key), row -> row, store);
+    var rules = new Commits(keys, store);
+    backfill.rows().forEach(row -> rules.load(row.key(), UnaryOperator.identity()));
     // The next row may have been deleted since the request was made.
-    rows.backfillFrom =
-        backfill.next().map(next -> new Rows(keys, store).firstFrom(next, key -> false));
-    return change -> rows.backfill(backfill, view, change);
+    rules.backfillFrom = backfill.next().map(next -> rules.rows.firstFrom(next, key -> false));
+    return change -> rules.backfill(backfill, view, change);
   }
 
   /** A row keeps its revision, so the backfill makes no handler run again. */

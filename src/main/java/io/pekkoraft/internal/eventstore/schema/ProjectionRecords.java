@@ -64,6 +64,7 @@ final class ProjectionRecords {
         .optional(view.indexes().backfillFrom(), RecordOutput::bytes)
         .number(view.indexes().changedAt())
         .optional(view.reservation(), ProjectionRecords::write)
+        .number(view.lastWriter())
         .toArray();
   }
 
@@ -77,7 +78,8 @@ final class ProjectionRecords {
             in.list(RecordInput::text),
             in.optional(RecordInput::bytes),
             in.number()),
-        in.optional(it -> new Reservation(it.number(), it.number(), it.number(), it.number())));
+        in.optional(it -> new Reservation(it.number(), it.number(), it.number(), it.number())),
+        in.number());
   }
 
   private static RecordOutput write(RecordOutput out, Pause pause) {

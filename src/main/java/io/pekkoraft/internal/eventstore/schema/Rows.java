@@ -15,16 +15,12 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
-import java.util.function.BiPredicate;
 import java.util.function.Predicate;
 
 /** Reads the rows of a view for one request. */
 final class Rows {
   /** A page ends after the row that exceeds it. */
   private static final int PAGE_BYTES = 128 << 10;
-
-  /** How many rows are looked up together. */
-  private static final int MAX_LOOKUPS = 64;
 
   /** No text in UTF-8 has this byte. */
   private static final Bytes END = Bytes.wrap(new byte[] {-1});
@@ -40,6 +36,11 @@ final class Rows {
     static Stored decode(byte[] value) {
       var in = new RecordInput(value);
       return new Stored(in.number(), in.payload(), in.list(RecordInput::bytes));
+    }
+
+    /** A row without index entries, whose value does not matter. */
+    static Stored at(long revision) {
+      return new Stored(revision, new Payload(0, "", Bytes.EMPTY), List.of());
     }
 
     /** Shares no array with this one. */
@@ -64,17 +65,9 @@ final class Rows {
     this.store = store;
   }
 
-  /** Visits the stored value of each key, while the visitor returns true. */
-  void lookUp(List<String> rowKeys, BiPredicate<String, Optional<byte[]>> visitor) {
-    for (var from = 0; from < rowKeys.size(); from += MAX_LOOKUPS) {
-      var some = rowKeys.subList(from, Math.min(rowKeys.size(), from + MAX_LOOKUPS));
-      var values = store.multiGet(some.stream().map(keys::row).toList());
-      for (var i = 0; i < some.size(); i++) {
-        if (!visitor.test(some.get(i), values.get(i))) {
-          return;
-        }
-      }
-    }
+  /** RocksDB's {@code multiGet} is slower for rows: it looks each absent key up twice. */
+  Optional<byte[]> lookUp(String key) {
+    return store.get(keys.row(key));
   }
 
   /** The position of the first row from a position on that is not excluded, or one behind all. */
@@ -93,12 +86,12 @@ final class Rows {
   }
 
   List<Row> read(List<String> rowKeys) {
-    lookUp(
-        rowKeys,
-        (key, value) -> {
-          add(key, value);
-          return bytes < PAGE_BYTES;
-        });
+    for (var key : rowKeys) {
+      if (bytes >= PAGE_BYTES) {
+        break;
+      }
+      add(key, lookUp(key));
+    }
     return page;
   }
 
@@ -120,10 +113,7 @@ final class Rows {
       next = Optional.of(Bytes.wrap(keys.positionOf(key)));
     } else if (request.index().isPresent()) {
       var rowKey = new String(value, UTF_8);
-      var row =
-          store
-              .get(keys.row(rowKey))
-              .orElseThrow(() -> MissingData.of("A row of view " + request.name()));
+      var row = lookUp(rowKey).orElseThrow(() -> MissingData.of("A row of view " + request.name()));
       add(rowKey, Optional.of(row));
     } else {
       add(new String(keys.positionOf(key), UTF_8), Optional.of(value));

@@ -26,7 +26,7 @@ import org.apache.pekko.stream.javadsl.Flow;
  */
 public final class ViewProcessing<E, R> extends Processing<E> {
   /** A larger envelope counts as several, so those that wait for a transaction take about 2 MiB. */
-  private static final int BYTES_PER_STEP = 4096;
+  private static final int BYTES_PER_STEP = 2048;
 
   private final View<R> view;
   private final Function<E, Step<R>> handler;

@@ -10,12 +10,12 @@ import io.pekkoraft.internal.eventstore.ViewState.Reservation;
 import io.pekkoraft.internal.plugin.view.HandlerCall.Step;
 import java.util.Comparator;
 import java.util.HashMap;
-import java.util.LinkedHashMap;
-import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
 
 /**
  * One transaction on its node: the rows that it has loaded, and the changes of its envelopes.
@@ -36,8 +36,11 @@ final class RowBuffer<R> {
   private final RowCodec<R> codec;
   private final List<? extends Step<R>> steps;
   private final Map<String, Row> loaded = new HashMap<>();
-  private final Set<String> reads = new LinkedHashSet<>();
-  private final Map<String, RowChange> changes = new LinkedHashMap<>();
+
+  // Sorted, because the store looks up and inserts neighboring keys faster.
+  private final Set<String> reads = new TreeSet<>();
+  private final Map<String, RowChange> changes = new TreeMap<>();
+
   private long loadedBytes;
   private int bytes;
   private int done;
@@ -135,10 +138,7 @@ final class RowBuffer<R> {
 
   Transaction toTransaction(String instance, Reservation reservation) {
     var revisions =
-        reads.stream()
-            .filter(this::hasLoaded)
-            .map(key -> new RowRead(key, loaded.get(key).revision()))
-            .toList();
+        reads.stream().filter(this::hasLoaded).map(loaded::get).map(RowRead::of).toList();
     return new Transaction(
         Optional.of(instance),
         codec.indexIds,

@@ -30,7 +30,7 @@ import scala.concurrent.ExecutionContextExecutor;
 /** Commits the transactions of one run of an instance, one at a time, and fills new indexes. */
 public final class ViewWriter<R> {
   /** The most envelopes in a transaction. */
-  public static final int MAX_STEPS = 512;
+  public static final int MAX_STEPS = 1024;
 
   /** A transaction that has lost so often reserves the next commit when it loses again. */
   private static final int CONFLICTS_BEFORE_RESERVING = 1;

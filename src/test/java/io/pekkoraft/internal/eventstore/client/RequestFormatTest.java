@@ -114,7 +114,7 @@ class RequestFormatTest {
         new Transaction(
             Optional.of("k"),
             TestRows.INDEXES,
-            List.of(new RowRead("a", 0)),
+            List.of(new RowRead("a", 0, 0)),
             List.of(TestRows.put("a", "1", "x"), TestRows.put("b", "2", "y"), TestRows.delete("c")),
             new Reservation(2, 3, 4, 5));
     var indexed = new IndexedRow("a", 6, List.of(TestRows.utf8("z")));

@@ -10,6 +10,7 @@ import io.pekkoraft.internal.eventstore.EventRequest;
 import io.pekkoraft.internal.eventstore.Feed;
 import io.pekkoraft.internal.eventstore.Feed.Kind;
 import io.pekkoraft.internal.eventstore.Payload;
+import io.pekkoraft.internal.eventstore.ProjectionRequests.Backfill;
 import io.pekkoraft.internal.eventstore.ProjectionRequests.Clear;
 import io.pekkoraft.internal.eventstore.ProjectionRequests.Commit;
 import io.pekkoraft.internal.eventstore.ProjectionRequests.FindDeletions;
@@ -23,6 +24,7 @@ import io.pekkoraft.internal.eventstore.ProjectionRequests.SetPaused;
 import io.pekkoraft.internal.eventstore.ProjectionRequests.Transaction;
 import io.pekkoraft.internal.eventstore.ProjectionState;
 import io.pekkoraft.internal.eventstore.ProjectionState.StoredOffset;
+import io.pekkoraft.internal.eventstore.TestRows;
 import io.pekkoraft.internal.eventstore.ViewState.Reservation;
 import java.util.ArrayList;
 import java.util.List;
@@ -41,6 +43,7 @@ import org.junit.jupiter.api.Test;
 class ProjectionRulesTest {
   private static final String NAME = "sums";
   private static final Reservation NO_RESERVATION = new Reservation(0, 100, 0, 0);
+  private static final Reservation ONLY_WRITER = new Reservation(7, 0, 0, 0);
 
   private long now = 1_000_000;
   private final InMemoryEventGroup group = new InMemoryEventGroup(128 << 10, () -> now);
@@ -74,7 +77,7 @@ class ProjectionRulesTest {
             new Transaction(
                 Optional.of(instance),
                 List.of(),
-                List.of(new RowRead(key, row.revision())),
+                List.of(RowRead.of(row)),
                 List.of(new RowChange(key, value(1), List.of())),
                 reservation)));
   }
@@ -113,6 +116,36 @@ class ProjectionRulesTest {
       group.execute(prepare("a", "row"));
       expectNoChange(late, Outcome.CONFLICT);
     }
+  }
+
+  @Test
+  @DisplayName("a run that was the only writer notices the commit of another run or of an operator")
+  void secondWriter() {
+
+    for (var other : List.of(new Reservation(8, 0, 0, 0), NO_RESERVATION)) {
+      group.execute(prepare("a", "row", ONLY_WRITER));
+      var late = prepare("a", "row", ONLY_WRITER);
+      group.execute(prepare("b", "row", other));
+      expectNoChange(late, Outcome.CONFLICT);
+    }
+  }
+
+  @Test
+  @DisplayName("the only writer keeps the numbers exact, and removes the entries of a former index")
+  void onlyWriter() {
+
+    group.execute(
+        TestRows.commit(NAME, TestRows.put("a", "old", "i1"), TestRows.put("b", "old", "i2")));
+    group.execute(prepare("a", "a", ONLY_WRITER));
+    group.execute(prepare("a", "b", ONLY_WRITER));
+    var basedOn = state().view().orElseThrow().indexes().changedAt();
+    group.execute(new Backfill(NAME, 0, basedOn, List.of(), Optional.empty()));
+    List.of("a", "c", "c").forEach(key -> group.execute(prepare("a", key, ONLY_WRITER)));
+
+    var view = state().view().orElseThrow();
+    assertThat(view.indexes().mayHaveEntries()).isFalse();
+    assertThat(view.rows()).isEqualTo(3);
+    assertThat(view.bytes()).isEqualTo(3L * new RowChange("a", value(1), List.of()).bytes());
   }
 
   @Test

@@ -425,7 +425,7 @@ class EventWriterTest {
         new Transaction(
             Optional.of("k"),
             TestRows.INDEXES,
-            List.of(new RowRead("key", 0)),
+            List.of(new RowRead("key", 0, 0)),
             List.of(),
             new Reservation(2, 3, 0, 4));
     List.<EventRequest<?>>of(
