@@ -66,6 +66,18 @@ public sealed interface EventRequest<R> {
     }
   }
 
+  /**
+   * A change that fails with a {@link SequenceConflict} if its entity was repaired or reset after
+   * the sender had read it.
+   */
+  sealed interface Fenced<R> extends IdRequest<R> {
+    /** Passes any repair. It is for a sender that has not read the entity. */
+    long UNFENCED = Long.MAX_VALUE;
+
+    /** The {@link Inventory#repairedAt} that the sender has read, or {@link #UNFENCED}. */
+    long repairedAt();
+  }
+
   /** A write that only a migration makes. */
   sealed interface ImportWrite extends Insertion
       permits ImportRequests.ImportSlice, ImportRequests.ImportHead {}
@@ -186,10 +198,11 @@ public sealed interface EventRequest<R> {
    * @param requiredSequenceNr the id's events must have reached this number; 0 if they may be in
    *     another journal
    */
-  record SaveSnapshot(String persistenceId, SnapshotRecord snapshot, long requiredSequenceNr)
-      implements Insertion {
+  record SaveSnapshot(
+      String persistenceId, SnapshotRecord snapshot, long requiredSequenceNr, long repairedAt)
+      implements Insertion, Fenced<Done> {
     public SaveSnapshot(String persistenceId, SnapshotRecord snapshot) {
-      this(persistenceId, snapshot, 0);
+      this(persistenceId, snapshot, 0, UNFENCED);
     }
 
     @Override
@@ -199,11 +212,20 @@ public sealed interface EventRequest<R> {
   }
 
   /** Deletes the selected snapshots. If it fails, it may have deleted some of them. */
-  record DeleteSnapshots(String persistenceId, SnapshotCriteria criteria)
-      implements IdRequest<Done> {}
+  record DeleteSnapshots(String persistenceId, SnapshotCriteria criteria, long repairedAt)
+      implements Fenced<Done> {
+    public DeleteSnapshots(String persistenceId, SnapshotCriteria criteria) {
+      this(persistenceId, criteria, UNFENCED);
+    }
+  }
 
   /** Deletes the events up to and including a number. The highest sequence number stays. */
-  record DeleteEvents(String persistenceId, long toSequenceNr) implements IdRequest<Done> {}
+  record DeleteEvents(String persistenceId, long toSequenceNr, long repairedAt)
+      implements Fenced<Done> {
+    public DeleteEvents(String persistenceId, long toSequenceNr) {
+      this(persistenceId, toSequenceNr, UNFENCED);
+    }
+  }
 
   /**
    * Deletes events, snapshots and durable state atomically, and leaves a tombstone. The deletion of
@@ -213,15 +235,17 @@ public sealed interface EventRequest<R> {
    * @param expectedVersion an {@link Inventory#version}, which also notices new snapshots and
    *     states
    * @param keepsState whether a durable state under the same id stays
+   * @param repairedAt unless it is {@link #UNFENCED}, a deletion of everything counts as a repair
    */
   record DeleteEntity(
       String persistenceId,
       long expectedSequenceNr,
       Optional<String> expectedVersion,
-      boolean keepsState)
-      implements IdRequest<Long> {
+      boolean keepsState,
+      long repairedAt)
+      implements Fenced<Long> {
     public DeleteEntity(String persistenceId, long expectedSequenceNr) {
-      this(persistenceId, expectedSequenceNr, Optional.empty(), false);
+      this(persistenceId, expectedSequenceNr, Optional.empty(), false, UNFENCED);
     }
   }
 
@@ -237,8 +261,9 @@ public sealed interface EventRequest<R> {
       String persistenceId,
       Optional<SnapshotCriteria> snapshots,
       Optional<Long> keptSnapshot,
-      long firstKeptEvent)
-      implements IdRequest<Done> {}
+      long firstKeptEvent,
+      long repairedAt)
+      implements Fenced<Done> {}
 
   /**
    * Lets the numbers of deleted events, or of a deleted state, begin at 1 again. It deletes no
@@ -247,8 +272,12 @@ public sealed interface EventRequest<R> {
    * @param sequenceNr the highest one; 0 keeps it
    * @param revision the stored one; 0 keeps it
    */
-  record ResetNumbers(String persistenceId, long sequenceNr, long revision)
-      implements IdRequest<Done> {}
+  record ResetNumbers(String persistenceId, long sequenceNr, long revision, long repairedAt)
+      implements Fenced<Done> {
+    public ResetNumbers(String persistenceId, long sequenceNr, long revision) {
+      this(persistenceId, sequenceNr, revision, UNFENCED);
+    }
+  }
 
   /**
    * Reads what an entity has stored, without payloads.
@@ -268,6 +297,7 @@ public sealed interface EventRequest<R> {
    * @param expectedSha256 of the payload that it replaces: see {@link Payload#sha256}
    * @param dropsSnapshots whether the snapshots that include the event are deleted first
    * @param firstEvent these snapshots are only deleted while the event with this number is not
+   * @param keptSnapshot and only while this one exists
    */
   record ReplaceEvent(
       String persistenceId,
@@ -275,7 +305,8 @@ public sealed interface EventRequest<R> {
       String expectedSha256,
       Payload payload,
       boolean dropsSnapshots,
-      long firstEvent)
+      long firstEvent,
+      Optional<Long> keptSnapshot)
       implements Insertion {
     @Override
     public long payloadBytes() {
@@ -351,8 +382,12 @@ public sealed interface EventRequest<R> {
   }
 
   /** Replaces the durable state by a tombstone, by the rules of {@link SaveState}. */
-  record DeleteState(String persistenceId, long revision, long writeId)
-      implements IdRequest<Done> {}
+  record DeleteState(String persistenceId, long revision, long writeId, long repairedAt)
+      implements Fenced<Done> {
+    public DeleteState(String persistenceId, long revision, long writeId) {
+      this(persistenceId, revision, writeId, UNFENCED);
+    }
+  }
 
   /**
    * Lists persistence ids, tombstones included, ordered by slice and then by their UTF-8 bytes.

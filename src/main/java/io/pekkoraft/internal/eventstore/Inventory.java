@@ -7,13 +7,15 @@ import java.util.Optional;
 /**
  * What an entity has stored, as far as a repair must know it.
  *
- * @param version changes with each new event, newest snapshot and durable state
+ * @param version changes with each new event, newest snapshot, durable state and repair
  * @param erasedAt see {@link EventPage#erasedAt}
  * @param firstEvent the number of the first event; without one, the highest number plus one
  * @param snapshots the newest first
  * @param writtenAt the latest timestamp of its last event, its snapshots and its state, in
  *     milliseconds since 1970; 0 if it has none of them
  * @param replacedAt the offset at which a payload was last replaced, or 0
+ * @param repairedAt the offset of the last repair or reset that has outdated what was read before
+ *     it, or 0
  * @param lastOffsets the highest offset that the requested events and the state or its tombstone
  *     have in each feed, by the hash of its topic
  * @param unreadTo 0, or the events up to this offset were too many to read, and may have any tag
@@ -28,6 +30,7 @@ public record Inventory(
     boolean hasState,
     long writtenAt,
     long replacedAt,
+    long repairedAt,
     Map<Integer, Long> lastOffsets,
     long unreadTo,
     long lastGap) {

@@ -2,5 +2,9 @@ package io.pekkoraft.internal.eventstore;
 
 import java.util.Optional;
 
-/** The newest selected snapshot of a persistence id, and the first page of the events after it. */
-public record Loaded(Optional<SnapshotRecord> snapshot, EventPage page) {}
+/**
+ * The newest selected snapshot of a persistence id, and the first page of the events after it.
+ *
+ * @param repairedAt see {@link Inventory#repairedAt}
+ */
+public record Loaded(Optional<SnapshotRecord> snapshot, EventPage page, long repairedAt) {}

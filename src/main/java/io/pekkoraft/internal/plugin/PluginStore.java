@@ -111,6 +111,10 @@ public final class PluginStore {
     return shared.prefetch;
   }
 
+  public SeenRepairs repairs() {
+    return shared.repairs;
+  }
+
   public SequenceGaps gaps() {
     return shared.gaps;
   }

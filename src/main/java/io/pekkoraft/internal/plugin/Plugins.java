@@ -34,6 +34,7 @@ public final class Plugins implements Extension {
   final EntityTraffic traffic;
   final Executor serializers;
   final SequenceGaps gaps = new SequenceGaps();
+  final SeenRepairs repairs = new SeenRepairs();
   final RecoveryPrefetch prefetch;
   private final long readerBytes;
   private volatile @Nullable Readers readers;

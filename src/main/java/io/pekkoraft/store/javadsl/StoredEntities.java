@@ -251,7 +251,8 @@ public final class StoredEntities {
   /**
    * Replaces the payload of an event, and deletes the snapshots that include it. The event keeps
    * its number, offset, time, tags and metadata, so projections do not get it again. The old bytes
-   * are {@linkplain RaftStore#erase erased} like deleted ones. Stop the entity's actor first.
+   * are {@linkplain RaftStore#erase erased} like deleted ones. A running actor keeps its old state,
+   * and its snapshots and deletions fail until you restart it.
    *
    * @param old as it was read from this namespace
    * @param event as the journal stores it, after any adapter; up to 32 MiB when serialized

@@ -13,6 +13,7 @@ import io.pekkoraft.internal.eventstore.SizeLimit;
 import io.pekkoraft.internal.eventstore.SnapshotRecord;
 import io.pekkoraft.internal.eventstore.TestEvents;
 import io.pekkoraft.internal.eventstore.client.PayloadCodec;
+import io.pekkoraft.store.javadsl.RaftStore;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
@@ -133,6 +134,21 @@ class HolesTest {
     expect(writer, "delete", "DeleteMessagesFailure");
     expect(writer, List.of("b"), "failed");
     expect(spawn(), List.of("b"), "stored " + (kept + 1));
+  }
+
+  @Test
+  @DisplayName("an actor from before a repair can't undo it, even after another has recovered")
+  void repaired() throws Exception {
+    var writer = spawn();
+    expect(writer, List.of("wrong"), "stored 1");
+    var entities = RaftStore.get(system).storedEntities();
+    await(entities.replaceEvent(await(entities.events(id, 1, 1)).get(0), "right"));
+
+    var recovered = spawn();
+    expect(recovered, "snapshot", "SaveSnapshotSuccess");
+    expect(writer, "snapshot", "SaveSnapshotFailure");
+    expect(writer, "delete", "DeleteMessagesFailure");
+    expect(recovered, "delete", "DeleteMessagesSuccess");
   }
 
   @Test

@@ -46,15 +46,41 @@ final class Deletion {
     return head.equals(before) ? change -> Done.done() : sweep();
   }
 
-  Decision<Done> prune(Prune request) {
+  Decision<?> prune(Prune request) {
+    var snapshots = request.snapshots();
+    if (RepairFence.isOutdated(request, view)) {
+      // Only a repetition passes, whose first attempt has raised the fence.
+      requireUnchanged(snapshots.isPresent() && !Snapshots.hasAny(keys, snapshots.get(), view));
+      return change -> Done.done();
+    }
     requireUnchanged(head.deletedTo() < request.firstKeptEvent());
     request
         .keptSnapshot()
         .ifPresent(it -> requireUnchanged(view.get(keys.snapshot(it)).isPresent()));
-    return request
-        .snapshots()
-        .map(criteria -> Snapshots.delete(new DeleteSnapshots(id, criteria), view))
-        .orElseGet(() -> ofEvents(request.firstKeptEvent() - 1));
+    return snapshots.isPresent()
+        ? ofSnapshots(snapshots.get(), request.keptSnapshot())
+        : ofEvents(request.firstKeptEvent() - 1);
+  }
+
+  /** Only the loss of the newest snapshot changes a recovery, and so outdates a running actor. */
+  private Decision<?> ofSnapshots(SnapshotCriteria criteria, Optional<Long> kept) {
+    var deletion = Snapshots.delete(new DeleteSnapshots(id, criteria), view);
+    if (kept.filter(it -> it > criteria.maxSequenceNr()).isPresent()) {
+      return deletion;
+    }
+    requireUnchanged(Snapshots.newestSequenceNr(keys, view) <= criteria.maxSequenceNr());
+    return ProjectionRules.requiringFormat("repairs", asRepair(deletion));
+  }
+
+  /** Raises the fence in the last batch, since it would refuse the request's further batches. */
+  private Decision<Done> asRepair(Decision<Done> deletion) {
+    return change -> {
+      deletion.applyTo(change);
+      if (change.followUp() != MutationBuilder.FollowUp.REPEAT) {
+        RepairFence.raise(keys, change);
+      }
+      return Done.done();
+    };
   }
 
   Decision<Done> sweep() {
@@ -77,6 +103,7 @@ final class Deletion {
     if (!head.exists() || keepsState && head.highest() == head.erasedAt() && !hasSnapshots()) {
       return change -> head.highest();
     }
+    RepairFence.requireCurrent(request, view);
     var state = States.find(id, head, view).filter(it -> !keepsState);
     erase(state);
     return change -> {
@@ -88,6 +115,10 @@ final class Deletion {
         States.put(States.tombstone(id, head.revision(), States.ADMIN_WRITE_ID), state, change);
       }
       write(change);
+      if (!request.keepsState() && request.repairedAt() != DeleteEntity.UNFENCED) {
+        // The tombstone alone would accept the snapshot of an actor that counts ahead of it.
+        RepairFence.raise(keys, change);
+      }
       return head.highest();
     };
   }
@@ -118,7 +149,11 @@ final class Deletion {
     if (head.highest() == 0 && head.revision() == 0 && !hasSnapshots()) {
       head = Head.NONE;
     }
-    return head.equals(before) ? change -> Done.done() : sweep();
+    if (head.equals(before)) {
+      return change -> Done.done();
+    }
+    RepairFence.requireCurrent(request, view);
+    return asRepair(sweep());
   }
 
   private void requireUnchanged(boolean isUnchanged) {

@@ -35,13 +35,14 @@ final class Inspection {
     this.view = view;
   }
 
-  /** The first offset tells two histories apart that have reached the same number after a reset. */
+  /** The offsets tell two histories apart that have reached the same number after a reset. */
   String version() {
     var snapshot =
         Snapshots.list(keys, head, 1, view).stream()
             .map(it -> "-" + it.sequenceNr() + "-" + it.timestamp())
             .findFirst();
-    return head.firstOffset() + "-" + head.highest() + "-" + head.revision() + snapshot.orElse("");
+    var since = Math.max(head.firstOffset(), RepairFence.repairedAt(keys, view));
+    return since + "-" + head.highest() + "-" + head.revision() + snapshot.orElse("");
   }
 
   Inventory read(SequenceRange events) {
@@ -73,6 +74,7 @@ final class Inspection {
         state.isPresent(),
         Collections.max(times),
         Replacement.lastOffset(keys, view),
+        RepairFence.repairedAt(keys, view),
         lastOffsets,
         unreadTo,
         lastGap);

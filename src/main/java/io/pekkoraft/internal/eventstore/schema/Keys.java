@@ -11,6 +11,7 @@ import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.List;
 import java.util.stream.IntStream;
+import java.util.zip.CRC32C;
 
 /**
  * The keys of a group. Numbers are big-endian, so that they sort by value. A name that is followed
@@ -28,6 +29,7 @@ import java.util.stream.IntStream;
  * x slice topic           events of the topic were deleted: see {@link DeletionMarks}
  * i slice                 the last offset of an imported export: see {@link Imports}
  * y slice id              a payload of the id was replaced: see {@link Replacement}
+ * o slice checksum        the last repair of an id: see {@link RepairFence}
  * z slice offset          the offsets of events that were put back: see {@link Undeletion}
  * index name offset       persistence id and sequence number: see {@link Index}
  * l ~offset slice         the gap after the offset, from that slice on: see {@link OffsetGaps}
@@ -82,6 +84,13 @@ final class Keys {
 
   byte[] replacementMark() {
     return key('y', slice, id);
+  }
+
+  /** Has only a checksum of the id, since a reset must also erase the id. */
+  byte[] repairMark() {
+    var checksum = new CRC32C();
+    checksum.update(id);
+    return begin('o', slice, Integer.BYTES).putInt((int) checksum.getValue()).array();
   }
 
   byte[] undeletionMark(long lastOffset) {

@@ -126,7 +126,7 @@ public final class Regrouping {
   /** Refuses an unknown kind, whose keys a regrouping would put into a wrong group. */
   private static boolean isIndexEntry(byte[] key) {
     return switch (key[0]) {
-      case 'h', 'e', 'd', 's', 'p', 'g', 'u', 'r', 'm', 'j', 'w', 'x', 'y', 'z', 'i' -> false;
+      case 'h', 'e', 'd', 's', 'p', 'g', 'u', 'r', 'm', 'j', 'w', 'x', 'y', 'z', 'i', 'o' -> false;
       default -> {
         if (!Index.hasKind(key[0])) {
           throw new IllegalArgumentException("A key has the unknown kind " + key[0] + ".");

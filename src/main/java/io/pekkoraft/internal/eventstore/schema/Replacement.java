@@ -36,6 +36,10 @@ final class Replacement {
     if (!snapshots.isEmpty() && head.deletedTo() >= request.firstEvent()) {
       throw conflict(request, "events were deleted meanwhile, so its snapshots may be needed");
     }
+    if (!snapshots.isEmpty()
+        && request.keptSnapshot().filter(it -> view.get(keys.snapshot(it)).isEmpty()).isPresent()) {
+      throw conflict(request, "the snapshot before it was deleted meanwhile");
+    }
     return ProjectionRules.requiringFormat(
         "replaced events",
         change -> {
@@ -60,6 +64,7 @@ final class Replacement {
         Events.Stored.of(old.offset(), event, old.skipped(), change.putBlob(keys, payload))
             .encode());
     change.put(keys.replacementMark(), new RecordOutput().number(change.nextOffset()).toArray());
+    RepairFence.raise(keys, change);
   }
 
   /**

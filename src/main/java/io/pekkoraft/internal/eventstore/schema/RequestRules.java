@@ -220,22 +220,27 @@ public final class RequestRules {
           : result(Events.requireRepetition(append, head, view));
     } else if (request instanceof Recover recover) {
       var snapshot = Snapshots.load(id, recover.criteria(), head, view);
-      return result(new Loaded(snapshot, Events.replaySmall(after(id, snapshot), head, view)));
+      var page = Events.replaySmall(after(id, snapshot), head, view);
+      return result(new Loaded(snapshot, page, RepairFence.repairedAt(new Keys(id), view)));
     } else if (request instanceof Replay replay) {
       return result(Events.replay(replay, head, view));
     } else if (request instanceof LoadSnapshot load) {
       return result(Snapshots.load(id, load.criteria(), head, view));
     } else if (request instanceof SaveSnapshot save) {
+      RepairFence.requireCurrent(save, view);
       return Snapshots.save(save, head, view);
     } else if (request instanceof DeleteSnapshots delete) {
+      RepairFence.requireCurrent(delete, view);
       return Snapshots.delete(delete, view);
     } else if (request instanceof LoadState) {
       return result(States.read(id, head, view).map(stored -> stored.load(view)));
     } else if (request instanceof SaveState save) {
       return States.save(save, head, view);
     } else if (request instanceof DeleteState delete) {
+      RepairFence.requireCurrent(delete, view);
       return States.save(States.tombstone(id, delete.revision(), delete.writeId()), head, view);
     } else if (request instanceof DeleteEvents delete) {
+      RepairFence.requireCurrent(delete, view);
       return new Deletion(id, head, view).ofEvents(delete.toSequenceNr());
     } else if (request instanceof DeleteEntity delete) {
       return new Deletion(id, head, view).ofEntity(delete);

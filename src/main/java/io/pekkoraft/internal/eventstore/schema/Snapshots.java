@@ -112,6 +112,10 @@ final class Snapshots {
     return newest(keys, SnapshotCriteria.ALL, view).map(Stored::sequenceNr).orElse(0L);
   }
 
+  static boolean hasAny(Keys keys, SnapshotCriteria criteria, StoreView view) {
+    return newest(keys, criteria, view).isPresent();
+  }
+
   private static Optional<Stored> newest(Keys keys, SnapshotCriteria criteria, StoreView view) {
     var found = new ArrayList<Stored>();
     select(

@@ -64,6 +64,7 @@ final class ReplicatedJournal extends DirectJournal {
   @Override
   public Future<Void> doAsyncDeleteMessagesTo(String localId, long toSequenceNr) {
     var persistenceId = store.namespace().qualify(localId);
+    var repairedAt = store.repairs().of(sender(), persistenceId);
     return PluginStore.toScala(
         change(
             persistenceId,
@@ -79,7 +80,8 @@ final class ReplicatedJournal extends DirectJournal {
                                 gaps.requiredAt(persistenceId, toSequenceNr));
                           }
                           return store.ask(
-                              new DeleteEvents(persistenceId, Math.min(toSequenceNr, highest)));
+                              new DeleteEvents(
+                                  persistenceId, Math.min(toSequenceNr, highest), repairedAt));
                         })
                     .thenAccept(done -> {})));
   }

@@ -156,7 +156,8 @@ public final class CleanupRun {
         entity.id(),
         Optional.empty(),
         entity.newestSnapshot(Long.MAX_VALUE),
-        lastEvent(entity) + 1);
+        lastEvent(entity) + 1,
+        entity.repairedAt());
   }
 
   private Prune ofSnapshots(Inventory entity) {
@@ -170,12 +171,13 @@ public final class CleanupRun {
         entity.id(),
         Optional.of(SnapshotCriteria.between(cleanup.from(), to)),
         kept,
-        entity.firstEvent());
+        entity.firstEvent(),
+        entity.repairedAt());
   }
 
   private CompletionStage<Boolean> deleteEntity(Inventory entity, String id) {
     return store
-        .tryToDelete(entity.summary(), Optional.of(entity.version()), /* keepsState= */ false)
+        .tryToDelete(entity, Optional.of(entity.version()), /* keepsState= */ false)
         .thenCompose(
             isDone -> {
               var resets = isDone && has(RepairOption.RESET_NUMBERS);
@@ -285,7 +287,9 @@ public final class CleanupRun {
             consequences.forProjections(entity, new SequenceRange(1, last), StateChange.NONE));
       }
       case SNAPSHOTS -> {
-        consequences.note(EventReplacement.RUNNING_ACTOR);
+        if (entity.newestSnapshot(lastSnapshot()).equals(entity.newestSnapshot(Long.MAX_VALUE))) {
+          consequences.note(EventReplacement.RUNNING_ACTOR);
+        }
         risks.addAll(consequences.ofDeletingSnapshots(entity, cleanup.from(), lastSnapshot()));
       }
     }

@@ -12,11 +12,9 @@ import io.pekkoraft.internal.eventstore.EventRequest.DeleteEntity;
 import io.pekkoraft.internal.eventstore.EventRequest.DeleteEvents;
 import io.pekkoraft.internal.eventstore.EventRequest.DeleteSnapshots;
 import io.pekkoraft.internal.eventstore.EventRequest.DeleteState;
-import io.pekkoraft.internal.eventstore.EventRequest.Describe;
 import io.pekkoraft.internal.eventstore.EventRequest.IdRequest;
 import io.pekkoraft.internal.eventstore.EventRequest.Inspect;
 import io.pekkoraft.internal.eventstore.EventRequest.ResetNumbers;
-import io.pekkoraft.internal.eventstore.IdSummary;
 import io.pekkoraft.internal.eventstore.Inventory;
 import io.pekkoraft.internal.eventstore.SequenceConflict;
 import io.pekkoraft.internal.eventstore.SnapshotCriteria;
@@ -87,10 +85,6 @@ public record EntityChanges(EventClient client, Duration timeout, Namespace name
     return ask(new Inspect(namespace.qualify(id)));
   }
 
-  private CompletionStage<IdSummary> describe(String id) {
-    return ask(new Describe(namespace.qualify(id)));
-  }
-
   /** Deletes whatever the entity has now, and returns whether it existed. */
   public CompletionStage<Boolean> deleteEntity(String id, boolean keepsState) {
     return deleteEntity(id, keepsState, 1);
@@ -100,10 +94,10 @@ public record EntityChanges(EventClient client, Duration timeout, Namespace name
     if (attempt > DELETE_ATTEMPTS) {
       throw new Overloaded(id + " keeps changing. Stop its commands, and delete it again.");
     }
-    return describe(id)
+    return inspect(id)
         .thenCompose(
             entity ->
-                !entity.exists()
+                !entity.summary().exists()
                     ? completedStage(attempt > 1)
                     : tryToDelete(entity, Optional.empty(), keepsState)
                         .thenCompose(
@@ -115,9 +109,9 @@ public record EntityChanges(EventClient client, Duration timeout, Namespace name
 
   /** Returns false if the entity was written meanwhile. */
   CompletionStage<Boolean> tryToDelete(
-      IdSummary entity, Optional<String> version, boolean keepsState) {
+      Inventory entity, Optional<String> version, boolean keepsState) {
     var request =
-        new DeleteEntity(entity.persistenceId(), entity.highestSequenceNr(), version, keepsState);
+        new DeleteEntity(entity.id(), entity.highest(), version, keepsState, entity.repairedAt());
     return tryToWrite(
         keepsState ? "delete all events and snapshots" : "delete the entity", request);
   }
@@ -134,12 +128,13 @@ public record EntityChanges(EventClient client, Duration timeout, Namespace name
   }
 
   public CompletionStage<Done> deleteEventsTo(String id, long max) {
-    return describe(id)
+    return inspect(id)
         .thenCompose(
             entity -> {
-              var to = Math.min(max, entity.highestSequenceNr());
+              var to = Math.min(max, entity.highest());
               return write(
-                  "delete the events up to " + to, new DeleteEvents(entity.persistenceId(), to));
+                  "delete the events up to " + to,
+                  new DeleteEvents(entity.id(), to, entity.repairedAt()));
             });
   }
 
@@ -154,7 +149,8 @@ public record EntityChanges(EventClient client, Duration timeout, Namespace name
             to ->
                 write(
                     "delete the snapshots up to " + to,
-                    new DeleteSnapshots(entity.id(), SnapshotCriteria.upTo(to))))
+                    new DeleteSnapshots(
+                        entity.id(), SnapshotCriteria.upTo(to), entity.repairedAt())))
         .orElse(NOTHING);
   }
 
@@ -194,7 +190,10 @@ public record EntityChanges(EventClient client, Duration timeout, Namespace name
             entity -> {
               var request =
                   new DeleteState(
-                      entity.id(), entity.summary().revision() + 1, StateRecord.ADMIN_WRITE_ID);
+                      entity.id(),
+                      entity.summary().revision() + 1,
+                      StateRecord.ADMIN_WRITE_ID,
+                      entity.repairedAt());
               return entity.hasState() ? write("delete the durable state", request) : NOTHING;
             });
   }
@@ -204,13 +203,14 @@ public record EntityChanges(EventClient client, Duration timeout, Namespace name
     if (!sequenceNr && !revision) {
       return NOTHING;
     }
-    return describe(id)
+    return inspect(id)
         .thenApply(
             it ->
                 new ResetNumbers(
-                    it.persistenceId(),
-                    sequenceNr ? it.highestSequenceNr() : 0,
-                    revision ? it.revision() : 0))
+                    it.id(),
+                    sequenceNr ? it.highest() : 0,
+                    revision ? it.summary().revision() : 0,
+                    it.repairedAt()))
         .thenCompose(request -> write("reset its numbers", request));
   }
 

@@ -31,7 +31,7 @@ public record EventReplacement(
     Payload payload,
     Set<RepairOption> options) {
   static final String RUNNING_ACTOR =
-      "A running actor keeps its state, and saves it with its next snapshot. Restart it.";
+      "A running actor keeps its old state, and its snapshots are refused. Restart it.";
 
   /**
    * Checks the replacement, and makes it unless it is refused or a preview. It blocks.
@@ -94,7 +94,13 @@ public record EventReplacement(
           store.write(
               action,
               new ReplaceEvent(
-                  entity.id(), sequenceNr, expectedSha256, payload, drops, entity.firstEvent())));
+                  entity.id(),
+                  sequenceNr,
+                  expectedSha256,
+                  payload,
+                  drops,
+                  entity.firstEvent(),
+                  entity.newestSnapshot(sequenceNr - 1))));
       change = Consequences.ended(change, Status.DONE);
     }
     return consequences.report(List.of(change));

@@ -72,14 +72,16 @@ final class ReplicatedSnapshotStore extends SnapshotStore {
     }
     var persistenceId = store.namespace().qualify(localId);
     var request = new Recover(persistenceId, bounded(criteria, criteria.maxSequenceNr()));
+    var actor = sender();
     // Before the request, so that a write which ends during it discards the page.
-    var prefetch = store.prefetch().begin(persistenceId, sender());
+    var prefetch = store.prefetch().begin(persistenceId, actor);
     return PluginStore.toScala(
         order
             .run(persistenceId, () -> store.ask(request))
             .thenComposeAsync(
                 loaded -> {
                   prefetch.accept(loaded);
+                  store.repairs().update(actor, persistenceId, loaded.repairedAt());
                   return Stages.mapIfPresent(loaded.snapshot(), found -> selected(localId, found));
                 },
                 store.executor()));
@@ -90,13 +92,16 @@ final class ReplicatedSnapshotStore extends SnapshotStore {
     var id = store.namespace().qualify(metadata.persistenceId());
     // A snapshot must not be ahead of events that the store has lost: it would hide the loss.
     var required = store.gaps().requiredAt(id, metadata.sequenceNr());
+    var repairedAt = store.repairs().of(sender(), id);
     // The serializer does not wait for earlier calls, because a classic actor may change its state.
     var snapshot =
         CompletableFuture.completedFuture(metadata)
             .thenComposeAsync(of -> toRecord(of, state), store.serializers());
     return write(
         id,
-        () -> snapshot.thenCompose(record -> store.ask(new SaveSnapshot(id, record, required))));
+        () ->
+            snapshot.thenCompose(
+                record -> store.ask(new SaveSnapshot(id, record, required, repairedAt))));
   }
 
   private CompletionStage<SnapshotRecord> toRecord(SnapshotMetadata of, Object state) {
@@ -123,18 +128,21 @@ final class ReplicatedSnapshotStore extends SnapshotStore {
     var criteria =
         new SnapshotCriteria(metadata.sequenceNr(), metadata.sequenceNr(), 0, Long.MAX_VALUE);
     var id = store.namespace().qualify(metadata.persistenceId());
-    return write(id, () -> store.ask(new DeleteSnapshots(id, criteria)));
+    var request = new DeleteSnapshots(id, criteria, store.repairs().of(sender(), id));
+    return write(id, () -> store.ask(request));
   }
 
   @Override
   public Future<Void> doDeleteAsync(String localId, SnapshotSelectionCriteria criteria) {
     var persistenceId = store.namespace().qualify(localId);
+    var repairedAt = store.repairs().of(sender(), persistenceId);
     return write(
         persistenceId,
         () ->
             upperBound(persistenceId, criteria)
-                .thenCompose(
-                    max -> store.ask(new DeleteSnapshots(persistenceId, bounded(criteria, max)))));
+                .thenApply(
+                    max -> new DeleteSnapshots(persistenceId, bounded(criteria, max), repairedAt))
+                .thenCompose(store::ask));
   }
 
   /** An open range ends at the newest snapshot, so that a delayed attempt spares later ones. */

@@ -80,7 +80,7 @@ class RequestFormatTest {
             new DeleteSnapshots("A|1", new SnapshotCriteria(1, 2, 3, 4)),
             new DeleteEvents("A|1", 1),
             new EventRequest.Prune(
-                "A|1", Optional.of(new SnapshotCriteria(1, 2, 3, 4)), Optional.of(1L), 2),
+                "A|1", Optional.of(new SnapshotCriteria(1, 2, 3, 4)), Optional.of(1L), 2, 0),
             new SaveState("A|1", TestEvents.state(1, -5, 3)),
             new LoadState("A|1"),
             new DeleteState("A|1", 2, 6),
@@ -94,7 +94,13 @@ class RequestFormatTest {
                 Optional.of(TestEvents.snapshot(1, 3)),
                 Optional.of(TestEvents.state(1, -5, 3))),
             new EventRequest.ReplaceEvent(
-                "A|1", 5, TestEvents.payload(2).sha256(), TestEvents.payload(3), true, 5),
+                "A|1",
+                5,
+                TestEvents.payload(2).sha256(),
+                TestEvents.payload(3),
+                true,
+                5,
+                Optional.of(4L)),
             new EventRequest.Inspect("A|1", SequenceRange.ALL),
             new Purge("A|1"),
             new EventRequest.ResetNumbers("A|1", 1, 2))

@@ -16,7 +16,10 @@ import io.pekkoraft.internal.eventstore.EventRequest;
 import io.pekkoraft.internal.eventstore.EventRequest.Append;
 import io.pekkoraft.internal.eventstore.EventRequest.DeleteEntity;
 import io.pekkoraft.internal.eventstore.EventRequest.DeleteEvents;
+import io.pekkoraft.internal.eventstore.EventRequest.DeleteSnapshots;
+import io.pekkoraft.internal.eventstore.EventRequest.DeleteState;
 import io.pekkoraft.internal.eventstore.EventRequest.Inspect;
+import io.pekkoraft.internal.eventstore.EventRequest.Prune;
 import io.pekkoraft.internal.eventstore.EventRequest.ReplaceEvent;
 import io.pekkoraft.internal.eventstore.EventRequest.ResetNumbers;
 import io.pekkoraft.internal.eventstore.EventRequest.SaveSnapshot;
@@ -24,6 +27,7 @@ import io.pekkoraft.internal.eventstore.EventRequest.SaveState;
 import io.pekkoraft.internal.eventstore.Feed;
 import io.pekkoraft.internal.eventstore.Inventory;
 import io.pekkoraft.internal.eventstore.SequenceRange;
+import io.pekkoraft.internal.eventstore.SnapshotCriteria;
 import io.pekkoraft.internal.eventstore.SnapshotRecord;
 import io.pekkoraft.internal.eventstore.TestEvents;
 import io.pekkoraft.internal.eventstore.replica.Mutations;
@@ -33,6 +37,8 @@ import java.util.Optional;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class RepairRulesTest {
   private static final String ID = "cart-1";
@@ -40,7 +46,8 @@ class RepairRulesTest {
   private final InMemoryEventGroup store = new InMemoryEventGroup(MAX_BATCH_BYTES, () -> 42);
 
   private static ReplaceEvent replace(long sequenceNr, int oldSize, int newSize) {
-    return new ReplaceEvent(ID, sequenceNr, payload(oldSize).sha256(), payload(newSize), true, 1);
+    return new ReplaceEvent(
+        ID, sequenceNr, payload(oldSize).sha256(), payload(newSize), true, 1, Optional.empty());
   }
 
   private Inventory inventory() {
@@ -48,7 +55,16 @@ class RepairRulesTest {
   }
 
   private DeleteEntity previewedDeletion() {
-    return new DeleteEntity(ID, inventory().highest(), Optional.of(inventory().version()), false);
+    return new DeleteEntity(
+        ID,
+        inventory().highest(),
+        Optional.of(inventory().version()),
+        false,
+        inventory().repairedAt());
+  }
+
+  private Prune dropSnapshots(long to, Optional<Long> kept) {
+    return new Prune(ID, Optional.of(SnapshotCriteria.upTo(to)), kept, 1, inventory().repairedAt());
   }
 
   private void assertRefused(EventRequest<?> request, String reason) {
@@ -85,7 +101,7 @@ class RepairRulesTest {
       assertThat(TestEvents.entries(store, new Feed(Feed.Kind.EVENTS_BY_TAG, "a")).get(3).payload())
           .contains(request.payload());
     }
-    assertThat(keyKinds(store)).isEqualTo(keys + "y");
+    assertThat(keyKinds(store)).isEqualTo(keys.replace("n", "no") + "y");
   }
 
   @Test
@@ -134,7 +150,8 @@ class RepairRulesTest {
     LongStream.rangeClosed(4, 1503)
         .forEach(it -> store.execute(new SaveSnapshot(ID, snapshot(it, 1))));
 
-    store.execute(new ReplaceEvent(ID, 5, payload(2).sha256(), payload(3), false, 1));
+    store.execute(
+        new ReplaceEvent(ID, 5, payload(2).sha256(), payload(3), false, 1, Optional.empty()));
     assertThat(inventory().snapshots()).hasSize(1500);
     store.execute(replace(5, 3, 4));
     assertThat(inventory().snapshotsIn(0, Long.MAX_VALUE)).containsExactly(4L);
@@ -179,8 +196,95 @@ class RepairRulesTest {
     assertRefused(new ResetNumbers(ID, 0, 1), "written meanwhile");
   }
 
+  @ParameterizedTest
+  @ValueSource(strings = {"replace", "drop", "delete"})
+  @DisplayName("a repair refuses the snapshots and deletions of those who have read before it")
+  void fence(String kind) {
+    store.execute(append(ID, 1, 2));
+    store.execute(new SaveSnapshot(ID, snapshot(2, 1)));
+    EventRequest<?> repair =
+        switch (kind) {
+          case "replace" -> replace(1, 2, 3);
+          case "drop" -> dropSnapshots(2, Optional.empty());
+          default -> previewedDeletion();
+        };
+    store.execute(repair);
+    var repairedAt = inventory().repairedAt();
+    store.execute(repair);
+
+    assertRefused(new SaveSnapshot(ID, snapshot(3, 1), 0, 0), "Restart its actor");
+    assertRefused(new DeleteEvents(ID, 2, 0), "Restart its actor");
+    assertRefused(new DeleteSnapshots(ID, SnapshotCriteria.ALL, 0), "Restart its actor");
+    store.execute(new SaveSnapshot(ID, snapshot(3, 1), 0, repairedAt));
+  }
+
   @Test
-  @DisplayName("a reset first sweeps, and leaves only the marks of deletions and replacements")
+  @DisplayName("dropping snapshots fences only with the newest, and notices a still newer one")
+  void newestSnapshot() {
+    LongStream.rangeClosed(1, 1500)
+        .forEach(it -> store.execute(new SaveSnapshot(ID, snapshot(it, 1))));
+    store.execute(dropSnapshots(1, Optional.of(1500L)));
+    assertThat(inventory().repairedAt()).isZero();
+
+    assertRefused(dropSnapshots(1499, Optional.empty()), "written meanwhile");
+    var ofAll = dropSnapshots(1500, Optional.empty());
+    assertThatThrownBy(() -> stepsOf(ofAll, 6)).hasMessageContaining("upgrade finalize");
+    store.execute(ofAll);
+    assertThat(inventory().snapshots()).isEmpty();
+    assertThat(inventory().repairedAt()).isPositive();
+  }
+
+  @Test
+  @DisplayName("a replacement drops no snapshot if the one to recover from has gone")
+  void keptSnapshot() {
+    store.execute(append(ID, 1, 3));
+    store.execute(new SaveSnapshot(ID, snapshot(3, 1)));
+    store.execute(new DeleteEvents(ID, 1));
+    var request =
+        new ReplaceEvent(ID, 2, payload(2).sha256(), payload(3), true, 2, Optional.of(1L));
+    assertRefused(request, "snapshot before it");
+
+    store.execute(new SaveSnapshot(ID, snapshot(1, 1)));
+    store.execute(request);
+  }
+
+  @Test
+  @DisplayName("no kind of deletion from before a reset touches the id's next history")
+  void reusedId() {
+    store.execute(append(ID, 1, 1));
+    var ofEvents = new DeleteEvents(ID, 1, 0);
+    var reset = new ResetNumbers(ID, 1, 0, 0);
+    store.execute(ofEvents);
+    store.execute(reset);
+    store.execute(reset);
+
+    store.execute(append(ID, 1, 1));
+    store.execute(new SaveSnapshot(ID, snapshot(1, 1)));
+    store.execute(new SaveState(ID, state(1, 5, 1)));
+    assertRefused(ofEvents, "after it was read");
+    assertRefused(new DeleteEntity(ID, 1, Optional.empty(), true, 0), "after it was read");
+    assertRefused(new DeleteSnapshots(ID, SnapshotCriteria.ALL, 0), "after it was read");
+    assertRefused(new DeleteState(ID, 2, 6, 0), "after it was read");
+    assertRefused(new Prune(ID, Optional.empty(), Optional.of(1L), 2, 0), "meanwhile");
+    assertRefused(
+        new Prune(ID, Optional.of(SnapshotCriteria.ALL), Optional.empty(), 1, 0), "meanwhile");
+    store.execute(new DeleteEvents(ID, 1));
+    assertRefused(reset, "after it was read");
+  }
+
+  @Test
+  @DisplayName("a durable state that reaches the same revision after a reset has another version")
+  void reusedState() {
+    store.execute(new SaveState(ID, state(1, 5, 1)));
+    var deletion = previewedDeletion();
+    store.execute(new ResetNumbers(ID, store.execute(deletion), 2));
+
+    store.execute(new SaveState(ID, state(1, 5, 1)));
+    assertRefused(deletion, "written meanwhile");
+  }
+
+  @Test
+  @DisplayName("a reset first sweeps, and leaves only the marks of deletions and repairs")
   void reset() {
     store.execute(append(ID, 1, 1500));
     store.execute(new SaveState(ID, state(1, 5, 100_000)));
@@ -190,7 +294,7 @@ class RepairRulesTest {
 
     store.execute(new ResetNumbers(ID, 1501, 2));
 
-    assertThat(keyKinds(store)).isEqualTo("nxxxxy");
+    assertThat(keyKinds(store)).isEqualTo("noxxxxy");
     assertThat(inventory().replacedAt()).isPositive();
   }
 

@@ -340,7 +340,7 @@ class RequestRulesTest {
     store.execute(first);
 
     assertRefused(new Append(ID, 5, append(ID, 6, 6).events()), SequenceConflict.class, "3, not 5");
-    assertRefused(new SaveSnapshot(ID, snapshot(5, 1), 5), SequenceConflict.class, "3, not 5");
+    assertRefused(new SaveSnapshot(ID, snapshot(5, 1), 5, 0), SequenceConflict.class, "3, not 5");
     assertRefused(new SaveState(ID, state(6, 7, 1)), SequenceConflict.class, "does not follow");
     assertRefused(new DeleteState(ID, 6, 7), SequenceConflict.class, "does not follow");
     store.execute(new SaveState(ID, state(6, StateRecord.MIGRATION_WRITE_ID, 1)));
