@@ -12,6 +12,9 @@ import org.apache.pekko.Done;
 public final class ImportRequests {
   private ImportRequests() {}
 
+  /** The offsets above {@code after}, up to {@code to}. */
+  public record OffsetRange(long after, long to) {}
+
   /**
    * Lets a slice continue the order of the store that an export comes from. It must precede the
    * events and states that keep their offsets from there.
@@ -20,9 +23,17 @@ public final class ImportRequests {
    *     get higher ones, whatever the clocks say
    * @param deletionMarks the hashes of topics that have lost events in this slice; they are added
    * @param refusedOffsets of this slice, which that store has refused, as it had lost their writes
+   * @param gapSet identifies all gaps of the slice, which may need several requests. Those of
+   *     another set, as of an earlier import, no longer count
+   * @param gaps offsets that this slice has never had in the exported history; they don't overlap
    */
   public record ImportSlice(
-      int slice, long lastOffset, List<Integer> deletionMarks, List<Long> refusedOffsets)
+      int slice,
+      long lastOffset,
+      List<Integer> deletionMarks,
+      List<Long> refusedOffsets,
+      int gapSet,
+      List<OffsetRange> gaps)
       implements ImportWrite {
     /** No application has such an id. It only lets the requests of a slice run one at a time. */
     @Override

@@ -19,6 +19,9 @@ public enum SizeLimit {
   /** Any request between nodes. */
   REQUEST(73, "A write", "Persist less at once.");
 
+  /** Of a persistence id or a tag in UTF-8, with its namespace. */
+  public static final int MAX_NAME_BYTES = 4096;
+
   private final int mebibytes;
   private final String subject;
   private final String remedy;

@@ -51,6 +51,11 @@ public final class CassandraSource implements RowSource {
     return tables.identity();
   }
 
+  @Override
+  public String server() {
+    return tables.server();
+  }
+
   /**
    * The order of the tables is the reverse of that in which a running application changes them. So
    * a tag row's event is seen, a missing event's deletion, and a deletion's snapshot.

@@ -7,6 +7,7 @@ import com.datastax.oss.driver.internal.core.config.typesafe.DefaultDriverConfig
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
 import com.typesafe.config.ConfigResolveOptions;
+import java.util.Collections;
 import java.util.EnumMap;
 import java.util.Locale;
 import java.util.Map;
@@ -136,6 +137,15 @@ public final class CassandraTables implements AutoCloseable {
   String identity() {
     var cluster = session.getMetadata().getClusterName().orElse("");
     return names.get(Table.MESSAGES) + " of the Cassandra cluster '" + cluster + "'";
+  }
+
+  /** Many clusters keep the default name, and a restored table keeps its id. */
+  String server() {
+    var name = names.get(Table.MESSAGES).split("[.]");
+    var query = "SELECT id FROM system_schema.tables WHERE keyspace_name = ? AND table_name = ?";
+    var table = session.execute(query, name[0], name[1]).one().getUuid(0);
+    var host = Collections.min(session.getMetadata().getNodes().keySet());
+    return "the table " + table + " in the cluster of the host " + host;
   }
 
   /** Passes on all rows, while the next page loads. An unused table has none. */

@@ -1,6 +1,7 @@
 package io.pekkoraft.tool.migration;
 
 import io.pekkoraft.internal.admin.export.Line;
+import io.pekkoraft.internal.common.util.Slices;
 import io.pekkoraft.internal.eventstore.ProjectionRequests.Clear;
 import java.nio.file.Path;
 import java.util.Map;
@@ -116,6 +117,11 @@ public final class ExportSource implements RowSource {
     Passes.require(
         first.format() == Line.FORMAT, "This release reads only the format " + Line.FORMAT + ".");
     Passes.require(first.partial().isEmpty(), "The export is partial. Export without options.");
+    for (var gap : first.gaps()) {
+      Passes.require(
+          0 <= gap.minSlice() && gap.minSlice() <= gap.maxSlice() && gap.maxSlice() < Slices.COUNT,
+          "A gap needs a range of slices between 0 and 1023.");
+    }
     header = first;
     feeds =
         new ExportedFeeds(
@@ -135,7 +141,7 @@ public final class ExportSource implements RowSource {
 
   @Override
   public void prepare(RaftStorage target) {
-    feeds.write(target, lastOffset);
+    feeds.write(target, lastOffset, offsets.gapsBySlice(header.gaps()));
   }
 
   /** Replaces the projections that an earlier run has written. */

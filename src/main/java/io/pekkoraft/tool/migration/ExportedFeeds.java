@@ -9,6 +9,7 @@ import io.pekkoraft.internal.common.util.Stages;
 import io.pekkoraft.internal.eventstore.Feed;
 import io.pekkoraft.internal.eventstore.Feed.Kind;
 import io.pekkoraft.internal.eventstore.ImportRequests.ImportSlice;
+import io.pekkoraft.internal.eventstore.ImportRequests.OffsetRange;
 import io.pekkoraft.internal.eventstore.Offsets;
 import io.pekkoraft.internal.eventstore.schema.Topic;
 import io.pekkoraft.tool.migration.Fingerprint.Part;
@@ -29,6 +30,7 @@ import org.apache.pekko.Done;
 final class ExportedFeeds {
   private static final byte[] PRESENT = {};
   private static final int MARKS_PER_REQUEST = 2000;
+  private static final int GAPS_PER_REQUEST = 500;
 
   // These stand in a key in the place of a slice.
   private static final int LEFT_SLICE = -1;
@@ -177,7 +179,7 @@ final class ExportedFeeds {
     return deletionMarks.get(Scratch.key("", slice, topic)).isPresent();
   }
 
-  void write(RaftStorage target, long lastOffset) {
+  void write(RaftStorage target, long lastOffset, List<List<OffsetRange>> gapsBySlice) {
     inheritedMarks
         .entries()
         .map(Scratch.Entry::key)
@@ -185,15 +187,27 @@ final class ExportedFeeds {
         .forEach(key -> addDeletionMark(Scratch.numberOf(key, 0), Scratch.numberOf(key, 1)));
     var replies = new ArrayList<CompletionStage<Done>>();
     for (var slice = 0; slice < Slices.COUNT; slice++) {
+      var gaps = gapsBySlice.get(slice);
+      var gapSet = gaps.hashCode();
+      while (gaps.size() > GAPS_PER_REQUEST) {
+        var some = gaps.subList(0, GAPS_PER_REQUEST);
+        target.ask(new ImportSlice(slice, lastOffset, List.of(), List.of(), gapSet, some));
+        gaps = gaps.subList(GAPS_PER_REQUEST, gaps.size());
+      }
       var marks = ofSlice(deletionMarks, slice).map(Long::intValue).toList();
       for (var from = 0; from < marks.size(); from += MARKS_PER_REQUEST) {
         var some = marks.subList(from, Math.min(marks.size(), from + MARKS_PER_REQUEST));
-        target.ask(new ImportSlice(slice, lastOffset, some, List.of()));
+        target.ask(new ImportSlice(slice, lastOffset, some, List.of(), gapSet, List.of()));
       }
       replies.add(
           target.send(
               new ImportSlice(
-                  slice, lastOffset, List.of(), ofSlice(refusedOffsets, slice).toList())));
+                  slice,
+                  lastOffset,
+                  List.of(),
+                  ofSlice(refusedOffsets, slice).toList(),
+                  gapSet,
+                  gaps)));
     }
     Stages.all(replies).join();
   }

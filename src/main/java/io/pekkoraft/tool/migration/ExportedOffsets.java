@@ -1,15 +1,20 @@
 package io.pekkoraft.tool.migration;
 
+import io.pekkoraft.internal.admin.export.Line;
 import io.pekkoraft.internal.common.util.Bytes;
 import io.pekkoraft.internal.common.util.Namespace;
 import io.pekkoraft.internal.common.util.Slices;
+import io.pekkoraft.internal.eventstore.ImportRequests.OffsetRange;
 import io.pekkoraft.internal.eventstore.Offsets;
 import io.pekkoraft.internal.eventstore.Payload;
 import io.pekkoraft.internal.eventstore.RecordInput;
 import io.pekkoraft.internal.eventstore.RecordOutput;
 import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Optional;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
 
 /**
  * Gives the rows of an export their offsets. An offset names the slice of its id, so a renamed id
@@ -111,6 +116,40 @@ final class ExportedOffsets {
             Scratch.key("", offset + 2 * maxDistance + 1))
         .map(entry -> Scratch.numberOf(entry.key(), 0))
         .anyMatch(row -> (row <= offset) != (afterMove(row) <= afterMove(offset)));
+  }
+
+  /** The gaps of each slice, without the offsets that renamed or added rows have there. */
+  List<List<OffsetRange>> gapsBySlice(List<Line.Gap> exported) {
+    var bySlice = Stream.<List<OffsetRange>>generate(ArrayList::new).limit(Slices.COUNT).toList();
+    for (var gap : exported) {
+      var whole = new OffsetRange(gap.after(), Math.min(gap.to(), exportedTo));
+      if (whole.after() < whole.to()) {
+        bySlice.subList(gap.minSlice(), gap.maxSlice() + 1).forEach(gaps -> gaps.add(whole));
+        offsetsIn(whole)
+            .filter(
+                it ->
+                    gap.minSlice() <= Offsets.sliceOf(it) && Offsets.sliceOf(it) <= gap.maxSlice())
+            .sorted()
+            .forEach(it -> splitLast(bySlice.get(Offsets.sliceOf(it)), it));
+      }
+    }
+    bySlice.forEach(gaps -> gaps.removeIf(gap -> gap.after() >= gap.to()));
+    return bySlice;
+  }
+
+  private Stream<Long> offsetsIn(OffsetRange range) {
+    return moved
+        .entries(
+            Scratch.key("", range.after() - maxDistance),
+            Scratch.key("", range.to() + maxDistance + 1))
+        .map(entry -> Scratch.numberOf(entry.key(), 0) + new RecordInput(entry.value()).number())
+        .filter(offset -> range.after() < offset && offset <= range.to());
+  }
+
+  private static void splitLast(List<OffsetRange> gaps, long offset) {
+    var gap = gaps.remove(gaps.size() - 1);
+    gaps.add(new OffsetRange(gap.after(), offset - 1));
+    gaps.add(new OffsetRange(offset, gap.to()));
   }
 
   private long afterMove(long offset) {

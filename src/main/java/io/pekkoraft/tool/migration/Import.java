@@ -70,7 +70,7 @@ public final class Import implements AutoCloseable {
       this.scratch = new Scratch(target.workDirectory().resolve("run"), /* isTemporary= */ true);
       opened.add(scratch);
       this.log = ImportLog.of(store, target, source);
-      this.scan = new Scan(rules, scratch, log);
+      this.scan = new Scan(rules, scratch, log, target::qualify);
       this.index = source.index(scan);
       this.changed = scratch.table("changed");
       this.outdatedIds = new Fingerprints(scratch.table("outdated-ids"));
@@ -88,6 +88,9 @@ public final class Import implements AutoCloseable {
     passes.step(
         "reading the source", () -> index.scan((id, rows) -> comparison.join().add(id, rows)));
     comparison.join().end();
+    if (log.isEndInDoubt()) {
+      Passes.require(changedIds == 0 && outdatedIds.all().findAny().isEmpty(), ImportLog.USED);
+    }
     forEachChanged("checking", this::check);
     scan.findings().requireNoObstacles();
     Passes.require(totals.ids() + changedIds > 0 || source.mayLackEntities(), Passes.EMPTY);
@@ -113,6 +116,7 @@ public final class Import implements AutoCloseable {
     } else if (pair.wanted().equals(pair.kept())) {
       count(pair.kept());
     } else {
+      scan.checkId(pair.id());
       schedule(pair, pair.kept());
       changedIds++;
     }
@@ -252,6 +256,7 @@ public final class Import implements AutoCloseable {
         () -> {
           passes.step("comparing", this::requireEqual);
           source.complete(target, scan);
+          log.save(target, target.lastOffsets()); // For a kill before the next save.
           target.removeMark();
           log.save(target, target.lastOffsets());
           return totals;

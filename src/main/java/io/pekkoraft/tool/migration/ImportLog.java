@@ -11,8 +11,14 @@ import java.util.UUID;
  *
  * @param mark is in the event store while the import is unfinished: see {@link RaftStorage#mark}
  * @param source see {@link Source#identity}
+ * @param isEndInDoubt whether the last run seems to have been killed right after it removed the
+ *     mark. That write might also be an application's, so the next run must not change any id
  */
-record ImportLog(Scratch store, String mark, String source, String server) {
+record ImportLog(Scratch store, String mark, String source, String server, boolean isEndInDoubt) {
+  static final String USED =
+      "The target has data that an application may have written. It must be empty, or hold an"
+          + " unused copy that this node has made. Check the data directory and the namespace.";
+
   private static final String HEADERS = "headers";
 
   /**
@@ -24,10 +30,15 @@ record ImportLog(Scratch store, String mark, String source, String server) {
     var mark = target.mark();
     var header = store.table(HEADERS).get(Scratch.key(target.name())).map(RecordInput::new);
     if (header.isPresent()) {
-      var earlier = new ImportLog(store, header.get().text(), header.get().text(), source.server());
+      var lastMark = header.get().text();
+      var lastSource = header.get().text();
       var lastServer = header.get().text();
       var finishedAt = header.get().list(RecordInput::number);
-      if (mark.map(earlier.mark::equals).orElseGet(() -> finishedAt.equals(target.lastOffsets()))) {
+      var isEndInDoubt = mark.isEmpty() && target.mayHaveOnlyRemovedMarkSince(finishedAt);
+      var earlier = new ImportLog(store, lastMark, lastSource, source.server(), isEndInDoubt);
+      if (isEndInDoubt
+          || mark.map(earlier.mark::equals)
+              .orElseGet(() -> finishedAt.equals(target.lastOffsets()))) {
         Passes.require(
             earlier.source.equals(source.identity()),
             "The target holds a copy of "
@@ -45,11 +56,9 @@ record ImportLog(Scratch store, String mark, String source, String server) {
         return earlier;
       }
     }
-    Passes.require(
-        mark.isPresent() || target.isEmpty(),
-        "The target has data that an application may have written. It must be empty, or hold an"
-            + " unused copy that this node has made. Check the data directory and the namespace.");
-    return new ImportLog(store, UUID.randomUUID().toString(), source.identity(), source.server());
+    Passes.require(mark.isPresent() || target.isEmpty(), USED);
+    return new ImportLog(
+        store, UUID.randomUUID().toString(), source.identity(), source.server(), false);
   }
 
   /** Invariant: if an id is in the event store, it has exactly the rows of its fingerprint. */
@@ -64,7 +73,7 @@ record ImportLog(Scratch store, String mark, String source, String server) {
   /**
    * Makes the log durable, with all changes of its tables.
    *
-   * @param finishedAt the last offsets of the groups if the import has finished; otherwise empty
+   * @param finishedAt the last offsets of the groups if all is copied; otherwise empty
    */
   void save(RaftStorage target, List<Long> finishedAt) {
     var header =

@@ -27,6 +27,15 @@ public sealed interface Item {
     return payload.bytes().size() + metadata.map(present -> present.bytes().size()).orElse(0);
   }
 
+  default Set<String> tags() {
+    if (this instanceof Event event) {
+      return event.value.tags();
+    } else if (this instanceof State state && !state.tag.isEmpty()) {
+      return Set.of(state.tag);
+    }
+    return this instanceof DeletedState it && !it.tag.isEmpty() ? Set.of(it.tag) : Set.of();
+  }
+
   default Part part() {
     if (this instanceof Event || this instanceof Deletion || this instanceof Head) {
       return Part.EVENTS;

@@ -103,7 +103,25 @@ public final class JdbcSource implements Source {
   @Override
   public SourceIndex index(Scan scan) {
     schema.check(scan.findings());
+    if (tags.isPresent() && tables.containsKey(Part.EVENTS)) {
+      checkTags(
+          sql(
+              "%s JOIN %s ON event_id = ordering AND NOT deleted",
+              tables.get(Part.EVENTS), tags.get()),
+          scan);
+    }
+    if (tables.containsKey(Part.STATE)) {
+      checkTags(tables.get(Part.STATE), scan);
+    }
     return new Index(scan.rules());
+  }
+
+  /** A tag of up to 1000 bytes fits, in any encoding and namespace. */
+  private void checkTags(String rows, Scan scan) {
+    database.stream(
+        sql("SELECT persistence_id, tag FROM %s WHERE octet_length(tag) > 1000", rows),
+        FETCH_ROWS,
+        row -> scan.checkTag(row.getString(1), row.getString(2)));
   }
 
   private final class Index implements SourceIndex {

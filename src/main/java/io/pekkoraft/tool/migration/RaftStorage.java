@@ -4,6 +4,7 @@ import io.pekkoraft.internal.common.files.DataDirectory;
 import io.pekkoraft.internal.common.util.Bytes;
 import io.pekkoraft.internal.common.util.Causes;
 import io.pekkoraft.internal.common.util.Namespace;
+import io.pekkoraft.internal.common.util.Slices;
 import io.pekkoraft.internal.common.util.Stages;
 import io.pekkoraft.internal.eventstore.EventPage;
 import io.pekkoraft.internal.eventstore.EventRecord;
@@ -25,6 +26,7 @@ import io.pekkoraft.internal.eventstore.FeedPage;
 import io.pekkoraft.internal.eventstore.GroupProgress;
 import io.pekkoraft.internal.eventstore.IdSummary;
 import io.pekkoraft.internal.eventstore.ImportRequests.ImportHead;
+import io.pekkoraft.internal.eventstore.Offsets;
 import io.pekkoraft.internal.eventstore.Payload;
 import io.pekkoraft.internal.eventstore.ProjectionRequests.ListProjections;
 import io.pekkoraft.internal.eventstore.ProjectionState;
@@ -95,7 +97,7 @@ public final class RaftStorage {
     return namespace.name();
   }
 
-  private String qualify(String id) {
+  String qualify(String id) {
     return namespace == ALL ? id : namespace.qualify(id);
   }
 
@@ -141,6 +143,14 @@ public final class RaftStorage {
   /** Any write to any namespace changes the result, and no other cluster has the same. */
   List<Long> lastOffsets() {
     return askAllGroups(Watch::end).map(GroupProgress::lastOffset).toList();
+  }
+
+  /** Whether just one group has written since, and its last write was in the slice of the mark. */
+  boolean mayHaveOnlyRemovedMarkSince(List<Long> earlierOffsets) {
+    var now = lastOffsets();
+    var slices = now.stream().filter(it -> !earlierOffsets.contains(it)).map(Offsets::sliceOf);
+    return now.size() == earlierOffsets.size()
+        && slices.toList().equals(List.of(Slices.sliceOf(markId())));
   }
 
   /** Of all namespaces. */

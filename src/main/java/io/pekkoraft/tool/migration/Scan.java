@@ -1,6 +1,10 @@
 package io.pekkoraft.tool.migration;
 
+import io.pekkoraft.internal.common.util.Namespace;
+import io.pekkoraft.internal.eventstore.RecordOutput;
+import io.pekkoraft.internal.eventstore.SizeLimit;
 import java.util.UUID;
+import java.util.function.UnaryOperator;
 
 /** What a source may use while it is read once. Thread-safe. */
 public final class Scan {
@@ -9,10 +13,14 @@ public final class Scan {
   private final Scratch scratch;
   private final ImportLog log;
 
-  Scan(RowRules rules, Scratch scratch, ImportLog log) {
+  /** Gives the id that the target stores. */
+  private final UnaryOperator<String> qualify;
+
+  Scan(RowRules rules, Scratch scratch, ImportLog log, UnaryOperator<String> qualify) {
     this.rules = rules;
     this.scratch = scratch;
     this.log = log;
+    this.qualify = qualify;
   }
 
   public Findings findings() {
@@ -33,8 +41,28 @@ public final class Scan {
     return rules;
   }
 
+  void checkId(String persistenceId) {
+    checkName(qualify.apply(persistenceId), "The id ", persistenceId);
+  }
+
+  void checkTag(String persistenceId, String tag) {
+    checkName(Namespace.of(qualify.apply(persistenceId)).qualify(tag), "A tag of ", persistenceId);
+  }
+
+  private void checkName(String stored, String subject, String persistenceId) {
+    if (RecordOutput.utf8(stored).length > SizeLimit.MAX_NAME_BYTES) {
+      findings()
+          .obstacle(
+              "An id or a tag may have at most "
+                  + SizeLimit.MAX_NAME_BYTES
+                  + " bytes, with its namespace. Shorten it.",
+              subject + persistenceId);
+    }
+  }
+
   /** A further scan, whose findings are not printed. */
   Scan repeated() {
-    return new Scan(new RowRules(new Findings(line -> {}), false, false, false), scratch, log);
+    return new Scan(
+        new RowRules(new Findings(line -> {}), false, false, false), scratch, log, qualify);
   }
 }

@@ -100,6 +100,7 @@ final class Spool implements SourceIndex {
     var part = outline.part();
     var isNative = source.hasNativeOffsets();
     rules.check(outline, previousOffset, isNative ? Long.MAX_VALUE : Offsets.IMPORT_LIMIT);
+    row.item().tags().forEach(tag -> scan.checkTag(row.id(), tag));
     AkkaClasses.payloadOf(row.item()).ifPresent(it -> rules.checkManifest(outline, it.manifest()));
     if (successor.isPresent()
         && (part == Part.STATE || successor.get().item().number() == outline.number())) {

@@ -344,6 +344,32 @@ class CassandraMigrationTest {
         .isSorted();
   }
 
+  @Test
+  @DisplayName("a table with the same name in a cluster with the same name is another source")
+  void sameNames() {
+    cql(
+        "CREATE KEYSPACE $ WITH replication = {'class': 'SimpleStrategy', 'replication_factor':"
+            + " 1}");
+    var create = "CREATE TABLE $.messages (partition_nr bigint PRIMARY KEY)";
+    cql(create);
+    var first = server();
+    assertThat(server()).isEqualTo(first);
+
+    cql("DROP TABLE $.messages");
+    cql(create);
+
+    assertThat(server()).isNotEqualTo(first);
+  }
+
+  private String server() {
+    var settings = ConfigFactory.parseString(cassandra.driverSettings());
+    var tables =
+        new CassandraTables(settings, CassandraTables.Consistency.QUORUM, keyspace, Map.of());
+    try (var source = new CassandraSource(tables, null, Map.of())) {
+      return source.server();
+    }
+  }
+
   /** Runs the projection to the end of its tag, and returns the events. */
   private List<String> projectOnCassandra() throws Exception {
     var events = tagged(old, OLD_QUERIES, "red", Offset.noOffset());

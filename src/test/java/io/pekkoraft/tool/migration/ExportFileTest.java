@@ -3,7 +3,9 @@ package io.pekkoraft.tool.migration;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.pekkoraft.internal.admin.export.Line;
 import io.pekkoraft.internal.common.util.Slices;
+import io.pekkoraft.internal.eventstore.ImportRequests.OffsetRange;
 import io.pekkoraft.internal.eventstore.Offsets;
 import io.pekkoraft.internal.eventstore.TestEvents;
 import java.io.IOException;
@@ -64,7 +66,8 @@ class ExportFileTest {
   private List<Row> read(String text, boolean acceptsEdits, String... kept) throws IOException {
     Files.writeString(file, text.replace('\'', '"'));
     var scan =
-        new Scan(new RowRules(new Findings(report::add), false, false, false), scratch, null);
+        new Scan(
+            new RowRules(new Findings(report::add), false, false, false), scratch, null, id -> id);
     var rows = new ArrayList<Row>();
     new ExportSource(file, acceptsEdits, Set.of(kept)).read(scan, rows::add);
     scan.findings().requireNoObstacles();
@@ -205,5 +208,18 @@ class ExportFileTest {
         .filteredOn(row -> !row.id().equals("c"))
         .map(Row::offset)
         .containsExactly(OF_B, next, Offsets.next(next, slice));
+  }
+
+  @Test
+  @DisplayName("a gap of a renamed id's new slice keeps all offsets but the one that the row gets")
+  void renamedIntoGap() {
+    var slice = Slices.sliceOf("b");
+    var end = TIME + 100_000;
+    var offsets = new ExportedOffsets(end, new Scan(null, scratch, null, id -> id), row -> {});
+    offsets.add(new Row("b", new Item.Event(TestEvents.event(1, "w", 1)), OF_A), "a");
+    offsets.finish();
+
+    assertThat(offsets.gapsBySlice(List.of(new Line.Gap(TIME, end, slice, slice))).get(slice))
+        .containsExactly(new OffsetRange(TIME, OF_B - 1), new OffsetRange(OF_B, end));
   }
 }

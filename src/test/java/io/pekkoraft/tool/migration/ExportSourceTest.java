@@ -269,6 +269,8 @@ class ExportSourceTest {
           .containsExactly("C", "D");
       assertRefused(app, lostOffset);
       assertRefused(app, laterOffset);
+      var inFirstGap = Offsets.next(Offsets.IMPORT_LIMIT, 7);
+      assertRefused(app, inFirstGap);
 
       app.persist("timed", 4, "new", "times", 0);
       assertThat(since(app, Instant.ofEpochMilli(9000))).containsExactly("middle", "late", "new");

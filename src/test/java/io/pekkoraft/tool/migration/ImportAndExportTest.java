@@ -440,4 +440,19 @@ class ImportAndExportTest implements Passes.Progress {
         .isEqualTo(Map.of("1", "1", "2", "2", "3", "8"));
     assertThat(postgres.pairs(stored)).isEqualTo(before);
   }
+
+  @Test
+  @DisplayName("the check names tags that are too long, which widened columns can hold")
+  void longTags() throws Exception {
+    postgres.execute(
+        events("a", "1, 1")
+            + """
+            ALTER TABLE event_tag ALTER tag TYPE text;
+            INSERT INTO event_tag VALUES (1, repeat('t', 4096));
+            ALTER TABLE durable_state ALTER tag TYPE text;
+            INSERT INTO durable_state VALUES (1, 's', 1, '', 9, 'm', repeat('t', 4096), 7)
+            """);
+
+    assertThatThrownBy(this::plan).hasMessageContainingAll("A tag of a", "A tag of s");
+  }
 }

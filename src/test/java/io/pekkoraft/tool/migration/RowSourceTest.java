@@ -6,11 +6,16 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.pekkoraft.PersistenceSystems;
 import io.pekkoraft.internal.common.util.Bytes;
 import io.pekkoraft.internal.common.util.Namespace;
+import io.pekkoraft.internal.common.util.Slices;
 import io.pekkoraft.internal.eventstore.EventRecord;
+import io.pekkoraft.internal.eventstore.EventRequest.SaveSnapshot;
 import io.pekkoraft.internal.eventstore.Offsets;
 import io.pekkoraft.internal.eventstore.Payload;
 import io.pekkoraft.internal.eventstore.SizeLimit;
 import io.pekkoraft.internal.eventstore.SnapshotRecord;
+import io.pekkoraft.internal.eventstore.TestEvents;
+import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -204,5 +209,56 @@ class RowSourceTest implements RowSource, Passes.Progress {
     assertThat(report)
         .map(line -> line.split("\t")[0])
         .containsExactly("Event 2 of a", "Snapshot 1 of a");
+  }
+
+  @Test
+  @DisplayName("the check names ids and tags that are too long together with their namespace")
+  void longNames() {
+    var longest = "ü".repeat(2029);
+    event(longest, 1, 1);
+    add("fits", new Item.State(1, 5, payload(1), longest), 1);
+    finish(false);
+    var tooLong = longest + "x";
+    event(tooLong, 1, 2);
+    add("state", new Item.State(1, 5, payload(1), tooLong), 2);
+    var tagged = new EventRecord(1, 5, "w", payload(1), "", Optional.empty(), Set.of(tooLong));
+    add("event", new Item.Event(tagged), 3);
+
+    assertThatThrownBy(() -> plan(false).close())
+        .hasMessageContainingAll(
+            "4096 bytes", "The id ü", "A tag of state", "A tag of event", Passes.UNCHANGED);
+  }
+
+  @Test
+  @DisplayName(
+      "a run that ends right after it removed the mark is repeated, unless writes followed")
+  void interruptedAtTheEnd() throws IOException {
+    journal = new RaftStorage(systems.start("interrupted", ""), Namespace.DEFAULT);
+    event("a", 1, 1);
+    failAfterRemovingMark();
+
+    assertThat(finish(false)).isEqualTo(new Totals(1, 1, 0, 0));
+
+    failAfterRemovingMark();
+    var slice = Slices.sliceOf(Namespace.MIGRATION_MARKS.qualify(""));
+    var besideMark =
+        IntStream.iterate(0, i -> i + 1)
+            .mapToObj(i -> "b" + i)
+            .filter(id -> Slices.sliceOf(id) == slice)
+            .findFirst()
+            .orElseThrow();
+    journal.ask(new SaveSnapshot("a", TestEvents.snapshot(1, 1)));
+    assertThatThrownBy(() -> finish(false)).hasMessageContaining("an application may have written");
+    journal.ask(TestEvents.append(besideMark, 1, 1));
+    assertThatThrownBy(() -> finish(false)).hasMessageContaining("an application may have written");
+  }
+
+  /** The step after the removal deletes a directory, which fails if that is not empty. */
+  private void failAfterRemovingMark() throws IOException {
+    var obstacle = journal.workDirectory().resolveSibling("unfinished-migration/obstacle");
+    Files.createDirectories(obstacle);
+    assertThatThrownBy(() -> finish(false)).hasMessageContaining("DirectoryNotEmpty");
+    assertThat(journal.mark()).isEmpty();
+    Files.delete(obstacle);
   }
 }

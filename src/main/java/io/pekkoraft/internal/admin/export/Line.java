@@ -42,14 +42,23 @@ public sealed interface Line {
    * @param offset of the last write in the export
    * @param next no later write gets an offset up to this one, so the next export may begin after it
    * @param partial empty for a full export
+   * @param gaps empty for a partial export
    */
   record Header(
       int format,
       Optional<Instant> timestamp,
       @JsonFormat(shape = STRING) long offset,
       @JsonFormat(shape = STRING) long next,
-      Optional<Selection> partial)
+      Optional<Selection> partial,
+      @JsonInclude(JsonInclude.Include.NON_EMPTY) List<Gap> gaps)
       implements Line {}
+
+  /** Offsets that these slices have never had, unless in a history that was discarded. */
+  record Gap(
+      @JsonFormat(shape = STRING) long after,
+      @JsonFormat(shape = STRING) long to,
+      int minSlice,
+      int maxSlice) {}
 
   /** What an export is limited to. */
   record Selection(

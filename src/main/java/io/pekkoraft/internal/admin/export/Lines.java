@@ -4,7 +4,9 @@ import io.pekkoraft.internal.admin.export.Line.Selection;
 import io.pekkoraft.internal.admin.export.Line.Value;
 import io.pekkoraft.internal.common.util.Bytes;
 import io.pekkoraft.internal.common.util.Namespace;
+import io.pekkoraft.internal.common.util.Slices;
 import io.pekkoraft.internal.eventstore.EventRecord;
+import io.pekkoraft.internal.eventstore.ImportRequests.OffsetRange;
 import io.pekkoraft.internal.eventstore.ProjectionState;
 import io.pekkoraft.internal.eventstore.SnapshotRecord;
 import io.pekkoraft.internal.eventstore.StateRecord;
@@ -12,7 +14,9 @@ import io.pekkoraft.internal.eventstore.ViewState;
 import io.pekkoraft.internal.eventstore.schema.GroupContent;
 import io.pekkoraft.internal.eventstore.schema.Head;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.Collection;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Consumer;
@@ -39,7 +43,8 @@ final class Lines {
   void write(Instant time, Supplier<Stream<GroupContent>> groups) {
     var last = groups.get().mapToLong(GroupContent::lastOffset).max().orElseThrow();
     var partial = Optional.of(selection).filter(Selection::isPartial);
-    out.accept(new Line.Header(Line.FORMAT, Optional.of(time), last, next, partial));
+    var gaps = partial.isEmpty() ? gaps(groups, last) : List.<Line.Gap>of();
+    out.accept(new Line.Header(Line.FORMAT, Optional.of(time), last, next, partial, gaps));
     groups.get().forEach(group -> group.heads((id, head) -> new OfId(id).write(head, group)));
     if (partial.isEmpty()) {
       groups.get().forEach(group -> group.projections().forEach(it -> projection(it, group)));
@@ -50,6 +55,32 @@ final class Lines {
       groups.get().forEach(it -> it.refusedOffsets(offset -> add(new Line.RefusedOffset(offset))));
     }
     out.accept(new Line.End(count));
+  }
+
+  /** Joins the equal gaps of adjacent slices. */
+  private static List<Line.Gap> gaps(Supplier<Stream<GroupContent>> groups, long end) {
+    var gaps = new ArrayList<Line.Gap>();
+    var latest = new LinkedHashMap<OffsetRange, Line.Gap>();
+    var count = (int) groups.get().count();
+    var rest = groups.get().iterator();
+    var slice = 0;
+    for (var index = 0; index < count; index++) {
+      var group = rest.next();
+      for (; slice < Slices.firstSliceOf(index + 1, count); slice++) {
+        for (var range : group.gaps(slice, end)) {
+          var before = latest.get(range);
+          var minSlice = slice;
+          if (before != null && before.maxSlice() == slice - 1) {
+            minSlice = before.minSlice();
+          } else if (before != null) {
+            gaps.add(before);
+          }
+          latest.put(range, new Line.Gap(range.after(), range.to(), minSlice, slice));
+        }
+      }
+    }
+    gaps.addAll(latest.values());
+    return gaps;
   }
 
   private void add(Line line) {

@@ -3,6 +3,7 @@ package io.pekkoraft.internal.eventstore.schema;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.pekkoraft.internal.eventstore.EventRecord;
+import io.pekkoraft.internal.eventstore.ImportRequests.OffsetRange;
 import io.pekkoraft.internal.eventstore.ProjectionRequests.RowChange;
 import io.pekkoraft.internal.eventstore.ProjectionState;
 import io.pekkoraft.internal.eventstore.SnapshotCriteria;
@@ -111,6 +112,11 @@ public record GroupContent(StoreView view) {
           return true;
         });
     return marks.keys();
+  }
+
+  /** The ranges up to {@code end} from which a slice of this group lets no query resume. */
+  public List<OffsetRange> gaps(int slice, long end) {
+    return OffsetGaps.of(view, slice, end);
   }
 
   public void refusedOffsets(LongConsumer visitor) {

@@ -2,17 +2,20 @@ package io.pekkoraft.internal.eventstore.schema;
 
 import io.pekkoraft.internal.eventstore.ImportRequests.ImportHead;
 import io.pekkoraft.internal.eventstore.ImportRequests.ImportSlice;
+import io.pekkoraft.internal.eventstore.ImportRequests.OffsetRange;
 import io.pekkoraft.internal.eventstore.Offsets;
 import io.pekkoraft.internal.eventstore.RecordInput;
 import io.pekkoraft.internal.eventstore.RecordOutput;
 import io.pekkoraft.internal.eventstore.SequenceConflict;
 import io.pekkoraft.internal.eventstore.replica.StoreView;
+import java.util.ArrayList;
+import java.util.List;
 import org.apache.pekko.Done;
 
 /**
  * Lets a store continue the history of another. That history lies in the {@linkplain OffsetGaps
  * gap} before this store's first write, and has no {@link TimeMark}s. So each slice records where
- * it ends: up to there, queries may resume, and find entries by their timestamps.
+ * it ends: up to there, queries may resume outside its gaps, and find entries by their timestamps.
  */
 final class Imports {
   private Imports() {}
@@ -24,11 +27,35 @@ final class Imports {
         .orElse(Offsets.IMPORT_LIMIT - 1);
   }
 
+  /** The first gaps of the imported history that end at or above an offset. */
+  static List<OffsetRange> gaps(StoreView view, int slice, long from, int limit) {
+    var gaps = new ArrayList<OffsetRange>();
+    var record = view.get(Keys.lastImportedOffset(slice)).map(RecordInput::new);
+    if (record.isPresent()) {
+      var last = record.get().number();
+      var gapSet = (int) record.get().number();
+      view.scan(
+          Keys.importedGap(slice, gapSet, from),
+          Keys.importedGap(slice, gapSet, last + 1),
+          (key, value) -> {
+            gaps.add(new OffsetRange(new RecordInput(value).number(), Keys.numberOf(key)));
+            return gaps.size() < limit;
+          });
+    }
+    return gaps;
+  }
+
   static Decision<Done> decide(ImportSlice request) {
     return change -> {
       var last = Math.max(request.lastOffset(), Offsets.IMPORT_LIMIT - 1);
       change.put(
-          Keys.lastImportedOffset(request.slice()), new RecordOutput().number(last).toArray());
+          Keys.lastImportedOffset(request.slice()),
+          new RecordOutput().number(last).number(request.gapSet()).toArray());
+      for (var gap : request.gaps()) {
+        change.put(
+            Keys.importedGap(request.slice(), request.gapSet(), gap.to()),
+            new RecordOutput().number(gap.after()).toArray());
+      }
       request
           .deletionMarks()
           .forEach(topic -> change.put(Keys.deletionMark(request.slice(), topic), new byte[0]));

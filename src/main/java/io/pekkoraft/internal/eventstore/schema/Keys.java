@@ -6,6 +6,7 @@ import io.pekkoraft.RaftException.CommandRefused;
 import io.pekkoraft.internal.common.util.Slices;
 import io.pekkoraft.internal.eventstore.Offsets;
 import io.pekkoraft.internal.eventstore.RecordOutput;
+import io.pekkoraft.internal.eventstore.SizeLimit;
 import io.pekkoraft.internal.eventstore.replica.RegroupingKeys;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
@@ -28,6 +29,7 @@ import java.util.zip.CRC32C;
  * w slice name ...        its other keys: see {@link ProjectionKeys}
  * x slice topic           events of the topic were deleted: see {@link DeletionMarks}
  * i slice                 the last offset of an imported export: see {@link Imports}
+ * i slice set offset      a gap of that export, which ends at the offset
  * y slice id              a payload of the id was replaced: see {@link Replacement}
  * o slice checksum        the last repair of an id: see {@link RepairFence}
  * z slice offset          the offsets of events that were put back: see {@link Undeletion}
@@ -47,7 +49,7 @@ import java.util.zip.CRC32C;
  * <p>{@link Regrouping} must know each kind of key.
  */
 final class Keys {
-  static final int MAX_NAME_BYTES = 4096;
+  static final int MAX_NAME_BYTES = SizeLimit.MAX_NAME_BYTES;
   static final byte[] CEILING = {'c'};
   static final byte[] DELETION_MARKS = {'x'};
   static final byte[] HEADS = {'h'};
@@ -171,6 +173,10 @@ final class Keys {
 
   static byte[] lastImportedOffset(int slice) {
     return begin('i', slice, 0).array();
+  }
+
+  static byte[] importedGap(int slice, int gapSet, long to) {
+    return begin('i', slice, Integer.BYTES + Long.BYTES).putInt(gapSet).putLong(to).array();
   }
 
   static byte[] refusedOffset(long offset) {

@@ -2,12 +2,14 @@ package io.pekkoraft.internal.eventstore.schema;
 
 import io.pekkoraft.internal.common.util.GroupLayout;
 import io.pekkoraft.internal.common.util.Slices;
+import io.pekkoraft.internal.eventstore.ImportRequests.OffsetRange;
 import io.pekkoraft.internal.eventstore.Offsets;
 import io.pekkoraft.internal.eventstore.RecordInput;
 import io.pekkoraft.internal.eventstore.RecordOutput;
 import io.pekkoraft.internal.eventstore.replica.Mutations;
 import io.pekkoraft.internal.eventstore.replica.StoreView;
 import java.util.ArrayList;
+import java.util.List;
 import java.util.Optional;
 
 /**
@@ -77,7 +79,9 @@ public final class OffsetGaps {
     var slice = Offsets.sliceOf(offset);
     var importedTo = Imports.lastOffset(view, slice);
     if (offset <= Offsets.reservedAfter(importedTo)) {
-      return offset > importedTo || view.get(Keys.refusedOffset(offset)).isPresent();
+      return offset > importedTo
+          || Imports.gaps(view, slice, offset, 1).stream().anyMatch(gap -> gap.after() < offset)
+          || view.get(Keys.refusedOffset(offset)).isPresent();
     }
     var latest = new ArrayList<Gap>();
     view.scan(
@@ -92,5 +96,27 @@ public final class OffsetGaps {
         });
     return !latest.isEmpty() && offset <= latest.get(0).to()
         || view.get(Keys.refusedOffset(offset)).isPresent();
+  }
+
+  /** All gaps of a slice, in a store whose last write has the offset {@code end}. */
+  static List<OffsetRange> of(StoreView view, int slice, long end) {
+    var importedTo = Imports.lastOffset(view, slice);
+    var start = Offsets.reservedAfter(importedTo);
+    var last = WriterHandover.lastOffset(view);
+    var gaps = new ArrayList<>(Imports.gaps(view, slice, 0, Integer.MAX_VALUE));
+    gaps.add(new OffsetRange(importedTo, start));
+    view.scan(
+        Keys.offsetGap(last, Slices.COUNT),
+        Keys.offsetGap(0, Slices.COUNT),
+        (key, value) -> {
+          var gap = Gap.decode(value);
+          if (gap.firstSlice() <= slice && slice <= gap.lastSlice()) {
+            gaps.add(new OffsetRange(Math.max(start, gap.after()), gap.to()));
+          }
+          return true;
+        });
+    gaps.add(new OffsetRange(Math.max(start, last), end));
+    gaps.removeIf(gap -> gap.after() >= gap.to());
+    return gaps;
   }
 }

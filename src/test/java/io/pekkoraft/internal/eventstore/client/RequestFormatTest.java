@@ -29,6 +29,7 @@ import io.pekkoraft.internal.eventstore.GroupProgress;
 import io.pekkoraft.internal.eventstore.ImportRequests.ImportHead;
 import io.pekkoraft.internal.eventstore.ImportRequests.ImportProjection;
 import io.pekkoraft.internal.eventstore.ImportRequests.ImportSlice;
+import io.pekkoraft.internal.eventstore.ImportRequests.OffsetRange;
 import io.pekkoraft.internal.eventstore.ProjectionRequests.Backfill;
 import io.pekkoraft.internal.eventstore.ProjectionRequests.Clear;
 import io.pekkoraft.internal.eventstore.ProjectionRequests.Commit;
@@ -142,7 +143,8 @@ class RequestFormatTest {
   @DisplayName("the same holds for the requests of an import")
   void goldenFilesOfImports() {
     store.execute(TestRows.register("v", TestRows.INDEXES));
-    assertGolden(new ImportSlice(1, 2, List.of(-3), List.of(7L)));
+    assertGolden(
+        new ImportSlice(1, 2, List.of(-3), List.of(7L), -4, List.of(new OffsetRange(5, 6))));
     assertGolden(new ImportHead("A|1", 3, 2, 1, true));
     assertGolden(
         new ImportProjection(store.execute(new ReadProjection("v", Optional.empty(), false))));

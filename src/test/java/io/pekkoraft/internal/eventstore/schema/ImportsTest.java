@@ -8,6 +8,7 @@ import io.pekkoraft.internal.common.util.Slices;
 import io.pekkoraft.internal.eventstore.EventRequest.Append;
 import io.pekkoraft.internal.eventstore.ImportRequests.ImportHead;
 import io.pekkoraft.internal.eventstore.ImportRequests.ImportSlice;
+import io.pekkoraft.internal.eventstore.ImportRequests.OffsetRange;
 import io.pekkoraft.internal.eventstore.Offsets;
 import io.pekkoraft.internal.eventstore.SequenceConflict;
 import io.pekkoraft.internal.eventstore.TestEvents;
@@ -28,7 +29,7 @@ class ImportsTest {
   @DisplayName("the imported offsets are no part of the first gap, and later ones still are")
   void gap() {
     store.write(OffsetGaps.step(0, 2 * LAST));
-    store.execute(new ImportSlice(SLICE, LAST, List.of(), List.of()));
+    store.execute(new ImportSlice(SLICE, LAST, List.of(), List.of(), 0, List.of()));
 
     assertThat(OffsetGaps.contain(store, LAST)).isFalse();
     assertThat(OffsetGaps.contain(store, Offsets.next(LAST, SLICE))).isTrue();
@@ -39,7 +40,7 @@ class ImportsTest {
       "offsets that the old store has assigned after its export are refused, also beyond the first"
           + " gap")
   void afterTheExport() {
-    store.execute(new ImportSlice(SLICE, LAST, List.of(), List.of()));
+    store.execute(new ImportSlice(SLICE, LAST, List.of(), List.of(), 0, List.of()));
 
     assertThat(OffsetGaps.contain(store, Offsets.next(LAST, SLICE))).isTrue();
     assertThat(OffsetGaps.contain(store, Offsets.next(Offsets.reservedAfter(LAST), SLICE)))
@@ -75,5 +76,34 @@ class ImportsTest {
     store.execute(TestEvents.append(ID, 5, 6));
 
     assertThatThrownBy(() -> store.execute(head)).isInstanceOf(SequenceConflict.class);
+  }
+
+  @Test
+  @DisplayName("imported gaps are refused and exported again, until another import replaces them")
+  void importedGaps() {
+    var lost = Offsets.next(LAST, SLICE);
+    var end = Offsets.next(lost, SLICE);
+    var gap = new OffsetRange(LAST, lost);
+    store.execute(new ImportSlice(SLICE, end, List.of(), List.of(), -1, List.of(gap)));
+
+    assertThat(List.of(LAST, lost, end))
+        .filteredOn(it -> OffsetGaps.contain(store, it))
+        .containsExactly(lost);
+    var reserved = new OffsetRange(end, Offsets.reservedAfter(end));
+    assertThat(OffsetGaps.of(store, SLICE, reserved.to())).containsExactly(gap, reserved);
+
+    store.execute(new ImportSlice(SLICE, end, List.of(), List.of(), 2, List.of()));
+    assertThat(OffsetGaps.contain(store, lost)).isFalse();
+  }
+
+  @Test
+  @DisplayName("an export has the gaps between writers, and that after a group's last write")
+  void exportedGaps() {
+    var last = Mutations.builder().addAll(OffsetGaps.step(LAST, LAST + 10));
+    WriterHandover.putLastOffset(last, LAST + 20);
+    store.write(last.addAll(OffsetGaps.step(LAST + 20, LAST + 99)).build());
+
+    assertThat(OffsetGaps.of(store, SLICE, LAST + 30))
+        .containsExactly(new OffsetRange(LAST, LAST + 10), new OffsetRange(LAST + 20, LAST + 30));
   }
 }
