@@ -44,6 +44,7 @@ public final class Disk {
   private Node nodeWithFailedWrite;
   private long nearlyFullUntilNanos;
   private SimulatedEngine eventStore;
+  private long storeWritesLeft = Long.MAX_VALUE;
   private Node eventStoreUser;
 
   /** The records of each synced write, including those that were deleted later. */
@@ -178,10 +179,18 @@ public final class Disk {
     nearlyFullUntilNanos = world.now() + duration.toNanos();
   }
 
+  /** Lets one write of the event store fail, after so many further ones have succeeded. */
+  public void failEventStoreAfter(long writes) {
+    storeWritesLeft = writes;
+  }
+
   /** Empties the event store of a stopped process. Its journal and snapshots stay. */
   public void loseEventStore() {
     eventStore =
-        new SimulatedEngine(random, () -> eventStoreFails(isFull()), () -> eventStoreFails(false));
+        new SimulatedEngine(
+            random,
+            () -> eventStoreFails(storeWritesLeft-- == 0 || isFull()),
+            () -> eventStoreFails(false));
   }
 
   private boolean eventStoreFails(boolean certainly) {

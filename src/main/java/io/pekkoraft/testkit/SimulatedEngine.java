@@ -2,6 +2,7 @@ package io.pekkoraft.testkit;
 
 import io.pekkoraft.internal.common.util.Waiter;
 import io.pekkoraft.internal.eventstore.rocksdb.StorageEngine;
+import io.pekkoraft.tool.migration.CassandraTables.Table;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -10,6 +11,7 @@ import java.util.NavigableMap;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.function.BiConsumer;
 import java.util.function.BiPredicate;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
@@ -31,6 +33,9 @@ public final class SimulatedEngine {
   /** For each range and key, its values by the number of the write; empty for a delete. */
   private final Map<Integer, NavigableMap<byte[], NavigableMap<Long, Optional<byte[]>>>> ranges =
       new TreeMap<>();
+
+  /** Puts the keys of each table again, by the number of the write that has ingested it. */
+  private final NavigableMap<Long, Runnable> ingested = new TreeMap<>();
 
   private long lastWrite;
   private long lastFlushed;
@@ -63,6 +68,9 @@ public final class SimulatedEngine {
       keys.values().forEach(versions -> versions.tailMap(lastWrite, false).clear());
       keys.values().removeIf(versions -> valueAt(versions, lastWrite).isEmpty());
     }
+    // A table outlasts the writes before it.
+    ingested.tailMap(lastWrite, false).values().forEach(Runnable::run);
+    ingested.clear();
     current = new Opened();
     return current;
   }
@@ -126,6 +134,51 @@ public final class SimulatedEngine {
             lastWrite++;
             steps.forEach(Runnable::run);
           });
+    }
+
+    @Override
+    public Table newTable(int range) {
+      var entries = new TreeMap<byte[], byte[]>(Arrays::compareUnsigned);
+      return new Table() {
+        private boolean isClosed;
+
+        @Override
+        public void add(Consumer<BiConsumer<byte[], byte[]>> content) {
+          ifOpen(() -> content.accept(this::put));
+        }
+
+        private void put(byte[] key, byte[] value) {
+          if (entries.ceilingKey(key) != null) {
+            throw new Failure("The keys of a table must ascend.", null);
+          }
+          entries.put(key, value);
+        }
+
+        @Override
+        public void ingest() {
+          ifOpen(
+              () -> {
+                ingested.put(++lastWrite, this::putAll);
+                putAll();
+              });
+          close();
+        }
+
+        private void putAll() {
+          entries.forEach((key, value) -> set(range, key, lastWrite, Optional.of(value)));
+        }
+
+        private synchronized void ifOpen(Runnable operation) {
+          if (!isClosed) {
+            run(failsWrite, operation);
+          }
+        }
+
+        @Override
+        public synchronized void close() {
+          isClosed = true;
+        }
+      };
     }
 
     @Override

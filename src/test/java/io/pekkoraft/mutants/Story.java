@@ -69,6 +69,7 @@ enum Story implements LongFunction<String> {
   CRASHES_AFTER_CHECKPOINTS(20, StoreStories::crashesAfterCheckpoints),
   LOST_STORES(5, StoreStories::lostStores),
   LONG_COPY(3, StoreStories::longCopy),
+  INTERRUPTED_COPY(20, StoreStories::interruptedCopy),
   COPIES(1, new UnitTests("eventstore.replica.ReplicaCopyTest")),
   WRITER(1, new UnitTests("eventstore.writer.EventWriterTest")),
   FENCING(1, new UnitTests("eventstore.writer.FencingTest")),

@@ -31,6 +31,12 @@ public record Bytes(byte[] array, int offset, int size) {
     target.put(array, offset, size);
   }
 
+  /** Compares in the order of the store's keys: lexicographically, as unsigned bytes. */
+  public int compareTo(Bytes that) {
+    return Arrays.compareUnsigned(
+        array, offset, offset + size, that.array, that.offset, that.offset + that.size);
+  }
+
   @Override
   public boolean equals(Object other) {
     return other instanceof Bytes that

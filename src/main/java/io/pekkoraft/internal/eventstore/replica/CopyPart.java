@@ -6,14 +6,16 @@ import io.pekkoraft.internal.raft.serialization.RaftCbor;
 import java.util.List;
 
 /**
- * One part of a copy, as {@link ReplicaCopy} reads it and {@link PartialCopies} stores it.
+ * One part of a copy, as {@link ReplicaCopy} reads it and {@link PartialCopy} stores it.
  *
  * @param checkpoint the content of the sender's checkpoint
  * @param checkpointBatch the checkpoint includes no batch after this one
  * @param source the sender's record of its replica
  * @param totalBytes an estimate of the size of the sender's replica on disk
  * @param from the first step applies only to a partial copy at this position
- * @param isLast whether the copy equals {@code source} after the last step
+ * @param steps bring the keys that the receiver has to a later batch
+ * @param pages the next keys, as they are after the last batch of {@code source}
+ * @param isLast whether the copy equals {@code source} after this part
  */
 record CopyPart(
     Bytes checkpoint,
@@ -22,7 +24,16 @@ record CopyPart(
     long totalBytes,
     Position from,
     List<Step> steps,
+    List<CompressedPage> pages,
     boolean isLast) {
+
+  BatchPosition history() {
+    return BatchPosition.of(source.group().value(), source.fence());
+  }
+
+  CopyPart withCheckpoint(Bytes content, long batch) {
+    return new CopyPart(content, batch, source, totalBytes, from, steps, pages, isLast);
+  }
 
   /** A partial copy has exactly the keys before {@code nextKey}, as they were after a batch. */
   record Position(BatchPosition history, Bytes nextKey) {

@@ -4,6 +4,7 @@ import static io.pekkoraft.internal.eventstore.replica.StoredReplica.CATALOG;
 
 import io.pekkoraft.admin.GroupId;
 import io.pekkoraft.internal.common.util.Bytes;
+import io.pekkoraft.internal.eventstore.Workload;
 import io.pekkoraft.internal.eventstore.rocksdb.StorageEngine;
 import io.pekkoraft.internal.raft.persistence.DiskState;
 import io.pekkoraft.internal.raft.rules.snapshot.CopyCursor;
@@ -55,7 +56,7 @@ final class Database {
    * The first key of a range that is being dropped, or has one of the {@link PartialCopies}. That
    * the catalog lacks a range is not enough to drop it: the catalog may be what is damaged.
    */
-  private static final byte[] DISPOSABLE = {};
+  static final byte[] DISPOSABLE = {};
 
   private final Supplier<StorageEngine> opener;
   private final Executor writer;
@@ -66,7 +67,7 @@ final class Database {
   private final ErasureMarks marks = new ErasureMarks();
   private final Object flushLock = new Object();
   private final CopyBacklog copyBacklog;
-  private final PartialCopies partialCopies = new PartialCopies();
+  private final PartialCopies partialCopies;
   private final Map<String, StoredReplica> catalog = new TreeMap<>();
   private final List<PinnedView> pinned = new ArrayList<>();
 
@@ -91,6 +92,7 @@ final class Database {
     this.backlog = backlog;
     this.copyBacklog = new CopyBacklog(environment.spareBytes());
     this.writer = environment.writer();
+    this.partialCopies = new PartialCopies(this, environment.readers().apply(Workload.COPY));
     this.onFailure = onFailure;
     this.queue = new BatchQueue(environment.maxQueuedBytes());
     this.reclaimer = new SpaceReclaimer(environment.spareBytes());
@@ -127,7 +129,7 @@ final class Database {
     return cause;
   }
 
-  private void run(Consumer<StorageEngine> operation) {
+  void run(Consumer<StorageEngine> operation) {
     call(
         store -> {
           operation.accept(store);
@@ -158,7 +160,7 @@ final class Database {
         if (!used.contains(range)) {
           var mark = requireDisposable(store, range);
           if (mark.length > 0) {
-            partialCopies.load(range, mark);
+            partialCopies.load(store, range, mark);
           } else {
             discard(store, range, changes -> {}); // A crash has interrupted a removal.
           }
@@ -228,7 +230,7 @@ final class Database {
       batch.source().markIfDiverged();
       var replica = batch.source().replica();
       replica.stored(stored(replica.name()).lastBatch());
-      dropPartialCopyIfOvertaken(replica.name());
+      partialCopies.dropIfOvertaken(replica.name());
     }
   }
 
@@ -258,10 +260,7 @@ final class Database {
   /** Returns whether a regrouping has copied the batch from a group that the archive follows. */
   private boolean addBatch(BatchQueue.Queued batch, int range, StorageEngine.Changes changes) {
     var isCopied = new boolean[1];
-    add(
-        batch.mutations(),
-        range,
-        changes,
+    BiConsumer<byte[], Optional<byte[]>> regrouping =
         (key, value) -> {
           isCopied[0] |= Arrays.equals(key, RegroupingKeys.COPIED);
           if (Arrays.equals(key, RegroupingKeys.KEEP)) {
@@ -270,41 +269,39 @@ final class Database {
                 value.map(it -> RegroupingKeys.Keep.decode(it).afterBatch()),
                 changes);
           }
-        });
+        };
+    batch
+        .mutations()
+        .forEach(
+            (key, value) -> {
+              changes.put(range, key, value);
+              if (RegroupingKeys.contains(key)) {
+                regrouping.accept(key, Optional.of(value));
+              }
+            },
+            key -> {
+              changes.delete(range, key);
+              noteDeletion(range, key, batch.mutations(), changes);
+              if (RegroupingKeys.contains(key)) {
+                regrouping.accept(key, Optional.empty());
+              }
+            });
     return isCopied[0];
   }
 
-  /**
-   * @param regrouping gets the changes to the {@link RegroupingKeys}; no value for a deletion
-   */
-  private void add(
-      Mutations mutations,
-      int range,
-      StorageEngine.Changes changes,
-      BiConsumer<byte[], Optional<byte[]>> regrouping) {
-    mutations.forEach(
-        (key, value) -> {
-          changes.put(range, key, value);
-          if (RegroupingKeys.contains(key)) {
-            regrouping.accept(key, Optional.of(value));
-          }
-        },
-        key -> {
-          changes.delete(range, key);
-          if (RegroupingKeys.contains(key) && !RegroupingKeys.isPosition(key)) {
-            regrouping.accept(key, Optional.empty());
-            return; // It has nothing to erase.
-          }
-          reclaimer.deletingIn(range);
-          marks.mark(range, mutations, changes);
-        });
+  /** Has the files rewritten some time after a key is deleted, unless it had nothing to erase. */
+  void noteDeletion(int range, byte[] key, Mutations batch, StorageEngine.Changes changes) {
+    if (!RegroupingKeys.contains(key) || RegroupingKeys.isPosition(key)) {
+      reclaimer.deletingIn(range);
+      marks.mark(range, batch, changes);
+    }
   }
 
-  private StoredReplica stored(String name) {
+  StoredReplica stored(String name) {
     return catalog.getOrDefault(name, StoredReplica.NONE);
   }
 
-  private synchronized int newRange() {
+  synchronized int newRange() {
     return ++lastRange;
   }
 
@@ -323,62 +320,12 @@ final class Database {
 
   // Copies.
 
-  /**
-   * Stores the steps of a part that continue the partial copy of a replica. After the last part,
-   * the replica switches to the copy. Until then, it keeps its data.
-   *
-   * @return empty if the copy is complete
-   */
-  Optional<CopyCursor> receive(Replica replica, CopyPart part) {
-    var name = replica.name();
-    // Each step takes the monitor anew, so that the batches of other groups pass between them.
-    var at = part.from();
-    for (var step : part.steps()) {
-      store(name, at, step);
-      at = step.to();
-    }
-    if (part.isLast() && complete(replica, at, part.source())) {
-      return Optional.empty();
-    }
-    if (!part.steps().isEmpty() && countPart(name)) {
-      flush();
-      flushed(name, at);
-    }
-    return Optional.of(cursor(name, part.totalBytes()));
+  PartialCopies copies() {
+    return partialCopies;
   }
 
-  /**
-   * Ignores a step unless the copy is exactly at {@code from}: parts may be lost or repeated, and
-   * come from several leaders. The cursor in the reply then tells the sender where to go on.
-   */
-  private synchronized void store(String name, CopyPart.Position from, CopyPart.Step step) {
-    if (from.equals(CopyPart.Position.START)) {
-      dropPartialCopy(name);
-      partialCopies.begin(name, newRange());
-    }
-    partialCopies
-        .findAt(name, from)
-        .ifPresent(
-            copy -> {
-              write(
-                  changes -> {
-                    add(step.changes(), copy.range, changes, (key, value) -> {});
-                    changes.put(copy.range, DISPOSABLE, copy.moveTo(step.to()));
-                  });
-              reclaimer.written();
-            });
-    dropPartialCopyIfOvertaken(name);
-  }
-
-  /** It may have data that the replica has deleted, and that an erasure would not find. */
-  private void dropPartialCopyIfOvertaken(String name) {
-    if (partialCopies.isOvertaken(name, stored(name).lastBatch())) {
-      dropPartialCopy(name);
-    }
-  }
-
-  synchronized Optional<CopyPart.Position> partialCopy(String name) {
-    return call(store -> partialCopies.find(name).map(PartialCopies.Copy::position));
+  Optional<CopyPart.Position> partialCopy(String name) {
+    return call(store -> partialCopies.find(name).map(PartialCopy::position));
   }
 
   /** The replicas that have data or a partial copy. */
@@ -386,28 +333,6 @@ final class Database {
     var names = new TreeSet<>(call(StoredReplica::listAll).keySet());
     names.addAll(partialCopies.names());
     return names;
-  }
-
-  private synchronized boolean countPart(String name) {
-    return partialCopies.find(name).filter(PartialCopies.Copy::partStored).isPresent();
-  }
-
-  private synchronized void flushed(String name, CopyPart.Position at) {
-    partialCopies.findAt(name, at).ifPresent(copy -> copy.flushed(at));
-  }
-
-  private synchronized CopyCursor cursor(String name, long totalBytes) {
-    return partialCopies
-        .find(name)
-        .map(
-            copy ->
-                new CopyCursor(
-                    copy.position().encode(),
-                    copy.durableBatch(),
-                    totalBytes,
-                    Math.max(0, totalBytes - size(copy.range))))
-        .orElseGet(
-            () -> new CopyCursor(CopyPart.Position.START.encode(), 0, totalBytes, totalBytes));
   }
 
   long size(int range) {
@@ -421,22 +346,6 @@ final class Database {
   int percentBefore(int range, Bytes key) {
     long before = call(store -> store.estimateSize(range, key.toArray()));
     return (int) Math.min(100, 100 * before / Math.max(1, size(range)));
-  }
-
-  private synchronized boolean complete(
-      Replica replica, CopyPart.Position end, StoredReplica source) {
-    if (partialCopies.findAt(replica.name(), end).isEmpty()) {
-      return false;
-    }
-    var copy = partialCopies.remove(replica.name()).orElseThrow();
-    switchTo(replica, source.withRange(copy.range).withCopy(true));
-    return true;
-  }
-
-  private synchronized void dropPartialCopy(String name) {
-    partialCopies
-        .remove(name)
-        .ifPresent(copy -> run(store -> discard(store, copy.range, changes -> {})));
   }
 
   /** See {@link DiskState#keepChanges}. */
@@ -466,7 +375,7 @@ final class Database {
   }
 
   private synchronized void endIdleCopies(long nowNanos) {
-    partialCopies.expired(nowNanos).forEach(this::dropPartialCopy);
+    partialCopies.dropIdle(nowNanos);
     copyBacklog
         .expired(nowNanos)
         .forEach(holder -> write(changes -> copyBacklog.end(holder, changes)));
@@ -476,7 +385,7 @@ final class Database {
    * One write names the new range in the catalog, and makes the old one disposable. A crash thus
    * leaves the replica with one of the two, and never with less than it had.
    */
-  private synchronized void switchTo(Replica replica, StoredReplica loaded) {
+  synchronized void switchTo(Replica replica, StoredReplica loaded) {
     var name = replica.name();
     var before = stored(name);
     if (before.lastBatch() >= loaded.lastBatch()) {
@@ -516,7 +425,7 @@ final class Database {
   /** Binds the data to the group that a recovery has founded from it, and returns its fence. */
   synchronized Fence reassign(String name, GroupId group) {
     writeQueued();
-    dropPartialCopy(name); // It has another history, in which an erasure would not look.
+    partialCopies.drop(name); // It has another history, in which an erasure would not look.
     var before = stored(name);
     if (before.lastBatch() > 0) {
       record(name, new StoredReplica(before.range(), group, before.fence(), before.isCopy()));
@@ -531,7 +440,7 @@ final class Database {
 
   synchronized void erase(String name) {
     writeQueued();
-    dropPartialCopy(name);
+    partialCopies.drop(name);
     var key = StoredReplica.key(name);
     run(
         store ->
@@ -548,10 +457,11 @@ final class Database {
   synchronized void write(Consumer<StorageEngine.Changes> content) {
     run(store -> store.write(content));
     writes++;
+    reclaimer.written();
   }
 
   /** Drops a replica's range. No later deletion would mark the data that its files still have. */
-  private synchronized void discard(
+  synchronized void discard(
       StorageEngine store, int range, Consumer<StorageEngine.Changes> catalogChange) {
     store.write(
         changes -> {

@@ -6,6 +6,7 @@ import io.pekkoraft.internal.common.util.Bytes;
 import io.pekkoraft.internal.common.util.ClockReading;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -66,7 +67,12 @@ public record Mutations(Bytes bytes) {
   }
 
   public static Builder builder() {
-    return new Builder();
+    return builder(256);
+  }
+
+  /** A builder that has room for so many bytes before it grows. */
+  static Builder builder(int bytes) {
+    return new Builder(bytes);
   }
 
   /** The serialized size in bytes. */
@@ -109,6 +115,30 @@ public record Mutations(Bytes bytes) {
       buffer.position(buffer.position() + (int) length);
     }
     return this;
+  }
+
+  /**
+   * Checks that these well-formed mutations can be appended to a sorted table.
+   *
+   * @param from the smallest key that they may have
+   * @return the smallest key that may follow them
+   * @throws IllegalArgumentException unless they are puts of ascending keys, none of them empty
+   */
+  public Bytes requireSortedPuts(Bytes from) {
+    var last = from;
+    for (var buffer = bytes.buffer(); buffer.hasRemaining(); ) {
+      var isFirst = buffer.position() == 0;
+      var key =
+          new Bytes(bytes.array(), bytes.offset() + buffer.position() + OVERHEAD, buffer.getInt());
+      var valueLength = buffer.getInt();
+      if (valueLength < 0 || key.size() == 0 || key.compareTo(last) < (isFirst ? 0 : 1)) {
+        throw new IllegalArgumentException(
+            "The mutation before byte " + buffer.position() + " does not continue a sorted table.");
+      }
+      last = key;
+      buffer.position(buffer.position() + key.size() + valueLength);
+    }
+    return size() == 0 ? from : Bytes.wrap(Arrays.copyOf(last.toArray(), last.size() + 1));
   }
 
   private static int bodyBytes(int valueLength) {
@@ -185,9 +215,11 @@ public record Mutations(Bytes bytes) {
 
   /** Collects mutations. Keys and values are copied. */
   public static final class Builder {
-    private ByteBuffer buffer = ByteBuffer.allocate(256);
+    private ByteBuffer buffer;
 
-    private Builder() {}
+    private Builder(int bytes) {
+      buffer = ByteBuffer.allocate(bytes);
+    }
 
     public Builder put(byte[] key, byte[] value) {
       reserve(OVERHEAD + key.length + value.length)

@@ -2,102 +2,120 @@ package io.pekkoraft.internal.eventstore.replica;
 
 import io.pekkoraft.internal.common.util.Bytes;
 import io.pekkoraft.internal.eventstore.replica.CopyPart.Position;
-import io.pekkoraft.internal.raft.serialization.RaftCbor;
+import io.pekkoraft.internal.eventstore.rocksdb.StorageEngine;
+import io.pekkoraft.internal.raft.rules.snapshot.CopyCursor;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.concurrent.Executor;
 
 /**
- * The copies that this node has begun to receive. Each has its own range, which the catalog does
- * not name, so no reader sees it. The first key of that range holds the replica's name and the
- * copy's position. Guarded by the monitor of its {@link Database}.
+ * The copies that this node has begun to receive, at most one for each replica. Guarded by the
+ * monitor of its {@link Database}, which only {@link #receive} and {@link #find} take themselves.
  */
 final class PartialCopies {
-  /** A flush for each part would leave the store with many small files. */
-  private static final int PARTS_PER_FLUSH = 16;
+  private final Database database;
+  private final Executor background;
+  private final Map<String, PartialCopy> copies = new TreeMap<>();
 
-  private final Map<String, Copy> copies = new TreeMap<>();
+  PartialCopies(Database database, Executor background) {
+    this.database = database;
+    this.background = background;
+  }
 
-  /** The value of the first key. */
-  private record Mark(String replica, Position position) {}
+  void load(StorageEngine store, int range, byte[] firstValue) {
+    var copy = PartialCopy.load(database, store, range, firstValue);
+    copies.put(copy.name, copy);
+  }
 
-  static final class Copy {
-    final int range;
-    private final String name;
-    private Position position = Position.START;
-    private CopyTimeout timeout = new CopyTimeout();
-    private long durableBatch;
-    private long parts;
-
-    private Copy(String name, int range) {
-      this.name = name;
-      this.range = range;
+  /**
+   * Takes a part that continues the partial copy of a replica. After the last part, the replica
+   * switches to the copy. Until then, it keeps its data.
+   *
+   * @return empty if the copy is complete
+   * @throws IllegalArgumentException if the part is damaged, which changes nothing
+   */
+  Optional<CopyCursor> receive(Replica replica, CopyPart part) {
+    var name = replica.name();
+    var hasData = !part.steps().isEmpty() || !part.pages().isEmpty();
+    var added = hasData ? add(name, part) : Optional.<PartialCopy>empty();
+    synchronized (database) {
+      if (part.isLast() && added.isPresent() && copies.remove(name, added.get())) {
+        added.get().close();
+        database.switchTo(replica, part.source().withRange(added.get().range).withCopy(true));
+        return Optional.empty();
+      }
+      dropIfOvertaken(name);
     }
+    var total = part.totalBytes();
+    var cursor =
+        find(name)
+            .map(copy -> copy.cursor(total))
+            .orElseGet(() -> new CopyCursor(Position.START.encode(), 0, total, total));
+    added.ifPresent(copy -> background.execute(() -> writePages(copy)));
+    return Optional.of(cursor);
+  }
 
-    Position position() {
-      return position;
+  /** Returns the copy that has taken the part. */
+  private Optional<PartialCopy> add(String name, CopyPart part) {
+    var pages = part.pages().stream().map(CompressedPage::decompress).toList();
+    var nextKey = part.from().nextKey();
+    for (var page : pages) {
+      nextKey = page.requireSortedPuts(nextKey);
     }
-
-    /** A crash sets the copy back to this batch at most. */
-    long durableBatch() {
-      return durableBatch;
+    var from = part.from();
+    if (from.equals(Position.START)) {
+      from = new Position(part.history(), Bytes.EMPTY);
+      begin(name, from);
     }
+    var copy = find(name);
+    return copy.isPresent() && copy.get().add(from, part, pages, nextKey) ? copy : Optional.empty();
+  }
 
-    /** Returns the new value of the first key. */
-    byte[] moveTo(Position next) {
-      position = next;
-      timeout = new CopyTimeout();
-      return RaftCbor.write(new Mark(name, next));
+  private void begin(String name, Position at) {
+    synchronized (database) {
+      drop(name);
+      copies.put(name, PartialCopy.begin(database, name, database.newRange(), at));
     }
+    database.flush();
+  }
 
-    /** Counts a part, and returns whether the copy must be flushed. */
-    boolean partStored() {
-      return parts++ % PARTS_PER_FLUSH == 0;
-    }
-
-    void flushed(Position at) {
-      durableBatch = at.history().batch();
+  private static void writePages(PartialCopy copy) {
+    try {
+      copy.writePages();
+    } catch (StoreException e) {
+      // The database has failed, and has told the peers.
     }
   }
 
-  void load(int range, byte[] firstValue) {
-    var mark = RaftCbor.read(Bytes.wrap(firstValue), Mark.class);
-    var copy = begin(mark.replica(), range);
-    copy.position = mark.position();
-    copy.flushed(copy.position);
+  Optional<PartialCopy> find(String name) {
+    synchronized (database) {
+      return Optional.ofNullable(copies.get(name));
+    }
   }
 
-  Copy begin(String name, int range) {
-    var copy = new Copy(name, range);
-    copies.put(name, copy);
-    return copy;
+  void drop(String name) {
+    var copy = copies.remove(name);
+    if (copy != null) {
+      copy.close();
+      database.run(store -> database.discard(store, copy.range, changes -> {}));
+    }
   }
 
-  Optional<Copy> find(String name) {
-    return Optional.ofNullable(copies.get(name));
-  }
-
-  Optional<Copy> findAt(String name, Position position) {
-    return find(name).filter(copy -> copy.position.equals(position));
-  }
-
-  Optional<Copy> remove(String name) {
-    return Optional.ofNullable(copies.remove(name));
-  }
-
-  /** Whether a replica that has stored this batch has no use for its partial copy. */
-  boolean isOvertaken(String name, long batch) {
+  /** The copy may have data that the replica has deleted, and that an erasure would not find. */
+  void dropIfOvertaken(String name) {
     var copy = copies.get(name);
-    return copy != null && batch >= copy.position.history().batch();
+    if (copy != null && database.stored(name).lastBatch() >= copy.durableBatch()) {
+      drop(name);
+    }
   }
 
-  List<String> expired(long nowNanos) {
-    return copies.values().stream()
-        .filter(copy -> copy.timeout.hasExpired(nowNanos))
-        .map(copy -> copy.name)
-        .toList();
+  void dropIdle(long nowNanos) {
+    List.copyOf(copies.values()).stream()
+        .filter(copy -> copy.hasExpired(nowNanos))
+        .forEach(copy -> drop(copy.name));
   }
 
   Set<String> names() {

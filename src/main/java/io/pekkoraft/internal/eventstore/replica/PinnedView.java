@@ -191,12 +191,14 @@ public final class PinnedView implements AutoCloseable {
   }
 
   private static final class PageBuilder {
-    private final Mutations.Builder puts = Mutations.builder();
+    private final Mutations.Builder puts;
     private final int maxBytes;
     private byte[] lastKey;
     private int keys;
 
     PageBuilder(byte[] from, int maxBytes) {
+      // The last value exceeds the limit.
+      this.puts = Mutations.builder(Math.min(maxBytes, PAGE_BYTES) / 16 * 17);
       this.lastKey = from;
       this.maxBytes = maxBytes;
     }

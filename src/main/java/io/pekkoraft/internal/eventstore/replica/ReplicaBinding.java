@@ -19,6 +19,7 @@ final class ReplicaBinding implements DiskState {
   private final Database database;
   private final NodeStore.Environment environment;
   private final IncomingCopies incomingCopies;
+  private final CopySender sender;
   private volatile GroupId group = GroupId.NONE;
   private volatile Optional<Listener> listener = Optional.empty();
   private volatile Optional<StoreException> failure = Optional.empty();
@@ -33,9 +34,6 @@ final class ReplicaBinding implements DiskState {
   /** No checkpoint of this run includes a later batch. */
   private volatile long checkpointBatch;
 
-  /** How much the copies may read without a pause, because the writes have added as much. */
-  private long copyCredit;
-
   ReplicaBinding(
       Replica replica,
       Database database,
@@ -45,6 +43,7 @@ final class ReplicaBinding implements DiskState {
     this.database = database;
     this.environment = environment;
     this.incomingCopies = incomingCopies;
+    this.sender = new CopySender(this, environment.copyThrottle());
   }
 
   Replica replica() {
@@ -247,26 +246,22 @@ final class ReplicaBinding implements DiskState {
 
   @Override
   public void keepChanges(long after) {
+    if (after == CopyCursor.KEEP_NONE) {
+      sender.forget();
+    }
     database.keepForCopies(group.value(), after);
   }
 
   @Override
   public Bytes readPart(Bytes checkpoint, Optional<CopyCursor> cursor, int newBytes) {
-    ReplicaCopy copy;
-    CopyPart part;
-    try (var view = pin()) {
-      copy = new ReplicaCopy(view);
-      cursor.ifPresent(
-          it -> copy.readAfter(replica.name(), CopyPart.Position.decode(it.position()), newBytes));
-      part = copy.toPart(checkpoint, checkpointBatch, database.size(view.stored().range()));
-    }
-    // Pauses after the view is closed, so that neither compactions nor erasures wait for it.
-    copyCredit = cursor.isEmpty() ? 0 : copyCredit - copy.gainedBytes();
-    if (copyCredit < 0) {
-      environment.copyThrottle().accept((int) -copyCredit);
-      copyCredit = 0;
-    }
-    return Bytes.wrap(RaftCbor.write(part));
+    requireWorking();
+    var part = sender.next(cursor.map(it -> CopyPart.Position.decode(it.position())), newBytes);
+    return Bytes.wrap(RaftCbor.write(part.withCheckpoint(checkpoint, checkpointBatch)));
+  }
+
+  @Override
+  public void readAhead(int newBytes) {
+    sender.readAhead(newBytes);
   }
 
   @Override
@@ -274,7 +269,7 @@ final class ReplicaBinding implements DiskState {
     var part = RaftCbor.read(content, CopyPart.class);
     // A replica that has the batches of the checkpoint needs no keys: data may be ahead of it.
     if (stored().lastBatch() < part.checkpointBatch()) {
-      var cursor = database.receive(replica, part);
+      var cursor = database.copies().receive(replica, part);
       if (cursor.isPresent()) {
         return new Copy.Partial(cursor.get());
       }

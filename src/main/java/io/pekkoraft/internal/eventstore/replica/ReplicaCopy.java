@@ -37,6 +37,9 @@ final class ReplicaCopy {
 
   private int pageBytes;
 
+  /** How many of the last steps are pages. */
+  private int pages;
+
   /** A part without steps, to which the receiver answers with its position. */
   ReplicaCopy(PinnedView view) {
     this.view = view;
@@ -66,7 +69,8 @@ final class ReplicaCopy {
     }
   }
 
-  private Position position() {
+  /** Where the receiver is after this part. */
+  Position position() {
     return steps.isEmpty() ? from : steps.get(steps.size() - 1).to();
   }
 
@@ -100,7 +104,7 @@ final class ReplicaCopy {
               changes.put(key, value);
             }
           },
-          // All of them: a regrouping may have stored a part of the page after the position.
+          // All of them: a crash may have left the receiver with keys after its position.
           changes::delete);
       skippedBytes += batch.size() - (changes.size() - before);
     }
@@ -131,6 +135,7 @@ final class ReplicaCopy {
       isLast = size == 0;
       left -= size;
       pageBytes += size;
+      pages++;
     }
   }
 
@@ -163,8 +168,12 @@ final class ReplicaCopy {
     return new Exported(exported, isLast, false, gainedBytes(), percent, 0);
   }
 
-  CopyPart toPart(Bytes checkpoint, long checkpointBatch, long totalBytes) {
+  /** The part still lacks its checkpoint. */
+  CopyPart toPart(long totalBytes) {
+    var batches = steps.stream().limit(steps.size() - pages).toList();
+    var compressed =
+        steps.stream().skip(batches.size()).map(Step::changes).map(CompressedPage::of).toList();
     return new CopyPart(
-        checkpoint, checkpointBatch, view.stored(), totalBytes, from, steps, isLast);
+        Bytes.EMPTY, 0, view.stored(), totalBytes, from, batches, compressed, isLast);
   }
 }

@@ -3,6 +3,7 @@ package io.pekkoraft.internal.eventstore.rocksdb;
 import io.pekkoraft.internal.common.files.DataDirectory;
 import io.pekkoraft.internal.common.files.DirectoryLock;
 import io.pekkoraft.internal.common.util.Waiter;
+import io.pekkoraft.tool.migration.CassandraTables.Table;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
@@ -13,8 +14,10 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.ReadWriteLock;
 import java.util.concurrent.locks.ReentrantReadWriteLock;
+import java.util.function.BiConsumer;
 import java.util.function.BiPredicate;
 import java.util.function.Consumer;
 import java.util.function.IntConsumer;
@@ -50,6 +53,8 @@ public final class RocksEngine implements StorageEngine {
   /** The views that are open. */
   private final Set<RocksView> views = ConcurrentHashMap.newKeySet();
 
+  private final Set<RocksTable> tables = ConcurrentHashMap.newKeySet();
+  private final AtomicLong lastTable = new AtomicLong();
   private boolean closed;
 
   private enum Mode {
@@ -68,6 +73,7 @@ public final class RocksEngine implements StorageEngine {
         DataDirectory.create(directory);
         lock = Optional.of(DirectoryLock.take(directory).orElseThrow(this::inUse));
         NativeLibrary.loadThrough(directory);
+        TableFile.deleteAllIn(directory);
 
       } else {
         NativeLibrary.load();
@@ -172,6 +178,11 @@ public final class RocksEngine implements StorageEngine {
           });
       run(() -> db.write(options.write, batch));
     }
+  }
+
+  @Override
+  public RocksTable newTable(int range) {
+    return call(() -> new RocksTable(range));
   }
 
   @Override
@@ -329,11 +340,79 @@ public final class RocksEngine implements StorageEngine {
       // A view refers to the database, and the database to its options. The directory is unlocked
       // last, so that no other process opens it while RocksDB still writes.
       views.forEach(RocksView::close);
+      tables.forEach(RocksTable::closeQuietly);
       db.close();
       options.close();
       directoryLock.ifPresent(DirectoryLock::close);
     } finally {
       usage.writeLock().unlock();
+    }
+  }
+
+  /** Takes its monitor after the read lock, so that the store can close it. */
+  public final class RocksTable implements Table {
+    private final int range;
+    private final TableFile file = new TableFile(directory, lastTable.incrementAndGet(), options);
+
+    private RocksTable(int range) {
+      this.range = range;
+      tables.add(this);
+    }
+
+    private void ifOpen(Action action) {
+      run(
+          () -> {
+            synchronized (this) {
+              if (tables.contains(this)) {
+                action.run();
+              }
+            }
+          });
+    }
+
+    @Override
+    public void add(Consumer<BiConsumer<byte[], byte[]>> content) {
+      ifOpen(() -> content.accept(this::put));
+    }
+
+    private void put(byte[] key, byte[] value) {
+      try {
+        file.put(key(range, key), value);
+      } catch (RocksDBException e) {
+        throw files.failure(e);
+      }
+    }
+
+    /** Lets another store on disk ingest a copy of the file. No keys can be added afterwards. */
+    public void copyTo(RocksEngine other) {
+      ifOpen(() -> other.run(() -> file.ingestInto(other.db, other.options.copy)));
+    }
+
+    @Override
+    public void ingest() {
+      ifOpen(() -> file.ingestInto(db, options.move));
+      close();
+    }
+
+    @Override
+    public synchronized void close() {
+      try {
+        if (tables.contains(this)) {
+          file.delete();
+        }
+      } catch (IOException e) {
+        throw files.failure(e);
+      } finally {
+        tables.remove(this);
+      }
+    }
+
+    private void closeQuietly() {
+      try {
+        close();
+      } catch (Failure e) {
+        // The next start deletes the file, or fails.
+      }
     }
   }
 

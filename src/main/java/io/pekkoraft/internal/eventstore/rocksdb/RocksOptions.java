@@ -12,9 +12,11 @@ import org.rocksdb.CompactRangeOptions;
 import org.rocksdb.CompressionType;
 import org.rocksdb.DBOptions;
 import org.rocksdb.Env;
+import org.rocksdb.EnvOptions;
 import org.rocksdb.FlushOptions;
 import org.rocksdb.IndexType;
 import org.rocksdb.InfoLogLevel;
+import org.rocksdb.IngestExternalFileOptions;
 import org.rocksdb.LRUCache;
 import org.rocksdb.MutableDBOptions;
 import org.rocksdb.Options;
@@ -43,6 +45,10 @@ final class RocksOptions implements AutoCloseable {
   final WriteOptions write = own(new WriteOptions()).setDisableWAL(true);
 
   final FlushOptions flush = own(new FlushOptions()).setWaitForFlush(true).setAllowWriteStall(true);
+  final EnvOptions files =
+      own(new EnvOptions()).setBytesPerSync(MIB).setUseMmapWrites(false).setAllowFallocate(false);
+  final IngestExternalFileOptions move = own(new IngestExternalFileOptions()).setMoveFiles(true);
+  final IngestExternalFileOptions copy = own(new IngestExternalFileOptions());
   final CompactRangeOptions compact =
       own(new CompactRangeOptions()).setExclusiveManualCompaction(false).setCanceled(false);
 

@@ -12,6 +12,12 @@ import org.rocksdb.Status;
 record RocksScan(byte[] from, byte[] to, boolean fillsCache, int maxSkipped, boolean isBackward) {
   static final int NO_LIMIT = 0;
 
+  /**
+   * Keys and values up to this size pass a buffer: JNI takes longer to create an array than Java to
+   * copy it.
+   */
+  private static final int BUFFER_BYTES = 1024;
+
   RocksScan(byte[] from, byte[] to, boolean fillsCache, int maxSkipped) {
     this(from, to, fillsCache, maxSkipped, false);
   }
@@ -38,9 +44,15 @@ record RocksScan(byte[] from, byte[] to, boolean fillsCache, int maxSkipped, boo
         iterator.seek(from);
       }
       Runnable step = isBackward ? iterator::prev : iterator::next;
+      var buffer = new byte[BUFFER_BYTES];
       for (; iterator.isValid(); step.run()) {
-        var key = iterator.key();
-        if (!visitor.test(Arrays.copyOfRange(key, Integer.BYTES, key.length), iterator.value())) {
+        var keySize = iterator.key(buffer);
+        var key =
+            Arrays.copyOfRange(
+                keySize > BUFFER_BYTES ? iterator.key() : buffer, Integer.BYTES, keySize);
+        var valueSize = iterator.value(buffer);
+        var value = valueSize > BUFFER_BYTES ? iterator.value() : Arrays.copyOf(buffer, valueSize);
+        if (!visitor.test(key, value)) {
           return true;
         }
       }

@@ -24,6 +24,9 @@ public interface StorageEngine extends AutoCloseable {
   /** Atomically writes the changes that {@code content} makes. */
   void write(Consumer<Changes> content);
 
+  /** Begins a table with keys of a range. Close it in any case. */
+  Table newTable(int range);
+
   /** The current content, which later writes do not change. */
   View view();
 
@@ -86,6 +89,27 @@ public interface StorageEngine extends AutoCloseable {
     void put(int range, byte[] key, byte[] value);
 
     void delete(int range, byte[] key);
+  }
+
+  /**
+   * A sorted table: a file that is built beside the store, and then joins it as it is. That spares
+   * bulk data the write buffer and the compactions. A crash deletes an unfinished table.
+   *
+   * <p>Any thread may close it, after which the other methods do nothing.
+   */
+  interface Table extends AutoCloseable {
+    /** Appends the keys and values that {@code content} passes on. All keys must ascend. */
+    void add(Consumer<BiConsumer<byte[], byte[]>> content);
+
+    /**
+     * Atomically puts all keys into the store, and closes the table. They are durable at once,
+     * although a crash may still lose earlier writes.
+     */
+    void ingest();
+
+    /** Deletes the table, unless it was ingested. Waits for a running call. */
+    @Override
+    void close();
   }
 
   /** The content at one moment. For one thread at a time. */

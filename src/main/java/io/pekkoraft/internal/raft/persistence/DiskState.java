@@ -98,6 +98,9 @@ public interface DiskState {
    */
   Bytes readPart(Bytes checkpoint, Optional<CopyCursor> cursor, int newBytes);
 
+  /** Prepares the part that follows the last one of {@link #readPart}, while that is sent. */
+  void readAhead(int newBytes);
+
   /**
    * Stores a part of a copy, unless it does not follow the last one. The last part replaces the
    * data. Data that is already as new as the part's checkpoint needs no copy.

@@ -5,14 +5,19 @@ import io.pekkoraft.internal.raft.rules.snapshot.Checksum;
 import io.pekkoraft.internal.raft.rules.snapshot.SnapshotException;
 import io.pekkoraft.internal.raft.rules.snapshot.SnapshotMeta;
 import io.pekkoraft.internal.raft.rules.snapshot.SnapshotStorage;
-import java.io.ByteArrayOutputStream;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.List;
 
 /** Collects the chunks of one part of a copy. A part is small enough to need no file. */
 final class IncomingPart implements SnapshotStorage.IncomingSnapshot {
   private final SnapshotMeta meta;
 
   /** Grows with the chunks, because the announced length may be wrong. */
-  private final ByteArrayOutputStream content = new ByteArrayOutputStream();
+  private final List<Bytes> chunks = new ArrayList<>();
+
+  private int size;
+  private Bytes content = Bytes.EMPTY;
 
   IncomingPart(SnapshotMeta meta) {
     this.meta = meta;
@@ -20,33 +25,34 @@ final class IncomingPart implements SnapshotStorage.IncomingSnapshot {
 
   @Override
   public long nextOffset() {
-    return content.size();
+    return size;
   }
 
   @Override
   public void append(long offset, Bytes chunk) {
-    if (offset != content.size()) {
+    if (offset != size) {
       throw new SnapshotException(
-          "the part "
-              + meta
-              + " of the copy has a chunk at "
-              + offset
-              + " instead of "
-              + content.size());
+          "the part " + meta + " of the copy has a chunk at " + offset + " instead of " + size);
     }
-    content.write(chunk.array(), chunk.offset(), chunk.size());
+    chunks.add(chunk);
+    size = Math.addExact(size, chunk.size());
   }
 
   @Override
   public SnapshotMeta commit() {
-    if (Checksum.of(content()) != meta.checksum()) {
+    var joined = ByteBuffer.allocate(size);
+    chunks.forEach(chunk -> chunk.copyTo(joined));
+    chunks.clear();
+    content = Bytes.wrap(joined.array());
+    if (Checksum.of(content) != meta.checksum()) {
       throw new SnapshotException("the part " + meta + " of the copy has a wrong checksum");
     }
     return meta;
   }
 
+  /** Empty before the commit. */
   Bytes content() {
-    return Bytes.wrap(content.toByteArray());
+    return content;
   }
 
   @Override

@@ -104,6 +104,7 @@ public final class SnapshotReader extends AbstractBehavior<SnapshotReader.Comman
           new SnapshotMeta(
               checkpoint.position(), checkpoint.configuration(), part.size(), Checksum.of(part));
       peer.tell(new PartRead(request.range(), meta, part));
+      diskState.orElseThrow().readAhead(request.newBytes());
     } catch (RuntimeException e) {
       peer.tell(new ChunkNotRead(request.range(), SnapshotException.reason(e)));
     }

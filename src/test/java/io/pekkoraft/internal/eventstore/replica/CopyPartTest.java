@@ -16,7 +16,15 @@ class CopyPartTest {
   private static CopyPart partWith(Mutations changes) {
     var source = new StoredReplica(2, GroupId.of(-3), new Fence(4, 5, -6, List.of(1L)), true);
     var step = new CopyPart.Step(changes, new CopyPart.Position(new BatchPosition(-3, 5, -6), KEY));
-    return new CopyPart(KEY, 4, source, 7, CopyPart.Position.START, List.of(step), true);
+    return new CopyPart(
+        KEY,
+        4,
+        source,
+        7,
+        CopyPart.Position.START,
+        List.of(step),
+        List.of(new CompressedPage(KEY)),
+        true);
   }
 
   @Test
@@ -24,7 +32,7 @@ class CopyPartTest {
   void goldenFile() {
     var changes = Mutations.builder().put(KEY.array(), new byte[] {3}).build();
 
-    GoldenFile.assertRecord("store/copy-part/1", partWith(changes));
+    GoldenFile.assertRecord("store/copy-part/2", partWith(changes));
   }
 
   @Test

@@ -1,6 +1,7 @@
 package io.pekkoraft.internal.eventstore.replica;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.pekkoraft.PeerId;
 import io.pekkoraft.admin.GroupId;
@@ -12,6 +13,7 @@ import io.pekkoraft.internal.eventstore.Exported;
 import io.pekkoraft.internal.eventstore.replica.ReplicaCommand.Batch;
 import io.pekkoraft.internal.raft.persistence.DiskState;
 import io.pekkoraft.internal.raft.rules.snapshot.CopyCursor;
+import io.pekkoraft.internal.raft.serialization.RaftCbor;
 import io.pekkoraft.testkit.SimulatedEngine;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -21,6 +23,8 @@ import java.util.Optional;
 import java.util.TreeMap;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Copies between the stores of three nodes. Each key of the initial data fills one part. */
 class ReplicaCopyTest {
@@ -36,7 +40,11 @@ class ReplicaCopyTest {
   private Optional<CopyCursor> cursor = Optional.empty();
 
   private static final class Node implements DiskState.Listener {
-    final SimulatedEngine files = new SimulatedEngine();
+    /** The disk fails after so many further writes. */
+    int writesLeft = Integer.MAX_VALUE;
+
+    final SimulatedEngine files =
+        new SimulatedEngine(() -> 0, () -> writesLeft-- <= 0, () -> false);
     final List<Mutations> log = new ArrayList<>();
     long spareBytes = Long.MAX_VALUE;
     long throttledBytes;
@@ -50,6 +58,7 @@ class ReplicaCopyTest {
 
     /** Loses all that was not flushed, and replays the log. */
     void restart() {
+      writesLeft = Integer.MAX_VALUE;
       var environment =
           new NodeStore.Environment(
               Runnable::run,
@@ -104,7 +113,9 @@ class ReplicaCopyTest {
 
     @Override
     public void failed(Throwable cause) {
-      throw new AssertionError(cause);
+      if (writesLeft >= 0) {
+        throw new AssertionError(cause);
+      }
     }
   }
 
@@ -255,6 +266,106 @@ class ReplicaCopyTest {
     first.disk.flush();
 
     assertThat(finish(first)).isLessThan(30);
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {0, 1, 2, 3, 17, 18, 19})
+  @DisplayName(
+      "a power cut around an ingestion leaves no key that is deleted before the copy goes on")
+  void powerCut(int writes) {
+
+    send(first, 20);
+    commit(delete(18));
+    send(first, 11);
+    receiver.writesLeft = writes;
+    assertThatThrownBy(() -> store(read(first))).isInstanceOf(StoreException.class);
+    receiver.restart();
+    commit(delete(25));
+
+    assertThat(finish(second)).isLessThan(30);
+    assertThat(receiver.store.pendingErasure().orElseThrow().since()).isEqualTo(WRITTEN);
+  }
+
+  @Test
+  @DisplayName("a power cut after the first ingestion does not look like damage")
+  void powerCutAfterFirstTable() {
+
+    send(first, 15);
+    receiver.writesLeft = 2;
+    assertThatThrownBy(() -> store(read(first))).isInstanceOf(StoreException.class);
+    receiver.restart();
+
+    finish(first);
+  }
+
+  @Test
+  @DisplayName(
+      "changes reach the keys of an unfinished table, and spare those that come after them")
+  void changesBesideTable() {
+
+    send(first, 5);
+    List.of(delete(1), put(2, 5), delete(8), put(8, 5)).forEach(this::commit);
+
+    finish(first);
+  }
+
+  @Test
+  @DisplayName("a part is read ahead once, but the last part has all batches of its checkpoint")
+  void readingAhead() {
+
+    send(first, KEYS - 2);
+    first.disk.readAhead(PART_BYTES);
+    var bytesRead = first.throttledBytes;
+    store(read(first));
+    assertThat(first.throttledBytes).isEqualTo(bytesRead);
+    store(read(first));
+    first.disk.readAhead(PART_BYTES);
+    commit(delete(1));
+    first.disk.flush();
+
+    assertThat(store(read(first))).isTrue();
+    assertThat(receiver.content()).isEqualTo(first.content());
+  }
+
+  @Test
+  @DisplayName("a part with a damaged, repeated or deleting page is refused, and changes nothing")
+  void damagedPage() {
+
+    send(first, 20);
+    var part = RaftCbor.read(read(first), CopyPart.class);
+    var sound = part.pages().get(0);
+    var flipped = sound.bytes().toArray();
+    flipped[flipped.length - 1] ^= 1;
+
+    for (var pages :
+        List.of(
+            List.of(new CompressedPage(Bytes.wrap(flipped))),
+            List.of(sound, sound),
+            List.of(CompressedPage.of(delete(30))))) {
+      var bad =
+          new CopyPart(CHECKPOINT, KEYS, part.source(), 0, part.from(), List.of(), pages, false);
+      assertThatThrownBy(() -> store(Bytes.wrap(RaftCbor.write(bad))))
+          .isInstanceOf(IllegalArgumentException.class);
+    }
+    assertThat(finish(first)).isLessThan(25);
+  }
+
+  @Test
+  @DisplayName("a copy has no keys of another group, and counts as unconfirmed")
+  void otherGroup() {
+
+    var neighbor = first.store.attach("h", PEER);
+    neighbor.start(GroupId.of(8), first);
+    neighbor.enqueue(Fence.INITIAL.after(new Batch(0, 1, put(99, 1))), put(99, 1));
+
+    finish(first);
+
+    assertThat(receiver.content()).hasSize(KEYS);
+    try (var view = receiver.disk.pin()) {
+      assertThat(view.isCopy()).isTrue();
+      assertThat(receiver.files.open().ranges())
+          .containsExactly(StoredReplica.CATALOG, view.stored().range(), ErasureMarks.RANGE);
+    }
   }
 
   @Test

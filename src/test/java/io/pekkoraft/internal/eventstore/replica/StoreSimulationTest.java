@@ -189,6 +189,12 @@ class StoreSimulationTest {
   }
 
   @Test
+  @DisplayName("a copy is exact although its receiver's disk fails after ingestions")
+  void interruptedCopy() {
+    LongStream.rangeClosed(1, Seeds.count(5)).forEach(StoreStories::interruptedCopy);
+  }
+
+  @Test
   @DisplayName("a copy that is ahead of the only possible leader waits, and then begins again")
   void copyAheadOfLeader() {
     StoreStories.copyAheadOfLeader(1);

@@ -175,6 +175,33 @@ public final class StoreStories {
         });
   }
 
+  /**
+   * A follower has its disk fail at random writes of its copy, and crashes, while keys are deleted
+   * and put again.
+   */
+  public static void interruptedCopy(long seed) {
+    run(
+        seed,
+        SHORT_LOG + ", snapshots { pin-size = 64 KiB, chunk-size = 2 KiB, window-size = 2 KiB }",
+        (cluster, story) -> {
+          var follower = cluster.others(cluster.awaitLeader()).get(0);
+          cluster.crash(follower);
+          story.fill();
+          cluster.runFor(Duration.ofSeconds(3));
+          story.slowLinksTo(follower);
+          for (var cut = 0; cut < 4; cut++) {
+            cluster.start(follower);
+            cluster.disk(follower).failEventStoreAfter(story.random.nextInt(60));
+            for (var i = 0; i < 10; i++) {
+              story.writeAnyKeys();
+              cluster.runFor(Duration.ofMillis(50));
+            }
+            cluster.crash(follower);
+          }
+          cluster.disk(follower).failEventStoreAfter(Long.MAX_VALUE);
+        });
+  }
+
   /** The next leader has applied less than the copy has, and can't commit without the follower. */
   public static void copyAheadOfLeader(long seed) {
     run(
@@ -191,13 +218,14 @@ public final class StoreStories {
           story.slowLinksTo(follower);
           story.writeUntilCopied(follower, 0, 30);
           story.writeRandomKeys(1);
-          cluster.await("the copy has that batch", () -> story.hasCopied(follower, 30, 33));
+          // Two parts were under way before it.
+          cluster.await("the copy has that batch", () -> story.hasCopied(follower, 30, 35));
 
           cluster.crash(leader);
           cluster.crash(successor);
           cluster.start(successor);
           cluster.runFor(Duration.ofSeconds(30));
-          assertThat(story.hasCopied(follower, 33, 40)).as("continued at once").isFalse();
+          assertThat(story.hasCopied(follower, 35, 40)).as("continued at once").isFalse();
 
           cluster.runFor(Duration.ofMinutes(1));
           assertThat(story.hasCopied(follower, 0, Integer.MAX_VALUE)).as("copied").isTrue();
@@ -229,6 +257,15 @@ public final class StoreStories {
     }
   }
 
+  /** Deletes two keys, and puts one of them again. */
+  private void writeAnyKeys() {
+    var fence = commit(new Claim());
+    var again = key();
+    var value = ByteBuffer.allocate(8 << 10).putLong(random.nextLong()).array();
+    var changes = Mutations.builder().delete(key()).delete(again).put(again, value);
+    commit(new Batch(fence.epoch(), fence.lastBatch() + 1, changes.build()));
+  }
+
   private void slowLinksTo(PeerId peer) {
     cluster.others(peer).forEach(it -> cluster.network().slow(it, peer, Duration.ofMillis(10)));
   }
@@ -249,7 +286,8 @@ public final class StoreStories {
       return true;
     }
     var position = store(peer).partialCopy(processes.get(peer).group(), peer);
-    int reached = position.map(it -> (int) it.nextKey().array()[0]).orElse(0);
+    int reached =
+        position.map(it -> it.nextKey().size() == 0 ? 0 : (int) it.nextKey().array()[0]).orElse(0);
     assertThat(reached).as("the last copied key").isGreaterThanOrEqualTo(atLeast);
     return reached >= key;
   }

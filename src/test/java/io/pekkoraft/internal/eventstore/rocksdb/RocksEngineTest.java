@@ -179,13 +179,75 @@ class RocksEngineTest extends StorageEngineContract {
   }
 
   @Test
-  @DisplayName("a store in memory can flush")
+  @DisplayName("a store in memory can flush and ingest")
   void inMemory() {
     store.close();
     store = RocksEngine.inMemory(16 * MIB);
     put(3, "03");
     store.flush();
-    assertThat(keys(3)).containsExactly("03");
+    table(3, "04").ingest();
+
+    assertThat(keys(3)).containsExactly("03", "04");
+  }
+
+  @Test
+  @DisplayName(
+      "an unfinished table leaves no file when it or its store is closed, or after a crash")
+  void unfinishedTables() throws IOException {
+
+    table(2, "01").close();
+    table(2, "01").ingest();
+    table(2, "02");
+    assertThat(files(directory, "incoming")).hasSize(1);
+
+    store = crashAndOpen();
+
+    assertThat(files(directory, "incoming")).isEmpty();
+    assertThat(files(other, "incoming")).isEmpty();
+  }
+
+  @Test
+  @DisplayName("a power cut during an ingestion leaves the table whole or in no file")
+  void powerCutDuringIngestion() throws IOException {
+
+    put(2, "01");
+    store.flush();
+    var manifest = Collections.max(files(directory, "MANIFEST"));
+    var before = (int) Files.size(manifest);
+    table(2, "02", "03").ingest();
+    var bytes = Files.readAllBytes(manifest);
+    store.close();
+
+    for (var size :
+        List.of(before, before + 3, (before + bytes.length) / 2, bytes.length - 1, bytes.length)) {
+      var cut = Files.createDirectory(other.resolve("cut-" + size));
+      for (var file : files(directory, "")) {
+        Files.copy(file, cut.resolve(file.getFileName()));
+      }
+      Files.write(cut.resolve(manifest.getFileName()), Arrays.copyOf(bytes, size));
+      store = RocksEngine.open(cut, 16 * MIB);
+      assertThat(keys(2))
+          .isEqualTo(size == bytes.length ? List.of("01", "02", "03") : List.of("01"));
+      store.close();
+      assertThat(files(cut, ".sst")).hasSize(size == bytes.length ? 2 : 1);
+    }
+  }
+
+  @Test
+  @DisplayName(
+      "a copy of a table is a file of its own, and the scrub finds damage in an ingested one")
+  void copiedTable() throws IOException {
+
+    try (var second = RocksEngine.open(other, 16 * MIB)) {
+      var table = (RocksEngine.RocksTable) table(2, "01");
+      table.copyTo(second);
+      table.ingest();
+      BitFlips.flipMiddle(files(directory, ".sst").get(0));
+
+      assertThatThrownBy(() -> store.verify(size -> {})).isInstanceOf(StorageEngine.Damaged.class);
+      second.verify(size -> {});
+      assertThat(second.ranges()).containsExactly(2);
+    }
   }
 
   @Test

@@ -66,6 +66,54 @@ abstract class StorageEngineContract {
     assertThat(store.ranges()).containsExactly(254, 255, 256);
   }
 
+  StorageEngine.Table table(int range, String... keys) {
+    var table = store.newTable(range);
+    List.of(keys).forEach(key -> table.add(put -> put.accept(hex(key), hex(key))));
+    return table;
+  }
+
+  @Test
+  @DisplayName("a table is seen from its ingestion on, and not by an older view")
+  void ingestion() {
+
+    put(2, "01");
+    var table = table(2, "02", "80");
+    try (var view = store.view()) {
+      table.ingest();
+      assertThat(keys(view, 2)).containsExactly("01");
+    }
+    table(2).ingest();
+    store.write(changes -> changes.delete(2, hex("02")));
+
+    assertThat(keys(2)).containsExactly("01", "80");
+  }
+
+  @Test
+  @DisplayName("a table refuses keys that do not ascend, and adds nothing once it is closed")
+  void closedTable() {
+
+    var table = table(2, "02");
+    assertThatThrownBy(() -> table.add(put -> put.accept(hex("02"), hex(""))))
+        .isInstanceOf(StorageEngine.Failure.class);
+    table.close();
+    table.ingest();
+
+    assertThat(keys(2)).isEmpty();
+  }
+
+  @Test
+  @DisplayName("a crash keeps an ingested table, but no unfinished one, and not the writes before")
+  void crashAfterIngestion() throws IOException {
+
+    put(2, "01");
+    table(3, "02").ingest();
+    table(4, "03");
+
+    store = crashAndOpen();
+
+    assertThat(store.ranges()).containsExactly(3);
+  }
+
   @Test
   @DisplayName("a scan includes its start, excludes its end, and stops when the visitor says so")
   void bounds() {
