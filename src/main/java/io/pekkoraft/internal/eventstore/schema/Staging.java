@@ -113,7 +113,11 @@ final class Staging {
   }
 
   private static Mutations encode(List<Part> parts) {
-    var step = Mutations.builder();
+    var maxBytes = 0;
+    for (var part : parts) {
+      maxBytes += part.maxBytes();
+    }
+    var step = Mutations.builder(maxBytes);
     parts.forEach(part -> step.addAll(part.encode().get()));
     return step.build();
   }
