@@ -117,17 +117,26 @@ public final class PinnedView implements AutoCloseable {
   }
 
   /**
-   * Like {@link #page}, but describes the page, as it was after {@code batch}.
+   * Like {@link #page}, but describes the page, as it was after {@code batch}. It holds only {@link
+   * #PAGE_BYTES} in memory at a time.
    *
    * @throws StoreException if that batch was not recorded, or the disk fails
    */
   public Digest digest(long batch, Bytes from, int maxBytes) {
-    var read = read(batch, from, maxBytes);
-    var page = read.build();
-    return new Digest(
-        Checksum.of(page.puts().bytes()),
-        page.puts().size() + read.keys * KEY_COST,
-        read.isFull() ? Optional.of(page.nextKey()) : Optional.empty());
+    var checksum = new Checksum();
+    var next = Optional.of(from);
+    var size = 0;
+    var keys = 0;
+    while (next.isPresent() && size < maxBytes) {
+      var read = read(batch, next.get(), Math.min(maxBytes - size, PAGE_BYTES));
+      var page = read.build();
+      var bytes = page.puts().bytes();
+      checksum.add(bytes.array(), bytes.offset(), bytes.size());
+      size += bytes.size();
+      keys += read.keys;
+      next = read.isFull() ? Optional.of(page.nextKey()) : Optional.empty();
+    }
+    return new Digest(checksum.value(), size + keys * KEY_COST, next);
   }
 
   /**

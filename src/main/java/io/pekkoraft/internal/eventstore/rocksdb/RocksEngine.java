@@ -3,7 +3,6 @@ package io.pekkoraft.internal.eventstore.rocksdb;
 import io.pekkoraft.internal.common.files.DataDirectory;
 import io.pekkoraft.internal.common.files.DirectoryLock;
 import io.pekkoraft.internal.common.util.Waiter;
-import io.pekkoraft.tool.migration.CassandraTables.Table;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;

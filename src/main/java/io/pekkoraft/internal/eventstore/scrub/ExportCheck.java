@@ -17,6 +17,9 @@ import org.slf4j.LoggerFactory;
 public final class ExportCheck {
   private static final Logger LOG = LoggerFactory.getLogger(ExportCheck.class);
 
+  /** Each span costs two round trips, and no throttle needs small ones here. */
+  static final int SPAN_BYTES = 4 << 20;
+
   /** For one page, whose request must not time out. The next page continues the comparison. */
   private static final Duration MAX_DELAY = Duration.ofSeconds(2);
 

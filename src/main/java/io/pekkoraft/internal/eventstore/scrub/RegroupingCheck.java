@@ -27,7 +27,7 @@ import org.slf4j.LoggerFactory;
 final class RegroupingCheck implements ExportGuard {
   private static final Logger LOG = LoggerFactory.getLogger(RegroupingCheck.class);
 
-  /** A replica holds a span in memory. Most parts fit into one. */
+  /** A replica must read a span within a timeout. Most parts fit into one. */
   private static final int MAX_SPAN_BYTES = 2 << 20;
 
   private final Spans spans;

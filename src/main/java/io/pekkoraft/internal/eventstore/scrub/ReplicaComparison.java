@@ -17,6 +17,7 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Collections;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -33,8 +34,9 @@ import org.apache.pekko.actor.typed.ActorSystem;
 
 /**
  * Compares the data of this node's replicas with that of the others, one span of keys at a time.
- * All replicas pin a view, and then read the span at the newest of the pinned batches. A node
- * judges only its own replica, so no request changes another node.
+ * All replicas pin a view. A majority then reads the span at the newest of the pinned batches, and
+ * the rest only if that does not confirm it. A node judges only its own replica, so no request
+ * changes another node.
  *
  * <p>Each span has views of its own, because a pass takes hours, and an open view delays erasures.
  * Spans of different batches still cover all data: damage to a key stays until a batch replaces
@@ -47,7 +49,7 @@ final class ReplicaComparison {
   private static final Duration TIMEOUT = Duration.ofSeconds(5);
   private static final Duration VIEW_LIFETIME = TIMEOUT.multipliedBy(2);
 
-  /** For the other replicas to pin a view, once a majority has. */
+  /** How long a span waits for a replica that it may not need. */
   private static final Duration GRACE = Duration.ofSeconds(1);
 
   private static final int ATTEMPTS = 3;
@@ -66,7 +68,11 @@ final class ReplicaComparison {
   record Pinned(long view, long groupId, long lastBatch, boolean isCopy) {}
 
   /** Asks for the digest of a span, and closes the view. */
-  record Read(long view, long batch, Bytes from, int maxBytes) {}
+  record Read(long view, long batch, Bytes from, int maxBytes) {
+    static Read nothingOf(Pinned pin) {
+      return new Read(pin.view(), pin.lastBatch(), Bytes.EMPTY, 0);
+    }
+  }
 
   /**
    * @param cost what the throttle charges for the span
@@ -153,8 +159,7 @@ final class ReplicaComparison {
       var pinning = ask(others, pinService, peer -> new Pin(name, peer));
       // A replica whose store is stalled must not delay each span until the timeout.
       await(pinning, some -> 2 * (some.size() + 1) > peers.size());
-      pinning.values().forEach(pin -> pin.orTimeout(GRACE.toMillis(), TimeUnit.MILLISECONDS));
-      var pins = await(pinning, some -> false);
+      var pins = awaitBriefly(pinning);
       if (view.lastBatch() == 0) {
         var isEmpty = pins.values().stream().allMatch(pin -> pin.lastBatch() == 0);
         return new Span(isEmpty ? Verdict.SOUND : Verdict.UNKNOWN, 0, Optional.empty());
@@ -168,14 +173,10 @@ final class ReplicaComparison {
           digest(view, batch, from, maxBytes)
               .thenApply(Optional::of)
               .exceptionally(lagging -> Optional.empty());
-      var calls = new HashMap<PeerId, CompletableFuture<Answer<Digest>>>();
-      ask(
-              pins.keySet(),
-              digestService,
-              peer -> new Read(pins.get(peer).view(), batch, from, maxBytes))
-          .forEach(
-              (peer, call) ->
-                  calls.put(peer, call.thenApply(it -> new Answer<>(it, pins.get(peer).isCopy()))));
+      Function<PeerId, Read> request =
+          peer -> new Read(pins.get(peer).view(), batch, from, maxBytes);
+      var calls = answers(askedFirst(pins, peers.size(), view.isCopy()), pins, request);
+      var rest = pins.keySet().stream().filter(peer -> !calls.containsKey(peer)).toList();
       if (reading.join().isEmpty()) {
         return new Span(Verdict.UNKNOWN, maxBytes, Optional.empty());
       }
@@ -186,8 +187,14 @@ final class ReplicaComparison {
             answers.add(new Answer<>(digest, view.isCopy()));
             return Verdict.of(digest, answers, others.size() + 1);
           };
+      Predicate<Collection<Answer<Digest>>> confirm = some -> judge.apply(some) == Verdict.SOUND;
+      if (confirm.test(awaitBriefly(calls).values())) {
+        ask(rest, digestService, peer -> Read.nothingOf(pins.get(peer)));
+      } else {
+        calls.putAll(answers(rest, pins, request));
+      }
       // A follower that lags would delay each span until the timeout.
-      var verdict = judge.apply(await(calls, some -> judge.apply(some) == Verdict.SOUND).values());
+      var verdict = judge.apply(await(calls, confirm).values());
       if (verdict == Verdict.OUTVOTED) {
         store.markOutvoted(
             view,
@@ -199,9 +206,33 @@ final class ReplicaComparison {
                 + batch,
             Instant.ofEpochMilli(ClusterClock.get(system).steadyMicros() / 1000));
       }
-      // This node reads as much for the others as they read for it.
-      return new Span(verdict, digest.cost() * (calls.size() + 1), digest.nextKey());
+      // This node may have to read as much for each of the others.
+      return new Span(verdict, digest.cost() * (pins.size() + 1), digest.nextKey());
     }
+  }
+
+  /**
+   * The fewest other replicas whose votes can confirm this one. Those with the newest batches have
+   * the least to wait for, and equal ones share the work.
+   */
+  static List<PeerId> askedFirst(Map<PeerId, Pinned> pins, int replicas, boolean isOwnCopy) {
+    var others = new ArrayList<>(pins.keySet());
+    Collections.shuffle(others);
+    return others.stream()
+        .filter(peer -> !pins.get(peer).isCopy())
+        .sorted(Comparator.comparingLong(peer -> -pins.get(peer).lastBatch()))
+        .limit(replicas / 2 + (isOwnCopy ? 1 : 0))
+        .toList();
+  }
+
+  private Map<PeerId, CompletableFuture<Answer<Digest>>> answers(
+      List<PeerId> peers, Map<PeerId, Pinned> pins, Function<PeerId, Read> request) {
+    var calls = new HashMap<PeerId, CompletableFuture<Answer<Digest>>>();
+    ask(peers, digestService, request)
+        .forEach(
+            (peer, call) ->
+                calls.put(peer, call.thenApply(it -> new Answer<>(it, pins.get(peer).isCopy()))));
+    return calls;
   }
 
   /** Leaves unreachable nodes out, so that a dead one does not delay each span. */
@@ -216,6 +247,14 @@ final class ReplicaComparison {
           .ifPresent(call -> calls.put(peer, call));
     }
     return calls;
+  }
+
+  /** The replies that arrive within {@link #GRACE}. The other calls go on. */
+  private static <R> Map<PeerId, R> awaitBriefly(Map<PeerId, CompletableFuture<R>> calls) {
+    var limited = new HashMap<>(calls);
+    limited.replaceAll(
+        (peer, call) -> call.copy().orTimeout(GRACE.toMillis(), TimeUnit.MILLISECONDS));
+    return await(limited, some -> false);
   }
 
   /** Waits until the replies are enough, or all calls have ended, and returns the replies. */

@@ -242,7 +242,7 @@ public final class Scrub {
         it ->
             new ExportCheck(
                 Placement.groupName(group),
-                from -> it.compareSpan(group, peer, from, ReplicaComparison.SPAN_BYTES)));
+                from -> it.compareSpan(group, peer, from, ExportCheck.SPAN_BYTES)));
   }
 
   /** Returns the checks without a result. */

@@ -68,6 +68,24 @@ class ComparisonTest {
   }
 
   @Test
+  @DisplayName("a span is first read by just a majority: the newest replicas that have a vote")
+  void askedFirst() {
+    var pins =
+        Map.of(
+            PeerId.of("copy"), new ReplicaComparison.Pinned(1, 1, 9, true),
+            PeerId.of("new"), new ReplicaComparison.Pinned(1, 1, 8, false),
+            PeerId.of("older"), new ReplicaComparison.Pinned(1, 1, 7, false),
+            PeerId.of("oldest"), new ReplicaComparison.Pinned(1, 1, 6, false));
+
+    assertThat(ReplicaComparison.askedFirst(pins, 5, /* isOwnCopy= */ false))
+        .map(PeerId::value)
+        .containsExactly("new", "older");
+    assertThat(ReplicaComparison.askedFirst(pins, 5, /* isOwnCopy= */ true))
+        .map(PeerId::value)
+        .containsExactly("new", "older", "oldest");
+  }
+
+  @Test
   @DisplayName("the messages keep their format")
   void format() {
     var key = Bytes.wrap(new byte[] {1, 2});
