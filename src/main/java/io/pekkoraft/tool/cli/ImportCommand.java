@@ -58,7 +58,6 @@ abstract class ImportCommand extends MigrateCommand.Copy {
       throw new CommandException(ExitCode.USAGE, reportFile + " exists. Give --report a new file.");
     }
     try (var source = open()) {
-      source.prefetch(skipsOutdatedSnapshots);
       return onNode(this::target, journal -> copy(source, journal));
     }
   }

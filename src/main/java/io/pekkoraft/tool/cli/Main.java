@@ -66,7 +66,7 @@ public final class Main implements Runnable {
 
   public static void main(String[] args) {
     var exitCode =
-        execute(commandLine(args).setOut(StandardOutput.ofProcess()), args, Arguments::restore);
+        execute(commandLine().setOut(StandardOutput.ofProcess()), args, Arguments::restore);
     if (exitCode != ExitCode.OK) { // After a success, a started server must keep running.
       System.exit(exitCode);
     }
@@ -75,7 +75,7 @@ public final class Main implements Runnable {
   /** Runs a command with other output streams and another terminal, for tests. */
   static int run(
       OutputStream out, PrintWriter err, UnaryOperator<String> terminal, String... args) {
-    var commandLine = commandLine(args).setOut(StandardOutput.to(out)).setErr(err);
+    var commandLine = commandLine().setOut(StandardOutput.to(out)).setErr(err);
     commandLine.<Main>getCommand().terminal = terminal;
     return execute(commandLine, args, given -> given);
   }
@@ -104,15 +104,10 @@ public final class Main implements Runnable {
     }
   }
 
-  static CommandLine commandLine(String... args) {
+  static CommandLine commandLine() {
     var main = new CommandLine(new Main());
-    if (args.length > 0 && args[0].equals("migrate")) {
-      // Loading the other commands would keep a stopped application waiting for a second more.
-      main.addSubcommand(MigrateCommand.class);
-    } else {
-      CommandGroup.addAll(main, GROUPS);
-      CommandGroup.addAll(main.getSubcommands().get("ctl"), CtlCommand.GROUPS);
-    }
+    CommandGroup.addAll(main, GROUPS);
+    CommandGroup.addAll(main.getSubcommands().get("ctl"), CtlCommand.GROUPS);
     return main.setCaseInsensitiveEnumValuesAllowed(true)
         .registerConverter(PeerId.class, Main::peerId)
         .setUsageHelpAutoWidth(true)

@@ -110,7 +110,7 @@ final class JdbcRows {
         row.getLong("sequence_number"),
         timestamp(row, "write_timestamp"),
         text(row, "writer"),
-        payload(row, "event_ser_id", "event_ser_manifest", "event_payload"),
+        payload(row, "event"),
         text(row, "adapter_manifest"),
         metadata(row),
         tags);
@@ -120,12 +120,16 @@ final class JdbcRows {
     return new SnapshotRecord(
         row.getLong("sequence_number"),
         timestamp(row, "created"),
-        payload(row, "snapshot_ser_id", "snapshot_ser_manifest", "snapshot_payload"),
+        payload(row, "snapshot"),
         metadata(row));
   }
 
   static Item state(ResultSet row) throws SQLException {
-    var payload = payload(row, "state_serial_id", "state_serial_manifest", "state_payload");
+    var payload =
+        new Payload(
+            row.getInt("state_serial_id"),
+            text(row, "state_serial_manifest"),
+            Bytes.wrap(row.getBytes("state_payload")));
     return new Item.State(
         row.getLong("revision"), timestamp(row, "state_timestamp"), payload, text(row, "tag"));
   }
@@ -133,13 +137,14 @@ final class JdbcRows {
   private static Optional<Payload> metadata(ResultSet row) throws SQLException {
     return row.getObject("meta_ser_id") == null || row.getObject("meta_payload") == null
         ? Optional.empty()
-        : Optional.of(payload(row, "meta_ser_id", "meta_ser_manifest", "meta_payload"));
+        : Optional.of(payload(row, "meta"));
   }
 
-  private static Payload payload(ResultSet row, String serializer, String manifest, String bytes)
-      throws SQLException {
+  private static Payload payload(ResultSet row, String prefix) throws SQLException {
     return new Payload(
-        row.getInt(serializer), text(row, manifest), Bytes.wrap(row.getBytes(bytes)));
+        row.getInt(prefix + "_ser_id"),
+        text(row, prefix + "_ser_manifest"),
+        Bytes.wrap(row.getBytes(prefix + "_payload")));
   }
 
   /** An unknown time becomes 1, because the event store replaces 0 by the time of the write. */

@@ -16,7 +16,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.StringJoiner;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
@@ -44,7 +43,6 @@ public final class JdbcSource implements Source {
   private final JdbcTables schema;
   private final Map<Part, String> tables;
   private final Optional<String> tags;
-  private volatile Optional<TableScan> prefetched = Optional.empty();
 
   /**
    * @param schema its database is closed with this source
@@ -103,11 +101,6 @@ public final class JdbcSource implements Source {
   }
 
   @Override
-  public void prefetch(boolean skipsOutdatedSnapshots) {
-    prefetched = Optional.of(new TableScan(skipsOutdatedSnapshots));
-  }
-
-  @Override
   public SourceIndex index(Scan scan) {
     schema.check(scan.findings());
     if (tags.isPresent() && tables.containsKey(Part.EVENTS)) {
@@ -120,10 +113,7 @@ public final class JdbcSource implements Source {
     if (tables.containsKey(Part.STATE)) {
       checkTags(tables.get(Part.STATE), scan);
     }
-    var tableScan =
-        prefetched.orElseGet(() -> new TableScan(scan.rules().skipsOutdatedSnapshots()));
-    prefetched = Optional.empty();
-    return new Index(scan.rules(), tableScan);
+    return new Index(scan.rules());
   }
 
   /** A tag of up to 1000 bytes fits, in any encoding and namespace. */
@@ -134,28 +124,13 @@ public final class JdbcSource implements Source {
         row -> scan.checkTag(row.getString(1), row.getString(2)));
   }
 
-  /** The query for all fingerprints. It begins at once, and its first row waits for a receiver. */
-  private final class TableScan {
-    private final boolean skipsOutdatedSnapshots;
-    private final String versionBefore = version();
-    private final CompletableFuture<BiConsumer<String, Fingerprint>> receiver =
-        new CompletableFuture<>();
-    private final CompletableFuture<Fingerprint> scanned;
+  private final class Index implements SourceIndex {
+    private final RowRules rules;
+    private final String versionBeforeScan = version();
+    private Fingerprint scanned = Fingerprint.NONE;
 
-    TableScan(boolean skipsOutdatedSnapshots) {
-      this.skipsOutdatedSnapshots = skipsOutdatedSnapshots;
-      this.scanned =
-          CompletableFuture.supplyAsync(
-              () -> sumOfAll((id, rows) -> receiver.join().accept(id, rows)));
-    }
-
-    void passTo(BiConsumer<String, Fingerprint> fingerprints) {
-      receiver.complete(fingerprints);
-      scanned.join();
-    }
-
-    boolean isCurrent() {
-      return version().equals(versionBefore) || sumOfAll((id, rows) -> {}).equals(scanned.join());
+    Index(RowRules rules) {
+      this.rules = rules;
     }
 
     /** The rows that are not left out. */
@@ -164,7 +139,7 @@ public final class JdbcSource implements Source {
     }
 
     private String isSkipped(Part part) {
-      return part == Part.SNAPSHOTS && skipsOutdatedSnapshots
+      return part == Part.SNAPSHOTS && rules.skipsOutdatedSnapshots()
           ? sql(
               "bytes > %d AND number < (SELECT max(sequence_number) FROM %s n WHERE"
                   + " n.persistence_id = r.persistence_id)",
@@ -172,13 +147,33 @@ public final class JdbcSource implements Source {
           : "false";
     }
 
+    @Override
+    public void scan(BiConsumer<String, Fingerprint> fingerprints) {
+      scanned = sumOfAll(fingerprints);
+      report(Part.SNAPSHOTS, isSkipped(Part.SNAPSHOTS), rules::reportSkipped);
+      for (var part : List.of(Part.EVENTS, Part.STATE)) {
+        var isShared = "place IN (SELECT place FROM %s r GROUP BY 1 HAVING count(*) > 1)";
+        if (tables.containsKey(part) && (part == Part.STATE || !isOrderingUnique())) {
+          report(part, sql(isShared, rows(part)), rules::reportSharedOffset);
+        }
+      }
+    }
+
+    private void report(Part part, String condition, Consumer<Outline> finding) {
+      if (tables.containsKey(part)) {
+        var query = "SELECT persistence_id, number, place, bytes FROM %s r WHERE %s";
+        database.stream(
+            sql(query, rows(part), condition),
+            FETCH_ROWS,
+            row -> finding.accept(outline(part, row)));
+      }
+    }
+
     /** Scans all tables at one instant. A join finds the tags faster than lookups would. */
     private Fingerprint sumOfAll(BiConsumer<String, Fingerprint> fingerprints) {
-      // Without the OFFSET, PostgreSQL would write all payloads to temporary files to group them.
       var ofRows =
           "SELECT convert_to(persistence_id, 'UTF8'), '%s', max(number), count(*) FILTER (WHERE NOT"
-              + " deleted), sum(row_hash), max(bytes) FROM (SELECT persistence_id, number, deleted,"
-              + " row_hash, bytes FROM %s r OFFSET 0) r GROUP BY persistence_id";
+              + " deleted), sum(row_hash), max(bytes) FROM %s r GROUP BY persistence_id";
       var ofTags =
           "SELECT convert_to(persistence_id, 'UTF8'), 'EVENTS', -1, 0, sum(%s), 0 FROM %s JOIN %s t"
               + " ON event_id = ordering GROUP BY persistence_id";
@@ -206,45 +201,10 @@ public final class JdbcSource implements Source {
           });
       return sum.get();
     }
-  }
-
-  private final class Index implements SourceIndex {
-    private final RowRules rules;
-    private final TableScan tableScan;
-
-    Index(RowRules rules, TableScan tableScan) {
-      this.tableScan = tableScan;
-      this.rules = rules;
-    }
-
-    @Override
-    public void scan(BiConsumer<String, Fingerprint> fingerprints) {
-      tableScan.passTo(fingerprints);
-      report(Part.SNAPSHOTS, tableScan.isSkipped(Part.SNAPSHOTS), rules::reportSkipped);
-      for (var part : List.of(Part.EVENTS, Part.STATE)) {
-        var isShared = "place IN (SELECT place FROM %s r GROUP BY 1 HAVING count(*) > 1)";
-        if (tables.containsKey(part) && (part == Part.STATE || !isOrderingUnique())) {
-          report(part, sql(isShared, rows(part)), rules::reportSharedOffset);
-        }
-      }
-    }
-
-    private void report(Part part, String condition, Consumer<Outline> finding) {
-      if (tables.containsKey(part)) {
-        var query = "SELECT persistence_id, number, place, bytes FROM %s r WHERE %s";
-        database.stream(
-            sql(query, rows(part), condition),
-            FETCH_ROWS,
-            row -> finding.accept(outline(part, row)));
-      }
-    }
 
     /** The database returns only the rows that may break a rule. */
     @Override
     public void check(Part part, List<Range> ranges) {
-      if (ranges.isEmpty()) {
-        return;
-      }
       var query =
           """
           SELECT *, deleted AND number = high AND EXISTS (SELECT FROM %1$s e WHERE persistence_id = id AND NOT deleted) AS ends
@@ -262,13 +222,7 @@ public final class JdbcSource implements Source {
             case STATE -> "state_serial_manifest";
           };
       stream(
-          sql(
-              query,
-              tableScan.copied(part),
-              Long.MIN_VALUE,
-              RowRules.maxBytes(part),
-              limit,
-              manifest),
+          sql(query, copied(part), Long.MIN_VALUE, RowRules.maxBytes(part), limit, manifest),
           ranges,
           FETCH_ROWS,
           row -> {
@@ -282,9 +236,6 @@ public final class JdbcSource implements Source {
 
     @Override
     public void read(Part part, List<Range> ranges, BiConsumer<Row, Rows> rows) {
-      if (ranges.isEmpty()) {
-        return;
-      }
       var query =
           """
           SELECT * FROM %s r, LATERAL (
@@ -295,7 +246,7 @@ public final class JdbcSource implements Source {
       var maxBytes = ranges.stream().mapToLong(range -> range.all().maxBytes()).max().orElse(0);
       var fetchRows = (int) Math.min(FETCH_ROWS, 1 + FETCH_BYTES / (1 + maxBytes));
       stream(
-          sql(query, tableScan.copied(part), TAG_HASH, tagTable),
+          sql(query, copied(part), TAG_HASH, tagTable),
           ranges,
           fetchRows,
           row -> {
@@ -312,7 +263,7 @@ public final class JdbcSource implements Source {
     public boolean isAtRest() {
       var before = schema.lastOffsets();
       return !schema.isBeingWritten()
-          && tableScan.isCurrent()
+          && (version().equals(versionBeforeScan) || sumOfAll((id, rows) -> {}).equals(scanned))
           && !schema.isBeingWritten()
           && schema.lastOffsets().equals(before);
     }
@@ -323,13 +274,15 @@ public final class JdbcSource implements Source {
       List<SourceIndex.Range> ranges,
       int fetchRows,
       JdbcDatabase.RowVisitor visitor) {
-    database.stream(
-        sql(IN_RANGES, subquery),
-        fetchRows,
-        visitor,
-        ranges.stream().map(SourceIndex.Range::id).toArray(String[]::new),
-        ranges.stream().mapToLong(SourceIndex.Range::after).toArray(),
-        ranges.stream().mapToLong(range -> range.all().last()).toArray());
+    if (!ranges.isEmpty()) {
+      database.stream(
+          sql(IN_RANGES, subquery),
+          fetchRows,
+          visitor,
+          ranges.stream().map(SourceIndex.Range::id).toArray(String[]::new),
+          ranges.stream().mapToLong(SourceIndex.Range::after).toArray(),
+          ranges.stream().mapToLong(range -> range.all().last()).toArray());
+    }
   }
 
   private static Outline outline(Part part, ResultSet row) throws SQLException {
@@ -364,7 +317,6 @@ public final class JdbcSource implements Source {
 
   @Override
   public void close() {
-    prefetched.ifPresent(unused -> unused.receiver.cancel(false));
     database.close();
   }
 }

@@ -19,13 +19,6 @@ public interface Source extends AutoCloseable {
     return "";
   }
 
-  /**
-   * May begin to read for the next run in the background, while the target starts.
-   *
-   * @param skipsOutdatedSnapshots as in the {@link RowRules} of that run
-   */
-  default void prefetch(boolean skipsOutdatedSnapshots) {}
-
   /** Begins a run. */
   SourceIndex index(Scan scan);
 

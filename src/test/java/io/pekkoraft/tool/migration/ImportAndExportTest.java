@@ -1,7 +1,6 @@
 package io.pekkoraft.tool.migration;
 
 import static io.pekkoraft.Futures.await;
-import static io.pekkoraft.Futures.awaitUntil;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -115,18 +114,11 @@ class ImportAndExportTest implements Passes.Progress {
   }
 
   private Import plan(Map<String, String> names, boolean isLenient) {
-    return plan(source(names), isLenient);
-  }
-
-  private Source source(Map<String, String> names) {
-    return new JdbcSource(new JdbcTables(database, names, /* dropsDeleted= */ true));
-  }
-
-  private Import plan(Source source, boolean isLenient) {
     closeRun();
     findings = new Findings(line -> {});
     var rules = new RowRules(findings, isLenient, isLenient, isLenient);
-    openRun = Import.plan(source, journal, rules, passes);
+    var tables = new JdbcTables(database, names, /* dropsDeleted= */ true);
+    openRun = Import.plan(new JdbcSource(tables), journal, rules, passes);
     return openRun;
   }
 
@@ -262,25 +254,6 @@ class ImportAndExportTest implements Passes.Progress {
         .containsEntry("removing old snapshots", 2L)
         .containsEntry("copying", 10L);
     assertEqualToTables();
-  }
-
-  @Test
-  @DisplayName("a scan that began before the run hides no later write, and serves only one run")
-  void prefetchedScan() throws Exception {
-    postgres.execute(events("a", "1, 2"));
-    var source = source(Map.of());
-    var start = database.value("SELECT now()::text");
-    source.prefetch(/* skipsOutdatedSnapshots= */ false);
-    var ended =
-        "SELECT pid, state FROM pg_stat_activity WHERE query LIKE 'COPY%' AND state = 'idle' AND"
-            + " query_start > '"
-            + start
-            + "'";
-    awaitUntil(() -> !postgres.pairs(ended).isEmpty());
-    postgres.execute(events("a", "3, 3"));
-
-    assertThatThrownBy(plan(source, false)::finish).hasMessageContaining(Passes.MOVED);
-    assertThat(plan(source, false).finish()).isEqualTo(new Totals(1, 3, 0, 0));
   }
 
   @Test

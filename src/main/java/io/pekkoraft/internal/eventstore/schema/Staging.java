@@ -113,11 +113,7 @@ final class Staging {
   }
 
   private static Mutations encode(List<Part> parts) {
-    var maxBytes = 0;
-    for (var part : parts) {
-      maxBytes += part.maxBytes();
-    }
-    var step = Mutations.builder(maxBytes);
+    var step = Mutations.builder();
     parts.forEach(part -> step.addAll(part.encode().get()));
     return step.build();
   }
