@@ -230,6 +230,7 @@ public final class Disk {
     stalledUntilNanos = 0;
     fullUntilNanos = 0;
     nearlyFullUntilNanos = 0;
+    storeWritesLeft = Long.MAX_VALUE;
   }
 
   boolean hasFailedWriteBy(Node node) {

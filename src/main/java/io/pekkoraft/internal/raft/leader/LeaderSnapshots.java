@@ -173,6 +173,10 @@ public final class LeaderSnapshots {
       copy.standsStill =
           copy.cursor.map(CopyCursor::position).equals(Optional.of(request.cursor().position()));
       copy.cursor = Optional.of(request.cursor());
+      if (copy.progress == 0 && request.cursor().progress() > 0) {
+        // The copy has all applied entries, which the follower need not get from the log again.
+        snapshots.renew();
+      }
       copy.progress = Math.max(copy.progress, request.cursor().progress());
       pendingReads.remove(request.transfer());
       keepChanges();

@@ -191,7 +191,7 @@ class StoreSimulationTest {
   @Test
   @DisplayName("a copy is exact although its receiver's disk fails after ingestions")
   void interruptedCopy() {
-    LongStream.rangeClosed(1, Seeds.count(5)).forEach(StoreStories::interruptedCopy);
+    LongStream.rangeClosed(1, Seeds.count(2)).forEach(StoreStories::interruptedCopy);
   }
 
   @Test

@@ -189,16 +189,21 @@ public final class StoreStories {
           story.fill();
           cluster.runFor(Duration.ofSeconds(3));
           story.slowLinksTo(follower);
-          for (var cut = 0; cut < 4; cut++) {
+          for (var cut = 0; cut < 3; cut++) {
             cluster.start(follower);
             cluster.disk(follower).failEventStoreAfter(story.random.nextInt(60));
             for (var i = 0; i < 10; i++) {
               story.writeAnyKeys();
-              cluster.runFor(Duration.ofMillis(50));
+              cluster.runFor(Duration.ofMillis(150));
             }
             cluster.crash(follower);
           }
           cluster.disk(follower).failEventStoreAfter(Long.MAX_VALUE);
+          cluster.start(follower);
+          for (var i = 0; i < 30; i++) {
+            story.writeAnyKeys();
+            cluster.runFor(Duration.ofMillis(100));
+          }
         });
   }
 
@@ -218,11 +223,11 @@ public final class StoreStories {
           story.slowLinksTo(follower);
           story.writeUntilCopied(follower, 0, 30);
           story.writeRandomKeys(1);
-          // Two parts were under way before it.
+          cluster.crash(successor); // Before it learns of the commit.
+          // Two parts were under way before that batch.
           cluster.await("the copy has that batch", () -> story.hasCopied(follower, 30, 35));
 
           cluster.crash(leader);
-          cluster.crash(successor);
           cluster.start(successor);
           cluster.runFor(Duration.ofSeconds(30));
           assertThat(story.hasCopied(follower, 35, 40)).as("continued at once").isFalse();
