@@ -160,7 +160,7 @@ tests:
     interval: 1m
     input_series:
       - series: 'pekko_raft_archive_drill_time_seconds{job="shop", instance="n1"}'
-        values: -179400+0x30
+        values: -690600+0x30
     promql_expr_test:
       - expr: count by (alertname, instance, type, event) (ALERTS{alertstate="firing"})
         eval_time: 9m

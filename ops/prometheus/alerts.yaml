@@ -71,8 +71,8 @@ groups:
         annotations:
           summary: "The archive does not restore the running store. `ctl status` says what the drill has found."
       - alert: RaftRestoreDrillOld
-        # Silent until the first drill. Adapt the age to pekko-raft.archive.base-interval.
-        expr: time() - max by (job) (pekko_raft_archive_drill_time_seconds) > 50 * 3600
+        # Silent until the first drill. Adapt the age to pekko-raft.archive.base-interval plus a day.
+        expr: time() - max by (job) (pekko_raft_archive_drill_time_seconds) > 8 * 86400
         for: 5m
         labels: {severity: warning}
         annotations:

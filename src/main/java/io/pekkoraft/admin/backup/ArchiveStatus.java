@@ -28,6 +28,6 @@ public interface ArchiveStatus {
   /** The result of the last drill; empty until the first has ended. */
   Optional<RestoreDrill> lastDrill();
 
-  /** Sentences about a loss within the last base interval, uncertain times, or a late expiry. */
+  /** Sentences about a recent loss (for up to a day), uncertain times, or a late expiry. */
   List<String> warnings();
 }

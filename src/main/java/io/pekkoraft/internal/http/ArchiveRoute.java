@@ -31,6 +31,7 @@ import org.apache.pekko.http.javadsl.server.Route;
  *   POST /raft/archive/events     {"namespace"?, "id", "time", "from"?}  a page of events as of a time
  *   POST /raft/archive/undelete   {"namespace"?, "id", "time", "force"?} 409 if the entity exists
  *   POST /raft/archive/claim                                             409 if it needs no consent
+ *   POST /raft/archive/base                                              asks for a base backup
  * </pre>
  */
 final class ArchiveRoute extends AdminDirectives {
@@ -49,6 +50,7 @@ final class ArchiveRoute extends AdminDirectives {
             concat(
                 path("ranges", () -> adminRead(answer(RangesRequest.class, this::ranges))),
                 path("events", () -> adminRead(answer(EntityRequest.class, this::events))),
+                path("base", () -> adminPost(() -> answer(withConflicts(node.requestBase())))),
                 path("claim", () -> adminPost(() -> answer(withConflicts(node.claim())))),
                 path(
                     "undelete",

@@ -115,6 +115,20 @@ public final class Backups {
     return ArchiveNode.get(system).claim();
   }
 
+  /**
+   * Asks the archive for a new base backup, and notes that in the audit log. A base shortens later
+   * restores. Data that was erased before this call expires when the base is as old as {@code
+   * pekko-raft.archive.retention}.
+   *
+   * @return completes when the archive has recorded the request, which then outlasts restarts. The
+   *     base follows in the background, and then its {@linkplain ArchiveStatus#lastDrill drill}.
+   *     Fails with a {@link BackupException} if the archive is off, or no node writes it at
+   *     present, or after 10 s
+   */
+  public CompletionStage<ArchiveStatus> requestBase() {
+    return ArchiveNode.get(system).requestBase();
+  }
+
   /** Like {@link #verify(Path, Consumer)}, without progress. */
   public static BackupInfo verify(Path backup) {
     return verify(backup, progress -> {});

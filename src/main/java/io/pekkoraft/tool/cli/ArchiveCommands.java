@@ -123,6 +123,26 @@ final class ArchiveCommands {
   }
 
   @Command(
+      name = "request-base",
+      description = {
+        "Asks the archive for a new base backup, which it takes in the background.",
+        "A base shortens later restores, and lets the data that was erased before it expire sooner."
+      })
+  static final class RequestBase extends CtlCommand.Subcommand {
+    @Override
+    public Integer call() {
+      var status =
+          ctl.endpoints(TIMEOUT).post("/raft/archive/base", Map.of(), ArchiveStatus.class).value();
+      return ctl.show(
+          status,
+          () ->
+              ctl.println(
+                  "A new base backup is requested. When it is complete, `pekko-raft ctl status`"
+                      + " shows its restore drill."));
+    }
+  }
+
+  @Command(
       name = "claim-archive",
       description = {
         "Lets this cluster write its archive, although the location was emptied or has gone back,"

@@ -46,6 +46,7 @@ final class CtlCommand extends HttpCommand {
               BackupCommand.Create.class,
               ExportCommand.class,
               ArchiveCommands.Ranges.class,
+              ArchiveCommands.RequestBase.class,
               ArchiveCommands.Claim.class,
               ArchiveCommands.Undelete.class),
           new CommandGroup(

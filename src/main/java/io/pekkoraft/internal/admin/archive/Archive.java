@@ -149,14 +149,27 @@ public record Archive(ObjectStore store) implements AutoCloseable {
   }
 
   Stored segment(String object) {
-    return read(
-        object,
-        in -> {
-          var index = indexIn(in, object);
-          var content = in.readAllBytes();
-          var segment = RaftCbor.read(Bytes.wrap(decompressed(content, object)), Segment.class);
-          return new Stored(index, segment, content.length);
-        });
+    return read(object, in -> segmentIn(in, object));
+  }
+
+  Stored segment(String object, byte[] downloaded) {
+    try (var in = new ByteArrayInputStream(downloaded)) {
+      return segmentIn(in, object);
+    } catch (IOException e) {
+      throw store.failure(object, e);
+    }
+  }
+
+  private Stored segmentIn(InputStream in, String object) throws IOException {
+    var index = indexIn(in, object);
+    var content = in.readAllBytes();
+    var segment = RaftCbor.read(Bytes.wrap(decompressed(content, object)), Segment.class);
+    return new Stored(index, segment, content.length);
+  }
+
+  /** Empty unless the object has fewer bytes than the limit. */
+  Optional<byte[]> contentBelow(int limit, String object) {
+    return Optional.of(read(object, in -> in.readNBytes(limit))).filter(it -> it.length < limit);
   }
 
   private interface Reader<T> {

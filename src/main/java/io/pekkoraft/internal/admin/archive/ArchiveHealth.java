@@ -14,7 +14,8 @@ import java.util.Optional;
 final class ArchiveHealth {
   private static final String AWAITED =
       " Until the archive continues or is turned off, the regrouping can't end, and its old groups"
-          + " keep their disk space.";
+          + " keep their disk space. After pekko-raft.archive.max-regrouping-delay they are"
+          + " deleted, which leaves a gap in the archive.";
 
   private ArchiveHealth() {}
 
@@ -63,7 +64,8 @@ final class ArchiveHealth {
         .inventory()
         .lastLoss()
         .filter(
-            it -> index.elapsedMillis() - it.elapsedMillis() < settings.baseInterval().toMillis())
+            it ->
+                index.elapsedMillis() - it.elapsedMillis() < settings.minBaseInterval().toMillis())
         .ifPresent(loss -> warnings.add(loss.reason()));
     if (index.current().isPresent() && !index.timeline().endsCertain()) {
       warnings.add(

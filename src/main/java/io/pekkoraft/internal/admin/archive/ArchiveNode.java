@@ -45,6 +45,7 @@ import org.slf4j.LoggerFactory;
  */
 public final class ArchiveNode implements Extension {
   private static final Logger LOG = LoggerFactory.getLogger(ArchiveNode.class);
+  private static final Logger AUDIT = LoggerFactory.getLogger("io.pekkoraft.audit");
   private static final Duration FAILING_AFTER = Duration.ofSeconds(30);
   private static final ExtensionKey<ArchiveNode> ID = new ExtensionKey<>(ArchiveNode::new);
   private static final int SEGMENT_BYTES = 8 << 20;
@@ -71,7 +72,11 @@ public final class ArchiveNode implements Extension {
   private volatile Optional<Archiver> archiver = Optional.empty();
 
   private record Running(
-      ArchiveSettings settings, Archive archive, ClusterGroups groups, ArchiveReads reads) {}
+      ArchiveSettings settings,
+      Archive archive,
+      ClusterGroups groups,
+      ArchiveReads reads,
+      RegroupingHold hold) {}
 
   private ArchiveNode(ActorSystem<?> system) {
     this.system = system;
@@ -85,9 +90,12 @@ public final class ArchiveNode implements Extension {
   public void start(
       ArchiveSettings settings, EventGroups data, EventClient client, CompletionStage<?> ready) {
     var archive = Archive.at(settings.location());
-    var groups = new ClusterGroups(system, data, client, this::report, this::onDamage);
+    var groups =
+        new ClusterGroups(system, data, client, this::report, this::onDamage, this::onBaseRequest);
     var reads = new ArchiveReads(archive, client, groups::passOn, RaftDispatchers.clients(system));
-    var own = new Running(settings, archive, groups, reads);
+    var own =
+        new Running(
+            settings, archive, groups, reads, new RegroupingHold(settings, System::nanoTime));
     running = Optional.of(own);
     system.classicSystem().registerOnTermination((Runnable) this::stop);
     ready.thenRun(() -> segments.start(() -> rounds(own, data), settings.interval(), 1));
@@ -185,6 +193,12 @@ public final class ArchiveNode implements Extension {
   private void onDamage(Damage damage) {
     archiver.ifPresent(it -> it.reportDamage(damage));
     bases.wakeUp();
+  }
+
+  private boolean onBaseRequest() {
+    var isRecorded = archiver.map(Archiver::requestBase).orElse(false);
+    bases.wakeUp();
+    return isRecorded;
   }
 
   private void hurry() {
@@ -340,7 +354,7 @@ public final class ArchiveNode implements Extension {
 
   /** Whether the old groups of a switched regrouping may be deleted. Does not block. */
   public boolean releases(Grouping.Change change) {
-    return running.isEmpty() || archiver.filter(it -> it.hasCrossed(change)).isPresent();
+    return running.map(it -> it.hold().releases(change, archiver)).orElse(true);
   }
 
   /** Empty if the archive is off. Does not block. */
@@ -365,13 +379,37 @@ public final class ArchiveNode implements Extension {
     return CompletableFuture.supplyAsync(this::claimAndWait, RaftDispatchers.clients(system));
   }
 
+  /**
+   * Completes when the archive has recorded the request, or fails with a {@link BackupException}.
+   */
+  public CompletionStage<ArchiveStatus> requestBase() {
+    AUDIT.info("Request for a base backup of the archive.");
+    var executor = RaftDispatchers.clients(system);
+    return CompletableFuture.supplyAsync(this::requireRunning, executor)
+        .thenCompose(own -> own.groups().requestBase())
+        .thenApplyAsync(
+            isRecorded -> {
+              if (!isRecorded) {
+                throw new BackupException(
+                    BackupException.Reason.FAILED,
+                    "The archive has not confirmed the request for a base backup. "
+                        + problem().orElse("Try again in a few seconds."));
+              }
+              return status().orElseThrow();
+            },
+            executor);
+  }
+
+  private Running requireRunning() {
+    return running.orElseThrow(
+        () ->
+            new BackupException(
+                BackupException.Reason.REFUSED,
+                "This node has no archive. Set pekko-raft.archive.location."));
+  }
+
   private ArchiveStatus claimAndWait() {
-    var own =
-        running.orElseThrow(
-            () ->
-                new BackupException(
-                    BackupException.Reason.REFUSED,
-                    "This node has no archive. Set pekko-raft.archive.location."));
+    var own = requireRunning();
     var current =
         archiver
             .filter(Archiver::isRefused)

@@ -1,5 +1,6 @@
 package io.pekkoraft.internal.admin.archive;
 
+import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CancellationException;
 import java.util.function.IntConsumer;
@@ -9,14 +10,19 @@ import java.util.function.IntConsumer;
  * the object. The {@link Patrol} sees only names and sizes, and the {@link Drill} only a new base,
  * so neither finds a bit that flips later.
  *
- * <p>A pass begins once per {@code archive.scrub-interval}. It goes from the newest base to the
- * oldest, and reads each base and the segments up to the next one, as a restore does. With the
- * defaults, these are 8 bases and about 130 000 segments. So it works in steps, between which other
- * maintenance runs, and records its {@link Progress} in the index, from where the next archiver
- * continues. Not thread-safe.
+ * <p>A full pass begins once per {@code archive.scrub-interval}. It goes from the newest base to
+ * the oldest, and reads each base and the segments up to the next one, as a restore does. With the
+ * defaults, these are 2 to 8 bases and up to 240 000 segments. So it works in steps, between which
+ * other maintenance runs, and records its {@link Progress} in the index, from where the next
+ * archiver continues.
+ *
+ * <p>An older base can stand in for a damaged one, but nothing replaces the segments after the
+ * newest base. So a short pass reads only these, on each day between the full ones. Not
+ * thread-safe.
  */
 final class ArchiveScrub {
   static final int SEGMENTS_PER_STEP = 250;
+  private static final Duration SHORT_PASS_INTERVAL = Duration.ofDays(1);
 
   private final Archive archive;
   private final Archiver archiver;
@@ -28,39 +34,52 @@ final class ArchiveScrub {
    * How far the last pass has come.
    *
    * @param beganMillis {@link Index#elapsedMillis} at its beginning
+   * @param fullMillis the same for the last full pass
    * @param upTo the bases whose {@link Base#startSegment} is at most this remain; 0 at the end
    * @param checkpoint of the {@link RollForward} from the base at {@code upTo}, if that has begun
    */
-  record Progress(long beganMillis, long upTo, Optional<String> checkpoint) {
+  record Progress(long beganMillis, long fullMillis, long upTo, Optional<String> checkpoint) {
     /** Each object of a new archive has just been read back. */
-    private static final Progress NONE = new Progress(0, 0, Optional.empty());
+    private static final Progress NONE = new Progress(0, 0, 0, Optional.empty());
 
     static Progress of(Index index) {
       return index.inventory().scrub().orElse(NONE);
     }
 
     static Progress beginningAt(Index index) {
-      return new Progress(index.elapsedMillis(), Long.MAX_VALUE, Optional.empty());
+      return new Progress(
+          index.elapsedMillis(), index.elapsedMillis(), Long.MAX_VALUE, Optional.empty());
+    }
+
+    Progress shortPassAt(Index index) {
+      return new Progress(index.elapsedMillis(), fullMillis, Long.MAX_VALUE, Optional.empty());
+    }
+
+    boolean isFull() {
+      return beganMillis == fullMillis;
     }
 
     boolean hasEnded() {
       return upTo == 0;
     }
 
-    boolean isNextDue(Index index, ArchiveSettings settings) {
-      return index.elapsedMillis() - beganMillis >= settings.scrubInterval().toMillis();
+    boolean isFullPassDue(Index index, ArchiveSettings settings) {
+      return index.elapsedMillis() - fullMillis >= settings.scrubInterval().toMillis();
     }
 
     Progress within(Base base, RollForward steps) {
-      return new Progress(beganMillis, base.startSegment(), Optional.of(steps.checkpoint()));
+      return new Progress(
+          beganMillis, fullMillis, base.startSegment(), Optional.of(steps.checkpoint()));
     }
 
     Progress after(Base base) {
-      return new Progress(beganMillis, base.startSegment() - 1, Optional.empty());
+      return isFull()
+          ? new Progress(beganMillis, fullMillis, base.startSegment() - 1, Optional.empty())
+          : ended();
     }
 
     Progress ended() {
-      return new Progress(beganMillis, 0, Optional.empty());
+      return new Progress(beganMillis, fullMillis, 0, Optional.empty());
     }
   }
 
@@ -80,7 +99,7 @@ final class ArchiveScrub {
   /** Whether a pass takes longer than its interval. */
   static boolean isLate(Index index, ArchiveSettings settings) {
     var progress = Progress.of(index);
-    return !progress.hasEnded() && progress.isNextDue(index, settings);
+    return progress.isFull() && !progress.hasEnded() && progress.isFullPassDue(index, settings);
   }
 
   /**
@@ -117,8 +136,10 @@ final class ArchiveScrub {
       return; // A new base comes first.
     } else if (!progress.hasEnded()) {
       save(index, step(index, progress));
-    } else if (progress.isNextDue(index, settings)) {
+    } else if (progress.isFullPassDue(index, settings)) {
       save(index, step(index, Progress.beginningAt(index)));
+    } else if (index.elapsedMillis() - progress.beganMillis() >= SHORT_PASS_INTERVAL.toMillis()) {
+      save(index, step(index, progress.shortPassAt(index)));
     }
   }
 
@@ -151,7 +172,7 @@ final class ArchiveScrub {
     var base = reach.base();
     var checkpoint = progress.checkpoint().filter(it -> progress.upTo() == base.startSegment());
     Runnable open =
-        checkpoint.isEmpty()
+        checkpoint.isEmpty() && progress.isFull()
             ? () -> readBase(index, base)
             : () -> stepsOf(index, base, index.end());
     if (!patrol.checkBase(index, base, open)) {

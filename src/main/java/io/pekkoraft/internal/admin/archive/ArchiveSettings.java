@@ -5,6 +5,8 @@ import io.pekkoraft.internal.admin.objectstore.ObjectStore;
 import io.pekkoraft.internal.common.files.DataDirectory;
 import io.pekkoraft.internal.common.util.SettingsReader;
 import java.time.Duration;
+import java.util.Collections;
+import java.util.List;
 import java.util.Optional;
 import org.apache.pekko.actor.typed.ActorSystem;
 
@@ -15,7 +17,8 @@ public record ArchiveSettings(
     Duration baseInterval,
     Duration retention,
     Duration scrubInterval,
-    long maxBacklogBytes) {
+    long maxBacklogBytes,
+    Duration maxRegroupingDelay) {
   public ArchiveSettings {
     require(
         !location.matches("on|true|false|yes|no"),
@@ -26,6 +29,12 @@ public record ArchiveSettings(
     require(
         scrubInterval.compareTo(interval) >= 0, "scrub-interval must not be below the interval");
     require(maxBacklogBytes >= 1 << 20, "max-backlog-size must be at least 1 MiB");
+    require(!maxRegroupingDelay.isNegative(), "max-regrouping-delay must not be negative");
+  }
+
+  /** Writes alone cause no base sooner than this, because each segment lists all bases. */
+  Duration minBaseInterval() {
+    return Collections.min(List.of(baseInterval, Duration.ofDays(1)));
   }
 
   /**

@@ -249,6 +249,17 @@ final class Archiver {
         });
   }
 
+  /**
+   * Records in the index that a base is due, so that the request outlasts this node. Blocks.
+   *
+   * @return false unless this node is the archiver, and its last round has succeeded
+   */
+  boolean requestBase() {
+    var claim = written().filter(it -> problem.isEmpty()).map(it -> it.mark().claim());
+    claim.ifPresent(it -> update(it, inventory -> inventory.withBaseRequestedIn(it.generation())));
+    return claim.isPresent();
+  }
+
   private boolean holds(Claim claim) {
     return generation.filter(it -> it.claim.equals(claim)).isPresent();
   }

@@ -8,6 +8,7 @@ import io.pekkoraft.internal.common.util.Bytes;
 import io.pekkoraft.internal.common.util.ClusterClock;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.HashMap;
 import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -18,20 +19,30 @@ import java.util.concurrent.CancellationException;
 import java.util.function.BooleanSupplier;
 import java.util.function.IntConsumer;
 
-/** Takes the base backups of the archive. Not thread-safe. */
+/**
+ * Takes the base backups of the archive. A base shortens a restore and lets older data expire, but
+ * uploads the whole store. So it is due when the writes since the last one have half of its size,
+ * and at the latest after {@code archive.base-interval}. Not thread-safe.
+ */
 final class BaseBackups {
-  /** A generation that is younger than this part of the base interval takes the base too. */
+  /** A generation that is younger than this part of the least base interval takes the base too. */
   private static final int YOUNG_GENERATION = 24;
+
+  /** A generation ends after a day's rounds, unless these are fewer. */
+  private static final int MIN_GENERATION_SEGMENTS = 100;
 
   private final Archive archive;
   private final Groups groups;
   private final Archiver archiver;
-  private final Duration interval;
+  private final ArchiveSettings settings;
   private final ClusterClock clock;
   private final IntConsumer throttle;
 
   private Optional<Claim> attemptsIn = Optional.empty();
   private long attempts;
+
+  /** The size of the newest base in bytes, by its folder. The index lacks it. */
+  private final Map<String, Long> sizes = new HashMap<>();
 
   /** A complete base that the index lacks. It took too long to be given up for one failed round. */
   private Optional<Base> unlisted = Optional.empty();
@@ -46,7 +57,7 @@ final class BaseBackups {
     this.archive = archive;
     this.groups = groups;
     this.archiver = archiver;
-    this.interval = settings.baseInterval();
+    this.settings = settings;
     this.clock = clock;
     this.throttle = throttle;
   }
@@ -56,35 +67,64 @@ final class BaseBackups {
     if (unlisted.isPresent()) {
       list(unlisted.get());
       return;
-    } else if (!isDue(index) || archiver.isAwaited() || archiver.report().problem().isPresent()) {
+    } else if (archiver.isAwaited() || archiver.report().problem().isPresent()) {
+      return;
+    } else if (!isDue(index)) {
+      limitGeneration(index.mark());
       return;
     }
     // Expiry deletes whole generations, so a base should be at the beginning of one.
     var first = archive.indexIfSound(index.mark().claim().segment(1));
     var age = first.map(it -> index.elapsedMillis() - it.elapsedMillis()).orElse(Long.MAX_VALUE);
-    if (age > interval.toMillis() / YOUNG_GENERATION) {
+    if (age > settings.minBaseInterval().toMillis() / YOUNG_GENERATION
+        || !index.inventory().followsBaseRequest(index.mark().claim())) {
       archiver.beginGeneration(index.mark().claim());
     }
     archiver.written().ifPresent(this::take);
   }
 
   /**
-   * An early base does no harm, so either measure of time suffices. One also follows each loss,
-   * because a location that has lost one object may have lost more.
+   * Readers hold the listing of a generation in memory, so it must not grow until the next base.
+   */
+  private void limitGeneration(Mark end) {
+    var roundsPerDay = Duration.ofDays(1).dividedBy(settings.interval());
+    if (end.ordinal() > Math.max(roundsPerDay, MIN_GENERATION_SEGMENTS)) {
+      archiver.beginGeneration(end.claim());
+    }
+  }
+
+  /**
+   * A base also follows each loss, because a location that has lost one object may have lost more.
    */
   private boolean isDue(Index index) {
-    var now = clock.read();
     long lossMillis = index.inventory().lastLoss().map(Inventory.Loss::elapsedMillis).orElse(0L);
     return index.inventory().bases().stream()
         .filter(base -> !base.isMissing() && index.inventory().holeAfter(base).isEmpty())
         .reduce((older, newer) -> newer)
         .filter(base -> base.elapsedMillis() >= lossMillis)
-        .map(
-            base ->
-                index.elapsedMillis() - base.elapsedMillis() >= interval.toMillis()
-                    || now.isCertain()
-                        && now.millis() - base.time().toEpochMilli() >= interval.toMillis())
+        .filter(base -> index.inventory().followsBaseRequest(base.claim()))
+        .map(base -> isOutdated(base, index))
         .orElse(true);
+  }
+
+  private boolean isOutdated(Base base, Index index) {
+    var now = clock.read();
+    // An early base does no harm, so either measure of time suffices.
+    var ageMillis =
+        Math.max(
+            index.elapsedMillis() - base.elapsedMillis(),
+            now.isCertain() ? now.millis() - base.time().toEpochMilli() : 0);
+    if (ageMillis < settings.minBaseInterval().toMillis()) {
+      return false;
+    }
+    return ageMillis >= settings.baseInterval().toMillis()
+        || base.drill() == Base.Drilled.FAILED
+        || index.bytes() - base.bytesBefore() >= sizeOf(base) / 2;
+  }
+
+  private long sizeOf(Base base) {
+    sizes.keySet().retainAll(Set.of(base.folder()));
+    return sizes.computeIfAbsent(base.folder(), folder -> archive.base(base).info().bytes());
   }
 
   /**

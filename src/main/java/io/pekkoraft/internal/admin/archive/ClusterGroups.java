@@ -40,6 +40,7 @@ import java.util.concurrent.TimeoutException;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.IntFunction;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.apache.pekko.actor.Address;
@@ -61,6 +62,7 @@ final class ClusterGroups implements Groups {
   private final TypedService<Empty, Replica[]> replicas;
   private final TypedService<BacklogRead, Backlog.Page> backlogs;
   private final TypedService<Damage, Empty> damages;
+  private final TypedService<Empty, Boolean> baseRequests;
   private volatile boolean isStopping;
 
   /** Of a request for a node's report. */
@@ -96,7 +98,8 @@ final class ClusterGroups implements Groups {
       EventGroups data,
       EventClient client,
       Function<Kind, Optional<ArchiveReport>> ownReport,
-      Consumer<Damage> onDamage) {
+      Consumer<Damage> onDamage,
+      Supplier<Boolean> onBaseRequest) {
 
     this.system = system;
     this.data = data;
@@ -114,6 +117,14 @@ final class ClusterGroups implements Groups {
               onDamage.accept(damage);
               return new Empty();
             });
+    this.baseRequests =
+        new TypedService<>(
+            placement.node(),
+            "raft-archive-base/1",
+            Empty.class,
+            Boolean.class,
+            // It waits for the location, so it must not take a thread that the store needs.
+            empty -> CompletableFuture.supplyAsync(onBaseRequest, RaftDispatchers.clients(system)));
     this.backlogs =
         serve(
             "backlog",
@@ -214,6 +225,14 @@ final class ClusterGroups implements Groups {
             node -> damages.call(node, damage, SURVEY_TIMEOUT).exceptionally(silent -> new Empty()))
         .toList()
         .forEach(CompletableFuture::join);
+  }
+
+  /** Asks each node that may be the archiver, and tells whether one has recorded the request. */
+  CompletionStage<Boolean> requestBase() {
+    return Stream.concat(Stream.of(Optional.<Address>empty()), otherCandidates())
+        .map(node -> baseRequests.call(node, new Empty(), TIMEOUT).exceptionally(silent -> false))
+        .reduce((one, other) -> one.thenCombine(other, Boolean::logicalOr))
+        .orElseThrow();
   }
 
   private List<ArchiveReport> reports(Kind kind) {

@@ -12,6 +12,8 @@ import java.util.stream.Stream;
  * @param bases the oldest first
  * @param lastLoss the newest loss of something that could be restored
  * @param scrub empty before its first pass
+ * @param baseRequestedIn the generation in which an operator last asked for a base, or 0. Only a
+ *     base of a later one fulfills the request
  */
 record Inventory(
     List<Base> bases,
@@ -19,7 +21,8 @@ record Inventory(
     Expired expired,
     Optional<Loss> lastLoss,
     Optional<RestoreDrill> lastDrill,
-    Optional<ArchiveScrub.Progress> scrub) {
+    Optional<ArchiveScrub.Progress> scrub,
+    int baseRequestedIn) {
   static final Inventory EMPTY =
       new Inventory(
           List.of(),
@@ -27,7 +30,8 @@ record Inventory(
           new Expired(1, 1, 0),
           Optional.empty(),
           Optional.empty(),
-          Optional.empty());
+          Optional.empty(),
+          0);
 
   /**
    * No earlier base leads beyond a hole.
@@ -82,7 +86,8 @@ record Inventory(
     var outcome = result.failure().isEmpty() ? Base.Drilled.PASSED : Base.Drilled.FAILED;
     var changed =
         bases.stream().map(it -> it.folder().equals(drilled.folder()) ? it.with(outcome) : it);
-    return new Inventory(changed.toList(), holes, expired, lastLoss, Optional.of(result), scrub);
+    return new Inventory(
+        changed.toList(), holes, expired, lastLoss, Optional.of(result), scrub, baseRequestedIn);
   }
 
   Inventory withMissing(Base base, boolean isMissing) {
@@ -99,21 +104,31 @@ record Inventory(
   }
 
   Inventory with(ArchiveScrub.Progress progress) {
-    return new Inventory(bases, holes, expired, lastLoss, lastDrill, Optional.of(progress));
+    return new Inventory(
+        bases, holes, expired, lastLoss, lastDrill, Optional.of(progress), baseRequestedIn);
+  }
+
+  Inventory withBaseRequestedIn(int generation) {
+    return new Inventory(bases, holes, expired, lastLoss, lastDrill, scrub, generation);
+  }
+
+  boolean followsBaseRequest(Claim claim) {
+    return claim.generation() > baseRequestedIn;
   }
 
   Inventory with(Hole added) {
     var all = Stream.concat(holes.stream(), Stream.of(added)).distinct().toList();
-    return new Inventory(bases, all, expired, lastLoss, lastDrill, scrub);
+    return new Inventory(bases, all, expired, lastLoss, lastDrill, scrub, baseRequestedIn);
   }
 
   Inventory without(Hole filled) {
     var rest = holes.stream().filter(it -> !it.equals(filled)).toList();
-    return new Inventory(bases, rest, expired, lastLoss, lastDrill, scrub);
+    return new Inventory(bases, rest, expired, lastLoss, lastDrill, scrub, baseRequestedIn);
   }
 
   Inventory with(Loss loss) {
-    return new Inventory(bases, holes, expired, Optional.of(loss), lastDrill, scrub);
+    return new Inventory(
+        bases, holes, expired, Optional.of(loss), lastDrill, scrub, baseRequestedIn);
   }
 
   /** Stops offering all that precedes a base. */
@@ -124,7 +139,8 @@ record Inventory(
         new Expired(oldest.claim().generation(), expired.deletedBelow(), elapsedMillis),
         lastLoss,
         lastDrill,
-        scrub);
+        scrub,
+        baseRequestedIn);
   }
 
   Inventory deletedBelow(int generation) {
@@ -134,10 +150,11 @@ record Inventory(
         new Expired(expired.below(), generation, expired.elapsedMillis()),
         lastLoss,
         lastDrill,
-        scrub);
+        scrub,
+        baseRequestedIn);
   }
 
   private Inventory withBases(List<Base> changed) {
-    return new Inventory(changed, holes, expired, lastLoss, lastDrill, scrub);
+    return new Inventory(changed, holes, expired, lastLoss, lastDrill, scrub, baseRequestedIn);
   }
 }

@@ -32,6 +32,7 @@ import java.util.function.LongConsumer;
  */
 public final class RollForward implements Increments {
   private final Catalog catalog;
+  private final ReadAhead segments;
   private final Base listed;
   private final BackupDirectory base;
   private final Point end;
@@ -49,6 +50,7 @@ public final class RollForward implements Increments {
 
   RollForward(Catalog catalog, Base listed, Point end) {
     this.catalog = catalog;
+    this.segments = new ReadAhead(catalog, end.segment());
     this.listed = listed;
     this.end = end;
     this.target = catalog.index().layoutOf(end.segment());
@@ -185,7 +187,7 @@ public final class RollForward implements Increments {
   @Override
   public boolean applyNext(BiConsumer<Integer, Mutations> receiver, LongConsumer progress) {
     var layout = catalog.index().layoutOf(state.segment());
-    var stored = catalog.read(state.segment());
+    var stored = segments.read(state.segment());
     var segment = linked(stored.segment(), layout);
     var isLast = state.segment() >= end.segment();
     var cut = isLast ? segment.cutAtOrAfter(end.offset()) : segment.to();

@@ -60,6 +60,11 @@ public interface ObjectStore extends AutoCloseable {
   /** Empty if there is no such object. */
   Optional<InputStream> open(String name);
 
+  /** How many objects a reader should request in advance, to hide the latency of a request. */
+  default int readAhead() {
+    return 0;
+  }
+
   default Optional<byte[]> get(String name) {
     return open(name)
         .map(

@@ -205,6 +205,11 @@ final class S3Store implements ObjectStore {
   }
 
   @Override
+  public int readAhead() {
+    return 8;
+  }
+
+  @Override
   public Optional<InputStream> open(String name) {
     return call(
         name,

@@ -5,6 +5,7 @@ import static io.pekkoraft.Futures.awaitUntil;
 import static io.pekkoraft.Futures.awaitValue;
 import static java.nio.file.StandardCopyOption.ATOMIC_MOVE;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.spi.ILoggingEvent;
@@ -115,6 +116,8 @@ class ArchiveInDirectoryTest {
     var node = systems.start("data", archiving());
     await(Notebook.write(node, ID, "b"));
     awaitProblem(node, "has vanished");
+    assertThatThrownBy(() -> await(RaftStore.get(node).backups().requestBase()))
+        .hasMessageContainingAll("has not confirmed", "has vanished");
     assertThat(archive.getParent()).doesNotExist();
 
     Files.move(directory.resolve("share"), archive.getParent());
@@ -261,6 +264,41 @@ class ArchiveInDirectoryTest {
     assertThat(catalog.index().inventory().bases()).hasSize(1);
     assertThat(catalog.to(RestorePoint.at(before)).groups()).isEqualTo(first.count());
     assertThat(catalog.to(RestorePoint.newest()).groups()).isEqualTo(2);
+  }
+
+  @Test
+  @FullTier
+  @DisplayName(
+      "a regrouping ends without an archive that has failed, which then reports a gap; each node"
+          + " can ask for a base")
+  void failsDuringRegrouping() throws Exception {
+    var settings = archiving() + "pekko-raft.archive.max-regrouping-delay = 0s";
+    var nodes =
+        Stream.of("n1", "n2", "n3")
+            .map(name -> systems.startNode(name, "store", settings))
+            .toList();
+    var node = nodes.get(0);
+    awaitValue(() -> status(node).lastDrill(), Optional::isPresent);
+    var share = Files.move(archive.getParent(), directory.resolve("share"));
+    await(Notebook.write(node, ID, "a"));
+    var placement = Node.get(node).placement();
+    var first = placement.grouping().layout();
+    await(placement.changeGrouping(it -> it.begun(2)));
+    for (var each : nodes) {
+      awaitValue(
+          Node.get(each).placement()::grouping,
+          it -> it.change().isEmpty() && !it.layout().equals(first));
+    }
+    await(Notebook.write(node, ID, "b"));
+
+    Files.move(share, archive.getParent());
+    awaitArchived(node);
+    assertThat(status(node).warnings()).anyMatch(it -> it.contains("has a gap after"));
+    for (var each : nodes) {
+      var backups = RaftStore.get(each).backups();
+      awaitUntil(() -> await(backups.requestBase().handle((status, failure) -> failure == null)));
+    }
+    assertThat(restored(Optional.empty())).isEqualTo("ab");
   }
 
   private static List<EventEnvelope> allEvents(ActorSystem<?> system) throws Exception {

@@ -212,6 +212,17 @@ class ArchiveOverNodesTest {
 
   @Test
   @Order(3)
+  @DisplayName("`ctl request-base` leads to a base and its drill")
+  void requestBase() throws Exception {
+    var drill = awaitValue(() -> status(nodes.get(0)).lastDrill(), Optional::isPresent);
+    // It fails while the archiver changes.
+    awaitValue(() -> ctl("request-base").out(), it -> it.contains("is requested"));
+
+    awaitValue(() -> status(nodes.get(0)).lastDrill(), it -> !it.equals(drill));
+  }
+
+  @Test
+  @Order(3)
   @DisplayName("the console shows the restorable instant, its age, and the last drill")
   void console() throws Exception {
     try (var browser = Browser.open()) {

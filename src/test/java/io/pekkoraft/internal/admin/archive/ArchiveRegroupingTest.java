@@ -1,6 +1,7 @@
 package io.pekkoraft.internal.admin.archive;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.pekkoraft.internal.common.util.Slices;
 import io.pekkoraft.internal.eventstore.EventRequest.DeleteEntity;
@@ -151,6 +152,50 @@ class ArchiveRegroupingTest extends ArchiveFixture {
     store.objects = share;
     assertHasNoHole();
     assertThat(List.of(before, between, after)).map(this::eventsAt).containsExactly(2, 2, 3);
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  @DisplayName(
+      "an archive that stays away holds the old groups for a limited time, and then reports a gap")
+  void awayForLong(boolean restarts) {
+    var limit = ModelCluster.SETTINGS.maxRegroupingDelay();
+    var before = writeAndArchive();
+    var share = store.objects;
+    store.objects = new TreeMap<>();
+    var inOldGroups = writeAndWait();
+    cluster.runFor(limit); // The time before the switch does not count.
+    cluster.regroup(2);
+    var inNewGroups = writeAndWait();
+    cluster.runFor(limit);
+    assertThat(cluster.grouping().change()).isPresent();
+    cluster.runFor(Duration.ofMinutes(2));
+    assertThat(cluster.grouping().change()).isEmpty();
+
+    if (restarts) {
+      cluster.restartAfter(Duration.ZERO);
+    }
+    store.objects = share;
+    assertRestoresAll();
+    assertThat(status().warnings()).singleElement().asString().contains("has a gap after");
+    assertThat(eventsAt(before)).isOne();
+    for (var lost : List.of(inOldGroups, inNewGroups)) {
+      assertThatThrownBy(() -> eventsAt(lost)).hasMessageContaining("has a gap");
+    }
+  }
+
+  @Test
+  @DisplayName("an archive that is catching up holds the old groups beyond that time")
+  void catchingUp() {
+    writeAndArchive();
+    write();
+    cluster.regroup(2);
+    cluster.finishIfReleasedBy(cluster.archiver());
+    cluster.pass(ModelCluster.SETTINGS.maxRegroupingDelay().multipliedBy(2));
+    cluster.archiver().archiver.round();
+    cluster.finishIfReleasedBy(cluster.archiver());
+
+    assertHasNoHole();
   }
 
   @Test

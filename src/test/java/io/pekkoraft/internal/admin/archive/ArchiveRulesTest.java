@@ -29,6 +29,9 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
 import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.LongPredicate;
@@ -188,6 +191,40 @@ class ArchiveRulesTest extends ArchiveFixture {
 
     assertThat(index().inventory().expired().below()).isEqualTo(2);
     assertThat(store.objects).containsKeys(old.toArray(String[]::new));
+  }
+
+  @Test
+  @DisplayName(
+      "a restore requests several segments at a time, and still reads large ones and reports"
+          + " damage")
+  void readAhead() {
+    writeAndArchive();
+    cluster.run(new SaveState("S|1", TestEvents.state(1, 1, 2 << 20)));
+    writeAndArchive();
+    writeAndArchive();
+    var reader = Thread.currentThread();
+    store.readAhead = 4;
+    var requests = new CountDownLatch(store.readAhead);
+    var areAllOpen = new CompletableFuture<Boolean>().completeOnTimeout(false, 1, TimeUnit.MINUTES);
+    store.hook =
+        () -> {
+          if (Thread.currentThread() != reader) {
+            requests.countDown();
+            if (requests.getCount() == 0) {
+              areAllOpen.complete(true);
+            }
+            areAllOpen.join();
+          }
+        };
+
+    assertThat(cluster.restore(RestorePoint.newest()))
+        .map(ModelCluster::content)
+        .isEqualTo(cluster.data().stream().map(ModelCluster::content).toList());
+    assertThat(areAllOpen).isCompletedWithValue(true);
+
+    var bytes = store.objects.get(lastSegmentWithWrite());
+    bytes[bytes.length - 6] ^= 1;
+    assertThatThrownBy(this::verify).hasMessageContainingAll("checksum", "last good instant");
   }
 
   @Test

@@ -34,12 +34,19 @@ final class MemoryStore implements ObjectStore {
   /** Gets each upload, and may apply it later, and fail. */
   Consumer<Runnable> upload = Runnable::run;
 
+  /** Above 0, other threads read too, so nothing may write meanwhile. */
+  int readAhead;
+
+  long uploadedBytes;
+  long downloadedBytes;
+
   private final SortedMap<String, Long> stale = new TreeMap<>();
 
   @Override
   public void put(String name, Iterator<Bytes> content) {
     var bytes = new ByteArrayOutputStream();
     content.forEachRemaining(chunk -> bytes.write(chunk.array(), chunk.offset(), chunk.size()));
+    uploadedBytes += bytes.size();
     write(
         () -> {
           var former = objects.put(name, bytes.toByteArray());
@@ -74,7 +81,14 @@ final class MemoryStore implements ObjectStore {
 
   @Override
   public Optional<InputStream> open(String name) {
-    return Optional.ofNullable(access(() -> objects.get(name))).map(ByteArrayInputStream::new);
+    var content = Optional.ofNullable(access(() -> objects.get(name)));
+    content.ifPresent(it -> downloadedBytes += it.length);
+    return content.map(ByteArrayInputStream::new);
+  }
+
+  @Override
+  public int readAhead() {
+    return readAhead;
   }
 
   @Override

@@ -71,7 +71,8 @@ final class ModelCluster {
           Duration.ofHours(1),
           Duration.ofHours(3),
           Duration.ofHours(2),
-          1 << 20);
+          1 << 20,
+          Duration.ofMinutes(30));
 
   /** So small that most rounds need several pages and segments. */
   private static final int SEGMENT_BYTES = 8 << 10;
@@ -82,6 +83,9 @@ final class ModelCluster {
   final List<Member> members = new ArrayList<>();
 
   final Archive archive;
+
+  /** A node reads them at its start. */
+  ArchiveSettings settings = SETTINGS;
 
   boolean isConfirmed = true;
   boolean doAllAnswer = true;
@@ -265,7 +269,7 @@ final class ModelCluster {
   /** As the regrouper does on a node. */
   void finishIfReleasedBy(Member member) {
     if (grouping.isIn(Grouping.Phase.SWITCHED)
-        && member.archiver.hasCrossed(grouping.change().orElseThrow())) {
+        && member.hold.releases(grouping.change().orElseThrow(), Optional.of(member.archiver))) {
       finish();
     }
   }
@@ -337,6 +341,7 @@ final class ModelCluster {
     ClusterClock clock;
     HybridClock offsets;
     Archiver archiver;
+    private RegroupingHold hold;
     private Maintenance maintenance;
     private long startMicros;
     private Optional<String> problem;
@@ -360,9 +365,10 @@ final class ModelCluster {
               new Bookmark.Home(List.of(name), path),
               saved,
               it -> saved = Optional.of(it));
-      archiver = new Archiver(archive, this, bookmark, SETTINGS.interval(), environment);
+      archiver = new Archiver(archive, this, bookmark, settings.interval(), environment);
+      hold = new RegroupingHold(settings, nanoTime);
       maintenance =
-          new Maintenance(archive, this, archiver, SETTINGS, environment, size -> {}, DRILL_KEYS);
+          new Maintenance(archive, this, archiver, settings, environment, size -> {}, DRILL_KEYS);
       problem = Optional.empty();
       isDeluded = false;
     }
@@ -411,7 +417,7 @@ final class ModelCluster {
           "",
           Optional.of(archiver),
           problem,
-          SETTINGS,
+          settings,
           new ArchiveHealth.Times(
               Instant.ofEpochMilli(clock.steadyMicros() / 1000),
               Duration.of(world.micros - startMicros, ChronoUnit.MICROS)));

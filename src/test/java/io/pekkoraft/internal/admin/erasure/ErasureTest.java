@@ -224,6 +224,7 @@ class ErasureTest {
         .isEqualToIgnoringCase(kept.text() + "!");
 
     ctl("undelete-entity Note|a --time 2020-01-01T00:00:00Z").exits(1);
+    ctl("request-base");
     assertThat(
             String.join("\n", audit.list.stream().map(ILoggingEvent::getFormattedMessage).toList()))
         .containsSubsequence(
@@ -232,7 +233,9 @@ class ErasureTest {
             "status 200",
             "/raft/placement/erase",
             "/raft/archive/undelete",
-            "status 409")
+            "status 409",
+            "/raft/archive/base",
+            "Request for a base backup")
         .doesNotContain("/erasure");
   }
 
