@@ -174,6 +174,9 @@ public record Problem(
     /** A regrouping keeps failing. It goes on trying until it is cancelled. */
     REGROUPING_STUCK(Severity.WARNING),
 
+    /** A regrouping delays writes, because its copy can't keep up with them otherwise. */
+    REGROUPING_SLOWS_WRITES(Severity.WARNING),
+
     /** A kind that only a newer version knows, as during a rolling upgrade. */
     @JsonEnumDefaultValue
     UNKNOWN(Severity.WARNING);

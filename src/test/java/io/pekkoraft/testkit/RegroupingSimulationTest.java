@@ -34,6 +34,14 @@ class RegroupingSimulationTest {
 
   @Test
   @FullTier
+  @DisplayName(
+      "a regrouping ends although the writes saturate the old group, and none of them fails")
+  void saturated() {
+    withSeeds(RegroupingStories::saturated);
+  }
+
+  @Test
+  @FullTier
   @DisplayName("a cancellation during the seal fails no request, and the next regrouping ends")
   void cancelledAtSeal() {
     withSeeds(RegroupingStories::cancelledAtSeal);

@@ -3,6 +3,8 @@ package io.pekkoraft.testkit;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.pekkoraft.internal.common.util.GroupLayout;
+import io.pekkoraft.internal.eventstore.EventRequest.SaveState;
+import io.pekkoraft.internal.eventstore.TestEvents;
 import io.pekkoraft.internal.placement.plan.Grouping;
 import io.pekkoraft.testkit.RegroupedCluster.Step;
 import java.time.Duration;
@@ -41,6 +43,45 @@ public final class RegroupingStories {
           assertThat(cluster.restarts()).as("how often a copy has begun again").isZero();
           assertThat(cluster.grouping().layout()).isEqualTo(new GroupLayout(4, 2));
         });
+  }
+
+  /**
+   * The old group takes writes as fast as it can, and all belong to one new group, which is no
+   * faster. The regrouping ends all the same, and no write fails.
+   */
+  public static void saturated(long seed) {
+    Hosts.run(
+        seed,
+        3,
+        hosts -> {
+          hosts.settle();
+          // With slow disks, few bytes saturate the group.
+          var slow = new Disk.Conditions(20_000_000, 25_000_000, 0);
+          hosts.all().forEach(host -> host.disk().conditions(slow));
+          for (var i = 0; i < 32; i++) {
+            keepWriting(hosts, TestEvents.idInGroup("Doc" + i, 0, 2), 1);
+          }
+          hosts.runFor(Duration.ofMillis(500));
+          hosts.host(1).operate(operations -> operations.regroup(2));
+          hosts.await(
+              "the regrouping has ended",
+              Duration.ofSeconds(40),
+              () -> hosts.table().grouping().layouts().equals(List.of(new GroupLayout(1, 2))));
+        });
+  }
+
+  private static void keepWriting(Hosts hosts, String id, long revision) {
+    hosts
+        .host(1)
+        .ask(new SaveState(id, TestEvents.state(revision, revision, 45 << 10)))
+        .whenComplete(
+            (done, failure) -> {
+              if (failure != null) {
+                hosts.fail("A write to " + id + " has failed: " + failure);
+              } else if (hosts.table().grouping().layout().count() == 1) {
+                keepWriting(hosts, id, revision + 1);
+              }
+            });
   }
 
   /** The old group serves again without a failed request, and the next regrouping succeeds. */

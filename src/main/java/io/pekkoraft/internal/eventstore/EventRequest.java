@@ -492,6 +492,13 @@ public sealed interface EventRequest<R> {
   record KeepBatches(int slice, long afterBatch) implements CopyRequest<Done> {}
 
   /**
+   * Has an old group delay the writes beyond so many bytes, until the next such request.
+   *
+   * @param slice any slice of the group
+   */
+  record LimitWrites(int slice, long bytes) implements CopyRequest<Done> {}
+
+  /**
    * Reads the part of a copy that follows a position, from committed data.
    *
    * @param slice any slice of the old group

@@ -29,6 +29,16 @@ public record Exported(
    */
   public record Step(Bytes changes, CopyPosition to) {}
 
+  /** The bytes of all changes. */
+  public int size() {
+    return steps.stream().mapToInt(step -> step.changes().size()).sum();
+  }
+
+  /** Where the copy is after this part, which was read after {@code from}. */
+  public CopyPosition end(CopyPosition from) {
+    return steps.isEmpty() ? from : steps.get(steps.size() - 1).to();
+  }
+
   /** Marks the end of a sealed group, if this part reaches it. */
   public Exported sealedAt(long step, long lastBatch, long highestOffset) {
     if (!hasCaughtUp || steps.get(steps.size() - 1).to().batch() != lastBatch) {

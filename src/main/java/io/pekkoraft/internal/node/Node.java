@@ -185,6 +185,7 @@ public final class Node implements Extension {
             placement,
             client,
             new ActorHost(system, "raft-regrouper", () -> clock.nanoTime() / 1_000_000),
+            RaftDispatchers.blocking(system),
             settings.regroupingRate(),
             List.of(
                 placement::haveAllReplicasOpened,

@@ -97,7 +97,7 @@ final class GroupsCommand extends PlacementCommands.Waiting {
           ctl.warn(line);
         }
         if (polls % POLLS_PER_DIAGNOSIS == 0) {
-          var reasons = Stream.concat(placement.layout().whyWaiting().stream(), whyStuck());
+          var reasons = Stream.concat(placement.layout().whyWaiting().stream(), warnings());
           for (var problem : reasons.filter(said::add).toList()) {
             progress.end();
             ctl.warn(problem);
@@ -127,9 +127,12 @@ final class GroupsCommand extends PlacementCommands.Waiting {
     return placement.layout().regrouping().filter(it -> it.newGroups().size() == groups);
   }
 
-  private Stream<String> whyStuck() {
+  private Stream<String> warnings() {
     try {
-      return cluster().problems(Problem.Kind.REGROUPING_STUCK).stream().map(Problem::description);
+      return Stream.of(Problem.Kind.REGROUPING_STUCK, Problem.Kind.REGROUPING_SLOWS_WRITES)
+          .map(cluster()::problems)
+          .flatMap(List::stream)
+          .map(Problem::description);
     } catch (CommandException noAnswer) {
       return Stream.empty(); // The next poll of the progress reports it, if it lasts.
     }

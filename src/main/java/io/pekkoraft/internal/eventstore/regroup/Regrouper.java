@@ -18,6 +18,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.Executor;
 import java.util.function.Function;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
@@ -47,22 +48,22 @@ public final class Regrouper {
   private static final int MAX_DOUBLINGS = 3;
 
   /** The last round takes about as long as those before it, so a slower one is worth repeating. */
-  private static final long SHORT_ROUND_MILLIS = 100;
-
   private static final int MAX_LONG_ROUNDS = 10;
 
-  /**
-   * A round that is not short has waited behind the application's work, so the copy yields to it,
-   * for a multiple of the excess.
-   */
-  private static final int YIELD_FACTOR = 8;
+  /** The new keys and values in one round of all old groups together. */
+  private static final int ROUND_BYTES = 2 << 20;
 
-  /** The writes of a longer pause would make the next round longer still. */
-  private static final long MAX_YIELD_MILLIS = 1_000;
+  private static final Problem SLOWS_WRITES =
+      Problem.of(
+              Problem.Kind.REGROUPING_SLOWS_WRITES,
+              "The regrouping slows the writes, because its copy can't keep up with them.")
+          .withAdvice(
+              "That ends with the copy, with a lighter load, or with `ctl groups --cancel`.");
 
   private final GroupingSource table;
   private final EventClient client;
   private final ReaderHost host;
+  private final Executor blocking;
   private final long bytesPerSecond;
   private final List<Function<Change, CompletionStage<Boolean>>> releases;
 
@@ -80,11 +81,13 @@ public final class Regrouper {
       GroupingSource table,
       EventClient client,
       ReaderHost host,
+      Executor blocking,
       long bytesPerSecond,
       List<Function<Change, CompletionStage<Boolean>>> releases) {
     this.table = table;
     this.client = client;
     this.host = host;
+    this.blocking = blocking;
     this.bytesPerSecond = bytesPerSecond;
     this.releases = releases;
   }
@@ -98,14 +101,18 @@ public final class Regrouper {
       GroupingSource table,
       EventClient client,
       ReaderHost host,
+      Executor blocking,
       long bytesPerSecond,
       List<Function<Change, CompletionStage<Boolean>>> releases) {
-    var regrouper = new Regrouper(table, client, host, bytesPerSecond, releases);
+    var regrouper = new Regrouper(table, client, host, blocking, bytesPerSecond, releases);
     table.onGrouping(grouping -> host.execute(regrouper::reconcile));
     return regrouper;
   }
 
-  /** Why the regrouping that this node drives is stuck. Any thread may call it. */
+  /**
+   * Why the regrouping that this node drives is stuck, or that it slows the writes. Any thread may
+   * call it.
+   */
   public Optional<Problem> problem() {
     return problem;
   }
@@ -128,6 +135,9 @@ public final class Regrouper {
       setbacks = new Setbacks();
     }
     problem = setbacks.problem(host.currentTimeMillis());
+    if (problem.isEmpty() && run != null && run.slowsWrites()) {
+      problem = Optional.of(SLOWS_WRITES);
+    }
     if (change.isPresent() && !isPollDue) {
       isPollDue = true;
       host.schedule(
@@ -158,6 +168,11 @@ public final class Regrouper {
     Run(Change change) {
       this.change = change;
       change.from().numbers().forEach(source -> copies.add(new Copy(this, source)));
+    }
+
+    boolean slowsWrites() {
+      return !table.grouping().isIn(Phase.SWITCHED)
+          && copies.stream().anyMatch(copy -> copy.pace.limitsWrites());
     }
 
     void advance() {
@@ -284,6 +299,7 @@ public final class Regrouper {
 
     final Run owner;
     final SourceCopy source;
+    final Pace pace = new Pace();
 
     /** Empty after a failure. */
     Optional<Round> last = Optional.empty();
@@ -292,17 +308,22 @@ public final class Regrouper {
     boolean isRunning;
     boolean wasShort;
     int roundsCaughtUp;
+    long endedAt = host.currentTimeMillis();
+
+    /** Before the current round. Without one, the next part is probably needed at once too. */
+    Duration pause = IDLE_PAUSE;
 
     /** Voids a pause when a round begins before its end. */
     long rounds;
 
     Copy(Run owner, int number) {
       this.owner = owner;
-      this.source = new SourceCopy(client, host::execute, owner.change, number);
+      this.source = new SourceCopy(client, host::execute, blocking, owner.change, number);
     }
 
     boolean isReadyForSeal() {
-      return roundsCaughtUp > (wasShort ? 0 : MAX_LONG_ROUNDS);
+      return last.filter(Round::hasCaughtUp).isPresent()
+          && roundsCaughtUp > (wasShort ? 0 : MAX_LONG_ROUNDS);
     }
 
     void begin() {
@@ -313,63 +334,100 @@ public final class Regrouper {
       isRunning = true;
       rounds++;
       var began = host.currentTimeMillis();
+      if (pace.limitsWrites()) {
+        source.limitWrites(allowedBytes());
+      }
       source
-          .round(partBytes(), grouping.isIn(Phase.SEALING), began)
+          .round(partBytes(), grouping.isIn(Phase.SEALING), pause.isZero(), began)
           .whenComplete(host.asTask((round, failure) -> ended(round, failure, began)));
     }
 
-    private long rate() {
-      var unfinished = owner.copies.stream().filter(it -> it.roundsCaughtUp == 0).count();
-      return Math.max(1, bytesPerSecond / Math.max(1, unfinished));
+    private long unfinished() {
+      return owner.copies.stream().filter(it -> it.roundsCaughtUp == 0).count();
     }
 
-    /** A page for each new group, but several parts a second at a low rate. */
+    private long rate() {
+      return Math.max(1, bytesPerSecond / Math.max(1, unfinished()));
+    }
+
+    private int allowedBytes() {
+      return unfinished() == 0 ? Pace.LAST_WRITTEN_BYTES : Pace.WRITTEN_BYTES;
+    }
+
+    /** Several parts a second at a low rate. */
     private int partBytes() {
-      return (int)
-          Math.min(PinnedView.PAGE_BYTES * Math.min(source.targetCount(), 4), 1 + rate() / 8);
+      var share = Math.max(2 * PinnedView.PAGE_BYTES, ROUND_BYTES / owner.copies.size());
+      return pace.limitsWrites() ? share : (int) Math.min(share, 1 + rate() / 8);
     }
 
     private void ended(@Nullable Round round, @Nullable Throwable failure, long began) {
       var took = host.currentTimeMillis() - began;
+      var cycle = began + took - endedAt;
+      endedAt += cycle;
       isRunning = false;
       if (run != owner) {
         return;
       }
       last = Optional.ofNullable(round);
-      wasShort = took <= SHORT_ROUND_MILLIS;
-      roundsCaughtUp = last.filter(Round::hasCaughtUp).isPresent() ? roundsCaughtUp + 1 : 0;
+      wasShort = took <= Pace.SHORT_ROUND_MILLIS;
+      roundsCaughtUp += last.filter(Round::hasCaughtUp).isPresent() ? 1 : 0;
       last.ifPresent(it -> percent = Math.min(99, it.percent()));
+      adjustLimit(took, cycle);
       if (failure != null) {
         owner.failed(failure);
-      } else if (!round.hasCaughtUp() && !round.isLost() && round.gainedBytes() <= 0) {
-        // It yields to the application, so only a lighter load or an operator ends this.
+      } else if (round.isBehind() && pace.limitsWrites()) {
         owner.failed(
             new IllegalStateException(
-                "The copy falls behind the writes. It goes on when there are fewer."));
+                "The copy falls behind the writes, although it delays them."));
       }
+      pause = pauseAfter(took, cycle);
       var current = rounds;
-      host.schedule(
-          pauseAfter(took),
+      Runnable next =
           () -> {
             if (rounds == current) {
               begin();
             }
-          });
+          };
+      if (pause.isZero()) {
+        host.execute(next); // A timer would wait for the scheduler's next tick.
+      } else {
+        host.schedule(pause, next);
+      }
       owner.advance();
     }
 
-    private Duration pauseAfter(long tookMillis) {
+    private void adjustLimit(long tookMillis, long cycleMillis) {
+      var wasLimited = pace.limitsWrites();
+      last.ifPresentOrElse(
+          round -> pace.ended(round, tookMillis, cycleMillis, allowedBytes()),
+          () -> pace.relax(cycleMillis));
+      if (pace.limitsWrites() && !wasLimited) {
+        LOG.warn("{}", SLOWS_WRITES.description());
+      } else if (wasLimited && !pace.limitsWrites()) {
+        source.limitWrites(Long.MAX_VALUE);
+      }
+    }
+
+    private Duration pauseAfter(long tookMillis, long cycleMillis) {
       var grouping = table.grouping();
       if (last.isEmpty() || last.get().isLost()) {
         return IDLE_PAUSE;
       } else if (grouping.isIn(Phase.SEALING)) {
         return last.get().seal() == grouping.step() ? IDLE_PAUSE : URGENT_PAUSE;
-      } else if (last.get().hasCaughtUp()) {
-        return wasShort ? IDLE_PAUSE : URGENT_PAUSE;
       }
-      var due = 1000L * last.get().gainedBytes() / rate() - tookMillis;
-      var yielding = Math.min(MAX_YIELD_MILLIS, YIELD_FACTOR * (tookMillis - SHORT_ROUND_MILLIS));
-      return Duration.ofMillis(Math.max(URGENT_PAUSE.toMillis(), Math.max(due, yielding)));
+      var round = last.get();
+      var affordable =
+          pace.limitsWrites() ? 0 : Pace.affordableMillis(round, tookMillis, cycleMillis);
+      if (round.hasCaughtUp()) {
+        return wasShort && affordable >= IDLE_PAUSE.toMillis() ? IDLE_PAUSE : URGENT_PAUSE;
+      } else if (round.isBehind() && round.writtenBytes() == 0) {
+        return URGENT_PAUSE; // The old group's leader has yet to apply what is copied already.
+      } else if (round.isBehind() || pace.limitsWrites()) {
+        return Duration.ZERO;
+      }
+      var due = 1000L * round.gainedBytes() / rate() - tookMillis;
+      var yielding = Math.min(affordable, Pace.yieldMillis(round, tookMillis));
+      return Duration.ofMillis(Math.max(0, Math.max(due, yielding)));
     }
   }
 }

@@ -4,6 +4,7 @@ import io.pekkoraft.internal.eventstore.CopyPosition;
 import io.pekkoraft.internal.eventstore.EventRequest.Export;
 import io.pekkoraft.internal.eventstore.EventRequest.Import;
 import io.pekkoraft.internal.eventstore.EventRequest.KeepBatches;
+import io.pekkoraft.internal.eventstore.EventRequest.LimitWrites;
 import io.pekkoraft.internal.eventstore.Exported;
 import io.pekkoraft.internal.eventstore.client.EventClient;
 import io.pekkoraft.internal.eventstore.replica.Mutations;
@@ -11,6 +12,7 @@ import io.pekkoraft.internal.eventstore.schema.Regrouping;
 import io.pekkoraft.internal.placement.plan.Grouping.Change;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -36,6 +38,10 @@ final class SourceCopy {
 
   private final EventClient client;
   private final Executor tasks;
+
+  /** Divides the keys, which would delay the peers on an event loop. */
+  private final Executor blocking;
+
   private final Change change;
   private final int source;
   private final List<Integer> targets;
@@ -43,39 +49,57 @@ final class SourceCopy {
   /** Of the new groups, as they have last answered. Empty after a failure. */
   private final Map<Integer, CopyPosition> positions = new TreeMap<>();
 
+  /** The parts that were requested while the last ones were stored, by where they begin. */
+  private final Map<CopyPosition, CompletionStage<Exported>> ahead = new HashMap<>();
+
   private long keptAfter = -1;
   private long keptAtMillis;
 
   /**
    * The result of a round, for the new group that is furthest behind.
    *
+   * @param writtenBytes the size of the old group's batches that the round has followed
    * @param seal see {@link CopyPosition#seal}
    * @see Exported
    */
   record Round(
-      boolean hasCaughtUp, boolean isLost, int gainedBytes, int percent, long seal, long floor) {
+      boolean hasCaughtUp,
+      boolean isLost,
+      int gainedBytes,
+      int writtenBytes,
+      int percent,
+      long seal,
+      long floor) {
+
+    /** Whether more was written than a part can hold. */
+    boolean isBehind() {
+      return !hasCaughtUp && !isLost && gainedBytes <= 0;
+    }
 
     private Round and(Round other) {
       return new Round(
           hasCaughtUp && other.hasCaughtUp,
           isLost || other.isLost,
           gainedBytes + other.gainedBytes,
+          Math.max(writtenBytes, other.writtenBytes),
           Math.min(percent, other.percent),
           seal == other.seal ? seal : 0,
           Math.max(floor, other.floor));
     }
   }
 
-  SourceCopy(EventClient client, Executor tasks, Change change, int source) {
+  SourceCopy(EventClient client, Executor tasks, Executor blocking, Change change, int source) {
     this.client = client;
     this.tasks = tasks;
+    this.blocking = blocking;
     this.change = change;
     this.source = source;
     this.targets = change.to().overlapping(change.from(), source);
   }
 
-  int targetCount() {
-    return targets.size();
+  /** A failure needs no handling: the next round repeats the request, or the limit expires. */
+  void limitWrites(long bytes) {
+    client.ask(change.from(), new LimitWrites(slice(), bytes), TIMEOUT);
   }
 
   /**
@@ -83,12 +107,16 @@ final class SourceCopy {
    *
    * @param newBytes about how many bytes the round gains on the writes
    * @param isUrgent whether requests wait for the copy
+   * @param readsAhead whether the old group reads the next part while the new ones store this one
    */
-  CompletionStage<Round> round(int newBytes, boolean isUrgent, long nowMillis) {
+  CompletionStage<Round> round(int newBytes, boolean isUrgent, boolean readsAhead, long nowMillis) {
+    var requested = Map.copyOf(ahead);
+    ahead.clear();
     var unknown = targets.stream().filter(target -> !positions.containsKey(target)).toList();
     return all(unknown, target -> store(target, CopyPosition.START, List.of()))
         .thenComposeAsync(known -> keepBatches(isUrgent, nowMillis), tasks)
-        .thenComposeAsync(kept -> all(byPosition(), same -> copy(same, newBytes)), tasks)
+        .thenComposeAsync(
+            kept -> all(byPosition(), same -> copy(same, requested, newBytes, readsAhead)), tasks)
         .thenApply(rounds -> rounds.stream().reduce(Round::and).orElseThrow());
   }
 
@@ -122,15 +150,29 @@ final class SourceCopy {
     return change.from().firstSliceOf(source);
   }
 
-  private CompletionStage<Round> copy(List<Integer> same, int newBytes) {
+  private CompletionStage<Round> copy(
+      List<Integer> same,
+      Map<CopyPosition, CompletionStage<Exported>> requested,
+      int newBytes,
+      boolean readsAhead) {
     var from = positions.get(same.get(0));
-    return client
-        .ask(change.from(), new Export(slice(), from, newBytes), TIMEOUT)
-        .thenComposeAsync(part -> deliver(same, from, part), tasks);
+    var reading = requested.containsKey(from) ? requested.get(from) : read(from, newBytes);
+    return reading.thenComposeAsync(
+        part -> {
+          if (readsAhead && !part.hasCaughtUp() && !part.steps().isEmpty()) {
+            ahead.put(part.end(from), read(part.end(from), newBytes));
+          }
+          return CompletableFuture.supplyAsync(() -> divide(same, part), blocking)
+              .thenComposeAsync(steps -> deliver(steps, from, part), tasks);
+        },
+        tasks);
   }
 
-  /** Also sends a part without changes: the old groups are sealed only if the new ones answer. */
-  private CompletionStage<Round> deliver(List<Integer> same, CopyPosition from, Exported part) {
+  private CompletionStage<Exported> read(CopyPosition from, int newBytes) {
+    return client.ask(change.from(), new Export(slice(), from, newBytes), TIMEOUT);
+  }
+
+  private Map<Integer, List<Exported.Step>> divide(List<Integer> same, Exported part) {
     var steps = new TreeMap<Integer, List<Exported.Step>>();
     same.forEach(target -> steps.put(target, new ArrayList<>()));
     for (var step : part.steps()) {
@@ -139,8 +181,14 @@ final class SourceCopy {
       steps.forEach(
           (target, own) -> own.add(new Exported.Step(divided.get(target).bytes(), step.to())));
     }
-    var end = part.steps().isEmpty() ? from : part.steps().get(part.steps().size() - 1).to();
-    return all(same, target -> store(target, from, steps.get(target)))
+    return steps;
+  }
+
+  /** Also sends a part without changes: the old groups are sealed only if the new ones answer. */
+  private CompletionStage<Round> deliver(
+      Map<Integer, List<Exported.Step>> steps, CopyPosition from, Exported part) {
+    var end = part.end(from);
+    return all(List.copyOf(steps.keySet()), target -> store(target, from, steps.get(target)))
         .thenApply(
             reached -> {
               var isStored = reached.stream().allMatch(end::equals);
@@ -149,6 +197,7 @@ final class SourceCopy {
                   // Otherwise another regrouper has gone on, and has released the batches.
                   isStored && part.isLost(),
                   part.gainedBytes(),
+                  part.size() - part.gainedBytes(),
                   part.percent(),
                   isStored && part.hasCaughtUp() ? end.seal() : 0,
                   part.floor());
@@ -169,7 +218,7 @@ final class SourceCopy {
             tasks);
   }
 
-  /** Fails only when all have ended, so that no request of a round outlasts it. */
+  /** Fails only when all have ended, so that no position changes after its round. */
   static <T, R> CompletionStage<List<R>> all(
       List<T> items, Function<T, CompletionStage<R>> request) {
     var replies = items.stream().map(item -> request.apply(item).toCompletableFuture()).toList();

@@ -28,7 +28,7 @@ final class RegroupingCheck implements ExportGuard {
   private static final Logger LOG = LoggerFactory.getLogger(RegroupingCheck.class);
 
   /** A replica must read a span within a timeout. Most parts fit into one. */
-  private static final int MAX_SPAN_BYTES = 2 << 20;
+  private static final int MAX_SPAN_BYTES = 4 << 20;
 
   private final Spans spans;
   private final IntPredicate areAllNodesUp;
@@ -54,13 +54,11 @@ final class RegroupingCheck implements ExportGuard {
   @Override
   public CompletionStage<Exported> pass(
       String group, PeerId peer, CopyPosition from, Exported part) {
-    var steps = part.steps();
-    var end = steps.isEmpty() ? from.nextKey() : steps.get(steps.size() - 1).to().nextKey();
+    var end = part.end(from).nextKey();
     if (end.equals(from.nextKey())) {
       return CompletableFuture.completedStage(part);
     }
-    var size = steps.stream().mapToInt(step -> step.changes().size()).sum();
-    var spanBytes = Math.max(1, Math.min(size, MAX_SPAN_BYTES));
+    var spanBytes = Math.max(1, Math.min(part.size(), MAX_SPAN_BYTES));
     var number = GroupLayout.numberIn(group, Placement.GROUP_PREFIX).orElseThrow();
     return CompletableFuture.supplyAsync(
         () -> {

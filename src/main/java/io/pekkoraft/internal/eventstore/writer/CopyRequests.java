@@ -6,6 +6,7 @@ import io.pekkoraft.internal.eventstore.EventRequest.CopyRequest;
 import io.pekkoraft.internal.eventstore.EventRequest.Export;
 import io.pekkoraft.internal.eventstore.EventRequest.Import;
 import io.pekkoraft.internal.eventstore.EventRequest.KeepBatches;
+import io.pekkoraft.internal.eventstore.EventRequest.LimitWrites;
 import io.pekkoraft.internal.eventstore.GroupState;
 import io.pekkoraft.internal.eventstore.writer.WriterMessage.PartRead;
 import io.pekkoraft.internal.placement.plan.Grouping;
@@ -56,6 +57,9 @@ final class CopyRequests {
               cause -> new PartRead(this, job, null, cause)));
     } else if (job.request instanceof Import part) {
       store(job, part);
+    } else if (job.request instanceof LimitWrites limit) {
+      session.limitWrites(limit.bytes());
+      jobs.end(job, Done.done(), null);
     } else if (!(job.request instanceof KeepBatches keep)) {
       session.answer(job, rules.state());
     } else if (rules.state().kind() != GroupState.Kind.OPEN) {

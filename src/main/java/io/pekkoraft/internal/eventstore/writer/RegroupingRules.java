@@ -31,6 +31,9 @@ final class RegroupingRules {
   private static final Mutations COPIED =
       Mutations.builder().put(RegroupingKeys.COPIED, new byte[0]).build();
 
+  /** Small pieces fill the batches better, and each batch costs the replicas a round. */
+  private static final int PIECES_PER_BATCH = 8;
+
   private final int number;
   private final Fence claimed;
   private final WriterHandover handover;
@@ -167,7 +170,7 @@ final class RegroupingRules {
     for (var step : part.steps()) {
       if (step.changes().size() > 0) {
         new Mutations(step.changes())
-            .dividedAt(maxStepBytes - COPIED.size())
+            .dividedAt(maxStepBytes / PIECES_PER_BATCH)
             .forEach(piece -> steps.add(Mutations.builder().addAll(COPIED).addAll(piece).build()));
       }
       // A deposed leader exports the same end without its seal, on which the switch may rely.

@@ -32,6 +32,7 @@ import io.pekkoraft.internal.eventstore.writer.WriterMessage.StoreCompared;
 import io.pekkoraft.internal.eventstore.writer.WriterMessage.StoreRead;
 import io.pekkoraft.internal.eventstore.writer.WriterMessage.Submit;
 import io.pekkoraft.internal.eventstore.writer.WriterMessage.WatchesDue;
+import io.pekkoraft.internal.eventstore.writer.WriterMessage.WritesDue;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
@@ -189,6 +190,7 @@ final class WriterActor {
         .onMessage(ReadFailed.class, thenFlush(reply -> reply.session().end(reply.cause())))
         .onMessage(PartRead.class, thenFlush(read -> read.copies().onPartRead(read)))
         .onMessage(GroupingChanged.class, thenFlush(changed -> {}))
+        .onMessage(WritesDue.class, thenFlush(due -> {}))
         .onMessage(WatchesDue.class, thenFlush(due -> due.session().onWatchesDue()))
         .onMessage(Poll.class, thenFlush(poll -> poll(poll.session())))
         .onMessage(Polled.class, thenFlush(this::onPolled))

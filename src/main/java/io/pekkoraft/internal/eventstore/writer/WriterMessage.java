@@ -91,6 +91,9 @@ sealed interface WriterMessage extends DeadLetterSuppression {
       @Nullable Throwable failure)
       implements WriterMessage {}
 
+  /** A write has waited as long as the {@link WriteLimit} may delay it. */
+  record WritesDue() implements WriterMessage {}
+
   record WatchesDue(WriterSession session) implements WriterMessage {}
 
   // The search for the outcome of an ended session's batches.

@@ -60,6 +60,8 @@ import org.slf4j.LoggerFactory;
  *       ├─▶ reads ─────────┴─▶ Answer, Refusal ─▶ confirmations ─▶ reply
  *       └─▶ watches                (a Write may first wait in deferred or in snapshots)
  * </pre>
+ *
+ * <p>During a regrouping, a write may wait in the {@link WriteLimit} before all that.
  */
 final class WriterSession {
 
@@ -84,6 +86,7 @@ final class WriterSession {
   private final Supplier<Grouping> grouping;
   private final RegroupingRules regrouping;
   private final CopyRequests copies;
+  private final WriteLimit limit;
 
   /** The requests that wait until the group is open, or is replaced. */
   private final List<WriterRequest> held = new ArrayList<>();
@@ -172,6 +175,7 @@ final class WriterSession {
     this.grouping = setup.grouping();
     this.regrouping = new RegroupingRules(number, grouping.get(), claimed, handover);
     this.copies = new CopyRequests(this, regrouping, pipeline, replica, mailbox, jobs);
+    this.limit = new WriteLimit(clock.time()::nanoTime, mailbox);
     var groups = setup.shares(number);
     this.heads = new HeadCache(setup.headCacheBytes() / groups);
     this.reads = new StoreReads(setup.cores(), groups, replica, mailbox, this);
@@ -264,9 +268,11 @@ final class WriterSession {
         watches.hold(job);
         continue;
       }
-      decideFromCache(job)
-          .ifPresentOrElse(decision -> execute(job, decision), () -> reads.add(job));
+      if (!limit.delays(job)) {
+        decide(job);
+      }
     }
+    limit.release(this::decide);
     watches.advance(this::addStep);
     if (mayWrite) {
       snapshots.advance();
@@ -290,6 +296,9 @@ final class WriterSession {
       return;
     }
     followed = latest;
+    if (latest.change().isEmpty()) {
+      limit.lift();
+    }
     var transition = regrouping.transition(latest);
     if (transition.isPresent()) {
       isServing = false;
@@ -302,6 +311,13 @@ final class WriterSession {
       regrouping
           .whyNeverOpens(latest)
           .ifPresent(LoggerFactory.getLogger(WriterSession.class)::error);
+    }
+  }
+
+  /** The request may arrive after a cancellation. */
+  void limitWrites(long bytes) {
+    if (grouping.get().change().isPresent()) {
+      limit.allow(bytes);
     }
   }
 
@@ -328,6 +344,10 @@ final class WriterSession {
   }
 
   // Deciding.
+
+  private void decide(WriterRequest job) {
+    decideFromCache(job).ifPresentOrElse(decision -> execute(job, decision), () -> reads.add(job));
+  }
 
   private Optional<Decision<?>> decideFromCache(WriterRequest job) {
     if (job.request instanceof Watch watch) {
@@ -493,6 +513,7 @@ final class WriterSession {
   }
 
   private void propose(ReplicaCommand.Batch batch) {
+    limit.proposed(batch.mutations().size());
     var batchNumber = batch.number(); // The callback must not hold the batch's bytes.
     replica.propose(
         batch,
@@ -567,6 +588,8 @@ final class WriterSession {
       watches.drain(job -> jobs.retry(job, endReason));
       deferred.forEach(job -> jobs.retry(job, endReason));
       held.forEach(job -> jobs.retry(job, endReason));
+      limit.lift();
+      limit.release(job -> jobs.retry(job, endReason));
       copies.drain(job -> jobs.retry(job, endReason));
     }
   }

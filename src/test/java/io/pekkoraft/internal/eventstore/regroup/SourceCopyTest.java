@@ -12,6 +12,7 @@ import io.pekkoraft.internal.eventstore.Exported;
 import io.pekkoraft.internal.eventstore.client.EventClient;
 import io.pekkoraft.internal.placement.plan.Grouping;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -19,12 +20,14 @@ import org.apache.pekko.Done;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
-/** The old group has released the batches that each export needs. */
+/** Each part has one batch, unless the old group has released it. */
 class SourceCopyTest implements EventClient {
   private final Grouping grouping = Grouping.first(1).begun(1);
   private final SourceCopy copy =
-      new SourceCopy(this, Runnable::run, grouping.change().orElseThrow(), 0);
+      new SourceCopy(this, Runnable::run, Runnable::run, grouping.change().orElseThrow(), 0);
   private CopyPosition stored = positionAt(5);
+  private final List<Long> readAfter = new ArrayList<>();
+  private boolean isReleased;
 
   private static CopyPosition positionAt(long batch) {
     return new CopyPosition(7, batch, 0, Bytes.EMPTY, 0);
@@ -33,13 +36,28 @@ class SourceCopyTest implements EventClient {
   @Test
   @DisplayName("a copy is lost only if the new group is still at the position that can't go on")
   void formerRegrouper() {
+    isReleased = true;
     assertThat(isLost()).isTrue();
     stored = positionAt(9); // Another regrouper has copied further, and released the batches.
     assertThat(isLost()).isFalse();
   }
 
+  @Test
+  @DisplayName("a part that was read ahead is used only if it continues the new group's position")
+  void readsAhead() {
+    copy.round(100, false, true, 0);
+    assertThat(readAfter).containsExactly(5L, 6L);
+
+    stored = positionAt(9);
+    copy.round(100, false, true, 0);
+    copy.round(100, false, false, 0);
+
+    assertThat(readAfter).containsExactly(5L, 6L, 7L, 9L);
+    assertThat(stored).isEqualTo(positionAt(10));
+  }
+
   private boolean isLost() {
-    return copy.round(100, false, 0).toCompletableFuture().join().isLost();
+    return copy.round(100, false, false, 0).toCompletableFuture().join().isLost();
   }
 
   @Override
@@ -50,8 +68,17 @@ class SourceCopyTest implements EventClient {
   @Override
   @SuppressWarnings("unchecked") // Each request gets a result of its type.
   public <R> CompletionStage<R> ask(GroupLayout layout, EventRequest<R> request, Duration timeout) {
-    var lost = new Exported(List.of(), false, /* isLost= */ true, 0, 0, 0);
-    return CompletableFuture.completedStage(
-        (R) (request instanceof Import ? stored : request instanceof Export ? lost : Done.done()));
+    return CompletableFuture.completedStage((R) answer(request));
+  }
+
+  private Object answer(EventRequest<?> request) {
+    if (request instanceof Export export) {
+      readAfter.add(export.from().batch());
+      var step = new Exported.Step(Bytes.EMPTY, positionAt(export.from().batch() + 1));
+      return new Exported(isReleased ? List.of() : List.of(step), false, isReleased, 0, 0, 0);
+    } else if (request instanceof Import part && part.from().equals(stored)) {
+      part.steps().forEach(step -> stored = step.to());
+    }
+    return request instanceof Import ? stored : Done.done();
   }
 }

@@ -14,6 +14,7 @@ import io.pekkoraft.internal.eventstore.EventRequest.Describe;
 import io.pekkoraft.internal.eventstore.EventRequest.Export;
 import io.pekkoraft.internal.eventstore.EventRequest.Import;
 import io.pekkoraft.internal.eventstore.EventRequest.KeepBatches;
+import io.pekkoraft.internal.eventstore.EventRequest.LimitWrites;
 import io.pekkoraft.internal.eventstore.EventRequest.ReadState;
 import io.pekkoraft.internal.eventstore.EventRequest.SaveSnapshot;
 import io.pekkoraft.internal.eventstore.EventRequest.Watch;
@@ -28,8 +29,10 @@ import io.pekkoraft.internal.eventstore.replica.RegroupingKeys;
 import io.pekkoraft.internal.eventstore.schema.Regrouping;
 import io.pekkoraft.internal.eventstore.schema.WriterHandover;
 import io.pekkoraft.internal.placement.plan.Grouping;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
@@ -111,6 +114,75 @@ class RegroupingWriterTest {
     show(old, SEALING.unsealed());
     assertThat(late).isCompleted();
     assertThat(read).isCompleted();
+  }
+
+  private CompletableFuture<?> writeOneKiB(String id) {
+    var reply = old.leader.submit(new SaveSnapshot(id, TestEvents.snapshot(1, 1024)));
+    old.settle();
+    return reply;
+  }
+
+  private CompletableFuture<?> delayedWrite() {
+    old.leader.run(new LimitWrites(0, 0));
+    var write = writeOneKiB(ID);
+    assertThat(write).isNotDone();
+    return write;
+  }
+
+  private void pass(Duration time) {
+    old.host.pass(time);
+    old.settle();
+  }
+
+  @Test
+  @DisplayName(
+      "writes beyond the limit wait in their order, an excess is made up for, and reads pass")
+  void limitsWrites() {
+    var first = delayedWrite();
+    var second = writeOneKiB("A|2");
+    assertThat(old.leader.run(new Describe("A|3"))).isCompleted();
+
+    old.leader.run(new LimitWrites(0, 100));
+    assertThat(first).isCompleted();
+    old.leader.run(new LimitWrites(0, 100));
+    assertThat(second).isNotDone();
+    old.leader.run(new LimitWrites(0, 2_000));
+    assertThat(second).isCompleted();
+  }
+
+  @Test
+  @DisplayName("without its regrouper, a limit delays a write for a bounded time, and then expires")
+  void limitExpires() {
+    var write = delayedWrite();
+    pass(WriteLimit.MAX_DELAY);
+    assertThat(write).isCompleted();
+
+    pass(WriteLimit.LEASE.minus(WriteLimit.MAX_DELAY));
+    assertThat(writeOneKiB("A|2")).isCompleted();
+  }
+
+  @Test
+  @DisplayName("a cancellation ends the limit at once, and a late request does not renew it")
+  void limitEndsWithCancellation() {
+    var write = delayedWrite();
+    old.leader.grouping = COPYING.cancelled();
+    old.leader.writer.groupingChanged();
+    old.settle();
+    assertThat(write).isCompleted();
+
+    old.leader.run(new LimitWrites(0, 0));
+    assertThat(writeOneKiB("A|2")).isCompleted();
+  }
+
+  @Test
+  @DisplayName("a delayed write does not pass a seal, and is stored when the seal is lifted")
+  void delayedAtSeal() {
+    var write = delayedWrite();
+    show(old, SEALING);
+    assertThat(write).isNotDone();
+
+    show(old, SEALING.unsealed());
+    assertThat(write).isCompleted();
   }
 
   @Test
