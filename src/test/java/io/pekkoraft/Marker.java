@@ -22,9 +22,9 @@ import org.rocksdb.RocksDBException;
 import org.rocksdb.SstFileReader;
 
 /**
- * A text to look for in files, also inside gzip and RocksDB's tables. A table's reader hides
- * replaced values and deleted keys, so the raw bytes are searched too, for any third of the text:
- * LZ4 stores the first occurrence of random text literally.
+ * A text to look for in files, also inside gzip, backups and RocksDB's tables. A table's reader
+ * hides replaced values and deleted keys, so the raw bytes are searched too, for any third of the
+ * text: LZ4 stores the first occurrence of random text literally.
  */
 public record Marker(String text) {
   public static Marker random() {
@@ -61,7 +61,7 @@ public record Marker(String text) {
   }
 
   private boolean isIn(Path file) throws IOException {
-    var bytes = Files.readAllBytes(file);
+    var bytes = BackupPages.plainContentOf(file);
     if (file.getFileName().toString().matches("segment-\\d+")) { // Of an archive.
       var start = Integer.BYTES + ByteBuffer.wrap(bytes).getInt();
       return isIn(

@@ -29,7 +29,7 @@ import picocli.CommandLine.Parameters;
     name = "to-cluster",
     description = {
       "Writes the data directories of a new Pekko Cluster from that of an application without one.",
-      "DIR keeps its data, and needs free space for an uncompressed copy of it."
+      "DIR keeps its data, and needs free space for a backup of it."
     })
 final class ToClusterCommand extends JournalCommand.DirectoryCommand {
   @Parameters(

@@ -9,6 +9,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.pekkoraft.Account;
+import io.pekkoraft.BackupPages;
 import io.pekkoraft.FreePorts;
 import io.pekkoraft.Notebook;
 import io.pekkoraft.NumberedView;
@@ -246,7 +247,8 @@ class StoredFormatsTest {
     try (var paths = Files.walk(directory)) {
       for (var path : paths.toList()) {
         contents.put(
-            directory.relativize(path), isData(path) ? Files.readString(path, ISO_8859_1) : "");
+            directory.relativize(path),
+            isData(path) ? new String(BackupPages.plainContentOf(path), ISO_8859_1) : "");
       }
     }
     return contents;

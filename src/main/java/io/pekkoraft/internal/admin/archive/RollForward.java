@@ -138,12 +138,7 @@ public final class RollForward implements Increments {
   public void readPages(int group, BiConsumer<Integer, Mutations> pages, LongConsumer progress) {
     readBase(
         backup ->
-            backup.readPages(
-                group,
-                page -> {
-                  passOn(layoutOfBase(), group, page, pages);
-                  progress.accept(Integer.BYTES + page.size());
-                }));
+            backup.readPages(group, page -> passOn(layoutOfBase(), group, page, pages), progress));
   }
 
   private void passOn(

@@ -27,6 +27,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
 import java.util.function.IntConsumer;
 import java.util.function.LongConsumer;
@@ -152,7 +153,7 @@ public final class BackupDirectory {
             @Override
             public Bytes next() {
               var chunk = content.next();
-              digest.update(chunk.buffer());
+              digest.update(chunk.array(), chunk.offset(), chunk.size());
               onChunk.accept(chunk.size());
               return chunk;
             }
@@ -225,17 +226,33 @@ public final class BackupDirectory {
     read(file, in -> in.readNBytes(BUFFER_BYTES), chunks);
   }
 
-  /** Like {@link #readChunks}, for the pages of an event group. */
-  public void readPages(int group, Consumer<Mutations> pages) {
+  /**
+   * Like {@link #readChunks}, for the pages of an event group. They are puts of ascending keys.
+   *
+   * @param progress gets the size of each page in the file
+   */
+  public void readPages(int group, Consumer<Mutations> pages, LongConsumer progress) {
+    var file = BackupManifest.eventGroupFile(group);
+    var nextKey = new AtomicReference<>(Bytes.EMPTY);
     read(
-        BackupManifest.eventGroupFile(group),
+        file,
         in -> {
           var length = in.readNBytes(Integer.BYTES);
           return length.length < Integer.BYTES
               ? new byte[0]
               : in.readNBytes(Math.max(0, ByteBuffer.wrap(length).getInt()));
         },
-        page -> pages.accept(Mutations.parse(Bytes.wrap(page))));
+        page -> {
+          Mutations puts;
+          try {
+            puts = manifest.decodePage(Bytes.wrap(page));
+            nextKey.set(puts.requireSortedPuts(nextKey.get()));
+          } catch (IllegalArgumentException e) {
+            throw mismatch(file);
+          }
+          pages.accept(puts);
+          progress.accept(Integer.BYTES + page.length);
+        });
   }
 
   private void read(String file, Reader reader, Consumer<byte[]> pieces) {

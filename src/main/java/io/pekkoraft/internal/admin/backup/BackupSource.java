@@ -8,13 +8,13 @@ import io.pekkoraft.internal.common.util.Bytes;
 import io.pekkoraft.internal.common.util.ClusterClock;
 import io.pekkoraft.internal.common.util.FormatVersions;
 import io.pekkoraft.internal.common.util.GroupLayout;
+import io.pekkoraft.internal.eventstore.replica.CompressedPage;
 import io.pekkoraft.internal.eventstore.replica.Fence;
 import io.pekkoraft.internal.eventstore.replica.Mutations;
 import io.pekkoraft.internal.eventstore.rocksdb.StorageEngine;
 import io.pekkoraft.internal.group.SnapshotExports;
 import io.pekkoraft.internal.placement.Placement;
 import io.pekkoraft.internal.placement.plan.PlacementTable;
-import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -152,9 +152,7 @@ public final class BackupSource implements BackupContent {
    */
   Bytes next(int file) {
     if (file < manifest.eventGroups()) {
-      var page = nextPage(file).bytes();
-      var chunk = ByteBuffer.allocate(Integer.BYTES + page.size()).putInt(page.size());
-      return page.size() == 0 ? Bytes.EMPTY : Bytes.wrap(chunk.put(page.buffer()).array());
+      return cut.orElseThrow().view(file).nextPage().map(manifest::encodePage).orElse(Bytes.EMPTY);
     }
     var chunk =
         snapshots.get(file - manifest.eventGroups()).content().read(snapshotOffset, CHUNK_BYTES);
@@ -169,7 +167,8 @@ public final class BackupSource implements BackupContent {
 
   @Override
   public Mutations nextPage(int index) {
-    return cut.orElseThrow().view(index).nextPage();
+    var page = cut.orElseThrow().view(index).nextPage();
+    return page.map(CompressedPage::decompress).orElse(Mutations.NONE);
   }
 
   @Override

@@ -8,6 +8,7 @@ import io.pekkoraft.admin.backup.RestoreTarget;
 import io.pekkoraft.internal.common.files.DataDirectory;
 import io.pekkoraft.internal.common.files.FormatMarker;
 import io.pekkoraft.internal.common.util.Causes;
+import io.pekkoraft.internal.common.util.PipelineStage;
 import io.pekkoraft.internal.common.values.BackupInfoValue;
 import io.pekkoraft.internal.common.values.BackupProgressValue;
 import io.pekkoraft.internal.group.NewGroup;
@@ -169,24 +170,31 @@ public final class Restore {
   }
 
   private void write(List<Path> directories, LongConsumer progress) throws IOException {
-    var store =
-        plan.groups() == 0
-            ? Optional.<RestoredStore>empty()
-            : Optional.of(new RestoredStore(plan, format(), directories));
-    if (increments.isPresent()) {
-      store.orElseThrow().fillStores(increments.get(), notes.orElseThrow(), progress);
-    } else {
-      store.ifPresent(present -> present.fillStores(backup, progress));
+    if (plan.groups() > 0) {
+      writeEventStore(new RestoredStore(plan, format(), directories), progress);
     }
+    if (!backup.manifest().plainGroups().isEmpty()) {
+      writePlainGroups(directories, progress);
+    }
+  }
+
+  private void writeEventStore(RestoredStore store, LongConsumer progress) {
+    try (var peers = new PipelineStage("restore-peers")) {
+      peers.start(store::addPeers); // The start of their actor systems takes seconds.
+      increments.ifPresentOrElse(
+          it -> store.fillStores(it, notes.orElseThrow(), progress),
+          () -> store.fillStores(backup, progress));
+      peers.await();
+    }
+  }
+
+  private void writePlainGroups(List<Path> directories, LongConsumer progress) throws IOException {
     var plainGroups = new LinkedHashMap<BackupManifest.PlainGroup, NewGroup>();
     for (var group : backup.manifest().plainGroups()) {
       plainGroups.put(group, NewGroup.of(group.name(), plan.peers().get(group.name())));
     }
     for (var index = 0; index < directories.size(); index++) {
       try (var node = new OfflineNode(directories.get(index))) {
-        if (store.isPresent()) {
-          store.get().addPeers(index, node);
-        }
         for (var group : plainGroups.entrySet()) {
           addPlainPeers(index, node, group.getValue(), group.getKey(), progress);
         }

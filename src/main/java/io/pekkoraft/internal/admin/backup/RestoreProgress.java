@@ -5,6 +5,7 @@ import io.pekkoraft.admin.backup.RestoreResult;
 import io.pekkoraft.internal.common.files.DataDirectory;
 import io.pekkoraft.internal.common.files.DirectoryLock;
 import io.pekkoraft.internal.common.files.FormatMarker;
+import io.pekkoraft.internal.common.util.FormatVersions;
 import io.pekkoraft.internal.eventstore.rocksdb.StorageEngine;
 import io.pekkoraft.internal.placement.node.PlacementSettings;
 import java.io.IOException;
@@ -49,7 +50,10 @@ final class RestoreProgress implements AutoCloseable {
    */
   RestoreProgress(List<Path> staged, Increments increments, RestoreResult plan) {
     this.staged = staged;
-    var restore = List.of(increments.id(), plan.replicas(), plan.cluster(), staged).toString();
+    // Another release may give the groups other key ranges, so its restore can't be resumed.
+    var format = FormatVersions.SUPPORTED.newest();
+    var restore =
+        List.of(format, increments.id(), plan.replicas(), plan.cluster(), staged).toString();
     var found = staged.stream().flatMap(directory -> read(directory).stream()).toList();
     this.isResumed = !found.isEmpty();
     this.note =
@@ -68,7 +72,7 @@ final class RestoreProgress implements AutoCloseable {
                     .allMatch(it -> it.restore().equals(restore) && it.run().equals(note.run())),
         "A directory has another unfinished restore. Repeat its command with --offset "
             + note.offset()
-            + ", or empty all directories.");
+            + " and the same release, or empty all directories.");
   }
 
   private static NodeFile<Note> fileIn(Path directory) {

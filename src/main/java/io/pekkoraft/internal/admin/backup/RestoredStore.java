@@ -12,6 +12,7 @@ import io.pekkoraft.internal.eventstore.replica.Mutations;
 import io.pekkoraft.internal.eventstore.replica.NewStore;
 import io.pekkoraft.internal.eventstore.replica.RegroupingKeys;
 import io.pekkoraft.internal.eventstore.replica.ReplicaStateMachine;
+import io.pekkoraft.internal.eventstore.replica.TableLoader;
 import io.pekkoraft.internal.eventstore.schema.TimeMark;
 import io.pekkoraft.internal.eventstore.schema.WriterHandover;
 import io.pekkoraft.internal.group.NewGroup;
@@ -26,6 +27,7 @@ import io.pekkoraft.internal.placement.plan.PlacementRules;
 import io.pekkoraft.internal.placement.plan.PlacementTable;
 import io.pekkoraft.internal.placement.plan.PlacementTable.DataDir;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -34,6 +36,7 @@ import java.util.Optional;
 import java.util.TreeSet;
 import java.util.UUID;
 import java.util.function.BiConsumer;
+import java.util.function.Consumer;
 import java.util.function.LongConsumer;
 import java.util.stream.IntStream;
 
@@ -107,7 +110,18 @@ final class RestoredStore {
     return group.name().equals(PlacementTable.GROUP);
   }
 
-  void addPeers(int node, OfflineNode target) throws IOException {
+  /** Writes the logs and checkpoints of all peers. It may run while the stores are filled. */
+  void addPeers() {
+    for (var node = 0; node < directories.size(); node++) {
+      try (var target = new OfflineNode(directories.get(node))) {
+        addPeers(node, target);
+      } catch (IOException e) {
+        throw new UncheckedIOException(e);
+      }
+    }
+  }
+
+  private void addPeers(int node, OfflineNode target) throws IOException {
     for (var group : groups) {
       if (isOn(node, group)) {
         var content =
@@ -129,7 +143,15 @@ final class RestoredStore {
    * @param progress gets the size of each page
    */
   void fillStores(BackupDirectory backup, LongConsumer progress) {
-    withStores(0, (target, flush) -> copy(backup, target, progress));
+    withStores(
+        0,
+        stores -> {
+          for (var group : IntStream.range(0, plan.backup().eventGroups()).toArray()) {
+            load(
+                stores,
+                target -> backup.readPages(group, page -> target.accept(group, page), progress));
+          }
+        });
   }
 
   /** Like the other method, for a base and its increments, from the last note on. */
@@ -140,13 +162,15 @@ final class RestoredStore {
     increments.resume(notes.note().checkpoint(), progress);
     withStores(
         increments.highestOffset(),
-        (target, flush) -> {
+        stores -> {
+          Runnable flush = () -> stores.forEach(NewStore::flush);
           try {
             for (var group : IntStream.range(first, inBase).toArray()) {
-              increments.readPages(group, target, progress);
+              load(stores, target -> increments.readPages(group, target, progress));
               notes.advance(group + 1, increments.checkpoint(), flush);
             }
-            while (increments.applyNext(target, progress)) {
+            while (increments.applyNext(
+                (group, changes) -> write(stores, group, changes), progress)) {
               notes.advance(inBase, increments.checkpoint(), flush);
             }
           } finally {
@@ -155,15 +179,27 @@ final class RestoredStore {
         });
   }
 
-  /** The target takes a group's index, which is its number in the new cluster. */
-  private interface Filler {
-    void fill(BiConsumer<Integer, Mutations> target, Runnable flush);
+  /**
+   * Makes the keys of one file durable.
+   *
+   * @param file passes on each page with its group's index, which is its number in the new cluster
+   */
+  private static void load(List<NewStore> stores, Consumer<BiConsumer<Integer, Mutations>> file) {
+    try (var loader = new TableLoader(stores, TableLoader.TABLE_BYTES)) {
+      file.accept((group, page) -> loader.add(Placement.groupName(group), page));
+      loader.finish();
+    }
+  }
+
+  private static void write(List<NewStore> stores, int group, Mutations changes) {
+    var data = RegroupingKeys.removedFrom(changes);
+    stores.forEach(store -> store.write(Placement.groupName(group), data));
   }
 
   /**
    * @param assigned an offset that the old cluster is known to have reached
    */
-  private void withStores(long assigned, Filler filler) {
+  private void withStores(long assigned, Consumer<List<NewStore>> filler) {
     OptionalDependency.ROCKSDB.requireFor("The replicas of the event store");
     var stores = new ArrayList<NewStore>();
     try {
@@ -172,16 +208,11 @@ final class RestoredStore {
         stores.add(store);
         for (var group : groups) {
           if (!isPlacementGroup(group) && isOn(node, group)) {
-            store.addReplica(group.name(), peerOfNode.get(node), group.id());
+            store.addReplica(group.name(), groups.indexOf(group), peerOfNode.get(node), group.id());
           }
         }
       }
-      filler.fill(
-          (group, changes) -> {
-            var data = RegroupingKeys.removedFrom(changes);
-            stores.forEach(store -> store.write(Placement.groupName(group), data));
-          },
-          () -> stores.forEach(NewStore::flush));
+      filler.accept(stores);
       raiseCeilings(stores, assigned);
       stores.forEach(NewStore::flush);
     } finally {
@@ -209,18 +240,6 @@ final class RestoredStore {
     var ceiling = WriterHandover.raiseCeiling(Math.max(highest, discarded));
     for (var store : stores) {
       groups.forEach(group -> store.write(group.name(), ceiling));
-    }
-  }
-
-  private void copy(
-      BackupDirectory backup, BiConsumer<Integer, Mutations> target, LongConsumer progress) {
-    for (var group : IntStream.range(0, plan.backup().eventGroups()).toArray()) {
-      backup.readPages(
-          group,
-          page -> {
-            target.accept(group, page);
-            progress.accept(Integer.BYTES + page.size());
-          });
     }
   }
 }

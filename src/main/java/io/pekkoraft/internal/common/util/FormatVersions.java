@@ -14,6 +14,9 @@ public record FormatVersions(int oldest, int newest) {
   /** The first version with the keys of projections, and with the marks of deleted events. */
   public static final int PROJECTIONS = 7;
 
+  /** The first version whose backups and bases have compressed pages. */
+  public static final int COMPRESSED_BACKUPS = 7;
+
   /**
    * Why a build with this range must not use data, and the remedy; empty if it may.
    *

@@ -18,10 +18,9 @@ import java.util.function.Function;
 public final class NewStore implements AutoCloseable {
   private static final long MEMORY_BYTES = 64 << 20;
 
-  private final StorageEngine store;
+  private final RocksEngine store;
   private final Map<String, Integer> ranges = new HashMap<>();
   private final ErasureMarks marks = new ErasureMarks();
-  private int lastRange = StoredReplica.NONE.range();
 
   /**
    * @param dataDirectory the node's data directory
@@ -35,13 +34,30 @@ public final class NewStore implements AutoCloseable {
     return new Fence(0, 1, group.value(), List.of());
   }
 
-  public void addReplica(String group, PeerId peer, GroupId id) {
-    var replica = new StoredReplica(++lastRange, id, fenceOf(id), /* isCopy= */ false);
-    ranges.put(group, replica.range());
+  /**
+   * @param index of the group, from 0. It gives the group the same range in all stores, so that
+   *     they can ingest the same tables
+   */
+  public void addReplica(String group, int index, PeerId peer, GroupId id) {
+    var range = StoredReplica.NONE.range() + 1 + index;
+    var replica = new StoredReplica(range, id, fenceOf(id), /* isCopy= */ false);
+    ranges.put(group, range);
     store.write(
         changes ->
             changes.put(
                 StoredReplica.CATALOG, StoredReplica.key(group + "/" + peer), replica.encode()));
+  }
+
+  boolean has(String group) {
+    return ranges.containsKey(group);
+  }
+
+  RocksEngine.RocksTable newTable(String group) {
+    return store.newTable(ranges.get(group));
+  }
+
+  void ingestCopyOf(RocksEngine.RocksTable table) {
+    table.copyTo(store);
   }
 
   /** Changes the replica of a group, if this store has one. */

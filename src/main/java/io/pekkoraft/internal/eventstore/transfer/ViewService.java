@@ -5,6 +5,7 @@ import io.pekkoraft.internal.common.util.Bytes;
 import io.pekkoraft.internal.common.util.Causes;
 import io.pekkoraft.internal.common.util.RaftDispatchers;
 import io.pekkoraft.internal.eventstore.GroupState;
+import io.pekkoraft.internal.eventstore.replica.CompressedPage;
 import io.pekkoraft.internal.eventstore.replica.HeldViews;
 import io.pekkoraft.internal.eventstore.replica.Mutations;
 import io.pekkoraft.internal.eventstore.replica.NodeStore;
@@ -44,7 +45,7 @@ public final class ViewService {
   private final Executor blocking;
   private final HeldViews<Export> exports;
   private final TypedService<Open, Opened> opening;
-  private final TypedService<Read, Page> reading;
+  private final TypedService<Read, ReadReply> reading;
   private final TypedService<Long, Empty> renewal;
   private final TypedService<Long, Empty> closing;
 
@@ -53,6 +54,11 @@ public final class ViewService {
   private record Opened(long view, long lastBatch, Optional<GroupState> state) {}
 
   private record Read(long view, Bytes from, int maxBytes, boolean isCompared) {}
+
+  /**
+   * @param page empty after the last key
+   */
+  private record ReadReply(Optional<CompressedPage> page, Bytes nextKey) {}
 
   /**
    * @param check empty without other replicas to compare with
@@ -78,7 +84,7 @@ public final class ViewService {
     this.opening =
         new TypedService<>(node, "raft-view-open/1", Open.class, Opened.class, this::onOpen);
     this.reading =
-        new TypedService<>(node, "raft-view-read/2", Read.class, Page.class, this::onRead);
+        new TypedService<>(node, "raft-view-read/3", Read.class, ReadReply.class, this::onRead);
     this.renewal =
         new TypedService<>(node, "raft-view-renew/1", Long.class, Empty.class, this::onRenew);
     this.closing =
@@ -103,7 +109,7 @@ public final class ViewService {
     private final int group;
     private final Optional<Address> node;
     private final Opened opened;
-    private Bytes nextKey = Bytes.EMPTY;
+    private Optional<CompletableFuture<ReadReply>> readAhead = Optional.empty();
     private boolean hasEnded;
 
     private RemoteView(int group, Optional<Address> node, Opened opened) {
@@ -122,19 +128,26 @@ public final class ViewService {
     }
 
     /**
-     * The next keys with their values; none after the last, which also closes the view. Blocks.
+     * The next keys with their values; empty after the last, which also closes the view. The holder
+     * reads the following page while the caller handles this one. Blocks.
      *
      * @throws IllegalStateException if the view is lost, or a majority of the replicas has other
      *     data
      */
-    public Mutations nextPage() {
-      var page = page(nextKey, PinnedView.PAGE_BYTES, /* isCompared= */ true);
-      nextKey = page.nextKey();
-      hasEnded = page.puts().size() == 0;
+    public Optional<CompressedPage> nextPage() {
+      var reply = await(readAhead.orElseGet(() -> requestPage(Bytes.EMPTY)));
+      hasEnded = reply.page().isEmpty();
       if (hasEnded) {
         close();
+      } else {
+        readAhead = Optional.of(requestPage(reply.nextKey()));
       }
-      return page.puts();
+      return reply.page();
+    }
+
+    private CompletableFuture<ReadReply> requestPage(Bytes from) {
+      var request = new Read(opened.view(), from, PinnedView.PAGE_BYTES, /* isCompared= */ true);
+      return reading.call(node, request, TIMEOUT);
     }
 
     /**
@@ -143,10 +156,15 @@ public final class ViewService {
      * @param isCompared whether all keys up to the page's end are compared with the other replicas
      */
     public Page page(Bytes from, int maxBytes, boolean isCompared) {
+      var request = new Read(opened.view(), from, maxBytes, isCompared);
+      var reply = await(reading.call(node, request, TIMEOUT));
+      var puts = reply.page().map(CompressedPage::decompress).orElse(Mutations.NONE);
+      return new Page(puts, reply.nextKey());
+    }
+
+    private ReadReply await(CompletableFuture<ReadReply> reply) {
       try {
-        return reading
-            .call(node, new Read(opened.view(), from, maxBytes, isCompared), TIMEOUT)
-            .join();
+        return reply.join();
       } catch (CompletionException e) {
         var name = Placement.groupName(group);
         var holder = node.map(address -> "node " + address.hostPort()).orElse("this node");
@@ -194,7 +212,7 @@ public final class ViewService {
   }
 
   /** The comparison precedes the reply, so that a replica that is outvoted fails its reader. */
-  private CompletionStage<Page> onRead(Read request) {
+  private CompletionStage<ReadReply> onRead(Read request) {
     var export = exports.use(request.view());
     return CompletableFuture.supplyAsync(
         () -> {
@@ -202,7 +220,8 @@ public final class ViewService {
           if (request.isCompared()) {
             export.check().ifPresent(check -> check.compareThrough(page.nextKey()));
           }
-          return page;
+          var puts = Optional.of(page.puts()).filter(it -> it.size() > 0);
+          return new ReadReply(puts.map(CompressedPage::of), page.nextKey());
         },
         blocking);
   }

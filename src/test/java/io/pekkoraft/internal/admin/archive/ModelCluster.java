@@ -24,6 +24,7 @@ import io.pekkoraft.internal.eventstore.Offsets;
 import io.pekkoraft.internal.eventstore.TestEvents;
 import io.pekkoraft.internal.eventstore.replica.Backlog;
 import io.pekkoraft.internal.eventstore.replica.BatchPosition;
+import io.pekkoraft.internal.eventstore.replica.CompressedPage;
 import io.pekkoraft.internal.eventstore.replica.Fence;
 import io.pekkoraft.internal.eventstore.replica.Mutations;
 import io.pekkoraft.internal.eventstore.replica.StoreView;
@@ -533,7 +534,7 @@ final class ModelCluster {
       var files = new LinkedHashMap<String, Iterator<Bytes>>();
       files.put("manifest.json", List.of(Bytes.wrap(AdminJson.write(manifest))).iterator());
       for (var group = 0; group < layout.count(); group++) {
-        var page = unread.get(group).bytes();
+        var page = CompressedPage.of(unread.get(group)).bytes();
         var length = Bytes.wrap(ByteBuffer.allocate(Integer.BYTES).putInt(page.size()).array());
         files.put(Placement.groupName(group) + ".data", List.of(length, page).iterator());
       }

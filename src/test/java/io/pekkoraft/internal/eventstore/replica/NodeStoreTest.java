@@ -14,6 +14,7 @@ import io.pekkoraft.internal.eventstore.replica.ReplicaCommand.Batch;
 import io.pekkoraft.internal.eventstore.rocksdb.RocksEngine;
 import io.pekkoraft.internal.eventstore.rocksdb.RocksFiles;
 import io.pekkoraft.internal.raft.persistence.DiskState;
+import io.pekkoraft.internal.raft.rules.snapshot.Checksum;
 import io.pekkoraft.internal.raft.rules.snapshot.CopyCursor;
 import io.pekkoraft.testkit.SimulatedEngine;
 import java.io.IOException;
@@ -271,6 +272,22 @@ class NodeStoreTest {
           assertThatThrownBy(() -> late.digest(9, from, 1)).hasMessageContaining("not recorded");
         }
       }
+    }
+  }
+
+  @Test
+  @DisplayName("the digest of a span of several pages covers all its keys and no others")
+  void largeSpan() {
+    var run = new Run("p1");
+    List.of("a", "b", "c", "d", "e", "f").forEach(key -> run.put(key, 150_000));
+    run.content();
+    try (var view = store.pin("g", PeerId.of("p1"))) {
+      var span = view.page(Bytes.EMPTY, 700_000);
+      var digest = view.digest(6, Bytes.EMPTY, 700_000);
+
+      assertThat(digest.checksum()).isEqualTo(Checksum.of(span.puts().bytes()));
+      assertThat(digest.nextKey()).contains(span.nextKey());
+      assertThat(view.digest(6, Bytes.EMPTY, 1_000_000).nextKey()).isEmpty();
     }
   }
 
@@ -571,7 +588,7 @@ class NodeStoreTest {
   @DisplayName("the deletions that a restore replays are still to be erased")
   void erasureAfterRestore(@TempDir Path directory) {
     try (var restored = new NewStore(directory)) {
-      restored.addReplica("g", PeerId.of("p1"), GROUP);
+      restored.addReplica("g", 0, PeerId.of("p1"), GROUP);
       restored.write("g", Mutations.builder().delete(new byte[1]).build());
       restored.flush();
     }

@@ -9,6 +9,7 @@ import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.pekkoraft.BackupPages;
 import io.pekkoraft.FreePorts;
 import io.pekkoraft.FullTier;
 import io.pekkoraft.Notebook;
@@ -338,7 +339,7 @@ class SelfHealingTest {
     await(RaftStore.get(nodes.get("n1")).backups().create(target));
 
     var file = BitFlips.files(target, "events-0.*").get(0);
-    assertThat(Files.readAllBytes(file)).containsSequence(removed);
+    assertThat(BackupPages.plainContentOf(file)).containsSequence(removed);
     awaitUntil(() -> !engineOf("n2").equals(engine));
     awaitOutvoted("n2");
 

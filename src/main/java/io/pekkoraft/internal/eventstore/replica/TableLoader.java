@@ -1,0 +1,91 @@
+package io.pekkoraft.internal.eventstore.replica;
+
+import io.pekkoraft.internal.common.util.PipelineStage;
+import io.pekkoraft.internal.eventstore.rocksdb.RocksEngine.RocksTable;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+
+/**
+ * Fills the replicas in {@link NewStore}s with sorted pages. It builds each table once, and the
+ * other replicas of the group get copies of the file. While the caller reads a page, one thread
+ * adds the previous page to a table, and another copies the previous table. For one caller at a
+ * time.
+ */
+public final class TableLoader implements AutoCloseable {
+  /** Before compression. The files are then about as large as those of a compaction. */
+  public static final int TABLE_BYTES = 64 << 20;
+
+  private final List<NewStore> stores;
+  private final int tableBytes;
+  private final PipelineStage building = new PipelineStage("restore-build");
+  private final PipelineStage ingesting = new PipelineStage("restore-ingest");
+
+  /** By group. The pages from before a regrouping are divided among several groups. */
+  private final Map<String, OpenTable> open = new TreeMap<>();
+
+  public TableLoader(List<NewStore> stores, int tableBytes) {
+    this.stores = stores;
+    this.tableBytes = tableBytes;
+  }
+
+  /**
+   * Adds a page without its {@link RegroupingKeys}.
+   *
+   * @param puts follow all keys that the group has got since the last {@link #finish}
+   */
+  public void add(String group, Mutations puts) {
+    building.start(
+        () -> {
+          var table = open.computeIfAbsent(group, OpenTable::new);
+          table.add(puts);
+          if (table.bytes >= tableBytes) {
+            ingesting.start(open.remove(group)::ingest);
+          }
+        });
+  }
+
+  /** Blocks until all pages so far are durable in all replicas, and throws if any has failed. */
+  public void finish() {
+    building.await();
+    open.values().forEach(table -> ingesting.start(table::ingest));
+    open.clear();
+    ingesting.await();
+  }
+
+  /** The stores delete the unfinished tables when they close. */
+  @Override
+  public void close() {
+    building.close();
+    ingesting.close();
+  }
+
+  private final class OpenTable {
+    private final List<NewStore> replicas;
+    private final RocksTable table;
+    private long bytes;
+
+    OpenTable(String group) {
+      this.replicas = stores.stream().filter(store -> store.has(group)).toList();
+      this.table = replicas.get(0).newTable(group);
+    }
+
+    void add(Mutations puts) {
+      bytes += puts.size();
+      table.add(
+          put ->
+              puts.forEach(
+                  (key, value) -> {
+                    if (!RegroupingKeys.contains(key)) {
+                      put.accept(key, value);
+                    }
+                  },
+                  deleted -> {}));
+    }
+
+    void ingest() {
+      replicas.stream().skip(1).forEach(store -> store.ingestCopyOf(table));
+      table.ingest();
+    }
+  }
+}
