@@ -51,7 +51,7 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "A change of the number of groups keeps failing. `ctl status` says why."
+          summary: "A change of the number of groups keeps failing, has given up or lacks room. `ctl status` says why."
       - alert: RaftArchiveBehind
         # The maximum also finds a node that does not reach the archive, and could not take it over.
         expr: max by (job) (pekko_raft_archive_age_seconds) > 60

@@ -26,7 +26,10 @@ public interface LayoutStatus {
   /** How the last regrouping has ended; empty while one is under way, and before the first. */
   Optional<End> lastEnd();
 
-  /** Why the regrouping under way waits, or one that would help has not begun, as sentences. */
+  /**
+   * Why the regrouping under way waits, or why none begins although one is needed, as sentences
+   * that say what would help.
+   */
   Optional<String> whyWaiting();
 
   /** A change of the number of groups. It copies all data into new groups. */
@@ -66,7 +69,7 @@ public interface LayoutStatus {
     /** The new groups serve, and the old ones are deleted. */
     FINISHED,
 
-    /** An operator has cancelled it. */
+    /** An operator has cancelled it, or has pinned the number after it had cancelled itself. */
     CANCELLED,
 
     /** It has cancelled itself, because a disk was nearly full. */

@@ -171,7 +171,7 @@ public record Problem(
     /** The archive does not advance, has a warning, or has failed its restore drill. */
     ARCHIVE(Severity.WARNING),
 
-    /** A regrouping keeps failing. It goes on trying until it is cancelled. */
+    /** A regrouping keeps failing, has cancelled itself, or is needed but lacks the disk space. */
     REGROUPING_STUCK(Severity.WARNING),
 
     /** A regrouping delays writes, because its copy can't keep up with them otherwise. */

@@ -21,7 +21,7 @@ final class GrowthStory {
 
   private GrowthStory(Hosts hosts) {
     hosts.configure(
-        "pekko-raft.event-store.regrouping { split-size = 1 KiB, stable-after = "
+        "pekko-raft.event-store.regrouping { split-at-percent = 0, stable-after = "
             + STABLE_AFTER.toMillis()
             + " }");
     this.hosts = hosts;

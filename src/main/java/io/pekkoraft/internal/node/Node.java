@@ -195,7 +195,11 @@ public final class Node implements Extension {
         .include(
             new ClusterMonitor.Placed(
                 placement::grouping,
-                regrouper::problem,
+                () ->
+                    placement
+                        .operations()
+                        .flatMap(PlacementOperations::regroupingProblem)
+                        .or(regrouper::problem),
                 placement::replicas,
                 placement::roster,
                 () -> placement.operations().flatMap(PlacementOperations::statusIfKnown),

@@ -3,6 +3,7 @@ package io.pekkoraft.internal.placement;
 import io.pekkoraft.admin.LayoutStatus;
 import io.pekkoraft.admin.PlacementStatus;
 import io.pekkoraft.admin.PlacementStatus.State;
+import io.pekkoraft.admin.Problem;
 import io.pekkoraft.admin.RaftStatus;
 import io.pekkoraft.internal.common.util.Ask;
 import io.pekkoraft.internal.common.util.GroupLayout;
@@ -89,6 +90,11 @@ public final class PlacementOperations {
         .thenApplyAsync(
             all -> placementStatus(table, moves.stream().map(CompletableFuture::join).toList()),
             RaftDispatchers.clients(system));
+  }
+
+  /** See {@link RegroupingPlanner#problem}. */
+  public Optional<Problem> regroupingProblem() {
+    return placementView.table().flatMap(it -> planner(it, placementView.observation()).problem());
   }
 
   /** See {@link GroupingSource#changeGrouping}. */

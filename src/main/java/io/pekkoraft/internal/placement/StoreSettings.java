@@ -1,5 +1,6 @@
 package io.pekkoraft.internal.placement;
 
+import com.typesafe.config.Config;
 import io.pekkoraft.internal.common.util.SettingsReader;
 import io.pekkoraft.internal.common.util.Slices;
 import io.pekkoraft.internal.placement.plan.GroupCountRule;
@@ -18,6 +19,9 @@ public record StoreSettings(
     GroupCountRule groupCount, int replicas, long regroupingRate, Duration stableAfter) {
   private static final String REGROUPING = "pekko-raft.event-store.regrouping.";
 
+  /** A copy for the least gain needs 1.3 times a disk's replicas, so it fits up to 43 %. */
+  private static final int MAX_SPLIT_PERCENT = 40;
+
   /** Also the number of groups of a new store. */
   public int minGroups() {
     return groupCount.minGroups();
@@ -31,7 +35,10 @@ public record StoreSettings(
    * @throws IllegalArgumentException if a value is out of range; the message names the setting
    */
   public static StoreSettings of(ActorSystem<?> system) {
-    var config = system.settings().config();
+    return of(system.settings().config());
+  }
+
+  static StoreSettings of(Config config) {
     var rate = REGROUPING + "rate";
     if (config.getBytes(rate) < 64 << 10) {
       throw new IllegalArgumentException(
@@ -45,11 +52,21 @@ public record StoreSettings(
               + SettingsReader.text(stableAfter)
               + ": it must not be negative.");
     }
+    var splitAt = config.getDouble(REGROUPING + "split-at-percent");
+    if (splitAt < 0 || splitAt > MAX_SPLIT_PERCENT || splitAt != (int) splitAt) {
+      throw new IllegalArgumentException(
+          REGROUPING
+              + "split-at-percent = "
+              + splitAt
+              + ": it must be a whole number from 0 to "
+              + MAX_SPLIT_PERCENT
+              + ", so that a copy fits.");
+    }
     return new StoreSettings(
         new GroupCountRule(
             config.getBoolean(REGROUPING + "automatic"),
             SettingsReader.count(config, "pekko-raft.event-store.min-groups", Slices.COUNT),
-            config.getMemorySize(REGROUPING + "split-size").toBytes()),
+            (int) splitAt),
         SettingsReader.count(
             config, "pekko-raft.event-store.replicas", PlacementRules.MAX_REPLICAS),
         config.getBytes(rate),

@@ -13,6 +13,7 @@ import io.pekkoraft.internal.admin.status.ClusterMonitor;
 import io.pekkoraft.internal.eventstore.EventRequest.Append;
 import io.pekkoraft.internal.eventstore.TestEvents;
 import io.pekkoraft.internal.node.Node;
+import io.pekkoraft.internal.placement.plan.Grouping.End;
 import java.net.URI;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
@@ -62,7 +63,17 @@ class GroupsOverNodesTest {
           .doesNotContain("cancelled", "until");
       assertThat(ctl("groups", "--cancel").exits(ExitCode.FAILED).err())
           .contains("Nothing was cancelled");
+
+      warnsAfterGivingUp();
     }
+  }
+
+  private void warnsAfterGivingUp() throws Exception {
+    var placement = Node.get(nodes.system("n3")).placement();
+    await(placement.changeGrouping(it -> it.begun(3).cancelled(End.OUT_OF_SPACE)));
+    awaitValue(this::metrics, it -> it.contains("pekko_raft_regrouping_stuck 1.0"));
+    ctl("groups", "auto").exits(ExitCode.OK);
+    awaitValue(this::metrics, it -> it.contains("pekko_raft_regrouping_stuck 0.0"));
   }
 
   private void start() throws Exception {

@@ -79,7 +79,10 @@ public enum RaftMeter {
       "regrouping.progress",
       Kind.NODE_GAUGE,
       "Share of the data that the regrouping has copied, from 0 to 1; NaN without one."),
-  REGROUPING_STUCK("regrouping.stuck", Kind.NODE_GAUGE, "1 while a regrouping keeps failing."),
+  REGROUPING_STUCK(
+      "regrouping.stuck",
+      Kind.NODE_GAUGE,
+      "1 while a regrouping keeps failing, has given up or lacks room."),
   CLUSTER_PROBLEMS(
       "cluster.problems",
       Kind.NODE_GAUGE,

@@ -42,7 +42,8 @@ public final class ClusterMonitor implements Extension {
   /**
    * The groups whose members the placement chooses.
    *
-   * @param regrouping the problem of the regrouping that this node drives
+   * @param regrouping the problem of the regrouping that this node drives, or of one that can't
+   *     begin
    * @param placement empty without a cluster, and while this node knows no placement
    */
   @InternalApi

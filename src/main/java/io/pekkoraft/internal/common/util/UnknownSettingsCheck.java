@@ -43,6 +43,12 @@ public final class UnknownSettingsCheck {
    */
   public static void refuseInSection(Config section) {
     refuseRemovedIncludes(section);
+    if (section.hasPath("event-store.regrouping.split-size")) {
+      throw new IllegalArgumentException(
+          "Remove the setting split-size from pekko-raft.event-store.regrouping. The store now gets"
+              + " more groups when its fullest disk needs them: see split-at-percent in that"
+              + " section.");
+    }
     var unknown =
         keysOf(section).stream()
             .filter(key -> !isSetting(key))

@@ -1,18 +1,24 @@
 package io.pekkoraft.internal.placement.plan;
 
 import io.pekkoraft.internal.common.util.Slices;
+import io.pekkoraft.internal.placement.plan.PlacementTable.DataDir;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.List;
 import java.util.PriorityQueue;
+import java.util.function.IntToDoubleFunction;
 import java.util.stream.IntStream;
 
 /**
  * How many groups a store should have, by the settings of one node.
  *
+ * <p>Zones and capacities decide which number is best. The measured disks decide only whether it is
+ * worth a copy, so their fluctuations can't cause one copy after another.
+ *
  * @param automatic whether the number changes by itself
- * @param splitBytes a smaller store is not spread over more nodes than it has replicas
+ * @param splitAtPercent the {@link Store#fill} from which the store is spread over more nodes
  */
-public record GroupCountRule(boolean automatic, int minGroups, long splitBytes) {
+public record GroupCountRule(boolean automatic, int minGroups, int splitAtPercent) {
 
   /**
    * A regrouping copies all data, so it must gain more than this factor. Otherwise each node that a
@@ -25,45 +31,49 @@ public record GroupCountRule(boolean automatic, int minGroups, long splitBytes) 
 
   /**
    * @param groups that serve now
-   * @param capacities of the storing nodes that are neither draining nor lost
-   * @param bytes the size of one copy of all data
+   * @param nodes the storing nodes that are neither draining nor lost
+   * @param fill of the fullest disk: the size of its replicas, divided by the space that it has for
+   *     them
+   * @param fillWith the fill after a regrouping to so many groups
    */
-  public record Store(int groups, int replicas, List<Integer> capacities, long bytes) {}
+  public record Store(
+      int groups, int replicas, List<DataDir> nodes, double fill, IntToDoubleFunction fillWith) {}
 
   /** The present number, if no other is worth a regrouping. */
   public int groupsFor(Store store) {
-    var nodes = store.capacities().size();
+    var nodes = store.nodes().size();
     var present = store.groups();
     if (!automatic) {
       return present;
-    } else if (nodes <= store.replicas() || isSmall(store)) {
+    } else if (nodes <= store.replicas()) {
       return minGroups;
+    } else if (!needsRelief(store.fill()) && present <= Math.max(nodes, minGroups)) {
+      return Math.max(present, minGroups);
     }
     var fewest = fewestEven(store);
-    var isWorthIt =
-        present < minGroups
-            || exceeds(highestLoad(store, present), highestLoad(store, fewest))
-            || exceeds(present, Math.max(nodes, fewest));
-    return isWorthIt ? fewest : present;
+    // Each doubling of the groups on the same nodes costs about a fifth more processor time.
+    var hasTooMany = present > nodes && present >= 2 * fewest;
+    return present < minGroups || hasTooMany || relieves(store, fewest) ? fewest : present;
   }
 
-  /** A store that was split is merged only at half the size, so that it does not flap. */
-  boolean isSmall(Store store) {
-    return store.bytes() < (store.groups() > minGroups ? splitBytes / 2 : splitBytes);
+  boolean needsRelief(double fill) {
+    return 100 * fill >= splitAtPercent;
   }
 
-  private static boolean exceeds(double value, double other) {
-    return value > TOLERANCE * other + EPSILON;
+  private boolean relieves(Store store, int groups) {
+    return needsRelief(store.fill())
+        && groups != store.groups()
+        && store.fill() > TOLERANCE * store.fillWith().applyAsDouble(groups);
   }
 
   /** Among as many consecutive numbers as there are nodes, one gives equal nodes equal shares. */
   private int fewestEven(Store store) {
     var best = minGroups;
     var bestLoad = highestLoad(store, best);
-    var last = Math.min(Slices.COUNT, minGroups + store.capacities().size() - 1);
+    var last = Math.min(Slices.COUNT, minGroups + store.nodes().size() - 1);
     for (var groups = minGroups + 1; groups <= last; groups++) {
       var load = highestLoad(store, groups);
-      if (load < bestLoad - EPSILON) {
+      if (load < bestLoad * (1 - EPSILON)) {
         best = groups;
         bestLoad = load;
       }
@@ -71,23 +81,34 @@ public record GroupCountRule(boolean automatic, int minGroups, long splitBytes) 
     return best;
   }
 
-  /** The share of the data on the fullest node, relative to its capacity; 1 if all are equal. */
+  /**
+   * The highest share of the data on a node, divided by that node's capacity. As in {@link
+   * MovePlanner}, a zone gets a second replica of a group only when each zone has one.
+   */
   private static double highestLoad(Store store, int groups) {
-    var capacities = store.capacities();
-    var replicas = new int[capacities.size()];
-    var emptiest =
-        new PriorityQueue<Integer>(
-            Comparator.comparingDouble(node -> (replicas[node] + 1.0) / capacities.get(node)));
-    IntStream.range(0, replicas.length).forEach(emptiest::add);
-    var total = groups * store.replicas();
+    var nodes = store.nodes();
+    var onNode = new int[nodes.size()];
+    var inZone = new HashMap<String, Integer>();
+    IntToDoubleFunction nextLoad = node -> (onNode[node] + 1.0) / nodes.get(node).capacity();
+    var emptiest = new PriorityQueue<Integer>(Comparator.comparingDouble(nextLoad::applyAsDouble));
+    var zoneLimit = 0;
     var highest = 0.0;
-    for (var placed = 0; placed < total; placed++) {
+    var unplaced = groups * store.replicas();
+    while (unplaced > 0) {
+      if (emptiest.isEmpty()) {
+        zoneLimit += groups;
+        IntStream.range(0, nodes.size()).forEach(emptiest::add);
+      }
       int node = emptiest.remove();
-      highest = (double) ++replicas[node] / capacities.get(node);
-      if (replicas[node] < groups) {
+      var zone = nodes.get(node).zone();
+      if (onNode[node] < groups && (zone.isEmpty() || inZone.getOrDefault(zone, 0) < zoneLimit)) {
+        highest = Math.max(highest, nextLoad.applyAsDouble(node));
+        onNode[node]++;
+        inZone.merge(zone, 1, Integer::sum);
+        unplaced--;
         emptiest.add(node);
       }
     }
-    return highest * capacities.stream().mapToLong(Integer::longValue).sum() / total;
+    return highest / groups;
   }
 }

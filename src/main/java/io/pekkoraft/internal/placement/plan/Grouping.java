@@ -37,7 +37,7 @@ public record Grouping(
   public enum End {
     FINISHED,
 
-    /** By an operator. */
+    /** By an operator, or by itself before an operator has confirmed the number. */
     CANCELLED,
 
     /** It has cancelled itself, because a disk was nearly full. */
@@ -143,8 +143,17 @@ public record Grouping(
     return change.map(Change::to).orElse(layout).count();
   }
 
+  /**
+   * Why the last regrouping has cancelled itself; empty once an operator has decided what follows.
+   */
+  Optional<End> givenUp() {
+    return lastEnd.filter(end -> pinned && end != End.FINISHED && end != End.CANCELLED);
+  }
+
+  /** An operator's decision, which also ends the warning of a regrouping that has given up. */
   public Grouping withPinned(boolean next) {
-    return new Grouping(layout, nextNumber, step, change, next, lastEnd, emptied);
+    var end = lastEnd.map(it -> next && it != End.FINISHED ? End.CANCELLED : it);
+    return new Grouping(layout, nextNumber, step, change, next, end, emptied);
   }
 
   /** Cancelled by an operator; see {@link #cancelled(End)}. */

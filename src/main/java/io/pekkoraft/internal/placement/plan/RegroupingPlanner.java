@@ -1,5 +1,6 @@
 package io.pekkoraft.internal.placement.plan;
 
+import io.pekkoraft.admin.Problem;
 import io.pekkoraft.internal.common.util.GroupLayout;
 import io.pekkoraft.internal.placement.plan.Grouping.Change;
 import io.pekkoraft.internal.placement.plan.Grouping.End;
@@ -8,6 +9,7 @@ import io.pekkoraft.internal.placement.plan.PlacementRules.Observation;
 import io.pekkoraft.internal.placement.plan.PlacementTable.DataDirState;
 import java.time.Duration;
 import java.util.Collection;
+import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -46,6 +48,12 @@ public final class RegroupingPlanner {
   /** Of one copy of all data; empty while no node has measured it. */
   private final Optional<Long> storeBytes;
 
+  /** See {@link GroupCountRule.Store#fill}. */
+  private final double fill;
+
+  /** The numbers that the settings of the nodes lead to. They may differ during a rollout. */
+  private final List<Integer> proposals;
+
   /**
    * @param stableAfter for how long the storing nodes must have been the same before a regrouping
    *     begins by itself
@@ -69,6 +77,8 @@ public final class RegroupingPlanner {
             .mapToLong(Long::longValue)
             .average();
     this.storeBytes = mean.stream().mapToObj(Math::round).findAny();
+    this.fill = highestFill(table, grouping.layout());
+    this.proposals = propose();
   }
 
   /** The next table; equal to the present one if nothing has to change. */
@@ -128,24 +138,51 @@ public final class RegroupingPlanner {
         .toList();
   }
 
-  private GroupCountRule.Store store() {
-    return new GroupCountRule.Store(
-        table.eventGroupCount(),
-        table.replicas(),
-        upDataDirs().map(dataDir -> table.dataDirs().get(dataDir).capacity()).toList(),
-        storeBytes.orElse(0L));
+  private List<Integer> propose() {
+    if (storeBytes.isEmpty() || grouping.change().isPresent()) {
+      return List.of();
+    }
+    var nodes = upDataDirs().map(table.dataDirs()::get).toList();
+    var store =
+        new GroupCountRule.Store(
+            table.eventGroupCount(), table.replicas(), nodes, fill, this::fillWith);
+    return rules().stream().map(rule -> rule.groupsFor(store)).distinct().sorted().toList();
   }
 
-  /** The numbers that the settings of the nodes lead to. They may differ during a rollout. */
-  private List<Integer> proposals() {
-    return storeBytes.isEmpty()
-        ? List.of()
-        : rules().stream().map(rule -> rule.groupsFor(store())).distinct().sorted().toList();
+  private boolean needsRelief() {
+    return rules().stream().anyMatch(rule -> rule.automatic() && rule.needsRelief(fill));
+  }
+
+  /** Ignores the room for the copy: moves reach this placement once the old groups are gone. */
+  private double fillWith(int groups) {
+    var begun = grouping.begun(groups);
+    var room = receivers().stream().collect(Collectors.toMap(it -> it, it -> groups));
+    return new NewGroups(table.withGrouping(begun), room)
+        .placed()
+        .map(placed -> highestFill(placed, begun.change().orElseThrow().to()))
+        .orElse(fill);
+  }
+
+  private double highestFill(PlacementTable placed, GroupLayout layout) {
+    return receivers().stream()
+        .mapToDouble(dataDir -> bytesOn(dataDir, placed, layout) / spaceOf(dataDir))
+        .max()
+        .orElse(0);
+  }
+
+  /** The bytes that a disk has for replicas: without its reserve, the WAL and all other files. */
+  private double spaceOf(int dataDir) {
+    return bytesOn(dataDir, table, grouping.layout())
+        + Math.max(1, reports.get(dataDir).spareBytes());
+  }
+
+  private double bytesOn(int dataDir, PlacementTable placed, GroupLayout layout) {
+    var replicas = namesOf(layout).filter(it -> placed.groups().get(it).contains(dataDir)).count();
+    return (double) storeBytes.orElse(0L) * replicas / layout.count();
   }
 
   /** Another number of groups on which all nodes agree. */
   private Optional<Integer> wanted() {
-    var proposals = proposals();
     return proposals.stream()
         .filter(groups -> proposals.size() == 1 && groups != table.eventGroupCount())
         .findAny();
@@ -286,6 +323,32 @@ public final class RegroupingPlanner {
 
   // Explanations.
 
+  /** The warning that the store can't spread until an operator acts. */
+  public Optional<Problem> problem() {
+    return grouping
+        .givenUp()
+        .map(RegroupingPlanner::describe)
+        .or(this::whyReliefDoesNotFit)
+        .map(text -> Problem.of(Problem.Kind.REGROUPING_STUCK, text));
+  }
+
+  private static String describe(End end) {
+    return "The last regrouping has given up, so the number of groups no longer changes by itself. "
+        + (end == End.OUT_OF_SPACE
+            ? "A disk was nearly full: enlarge the disks, or add storing nodes. "
+            : "")
+        + "Run `pekko-raft ctl groups auto` to allow another one, or `pekko-raft ctl groups NUMBER`"
+        + " to choose or keep a number.";
+  }
+
+  /** A degraded cluster has problems of its own, and a merge can wait. */
+  private Optional<String> whyReliefDoesNotFit() {
+    return wanted()
+        .filter(groups -> !grouping.pinned() && isStable() && whyDegraded().isEmpty())
+        .filter(groups -> needsRelief() && fillWith(groups) < fill)
+        .flatMap(groups -> whyNotBegun());
+  }
+
   /** Why the regrouping under way makes no progress, or one that would help does not begin. */
   public Optional<String> whyWaiting() {
     if (grouping.change().isEmpty()) {
@@ -314,12 +377,10 @@ public final class RegroupingPlanner {
   }
 
   private Optional<String> whyNotBegun() {
-    var proposals = proposals();
     if (grouping.pinned()) {
       // An operator's own number needs no explanation, but one that has pinned itself does.
       return grouping
-          .lastEnd()
-          .filter(end -> end == End.OUT_OF_SPACE || end == End.QUORUM_LOST)
+          .givenUp()
           .flatMap(end -> wanted())
           .map(
               groups ->
@@ -332,10 +393,26 @@ public final class RegroupingPlanner {
               + proposals
               + ". Give all the same values of min-groups and regrouping in"
               + " pekko-raft.event-store.");
+    } else if (wanted().isEmpty() && needsRelief() && whyDegraded().isEmpty()) {
+      return Optional.of(whatWouldHelp());
     }
     return wanted()
         .flatMap(
             groups -> whyRefused(groups).or(this::whyUnstable).map(shouldHave(groups)::concat));
+  }
+
+  private String whatWouldHelp() {
+    var zones = new TreeMap<String, Long>();
+    upDataDirs()
+        .map(table.dataDirs()::get)
+        .forEach(it -> zones.merge(it.zone(), (long) it.capacity(), Long::sum));
+    zones.values().retainAll(List.of(Collections.min(zones.values())));
+    return "Replicas take "
+        + (int) (100 * fill)
+        + " % of the space on the fullest disk, and other groups would not lower that enough to be"
+        + " worth a copy. For more room, enlarge the disks, or add storing nodes"
+        + (zones.containsKey("") ? "" : " in each of the zones " + zones.keySet())
+        + ". If the disks differ in size, set pekko-raft.event-store.capacity in proportion.";
   }
 
   private static String shouldHave(int groups) {
@@ -404,23 +481,16 @@ public final class RegroupingPlanner {
     } else if (rules().stream().anyMatch(rule -> !rule.automatic())) {
       return SETTINGS
           + "automatic is off, so only `pekko-raft ctl groups` changes the number of groups.";
-    } else if (wanted().isPresent() || proposals().size() > 1) {
-      return whyNotBegun().orElse("A regrouping is about to begin.");
+    } else if (wanted().isPresent() || proposals.size() > 1 || needsRelief()) {
+      return whyNotBegun().or(this::whyDegraded).orElse("A regrouping is about to begin.");
     }
-    return rules().stream()
-        .filter(rule -> rule.isSmall(store()))
-        .findFirst()
-        .map(
-            rule ->
-                "It gets more groups when it has grown from about "
-                    + text(storeBytes.orElse(0L))
-                    + " to "
-                    + text(rule.splitBytes())
-                    + " ("
-                    + SETTINGS
-                    + "split-size).")
-        .orElse(
-            "More groups would relieve the other nodes too little to be worth a copy of all data.");
+    return "It needs more groups when replicas take "
+        + rules().stream().mapToInt(GroupCountRule::splitAtPercent).max().orElse(0)
+        + " % of the space on a disk ("
+        + SETTINGS
+        + "split-at-percent). On the fullest, they take "
+        + (int) (100 * fill)
+        + " %.";
   }
 
   // The table.

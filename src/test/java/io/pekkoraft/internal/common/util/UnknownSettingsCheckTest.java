@@ -25,6 +25,14 @@ class UnknownSettingsCheckTest {
   }
 
   @Test
+  @DisplayName("the error for a replaced setting names its successor")
+  void replacedSetting() {
+    var section = section("event-store.regrouping.split-size = 1 GiB");
+    assertThatThrownBy(() -> UnknownSettingsCheck.refuseInSection(section))
+        .hasMessageContainingAll("split-size", "split-at-percent");
+  }
+
+  @Test
   @DisplayName("one error names all keys that are no settings")
   void namesAllUnknownKeys() {
     var section =

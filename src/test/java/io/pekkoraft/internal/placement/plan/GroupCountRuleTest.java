@@ -2,19 +2,40 @@ package io.pekkoraft.internal.placement.plan;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.pekkoraft.internal.placement.plan.PlacementTable.DataDir;
+import io.pekkoraft.internal.placement.plan.PlacementTable.DataDirState;
 import java.util.Collections;
 import java.util.List;
+import java.util.function.IntToDoubleFunction;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
 /** Stores with three replicas. */
 class GroupCountRuleTest {
-  private static final long SPLIT = 1000;
+  private static final int SPLIT = 30;
   private static final GroupCountRule RULE = new GroupCountRule(true, 1, SPLIT);
 
-  private static GroupCountRule.Store store(int groups, int nodes, long bytes) {
-    return new GroupCountRule.Store(groups, 3, Collections.nCopies(nodes, 100), bytes);
+  private static DataDir node(String zone, int capacity) {
+    return new DataDir("", "", zone, capacity, "", DataDirState.UP);
+  }
+
+  /** On equal nodes, of which the fullest is filled to {@code percent}. */
+  private static GroupCountRule.Store store(int groups, int nodes, int percent) {
+    IntToDoubleFunction share = count -> Math.ceil(3.0 * count / nodes) / count;
+    var fill = percent / 100.0;
+    return new GroupCountRule.Store(
+        groups,
+        3,
+        Collections.nCopies(nodes, node("", 100)),
+        fill,
+        count -> fill * share.applyAsDouble(count) / share.applyAsDouble(groups));
+  }
+
+  /** The number for a store to which any other number than 1 is worth a copy. */
+  private static int bestFor(Stream<DataDir> nodes) {
+    return RULE.groupsFor(new GroupCountRule.Store(1, 3, nodes.toList(), 1, groups -> 0));
   }
 
   @Test
@@ -29,16 +50,29 @@ class GroupCountRuleTest {
   @Test
   @DisplayName("the shares follow the capacities")
   void capacities() {
-    assertThat(RULE.groupsFor(new GroupCountRule.Store(1, 3, List.of(100, 100, 100, 150), SPLIT)))
-        .isEqualTo(3);
+    assertThat(bestFor(Stream.of(100, 100, 100, 150).map(it -> node("", it)))).isEqualTo(3);
   }
 
   @Test
-  @DisplayName("a store is split at the size, and merged below half of it, or on three nodes")
+  @DisplayName("the smallest zone limits the gain, unless its nodes are larger")
+  void zones() {
+    assertThat(
+            Stream.of("aabbc", "aabbcc", "aaabbcc", "aaab", "aabb", "aaaa", "aabcd")
+                .map(zones -> bestFor(Stream.of(zones.split("")).map(it -> node(it, 100)))))
+        .containsExactly(1, 2, 2, 1, 4, 4, 3);
+    assertThat(
+            bestFor(
+                Stream.of(node("a", 1), node("a", 1), node("b", 1), node("b", 1), node("c", 2))))
+        .isEqualTo(2);
+  }
+
+  @Test
+  @DisplayName("a store is split at the threshold, and merged only if its nodes are far too few")
   void size() {
     assertThat(RULE.groupsFor(store(1, 4, SPLIT - 1))).isEqualTo(1);
-    assertThat(RULE.groupsFor(store(4, 4, SPLIT / 2))).isEqualTo(4);
-    assertThat(RULE.groupsFor(store(4, 4, SPLIT / 2 - 1))).isEqualTo(1);
+    assertThat(RULE.groupsFor(store(4, 4, 1))).isEqualTo(4);
+    assertThat(RULE.groupsFor(store(5, 4, SPLIT))).isEqualTo(5);
+    assertThat(RULE.groupsFor(store(8, 4, 1))).isEqualTo(4);
     assertThat(RULE.groupsFor(store(2, 3, SPLIT))).isEqualTo(1);
   }
 

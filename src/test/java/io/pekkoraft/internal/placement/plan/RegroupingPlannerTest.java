@@ -3,6 +3,7 @@ package io.pekkoraft.internal.placement.plan;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.pekkoraft.admin.Problem;
 import io.pekkoraft.internal.placement.plan.Grouping.End;
 import io.pekkoraft.internal.placement.plan.PlacementRules.Observation;
 import io.pekkoraft.internal.placement.plan.PlacementTable.DataDir;
@@ -20,12 +21,14 @@ import java.util.TreeMap;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 
-/** One group of 4 GiB is on the first three data directories. */
+/** One group of 4 GiB is on the first three data directories, and takes a third of each. */
 class RegroupingPlannerTest {
   private static final long GIB = 1 << 30;
   private static final Duration STABLE_AFTER = Duration.ofMinutes(10);
-  private static final GroupCountRule RULE = new GroupCountRule(true, 1, GIB);
+  private static final GroupCountRule RULE = new GroupCountRule(true, 1, 30);
 
   private final Map<Integer, Long> spareBytes = new HashMap<>();
   private final Map<Integer, GroupCountRule> rules = new HashMap<>();
@@ -34,6 +37,7 @@ class RegroupingPlannerTest {
   private boolean isArchiveFailing;
   private PlacementTable table = onNodes(3);
   private long storeBytes = 4 * GIB;
+  private long spaceBytes = 12 * GIB;
   private Duration stableFor = STABLE_AFTER;
 
   private static PlacementTable onNodes(int count) {
@@ -56,7 +60,7 @@ class RegroupingPlannerTest {
                 new StoreReport(
                     rules.getOrDefault(number, RULE),
                     Optional.of(storeBytes),
-                    spareBytes.getOrDefault(number, 64 * GIB),
+                    spareBytes.getOrDefault(number, spaceBytes - bytesOn(number)),
                     failed.contains(number),
                     isArchiveFailing)));
     return new Observation(
@@ -67,6 +71,13 @@ class RegroupingPlannerTest {
         reports,
         PlacementRules.storing(table, present.keySet()),
         stableFor);
+  }
+
+  private long bytesOn(int dataDir) {
+    var serving = table.grouping().layout().numbers().stream().map(PlacementTable::groupName);
+    return storeBytes
+        * serving.filter(table.groupsOn(dataDir)::contains).count()
+        / table.eventGroupCount();
   }
 
   private RegroupingPlanner planner() {
@@ -171,15 +182,17 @@ class RegroupingPlannerTest {
   void tightRoom() {
     table = onNodes(4);
     // Each of 4 replicas takes 1.5 GiB.
-    spareBytes.putAll(Map.of(1, 4 * GIB, 2, 4 * GIB, 3, 7 * GIB, 4, 5 * GIB));
+    spareBytes.putAll(Map.of(1, 4 * GIB, 2, 4 * GIB, 3, 5 * GIB, 4, 7 * GIB));
     assertRefused(4, "Each of the 12 new replicas needs 1537 MiB");
     assertThat(planner().next()).isEqualTo(table);
     assertThat(planner().whyNoReplica(4))
         .get()
         .asString()
-        .contains("should have 4 groups", "n4 5 GiB");
+        .contains("should have 4 groups", "n3 5 GiB");
+    assertWarns("Enlarge the disks, or add storing nodes");
 
-    spareBytes.put(4, 7 * GIB);
+    spareBytes.put(3, 7 * GIB);
+    assertThat(planner().problem()).isEmpty();
     table = planner().chosen(4);
     finish();
     assertThat(eventReplicas()).containsExactly(2L, 2L, 4L, 4L);
@@ -209,7 +222,7 @@ class RegroupingPlannerTest {
 
   @Test
   @DisplayName(
-      "a regrouping cancels itself before a disk is full, and does not begin again by itself")
+      "a regrouping cancels itself before a disk is full, and warns until it may begin again")
   void outOfSpace() {
     table = onNodes(4);
     table = planner().next();
@@ -222,6 +235,28 @@ class RegroupingPlannerTest {
     spareBytes.clear();
     assertThat(planner().next()).isEqualTo(table);
     assertThat(planner().whyWaiting()).get().asString().contains("ctl groups auto");
+    assertWarns("A disk was nearly full");
+
+    table = table.withGrouping(table.grouping().withPinned(false));
+    assertThat(planner().problem()).isEmpty();
+    assertThat(planner().next().grouping().targetCount()).isEqualTo(4);
+  }
+
+  @ParameterizedTest
+  @EnumSource(
+      mode = EnumSource.Mode.EXCLUDE,
+      names = {"FINISHED", "CANCELLED"})
+  @DisplayName("each regrouping that has given up is a warning until an operator keeps the number")
+  void givenUp(End end) {
+    table = table.withGrouping(table.grouping().begun(2).cancelled(end));
+    assertWarns("ctl groups auto");
+
+    table = planner().chosen(1);
+    assertThat(planner().problem()).isEmpty();
+  }
+
+  private void assertWarns(String advice) {
+    assertThat(planner().problem().map(Problem::description)).get().asString().contains(advice);
   }
 
   @Test
@@ -249,21 +284,86 @@ class RegroupingPlannerTest {
       "a store is split by itself only when it is large, its nodes are stable, and all agree")
   void automatic() {
     table = onNodes(4);
-    storeBytes = GIB / 2;
-    assertWaits("from about 512 MiB to 1 GiB");
-    storeBytes = GIB;
+    storeBytes = 3 * GIB;
+    assertWaits("On the fullest, they take 25 %");
+    storeBytes = 4 * GIB;
     stableFor = STABLE_AFTER.minusSeconds(1);
     assertWaits("stable-after");
     stableFor = STABLE_AFTER;
-    rules.put(2, new GroupCountRule(true, 8, GIB));
+    rules.put(2, new GroupCountRule(true, 8, 30));
     assertWaits("different numbers of groups, [4, 8]");
-    rules.put(2, new GroupCountRule(false, 1, GIB));
+    rules.put(2, new GroupCountRule(false, 1, 30));
     assertWaits("automatic is off");
     rules.clear();
 
     assertThat(planner().next().grouping().targetCount()).isEqualTo(4);
     table = planner().chosen(1);
     assertWaits("pinned");
+  }
+
+  @Test
+  @DisplayName("a fourth node causes no copy while the disks have much room")
+  void notNeeded() {
+    table = onNodes(4);
+    spaceBytes = 64 * GIB;
+    assertWaits("take 30 % of the space");
+    assertThat(planner().whyWaiting()).isEmpty();
+
+    spareBytes.put(2, 8 * GIB);
+    assertThat(planner().next().grouping().targetCount()).as("one fuller disk").isEqualTo(4);
+  }
+
+  @Test
+  @DisplayName("five nodes in three zones cause no copy, and the status names the zone of a sixth")
+  void zones() {
+    inZones("a", "b", "c", "a", "b");
+    assertWaits("add storing nodes in each of the zones [c]");
+    assertThat(planner().whyWaiting()).get().asString().contains("33 %", "zones [c]");
+
+    inZones("a", "b", "c", "a", "b", "c");
+    table = planner().next();
+    finish();
+    assertThat(eventReplicas()).containsOnly(1L);
+  }
+
+  @Test
+  @DisplayName("no copy begins that would leave an added disk as full as the fullest is now")
+  void smallDisk() {
+    table = onNodes(4);
+    spareBytes.put(4, 8 * GIB);
+    assertWaits("pekko-raft.event-store.capacity");
+  }
+
+  @Test
+  @DisplayName("a growing store is copied at most once, with room and a gain, in any zones")
+  void growing() {
+    var copies = 0;
+    for (var seed = 0; seed < 30; seed++) {
+      var random = new Random(seed);
+      inZones(random.ints(4 + seed % 6, 0, 4).mapToObj(it -> "z" + it).toArray(String[]::new));
+      completeMoves();
+      for (storeBytes = GIB; storeBytes < 12 * GIB; storeBytes += GIB) {
+        table = planner().next();
+        if (table.grouping().change().isPresent()) {
+          copies++;
+          assertThat(storeBytes).as("seed %d", seed).isEqualTo(4 * GIB);
+          finish();
+          assertThat(eventReplicas()).allMatch(it -> 1.15 * it < table.eventGroupCount());
+          assertThat(moves()).allMatch(move -> move.group().equals(PlacementTable.GROUP));
+        }
+      }
+    }
+    assertThat(copies).isBetween(10, 29);
+  }
+
+  private void inZones(String... zones) {
+    table = onNodes(zones.length);
+    for (var number : table.dataDirs().keySet()) {
+      var zone = zones[number - 1];
+      table =
+          table.withDataDir(
+              number, it -> new DataDir(it.id(), it.node(), zone, 100, it.address(), it.state()));
+    }
   }
 
   private void assertWaits(String reason) {
