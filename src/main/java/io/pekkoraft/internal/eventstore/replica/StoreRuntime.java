@@ -78,11 +78,14 @@ final class StoreRuntime {
           COPY_RATE + " = " + copyRate + " bytes: it must be at least 1 MiB.");
     }
     var budget = Math.max(16 * MIB, MemoryBudget.get(system).max());
+    var memory = NativeMemory.ofThisProcess();
+    var nativeBytes = memory.bytesFor(budget, MemoryBudget.isAuto(system.settings().config()));
+    memory.warning(nativeBytes).ifPresent(LOG::warn);
     var readers = Workload.each(this::readerPool);
     var quarantine = directory.map(path -> new Quarantine(path, () -> spareBytes));
     var store =
         new NodeStore(
-            () -> open(quarantine, budget),
+            () -> open(quarantine, nativeBytes),
             quarantine,
             new NodeStore.Environment(
                 lingering(pool("writer", 1)),

@@ -97,10 +97,11 @@ public final class MemoryBudget implements Extension {
   }
 
   static MemoryBudget of(Config config, long heapBytes) {
-    return new MemoryBudget(
-        config.getString(KEY).equals("auto")
-            ? heapBytes / AUTO_HEAP_DIVISOR
-            : config.getBytes(KEY));
+    return new MemoryBudget(isAuto(config) ? heapBytes / AUTO_HEAP_DIVISOR : config.getBytes(KEY));
+  }
+
+  public static boolean isAuto(Config config) {
+    return config.getString(KEY).equals("auto");
   }
 
   /** A budget without a limit. */
