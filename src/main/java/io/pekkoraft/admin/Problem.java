@@ -168,6 +168,8 @@ public record Problem(
     NO_MUTUAL_TLS(Severity.WARNING),
     /** The clock of a node is wrong, or its time is uncertain. */
     CLOCK(Severity.WARNING),
+    /** The scrub of a node takes longer than {@code pekko-raft.event-store.scrub.interval}. */
+    SCRUB_LATE(Severity.WARNING),
     /** The archive does not advance, has a warning, or has failed its restore drill. */
     ARCHIVE(Severity.WARNING),
 

@@ -15,7 +15,6 @@ import java.util.function.BiConsumer;
 import java.util.function.BiPredicate;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
-import java.util.function.IntConsumer;
 import java.util.function.Supplier;
 import java.util.random.RandomGenerator;
 import org.apache.pekko.annotation.InternalApi;
@@ -263,11 +262,6 @@ public final class SimulatedEngine {
             lastWrite++;
             keys(range).values().forEach(versions -> versions.put(lastWrite, Optional.empty()));
           });
-    }
-
-    @Override
-    public void verify(IntConsumer throttle) {
-      // There are no files.
     }
 
     @Override

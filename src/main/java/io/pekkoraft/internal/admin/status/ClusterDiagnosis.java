@@ -210,6 +210,11 @@ public final class ClusterDiagnosis {
     return nodes.isEmpty() ? Stream.empty() : Stream.of(problem.withNodes(nodes));
   }
 
+  static Problem ofLateScrub(String node, String advice) {
+    var text = "The scrub of " + node + " does not end within its interval.";
+    return Problem.of(Kind.SCRUB_LATE, text).withNodes(List.of(node)).withAdvice(advice);
+  }
+
   static Stream<Problem> ofArchive(ArchiveStatus archive) {
     var faults = Stream.of(archive.problem(), archive.lastDrill().flatMap(RestoreDrill::failure));
     return Stream.concat(faults.flatMap(Optional::stream), archive.warnings().stream())

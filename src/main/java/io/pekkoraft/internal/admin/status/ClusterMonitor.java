@@ -171,7 +171,8 @@ public final class ClusterMonitor implements Extension {
                     isOpen,
                     clock(),
                     placed.flatMap(it -> it.regrouping().get()),
-                    ScrubStatus.get(system).disputed()));
+                    ScrubStatus.get(system).disputed(),
+                    ScrubStatus.get(system).late()));
   }
 
   private void sampleTraffic() {

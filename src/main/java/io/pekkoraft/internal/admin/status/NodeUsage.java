@@ -18,7 +18,8 @@ record NodeUsage(
     boolean openToAnyone,
     Optional<ClockStatus> clock,
     Optional<Problem> regrouping,
-    List<String> disputedGroups) {
+    List<String> disputedGroups,
+    Optional<String> lateScrub) {
   byte[] encode() {
     return AdminJson.write(this);
   }

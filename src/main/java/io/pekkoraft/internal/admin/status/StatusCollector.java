@@ -235,7 +235,17 @@ final class StatusCollector {
         byName.keySet().stream()
             .flatMap(name -> byName.get(name).clock().flatMap(it -> it.problem(name)).stream());
     var regrouping = byName.values().stream().flatMap(it -> it.regrouping().stream()).limit(1);
-    return Stream.of(ClusterDiagnosis.ofOpenPorts(open), clocks, regrouping).flatMap(it -> it);
+    var scrubs =
+        byName.keySet().stream()
+            .flatMap(
+                name ->
+                    byName
+                        .get(name)
+                        .lateScrub()
+                        .map(it -> ClusterDiagnosis.ofLateScrub(name, it))
+                        .stream());
+    return Stream.of(ClusterDiagnosis.ofOpenPorts(open), clocks, scrubs, regrouping)
+        .flatMap(it -> it);
   }
 
   private String nameOf(Address node, String ownName) {

@@ -17,6 +17,9 @@ public record FormatVersions(int oldest, int newest) {
   /** The first version whose backups and bases have compressed pages. */
   public static final int COMPRESSED_BACKUPS = 7;
 
+  /** The first version whose erasures know that the position of the scrub has keys. */
+  public static final int SCRUB_KEYS = 7;
+
   /**
    * Why a build with this range must not use data, and the remedy; empty if it may.
    *

@@ -13,9 +13,9 @@ public final class Throttle implements IntConsumer {
   /** Unused time is saved up to this limit, so that the work between two pauses counts too. */
   private static final long MAX_CREDIT_NANOS = Duration.ofMillis(50).toNanos();
 
-  private final long bytesPerSecond;
   private final LongSupplier nanoTime;
   private final LongConsumer sleep;
+  private long bytesPerSecond;
   private long busyUntil;
 
   /**
@@ -26,6 +26,10 @@ public final class Throttle implements IntConsumer {
     this.nanoTime = nanoTime;
     this.sleep = sleep;
     this.busyUntil = nanoTime.getAsLong();
+  }
+
+  public synchronized void setRate(long newBytesPerSecond) {
+    bytesPerSecond = newBytesPerSecond;
   }
 
   @Override

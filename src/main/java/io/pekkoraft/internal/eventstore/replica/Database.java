@@ -75,6 +75,7 @@ final class Database {
   private int lastRange = StoredReplica.NONE.range();
 
   private volatile StorageEngine opened;
+  private volatile ScrubPosition scrubPosition;
   private volatile Optional<StoreException> failure = Optional.empty();
 
   /** The number of writes so far. */
@@ -168,6 +169,7 @@ final class Database {
       }
       reclaimer.opened(lastRange);
       IntStream.rangeClosed(1, lastRange).forEach(range -> retryIfNotFreed(store, range));
+      scrubPosition = new ScrubPosition(store, used);
       opened = store;
     }
     return opened;
@@ -558,6 +560,10 @@ final class Database {
     } catch (StorageEngine.Damaged e) {
       throw fail(e);
     }
+  }
+
+  ScrubPosition scrubPosition() {
+    return call(store -> scrubPosition);
   }
 
   void markDamaged(String reason) {

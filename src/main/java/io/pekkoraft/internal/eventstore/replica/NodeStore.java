@@ -135,12 +135,26 @@ public final class NodeStore implements Extension, AutoCloseable {
   }
 
   /**
-   * Reads all files. Damage stops all peers, as it does when a read finds it. Blocks.
+   * Reads all files, or those that an interrupted call has left. Damage stops all peers, as it does
+   * when a read finds it. Blocks.
    *
    * @param throttle gets the size of each read, and may pause or throw
    */
   public void verify(IntConsumer throttle) {
-    database().maintain(store -> store.verify(throttle));
+    var current = database();
+    current.maintain(store -> current.scrubPosition().verifyFiles(throttle));
+  }
+
+  /** Blocks. */
+  public ScrubPosition scrubPosition() {
+    return database().scrubPosition();
+  }
+
+  /** About what the scrub counts for the files, and for comparing so many replicas. Blocks. */
+  public long scrubBytes(int replicas) {
+    var size = database().call(store -> store).size(); // Its failure need not stop the peers.
+    return size.fileBytes()
+        + replicas * (size.uncompressedBytes() + size.keys() * PinnedView.KEY_COST);
   }
 
   /** The names of the replicas that have data or a partial copy, as {@code group/peer}. Blocks. */

@@ -28,7 +28,7 @@ public final class PinnedView implements AutoCloseable {
   private static final long MAX_RECORDED_BYTES = 16 << 20;
 
   /** Reading a key takes about as long as reading so many more bytes. */
-  private static final int KEY_COST = 256;
+  static final int KEY_COST = 256;
 
   private final ReplicaBinding source;
   private final ReplicaView view;
@@ -74,11 +74,21 @@ public final class PinnedView implements AutoCloseable {
   }
 
   /**
-   * Records that all data was compared since this view was pinned, and is sound. The view may be
-   * closed. Blocks.
+   * Records that all data of the pinned copy was compared, and is sound. The view may be closed.
+   * Blocks.
    */
   public void confirmCopy() {
     source.database().confirmCopy(source.replica().name(), view.stored().range());
+  }
+
+  /** Where the comparison of the pinned copy continues. The view may be closed. */
+  public Bytes soundBefore() {
+    return database().scrubPosition().nextKey(stored().range());
+  }
+
+  /** Records that all smaller keys of the pinned copy are sound. The view may be closed. */
+  public void setSoundBefore(Bytes key) {
+    database().scrubPosition().setNextKey(stored().range(), key);
   }
 
   /** The last batch at the time of pinning. */

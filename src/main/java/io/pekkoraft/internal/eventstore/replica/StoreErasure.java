@@ -29,6 +29,7 @@ public final class StoreErasure {
   public void rewrite(Waiter waiter) {
     waiter.until("the archive to catch up", () -> database.call(isArchived::test));
     waiter.until("a copy to another node to go on", () -> database.call(isCopied::test));
+    database.maintain(store -> database.scrubPosition().rewrite());
     database.maintain(store -> store.eraseDeleted(ranges, waiter));
   }
 

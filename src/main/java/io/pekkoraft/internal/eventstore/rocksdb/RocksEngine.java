@@ -20,6 +20,7 @@ import java.util.function.BiConsumer;
 import java.util.function.BiPredicate;
 import java.util.function.Consumer;
 import java.util.function.IntConsumer;
+import java.util.function.LongConsumer;
 import java.util.stream.IntStream;
 import org.rocksdb.CompactRangeOptions;
 import org.rocksdb.Range;
@@ -307,10 +308,29 @@ public final class RocksEngine implements StorageEngine {
   }
 
   @Override
-  public void verify(IntConsumer throttle) {
+  public void verify(long lastTable, LongConsumer onVerified, IntConsumer throttle) {
     if (!directory.equals(NO_DIRECTORY)) {
-      files.verify(() -> call(this::liveFiles), throttle);
+      files.verify(() -> call(this::liveFiles), lastTable, onVerified, throttle);
     }
+  }
+
+  @Override
+  public Size size() {
+    var sums = call(() -> db.getMapProperty("rocksdb.aggregated-table-properties"));
+    return new Size(
+        call(() -> db.getLongProperty("rocksdb.live-sst-files-size")),
+        Long.parseLong(sums.get("raw_key_size")) + Long.parseLong(sums.get("raw_value_size")),
+        Long.parseLong(sums.get("num_entries")));
+  }
+
+  @Override
+  public Optional<String> scrubPosition() {
+    return call(files::scrubPosition);
+  }
+
+  @Override
+  public void saveScrubPosition(String text) {
+    run(() -> files.saveScrubPosition(text));
   }
 
   private RocksFiles.Live liveFiles() throws RocksDBException {

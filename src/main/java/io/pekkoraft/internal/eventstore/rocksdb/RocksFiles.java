@@ -3,6 +3,7 @@ package io.pekkoraft.internal.eventstore.rocksdb;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.pekkoraft.internal.common.files.ChecksummedFile;
+import io.pekkoraft.internal.common.files.DataDirectory;
 import io.pekkoraft.internal.common.util.Waiter;
 import io.pekkoraft.internal.eventstore.rocksdb.StorageEngine.Damaged;
 import io.pekkoraft.internal.eventstore.rocksdb.StorageEngine.Failure;
@@ -13,20 +14,27 @@ import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.IntConsumer;
+import java.util.function.LongConsumer;
 import java.util.function.Supplier;
 import java.util.zip.CRC32C;
 import org.rocksdb.LiveFileMetaData;
 import org.rocksdb.RocksDBException;
 import org.rocksdb.Status;
 
-/** Checks the files of a RocksDB, and keeps the mark of their damage. Thread-safe. */
+/**
+ * Checks the files of a RocksDB, and keeps the mark of their damage and the position of the scrub.
+ * Thread-safe.
+ */
 public final class RocksFiles {
   private static final String MARK = "DAMAGED";
+  private static final String SCRUB = "SCRUB";
+  private static final String SCRUB_OR_UNFINISHED = SCRUB + ".*";
   private static final String CURRENT = "CURRENT";
   private static final String MANIFEST = "MANIFEST-\\d+";
   private static final String TABLE = ".*[.]sst";
@@ -156,8 +164,39 @@ public final class RocksFiles {
     }
   }
 
+  Optional<String> scrubPosition() {
+    try {
+      return new ChecksummedFile(directory.resolve(SCRUB))
+          .read()
+          .or(() -> filesIn(directory, SCRUB_OR_UNFINISHED).stream().findAny().map(name -> ""));
+    } catch (IOException e) {
+      return Optional.of("");
+    }
+  }
+
+  void saveScrubPosition(String text) {
+    try {
+      if (isWritable) {
+        new ChecksummedFile(directory.resolve(SCRUB)).write(text);
+      }
+    } catch (IOException e) {
+      deleteScrubPosition(); // The old text must not stay, and this works on a full disk too.
+    }
+  }
+
+  private void deleteScrubPosition() {
+    try {
+      for (var name : filesIn(directory, SCRUB_OR_UNFINISHED)) {
+        DataDirectory.deleteTree(directory.resolve(name));
+      }
+      DataDirectory.sync(directory);
+    } catch (IOException e) {
+      throw failure(e);
+    }
+  }
+
   /** RocksDB replaces files meanwhile, so a finding counts only if its file is still live. */
-  void verify(Supplier<Live> live, IntConsumer throttle) {
+  void verify(Supplier<Live> live, long lastTable, LongConsumer onVerified, IntConsumer throttle) {
     var before = live.get();
     try {
       var isValid =
@@ -168,7 +207,8 @@ public final class RocksFiles {
       }
       throttle.accept(Math.toIntExact(before.manifestBytes()));
       var tables = new ArrayList<>(before.tables());
-      Collections.shuffle(tables); // A node that restarts often must not read only the first ones.
+      tables.removeIf(table -> numberOf(table) >= lastTable);
+      tables.sort(Comparator.comparingLong(RocksFiles::numberOf).reversed());
       for (var table : tables) {
         var name = Path.of(table.fileName()).getFileName();
         var problem = problemOf(directory.resolve(name), table.fileChecksum(), throttle);
@@ -178,10 +218,15 @@ public final class RocksFiles {
                 .anyMatch(it -> it.fileName().equals(table.fileName()))) {
           throw damaged(name + " " + problem.get());
         }
+        onVerified.accept(numberOf(table));
       }
     } catch (IOException e) {
       throw failure(e);
     }
+  }
+
+  private static long numberOf(LiveFileMetaData table) {
+    return Long.parseLong(table.fileName().replaceAll("\\D", ""));
   }
 
   /** If the whole directory is gone, the missing files say nothing about the data. */

@@ -8,6 +8,7 @@ import java.util.function.BiConsumer;
 import java.util.function.BiPredicate;
 import java.util.function.Consumer;
 import java.util.function.IntConsumer;
+import java.util.function.LongConsumer;
 
 /**
  * Numbered ranges, each a map of bytes that is sorted as unsigned bytes. The store has no
@@ -75,7 +76,30 @@ public interface StorageEngine extends AutoCloseable {
    *
    * @param throttle gets the size of each read, and may pause or throw
    */
-  void verify(IntConsumer throttle);
+  default void verify(IntConsumer throttle) {
+    verify(Long.MAX_VALUE, table -> {}, throttle);
+  }
+
+  /**
+   * Like {@link #verify(IntConsumer)}, for the tables with a number below {@code lastTable}. It
+   * reads the newest first, so new tables can't keep interrupted calls from ending.
+   *
+   * @param onVerified gets the number of each table that it has passed
+   */
+  default void verify(long lastTable, LongConsumer onVerified, IntConsumer throttle) {}
+
+  /** What all tables hold, including values that await a compaction. Opens each table. */
+  default Size size() {
+    return new Size(0, 0, 0);
+  }
+
+  /** The saved text, if there is one. It is "" if it can't be read. */
+  default Optional<String> scrubPosition() {
+    return Optional.empty();
+  }
+
+  /** Durably replaces that text, or else deletes it. An engine without files does not keep it. */
+  default void saveScrubPosition(String text) {}
 
   /** Records damage that checksums can't show. All later calls fail with {@link Damaged}. */
   void markDamaged(String reason);
@@ -83,6 +107,8 @@ public interface StorageEngine extends AutoCloseable {
   /** Waits for running calls and ends all views. Unflushed writes may be lost. Idempotent. */
   @Override
   void close();
+
+  record Size(long fileBytes, long uncompressedBytes, long keys) {}
 
   /** Puts and deletes, which take effect in their order. */
   interface Changes {

@@ -3,6 +3,7 @@ package io.pekkoraft.internal.eventstore.scrub;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.internal.common.util.Bytes;
 import io.pekkoraft.internal.common.util.ClusterClock;
+import io.pekkoraft.internal.common.util.FormatVersions;
 import io.pekkoraft.internal.eventstore.replica.HeldViews;
 import io.pekkoraft.internal.eventstore.replica.NodeStore;
 import io.pekkoraft.internal.eventstore.replica.PinnedView;
@@ -27,6 +28,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.IntConsumer;
 import java.util.function.Predicate;
@@ -121,28 +123,56 @@ final class ReplicaComparison {
   }
 
   /**
-   * Compares a group. It marks this node's storage engine if its replica is outvoted, and confirms
-   * a sound copy. Blocks.
+   * Compares a group, from where an interrupted call has left it. It marks this node's storage
+   * engine if its replica is outvoted, and confirms a sound copy. Blocks.
    */
   Verdict compare(int group, IntConsumer throttle) {
     var own = ownPeer(group);
+    if (own.isEmpty()) {
+      return Verdict.SOUND;
+    }
     // Names the copy that is compared. One that replaces it meanwhile must not be confirmed.
-    var atStart = own.map(peer -> closedView(group, peer));
+    var atStart = closedView(group, own.get());
+    var mayKeepKeys = placement.formatVersion() >= FormatVersions.SCRUB_KEYS;
+    var verdict =
+        compareFrom(
+            atStart.soundBefore(),
+            from -> compareSpan(group, own.get(), from, SPAN_BYTES),
+            throttle,
+            key -> atStart.setSoundBefore(mayKeepKeys ? key : Bytes.EMPTY));
+    if (verdict == Verdict.SOUND) {
+      atStart.confirmCopy();
+    }
+    return verdict;
+  }
+
+  /**
+   * Returns the worst verdict of the spans from a key on.
+   *
+   * @param position gets the key at which a later call must begin. It never passes a difference,
+   *     which that call would miss
+   */
+  static Verdict compareFrom(
+      Bytes first, Function<Bytes, Span> spans, IntConsumer throttle, Consumer<Bytes> position) {
     var worst = Verdict.SOUND;
-    var from = own.map(peer -> Bytes.EMPTY);
-    while (from.isPresent() && worst != Verdict.OUTVOTED) {
+    var from = Optional.of(first);
+    while (from.isPresent()) {
       Span span;
       var attempts = 0;
       do {
-        span = compareSpan(group, own.get(), from.get(), SPAN_BYTES);
+        span = spans.apply(from.get());
         throttle.accept(span.cost());
       } while (span.verdict() == Verdict.UNKNOWN && ++attempts < ATTEMPTS);
       worst = Collections.max(List.of(worst, span.verdict()));
-      from = span.verdict() == Verdict.UNKNOWN ? Optional.empty() : span.nextKey();
+      if (span.verdict() == Verdict.UNKNOWN || worst == Verdict.OUTVOTED) {
+        return worst;
+      }
+      from = span.nextKey();
+      if (worst == Verdict.SOUND) {
+        from.ifPresent(position);
+      }
     }
-    if (worst == Verdict.SOUND) {
-      atStart.ifPresent(PinnedView::confirmCopy);
-    }
+    position.accept(Bytes.EMPTY);
     return worst;
   }
 

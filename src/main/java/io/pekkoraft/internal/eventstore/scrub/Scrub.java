@@ -12,8 +12,11 @@ import io.pekkoraft.internal.raft.wal.WalExtension;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.Collections;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.CountDownLatch;
@@ -21,6 +24,7 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Consumer;
 import java.util.function.IntConsumer;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.slf4j.Logger;
@@ -29,25 +33,29 @@ import org.slf4j.LoggerFactory;
 /** Reads all data of a node in throttled passes, to find damage while other replicas are sound. */
 public final class Scrub {
   private static final Logger LOG = LoggerFactory.getLogger(Scrub.class);
-  private static final String INTERVAL = "pekko-raft.event-store.scrub.interval";
+  static final String INTERVAL = "pekko-raft.event-store.scrub.interval";
+  static final String MAX_RATE = "pekko-raft.event-store.scrub.max-rate";
   private static final String RATE = "pekko-raft.event-store.scrub.rate";
 
   /** The longest wait before the first pass, and before checks without a result are repeated. */
-  private static final Duration SOON = Duration.ofMinutes(5);
+  static final Duration SOON = Duration.ofMinutes(5);
+
+  /** A restart repeats at most the work of this time. */
+  private static final Duration SAVE_INTERVAL = Duration.ofMinutes(1);
 
   private static final Duration WATCH_INTERVAL = Duration.ofMillis(500);
 
   private static final Duration WAL_RECHECK = Duration.ofSeconds(30);
 
-  /** For the pass, new copies, the quarantine, a damaged WAL and the digests. */
-  private static final int THREADS = 5;
+  /** For the pass, its position, new copies, the quarantine, a damaged WAL and the digests. */
+  private static final int THREADS = 6;
 
   private final ActorSystem<?> system;
   private final Placement placement;
   private final ScrubStatus status;
   private final ScheduledExecutorService threads;
   private final CountDownLatch stopped = new CountDownLatch(1);
-  private final IntConsumer throttle;
+  private final Throttle throttle;
   private final Optional<ReplicaComparison> comparison;
   private final AtomicBoolean isWalRecheckDue = new AtomicBoolean();
 
@@ -58,10 +66,11 @@ public final class Scrub {
   }
 
   /**
-   * @param interval the pause between two passes; empty for no passes
+   * @param interval from the beginning of a pass to that of the next; empty for no passes
    * @param rate in bytes per second
+   * @param maxRate up to which the rate rises, if a pass would otherwise take too long
    */
-  public record Settings(Optional<Duration> interval, long rate) {
+  public record Settings(Optional<Duration> interval, long rate, long maxRate) {
     public Settings {
       if (interval.filter(it -> it.toMillis() < 1).isPresent()) {
         throw new IllegalArgumentException(INTERVAL + " must be at least 1 ms, or off.");
@@ -74,7 +83,10 @@ public final class Scrub {
 
     public static Settings of(ActorSystem<?> system) {
       var config = system.settings().config();
-      return new Settings(SettingsReader.durationOrOff(config, INTERVAL), config.getBytes(RATE));
+      return new Settings(
+          SettingsReader.durationOrOff(config, INTERVAL),
+          config.getBytes(RATE),
+          config.getBytes(MAX_RATE));
     }
   }
 
@@ -99,10 +111,7 @@ public final class Scrub {
                 .guardExports(
                     new RegroupingCheck(it::compareSpan, it::reachesAllPeers, exporters)));
     placement.onGrouping(grouping -> forgetDeletedGroups());
-    settings.interval().ifPresent(interval -> threads.execute(() -> repeatPasses(interval)));
-    if (comparison.isPresent()) {
-      settings.interval().ifPresent(interval -> threads.execute(() -> compareCopies(interval)));
-    }
+    settings.interval().ifPresent(interval -> startPasses(settings, interval));
     NodeStore.get(system)
         .quarantine()
         .map(it -> new QuarantineWatch(system, placement, it))
@@ -117,6 +126,15 @@ public final class Scrub {
                   threads.shutdown();
                   exporters.shutdown();
                 });
+  }
+
+  private void startPasses(Settings settings, Duration interval) {
+    var schedule = new ScrubSchedule(settings, NodeStore.get(system).scrubPosition().pass());
+    threads.execute(() -> repeatPasses(schedule, interval));
+    threads.execute(() -> keepPosition(schedule, interval));
+    if (comparison.isPresent()) {
+      threads.execute(() -> compareCopies(schedule, interval));
+    }
   }
 
   private Thread newThread(Runnable task) {
@@ -159,7 +177,7 @@ public final class Scrub {
   }
 
   /** A copy has no vote until it is compared, so it does not wait for the next pass. */
-  private void compareCopies(Duration interval) {
+  private void compareCopies(ScrubSchedule schedule, Duration interval) {
     var replicas = comparison.orElseThrow();
     while (true) {
       pause(soonNanos(interval));
@@ -167,42 +185,83 @@ public final class Scrub {
         hasResult(
             whileExists(
                 group,
-                pace -> !replicas.hasCopy(group) || judge(group, replicas.compare(group, pace))),
+                pace -> {
+                  if (!replicas.hasCopy(group)) {
+                    return true;
+                  }
+                  adjustRate(schedule); // The pass may have begun with an empty store.
+                  return judge(group, replicas.compare(group, pace));
+                }),
             throttle.andThen(status::read));
       }
     }
   }
 
-  private void repeatPasses(Duration interval) {
-    var soon = soonNanos(interval);
-    pause(soon);
+  private void repeatPasses(ScrubSchedule schedule, Duration interval) {
+    pause(soonNanos(interval));
+    adjustRate(schedule);
+    run(schedule.pass().open(), throttle, schedule::ended); // What the restart has interrupted.
     while (true) {
-      var open = run(checks(), throttle);
-      // A check that never has a result must not keep the next pass from starting.
-      for (var waited = 0L; waited < interval.toNanos(); waited += soon) {
-        pause(Math.min(soon, interval.toNanos() - waited));
-        open = open.isEmpty() ? open : run(open, throttle);
+      if (schedule.beginIfDue(checks().keySet())) {
+        adjustRate(schedule);
+      }
+      run(schedule.pass().open(), throttle, schedule::ended);
+      pause(soonNanos(interval));
+    }
+  }
+
+  private void adjustRate(ScrubSchedule schedule) {
+    try {
+      var groups = placement.grouping().numbers().stream().filter(group -> comparison.isPresent());
+      var replicas = groups.mapToInt(group -> placement.peers(group).size()).max().orElse(0);
+      throttle.setRate(schedule.plan(NodeStore.get(system).scrubBytes(replicas)));
+    } catch (RuntimeException e) {
+      requireRunning();
+      LOG.info("The scrub could not measure the store, and keeps its rate: {}", e.toString());
+    }
+  }
+
+  /** Has a thread of its own, so that a pass that hangs is reported too. */
+  private void keepPosition(ScrubSchedule schedule, Duration interval) {
+    var period = Collections.min(List.of(interval, SAVE_INTERVAL));
+    while (true) {
+      pause(period.toNanos());
+      schedule.elapse(period);
+      var late = schedule.adviceIfLate();
+      if (status.late().isEmpty()) {
+        late.ifPresent(it -> LOG.warn("The scrub does not end within its interval. {}", it));
+      }
+      status.setLate(late);
+      try {
+        NodeStore.get(system).scrubPosition().save(schedule.pass());
+      } catch (RuntimeException e) {
+        LOG.debug("The scrub could not save its position, because the store has failed.", e);
       }
     }
   }
 
   /**
-   * Runs one pass on the calling thread, and returns whether it has checked everything.
+   * Runs each check from its position to its end on the calling thread, and returns whether all
+   * have a result.
    *
    * @param pace gets the size of each read, and may pause
    */
   public boolean runPass(IntConsumer pace) {
-    return run(checks(), pace).isEmpty();
+    return run(checks().keySet(), pace, name -> {});
   }
 
-  /** For the groups that exist now. */
-  private List<Check> checks() {
-    var checks =
-        new ArrayList<Check>(List.of(this::checkEngine, this::checkWal, this::checkSnapshots));
+  /** By their names, for the groups that exist now. */
+  private Map<String, Check> checks() {
+    var checks = new HashMap<String, Check>();
+    checks.put("files", this::checkEngine);
+    checks.put("wal", this::checkWal);
+    checks.put("snapshots", this::checkSnapshots);
     comparison.ifPresent(
         replicas -> {
           for (var group : placement.grouping().numbers()) {
-            checks.add(whileExists(group, pace -> judge(group, replicas.compare(group, pace))));
+            checks.put(
+                Placement.groupName(group),
+                whileExists(group, pace -> judge(group, replicas.compare(group, pace))));
           }
         });
     return checks;
@@ -245,15 +304,21 @@ public final class Scrub {
                 from -> it.compareSpan(group, peer, from, ExportCheck.SPAN_BYTES)));
   }
 
-  /** Returns the checks without a result. */
-  private List<Check> run(List<Check> due, IntConsumer pace) {
-    var open = new ArrayList<>(due);
-    Collections.shuffle(open); // A node that restarts often must not run only the first ones.
-    open.removeIf(check -> hasResult(check, pace.andThen(status::read)));
-    if (open.isEmpty()) {
-      status.passEnded();
+  /** Returns whether all these checks have a result. */
+  private boolean run(Collection<String> names, IntConsumer pace, Consumer<String> onResult) {
+    var open = new ArrayList<>(names);
+    Collections.shuffle(open); // A long check without a result must not always come first.
+    for (var name : List.copyOf(open)) {
+      var check = checks().get(name);
+      if (check == null || hasResult(check, pace.andThen(status::read))) {
+        onResult.accept(name);
+        open.remove(name);
+        if (open.isEmpty()) {
+          status.passEnded();
+        }
+      }
     }
-    return open;
+    return open.isEmpty();
   }
 
   private boolean hasResult(Check check, IntConsumer pace) {

@@ -26,6 +26,7 @@ public final class ScrubStatus implements Extension {
 
   private final Set<String> disputed = new ConcurrentSkipListSet<>();
   private volatile List<String> outvoted = List.of();
+  private volatile Optional<String> late = Optional.empty();
 
   private ScrubStatus() {}
 
@@ -68,6 +69,15 @@ public final class ScrubStatus implements Extension {
   /** The directories with outvoted files that the node keeps until they are released. */
   public List<String> outvoted() {
     return outvoted;
+  }
+
+  /** What to change, while passes do not end within their interval. */
+  public Optional<String> late() {
+    return late;
+  }
+
+  void setLate(Optional<String> advice) {
+    late = advice;
   }
 
   void setOutvoted(List<String> names) {

@@ -47,7 +47,8 @@ class TrafficWindowTest {
             false,
             Optional.of(new ClockStatus(ClockStatus.Fault.JUMPED, -5000, false)),
             Optional.empty(),
-            List.of());
+            List.of(),
+            Optional.empty());
 
     var sum = TrafficWindow.sum(List.of(fast, NodeUsage.decode(slow.encode()).traffic())).get(0);
 

@@ -18,18 +18,25 @@ import io.pekkoraft.internal.raft.rules.snapshot.Checksum;
 import io.pekkoraft.internal.raft.rules.snapshot.CopyCursor;
 import io.pekkoraft.testkit.SimulatedEngine;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Base64;
 import java.util.List;
 import java.util.Optional;
 import java.util.Queue;
 import java.util.Random;
+import java.util.Set;
+import java.util.concurrent.ArrayBlockingQueue;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Nested;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -463,6 +470,137 @@ class NodeStoreTest {
     while (target.disk.storePart(source.disk.readPart(Bytes.EMPTY, cursor, 1000))
         instanceof DiskState.Copy.Partial partial) {
       cursor = Optional.of(partial.cursor());
+    }
+  }
+
+  @Nested
+  class PositionOfTheScrub {
+    private static final ScrubPosition.Pass PASS = new ScrubPosition.Pass(5, List.of("files"));
+
+    @TempDir Path directory;
+
+    @BeforeEach
+    void reopen() {
+      store.close();
+      store =
+          new NodeStore(
+              () -> RocksEngine.open(directory, 16 << 20), NodeStore.Environment.on(Runnable::run));
+      store.open();
+    }
+
+    @AfterEach
+    void close() {
+      store.close();
+    }
+
+    private void saveAfter(String peer, String key) {
+      closedView(peer).setSoundBefore(Bytes.wrap((key + "\0").getBytes(UTF_8)));
+      store.scrubPosition().save(PASS);
+    }
+
+    private String positionAfterRestart(String peer) {
+      reopen();
+      new Run(peer);
+      return new String(closedView(peer).soundBefore().toArray(), UTF_8);
+    }
+
+    @Test
+    @DisplayName("after a restart, the scrub reads only the tables that it had left, and then all")
+    void tables(@TempDir Path other) {
+      try (var engine = RocksEngine.open(other, 16 << 20)) {
+        for (var range : List.of(2, 3, 4)) {
+          // Ingested, because RocksDB may rewrite a flushed table whenever a view closes.
+          var table = engine.newTable(range);
+          table.add(put -> put.accept(new byte[1], new byte[1]));
+          table.ingest();
+        }
+        var position = new ScrubPosition(engine, Set.of());
+        var twoReads = new ArrayBlockingQueue<Integer>(2); // The MANIFEST, and one table.
+        assertThatThrownBy(() -> position.verifyFiles(twoReads::add)).hasMessage("Queue full");
+        position.save(PASS);
+      }
+
+      try (var engine = RocksEngine.open(other, 16 << 20)) {
+        var position = new ScrubPosition(engine, Set.of());
+        assertThat(position.pass()).isEqualTo(PASS);
+        for (var tables : List.of(2, 3)) {
+          var reads = new ArrayList<Integer>();
+          position.verifyFiles(reads::add);
+          assertThat(reads).hasSize(1 + tables);
+        }
+      }
+    }
+
+    @Test
+    @DisplayName("a pass counts the compressed files, and the uncompressed data of each replica")
+    void size() {
+      new Run("p1").put("a", 300_000).disk.flush();
+
+      assertThat(store.scrubBytes(0)).isBetween(1_000L, 10_000L);
+      assertThat(store.scrubBytes(3)).isBetween(900_000L, 910_000L);
+    }
+
+    @Test
+    @DisplayName("an erasure moves the position back from a deleted key, which no save brings back")
+    void erasure() throws IOException {
+      var secret = "secret".getBytes(UTF_8);
+      var encoded = Base64.getEncoder().encodeToString(secret);
+      var run = new Run("p1").put("a", 1).put("b", 1).put("secret", 1).put("z", 1);
+      saveAfter("p1", "secret");
+      assertThat(directory.resolve("SCRUB")).content().contains(encoded);
+      run.apply(Mutations.builder().delete(secret).build());
+
+      store.beginErasure().rewrite((subject, condition) -> condition.getAsBoolean());
+
+      assertThat(directory.resolve("SCRUB")).content().doesNotContain(encoded);
+      store.scrubPosition().save(PASS);
+      assertThat(directory.resolve("SCRUB")).content().doesNotContain(encoded);
+      assertThat(positionAfterRestart("p1")).isBetween("a", "b");
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    @DisplayName("a copy is compared from its first key, also in the range of an earlier replica")
+    void refill(boolean reusesRange) {
+      var source = new Run("p1").put("a", 1).put("b", 1).put("c", 1);
+      copy(source, new Run("p2"));
+      var range = closedView("p2").stored().range();
+      saveAfter("p2", "c");
+      if (reusesRange) {
+        store.erase("g", PeerId.of("p2"));
+        reopen();
+        source = new Run("p1").put("a", 1).put("b", 1).put("c", 1);
+      }
+
+      var target = new Run("p2");
+      copy(source.put("d", 1), target);
+      target.disk.flush();
+
+      assertThat(closedView("p2").stored().range() == range).isEqualTo(reusesRange);
+      assertThat(closedView("p2").soundBefore()).isEqualTo(Bytes.EMPTY);
+      assertThat(positionAfterRestart("p2")).isEmpty();
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"damaged", "unfinished", "unwritable"})
+    @DisplayName("an unusable file of the position is replaced, and the scrub begins again")
+    void unusable(String fault) throws IOException {
+      new Run("p1").put("a", 1).put("b", 1).disk.flush();
+      saveAfter("p1", "b");
+      var file = directory.resolve("SCRUB");
+      var unfinished = directory.resolve("SCRUB.new");
+      switch (fault) {
+        case "damaged" -> BitFlips.flipMiddle(file);
+        case "unfinished" -> Files.move(file, unfinished);
+        default -> {
+          Files.createDirectory(unfinished);
+          store.scrubPosition().save(PASS);
+        }
+      }
+
+      assertThat(positionAfterRestart("p1")).isEmpty();
+      assertThat(store.scrubPosition().pass()).isEqualTo(ScrubPosition.Pass.NONE);
+      assertThat(unfinished).doesNotExist();
     }
   }
 

@@ -1,0 +1,169 @@
+package io.pekkoraft.internal.eventstore.scrub;
+
+import static io.pekkoraft.Futures.await;
+import static io.pekkoraft.Futures.awaitUntil;
+import static io.pekkoraft.Futures.awaitValue;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.pekkoraft.FreePorts;
+import io.pekkoraft.FullTier;
+import io.pekkoraft.Notebook;
+import io.pekkoraft.PersistenceSystems;
+import io.pekkoraft.admin.Problem;
+import io.pekkoraft.internal.common.util.Bytes;
+import io.pekkoraft.internal.eventstore.replica.NodeStore;
+import io.pekkoraft.internal.eventstore.replica.ScrubPosition.Pass;
+import io.pekkoraft.internal.node.Node;
+import io.pekkoraft.store.javadsl.RaftStore;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CancellationException;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.apache.pekko.actor.typed.ActorSystem;
+import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+class ScrubTest {
+  private static final long MIB = 1 << 20;
+  private static final long TIB = 1L << 40;
+  private static final Duration DAY = Duration.ofDays(1);
+  private static final List<String> CHECKS = List.of("files", "events-0");
+  private static final Scrub.Settings DEFAULTS =
+      new Scrub.Settings(Optional.of(DAY), 2 * MIB, 64 * MIB);
+
+  private final int port = FreePorts.next();
+  private ScrubSchedule schedule = new ScrubSchedule(DEFAULTS, Pass.NONE);
+
+  @Test
+  @DisplayName(
+      "a pass over 2 TiB ends within its day despite restarts, and the next waits its turn")
+  void endsInTime() {
+    assertThat(schedule.beginIfDue(CHECKS)).isTrue();
+    for (var check : CHECKS) {
+      assertThat(schedule.pass().open()).startsWith(check);
+      schedule.elapse(Duration.ofSeconds(TIB / schedule.plan(2 * TIB)));
+      schedule.ended(check);
+      assertThat(schedule.adviceIfLate()).isEmpty();
+      schedule = new ScrubSchedule(DEFAULTS, schedule.pass());
+      assertThat(schedule.beginIfDue(CHECKS)).isFalse();
+    }
+    schedule.elapse(Duration.ofHours(12));
+    assertThat(schedule.adviceIfLate()).isEmpty();
+    assertThat(schedule.beginIfDue(CHECKS)).isTrue();
+  }
+
+  @Test
+  @DisplayName("the rate stays within its limits, and a store that needs more says so at once")
+  void tooLarge() {
+    assertThat(schedule.plan(1000 * MIB)).isEqualTo(2 * MIB);
+    assertThat(schedule.plan(10 * TIB)).isEqualTo(64 * MIB);
+    assertThat(schedule.adviceIfLate().orElseThrow())
+        .contains("scrub.max-rate to 243 MiB", "scrub.interval to 92h");
+  }
+
+  @Test
+  @DisplayName("a check without a result stops no other, and is reported until a pass ends in time")
+  void late() {
+    schedule.beginIfDue(CHECKS);
+    schedule.ended("files");
+    schedule.elapse(DAY);
+    schedule.beginIfDue(CHECKS);
+    assertThat(schedule.pass().open()).isEqualTo(CHECKS);
+    assertThat(schedule.adviceIfLate()).isPresent();
+
+    CHECKS.forEach(schedule::ended);
+    assertThat(schedule.adviceIfLate()).isEmpty();
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "SOUND SOUND UNKNOWN, UNKNOWN, 2",
+    "SOUND DISPUTED SOUND UNKNOWN, DISPUTED, 1",
+    "SOUND DISPUTED SOUND, DISPUTED, 0",
+    "SOUND SOUND, SOUND, 0"
+  })
+  @DisplayName("a comparison continues at the first span that was not sound, unless it has ended")
+  void position(String spans, Verdict expected, int nextSpan) {
+    var verdicts = spans.split(" ");
+    var position = new AtomicInteger(); // The length of a key is the number of its span.
+
+    var verdict =
+        ReplicaComparison.compareFrom(
+            Bytes.EMPTY,
+            from ->
+                new ReplicaComparison.Span(
+                    Verdict.valueOf(verdicts[from.size()]),
+                    1,
+                    Optional.of(Bytes.wrap(new byte[from.size() + 1]))
+                        .filter(next -> next.size() < verdicts.length)),
+            size -> {},
+            key -> position.set(key.size()));
+
+    assertThat(verdict).isEqualTo(expected);
+    assertThat(position).hasValue(nextSpan);
+  }
+
+  @Test
+  @FullTier
+  @DisplayName("a node continues its pass after a restart, and its status says that it is late")
+  void restart(@TempDir Path directory) throws Exception {
+    try (var systems = new PersistenceSystems(directory, 1)) {
+      var first = start(systems, "interval = off");
+      for (var i = 0; i < 12; i++) { // Each event fills a span.
+        await(Notebook.write(first, "Note|" + i, "x".repeat(ReplicaComparison.SPAN_BYTES)));
+      }
+      var all = compareSpans(first, Integer.MAX_VALUE);
+      compareSpans(first, 4);
+      NodeStore.get(first).scrubPosition().save(new Pass(DAY.toMillis(), List.of("events-0")));
+      PersistenceSystems.stop(first);
+
+      var second = start(systems, "interval = off");
+      assertThat(compareSpans(second, Integer.MAX_VALUE)).isBetween(all - 3, all - 2);
+      PersistenceSystems.stop(second);
+
+      var third = start(systems, "interval = 100ms, rate = 64 KiB, max-rate = 64 KiB");
+      var problems =
+          awaitValue(
+              () -> await(RaftStore.get(third).status()).problems(Problem.Kind.SCRUB_LATE),
+              found -> !found.isEmpty());
+      assertThat(problems.get(0).nodes()).containsExactly("n1");
+      awaitUntil(() -> NodeStore.get(third).scrubPosition().pass().ageMillis() != DAY.toMillis());
+    }
+  }
+
+  private ActorSystem<Void> start(PersistenceSystems systems, String scrub) throws Exception {
+    var node =
+        systems.start(
+            "n1",
+            """
+            include "pekko-raft"
+            pekko-raft.event-store { replicas = 1, node-name = n1, scrub { %2$s } }
+            pekko.remote.artery.canonical { hostname = 127.0.0.1, port = %1$s }
+            pekko.cluster { seed-nodes = ["pekko://app@127.0.0.1:%1$s"], jmx.enabled = off }
+            pekko.coordinated-shutdown.run-by-actor-system-terminate = off
+            """
+                .formatted(port, scrub));
+    await(Node.get(node).ready());
+    return node;
+  }
+
+  /** Runs a pass, which is interrupted at the limit, and returns the number of its full spans. */
+  private static int compareSpans(ActorSystem<?> node, int limit) {
+    var spans = new AtomicInteger();
+    Node.get(node)
+        .scrub()
+        .orElseThrow()
+        .runPass(
+            size -> {
+              if (size / ReplicaComparison.SPAN_BYTES == 1 && spans.incrementAndGet() == limit) {
+                throw new CancellationException();
+              }
+            });
+    return spans.get();
+  }
+}
