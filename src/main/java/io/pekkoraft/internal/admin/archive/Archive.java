@@ -12,19 +12,14 @@ import io.pekkoraft.internal.common.util.Bytes;
 import io.pekkoraft.internal.common.util.FormatVersions;
 import io.pekkoraft.internal.raft.serialization.RaftCbor;
 import java.io.ByteArrayInputStream;
-import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
-import java.io.OutputStream;
-import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Optional;
 import java.util.function.LongConsumer;
 import java.util.stream.Stream;
-import java.util.zip.Deflater;
 import java.util.zip.GZIPInputStream;
-import java.util.zip.GZIPOutputStream;
 
 /**
  * The objects of an archive. None is ever replaced, and each can be found without a listing. The
@@ -131,14 +126,14 @@ public record Archive(ObjectStore store) implements AutoCloseable {
   record Stored(Index index, Segment segment, int size) {}
 
   static byte[] compress(Segment segment) {
-    return compressed(RaftCbor.write(segment));
+    return Gzip.compress(RaftCbor.write(segment));
   }
 
   /**
    * @param segment see {@link #compress}
    */
   void put(Index index, byte[] segment) {
-    var head = compressed(AdminJson.write(index));
+    var head = Gzip.compress(AdminJson.write(index));
     var length = ByteBuffer.allocate(Integer.BYTES).putInt(head.length).array();
     store.put(index.mark().object(), Stream.of(length, head, segment).map(Bytes::wrap).iterator());
   }
@@ -248,23 +243,6 @@ public record Archive(ObjectStore store) implements AutoCloseable {
     var found = new ArrayList<Index>();
     damageOf(() -> found.add(index(object)));
     return found.stream().findFirst();
-  }
-
-  private static byte[] compressed(byte[] content) {
-    var bytes = new ByteArrayOutputStream();
-    try (var out = new FastGzip(bytes)) {
-      out.write(content);
-    } catch (IOException e) {
-      throw new UncheckedIOException(e);
-    }
-    return bytes.toByteArray();
-  }
-
-  private static final class FastGzip extends GZIPOutputStream {
-    FastGzip(OutputStream out) throws IOException {
-      super(out, 8 << 10);
-      def.setLevel(Deflater.BEST_SPEED);
-    }
   }
 
   private byte[] decompressed(byte[] content, String object) {
