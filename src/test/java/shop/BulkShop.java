@@ -2,6 +2,7 @@ package shop;
 
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.pekkoraft.admin.RaftEvent.ReceivingSnapshot;
+import io.pekkoraft.internal.node.Node;
 import io.pekkoraft.persistence.javadsl.RaftReadJournal;
 import io.pekkoraft.projection.View;
 import io.pekkoraft.projection.ViewRow;
@@ -9,14 +10,19 @@ import io.pekkoraft.projection.javadsl.RaftProjection;
 import io.pekkoraft.projection.javadsl.ViewReader;
 import io.pekkoraft.store.javadsl.RaftStore;
 import java.lang.management.ManagementFactory;
-import java.util.Base64;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ThreadLocalRandom;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.Collectors;
+import java.util.stream.LongStream;
 import java.util.stream.Stream;
+import java.util.zip.CRC32C;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.actor.typed.Behavior;
 import org.apache.pekko.actor.typed.Props;
@@ -27,11 +33,17 @@ import org.apache.pekko.cluster.sharding.typed.javadsl.Entity;
 import org.apache.pekko.cluster.typed.ClusterSingleton;
 import org.apache.pekko.cluster.typed.SingletonActor;
 import org.apache.pekko.http.javadsl.Http;
+import org.apache.pekko.http.javadsl.model.ContentTypes;
+import org.apache.pekko.http.javadsl.model.HttpEntities;
 import org.apache.pekko.http.javadsl.server.AllDirectives;
 import org.apache.pekko.http.javadsl.server.PathMatchers;
 import org.apache.pekko.http.javadsl.server.Route;
 import org.apache.pekko.http.javadsl.unmarshalling.Unmarshaller;
 import org.apache.pekko.pattern.StatusReply;
+import org.apache.pekko.persistence.query.EventEnvelope;
+import org.apache.pekko.persistence.query.Offset;
+import org.apache.pekko.persistence.query.PersistenceQuery;
+import org.apache.pekko.persistence.query.Sequence;
 import org.apache.pekko.persistence.typed.PersistenceId;
 import org.apache.pekko.persistence.typed.javadsl.CommandHandler;
 import org.apache.pekko.persistence.typed.javadsl.EventHandler;
@@ -41,24 +53,69 @@ import org.apache.pekko.projection.ProjectionBehavior;
 import org.apache.pekko.projection.ProjectionId;
 import org.apache.pekko.projection.eventsourced.javadsl.EventSourcedProvider;
 import org.apache.pekko.stream.javadsl.StreamConverters;
+import org.apache.pekko.util.ByteString;
 
 /**
- * The shop, changed so that two cores store and project millions of events in minutes: a request
- * reaches many products, and a delivery is one write with a tagged event for each unit. The view
- * has the stock of each product.
+ * The shop, changed so that two cores store and project gigabytes in minutes: a request reaches
+ * many products, and a delivery is one write with a tagged event for each unit. The view has the
+ * stock of each product. The setting {@code shop.note-bytes} gives the size of an event.
  */
 public final class BulkShop extends AllDirectives {
   private static final View<Long> STOCK = View.of("stock", Long.class);
   private static final String TAG = "deliveries";
 
-  /** A note has 100 characters. */
-  private static final int NOTE_RANDOM_BYTES = 75;
+  private static final int PAGE_EVENTS = 5000;
 
   private static final ObjectMapper JSON = new ObjectMapper();
 
   private final ActorSystem<?> system = ActorSystem.create(Behaviors.empty(), "shop");
   private final ClusterSharding sharding = ClusterSharding.get(system);
+  private final int noteBytes = system.settings().config().getInt("shop.note-bytes");
+
+  /** The events that the projection has handled in this process. */
+  private final AtomicLong handled = new AtomicLong();
+
   private volatile int copiedPercent;
+  private volatile CompletableFuture<Boolean> scrubPass = CompletableFuture.completedFuture(false);
+
+  /**
+   * The event for one delivered unit.
+   *
+   * @param note random bytes, which no compression shrinks
+   * @param checksum of the note, the persistence id and the sequence number
+   */
+  public record Unit(byte[] note, long checksum) implements CborSerializable {
+    static Unit random(String persistenceId, long sequenceNr, int noteBytes) {
+      var note = ByteBuffer.allocate(noteBytes);
+      var random = ThreadLocalRandom.current();
+      while (note.remaining() >= Long.BYTES) {
+        note.putLong(random.nextLong());
+      }
+      return new Unit(note.array(), checksumOf(persistenceId, sequenceNr, note.array()));
+    }
+
+    static long checksumOf(String persistenceId, long sequenceNr, byte[] note) {
+      var checksum = new CRC32C();
+      checksum.update((persistenceId + "#" + sequenceNr).getBytes(StandardCharsets.UTF_8));
+      checksum.update(note);
+      return checksum.getValue();
+    }
+  }
+
+  /** An event as a query has read it, without its note. */
+  public record ReadUnit(
+      long offset, String product, long sequenceNr, long checksum, boolean intact) {
+    static ReadUnit of(EventEnvelope envelope) {
+      var unit = (Unit) envelope.event();
+      var checksum = Unit.checksumOf(envelope.persistenceId(), envelope.sequenceNr(), unit.note());
+      return new ReadUnit(
+          ((Sequence) envelope.offset()).value(),
+          PersistenceId.extractEntityId(envelope.persistenceId()),
+          envelope.sequenceNr(),
+          checksum,
+          checksum == unit.checksum());
+    }
+  }
 
   public static void main(String[] args) {
     new BulkShop().start();
@@ -66,7 +123,8 @@ public final class BulkShop extends AllDirectives {
 
   private void start() {
     watchCopies();
-    sharding.init(Entity.of(Product.KEY, context -> new BulkProduct(context.getEntityId())));
+    sharding.init(
+        Entity.of(Product.KEY, context -> new BulkProduct(context.getEntityId(), noteBytes)));
     ClusterSingleton.get(system)
         .init(
             SingletonActor.of(projection(), STOCK.name())
@@ -83,6 +141,11 @@ public final class BulkShop extends AllDirectives {
                     PathMatchers.segment("receive").slash(PathMatchers.integerSegment()),
                     this::receiveAll),
                 path("view", () -> onSuccess(view(), this::json)),
+                path(
+                    PathMatchers.segment("events-after").slash(PathMatchers.longSegment()),
+                    this::eventsAfter),
+                path("handled", () -> json(handled.get())),
+                path("scrub", () -> json(scrub())),
                 path("copied-percent", () -> json(copiedPercent)),
                 path("live-heap", () -> json(liveHeap()))));
   }
@@ -109,6 +172,29 @@ public final class BulkShop extends AllDirectives {
         .<Product.Stock>askWithStatus(
             replyTo -> new Product.Receive(units, "", replyTo), Shop.TIMEOUT)
         .thenApply(Product.Stock::units);
+  }
+
+  /** The page is streamed, so that no timeout limits its size. */
+  private Route eventsAfter(long offset) {
+    var page =
+        PersistenceQuery.get(system)
+            .getReadJournalFor(RaftReadJournal.class, RaftReadJournal.Identifier())
+            .currentEventsByTag(TAG, Offset.sequence(offset))
+            .take(PAGE_EVENTS)
+            .map(envelope -> JSON.writeValueAsString(ReadUnit.of(envelope)))
+            .intersperse("[", ",", "]")
+            .grouped(100)
+            .map(parts -> ByteString.fromString(String.join("", parts)));
+    return complete(HttpEntities.createChunked(ContentTypes.APPLICATION_JSON, page));
+  }
+
+  /** Begins a pass without a throttle unless one runs. Returns whether one has checked all. */
+  private boolean scrub() {
+    if (scrubPass.isDone() && !scrubPass.join()) {
+      var scrub = Node.get(system).scrub().orElseThrow();
+      scrubPass = CompletableFuture.supplyAsync(() -> scrub.runPass(size -> {}));
+    }
+    return scrubPass.getNow(false);
   }
 
   private Route json(Object value) {
@@ -144,14 +230,13 @@ public final class BulkShop extends AllDirectives {
     return ProjectionBehavior.create(
         RaftProjection.exactlyOnce(
             ProjectionId.of(STOCK.name(), TAG),
-            EventSourcedProvider.<Product.Received>eventsByTag(
-                system, RaftReadJournal.Identifier(), TAG),
+            EventSourcedProvider.<Unit>eventsByTag(system, RaftReadJournal.Identifier(), TAG),
             STOCK,
-            (rows, envelope) ->
-                rows.update(
-                    PersistenceId.extractEntityId(envelope.persistenceId()),
-                    0L,
-                    units -> units + envelope.event().units())));
+            (rows, envelope) -> {
+              handled.incrementAndGet();
+              rows.update(
+                  PersistenceId.extractEntityId(envelope.persistenceId()), 0L, units -> units + 1);
+            }));
   }
 
   private CompletionStage<Map<String, Long>> view() {
@@ -163,12 +248,14 @@ public final class BulkShop extends AllDirectives {
   }
 
   private static final class BulkProduct
-      extends EventSourcedBehavior<Product.Command, Product.Event, Product.Stock> {
+      extends EventSourcedBehavior<Product.Command, Unit, Product.Stock> {
     private final Product handlers;
+    private final int noteBytes;
 
-    BulkProduct(String id) {
+    BulkProduct(String id, int noteBytes) {
       super(PersistenceId.of(Product.KEY.name(), id));
       this.handlers = new Product(id);
+      this.noteBytes = noteBytes;
     }
 
     @Override
@@ -178,27 +265,26 @@ public final class BulkShop extends AllDirectives {
 
     /** An empty delivery stops the product, so that the next one is answered from the store. */
     @Override
-    public CommandHandler<Product.Command, Product.Event, Product.Stock> commandHandler() {
+    public CommandHandler<Product.Command, Unit, Product.Stock> commandHandler() {
       return (stock, command) -> {
         var receive = (Product.Receive) command;
         var effect =
             receive.units() == 0
                 ? Effect().stop()
-                : Effect()
-                    .persist(Stream.generate(BulkProduct::unit).limit(receive.units()).toList());
+                : Effect().persist(units(stock, receive.units()));
         return effect.thenReply(receive.replyTo(), StatusReply::success);
       };
     }
 
-    private static Product.Event unit() {
-      var note = new byte[NOTE_RANDOM_BYTES];
-      ThreadLocalRandom.current().nextBytes(note);
-      return new Product.Received(1, Base64.getEncoder().encodeToString(note));
+    private List<Unit> units(Product.Stock stock, int count) {
+      return LongStream.rangeClosed(stock.units() + 1, stock.units() + count)
+          .mapToObj(sequenceNr -> Unit.random(persistenceId().id(), sequenceNr, noteBytes))
+          .toList();
     }
 
     @Override
-    public EventHandler<Product.Stock, Product.Event> eventHandler() {
-      return handlers.eventHandler();
+    public EventHandler<Product.Stock, Unit> eventHandler() {
+      return (stock, unit) -> new Product.Stock(stock.units() + 1);
     }
 
     @Override
@@ -207,7 +293,7 @@ public final class BulkShop extends AllDirectives {
     }
 
     @Override
-    public Set<String> tagsFor(Product.Event event) {
+    public Set<String> tagsFor(Unit event) {
       return Set.of(TAG);
     }
   }

@@ -1,12 +1,16 @@
 package io.pekkoraft.process;
 
-import static io.pekkoraft.Futures.awaitValue;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.pekkoraft.internal.common.util.Slices;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutorService;
@@ -16,6 +20,7 @@ import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.StreamSupport;
@@ -24,18 +29,30 @@ import shop.BulkShop;
 /**
  * The clients of a {@link BulkShop} and its view. Each client has its own products, so each reply
  * shows a lost or repeated write at once.
+ *
+ * <p>Small events go to random products. Large ones first fill the products in the order of their
+ * keys, so that compactions move most tables instead of rewriting them.
  */
 final class Deliveries implements AutoCloseable {
   static final int CLIENTS = 8;
-  static final int WRITES_PER_REQUEST = 32;
   static final int EVENTS_PER_WRITE = Integer.getInteger("process.events-per-write", 10);
 
-  /** The clients wait for the projection, so that a rate includes its work. */
-  private static final long MAX_LAG = 100_000;
+  /** A product with this stock has just saved a snapshot, so its recovery is cheap. */
+  private static final int FULL_STOCK = 100;
 
+  /** The clients wait for the projection and the archive, so that a rate includes their work. */
+  private static final long MAX_LAG_EVENTS = 100_000;
+
+  private static final long MAX_LAG_BYTES = 128 << 20;
+  private static final int RECOVERIES_AT_ONCE = 256;
   private static final int PAUSE_MILLIS = 100;
 
   private final ShopCluster cluster;
+  private final Disaster archive;
+  private final int writesPerRequest;
+  private final long maxLag;
+  private final Duration pollInterval;
+  private final List<Integer> orderOfFilling;
   private final ExecutorService threads = Executors.newFixedThreadPool(CLIENTS);
   private final List<Future<?>> running = new ArrayList<>();
 
@@ -46,13 +63,32 @@ final class Deliveries implements AutoCloseable {
 
   private final AtomicLong stored = new AtomicLong();
   private final AtomicLong unanswered = new AtomicLong();
+  private final TreeMap<Instant, Long> storedAt = new TreeMap<>(Map.of(Instant.EPOCH, 0L));
   private volatile long projected;
+  private volatile long archived;
   private volatile long limit;
   private volatile CountDownLatch stopped = new CountDownLatch(0);
 
-  Deliveries(ShopCluster cluster, int productsPerClient) {
+  Deliveries(ShopCluster cluster, Disaster archive, StoreSize size) {
     this.cluster = cluster;
-    this.known = new long[CLIENTS * productsPerClient];
+    this.archive = archive;
+    this.pollInterval = size.pollInterval();
+    this.maxLag = Math.min(MAX_LAG_EVENTS, MAX_LAG_BYTES / size.noteBytes());
+    if (size.hasLargeEvents()) {
+      this.writesPerRequest = 2;
+      this.known =
+          new long
+              [CLIENTS * (int) Math.max(writesPerRequest, size.events() / FULL_STOCK / CLIENTS)];
+      this.orderOfFilling =
+          IntStream.range(0, known.length)
+              .boxed()
+              .sorted(Comparator.comparingInt(product -> Slices.sliceOf("Product|" + product)))
+              .toList();
+    } else {
+      this.writesPerRequest = 32;
+      this.known = new long[CLIENTS * (size.isLarge() ? 1250 : 64)];
+      this.orderOfFilling = List.of();
+    }
     this.sent = new long[known.length];
   }
 
@@ -91,18 +127,30 @@ final class Deliveries implements AutoCloseable {
   private Void deliver(int client, Duration pause) throws Exception {
     var millis = 0L;
     while (!stopped.await(millis, TimeUnit.MILLISECONDS)) {
-      var products =
-          ThreadLocalRandom.current()
-              .ints(0, known.length / CLIENTS)
-              .distinct()
-              .limit(WRITES_PER_REQUEST)
-              .mapToObj(number -> number * CLIENTS + client)
-              .toList();
-      var isDue = stored() < Math.min(limit, projected + MAX_LAG);
+      var isDue = stored() < Math.min(limit, Math.min(projected, archived) + maxLag);
       millis =
-          isDue && receive(products, EVENTS_PER_WRITE).isEmpty() ? pause.toMillis() : PAUSE_MILLIS;
+          isDue && receive(nextProducts(client), EVENTS_PER_WRITE).isEmpty()
+              ? pause.toMillis()
+              : PAUSE_MILLIS;
     }
     return null;
+  }
+
+  private List<Integer> nextProducts(int client) {
+    var unfilled =
+        orderOfFilling.stream()
+            .filter(product -> product % CLIENTS == client && known[product] < FULL_STOCK)
+            .limit(writesPerRequest)
+            .toList();
+    if (!unfilled.isEmpty()) {
+      return unfilled;
+    }
+    return ThreadLocalRandom.current()
+        .ints(0, known.length / CLIENTS)
+        .distinct()
+        .limit(writesPerRequest)
+        .mapToObj(number -> number * CLIENTS + client)
+        .toList();
   }
 
   /** Returns the products that have not answered. */
@@ -129,21 +177,42 @@ final class Deliveries implements AutoCloseable {
     return silent;
   }
 
-  /** Waits while the clients run. Fails if a client fails, or a node ends by itself. */
-  void await(Duration patience, Callable<Boolean> condition) throws Exception {
-    awaitValue(
-        patience,
-        () -> {
-          if (running.stream().anyMatch(Future::isDone)) {
-            stop(); // Throws the client's failure.
-          }
-          cluster.runFor(Duration.ofMillis(200));
-          if (stored() - projected > MAX_LAG / 2) {
-            readProjected();
-          }
-          return condition.call();
-        },
-        Boolean::booleanValue);
+  /**
+   * Waits while the clients run. Fails if a client fails, a node ends by itself, or the progress
+   * stays the same for as long as {@link ShopCluster#poll} waits.
+   */
+  <T> void await(Callable<T> progress, Predicate<T> isComplete) throws Exception {
+    var latest = progress.call();
+    var reported = Instant.now();
+    while (!isComplete.test(latest)) {
+      var before = latest;
+      latest =
+          cluster.poll(
+              () -> {
+                attendClients();
+                return progress.call();
+              },
+              it -> !it.equals(before));
+      if (Instant.now().isAfter(reported.plusSeconds(30))) {
+        cluster.report("still waiting, at %s", latest);
+        reported = Instant.now();
+      }
+    }
+  }
+
+  private void attendClients() throws Exception {
+    if (running.stream().anyMatch(Future::isDone)) {
+      stop(); // Throws the client's failure.
+    }
+    cluster.runFor(pollInterval);
+    var events = stored();
+    storedAt.put(Instant.now(), events);
+    if (events - projected > maxLag / 2) {
+      readProjected();
+    }
+    if (events - archived > maxLag / 2) {
+      archived = storedAt.floorEntry(archive.shown()).getValue();
+    }
   }
 
   private void readProjected() throws Exception {
@@ -178,11 +247,42 @@ final class Deliveries implements AutoCloseable {
         stored(), unanswered());
   }
 
+  /**
+   * Reads all events after an {@link #audit}. Requires that each unit in stock has one, with the
+   * bytes that were written and in the right order.
+   *
+   * @return a hash of all offsets and notes
+   */
+  long auditEvents(ShopNode node) throws Exception {
+    var counts = new long[known.length];
+    var offset = 0L;
+    var hash = 0L;
+    for (var page = eventsAfter(node, offset); !page.isEmpty(); page = eventsAfter(node, offset)) {
+      for (var event : page) {
+        var expected = ++counts[event.get("product").asInt()];
+        if (!event.get("intact").asBoolean()
+            || event.get("sequenceNr").asLong() != expected
+            || event.get("offset").asLong() <= offset) {
+          throw new AssertionError(
+              "Expected an intact event %d after offset %d: %s".formatted(expected, offset, event));
+        }
+        offset = event.get("offset").asLong();
+        hash = 31 * (31 * hash + offset) + event.get("checksum").asLong();
+      }
+    }
+    assertThat(counts).as("the events of each product").isEqualTo(known);
+    return hash;
+  }
+
+  private JsonNode eventsAfter(ShopNode node, long offset) throws Exception {
+    return cluster.poll(() -> node.get("/events-after/" + offset), ShopNode.Response::isOk).json();
+  }
+
   private void readProducts() throws Exception {
     var all = IntStream.range(0, known.length).boxed().toList();
-    var atOnce = CLIENTS * WRITES_PER_REQUEST;
-    for (var from = 0; from < all.size(); from += atOnce) {
-      var silent = new AtomicReference<>(all.subList(from, Math.min(all.size(), from + atOnce)));
+    for (var from = 0; from < all.size(); from += RECOVERIES_AT_ONCE) {
+      var silent =
+          new AtomicReference<>(all.subList(from, Math.min(all.size(), from + RECOVERIES_AT_ONCE)));
       cluster.poll(
           () -> {
             silent.set(receive(silent.get(), 0));

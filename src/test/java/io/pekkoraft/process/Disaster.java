@@ -48,7 +48,7 @@ final class Disaster {
         AGE.matcher(cluster.admin("/metrics").body()).results().findFirst().orElseThrow().group(1));
   }
 
-  private JsonNode status() throws Exception {
+  JsonNode status() throws Exception {
     return cluster.admin("/raft/cluster").json().path("archive");
   }
 

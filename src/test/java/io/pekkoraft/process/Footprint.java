@@ -7,6 +7,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.stream.Stream;
 
 /**
  * What a node of a {@code BulkShop} uses at one time, according to Linux.
@@ -56,6 +57,14 @@ record Footprint(
     // A table that is deleted but open has a suffix, and so counts as another file.
     var tables = files.stream().filter(file -> file.endsWith(".sst")).count();
     return new Footprint(heap >> 20, residentKib >> 10, tables, files.size() - tables, threads);
+  }
+
+  /** The bytes in a file or directory. A file that is deleted meanwhile counts as empty. */
+  static long sizeOf(File file) {
+    var children = file.listFiles();
+    return children == null
+        ? file.length()
+        : Stream.of(children).mapToLong(Footprint::sizeOf).sum();
   }
 
   private static File[] list(Path directory) {

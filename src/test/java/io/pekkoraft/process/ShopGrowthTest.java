@@ -1,27 +1,40 @@
 package io.pekkoraft.process;
 
+import static io.pekkoraft.Futures.awaitValue;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.fasterxml.jackson.databind.JsonNode;
+import io.pekkoraft.admin.backup.RestoreTarget;
+import io.pekkoraft.store.javadsl.Backups;
 import io.pekkoraft.store.javadsl.RaftStore;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import java.util.Optional;
 import java.util.function.ToLongFunction;
+import java.util.regex.Pattern;
 import java.util.stream.IntStream;
+import org.assertj.core.api.SoftAssertions;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledIf;
 import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 import shop.BulkShop;
 
 /**
- * One group grows under a projection and an archive, and then a node is refilled. The long run is
- * {@code -Dprocess.events=10000000}.
+ * One group grows under a projection and an archive. Then a node loses its disk, the group is
+ * split, and the cluster is deleted and restored. The cases are the steps of one story; a missed
+ * limit of memory or time fails only its own case. The long run is {@code -Dprocess.gigabytes=5
+ * -Dprocess.assert-times=true}; see {@link StoreSize}.
  *
  * <p>The nodes have only the first-tier compiler, so their code is as fast at the first million as
  * at the last. The time that Pekko's own threads take for an event therefore shows the speed of the
@@ -30,18 +43,28 @@ import shop.BulkShop;
 @Processes
 @EnabledOnOs(OS.LINUX)
 class ShopGrowthTest {
-  private static final long EVENTS = Long.getLong("process.events", 20_000);
+  private static final StoreSize SIZE = StoreSize.requested();
+  private static final int STEPS = SIZE.isLarge() ? 20 : 10;
+  private static final int FIFTH = STEPS / 5;
 
-  /** A smaller store neither fills RocksDB's cache, nor outgrows the log with default settings. */
-  private static final boolean IS_LARGE = EVENTS >= 1_000_000;
+  /** Of memory and restart time, from a fifth of the size to the full size. */
+  private static final double MAX_GROWTH = 1.5;
 
-  private static final int STEPS = IS_LARGE ? 20 : 8;
   private static final String GROUP = "--group=" + RaftStore.groupName(0);
-  private static final Duration PATIENCE = Duration.ofMinutes(IS_LARGE ? 20 : 4);
 
+  /** The checksums of a base would take minutes without the second-tier compiler. */
+  private static final String OPTIMIZE_ONLY_DIGESTS =
+      """
+      [{match: "sun/security/provider/*.*", c2: {Exclude: false}},
+       {match: "*.*", c2: {Exclude: true}}]
+      """;
+
+  private final List<Sample> samples = new ArrayList<>();
+  private final List<Restart> restarts = new ArrayList<>();
   private ShopCluster cluster;
   private Deliveries deliveries;
   private Disaster archive;
+  private Effort atLastStep;
 
   @BeforeAll
   void start() throws Exception {
@@ -49,18 +72,42 @@ class ShopGrowthTest {
     // docs/operations/disks.md advises this variable.
     var host = new Host(Host.LOOPBACK.ip(), List.of("env", "MALLOC_ARENA_MAX=2"));
     cluster = new ShopCluster("growth", BulkShop.class, 1, number -> host);
+    archive = new Disaster(cluster);
+    deliveries = new Deliveries(cluster, archive, SIZE);
+    assertThat(freeBytes())
+        .as("the free bytes in %s", cluster.directory())
+        .isGreaterThan(SIZE.neededDiskBytes());
+
+    cluster.set("shop.note-bytes = " + SIZE.noteBytes());
     cluster.set("pekko.cluster.sharding.rebalance-interval = 1h"); // A rebalance drops requests.
-    if (IS_LARGE) {
-      // The whole heap is resident from the start, so that only other memory can grow.
-      for (var option : List.of("-Xms512m", "-Xmx512m", "-Xmn192m", "-XX:+AlwaysPreTouch")) {
-        cluster.nodes(1, 2, 3).forEach(node -> node.addJvmOption(option));
-      }
+    cluster.set("pekko-raft { archive.interval = 1s, event-store.regrouping.rate = 128 MiB }");
+    if (SIZE.isLarge()) {
+      configureForLargeStore();
     } else {
       cluster.set("pekko-raft { snapshots.keep-size = 1 MiB, event-store.copy-rate = 2 MiB }");
     }
-    deliveries = new Deliveries(cluster, IS_LARGE ? 1250 : 64);
-    archive = new Disaster(cluster);
+    atLastStep = Effort.soFar();
     cluster.start(1, 2, 3);
+    endStep("start");
+  }
+
+  private void configureForLargeStore() throws IOException {
+    cluster.set("pekko-raft { event-store.copy-rate = 1 GiB, proposals.max-command-size = 1 MiB }");
+    // A downed node would end the run, and all nodes wait for the same busy disk.
+    cluster.set("pekko-raft { downing.lease = 30s, leadership.disk-timeout = 30s }");
+    var directives =
+        Files.writeString(cluster.directory().resolve("compiler.json"), OPTIMIZE_ONLY_DIGESTS);
+    for (var node : cluster.nodes(1, 2, 3)) {
+      // The whole heap is resident from the start, so that only other memory can grow.
+      List.of("-Xms1g", "-Xmx1g", "-Xmn512m", "-XX:+AlwaysPreTouch").forEach(node::addJvmOption);
+      node.addJvmOption("-XX:TieredStopAtLevel=4");
+      node.addJvmOption("-XX:CompilerDirectivesFile=" + directives);
+      node.addJvmOption("-XX:-DisplayVMOutput"); // It would name each excluded method.
+      for (var unused :
+          List.of("Calls", "VirtualCalls", "InlinedCalls", "Branches", "Checkcasts")) {
+        node.addJvmOption("-XX:-C1Profile" + unused);
+      }
+    }
   }
 
   @AfterAll
@@ -71,86 +118,311 @@ class ShopGrowthTest {
 
   @Test
   @Order(1)
-  @DisplayName("heap, resident memory and open files level off while the store grows")
+  @DisplayName("each node's disk gets the full size")
   void grow() throws Exception {
-    var samples = new ArrayList<>(List.of(sample()));
+    samples.add(sample());
+    growTo(FIFTH);
+    if (SIZE.isLarge()) {
+      restarts.add(restart());
+    }
+    growTo(STEPS);
+    if (SIZE.isLarge()) {
+      restarts.add(restart());
+      reportSlowdown(
+          new Stretch(samples.subList(1, FIFTH)),
+          new Stretch(samples.subList(STEPS - FIFTH, STEPS + 1)));
+    }
+    for (var node : cluster.nodes(1, 2, 3)) {
+      cluster.poll(() -> Footprint.sizeOf(node.dataDir().toFile()), bytes -> bytes >= SIZE.bytes());
+    }
+  }
+
+  private void growTo(int lastStep) throws Exception {
     deliveries.start(Deliveries.CLIENTS, Duration.ZERO);
-    for (var step = 1; step <= STEPS; step++) {
-      var events = EVENTS * step / STEPS;
-      deliveries.limit(events + EVENTS / STEPS); // The load goes on during a sample.
-      deliveries.await(PATIENCE, () -> deliveries.stored() >= events);
+    for (var step = samples.size(); step <= lastStep; step++) {
+      var events = SIZE.events() * step / STEPS;
+      // The load goes on during a sample.
+      deliveries.limit(SIZE.events() * Math.min(step + 1, lastStep) / STEPS);
+      deliveries.await(deliveries::stored, stored -> stored >= events);
       samples.add(sample());
       var stretch = new Stretch(samples.subList(step - 1, step + 1));
       cluster.report(
           "%s; %s; the archive is %.0f s behind", stretch, samples.get(step), archive.age());
     }
     deliveries.stop();
+    endStep("fill to " + 100 * lastStep / STEPS + " %");
+  }
 
-    if (IS_LARGE) {
-      reportSlowdown(
-          new Stretch(samples.subList(1, 4)), new Stretch(samples.subList(STEPS - 4, STEPS + 1)));
-      requireLevel(samples, "resident memory, MiB", Footprint::residentMib, 64);
-    }
-    requireLevel(samples, "live heap, MiB", Footprint::heapMib, 16);
-    requireLevel(samples, "open files except tables", Footprint::otherFiles, 16);
+  /**
+   * @param seconds from the start of the process until it serves
+   */
+  private record Restart(double seconds, Footprint footprint) {}
+
+  private Restart restart() throws Exception {
+    awaitQuiet();
+    var node = follower();
+    node.kill();
+    cluster.start(node.number());
+    var restart = new Restart(endStep("restart").seconds(), Footprint.of(cluster, node));
+    cluster.report("after the restart of %s: %s", node, sample());
+    return restart;
+  }
+
+  /** Gives compactions up to a minute, since they would delay a start. */
+  private void awaitQuiet() throws Exception {
+    Effort effort;
+    do {
+      var before = Effort.soFar();
+      cluster.runFor(Duration.ofSeconds(3));
+      effort = Effort.since(before);
+    } while (effort.processorSeconds() > 0.7 * effort.seconds()
+        && Effort.since(atLastStep).seconds() < 60);
+    endStep("background work");
   }
 
   @Test
   @Order(2)
+  @DisplayName("heap, resident memory and open files level off while the store grows")
+  void levelOff() {
+    requireLevel("live heap, MiB", Footprint::heapMib, 16);
+    requireLevel("open files except tables", Footprint::otherFiles, 16);
+    if (SIZE.fillsCacheEarly()) {
+      requireLevel("resident memory, MiB", Footprint::residentMib, 64);
+    }
+  }
+
+  @Test
+  @Order(3)
+  @EnabledIf("isLarge")
+  @DisplayName("memory and restart time are those of a fifth of the size, within a half")
+  void independentOfSize() {
+    var softly = new SoftAssertions();
+    compareMemory(softly, "live heap, MiB", Footprint::heapMib);
+    compareMemory(softly, "resident memory, MiB", Footprint::residentMib);
+    if (Boolean.getBoolean("process.assert-times")) {
+      compare(softly, "restart, s", restarts.get(0).seconds(), restarts.get(1).seconds());
+    }
+    softly.assertAll();
+  }
+
+  static boolean isLarge() {
+    return SIZE.isLarge();
+  }
+
+  private void compareMemory(SoftAssertions softly, String name, ToLongFunction<Footprint> value) {
+    compare(softly, "under load, " + name, meanUpTo(FIFTH, value), meanUpTo(STEPS, value));
+    compare(
+        softly,
+        "after a restart, " + name,
+        value.applyAsLong(restarts.get(0).footprint()),
+        value.applyAsLong(restarts.get(1).footprint()));
+  }
+
+  /** Of all nodes in three samples, since a single one depends on the writes in flight. */
+  private double meanUpTo(int step, ToLongFunction<Footprint> value) {
+    return samples.subList(step - 2, step + 1).stream()
+        .flatMap(sample -> sample.nodes().stream())
+        .mapToLong(value)
+        .average()
+        .orElseThrow();
+  }
+
+  private void compare(SoftAssertions softly, String name, double atFifth, double atFull) {
+    cluster.report("%s: %.1f at a fifth, %.1f at the full size", name, atFifth, atFull);
+    softly.assertThat(atFull).as(name).isLessThanOrEqualTo(MAX_GROWTH * atFifth);
+  }
+
+  @Test
+  @Order(4)
+  @EnabledIf("isLarge")
+  @DisplayName("a base of the full store passes its restore drill")
+  void base() throws Exception {
+    var first = cluster.poll(this::lastDrill, JsonNode::isObject);
+    cluster.poll(() -> leader().ctl("request-base"), it -> it.exitCode() == 0);
+    var drill =
+        awaitValue(
+            Duration.ofMinutes(4 + SIZE.bytes() / 500_000_000), // A drill shows no progress.
+            () -> {
+              cluster.runFor(SIZE.pollInterval());
+              return lastDrill();
+            },
+            it -> it.isObject() && !it.equals(first));
+    endStep("base and drill");
+
+    assertThat(drill.hasNonNull("failure")).as("%s", drill).isFalse();
+  }
+
+  private JsonNode lastDrill() throws Exception {
+    return archive.status().path("lastDrill");
+  }
+
+  @Test
+  @Order(5)
   @DisplayName(
       "a node that loses its disk under load is refilled although the leader is killed meanwhile,"
           + " and stocks and view are exact")
   void refill() throws Exception {
-    deliveries.stop();
-    deliveries.limit(Long.MAX_VALUE);
-    deliveries.start(1, Duration.ofMillis(IS_LARGE ? 0 : 500));
-    var emptied = cluster.node(leader() == cluster.node(3) ? 2 : 3);
+    startLightLoad();
+    var emptied = follower();
     emptied.wipe();
-    if (!IS_LARGE) {
-      cluster.poll(
-          () -> leader().ctl("snapshot", cluster.peerOf(leader()), GROUP),
-          it -> it.exitCode() == 0);
-    }
-    var began = System.nanoTime();
-    var before = deliveries.stored();
+    cluster.poll(
+        () -> leader().ctl("snapshot", cluster.peerOf(leader()), GROUP), it -> it.exitCode() == 0);
     emptied.launch();
-    deliveries.await(PATIENCE, () -> copiedPercent(emptied) >= 30);
+    deliveries.await(() -> copiedPercent(emptied), percent -> percent >= 30);
+    endStep("start with an empty disk, and refill to " + copiedPercent(emptied) + " %");
 
     // Until the leader is back, the group has no quorum, and the members may down themselves.
     cluster.nodes(1, 2, 3).forEach(ShopNode::supervise);
     var leader = leader();
-    cluster.report(
-        "%s has %d %% of its copy; the leader %s is killed",
-        emptied, copiedPercent(emptied), leader);
     leader.kill();
     leader.launch();
     cluster.start(
         IntStream.of(1, 2, 3).filter(number -> cluster.node(number) != emptied).toArray());
-    deliveries.await(PATIENCE, () -> emptied.admin("/health/ready").isOk() && isVoter(emptied));
+    endStep("kill and restart of the leader, and refill to " + copiedPercent(emptied) + " %");
+    deliveries.await(
+        () ->
+            emptied.admin("/health/ready").isOk() && isVoter(emptied)
+                ? "voter"
+                : copiedPercent(emptied) + " %",
+        "voter"::equals);
     cluster.start(1, 2, 3);
     cluster.nodes(1, 2, 3).forEach(ShopNode::forbidExit);
-    cluster.report(
-        "%s is refilled after %d s, in which %d events were stored",
-        emptied, secondsSince(began), deliveries.stored() - before);
+    endStep("rest of the refill");
 
-    // The leader answers recoveries and queries, so the audit reads the copy.
+    // The leader answers recoveries and queries, so the audit and the regrouping read the copy.
     deliveries.await(
-        PATIENCE,
         () ->
             leader() == emptied
-                || leader().ctl("transfer", cluster.peerOf(emptied), GROUP).exitCode() == 0);
-    var stored = deliveries.stored();
-    deliveries.await(PATIENCE, () -> deliveries.stored() > stored);
+                || leader().ctl("transfer", cluster.peerOf(emptied), GROUP).exitCode() == 0,
+        Boolean::booleanValue);
+    writeAndAudit();
+  }
+
+  @Test
+  @Order(6)
+  @DisplayName("one group becomes two, and stocks and view are exact")
+  void regroup() throws Exception {
+    // On a saturated machine, the copy would yield to any writes. ShopRegroupingTest has them.
+    deliveries.stop();
+    // It is refused until the refilled node has replaced the lost one in all groups.
+    cluster.poll(() -> cluster.anyNode().ctl("groups", "2", "--no-wait"), it -> it.exitCode() == 0);
+    deliveries.await(this::layout, layout -> layout.hasNonNull("lastEnd"));
+    endStep("regrouping");
+
+    startLightLoad();
+    writeAndAudit();
+    var layout = layout();
+    assertThat(layout.get("groups")).as("%s", layout).hasSize(2);
+  }
+
+  @Test
+  @Order(7)
+  @DisplayName(
+      "a deleted cluster is restored from its archive with the same events, stocks and view")
+  void restore() throws Exception {
+    deliveries.stop();
+    var end = Instant.now();
+    var events = deliveries.auditEvents(cluster.node(1));
+    endStep("audit of all events");
+    deliveries.await(archive::shown, end::isBefore);
+    cluster.report("the archive: %s", archive.status());
+    var nodes = cluster.nodes(1, 2, 3);
+    cluster.kill(1, 2, 3);
+    nodes.forEach(ShopNode::wipe);
+    endStep("deletion of the cluster");
+
+    var target = RestoreTarget.of(nodes.stream().map(ShopNode::dataDir).toList());
+    Backups.restoreArchive(archive.location(), Optional.empty(), target, progress -> {});
+    endStep("restore");
+    cluster.set("pekko-raft.archive.location = off");
+    cluster.start(1, 2, 3);
+    endStep("start of the restored cluster");
+
     deliveries.audit();
-    if (IS_LARGE) { // ShopOperationsTest has the short form.
-      var audited = Instant.now();
-      deliveries.await(PATIENCE, () -> archive.shown().isAfter(audited));
-      cluster.report("all is archived");
+    assertThat(deliveries.auditEvents(cluster.node(1)))
+        .as("the hash of all events")
+        .isEqualTo(events);
+    for (var node : nodes) {
+      var handled = cluster.poll(() -> node.get("/handled"), ShopNode.Response::isOk);
+      assertThat(handled.body()).as("the events that the restored view lacked").isEqualTo("0");
+    }
+    endStep("audit of stocks, view and all events");
+  }
+
+  @Test
+  @Order(8)
+  @DisplayName("a pass of the scrub finds the restored replicas sound")
+  void scrub() throws Exception {
+    var node = cluster.node(1);
+    deliveries.await(
+        () ->
+            node.get("/scrub").body().equals("true")
+                ? "complete"
+                : metric(node, "scrub_size") + " bytes",
+        "complete"::equals);
+    endStep("scrub of " + node);
+    requireNoDamage();
+  }
+
+  private void startLightLoad() throws Exception {
+    deliveries.stop();
+    deliveries.limit(Long.MAX_VALUE);
+    deliveries.start(1, Duration.ofMillis(SIZE.hasLargeEvents() ? 1000 : 500));
+  }
+
+  private void writeAndAudit() throws Exception {
+    var before = deliveries.stored();
+    deliveries.await(deliveries::stored, stored -> stored > before);
+    deliveries.audit();
+    requireNoDamage();
+    endStep("audit of stocks and view");
+  }
+
+  /** The nodes would repair a wrong copy, and so hide it from an audit. */
+  private void requireNoDamage() throws Exception {
+    for (var node : cluster.nodes(1, 2, 3)) {
+      assertThat(metric(node, "scrub_findings")).as("the findings of %s", node).isZero();
     }
   }
 
-  private static long secondsSince(long nanoTime) {
-    return Duration.ofNanos(System.nanoTime() - nanoTime).toSeconds();
+  private long metric(ShopNode node, String prefix) throws Exception {
+    var line = Pattern.compile("(?m)^pekko_raft_" + prefix + "\\S* (\\S+)");
+    var value =
+        cluster.poll(
+            () -> line.matcher(node.admin("/metrics").body()).results().findFirst(),
+            Optional::isPresent);
+    return (long) Double.parseDouble(value.orElseThrow().group(1));
+  }
+
+  /** Prints and returns the effort since the last step. */
+  private Effort endStep(String name) throws IOException {
+    var effort = Effort.since(atLastStep);
+    cluster.report(
+        "STEP %s: %s; %d events, nodes %s MB, archive %d MB, free %d MB",
+        name,
+        effort,
+        deliveries.stored(),
+        cluster.nodes(1, 2, 3).stream().map(node -> megabytesIn(node.dataDir())).toList(),
+        megabytesIn(Path.of(archive.location())),
+        freeBytes() / 1_000_000);
+    atLastStep = Effort.soFar();
+    return effort;
+  }
+
+  private static long megabytesIn(Path directory) {
+    return Footprint.sizeOf(directory.toFile()) / 1_000_000;
+  }
+
+  private long freeBytes() throws IOException {
+    return Files.getFileStore(cluster.directory()).getUsableSpace();
+  }
+
+  private JsonNode layout() throws Exception {
+    return cluster.admin("/raft/placement").json().get("layout");
+  }
+
+  private ShopNode follower() throws Exception {
+    return cluster.node(leader() == cluster.node(3) ? 2 : 3);
   }
 
   private static int copiedPercent(ShopNode node) throws InterruptedException {
@@ -259,8 +531,7 @@ class ShopGrowthTest {
   /**
    * On each node, the lowest of the last quarter may exceed the first half's highest by a slack.
    */
-  private static void requireLevel(
-      List<Sample> samples, String name, ToLongFunction<Footprint> value, long slack) {
+  private void requireLevel(String name, ToLongFunction<Footprint> value, long slack) {
     for (var node = 0; node < 3; node++) {
       var index = node;
       var series =

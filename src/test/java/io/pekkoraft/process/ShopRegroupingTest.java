@@ -11,7 +11,6 @@ import io.pekkoraft.internal.plugin.PluginStore;
 import io.pekkoraft.internal.plugin.view.StoredProjection;
 import io.pekkoraft.persistence.javadsl.RaftReadJournal;
 import io.pekkoraft.store.javadsl.Backups;
-import java.io.File;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -21,7 +20,6 @@ import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.Callable;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.persistence.query.Offset;
 import org.apache.pekko.persistence.query.PersistenceQuery;
@@ -157,7 +155,8 @@ class ShopRegroupingTest {
 
     cluster.report("the largest data directory stores %d bytes in %d", Catalog.BYTES, bytes);
     for (var node : cluster.serving()) {
-      assertThat(sizeOf(node.dataDir().resolve("state").toFile())).isGreaterThan(Catalog.BYTES / 2);
+      assertThat(Footprint.sizeOf(node.dataDir().resolve("state").toFile()))
+          .isGreaterThan(Catalog.BYTES / 2);
     }
   }
 
@@ -172,17 +171,9 @@ class ShopRegroupingTest {
           () -> node.ctl("snapshot", cluster.peerOf(node), group), it -> it.exitCode() == 0);
     }
     return cluster.serving().stream()
-        .mapToLong(node -> sizeOf(node.dataDir().toFile()))
+        .mapToLong(node -> Footprint.sizeOf(node.dataDir().toFile()))
         .max()
         .orElseThrow();
-  }
-
-  /** A file that is deleted meanwhile counts as empty. */
-  private static long sizeOf(File file) {
-    var children = file.listFiles();
-    return children == null
-        ? file.length()
-        : Stream.of(children).mapToLong(ShopRegroupingTest::sizeOf).sum();
   }
 
   @Test
