@@ -2,7 +2,6 @@ package io.pekkoraft.testkit;
 
 import io.pekkoraft.internal.common.util.Waiter;
 import io.pekkoraft.internal.eventstore.rocksdb.StorageEngine;
-import io.pekkoraft.tool.migration.CassandraTables.Table;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;

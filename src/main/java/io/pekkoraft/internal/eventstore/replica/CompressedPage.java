@@ -21,7 +21,16 @@ public record CompressedPage(Bytes bytes) {
   private static final int MAX_RATIO = 255;
 
   /** Pekko's Jackson serialization brings this library. */
-  private static final LZ4Factory LZ4 = LZ4Factory.fastestInstance();
+  private static final LZ4Factory LZ4 = nativeOrSafe();
+
+  /** The library's own fallback uses {@code Unsafe}, which damaged pages must not reach. */
+  private static LZ4Factory nativeOrSafe() {
+    try {
+      return LZ4Factory.nativeInstance();
+    } catch (LinkageError | AssertionError unavailable) {
+      return LZ4Factory.safeInstance();
+    }
+  }
 
   public static CompressedPage of(Mutations puts) {
     var plain = puts.bytes();

@@ -30,6 +30,7 @@ import org.rocksdb.RocksDBException;
 import org.rocksdb.SizeApproximationFlag;
 import org.rocksdb.Slice;
 import org.rocksdb.Snapshot;
+import org.rocksdb.TableProperties;
 import org.rocksdb.WriteBatch;
 
 /**
@@ -73,8 +74,6 @@ public final class RocksEngine implements StorageEngine {
         DataDirectory.create(directory);
         lock = Optional.of(DirectoryLock.take(directory).orElseThrow(this::inUse));
         NativeLibrary.loadThrough(directory);
-        TableFile.deleteAllIn(directory);
-
       } else {
         NativeLibrary.load();
       }
@@ -316,11 +315,12 @@ public final class RocksEngine implements StorageEngine {
 
   @Override
   public Size size() {
-    var sums = call(() -> db.getMapProperty("rocksdb.aggregated-table-properties"));
+    // RocksDB can add them up too, but then blocks all new views until it has read each table.
+    var tables = call(() -> db.getPropertiesOfAllTables()).values();
     return new Size(
         call(() -> db.getLongProperty("rocksdb.live-sst-files-size")),
-        Long.parseLong(sums.get("raw_key_size")) + Long.parseLong(sums.get("raw_value_size")),
-        Long.parseLong(sums.get("num_entries")));
+        tables.stream().mapToLong(it -> it.getRawKeySize() + it.getRawValueSize()).sum(),
+        tables.stream().mapToLong(TableProperties::getNumEntries).sum());
   }
 
   @Override
@@ -404,6 +404,7 @@ public final class RocksEngine implements StorageEngine {
 
     /** Lets another store on disk ingest a copy of the file. No keys can be added afterwards. */
     public void copyTo(RocksEngine other) {
+      ifOpen(() -> file.finishAndVerify(options));
       ifOpen(() -> other.run(() -> file.ingestInto(other.db, other.options.copy)));
     }
 

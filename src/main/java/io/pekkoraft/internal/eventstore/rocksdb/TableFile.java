@@ -7,11 +7,16 @@ import java.util.List;
 import org.rocksdb.IngestExternalFileOptions;
 import org.rocksdb.RocksDB;
 import org.rocksdb.RocksDBException;
+import org.rocksdb.SstFileReader;
 import org.rocksdb.SstFileWriter;
 
 /** The file of a {@link StorageEngine.Table}, until RocksDB owns it. For one thread at a time. */
 final class TableFile {
-  private static final String PREFIX = "incoming-";
+  /**
+   * RocksDB deletes files with this suffix when it opens, also after a rollback to 0.1.0. No
+   * erasure would reach what a crash has left under another name.
+   */
+  private static final String SUFFIX = ".trash";
 
   private final Path path;
   private final SstFileWriter writer;
@@ -19,17 +24,8 @@ final class TableFile {
   private boolean isFinished;
 
   TableFile(Path directory, long number, RocksOptions options) {
-    this.path = directory.resolve(PREFIX + number + ".tmp");
+    this.path = directory.resolve("incoming-" + number + SUFFIX);
     this.writer = new SstFileWriter(options.files, options.database);
-  }
-
-  /** RocksDB does not know these files, so no erasure would reach those of an earlier run. */
-  static void deleteAllIn(Path directory) throws IOException {
-    try (var files = Files.newDirectoryStream(directory, PREFIX + "*")) {
-      for (var file : files) {
-        Files.delete(file);
-      }
-    }
   }
 
   void put(byte[] key, byte[] value) throws RocksDBException {
@@ -40,12 +36,25 @@ final class TableFile {
     writer.put(key, value);
   }
 
+  /** An ingestion checks no data, so one bad block would otherwise reach all copies of the file. */
+  void finishAndVerify(RocksOptions options) throws RocksDBException {
+    if (hasKeys && !isFinished) {
+      writer.finish();
+      isFinished = true;
+      try (var reader = new SstFileReader(options.database)) {
+        reader.open(path.toString());
+        reader.verifyChecksum();
+      } catch (RocksDBException e) {
+        throw new RocksDBException(e.getMessage()); // Without its status: the store is not damaged.
+      }
+    }
+  }
+
   /** Does nothing without keys, because RocksDB refuses an empty table. */
   void ingestInto(RocksDB db, IngestExternalFileOptions how) throws RocksDBException {
     if (hasKeys) {
       if (!isFinished) {
         writer.finish();
-        isFinished = true;
       }
       db.ingestExternalFile(List.of(path.toString()), how);
     }

@@ -102,7 +102,7 @@ class TableLoaderTest {
     loader.add("g1", page("a", "b"));
     loader.add("g1", page("c"));
     close();
-    assertThat(BitFlips.files(directory, ".*tmp")).isEmpty();
+    assertThat(BitFlips.files(directory, "incoming.*")).isEmpty();
 
     open();
     loader.add("g1", page("a", "b"));

@@ -383,6 +383,43 @@ class RocksEngineTest extends StorageEngineContract {
     assertThat(key.filesIn(directory)).isEmpty();
   }
 
+  @Test
+  @DisplayName("an erasure reaches an ingested table, and spares an unfinished one")
+  void erasesIngestedKeys() throws IOException {
+    var key = Marker.random();
+    var table = table(2, "01");
+    table.add(put -> put.accept(key.bytes(), key.bytes()));
+    table.ingest();
+    var unfinished = table(3, "02");
+    assertThat(store.size().keys()).isEqualTo(2);
+    store.write(changes -> changes.delete(2, key.bytes()));
+    assertThat(key.filesIn(directory)).anyMatch(file -> file.startsWith("MANIFEST"));
+
+    erase(2);
+
+    assertThat(key.filesIn(directory)).isEmpty();
+    unfinished.ingest();
+    assertThat(store.ranges()).containsExactly(2, 3);
+  }
+
+  @Test
+  @DisplayName("a table that the disk has damaged is not copied to another store")
+  void damagedBeforeCopying() throws IOException {
+    var value = new byte[2 * MIB];
+    new SplittableRandom(1).nextBytes(value);
+    var table = (RocksEngine.RocksTable) table(2);
+    for (var key : List.of("01", "02", "03", "04")) {
+      table.add(put -> put.accept(hex(key), value));
+    }
+    BitFlips.flip(files(directory, "incoming").get(0), 8L * 3 * MIB);
+
+    try (var second = RocksEngine.open(other, 16 * MIB)) {
+      assertThatThrownBy(() -> table.copyTo(second)).hasMessageContaining("checksum");
+      assertThat(second.ranges()).isEmpty();
+      assertThat(store.ranges()).isEmpty();
+    }
+  }
+
   private void erase(int range) {
     store.eraseDeleted(
         Set.of(range),
