@@ -280,6 +280,11 @@ public final class Disk {
     return identity;
   }
 
+  /** Frees the heap of deleted records, in a run that never calls {@link #loseEnd}. */
+  void forgetHistory() {
+    history.clear();
+  }
+
   long journalBytes() {
     return synced.values().stream().flatMap(List::stream).mapToLong(record -> record.size).sum();
   }

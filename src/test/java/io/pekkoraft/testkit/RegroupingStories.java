@@ -71,6 +71,7 @@ public final class RegroupingStories {
   }
 
   private static void keepWriting(Hosts hosts, String id, long revision) {
+    hosts.all().forEach(host -> host.disk().forgetHistory());
     hosts
         .host(1)
         .ask(new SaveState(id, TestEvents.state(revision, revision, 45 << 10)))
