@@ -318,7 +318,8 @@ public final class RegroupingPlanner {
             + text(marginBytes())
             + ". Free beyond min-free-space: "
             + spare
-            + ". Enlarge the disks, or add storing nodes.");
+            + ". Enlarge the disks, or add storing nodes. With zones, each needs room for its"
+            + " share.");
   }
 
   // Explanations.

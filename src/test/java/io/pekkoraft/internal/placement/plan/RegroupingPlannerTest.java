@@ -327,6 +327,17 @@ class RegroupingPlannerTest {
   }
 
   @Test
+  @DisplayName("a zone without room refuses a regrouping, so that no other zone gets a majority")
+  void fullZone() {
+    inZones("a", "b", "c", "a", "b", "c");
+    spareBytes.putAll(Map.of(3, GIB, 6, 4 * GIB));
+    assertRefused(2, "each needs room");
+
+    spareBytes.put(6, 7 * GIB);
+    assertThat(planner().chosen(2).groupsOn(6)).contains("events-1", "events-2");
+  }
+
+  @Test
   @DisplayName("no copy begins that would leave an added disk as full as the fullest is now")
   void smallDisk() {
     table = onNodes(4);
