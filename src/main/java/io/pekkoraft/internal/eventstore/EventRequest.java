@@ -306,8 +306,9 @@ public sealed interface EventRequest<R> {
       Payload payload,
       boolean dropsSnapshots,
       long firstEvent,
-      Optional<Long> keptSnapshot)
-      implements Insertion {
+      Optional<Long> keptSnapshot,
+      long repairedAt)
+      implements Insertion, Fenced<Done> {
     @Override
     public long payloadBytes() {
       return payload.bytes().size();

@@ -153,7 +153,7 @@ public final class RequestFormat {
           new Kind<>("reset-numbers/2", ResetNumbers.class, DONE),
           new Kind<>("prune/2", Prune.class, DONE),
           new Kind<>("inspect/2", Inspect.class),
-          new Kind<>("replace-event/2", ReplaceEvent.class, DONE),
+          new Kind<>("replace-event/3", ReplaceEvent.class, DONE),
           new Kind<>("undelete/2", Undelete.class, DONE),
           new Kind<>("purge/1", Purge.class),
           new Kind<>("load-state/3", LoadState.class),

@@ -8,8 +8,9 @@ import io.pekkoraft.internal.eventstore.SequenceConflict;
 import io.pekkoraft.internal.eventstore.replica.StoreView;
 
 /**
- * Refuses snapshots and deletions whose sender has read the entity before its last repair or reset.
- * The offset of that repair has a key of its own, because a reset removes the head.
+ * Refuses snapshots, deletions and replacements whose sender has read the entity before its last
+ * repair or reset. The offset of that repair has a key of its own, because a reset removes the
+ * head.
  */
 final class RepairFence {
   private RepairFence() {}

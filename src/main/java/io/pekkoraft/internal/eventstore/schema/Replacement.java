@@ -28,6 +28,9 @@ final class Replacement {
     if (!payload.sha256().equals(request.expectedSha256())) {
       throw conflict(request, "its payload has changed since it was read");
     }
+    if (RepairFence.isOutdated(request, view)) {
+      throw conflict(request, "its entity was repaired or reset after it was read");
+    }
     var snapshots = new Garbage();
     if (request.dropsSnapshots()) {
       Snapshots.collect(

@@ -100,7 +100,8 @@ public record EventReplacement(
                   payload,
                   drops,
                   entity.firstEvent(),
-                  entity.newestSnapshot(sequenceNr - 1))));
+                  entity.newestSnapshot(sequenceNr - 1),
+                  entity.repairedAt())));
       change = Consequences.ended(change, Status.DONE);
     }
     return consequences.report(List.of(change));

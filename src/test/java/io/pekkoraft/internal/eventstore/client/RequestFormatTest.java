@@ -101,7 +101,8 @@ class RequestFormatTest {
                 TestEvents.payload(3),
                 true,
                 5,
-                Optional.of(4L)),
+                Optional.of(4L),
+                EventRequest.Fenced.UNFENCED),
             new EventRequest.Inspect("A|1", SequenceRange.ALL),
             new Purge("A|1"),
             new EventRequest.ResetNumbers("A|1", 1, 2))

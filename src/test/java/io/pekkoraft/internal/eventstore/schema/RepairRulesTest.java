@@ -47,7 +47,14 @@ class RepairRulesTest {
 
   private static ReplaceEvent replace(long sequenceNr, int oldSize, int newSize) {
     return new ReplaceEvent(
-        ID, sequenceNr, payload(oldSize).sha256(), payload(newSize), true, 1, Optional.empty());
+        ID,
+        sequenceNr,
+        payload(oldSize).sha256(),
+        payload(newSize),
+        true,
+        1,
+        Optional.empty(),
+        ReplaceEvent.UNFENCED);
   }
 
   private Inventory inventory() {
@@ -151,7 +158,7 @@ class RepairRulesTest {
         .forEach(it -> store.execute(new SaveSnapshot(ID, snapshot(it, 1))));
 
     store.execute(
-        new ReplaceEvent(ID, 5, payload(2).sha256(), payload(3), false, 1, Optional.empty()));
+        new ReplaceEvent(ID, 5, payload(2).sha256(), payload(3), false, 1, Optional.empty(), 0));
     assertThat(inventory().snapshots()).hasSize(1500);
     store.execute(replace(5, 3, 4));
     assertThat(inventory().snapshotsIn(0, Long.MAX_VALUE)).containsExactly(4L);
@@ -241,15 +248,16 @@ class RepairRulesTest {
     store.execute(new SaveSnapshot(ID, snapshot(3, 1)));
     store.execute(new DeleteEvents(ID, 1));
     var request =
-        new ReplaceEvent(ID, 2, payload(2).sha256(), payload(3), true, 2, Optional.of(1L));
+        new ReplaceEvent(ID, 2, payload(2).sha256(), payload(3), true, 2, Optional.of(1L), 0);
     assertRefused(request, "snapshot before it");
 
     store.execute(new SaveSnapshot(ID, snapshot(1, 1)));
     store.execute(request);
+    store.execute(request); // Its own fence does not refuse a repetition.
   }
 
   @Test
-  @DisplayName("no kind of deletion from before a reset touches the id's next history")
+  @DisplayName("no deletion or replacement from before a reset touches the id's next history")
   void reusedId() {
     store.execute(append(ID, 1, 1));
     var ofEvents = new DeleteEvents(ID, 1, 0);
@@ -262,6 +270,9 @@ class RepairRulesTest {
     store.execute(new SaveSnapshot(ID, snapshot(1, 1)));
     store.execute(new SaveState(ID, state(1, 5, 1)));
     assertRefused(ofEvents, "after it was read");
+    assertRefused(
+        new ReplaceEvent(ID, 1, payload(2).sha256(), payload(3), true, 1, Optional.empty(), 0),
+        "after it was read");
     assertRefused(new DeleteEntity(ID, 1, Optional.empty(), true, 0), "after it was read");
     assertRefused(new DeleteSnapshots(ID, SnapshotCriteria.ALL, 0), "after it was read");
     assertRefused(new DeleteState(ID, 2, 6, 0), "after it was read");
