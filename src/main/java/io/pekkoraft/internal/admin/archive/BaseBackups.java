@@ -118,6 +118,7 @@ final class BaseBackups {
       return false;
     }
     return ageMillis >= settings.baseInterval().toMillis()
+        || groups.hasPlainGroups()
         || base.drill() == Base.Drilled.FAILED
         || index.bytes() - base.bytesBefore() >= sizeOf(base) / 2;
   }

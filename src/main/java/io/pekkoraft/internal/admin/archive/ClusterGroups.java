@@ -405,6 +405,11 @@ final class ClusterGroups implements Groups {
   }
 
   @Override
+  public boolean hasPlainGroups() {
+    return BackupSource.hasPlainGroups(system);
+  }
+
+  @Override
   public BackupContent openCut() {
     return new BackupSource(system, BackupNode.get(system), Optional.of(data), () -> !isArchiver());
   }

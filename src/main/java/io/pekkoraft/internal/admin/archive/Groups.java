@@ -76,5 +76,8 @@ interface Groups {
   /** Removes archived batches from the backlog of this node. */
   void release(List<BatchPosition> archived);
 
+  /** Whether a cut has plain groups. No segment has their commands, so they need daily bases. */
+  boolean hasPlainGroups();
+
   BackupContent openCut();
 }

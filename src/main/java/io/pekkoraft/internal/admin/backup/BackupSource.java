@@ -64,9 +64,7 @@ public final class BackupSource implements BackupContent {
     var exports = SnapshotExports.get(system);
     var names = exports.groups();
     if (eventGroups.isPresent()) {
-      names.remove(PlacementTable.GROUP);
-      // Also the groups that a regrouping fills, or has replaced.
-      names.removeIf(name -> GroupLayout.numberIn(name, Placement.GROUP_PREFIX).isPresent());
+      names.removeIf(BackupSource::isOfEventStore);
     } else if (names.contains(PlacementTable.GROUP) || hasEventStore(system)) {
       throw new IllegalStateException("This node has an event store, but has not started it yet.");
     } else if (names.isEmpty()) {
@@ -93,6 +91,17 @@ public final class BackupSource implements BackupContent {
             eventGroups.map(data -> data.placement().replicas()).orElse(0),
             eventGroups.isPresent() && Placement.isClusterNode(system),
             plainGroups);
+  }
+
+  /** Whether a backup from this node has groups beside those of its event store. */
+  public static boolean hasPlainGroups(ActorSystem<?> system) {
+    return !SnapshotExports.get(system).groups().stream().allMatch(BackupSource::isOfEventStore);
+  }
+
+  /** Also the groups that a regrouping fills, or has replaced. */
+  private static boolean isOfEventStore(String group) {
+    return group.equals(PlacementTable.GROUP)
+        || GroupLayout.numberIn(group, Placement.GROUP_PREFIX).isPresent();
   }
 
   private static boolean hasEventStore(ActorSystem<?> system) {

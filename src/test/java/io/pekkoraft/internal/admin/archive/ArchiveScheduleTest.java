@@ -108,6 +108,18 @@ class ArchiveScheduleTest extends ArchiveFixture {
   }
 
   @Test
+  @DisplayName("plain groups, which no segment has, get a base each day")
+  void plainGroups() {
+
+    start(HOURLY, 1_000_000);
+    cluster.hasPlainGroups = true;
+
+    runHours(25);
+
+    assertThat(bases()).hasSize(2);
+  }
+
+  @Test
   @DisplayName("a base that has failed its drill is replaced after a day")
   void failedDrill() {
     start(HOURLY, 200_000);

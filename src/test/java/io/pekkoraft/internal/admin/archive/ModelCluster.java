@@ -88,6 +88,8 @@ final class ModelCluster {
   /** A node reads them at its start. */
   ArchiveSettings settings = SETTINGS;
 
+  boolean hasPlainGroups;
+
   boolean isConfirmed = true;
   boolean doAllAnswer = true;
   int wakings;
@@ -482,6 +484,11 @@ final class ModelCluster {
             .filter(it -> it.group() == id + group.number)
             .forEach(it -> group.released = Math.max(group.released, it.batch()));
       }
+    }
+
+    @Override
+    public boolean hasPlainGroups() {
+      return hasPlainGroups;
     }
 
     @Override
