@@ -29,8 +29,14 @@ final class Pace {
 
   private static final long MAX_YIELD_MILLIS = 1_000;
 
-  /** An idle group writes less, for its own bookkeeping. */
-  private static final int IDLE_BYTES = 256;
+  /**
+   * A round is also slow on a slow machine. So the pauses follow the load: beside 4 batches a
+   * second they take at most a tenth of the time, and from 40 on, only the other limits apply.
+   */
+  private static final long YIELD_MILLIS_PER_BATCH = 25;
+
+  /** An idle group may commit so many during a round, for its own bookkeeping. */
+  private static final int IDLE_BATCHES = 2;
 
   private static final long PATIENCE_MILLIS = 5_000;
 
@@ -68,9 +74,8 @@ final class Pace {
   /** For how long the copy would like to yield after a round; not positive if it need not. */
   static long yieldMillis(Round round, long tookMillis) {
     var unhindered = Math.max(SHORT_ROUND_MILLIS, round.gainedBytes() / UNHINDERED_BYTES_PER_MILLI);
-    return round.writtenBytes() < IDLE_BYTES
-        ? 0
-        : Math.min(MAX_YIELD_MILLIS, YIELD_FACTOR * (tookMillis - unhindered));
+    var forLoad = YIELD_MILLIS_PER_BATCH * (round.batches() - IDLE_BATCHES);
+    return Math.min(Math.min(MAX_YIELD_MILLIS, forLoad), YIELD_FACTOR * (tookMillis - unhindered));
   }
 
   /** After a longer pause, the next round would find more than {@link #WRITTEN_BYTES}. */

@@ -59,6 +59,7 @@ final class SourceCopy {
    * The result of a round, for the new group that is furthest behind.
    *
    * @param writtenBytes the size of the old group's batches that the round has followed
+   * @param batches their number
    * @param seal see {@link CopyPosition#seal}
    * @see Exported
    */
@@ -67,6 +68,7 @@ final class SourceCopy {
       boolean isLost,
       int gainedBytes,
       int writtenBytes,
+      long batches,
       int percent,
       long seal,
       long floor) {
@@ -82,6 +84,7 @@ final class SourceCopy {
           isLost || other.isLost,
           gainedBytes + other.gainedBytes,
           Math.max(writtenBytes, other.writtenBytes),
+          Math.max(batches, other.batches),
           Math.min(percent, other.percent),
           seal == other.seal ? seal : 0,
           Math.max(floor, other.floor));
@@ -198,6 +201,7 @@ final class SourceCopy {
                   isStored && part.isLost(),
                   part.gainedBytes(),
                   part.size() - part.gainedBytes(),
+                  from.equals(CopyPosition.START) ? 0 : end.batch() - from.batch(),
                   part.percent(),
                   isStored && part.hasCaughtUp() ? end.seal() : 0,
                   part.floor());

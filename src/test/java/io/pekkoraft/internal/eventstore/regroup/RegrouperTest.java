@@ -39,6 +39,7 @@ class RegrouperTest implements GroupingSource, EventClient {
   private Duration exportTime = Duration.ofMillis(10);
   private int gainedBytes = RATE / 8;
   private int writtenBytes = 1_000;
+  private int batchesPerRound = 100;
   private int exports;
   private long limit = Long.MAX_VALUE;
   private boolean areExportsRefused;
@@ -65,11 +66,22 @@ class RegrouperTest implements GroupingSource, EventClient {
     assertThat(regrouper.problem()).isEmpty();
   }
 
+  @Test
+  @DisplayName("a slow copy hardly yields to a trickle of writes, even of large ones")
+  void trickle() {
+    batchesPerRound = 3;
+    writtenBytes = 300_000;
+    exportTime = Duration.ofMillis(475);
+
+    assertThat(exportsInAMinute()).isCloseTo(120, within(2));
+  }
+
   @ParameterizedTest
   @ValueSource(ints = {0, 2 * Pace.WRITTEN_BYTES})
   @DisplayName("a slow copy yields neither to an idle group, nor to writes that would outrun it")
   void doesNotYield(int bytesPerRound) {
     writtenBytes = bytesPerRound;
+    batchesPerRound = bytesPerRound / 1_000;
     exportTime = Duration.ofMillis(200);
     host.pass(Duration.ofSeconds(2));
 
@@ -139,13 +151,16 @@ class RegrouperTest implements GroupingSource, EventClient {
       limit = allowed.bytes();
     } else if (request instanceof Export && areExportsRefused) {
       reply.completeExceptionally(new IllegalStateException("not confirmed"));
-    } else if (request instanceof Export) {
+    } else if (request instanceof Export export) {
       exports++;
-      var step = new Exported.Step(changesOf(gainedBytes + writtenBytes), CopyPosition.START);
+      var to = new CopyPosition(1, export.from().batch() + batchesPerRound, 0, Bytes.EMPTY, 0);
+      var step = new Exported.Step(changesOf(gainedBytes + writtenBytes), to);
       var part = new Exported(List.of(step), false, false, gainedBytes, 0, 0);
       host.schedule(exportTime, () -> reply.complete(part));
+    } else if (request instanceof Import part) {
+      reply.complete(part.steps().isEmpty() ? part.from() : part.steps().get(0).to());
     } else {
-      reply.complete(request instanceof Import ? CopyPosition.START : Done.done());
+      reply.complete(Done.done());
     }
     return (CompletionStage<R>) reply;
   }
