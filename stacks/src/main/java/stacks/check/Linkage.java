@@ -37,6 +37,7 @@ public final class Linkage {
           Map.entry("scala/", "scala/Option"),
           Map.entry("com/typesafe/", "com/typesafe/config/Config"),
           Map.entry("com/fasterxml/", "com/fasterxml/jackson/core/JsonParser"),
+          Map.entry("net/jpountz/", "org/apache/pekko/serialization/jackson/JacksonMigration"),
           Map.entry("org/slf4j/", "org/slf4j/Logger"),
           Map.entry("io/micrometer/", "io/micrometer/prometheusmetrics/PrometheusConfig"),
           Map.entry("io/netty/", "io/netty/channel/Channel"),
