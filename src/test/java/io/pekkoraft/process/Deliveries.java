@@ -23,6 +23,7 @@ import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import java.util.stream.LongStream;
 import java.util.stream.StreamSupport;
 import shop.BulkShop;
 
@@ -183,20 +184,16 @@ final class Deliveries implements AutoCloseable {
    */
   <T> void await(Callable<T> progress, Predicate<T> isComplete) throws Exception {
     var latest = progress.call();
-    var reported = Instant.now();
     while (!isComplete.test(latest)) {
       var before = latest;
       latest =
           cluster.poll(
               () -> {
                 attendClients();
+                cluster.reportProgress("still waiting, at %s", before);
                 return progress.call();
               },
               it -> !it.equals(before));
-      if (Instant.now().isAfter(reported.plusSeconds(30))) {
-        cluster.report("still waiting, at %s", latest);
-        reported = Instant.now();
-      }
     }
   }
 
@@ -269,6 +266,7 @@ final class Deliveries implements AutoCloseable {
         offset = event.get("offset").asLong();
         hash = 31 * (31 * hash + offset) + event.get("checksum").asLong();
       }
+      cluster.reportProgress("%d of %d events are audited", LongStream.of(counts).sum(), stored());
     }
     assertThat(counts).as("the events of each product").isEqualTo(known);
     return hash;

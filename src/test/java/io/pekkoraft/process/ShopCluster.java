@@ -10,6 +10,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.Instant;
 import java.time.LocalTime;
 import java.util.HashSet;
 import java.util.List;
@@ -51,6 +52,7 @@ final class ShopCluster implements AutoCloseable {
   private final Map<Integer, ShopNode> nodes = new ConcurrentSkipListMap<>();
   private final StringBuilder settings = new StringBuilder(SHORTER_WAITS);
   private final Thread killAtExit = new Thread(() -> nodes.values().forEach(ShopNode::kill));
+  private volatile Instant reportedAt = Instant.now();
   private String application = Files.readString(ShopNode.RESOURCES.resolve("application.conf"));
 
   /** A cluster on the loopback address. No node runs yet. */
@@ -272,7 +274,15 @@ final class ShopCluster implements AutoCloseable {
         });
   }
 
+  /** Like {@link #report}, but only after 20 s without a report. */
+  void reportProgress(String format, Object... arguments) {
+    if (Instant.now().isAfter(reportedAt.plusSeconds(20))) {
+      report(format, arguments);
+    }
+  }
+
   void report(String format, Object... arguments) {
+    reportedAt = Instant.now();
     System.out.printf(
         "%tT %s: %s%n", LocalTime.now(), directory.getFileName(), format.formatted(arguments));
   }

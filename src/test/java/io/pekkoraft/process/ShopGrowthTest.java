@@ -95,6 +95,11 @@ class ShopGrowthTest {
     cluster.set("pekko-raft { event-store.copy-rate = 1 GiB, proposals.max-command-size = 1 MiB }");
     // A downed node would end the run, and all nodes wait for the same busy disk.
     cluster.set("pekko-raft { downing.lease = 30s, leadership.disk-timeout = 30s }");
+    // Each sample pauses the nodes for a full collection, and a base begins again after an
+    // election.
+    cluster.set(
+        "pekko-raft { heartbeat-interval = 100ms, election-timeout { min = 1s, max = 2s } }");
+    cluster.set("pekko-raft.node.unreachable-after = 3s");
     var directives =
         Files.writeString(cluster.directory().resolve("compiler.json"), OPTIMIZE_ONLY_DIGESTS);
     for (var node : cluster.nodes(1, 2, 3)) {
@@ -244,6 +249,9 @@ class ShopGrowthTest {
             Duration.ofMinutes(4 + SIZE.bytes() / 500_000_000), // A drill shows no progress.
             () -> {
               cluster.runFor(SIZE.pollInterval());
+              cluster.reportProgress(
+                  "no new drill yet; the archive has %d MB",
+                  megabytesIn(Path.of(archive.location())));
               return lastDrill();
             },
             it -> it.isObject() && !it.equals(first));
@@ -302,8 +310,7 @@ class ShopGrowthTest {
   @Order(6)
   @DisplayName("one group becomes two, and stocks and view are exact")
   void regroup() throws Exception {
-    // On a saturated machine, the copy would yield to any writes. ShopRegroupingTest has them.
-    deliveries.stop();
+    deliveries.stop(); // This times the copy alone. ShopRegroupingTest has writes beside it.
     // It is refused until the refilled node has replaced the lost one in all groups.
     cluster.poll(() -> cluster.anyNode().ctl("groups", "2", "--no-wait"), it -> it.exitCode() == 0);
     deliveries.await(this::layout, layout -> layout.hasNonNull("lastEnd"));
@@ -332,9 +339,16 @@ class ShopGrowthTest {
     endStep("deletion of the cluster");
 
     var target = RestoreTarget.of(nodes.stream().map(ShopNode::dataDir).toList());
-    Backups.restoreArchive(archive.location(), Optional.empty(), target, progress -> {});
+    Backups.restoreArchive(
+        archive.location(),
+        Optional.empty(),
+        target,
+        progress -> cluster.reportProgress("%.0f %% are restored", 100 * progress.fraction()));
     endStep("restore");
     cluster.set("pekko-raft.archive.location = off");
+    if (SIZE.isLarge()) {
+      cluster.set("pekko-raft.downing.lease = 10s"); // A new Pekko Cluster waits for three leases.
+    }
     cluster.start(1, 2, 3);
     endStep("start of the restored cluster");
 
