@@ -2,6 +2,7 @@ package io.pekkoraft.internal.eventstore;
 
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeSet;
 
 /**
  * An event of a persistence id.
@@ -19,6 +20,11 @@ public record EventRecord(
     String adapterManifest,
     Optional<Payload> metadata,
     Set<String> tags) {
+
+  /** The tags in ascending order, so that equal events are stored as equal bytes. */
+  public Set<String> sortedTags() {
+    return tags.size() < 2 ? tags : new TreeSet<>(tags);
+  }
 
   public EventRecord withPayload(Payload newPayload) {
     return new EventRecord(

@@ -76,12 +76,12 @@ public final class RecordInput {
 
   public EventRecord event() {
     return new EventRecord(
-        number(),
-        number(),
-        text(),
-        payload(),
-        text(),
-        optional(RecordInput::payload),
-        Set.copyOf(list(RecordInput::text)));
+        number(), number(), text(), payload(), text(), optional(RecordInput::payload), tags());
+  }
+
+  /** {@link Set#copyOf} would build a hash table even for one tag. */
+  private Set<String> tags() {
+    var tags = list(RecordInput::text);
+    return tags.size() == 1 ? Set.of(tags.get(0)) : Set.copyOf(tags);
   }
 }

@@ -7,7 +7,6 @@ import io.pekkoraft.internal.common.util.Bytes;
 import java.util.Arrays;
 import java.util.Collection;
 import java.util.Optional;
-import java.util.TreeSet;
 import java.util.function.BiConsumer;
 import org.apache.pekko.util.ByteString;
 
@@ -116,7 +115,7 @@ public final class RecordOutput {
         .payload(event.payload())
         .text(event.adapterManifest())
         .optional(event.metadata(), RecordOutput::payload)
-        .list(new TreeSet<>(event.tags()), RecordOutput::text);
+        .list(event.sortedTags(), RecordOutput::text);
   }
 
   public byte[] toArray() {

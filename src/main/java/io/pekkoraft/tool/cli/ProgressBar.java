@@ -63,7 +63,7 @@ final class ProgressBar implements Passes.Progress {
   @Override
   public void advance() {
     completedSteps++;
-    if (isShown()) {
+    if (100 * completedSteps / steps > 100 * (completedSteps - 1) / steps) {
       show((double) completedSteps / steps, pass);
     }
   }

@@ -2,6 +2,8 @@ package io.pekkoraft.tool.migration;
 
 import io.pekkoraft.internal.eventstore.RecordInput;
 import io.pekkoraft.internal.eventstore.RecordOutput;
+import java.util.ArrayList;
+import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Stream;
 
@@ -14,7 +16,17 @@ record Fingerprints(Scratch.Table table) {
   }
 
   void put(String id, Fingerprint value) {
-    table.put(Scratch.key(id), value.write(new RecordOutput()).toArray());
+    table.put(Scratch.key(id), encode(value));
+  }
+
+  void putAll(Map<String, Fingerprint> values) {
+    var entries = new ArrayList<Scratch.Entry>();
+    values.forEach((id, value) -> entries.add(new Scratch.Entry(Scratch.key(id), encode(value))));
+    table.putAll(entries);
+  }
+
+  private static byte[] encode(Fingerprint value) {
+    return value.write(new RecordOutput()).toArray();
   }
 
   void remove(String id) {

@@ -30,6 +30,11 @@ import org.apache.pekko.Done;
  * trip for each id would take longer than the work.
  */
 public final class Import implements AutoCloseable {
+  private static final int IDS_PER_WRITE = 64;
+
+  /** A check holds no rows in memory, so more ids can share a query. */
+  private static final int IDS_PER_CHECK = 512;
+
   private final Source source;
   private final RaftStorage target;
   private final Passes passes;
@@ -91,7 +96,7 @@ public final class Import implements AutoCloseable {
     if (log.isEndInDoubt()) {
       Passes.require(changedIds == 0 && outdatedIds.all().findAny().isEmpty(), ImportLog.USED);
     }
-    forEachChanged("checking", this::check);
+    forEachChanged("checking", IDS_PER_CHECK, this::check);
     scan.findings().requireNoObstacles();
     Passes.require(totals.ids() + changedIds > 0 || source.mayLackEntities(), Passes.EMPTY);
   }
@@ -170,9 +175,14 @@ public final class Import implements AutoCloseable {
         .toList();
   }
 
-  private void forEachChanged(String pass, Consumer<List<Pair>> action) {
+  private void forEachChanged(String pass, int chunkIds, Consumer<List<Pair>> action) {
     passes.forEachChunk(
-        pass, changedIds, changed.entries().map(Pair::decode), Pair::missingEvents, action);
+        pass,
+        changedIds,
+        changed.entries().map(Pair::decode),
+        Pair::missingEvents,
+        chunkIds,
+        action);
   }
 
   /** The number of ids that have new or changed rows. */
@@ -186,15 +196,17 @@ public final class Import implements AutoCloseable {
         Passes.INCOMPLETE,
         () -> {
           target.setMark(log.mark());
-          // An interruption would leave these ids with unknown rows.
-          changed.entries().map(Pair::decode).map(Pair::id).forEach(log.copied()::remove);
-          outdatedIds.all().map(OfId::id).forEach(log.copied()::remove);
+          if (log.copied().all().findAny().isPresent()) {
+            // An interruption would leave these ids with unknown rows.
+            changed.entries().map(Pair::decode).map(Pair::id).forEach(log.copied()::remove);
+            outdatedIds.all().map(OfId::id).forEach(log.copied()::remove);
+          }
           log.save(target, List.of());
           // All removals come first, because another id may have got the offset of a removed event.
           remove("removing changed ids", outdatedIds, target::purge);
           remove("removing old snapshots", outdatedSnapshots, target::deleteSnapshots);
           source.prepare(target);
-          forEachChanged("copying", this::copy);
+          forEachChanged("copying", IDS_PER_WRITE, this::copy);
           return totals;
         });
   }
@@ -206,6 +218,7 @@ public final class Import implements AutoCloseable {
         ids.all().count(),
         ids.all(),
         old -> old.value().events().count(),
+        IDS_PER_WRITE,
         chunk -> Stages.all(chunk.stream().map(OfId::id).map(removal).toList()).join());
   }
 
@@ -228,7 +241,7 @@ public final class Import implements AutoCloseable {
           });
       batch.flush();
     }
-    copied.forEach(log.copied()::put);
+    log.copied().putAll(copied);
     copied.values().forEach(this::count);
     if (pairs.stream().anyMatch(pair -> !copied.get(pair.id()).equals(pair.wanted()))) {
       hasSourceMoved = true;

@@ -205,6 +205,9 @@ public final class JdbcSource implements Source {
     /** The database returns only the rows that may break a rule. */
     @Override
     public void check(Part part, List<Range> ranges) {
+      if (ranges.isEmpty()) {
+        return;
+      }
       var query =
           """
           SELECT *, deleted AND number = high AND EXISTS (SELECT FROM %1$s e WHERE persistence_id = id AND NOT deleted) AS ends
@@ -236,6 +239,9 @@ public final class JdbcSource implements Source {
 
     @Override
     public void read(Part part, List<Range> ranges, BiConsumer<Row, Rows> rows) {
+      if (ranges.isEmpty()) {
+        return;
+      }
       var query =
           """
           SELECT * FROM %s r, LATERAL (
@@ -274,15 +280,13 @@ public final class JdbcSource implements Source {
       List<SourceIndex.Range> ranges,
       int fetchRows,
       JdbcDatabase.RowVisitor visitor) {
-    if (!ranges.isEmpty()) {
-      database.stream(
-          sql(IN_RANGES, subquery),
-          fetchRows,
-          visitor,
-          ranges.stream().map(SourceIndex.Range::id).toArray(String[]::new),
-          ranges.stream().mapToLong(SourceIndex.Range::after).toArray(),
-          ranges.stream().mapToLong(range -> range.all().last()).toArray());
-    }
+    database.stream(
+        sql(IN_RANGES, subquery),
+        fetchRows,
+        visitor,
+        ranges.stream().map(SourceIndex.Range::id).toArray(String[]::new),
+        ranges.stream().mapToLong(SourceIndex.Range::after).toArray(),
+        ranges.stream().mapToLong(range -> range.all().last()).toArray());
   }
 
   private static Outline outline(Part part, ResultSet row) throws SQLException {

@@ -30,8 +30,8 @@ public record Passes(Progress progress) {
   /** The chunks that are processed at a time, each with a connection to the database. */
   private static final int THREADS = 16;
 
-  private static final int CHUNK_IDS = 64;
-  private static final int CHUNK_ROWS = 2048;
+  /** A chunk has fewer ids if they have more rows than this on average. */
+  private static final int ROWS_PER_ID = 32;
 
   /** Its methods are called one at a time. */
   public interface Progress {
@@ -63,7 +63,8 @@ public record Passes(Progress progress) {
   }
 
   void forEachId(String pass, Collection<String> ids, Consumer<String> action) {
-    forEachChunk(pass, ids.size(), ids.stream(), id -> CHUNK_ROWS, one -> one.forEach(action));
+    forEachChunk(
+        pass, ids.size(), ids.stream(), id -> 0, /* chunkIds= */ 1, one -> one.forEach(action));
   }
 
   /**
@@ -71,10 +72,16 @@ public record Passes(Progress progress) {
    * returns.
    *
    * @param rows how many an id has, so that long histories are spread over the threads
+   * @param chunkIds the most ids in a chunk
    * @throws IllegalStateException with all obstacles
    */
   <T> void forEachChunk(
-      String pass, long count, Stream<T> ids, ToLongFunction<T> rows, Consumer<List<T>> action) {
+      String pass,
+      long count,
+      Stream<T> ids,
+      ToLongFunction<T> rows,
+      int chunkIds,
+      Consumer<List<T>> action) {
     progress.begin(pass, count);
     var threads = Executors.newFixedThreadPool(THREADS);
     var idle = new Semaphore(THREADS);
@@ -82,7 +89,7 @@ public record Passes(Progress progress) {
     var obstacles = new ConcurrentLinkedQueue<String>();
     try {
       for (var rest = ids.iterator(); !failure.isDone() && rest.hasNext(); ) {
-        var chunk = nextChunk(rest, rows);
+        var chunk = nextChunk(rest, rows, chunkIds);
         idle.acquireUninterruptibly();
         CompletableFuture.runAsync(() -> action.accept(chunk), threads)
             .thenRun(() -> advance(chunk))
@@ -107,9 +114,9 @@ public record Passes(Progress progress) {
     requireNone(obstacles);
   }
 
-  private static <T> List<T> nextChunk(Iterator<T> ids, ToLongFunction<T> rows) {
+  private static <T> List<T> nextChunk(Iterator<T> ids, ToLongFunction<T> rows, int maxIds) {
     var chunk = new ArrayList<T>();
-    for (var sum = 0L; sum < CHUNK_ROWS && chunk.size() < CHUNK_IDS && ids.hasNext(); ) {
+    for (var sum = 0L; sum < maxIds * ROWS_PER_ID && chunk.size() < maxIds && ids.hasNext(); ) {
       var id = ids.next();
       chunk.add(id);
       sum += rows.applyAsLong(id);

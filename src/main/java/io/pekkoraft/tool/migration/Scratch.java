@@ -19,6 +19,7 @@ import org.rocksdb.CompressionType;
 import org.rocksdb.Options;
 import org.rocksdb.RocksDB;
 import org.rocksdb.RocksDBException;
+import org.rocksdb.WriteBatch;
 import org.rocksdb.WriteOptions;
 
 /**
@@ -107,6 +108,19 @@ public final class Scratch implements AutoCloseable {
 
     public void put(byte[] key, byte[] value) {
       change(() -> database.put(writes, stored(key), value));
+    }
+
+    /** Writes to the file system once, instead of once for each entry. */
+    void putAll(List<Entry> entries) {
+      change(
+          () -> {
+            try (var batch = new WriteBatch()) {
+              for (var entry : entries) {
+                batch.put(stored(entry.key), entry.value);
+              }
+              database.write(writes, batch);
+            }
+          });
     }
 
     public void delete(byte[] key) {

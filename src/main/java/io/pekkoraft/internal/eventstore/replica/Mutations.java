@@ -71,7 +71,7 @@ public record Mutations(Bytes bytes) {
   }
 
   /** A builder that has room for so many bytes before it grows. */
-  static Builder builder(int bytes) {
+  public static Builder builder(int bytes) {
     return new Builder(bytes);
   }
 

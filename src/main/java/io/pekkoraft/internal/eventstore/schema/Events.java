@@ -13,7 +13,6 @@ import io.pekkoraft.internal.eventstore.replica.StoreView;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.TreeSet;
 import java.util.function.BiFunction;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
@@ -24,6 +23,9 @@ import org.apache.pekko.Done;
 final class Events {
   /** A page ends with the event that reaches this size. */
   static final int PAGE_BYTES = 64 << 10;
+
+  /** Room for the key and the index entries of an event, so that its buffer rarely grows. */
+  private static final int USUAL_KEY_BYTES = 256;
 
   private Events() {}
 
@@ -79,7 +81,9 @@ final class Events {
     }
 
     private Mutations puts(String persistenceId, Keys keys, byte[] value) {
-      var puts = Mutations.builder().put(keys.event(event.sequenceNr()), value);
+      var puts =
+          Mutations.builder(value.length + USUAL_KEY_BYTES)
+              .put(keys.event(event.sequenceNr()), value);
       var entry = Index.entry(persistenceId, event.sequenceNr());
       indexKeys(persistenceId).forEach(key -> puts.put(key, entry));
       return puts.build();
@@ -88,7 +92,7 @@ final class Events {
     List<byte[]> indexKeys(String persistenceId) {
       var keys = new ArrayList<byte[]>();
       keys.add(Keys.indexEntry(Index.EVENTS_BY_TYPE, Index.typeOf(persistenceId), offset));
-      for (var tag : new TreeSet<>(event.tags())) {
+      for (var tag : event.sortedTags()) {
         keys.add(Keys.indexEntry(Index.EVENTS_BY_TAG, Index.name(persistenceId, tag), offset));
       }
       return keys;

@@ -113,7 +113,11 @@ final class Staging {
   }
 
   private static Mutations encode(List<Part> parts) {
-    var step = Mutations.builder();
+    var bytes = 0;
+    for (var part : parts) {
+      bytes += part.maxBytes();
+    }
+    var step = Mutations.builder(bytes);
     parts.forEach(part -> step.addAll(part.encode().get()));
     return step.build();
   }
