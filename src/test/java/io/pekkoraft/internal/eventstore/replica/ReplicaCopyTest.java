@@ -7,22 +7,31 @@ import io.pekkoraft.PeerId;
 import io.pekkoraft.admin.GroupId;
 import io.pekkoraft.internal.common.util.Bytes;
 import io.pekkoraft.internal.common.util.ClockReading;
+import io.pekkoraft.internal.eventstore.BitFlips;
 import io.pekkoraft.internal.eventstore.CopyPosition;
 import io.pekkoraft.internal.eventstore.EventRequest;
 import io.pekkoraft.internal.eventstore.Exported;
 import io.pekkoraft.internal.eventstore.replica.ReplicaCommand.Batch;
+import io.pekkoraft.internal.eventstore.rocksdb.RocksEngine;
+import io.pekkoraft.internal.eventstore.rocksdb.RocksFiles;
+import io.pekkoraft.internal.eventstore.rocksdb.StorageEngine;
 import io.pekkoraft.internal.raft.persistence.DiskState;
 import io.pekkoraft.internal.raft.rules.snapshot.CopyCursor;
 import io.pekkoraft.internal.raft.serialization.RaftCbor;
 import io.pekkoraft.testkit.SimulatedEngine;
+import java.io.IOException;
+import java.nio.file.Path;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Random;
 import java.util.TreeMap;
+import java.util.function.Supplier;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -39,13 +48,14 @@ class ReplicaCopyTest {
   private final Node receiver = new Node();
   private Optional<CopyCursor> cursor = Optional.empty();
 
-  private static final class Node implements DiskState.Listener {
+  private static class Node implements DiskState.Listener {
     /** The disk fails after so many further writes. */
     int writesLeft = Integer.MAX_VALUE;
 
     final SimulatedEngine files =
         new SimulatedEngine(() -> 0, () -> writesLeft-- <= 0, () -> false);
     final List<Mutations> log = new ArrayList<>();
+    final Supplier<StorageEngine> opener;
     long spareBytes = Long.MAX_VALUE;
     long throttledBytes;
     NodeStore store;
@@ -53,6 +63,13 @@ class ReplicaCopyTest {
     Fence fence;
 
     Node() {
+      opener = files::open;
+      restart();
+    }
+
+    /** A node with real files. */
+    Node(Path directory) {
+      opener = () -> RocksEngine.open(directory, 16 << 20);
       restart();
     }
 
@@ -66,7 +83,7 @@ class ReplicaCopyTest {
               Long.MAX_VALUE,
               () -> spareBytes,
               bytes -> throttledBytes += bytes);
-      store = new NodeStore(files::open, environment);
+      store = new NodeStore(opener, environment);
       disk = store.attach("g", PEER);
       disk.start(GroupId.of(7), this);
       fence = Fence.INITIAL;
@@ -93,6 +110,12 @@ class ReplicaCopyTest {
             (key, value) -> content.put(Bytes.wrap(key), value.length) == null);
       }
       return content;
+    }
+
+    PinnedView.Digest digest() {
+      try (var view = disk.pin()) {
+        return view.digest(view.lastBatch(), Bytes.EMPTY, Integer.MAX_VALUE);
+      }
     }
 
     long keptBytes() {
@@ -348,6 +371,52 @@ class ReplicaCopyTest {
           .isInstanceOf(IllegalArgumentException.class);
     }
     assertThat(finish(first)).isLessThan(25);
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  @DisplayName("a sender stops at a damaged block of its table, and another one continues the copy")
+  void damagedSender(boolean readsAhead, @TempDir Path directory) throws IOException {
+    var random = new Random(1);
+    for (var key = 0; key < KEYS; key++) {
+      var block = new byte[16 << 10];
+      random.nextBytes(block);
+      commit(stamped(Mutations.builder().put(new byte[] {(byte) key}, block)));
+    }
+    var failures = new ArrayList<Throwable>();
+    var sender =
+        new Node(directory) {
+          @Override
+          public void failed(Throwable cause) {
+            failures.add(cause);
+          }
+        };
+    try {
+      first.log.forEach(sender::apply);
+      sender.disk.flush();
+      send(sender, 5);
+
+      BitFlips.flipMiddle(BitFlips.files(directory, ".*[.]sst").get(0));
+
+      assertThatThrownBy(
+              () -> {
+                while (!store(read(sender))) {
+                  if (readsAhead) {
+                    sender.disk.readAhead(PART_BYTES);
+                  }
+                }
+              })
+          .isInstanceOf(StoreException.class)
+          .hasMessageContaining("is damaged");
+      assertThat(failures).hasSize(1);
+      assertThat(RocksFiles.mark(directory)).isPresent();
+      assertThatThrownBy(() -> read(sender)).isInstanceOf(StoreException.class);
+    } finally {
+      sender.store.close();
+    }
+    assertThat(receiver.content()).isEmpty();
+    assertThat(finish(second)).isLessThan(25);
+    assertThat(receiver.digest()).isEqualTo(second.digest());
   }
 
   @Test
