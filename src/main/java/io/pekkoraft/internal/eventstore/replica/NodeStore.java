@@ -42,7 +42,7 @@ public final class NodeStore implements Extension, AutoCloseable {
   private volatile long maxBacklogBytes;
   private volatile ExportGuard exportGuard = ExportGuard.NONE;
 
-  /** Guards the two fields below, and is held during I/O. */
+  /** Guards the two fields below. It is held during I/O, and taken after a database's monitor. */
   private final Object openLock = new Object();
 
   private Optional<StorageEngine> opened = Optional.empty();
@@ -201,10 +201,13 @@ public final class NodeStore implements Extension, AutoCloseable {
    */
   public void markOutvoted(PinnedView view, String reason, Instant now) {
     var outvoted = view.database();
-    if (!outvoted.hasFailed()) {
-      var missed = PendingErasure.at(now); // The files miss all later deletions.
-      quarantine.ifPresent(
-          it -> it.markOutvoted(outvoted.pendingErasure().map(missed::withTimesOf).orElse(missed)));
+    var missed = PendingErasure.at(now); // The files miss all later deletions.
+    var pending = outvoted.pendingErasure().map(missed::withTimesOf).orElse(missed);
+    // After a failure or the closing, the directory may belong to another engine, which is sound.
+    synchronized (openLock) {
+      if (!closed && !outvoted.hasFailed()) {
+        quarantine.ifPresent(it -> it.markOutvoted(pending));
+      }
     }
     outvoted.markDamaged(reason);
   }

@@ -1,5 +1,6 @@
 package io.pekkoraft.internal.eventstore.replica;
 
+import static io.pekkoraft.Futures.awaitUntil;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -31,6 +32,7 @@ import java.util.Queue;
 import java.util.Random;
 import java.util.Set;
 import java.util.concurrent.ArrayBlockingQueue;
+import java.util.concurrent.FutureTask;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import org.junit.jupiter.api.AfterEach;
@@ -370,11 +372,7 @@ class NodeStoreTest {
       "damage stops all peers and backups, and the files stay, in place if they are the only copy")
   void damage(String finder, @TempDir Path directory) throws IOException {
     var quarantine = new Quarantine(directory.resolve("state"), () -> 0);
-    try (var real =
-        new NodeStore(
-            () -> quarantine.open(path -> RocksEngine.open(path, 16 << 20)),
-            Optional.of(quarantine),
-            NodeStore.Environment.on(Runnable::run))) {
+    try (var real = storeWith(quarantine)) {
       store = real;
       var p1 = new Run("p1").put("a", 10_000).put("b", 5_000_000);
       var p2 = new Run("p2").put("a", 1);
@@ -406,11 +404,7 @@ class NodeStoreTest {
   void outvoted(@TempDir Path directory) {
     var quarantine = new Quarantine(directory.resolve("state"), () -> 0);
     quarantine.enableIf(() -> true);
-    try (var real =
-        new NodeStore(
-            () -> quarantine.open(path -> RocksEngine.open(path, 16 << 20)),
-            Optional.of(quarantine),
-            NodeStore.Environment.on(Runnable::run))) {
+    try (var real = storeWith(quarantine)) {
       store = real;
       new Run("p1").put("a", 1);
       new Run("p2").put("a", 1);
@@ -427,6 +421,55 @@ class NodeStoreTest {
       assertThat(restarted.outvoted()).hasSize(1).isEqualTo(restarted.release("A test"));
       assertThat(restarted.outvoted()).isEmpty();
     }
+  }
+
+  @Test
+  @DisplayName("the slower of two verdicts does not mark the engine that replaces the outvoted one")
+  void outvotedTwice(@TempDir Path directory) throws Exception {
+    var quarantine = new Quarantine(directory.resolve("state"), () -> 0);
+    quarantine.enableIf(() -> true);
+    try (var real = storeWith(quarantine)) {
+      store = real;
+      new Run("p1").put("a", 1);
+      var view = closedView("p1");
+      Runnable verdict = () -> store.markOutvoted(view, "it differs", DELETED);
+      var slower = new FutureTask<Void>(verdict, null);
+      var thread = new Thread(slower);
+
+      synchronized (view.database()) {
+        thread.start();
+        awaitUntil(() -> thread.getState() == Thread.State.BLOCKED);
+        verdict.run();
+        store.open();
+      }
+
+      assertThatThrownBy(slower::get).hasCauseInstanceOf(StoreException.class);
+      assertThat(quarantine.outvoted()).hasSize(1);
+      assertThat(directory.resolve("state/OUTVOTED")).doesNotExist();
+    }
+  }
+
+  @Test
+  @DisplayName("a verdict leaves no mark in a directory that the store has closed")
+  void outvotedAfterClosing(@TempDir Path directory) {
+    PinnedView view;
+    try (var real = storeWith(new Quarantine(directory.resolve("state"), () -> 0))) {
+      store = real;
+      new Run("p1").put("a", 1);
+      view = closedView("p1");
+    }
+
+    assertThatThrownBy(() -> store.markOutvoted(view, "it differs", DELETED))
+        .hasMessageContaining("is closed");
+
+    assertThat(directory.resolve("state/OUTVOTED")).doesNotExist();
+  }
+
+  private static NodeStore storeWith(Quarantine quarantine) {
+    return new NodeStore(
+        () -> quarantine.open(path -> RocksEngine.open(path, 16 << 20)),
+        Optional.of(quarantine),
+        NodeStore.Environment.on(Runnable::run));
   }
 
   @Test
