@@ -26,6 +26,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import java.util.function.IntConsumer;
+import java.util.function.LongConsumer;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -115,7 +116,7 @@ public final class Scrub {
     NodeStore.get(system)
         .quarantine()
         .map(it -> new QuarantineWatch(system, placement, it))
-        .ifPresent(watch -> threads.execute(() -> repeat(watch)));
+        .ifPresent(watch -> threads.execute(() -> repeatWatch(watch::check, this::pause)));
     // No interrupts: they would close the file channels that a thread is using.
     system
         .classicSystem()
@@ -159,16 +160,23 @@ public final class Scrub {
     pause(0);
   }
 
-  private void repeat(QuarantineWatch watch) {
+  /**
+   * The status of the node depends on the watch, so only failures in a row slow it down.
+   *
+   * @param pause gets nanoseconds, and throws when the scrub has stopped
+   */
+  static void repeatWatch(Runnable check, LongConsumer pause) {
+    var nanos = WATCH_INTERVAL.toNanos();
     while (true) {
       try {
-        watch.check();
-      } catch (RuntimeException e) {
-        requireRunning();
+        check.run();
+        nanos = WATCH_INTERVAL.toNanos();
+      } catch (RuntimeException | Error e) {
+        pause.accept(0); // A failure during the shutdown needs no warning.
         LOG.warn("The files of a damaged event store could not be deleted: {}", e.toString());
-        pause(SOON.toNanos());
+        nanos = Math.min(2 * nanos, SOON.toNanos());
       }
-      pause(WATCH_INTERVAL.toNanos());
+      pause.accept(nanos);
     }
   }
 

@@ -4,6 +4,7 @@ import static io.pekkoraft.Futures.await;
 import static io.pekkoraft.Futures.awaitUntil;
 import static io.pekkoraft.Futures.awaitValue;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.pekkoraft.FreePorts;
 import io.pekkoraft.FullTier;
@@ -17,10 +18,12 @@ import io.pekkoraft.internal.node.Node;
 import io.pekkoraft.store.javadsl.RaftStore;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.LongConsumer;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
@@ -106,6 +109,33 @@ class ScrubTest {
 
     assertThat(verdict).isEqualTo(expected);
     assertThat(position).hasValue(nextSpan);
+  }
+
+  @Test
+  @DisplayName("the watch of the quarantine outlasts failures, and slows down only while they last")
+  void failingWatch() {
+    var pauses = new ArrayList<Long>();
+    Runnable check =
+        () -> {
+          if (pauses.isEmpty()) {
+            throw new NoClassDefFoundError();
+          } else if (pauses.size() < 10) {
+            throw new IllegalStateException();
+          }
+        };
+    LongConsumer pause =
+        nanos -> {
+          if (pauses.size() == 11) {
+            throw new CancellationException();
+          } else if (nanos > 0) {
+            pauses.add(Duration.ofNanos(nanos).toMillis());
+          }
+        };
+
+    assertThatThrownBy(() -> Scrub.repeatWatch(check, pause))
+        .isInstanceOf(CancellationException.class);
+
+    assertThat(pauses).startsWith(1000L, 2000L).endsWith(300_000L, 500L);
   }
 
   @Test

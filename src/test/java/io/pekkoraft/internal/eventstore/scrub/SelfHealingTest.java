@@ -17,6 +17,7 @@ import io.pekkoraft.PeerId;
 import io.pekkoraft.PersistenceSystems;
 import io.pekkoraft.admin.ClusterStatus;
 import io.pekkoraft.admin.Problem;
+import io.pekkoraft.admin.RaftStatus;
 import io.pekkoraft.admin.health.Health;
 import io.pekkoraft.internal.eventstore.BitFlips;
 import io.pekkoraft.internal.eventstore.EventRequest;
@@ -26,7 +27,9 @@ import io.pekkoraft.internal.eventstore.replica.StoredReplica;
 import io.pekkoraft.internal.eventstore.rocksdb.RocksEngine;
 import io.pekkoraft.internal.eventstore.rocksdb.RocksFiles;
 import io.pekkoraft.internal.eventstore.rocksdb.StorageEngine;
+import io.pekkoraft.internal.group.GroupPeers;
 import io.pekkoraft.internal.node.Node;
+import io.pekkoraft.internal.placement.Placement;
 import io.pekkoraft.javadsl.RaftGroup;
 import io.pekkoraft.store.javadsl.Backups;
 import io.pekkoraft.store.javadsl.RaftStore;
@@ -35,7 +38,9 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
@@ -44,6 +49,7 @@ import java.util.Optional;
 import java.util.Random;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.stream.Stream;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeAll;
@@ -180,7 +186,68 @@ class SelfHealingTest {
     Files.createFile(state(node).resolve("DAMAGED"));
     start(node);
     await(Node.get(nodes.get(node)).ready());
-    awaitValue(this::quarantined, List::isEmpty);
+    awaitEmptyQuarantine();
+  }
+
+  private void awaitEmptyQuarantine() throws Exception {
+    try {
+      awaitValue(this::quarantined, List::isEmpty);
+    } catch (AssertionError timeout) {
+      var lines = new ArrayList<>(List.of(timeout.getMessage()));
+      quarantined().forEach(it -> lines.add(it + " has " + Arrays.toString(it.toFile().list())));
+      lines.addAll(threadsInEventStore());
+      for (var node : nodes.keySet()) {
+        lines.add(node + ": " + describePeers(nodes.get(node)));
+      }
+      throw new AssertionError(String.join("\n", lines), timeout);
+    }
+  }
+
+  /** The status of all peers, as one node gets it. */
+  private static String describePeers(ActorSystem<?> node) throws Exception {
+    if (node.getWhenTerminated().toCompletableFuture().isDone()) {
+      return "has terminated";
+    }
+    var lines = new ArrayList<String>();
+    for (var group : Node.get(node).placement().grouping().numbers()) {
+      var peers = new GroupPeers(node, Placement.groupName(group), PeerId.setOf());
+      for (var peer : peers.all()) {
+        var status = await(peers.status(peer, Duration.ofSeconds(2)));
+        lines.add(
+            peers.group()
+                + "/"
+                + peer
+                + " "
+                + status.map(SelfHealingTest::describe).orElse("does not answer"));
+      }
+    }
+    return String.join("; ", lines);
+  }
+
+  private static String describe(RaftStatus peer) {
+    return "is %s under %s, has applied %s of %s, and has lost %s"
+        .formatted(
+            peer.role(),
+            peer.leader().map(PeerId::value).orElse("no leader"),
+            peer.lastApplied(),
+            peer.catchUpTarget().max(peer.commitIndex()),
+            peer.dataLoss().isPresent() ? "data" : "nothing");
+  }
+
+  /** The innermost calls of each thread that runs or waits in the event store. */
+  private static List<String> threadsInEventStore() {
+    return Thread.getAllStackTraces().values().stream()
+        .map(
+            stack ->
+                Stream.of(stack)
+                    .filter(call -> call.getClassName().contains(".eventstore."))
+                    .map(call -> call.getFileName() + ":" + call.getLineNumber())
+                    .limit(8)
+                    .toList())
+        .filter(calls -> !calls.isEmpty())
+        .map(calls -> "A thread is at " + calls)
+        .sorted()
+        .toList();
   }
 
   /** Waits until a node is refilled, and reports nothing but its outvoted files. */
@@ -501,7 +568,7 @@ class SelfHealingTest {
       await(Node.get(nodes.get(node)).ready());
       awaitUntil(() -> scrub(node));
     }
-    awaitValue(this::quarantined, List::isEmpty);
+    awaitEmptyQuarantine();
     awaitValue(this::summary, text -> text.contains("fully replicated"));
   }
 }
