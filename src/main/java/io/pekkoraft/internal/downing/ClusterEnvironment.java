@@ -64,6 +64,10 @@ final class ClusterEnvironment implements Environment {
   @Override
   public void down(NodeIncarnation member) {
     cluster.down(member);
+  }
+
+  @Override
+  public void logDowned(NodeIncarnation member) {
     table()
         .flatMap(table -> table.evictionOf(member))
         .ifPresent(

@@ -228,7 +228,7 @@ public final class DowningNode {
       } else if (removable.contains(member.uid())) {
         next.put(member.node(), false);
         if (!isExiting) {
-          environment.down(member.node());
+          down(member);
         }
       } else if (isExiting) {
         next.put(member.node(), true);
@@ -238,6 +238,17 @@ public final class DowningNode {
       availability = next;
       environment.overrideDetector(next);
     }
+  }
+
+  /**
+   * Pekko downs an address. If the member is down already, Pekko may remove it and admit its
+   * successor before the command arrives, which would then shut the restarted node down.
+   */
+  private void down(MemberState member) {
+    if (member.status() != Status.DOWN) {
+      environment.down(member.node());
+    }
+    environment.logDowned(member.node());
   }
 
   /**
@@ -256,7 +267,18 @@ public final class DowningNode {
             || lease.areInformed(
                 uids(members, member -> !isEvicted(member) && !gone.contains(member.uid())),
                 table.orElseThrow().evictionCount());
-    return stopped.heldFor(isKnown ? Duration.ZERO : settings.lease(), gone, now);
+    var isDue = isKnown && !letsOthersGoFirst(members);
+    return stopped.heldFor(isDue ? Duration.ZERO : settings.lease(), gone, now);
+  }
+
+  /**
+   * Pekko replaces a member without waiting for a joining node to see that it is down, so such a
+   * node could down the successor.
+   */
+  private boolean letsOthersGoFirst(List<MemberState> members) {
+    return members.stream().anyMatch(it -> it.node().equals(self) && it.status() == Status.JOINING)
+        && members.stream()
+            .anyMatch(it -> it.status() == Status.UP && it.isReachable() && !isEvicted(it));
   }
 
   private boolean hasStopped(MemberState member, long now) {

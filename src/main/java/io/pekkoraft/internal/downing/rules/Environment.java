@@ -22,7 +22,11 @@ public interface Environment {
   /** The members, the oldest first; empty until this node has joined. */
   List<MemberState> members();
 
+  /** Downs the member that has this one's address when Pekko handles the command. */
   void down(NodeIncarnation member);
+
+  /** Tells the operator why an evicted member is down, whichever node has downed it. */
+  default void logDowned(NodeIncarnation member) {}
 
   /**
    * @param reason completes the sentence "The node downs itself because"
