@@ -26,6 +26,7 @@ import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
@@ -47,6 +48,9 @@ public final class BackupDirectory {
   private static final String CHECKSUM_OF_NOTHING =
       HexFormat.of().formatHex(Sha256.newDigest().digest());
   private static final int BUFFER_BYTES = 256 << 10;
+
+  /** A page that claims more may have a damaged length, which must not fill the heap. */
+  private static final int PLAUSIBLE_PAGE_BYTES = 32 << 20;
 
   private final ObjectStore store;
   private final String folder;
@@ -234,13 +238,16 @@ public final class BackupDirectory {
   public void readPages(int group, Consumer<Mutations> pages, LongConsumer progress) {
     var file = BackupManifest.eventGroupFile(group);
     var nextKey = new AtomicReference<>(Bytes.EMPTY);
+    var isVerified = new AtomicBoolean();
     read(
         file,
         in -> {
-          var length = in.readNBytes(Integer.BYTES);
-          return length.length < Integer.BYTES
-              ? new byte[0]
-              : in.readNBytes(Math.max(0, ByteBuffer.wrap(length).getInt()));
+          var header = in.readNBytes(Integer.BYTES);
+          var length = header.length < Integer.BYTES ? 0 : ByteBuffer.wrap(header).getInt();
+          if (length > PLAUSIBLE_PAGE_BYTES && !isVerified.getAndSet(true)) {
+            verifyGroup(group);
+          }
+          return in.readNBytes(Math.max(0, length));
         },
         page -> {
           Mutations puts;

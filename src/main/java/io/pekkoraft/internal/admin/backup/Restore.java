@@ -31,7 +31,7 @@ import java.util.function.LongConsumer;
  * interrupted restore can't be taken for a finished one. For one use.
  */
 public final class Restore {
-  /** The share of the verification in the progress. */
+  /** The share of the verification of a base in the progress. */
   private static final double VERIFICATION = 0.25;
 
   private final BackupDirectory backup;
@@ -102,7 +102,7 @@ public final class Restore {
    */
   public RestoreResult run(Consumer<BackupProgress> progress) {
     if (!isResumed) {
-      verify(progress);
+      increments.ifPresent(it -> verifyBase(it, progress));
     }
     var isResumable = isResumed;
     var done = new AtomicLong();
@@ -154,19 +154,25 @@ public final class Restore {
     return Math.max(backup.manifest().format(), increments.map(Increments::format).orElse(0));
   }
 
-  private void verify(Consumer<BackupProgress> progress) {
+  /**
+   * A file's checksum is known only at its end, and a restore that resumes would keep the wrong
+   * keys before that. A restore from a backup never resumes, so it verifies the files as it loads
+   * them.
+   */
+  private void verifyBase(Increments steps, Consumer<BackupProgress> progress) {
     var total = backup.info().bytes();
     var done = new AtomicLong();
     LongConsumer read =
         bytes ->
             progress.accept(
                 new BackupProgressValue(0, VERIFICATION * done.addAndGet(bytes) / total));
-    increments.ifPresentOrElse(it -> it.verifyBase(read), () -> backup.verifyFiles(read));
+    steps.verifyBase(read);
   }
 
   private BackupProgress progressAt(long bytes) {
     var share = (double) bytes / Math.max(1, plan.backup().bytes());
-    return new BackupProgressValue(bytes, VERIFICATION + (1 - VERIFICATION) * share);
+    var verified = increments.isPresent() ? VERIFICATION : 0;
+    return new BackupProgressValue(bytes, verified + (1 - verified) * share);
   }
 
   private void write(List<Path> directories, LongConsumer progress) throws IOException {

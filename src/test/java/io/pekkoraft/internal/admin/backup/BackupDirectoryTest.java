@@ -62,8 +62,7 @@ class BackupDirectoryTest {
 
   @ParameterizedTest
   @ValueSource(ints = {6, 7})
-  @DisplayName(
-      "a drill or a resumed restore, which do not verify first, see any wrong byte as damage")
+  @DisplayName("a reader that does not verify first sees any wrong byte as damage")
   void damage(int format) throws IOException {
     var backup = write(format);
     var sound = Files.readAllBytes(directory.resolve(FILE));
