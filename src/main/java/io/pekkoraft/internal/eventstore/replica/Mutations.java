@@ -80,6 +80,16 @@ public record Mutations(Bytes bytes) {
     return bytes.size();
   }
 
+  /** The number of puts, deletes and stamps. */
+  int count() {
+    var count = 0;
+    for (var buffer = bytes.buffer(); buffer.hasRemaining(); count++) {
+      var length = buffer.getInt() + bodyBytes(buffer.getInt());
+      buffer.position(buffer.position() + length);
+    }
+    return count;
+  }
+
   /** Passes each mutation to {@code put} or {@code delete}. */
   public void forEach(BiConsumer<byte[], byte[]> put, Consumer<byte[]> delete) {
     var buffer = bytes.buffer();

@@ -55,6 +55,29 @@ public final class PinnedView implements AutoCloseable {
    */
   public record Digest(int checksum, int cost, Optional<Bytes> nextKey) {}
 
+  /** Adds up the {@link Digest} of consecutive pages. Not thread-safe. */
+  public static final class DigestBuilder {
+    private final Checksum checksum = new Checksum();
+    private int size;
+    private int keys;
+
+    public void add(Page page) {
+      var bytes = page.puts().bytes();
+      checksum.add(bytes.array(), bytes.offset(), bytes.size());
+      size += bytes.size();
+      keys += page.puts().count();
+    }
+
+    /** Of all pages, in bytes. */
+    public int size() {
+      return size;
+    }
+
+    public Digest build(Optional<Bytes> nextKey) {
+      return new Digest(checksum.value(), size + keys * KEY_COST, nextKey);
+    }
+  }
+
   PinnedView(ReplicaBinding source, ReplicaView view) {
     this.source = source;
     this.view = view;
@@ -133,20 +156,15 @@ public final class PinnedView implements AutoCloseable {
    * @throws StoreException if that batch was not recorded, or the disk fails
    */
   public Digest digest(long batch, Bytes from, int maxBytes) {
-    var checksum = new Checksum();
+    var digest = new DigestBuilder();
     var next = Optional.of(from);
-    var size = 0;
-    var keys = 0;
-    while (next.isPresent() && size < maxBytes) {
-      var read = read(batch, next.get(), Math.min(maxBytes - size, PAGE_BYTES));
+    while (next.isPresent() && digest.size() < maxBytes) {
+      var read = read(batch, next.get(), Math.min(maxBytes - digest.size(), PAGE_BYTES));
       var page = read.build();
-      var bytes = page.puts().bytes();
-      checksum.add(bytes.array(), bytes.offset(), bytes.size());
-      size += bytes.size();
-      keys += read.keys;
+      digest.add(page);
       next = read.isFull() ? Optional.of(page.nextKey()) : Optional.empty();
     }
-    return new Digest(checksum.value(), size + keys * KEY_COST, next);
+    return digest.build(next);
   }
 
   /**
@@ -213,7 +231,6 @@ public final class PinnedView implements AutoCloseable {
     private final Mutations.Builder puts;
     private final int maxBytes;
     private byte[] lastKey;
-    private int keys;
 
     PageBuilder(byte[] from, int maxBytes) {
       // The last value exceeds the limit.
@@ -238,7 +255,6 @@ public final class PinnedView implements AutoCloseable {
       if (!isFull()) {
         puts.put(key, value);
         lastKey = key;
-        keys++;
       }
     }
 

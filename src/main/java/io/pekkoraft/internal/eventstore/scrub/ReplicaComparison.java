@@ -28,6 +28,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BiFunction;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.IntConsumer;
@@ -178,6 +179,15 @@ final class ReplicaComparison {
 
   /** Compares about {@code maxBytes} from a key on. Blocks. */
   Span compareSpan(int group, PeerId own, Bytes from, int maxBytes) {
+    return compareSpan(group, own, from, maxBytes, Optional.empty());
+  }
+
+  /**
+   * @param known of this span, as the caller has read it from this replica. If the others confirm
+   *     it, this node need not read the span again. It may be outdated, so it never counts as a
+   *     difference
+   */
+  Span compareSpan(int group, PeerId own, Bytes from, int maxBytes, Optional<Digest> known) {
     var name = Placement.groupName(group);
     var peers = placement.peers(group);
     if (peers.isEmpty()) { // The group is being deleted, and must not pass for one with a single
@@ -199,32 +209,33 @@ final class ReplicaComparison {
       // A view can move forward through its recorded batches, but not back.
       var batch =
           pins.values().stream().mapToLong(Pinned::lastBatch).reduce(view.lastBatch(), Math::max);
-      var reading =
-          digest(view, batch, from, maxBytes)
-              .thenApply(Optional::of)
-              .exceptionally(lagging -> Optional.empty());
       Function<PeerId, Read> request =
           peer -> new Read(pins.get(peer).view(), batch, from, maxBytes);
       var calls = answers(askedFirst(pins, peers.size(), view.isCopy()), pins, request);
       var rest = pins.keySet().stream().filter(peer -> !calls.containsKey(peer)).toList();
-      if (reading.join().isEmpty()) {
+      BiFunction<Digest, Collection<Answer<Digest>>, Verdict> judge =
+          (mine, replies) -> {
+            var answers = new ArrayList<>(replies);
+            answers.add(new Answer<>(mine, view.isCopy()));
+            return Verdict.of(mine, answers, others.size() + 1);
+          };
+      var found =
+          known
+              .filter(it -> judge.apply(it, awaitBriefly(calls).values()) == Verdict.SOUND)
+              .or(() -> digestUnlessLagging(view, batch, from, maxBytes));
+      if (found.isEmpty()) {
         return new Span(Verdict.UNKNOWN, maxBytes, Optional.empty());
       }
-      var digest = reading.join().get();
-      Function<Collection<Answer<Digest>>, Verdict> judge =
-          replies -> {
-            var answers = new ArrayList<>(replies);
-            answers.add(new Answer<>(digest, view.isCopy()));
-            return Verdict.of(digest, answers, others.size() + 1);
-          };
-      Predicate<Collection<Answer<Digest>>> confirm = some -> judge.apply(some) == Verdict.SOUND;
+      var digest = found.get();
+      Predicate<Collection<Answer<Digest>>> confirm =
+          some -> judge.apply(digest, some) == Verdict.SOUND;
       if (confirm.test(awaitBriefly(calls).values())) {
         ask(rest, digestService, peer -> Read.nothingOf(pins.get(peer)));
       } else {
         calls.putAll(answers(rest, pins, request));
       }
       // A follower that lags would delay each span until the timeout.
-      var verdict = judge.apply(await(calls, confirm).values());
+      var verdict = judge.apply(digest, await(calls, confirm).values());
       if (verdict == Verdict.OUTVOTED) {
         store.markOutvoted(
             view,
@@ -307,6 +318,14 @@ final class ReplicaComparison {
         .whenComplete((all, noReply) -> done.complete(null));
     done.join();
     return new HashMap<>(replies);
+  }
+
+  private Optional<Digest> digestUnlessLagging(
+      PinnedView view, long batch, Bytes from, int maxBytes) {
+    return digest(view, batch, from, maxBytes)
+        .thenApply(Optional::of)
+        .exceptionally(lagging -> Optional.empty())
+        .join();
   }
 
   private CompletableFuture<Digest> digest(PinnedView view, long batch, Bytes from, int maxBytes) {

@@ -20,6 +20,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
@@ -55,6 +56,10 @@ public final class Scrub {
   private final Placement placement;
   private final ScrubStatus status;
   private final ScheduledExecutorService threads;
+
+  /** A comparison waits for the scrub's threads. Each group that is exported needs one of these. */
+  private final ExecutorService exporters;
+
   private final CountDownLatch stopped = new CountDownLatch(1);
   private final Throttle throttle;
   private final Optional<ReplicaComparison> comparison;
@@ -104,8 +109,7 @@ public final class Scrub {
 
     this.comparison =
         placement.node().map(node -> new ReplicaComparison(system, placement, node, threads));
-    // A comparison waits for the scrub's threads. Each group that is exported needs one of these.
-    var exporters = Executors.newCachedThreadPool(this::newThread);
+    this.exporters = Executors.newCachedThreadPool(this::newThread);
     comparison.ifPresent(
         it ->
             NodeStore.get(system)
@@ -309,7 +313,8 @@ public final class Scrub {
         it ->
             new ExportCheck(
                 Placement.groupName(group),
-                from -> it.compareSpan(group, peer, from, ExportCheck.SPAN_BYTES)));
+                (from, bytes, known) -> it.compareSpan(group, peer, from, bytes, known),
+                exporters));
   }
 
   /** Returns whether all these checks have a result. */

@@ -53,7 +53,14 @@ public final class ViewService {
 
   private record Opened(long view, long lastBatch, Optional<GroupState> state) {}
 
-  private record Read(long view, Bytes from, int maxBytes, boolean isCompared) {}
+  private record Read(long view, Bytes from, int maxBytes, Comparison comparison) {}
+
+  /** When the keys of a page are compared with those of the other replicas. */
+  private enum Comparison {
+    NEVER,
+    BEFORE_THE_REPLY,
+    BEFORE_THE_END
+  }
 
   /**
    * @param page empty after the last key
@@ -132,7 +139,7 @@ public final class ViewService {
      * reads the following page while the caller handles this one. Blocks.
      *
      * @throws IllegalStateException if the view is lost, or a majority of the replicas has other
-     *     data
+     *     data than this page or an earlier one
      */
     public Optional<CompressedPage> nextPage() {
       var reply = await(readAhead.orElseGet(() -> requestPage(Bytes.EMPTY)));
@@ -146,7 +153,7 @@ public final class ViewService {
     }
 
     private CompletableFuture<ReadReply> requestPage(Bytes from) {
-      var request = new Read(opened.view(), from, PinnedView.PAGE_BYTES, /* isCompared= */ true);
+      var request = new Read(opened.view(), from, PinnedView.PAGE_BYTES, Comparison.BEFORE_THE_END);
       return reading.call(node, request, TIMEOUT);
     }
 
@@ -156,7 +163,8 @@ public final class ViewService {
      * @param isCompared whether all keys up to the page's end are compared with the other replicas
      */
     public Page page(Bytes from, int maxBytes, boolean isCompared) {
-      var request = new Read(opened.view(), from, maxBytes, isCompared);
+      var comparison = isCompared ? Comparison.BEFORE_THE_REPLY : Comparison.NEVER;
+      var request = new Read(opened.view(), from, maxBytes, comparison);
       var reply = await(reading.call(node, request, TIMEOUT));
       var puts = reply.page().map(CompressedPage::decompress).orElse(Mutations.NONE);
       return new Page(puts, reply.nextKey());
@@ -211,13 +219,15 @@ public final class ViewService {
         held, view.lastBatch(), view.get(RegroupingKeys.STATE).map(GroupState::decode));
   }
 
-  /** The comparison precedes the reply, so that a replica that is outvoted fails its reader. */
+  /** A replica that is outvoted fails its reader. */
   private CompletionStage<ReadReply> onRead(Read request) {
     var export = exports.use(request.view());
     return CompletableFuture.supplyAsync(
         () -> {
           var page = export.view().page(request.from(), request.maxBytes());
-          if (request.isCompared()) {
+          if (request.comparison() == Comparison.BEFORE_THE_END) {
+            export.check().ifPresent(check -> check.add(page));
+          } else if (request.comparison() == Comparison.BEFORE_THE_REPLY) {
             export.check().ifPresent(check -> check.compareThrough(page.nextKey()));
           }
           var puts = Optional.of(page.puts()).filter(it -> it.size() > 0);

@@ -8,6 +8,7 @@ import io.pekkoraft.PeerId;
 import io.pekkoraft.internal.common.util.Bytes;
 import io.pekkoraft.internal.eventstore.CopyPosition;
 import io.pekkoraft.internal.eventstore.Exported;
+import io.pekkoraft.internal.eventstore.replica.Mutations;
 import io.pekkoraft.internal.eventstore.replica.PinnedView;
 import java.util.ArrayList;
 import java.util.List;
@@ -20,6 +21,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class ComparisonTest {
   private boolean areAllNodesUp = true;
@@ -103,16 +105,57 @@ class ComparisonTest {
     var check =
         new ExportCheck(
             "g",
-            from ->
+            (from, bytes, known) ->
                 new ReplicaComparison.Span(
                     from.size() < 2 ? Verdict.SOUND : Verdict.OUTVOTED,
                     1,
-                    Optional.of(Bytes.wrap(new byte[from.size() + 1]))));
+                    Optional.of(Bytes.wrap(new byte[from.size() + 1]))),
+            Runnable::run);
 
     check.compareThrough(Bytes.wrap(new byte[1]));
 
     assertThatThrownBy(() -> check.compareThrough(Bytes.wrap(new byte[2])))
         .hasMessageContaining("differs");
+  }
+
+  /** A backup has spans from the keys 0 and 2, and the rest from 4. Returns what is compared. */
+  private static List<String> comparedForBackup(int keysPerSpan, int outvoted) {
+    var compared = new ArrayList<String>();
+    var check =
+        new ExportCheck(
+            "g",
+            (from, bytes, known) -> {
+              var key = from.size() == 0 ? 0 : from.toArray()[0];
+              compared.add(key + (known.isPresent() ? " known" : " read"));
+              return new ReplicaComparison.Span(
+                  key == outvoted ? Verdict.OUTVOTED : Verdict.SOUND,
+                  1,
+                  Optional.of(at(key + keysPerSpan).nextKey()));
+            },
+            Runnable::run);
+    var puts = Mutations.builder().put(new byte[1], new byte[ExportCheck.SPAN_BYTES / 2]).build();
+    for (var key = 1; key <= 5; key++) {
+      check.add(new PinnedView.Page(puts, at(key).nextKey()));
+    }
+    check.add(new PinnedView.Page(Mutations.NONE, at(5).nextKey()));
+    return compared;
+  }
+
+  @Test
+  @DisplayName(
+      "a backup offers the digests of its pages, and leaves no gap if the spans have changed")
+  void knownDigests() {
+    assertThat(comparedForBackup(2, -1)).containsExactly("0 known", "2 known", "4 read");
+    assertThat(comparedForBackup(3, -1)).containsExactly("0 known", "2 known", "5 read");
+    assertThat(comparedForBackup(1, -1))
+        .containsExactly("0 known", "1 read", "2 known", "3 read", "4 read", "5 read");
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {0, 1, 2, 3, 4, 5})
+  @DisplayName("a backup does not reach its end if any span is outvoted")
+  void outvotedInBackground(int key) {
+    assertThatThrownBy(() -> comparedForBackup(1, key)).hasMessageContaining("differs");
   }
 
   private static CopyPosition at(int key) {

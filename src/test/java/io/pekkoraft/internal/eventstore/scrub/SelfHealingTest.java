@@ -20,9 +20,12 @@ import io.pekkoraft.admin.Problem;
 import io.pekkoraft.admin.RaftStatus;
 import io.pekkoraft.admin.health.Health;
 import io.pekkoraft.internal.eventstore.BitFlips;
+import io.pekkoraft.internal.eventstore.CopyPosition;
 import io.pekkoraft.internal.eventstore.EventRequest;
 import io.pekkoraft.internal.eventstore.SnapshotCriteria;
 import io.pekkoraft.internal.eventstore.TestEvents;
+import io.pekkoraft.internal.eventstore.replica.Mutations;
+import io.pekkoraft.internal.eventstore.replica.PinnedView;
 import io.pekkoraft.internal.eventstore.replica.StoredReplica;
 import io.pekkoraft.internal.eventstore.rocksdb.RocksEngine;
 import io.pekkoraft.internal.eventstore.rocksdb.RocksFiles;
@@ -413,6 +416,20 @@ class SelfHealingTest {
     ctl("erase", 0);
     assertThat(quarantined()).isEmpty();
     awaitSound();
+  }
+
+  @Test
+  @DisplayName("pages of a backup that writes have outdated do not outvote their sound replica")
+  void outdatedPages() throws Exception {
+    var engines = engines();
+    var check =
+        Node.get(nodes.get("n1")).scrub().orElseThrow().exportCheck(0, peerOf("n1")).orElseThrow();
+    var outdated = Mutations.builder().put(new byte[1], new byte[ExportCheck.SPAN_BYTES]).build();
+
+    check.add(new PinnedView.Page(outdated, CopyPosition.END));
+    check.add(new PinnedView.Page(Mutations.NONE, CopyPosition.END));
+
+    assertThat(engines()).isEqualTo(engines);
   }
 
   /** Returns the key of the event. */
