@@ -92,7 +92,7 @@ class ArchitectureTest {
   private static final Map<String, List<String>> OPTIONAL_DEPENDENCIES =
       Map.of(
           "software.amazon..",
-          List.of("..admin.objectstore"),
+          List.of("..internal.objectstore"),
           "org.rocksdb..",
           List.of("..eventstore.rocksdb"),
           "io.micrometer..",
@@ -387,8 +387,8 @@ class ArchitectureTest {
               "io.pekkoraft.store..",
               "io.pekkoraft.tool..",
               "io.pekkoraft.internal.http",
-              "io.pekkoraft.internal.admin.backup",
-              "io.pekkoraft.internal.admin.objectstore",
+              "io.pekkoraft.internal.backup",
+              "io.pekkoraft.internal.objectstore",
               "io.pekkoraft.internal.common.files",
               "io.pekkoraft.internal.raft.wal",
               "io.pekkoraft.internal.group",
@@ -566,7 +566,7 @@ class ArchitectureTest {
     "internal.group.A, internal.eventstore.replica.B",
     "internal.eventstore.A, internal.downing.B",
     "internal.eventstore.A, persistence.javadsl.RaftReadJournal",
-    "internal.admin.A, store.javadsl.StoredEntities$FoundEvents",
+    "internal.backup.A, store.javadsl.StoredEntities$FoundEvents",
     "internal.raft.A, javadsl.RaftGroup"
   })
   void refusedDependencies(String user, String used) {

@@ -144,7 +144,7 @@ final class JournalMutants {
             CUT,
             Story.BACKUP_CUT,
             edit(
-                "internal/admin/backup/ConsistentCut.java",
+                "internal/backup/ConsistentCut.java",
                 "!latest.get(index).equals(views.get(index))",
                 "false")),
         mutant(
@@ -152,7 +152,7 @@ final class JournalMutants {
             CUT,
             Story.BACKUP_CUT,
             edit(
-                "internal/admin/backup/ConsistentCut.java",
+                "internal/backup/ConsistentCut.java",
                 "var views = forAll(layout, hold, deadline, \"did not pause\"); var latest ="
                     + " forAll(layout, read,",
                 "var views = new ArrayList<Long>(); var latest = forAll(layout, g ->"

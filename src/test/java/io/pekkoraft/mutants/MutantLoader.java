@@ -29,7 +29,7 @@ final class MutantLoader extends ClassLoader {
       PackageDependencies.of(
           Path.of("target/classes"),
           Path.of("target/test-classes/io/pekkoraft/internal/eventstore"),
-          Path.of("target/test-classes/io/pekkoraft/internal/admin/archive"),
+          Path.of("target/test-classes/io/pekkoraft/internal/archive"),
           Path.of("target/test-classes/io/pekkoraft/testkit"),
           Path.of("target/test-classes/io/pekkoraft/mutants"));
 

@@ -1,6 +1,6 @@
 package io.pekkoraft.mutants;
 
-import io.pekkoraft.internal.admin.archive.ArchiveSimulation;
+import io.pekkoraft.internal.archive.ArchiveSimulation;
 import io.pekkoraft.internal.eventstore.replica.StoreStories;
 import io.pekkoraft.internal.eventstore.writer.FencingStories;
 import io.pekkoraft.testkit.DowningStories;
@@ -99,12 +99,12 @@ enum Story implements LongFunction<String> {
   CLOCKS_AT_SWITCH(5, RegroupingStories::clocksFallBackAtSwitch),
   VOTES(1, new UnitTests("eventstore.scrub.ComparisonTest")),
   REQUESTS(1, new UnitTests("eventstore.schema.RequestRulesTest")),
-  BACKUP_CUT(1, new UnitTests("admin.backup.ConsistentCutTest")),
+  BACKUP_CUT(1, new UnitTests("backup.ConsistentCutTest")),
   ARCHIVE(6, seed -> ArchiveSimulation.run(seed, 3, Duration.ofHours(2))),
-  ARCHIVE_LOCATION(1, new UnitTests("admin.archive.ArchiveLocationTest")),
-  ARCHIVE_REGROUPING(1, new UnitTests("admin.archive.ArchiveRegroupingTest")),
-  ARCHIVE_TIMES(1, new UnitTests("admin.archive.ArchiveTimeTest")),
-  DRILL(1, new UnitTests("admin.archive.DrillTest")),
+  ARCHIVE_LOCATION(1, new UnitTests("archive.ArchiveLocationTest")),
+  ARCHIVE_REGROUPING(1, new UnitTests("archive.ArchiveRegroupingTest")),
+  ARCHIVE_TIMES(1, new UnitTests("archive.ArchiveTimeTest")),
+  DRILL(1, new UnitTests("archive.DrillTest")),
   MOVE_STEPS(1, new UnitTests("placement.driver.ReplicaMoveTest")),
   MOVE_PLANS(1, new UnitTests("placement.plan.MovePlannerTest")),
   FOUNDING_STEPS(1, new UnitTests("placement.cluster.ClusterFounderTest")),

@@ -1,7 +1,7 @@
 package io.pekkoraft.testkit;
 
-import io.pekkoraft.internal.admin.archive.ArchiveChaosTest;
-import io.pekkoraft.internal.admin.archive.ArchiveSimulation;
+import io.pekkoraft.internal.archive.ArchiveChaosTest;
+import io.pekkoraft.internal.archive.ArchiveSimulation;
 import io.pekkoraft.internal.common.util.ClusterClockTest;
 import io.pekkoraft.internal.eventstore.replica.StoreStories;
 import io.pekkoraft.internal.eventstore.writer.FencingStories;

@@ -1,14 +1,14 @@
 package io.pekkoraft.internal.http;
 
 import io.pekkoraft.admin.backup.BackupException;
-import io.pekkoraft.internal.admin.api.ArchiveApi;
-import io.pekkoraft.internal.admin.api.ArchiveApi.EntityRequest;
-import io.pekkoraft.internal.admin.api.ArchiveApi.RangesRequest;
-import io.pekkoraft.internal.admin.api.ArchiveApi.Reply;
-import io.pekkoraft.internal.admin.api.EntityApi;
-import io.pekkoraft.internal.admin.api.EntityApi.ItemsPage;
-import io.pekkoraft.internal.admin.archive.ArchiveNode;
-import io.pekkoraft.internal.admin.archive.ArchiveReads;
+import io.pekkoraft.internal.adminapi.ArchiveApi;
+import io.pekkoraft.internal.adminapi.ArchiveApi.EntityRequest;
+import io.pekkoraft.internal.adminapi.ArchiveApi.RangesRequest;
+import io.pekkoraft.internal.adminapi.ArchiveApi.Reply;
+import io.pekkoraft.internal.adminapi.EntityApi;
+import io.pekkoraft.internal.adminapi.EntityApi.ItemsPage;
+import io.pekkoraft.internal.archive.ArchiveNode;
+import io.pekkoraft.internal.archive.ArchiveReads;
 import io.pekkoraft.internal.eventstore.EventPage;
 import io.pekkoraft.internal.eventstore.SequenceConflict;
 import io.pekkoraft.internal.eventstore.client.StoredValues;

@@ -1,8 +1,8 @@
 package io.pekkoraft.internal.http;
 
 import io.pekkoraft.admin.backup.BackupInfo;
-import io.pekkoraft.internal.admin.api.AdminJson;
-import io.pekkoraft.internal.admin.backup.BackupNode;
+import io.pekkoraft.internal.adminapi.AdminJson;
+import io.pekkoraft.internal.backup.BackupNode;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.http.javadsl.model.ContentTypes;
 import org.apache.pekko.http.javadsl.model.HttpEntities;

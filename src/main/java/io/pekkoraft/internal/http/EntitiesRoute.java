@@ -1,15 +1,15 @@
 package io.pekkoraft.internal.http;
 
-import static io.pekkoraft.internal.admin.api.EntityApi.PAGE_SIZE;
+import static io.pekkoraft.internal.adminapi.EntityApi.PAGE_SIZE;
 
 import io.pekkoraft.admin.StoredEvent;
-import io.pekkoraft.internal.admin.api.EntityApi.FindRequest;
-import io.pekkoraft.internal.admin.api.EntityApi.FoundPage;
-import io.pekkoraft.internal.admin.api.EntityApi.IdsPage;
-import io.pekkoraft.internal.admin.api.EntityApi.IdsRequest;
-import io.pekkoraft.internal.admin.api.EntityApi.ItemsPage;
-import io.pekkoraft.internal.admin.api.EntityApi.NamespaceNames;
-import io.pekkoraft.internal.admin.api.EntityApi.ReadRequest;
+import io.pekkoraft.internal.adminapi.EntityApi.FindRequest;
+import io.pekkoraft.internal.adminapi.EntityApi.FoundPage;
+import io.pekkoraft.internal.adminapi.EntityApi.IdsPage;
+import io.pekkoraft.internal.adminapi.EntityApi.IdsRequest;
+import io.pekkoraft.internal.adminapi.EntityApi.ItemsPage;
+import io.pekkoraft.internal.adminapi.EntityApi.NamespaceNames;
+import io.pekkoraft.internal.adminapi.EntityApi.ReadRequest;
 import io.pekkoraft.internal.common.util.Namespace;
 import io.pekkoraft.internal.common.util.RaftDispatchers;
 import io.pekkoraft.internal.eventstore.IdSummary;

@@ -1,9 +1,9 @@
 package io.pekkoraft.internal.http;
 
-import io.pekkoraft.internal.admin.export.Exporter;
-import io.pekkoraft.internal.admin.export.Line.Selection;
 import io.pekkoraft.internal.common.util.Namespace;
 import io.pekkoraft.internal.eventstore.transfer.ViewService;
+import io.pekkoraft.internal.export.Exporter;
+import io.pekkoraft.internal.export.Line.Selection;
 import io.pekkoraft.internal.node.Node;
 import java.io.BufferedOutputStream;
 import java.io.IOException;

@@ -12,7 +12,7 @@ import com.fasterxml.jackson.databind.cfg.CoercionInputShape;
 import com.fasterxml.jackson.databind.exc.UnrecognizedPropertyException;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.fasterxml.jackson.databind.type.LogicalType;
-import io.pekkoraft.internal.admin.api.AdminJson;
+import io.pekkoraft.internal.adminapi.AdminJson;
 import io.pekkoraft.internal.common.util.Causes;
 import java.io.IOException;
 import java.util.HashSet;

@@ -5,7 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.pekkoraft.admin.Problem;
 import io.pekkoraft.admin.health.Health;
 import io.pekkoraft.admin.health.HealthReport;
-import io.pekkoraft.internal.admin.metrics.PrometheusExposition;
+import io.pekkoraft.internal.metrics.PrometheusExposition;
 import java.util.List;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;

@@ -2,9 +2,9 @@ package io.pekkoraft.internal.http;
 
 import com.fasterxml.jackson.annotation.JsonUnwrapped;
 import io.pekkoraft.admin.ClusterStatus;
-import io.pekkoraft.internal.admin.api.ClusterApi.StopVerdict;
-import io.pekkoraft.internal.admin.status.ClusterMonitor;
-import io.pekkoraft.internal.admin.status.StopRules;
+import io.pekkoraft.internal.adminapi.ClusterApi.StopVerdict;
+import io.pekkoraft.internal.status.ClusterMonitor;
+import io.pekkoraft.internal.status.StopRules;
 import java.util.Set;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.annotation.InternalApi;

@@ -1,11 +1,11 @@
 package io.pekkoraft.internal.http;
 
-import io.pekkoraft.internal.admin.api.ClusterApi.GroupsRequest;
-import io.pekkoraft.internal.admin.api.ClusterApi.NodeRequest;
-import io.pekkoraft.internal.admin.api.ClusterApi.PlanRequest;
-import io.pekkoraft.internal.admin.api.ClusterApi.RecoverRequest;
-import io.pekkoraft.internal.admin.api.ClusterApi.ReplicasRequest;
-import io.pekkoraft.internal.admin.api.ErasureApi.ErasureRequest;
+import io.pekkoraft.internal.adminapi.ClusterApi.GroupsRequest;
+import io.pekkoraft.internal.adminapi.ClusterApi.NodeRequest;
+import io.pekkoraft.internal.adminapi.ClusterApi.PlanRequest;
+import io.pekkoraft.internal.adminapi.ClusterApi.RecoverRequest;
+import io.pekkoraft.internal.adminapi.ClusterApi.ReplicasRequest;
+import io.pekkoraft.internal.adminapi.ErasureApi.ErasureRequest;
 import io.pekkoraft.internal.node.Node;
 import io.pekkoraft.internal.placement.Upgrade;
 import io.pekkoraft.store.javadsl.PlacementAdmin;

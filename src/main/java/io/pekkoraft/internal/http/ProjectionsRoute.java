@@ -1,13 +1,13 @@
 package io.pekkoraft.internal.http;
 
-import io.pekkoraft.internal.admin.api.ProjectionApi.Changed;
-import io.pekkoraft.internal.admin.api.ProjectionApi.NoFields;
-import io.pekkoraft.internal.admin.api.ProjectionApi.PauseRequest;
-import io.pekkoraft.internal.admin.api.ProjectionApi.RebuildRequest;
-import io.pekkoraft.internal.admin.api.ProjectionApi.RowRequest;
-import io.pekkoraft.internal.admin.api.ProjectionApi.RowsRequest;
-import io.pekkoraft.internal.admin.status.ClusterMonitor;
-import io.pekkoraft.internal.admin.status.ProjectionMonitor;
+import io.pekkoraft.internal.adminapi.ProjectionApi.Changed;
+import io.pekkoraft.internal.adminapi.ProjectionApi.NoFields;
+import io.pekkoraft.internal.adminapi.ProjectionApi.PauseRequest;
+import io.pekkoraft.internal.adminapi.ProjectionApi.RebuildRequest;
+import io.pekkoraft.internal.adminapi.ProjectionApi.RowRequest;
+import io.pekkoraft.internal.adminapi.ProjectionApi.RowsRequest;
+import io.pekkoraft.internal.status.ClusterMonitor;
+import io.pekkoraft.internal.status.ProjectionMonitor;
 import io.pekkoraft.store.javadsl.ProjectionAdmin;
 import io.pekkoraft.store.javadsl.RaftStore;
 import java.nio.charset.StandardCharsets;

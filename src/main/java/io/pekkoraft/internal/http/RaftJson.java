@@ -2,7 +2,7 @@ package io.pekkoraft.internal.http;
 
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.pekkoraft.internal.admin.api.AdminJson;
+import io.pekkoraft.internal.adminapi.AdminJson;
 import org.apache.pekko.http.javadsl.model.ContentTypes;
 import org.apache.pekko.http.javadsl.model.HttpEntities;
 import org.apache.pekko.http.javadsl.model.HttpResponse;

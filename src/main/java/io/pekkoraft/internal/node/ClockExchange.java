@@ -2,8 +2,7 @@ package io.pekkoraft.internal.node;
 
 import static java.util.concurrent.CompletableFuture.completedStage;
 
-import io.pekkoraft.internal.admin.api.AdminJson;
-import io.pekkoraft.internal.admin.status.ClockStatus;
+import io.pekkoraft.internal.adminapi.AdminJson;
 import io.pekkoraft.internal.common.util.ClusterClock;
 import io.pekkoraft.internal.common.util.LogicalClock;
 import io.pekkoraft.internal.common.util.RaftDispatchers;
@@ -12,6 +11,7 @@ import io.pekkoraft.internal.eventstore.writer.HybridClock;
 import io.pekkoraft.internal.placement.ClusterPlacement;
 import io.pekkoraft.internal.placement.Placement;
 import io.pekkoraft.internal.placement.plan.PlacementTable;
+import io.pekkoraft.internal.status.ClockStatus;
 import io.pekkoraft.internal.transport.node.ClockedCalls;
 import java.time.Duration;
 import java.util.HashMap;

@@ -3,12 +3,12 @@ package io.pekkoraft.store.javadsl;
 import static java.util.Objects.requireNonNull;
 
 import io.pekkoraft.admin.ClusterStatus;
-import io.pekkoraft.internal.admin.status.ClusterMonitor;
 import io.pekkoraft.internal.common.util.ExtensionKey;
 import io.pekkoraft.internal.common.util.Namespace;
 import io.pekkoraft.internal.common.util.RaftDispatchers;
 import io.pekkoraft.internal.node.Node;
 import io.pekkoraft.internal.placement.Placement;
+import io.pekkoraft.internal.status.ClusterMonitor;
 import io.pekkoraft.javadsl.RaftGroup;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;

@@ -5,7 +5,7 @@ import io.pekkoraft.admin.ClusterStatus.Group;
 import io.pekkoraft.admin.Problem;
 import io.pekkoraft.admin.Problem.Kind;
 import io.pekkoraft.admin.backup.BackupInfo;
-import io.pekkoraft.internal.admin.api.AdminJson;
+import io.pekkoraft.internal.adminapi.AdminJson;
 import io.pekkoraft.internal.common.util.PrintableText;
 import java.time.Duration;
 import java.time.Instant;

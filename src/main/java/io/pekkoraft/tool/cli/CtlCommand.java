@@ -1,7 +1,7 @@
 package io.pekkoraft.tool.cli;
 
 import io.pekkoraft.admin.ClusterStatus;
-import io.pekkoraft.internal.admin.api.GroupApi.GroupMembers;
+import io.pekkoraft.internal.adminapi.GroupApi.GroupMembers;
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
 import java.util.List;

@@ -1,7 +1,7 @@
 package io.pekkoraft.tool.cli;
 
-import io.pekkoraft.internal.admin.api.AdminJson;
-import io.pekkoraft.internal.admin.api.ClusterApi.ProblemDetails;
+import io.pekkoraft.internal.adminapi.AdminJson;
+import io.pekkoraft.internal.adminapi.ClusterApi.ProblemDetails;
 import io.pekkoraft.internal.common.util.Causes;
 import io.pekkoraft.internal.common.util.PrintableText;
 import java.io.IOException;

@@ -1,16 +1,16 @@
 package io.pekkoraft.tool.cli;
 
-import io.pekkoraft.internal.admin.api.ArchiveApi;
-import io.pekkoraft.internal.admin.api.EntityApi;
-import io.pekkoraft.internal.admin.api.EntityApi.FindRequest;
-import io.pekkoraft.internal.admin.api.EntityApi.FoundPage;
-import io.pekkoraft.internal.admin.api.EntityApi.IdsPage;
-import io.pekkoraft.internal.admin.api.EntityApi.IdsRequest;
-import io.pekkoraft.internal.admin.api.EntityApi.Item;
-import io.pekkoraft.internal.admin.api.EntityApi.ItemsPage;
-import io.pekkoraft.internal.admin.api.EntityApi.NamespaceNames;
-import io.pekkoraft.internal.admin.api.EntityApi.PayloadView;
-import io.pekkoraft.internal.admin.api.EntityApi.ReadRequest;
+import io.pekkoraft.internal.adminapi.ArchiveApi;
+import io.pekkoraft.internal.adminapi.EntityApi;
+import io.pekkoraft.internal.adminapi.EntityApi.FindRequest;
+import io.pekkoraft.internal.adminapi.EntityApi.FoundPage;
+import io.pekkoraft.internal.adminapi.EntityApi.IdsPage;
+import io.pekkoraft.internal.adminapi.EntityApi.IdsRequest;
+import io.pekkoraft.internal.adminapi.EntityApi.Item;
+import io.pekkoraft.internal.adminapi.EntityApi.ItemsPage;
+import io.pekkoraft.internal.adminapi.EntityApi.NamespaceNames;
+import io.pekkoraft.internal.adminapi.EntityApi.PayloadView;
+import io.pekkoraft.internal.adminapi.EntityApi.ReadRequest;
 import java.time.Instant;
 import java.util.List;
 import java.util.Locale;

@@ -1,9 +1,9 @@
 package io.pekkoraft.tool.cli;
 
-import io.pekkoraft.internal.admin.api.AdminJson;
-import io.pekkoraft.internal.admin.api.ErasureApi.ErasureReport;
-import io.pekkoraft.internal.admin.api.ErasureApi.ErasureRequest;
-import io.pekkoraft.internal.admin.api.ErasureApi.NodeProgress;
+import io.pekkoraft.internal.adminapi.AdminJson;
+import io.pekkoraft.internal.adminapi.ErasureApi.ErasureReport;
+import io.pekkoraft.internal.adminapi.ErasureApi.ErasureRequest;
+import io.pekkoraft.internal.adminapi.ErasureApi.NodeProgress;
 import java.time.Duration;
 import java.util.List;
 import java.util.UUID;

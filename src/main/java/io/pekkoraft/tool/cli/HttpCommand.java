@@ -1,6 +1,6 @@
 package io.pekkoraft.tool.cli;
 
-import io.pekkoraft.internal.admin.api.AdminJson;
+import io.pekkoraft.internal.adminapi.AdminJson;
 import io.pekkoraft.internal.transport.tls.TlsFiles;
 import java.net.URI;
 import java.net.http.HttpClient;

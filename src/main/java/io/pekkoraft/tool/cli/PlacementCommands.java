@@ -2,9 +2,9 @@ package io.pekkoraft.tool.cli;
 
 import io.pekkoraft.admin.PlacementStatus;
 import io.pekkoraft.admin.PlacementStatus.State;
-import io.pekkoraft.internal.admin.api.AdminJson;
-import io.pekkoraft.internal.admin.api.ClusterApi.NodeRequest;
-import io.pekkoraft.internal.admin.api.ClusterApi.ReplicasRequest;
+import io.pekkoraft.internal.adminapi.AdminJson;
+import io.pekkoraft.internal.adminapi.ClusterApi.NodeRequest;
+import io.pekkoraft.internal.adminapi.ClusterApi.ReplicasRequest;
 import io.pekkoraft.internal.placement.plan.PlacementTable;
 import java.time.Duration;
 import java.util.ArrayList;

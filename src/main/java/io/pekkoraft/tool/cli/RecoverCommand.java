@@ -1,10 +1,10 @@
 package io.pekkoraft.tool.cli;
 
 import io.pekkoraft.admin.RecoveryPlan;
-import io.pekkoraft.internal.admin.api.ClusterApi.PlanRequest;
-import io.pekkoraft.internal.admin.api.ClusterApi.RecoverRequest;
-import io.pekkoraft.internal.admin.status.ClusterDiagnosis;
+import io.pekkoraft.internal.adminapi.ClusterApi.PlanRequest;
+import io.pekkoraft.internal.adminapi.ClusterApi.RecoverRequest;
 import io.pekkoraft.internal.placement.plan.PlacementTable;
+import io.pekkoraft.internal.status.ClusterDiagnosis;
 import java.time.temporal.ChronoUnit;
 import java.util.Comparator;
 import java.util.LinkedHashSet;

@@ -4,7 +4,7 @@ import io.pekkoraft.LogIndex;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.Term;
 import io.pekkoraft.admin.LogPosition;
-import io.pekkoraft.internal.admin.api.AdminJson;
+import io.pekkoraft.internal.adminapi.AdminJson;
 import io.pekkoraft.internal.common.util.PrintableText;
 import io.pekkoraft.internal.raft.rules.snapshot.SnapshotMeta;
 import io.pekkoraft.tool.cli.DataVerifier.Peer;

@@ -3,7 +3,7 @@ package io.pekkoraft.tool.demo;
 import com.fasterxml.jackson.annotation.JsonValue;
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
-import io.pekkoraft.internal.admin.api.AdminJson;
+import io.pekkoraft.internal.adminapi.AdminJson;
 import io.pekkoraft.internal.common.util.Stages;
 import io.pekkoraft.internal.http.ProblemException;
 import io.pekkoraft.tool.demo.NodeObserver.NodeView;

@@ -1,8 +1,8 @@
 package io.pekkoraft.tool.migration;
 
-import io.pekkoraft.internal.admin.export.Line;
 import io.pekkoraft.internal.common.util.Slices;
 import io.pekkoraft.internal.eventstore.ProjectionRequests.Clear;
+import io.pekkoraft.internal.export.Line;
 import java.nio.file.Path;
 import java.util.Map;
 import java.util.Set;

@@ -1,12 +1,12 @@
 package io.pekkoraft.tool.migration;
 
-import io.pekkoraft.internal.admin.export.Line;
-import io.pekkoraft.internal.admin.export.Origin;
 import io.pekkoraft.internal.common.util.Namespace;
 import io.pekkoraft.internal.eventstore.EventRecord;
 import io.pekkoraft.internal.eventstore.RecordInput;
 import io.pekkoraft.internal.eventstore.RecordOutput;
 import io.pekkoraft.internal.eventstore.SnapshotRecord;
+import io.pekkoraft.internal.export.Line;
+import io.pekkoraft.internal.export.Origin;
 import io.pekkoraft.tool.migration.Fingerprint.Part;
 import java.time.Instant;
 import java.util.Optional;

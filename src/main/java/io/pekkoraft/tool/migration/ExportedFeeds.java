@@ -1,7 +1,6 @@
 package io.pekkoraft.tool.migration;
 
-import io.pekkoraft.internal.admin.api.AdminJson;
-import io.pekkoraft.internal.admin.export.Origin;
+import io.pekkoraft.internal.adminapi.AdminJson;
 import io.pekkoraft.internal.common.util.Namespace;
 import io.pekkoraft.internal.common.util.PersistenceIds;
 import io.pekkoraft.internal.common.util.Slices;
@@ -12,6 +11,7 @@ import io.pekkoraft.internal.eventstore.ImportRequests.ImportSlice;
 import io.pekkoraft.internal.eventstore.ImportRequests.OffsetRange;
 import io.pekkoraft.internal.eventstore.Offsets;
 import io.pekkoraft.internal.eventstore.schema.Topic;
+import io.pekkoraft.internal.export.Origin;
 import io.pekkoraft.tool.migration.Fingerprint.Part;
 import java.util.ArrayList;
 import java.util.BitSet;

@@ -1,6 +1,5 @@
 package io.pekkoraft.tool.migration;
 
-import io.pekkoraft.internal.admin.export.Line;
 import io.pekkoraft.internal.common.util.Bytes;
 import io.pekkoraft.internal.common.util.Stages;
 import io.pekkoraft.internal.eventstore.Feed;
@@ -20,6 +19,7 @@ import io.pekkoraft.internal.eventstore.RecordOutput;
 import io.pekkoraft.internal.eventstore.ViewState;
 import io.pekkoraft.internal.eventstore.ViewState.Indexes;
 import io.pekkoraft.internal.eventstore.ViewState.Reservation;
+import io.pekkoraft.internal.export.Line;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;

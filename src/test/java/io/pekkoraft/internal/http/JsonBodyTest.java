@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.pekkoraft.LogIndex;
 import io.pekkoraft.PeerId;
-import io.pekkoraft.internal.admin.api.GroupApi.ChangeMembers;
+import io.pekkoraft.internal.adminapi.GroupApi.ChangeMembers;
 import java.util.Optional;
 import java.util.SortedSet;
 import org.apache.pekko.http.javadsl.model.HttpRequest;

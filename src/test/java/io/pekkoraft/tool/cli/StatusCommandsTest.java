@@ -3,7 +3,7 @@ package io.pekkoraft.tool.cli;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.pekkoraft.admin.ClusterStatus;
-import io.pekkoraft.internal.admin.api.AdminJson;
+import io.pekkoraft.internal.adminapi.AdminJson;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.time.Instant;

@@ -3,11 +3,11 @@ package io.pekkoraft.tool.migration;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.pekkoraft.internal.admin.export.Line;
 import io.pekkoraft.internal.common.util.Slices;
 import io.pekkoraft.internal.eventstore.ImportRequests.OffsetRange;
 import io.pekkoraft.internal.eventstore.Offsets;
 import io.pekkoraft.internal.eventstore.TestEvents;
+import io.pekkoraft.internal.export.Line;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

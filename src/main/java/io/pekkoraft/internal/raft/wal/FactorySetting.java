@@ -12,9 +12,8 @@ public final class FactorySetting {
       "io.micrometer.prometheusmetrics.PrometheusMeterRegistry";
   private static final Map<String, String> MICROMETER_FACTORIES =
       Map.of(
-          "pekko-raft.monitoring.metrics",
-              "io.pekkoraft.internal.admin.metrics.MicrometerRaftMetrics",
-          "pekko-raft.wal.metrics", "io.pekkoraft.internal.admin.metrics.MicrometerWalMetrics");
+          "pekko-raft.monitoring.metrics", "io.pekkoraft.internal.metrics.MicrometerRaftMetrics",
+          "pekko-raft.wal.metrics", "io.pekkoraft.internal.metrics.MicrometerWalMetrics");
 
   private FactorySetting() {}
 

@@ -1,2 +1,0 @@
-/** Where backups and the archive are kept: a directory, or a bucket of S3. */
-package io.pekkoraft.internal.admin.objectstore;

@@ -1,0 +1,27 @@
+package io.pekkoraft.internal.adminapi;
+
+import static com.fasterxml.jackson.annotation.JsonInclude.Include.NON_ABSENT;
+
+import com.fasterxml.jackson.annotation.JsonInclude;
+import java.util.Optional;
+
+/** The bodies of the requests that concern one projection. The URL has its name. */
+public interface ProjectionApi {
+  record NoFields() {}
+
+  /**
+   * @param instance empty for all
+   */
+  @JsonInclude(NON_ABSENT)
+  record PauseRequest(Optional<String> instance) {}
+
+  record RebuildRequest(boolean force) {}
+
+  @JsonInclude(NON_ABSENT)
+  record RowsRequest(Optional<String> prefix, Optional<String> after, Optional<Integer> limit) {}
+
+  record RowRequest(String key) {}
+
+  /** The response to each change. */
+  record Changed(String projection) {}
+}

@@ -1,0 +1,438 @@
+package io.pekkoraft.internal.archive;
+
+import io.pekkoraft.admin.backup.ArchiveStatus;
+import io.pekkoraft.admin.backup.BackupException;
+import io.pekkoraft.internal.backup.EventGroups;
+import io.pekkoraft.internal.common.files.DataDirectory;
+import io.pekkoraft.internal.common.util.Causes;
+import io.pekkoraft.internal.common.util.ClusterClock;
+import io.pekkoraft.internal.common.util.ExtensionKey;
+import io.pekkoraft.internal.common.util.GroupLayout;
+import io.pekkoraft.internal.common.util.RaftDispatchers;
+import io.pekkoraft.internal.common.util.ShutdownPhases;
+import io.pekkoraft.internal.common.util.Throttle;
+import io.pekkoraft.internal.eventstore.client.EventClient;
+import io.pekkoraft.internal.eventstore.replica.BatchPosition;
+import io.pekkoraft.internal.placement.Placement;
+import io.pekkoraft.internal.placement.plan.Grouping;
+import java.net.InetAddress;
+import java.net.UnknownHostException;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.concurrent.CancellationException;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
+import java.util.stream.Stream;
+import org.apache.pekko.Done;
+import org.apache.pekko.actor.CoordinatedShutdown;
+import org.apache.pekko.actor.typed.ActorSystem;
+import org.apache.pekko.actor.typed.Extension;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Runs this node's part in the archive, on two threads of its own, for which no write ever waits.
+ * Thread-safe.
+ */
+public final class ArchiveNode implements Extension {
+  private static final Logger LOG = LoggerFactory.getLogger(ArchiveNode.class);
+  private static final Logger AUDIT = LoggerFactory.getLogger("io.pekkoraft.audit");
+  private static final Duration FAILING_AFTER = Duration.ofSeconds(30);
+  private static final ExtensionKey<ArchiveNode> ID = new ExtensionKey<>(ArchiveNode::new);
+  private static final int SEGMENT_BYTES = 8 << 20;
+
+  /** A base that keeps failing is repeated after so many intervals at most. */
+  private static final int MAX_BASE_BACKOFF = 64;
+
+  /** The drill's table takes at most this part of the heap. */
+  private static final int DRILL_HEAP_SHARE = 32;
+
+  /** Below the request timeout of Pekko HTTP. */
+  private static final Duration CLAIM_TIMEOUT = Duration.ofSeconds(15);
+
+  private static final Duration STOP_POLL = Duration.ofMillis(50);
+
+  private final ActorSystem<?> system;
+  private final long startedNanos = System.nanoTime();
+  private final CountDownLatch stopped = new CountDownLatch(1);
+  private final Loop segments = new Loop("segments");
+  private final Loop bases = new Loop("bases");
+  private volatile Optional<Running> running = Optional.empty();
+
+  /** Empty until the node is ready, and has read its bookmark. */
+  private volatile Optional<Archiver> archiver = Optional.empty();
+
+  private record Running(
+      ArchiveSettings settings,
+      Archive archive,
+      ClusterGroups groups,
+      ArchiveReads reads,
+      RegroupingHold hold) {}
+
+  private ArchiveNode(ActorSystem<?> system) {
+    this.system = system;
+  }
+
+  public static ArchiveNode get(ActorSystem<?> system) {
+    return ID.apply(system);
+  }
+
+  /** Call it once, if the archive is on. The rounds begin when the node is ready. */
+  public void start(
+      ArchiveSettings settings, EventGroups data, EventClient client, CompletionStage<?> ready) {
+    var archive = Archive.at(settings.location());
+    var groups =
+        new ClusterGroups(system, data, client, this::report, this::onDamage, this::onBaseRequest);
+    var reads = new ArchiveReads(archive, client, groups::passOn, RaftDispatchers.clients(system));
+    var own =
+        new Running(
+            settings, archive, groups, reads, new RegroupingHold(settings, System::nanoTime));
+    running = Optional.of(own);
+    system.classicSystem().registerOnTermination((Runnable) this::stop);
+    ready.thenRun(() -> segments.start(() -> rounds(own, data), settings.interval(), 1));
+    if (Placement.hasDataDir(system)) {
+      var started = ready.toCompletableFuture();
+      // First while the other nodes still form a quorum, then for what was written since.
+      BooleanSupplier hasStarted = () -> started.isDone() && !started.isCompletedExceptionally();
+      uploadAtStop(ShutdownPhases.of(system).transferLeadership(), hasStarted);
+      uploadAtStop(
+          CoordinatedShutdown.PhaseBeforeActorSystemTerminate(),
+          () -> hasStarted.getAsBoolean() && groups.isAlone());
+    }
+  }
+
+  private void stop() {
+    stopped.countDown();
+    hurry();
+    segments.ended.runAfterBoth(bases.ended, running.orElseThrow().archive()::close);
+  }
+
+  private void rounds(Running own, EventGroups data) {
+    var current = archiver.orElseGet(() -> open(own, data));
+    var wasArchiver = current.written().isPresent();
+    while (current.round() && stopped.getCount() > 0) {
+      segments.problem = Optional.empty();
+    }
+    if (!wasArchiver && current.written().isPresent()) {
+      bases.wakeUp();
+    }
+  }
+
+  private Archiver open(Running own, EventGroups data) {
+    var environment =
+        new Archiver.Environment(
+            ClusterClock.get(system),
+            System::nanoTime,
+            () -> HexFormat.of().toHexDigits(UUID.randomUUID().getLeastSignificantBits()),
+            SEGMENT_BYTES);
+    var interval = own.settings().interval();
+    var opened =
+        new Archiver(own.archive(), own.groups(), bookmark(own, data), interval, environment);
+    var throttle =
+        new Throttle(
+            system.settings().config().getBytes("pekko-raft.event-store.copy-rate"),
+            System::nanoTime,
+            this::pause);
+    var drillKeys = Runtime.getRuntime().maxMemory() / DRILL_HEAP_SHARE / ChangedKeys.BYTES_PER_KEY;
+    var maintenance =
+        new Maintenance(
+            own.archive(),
+            own.groups(),
+            opened,
+            own.settings(),
+            environment,
+            throttle,
+            (int) Long.highestOneBit(Math.min(drillKeys, 1 << 24)));
+    archiver = Optional.of(opened);
+    bases.start(maintenance::run, interval, MAX_BASE_BACKOFF);
+    return opened;
+  }
+
+  private Bookmark bookmark(Running own, EventGroups data) {
+    var location = own.archive().store().absoluteLocation();
+    if (!Placement.hasDataDir(system)) {
+      return new Bookmark(location, new Bookmark.Home(List.of(""), ""), Optional.empty(), it -> {});
+    }
+    var name = system.settings().config().getString("pekko-raft.event-store.node-name");
+    var names =
+        data.placement()
+            .node()
+            .filter(node -> name.isEmpty())
+            .map(node -> Stream.concat(Stream.of(node.address().hostPort()), hostName()).toList())
+            .orElse(List.of(name));
+    return Bookmark.in(DataDirectory.of(system), location, names);
+  }
+
+  private static Stream<String> hostName() {
+    try {
+      return Stream.of(InetAddress.getLocalHost().getHostName());
+    } catch (UnknownHostException e) {
+      return Stream.empty();
+    }
+  }
+
+  private Optional<ArchiveReport> report(ClusterGroups.Kind request) {
+    if (request != ClusterGroups.Kind.REPORT && running.orElseThrow().groups().isArchiver()) {
+      if (request == ClusterGroups.Kind.CONSENT) {
+        archiver.filter(Archiver::isRefused).ifPresent(Archiver::consent);
+      }
+      hurry();
+    }
+    return archiver.map(Archiver::report);
+  }
+
+  private void onDamage(Damage damage) {
+    archiver.ifPresent(it -> it.reportDamage(damage));
+    bases.wakeUp();
+  }
+
+  private boolean onBaseRequest() {
+    var isRecorded = archiver.map(Archiver::requestBase).orElse(false);
+    bases.wakeUp();
+    return isRecorded;
+  }
+
+  private void hurry() {
+    archiver.ifPresent(Archiver::hurry);
+    segments.wakeUp();
+    if (stopped.getCount() == 0 || bases.problem.isEmpty()) { // Each attempt pauses the writes.
+      bases.wakeUp();
+    }
+  }
+
+  // The orderly stop.
+
+  private void uploadAtStop(String phase, BooleanSupplier isPossible) {
+    var shutdown = CoordinatedShutdown.get(system);
+    var limit = shutdown.timeout(phase).toNanos() * 9 / 10;
+    shutdown.addTask(
+        phase,
+        "pekko-raft-archive",
+        () -> {
+          var deadline = System.nanoTime() + limit;
+          return CompletableFuture.supplyAsync(
+                  () -> !isPossible.getAsBoolean() || uploadRest(deadline),
+                  RaftDispatchers.clients(system))
+              .completeOnTimeout(false, limit, TimeUnit.NANOSECONDS) // A request may hang.
+              .exceptionally(failure -> false)
+              .thenApply(
+                  isComplete -> {
+                    if (!isComplete) {
+                      warnOfRest(phase);
+                    }
+                    return Done.done();
+                  });
+        });
+  }
+
+  private void warnOfRest(String phase) {
+    LOG.warn(
+        "This node stops, although the archive may lack its last writes, so keep its data"
+            + " directory. {}",
+        problem()
+            .orElse(
+                "The next start uploads them. To give a stop more time, raise"
+                    + " pekko.coordinated-shutdown.phases."
+                    + phase
+                    + ".timeout."));
+  }
+
+  /** Returns whether the archive has all writes that this node has applied. */
+  private boolean uploadRest(long deadline) {
+    var groups = running.orElseThrow().groups();
+    var applied = groups.ownPositions();
+    groups.beginStopping();
+    while (archiver.filter(Archiver::isRefused).isEmpty() && System.nanoTime() - deadline < 0) {
+      // The archiver may have stopped before it has told this node of its last segment.
+      if (restores(archiver.flatMap(Archiver::confirmed), applied)
+          || !groups.isArchiver() && restores(archiver.flatMap(Archiver::storedEnd), applied)) {
+        return true;
+      }
+      hurry();
+      pause(STOP_POLL.toNanos());
+    }
+    return false;
+  }
+
+  /** A last batch without a write, such as a new ceiling, need not be archived. */
+  private boolean restores(Optional<Index> end, Map<GroupLayout, List<BatchPosition>> applied) {
+    return end.filter(index -> index.current().isPresent())
+        .filter(index -> running.orElseThrow().groups().hasNoWrites(index, applied))
+        .isPresent();
+  }
+
+  /** Repeats a task on a thread of its own. */
+  private final class Loop {
+    final String name;
+    final Semaphore wakeUps = new Semaphore(0);
+    volatile CompletableFuture<Void> ended = CompletableFuture.completedFuture(null);
+    volatile Optional<String> problem = Optional.empty();
+
+    Loop(String name) {
+      this.name = name;
+    }
+
+    void start(Runnable task, Duration interval, int maxBackoff) {
+      ended =
+          CompletableFuture.runAsync(
+              () -> repeat(task, interval, maxBackoff),
+              body -> {
+                var thread = new Thread(body, system.name() + "-pekko-raft.archive-" + name);
+                thread.setDaemon(true);
+                thread.start();
+              });
+    }
+
+    void wakeUp() {
+      wakeUps.release();
+    }
+
+    private void repeat(Runnable task, Duration interval, int maxBackoff) {
+      var intervals = 1;
+      try {
+        while (stopped.getCount() > 0) {
+          var began = System.nanoTime();
+          intervals = succeeds(task) ? 1 : Math.min(2 * intervals, maxBackoff);
+          var rest = began + intervals * interval.toNanos() - System.nanoTime();
+          wakeUps.tryAcquire(rest, TimeUnit.NANOSECONDS);
+          wakeUps.drainPermits();
+        }
+      } catch (InterruptedException e) {
+        stopped.countDown();
+      }
+    }
+
+    private boolean succeeds(Runnable task) {
+      try {
+        task.run();
+        if (problem.isPresent()) {
+          LOG.info("The archive's {} continue.", name);
+        }
+        problem = Optional.empty();
+        return true;
+      } catch (RuntimeException | LinkageError | OutOfMemoryError e) {
+        var reason = Causes.reasonOf(e);
+        var isNews =
+            problem.isEmpty() || Archive.isRefusal(e) && !problem.equals(Optional.of(reason));
+        if (isNews && stopped.getCount() > 0) {
+          LOG.warn("The archive's {} are delayed; writes are not affected. {}", name, reason);
+        }
+        problem = Optional.of(reason);
+        return false;
+      }
+    }
+  }
+
+  private void pause(long nanos) {
+    try {
+      if (stopped.await(nanos, TimeUnit.NANOSECONDS)) {
+        throw new CancellationException("The node has stopped.");
+      }
+    } catch (InterruptedException e) {
+      stopped.countDown();
+    }
+  }
+
+  private Optional<String> problem() {
+    return segments.problem.or(() -> bases.problem);
+  }
+
+  /** Whether the rounds have failed for longer than an election explains. Does not block. */
+  public boolean isFailing() {
+    return segments.problem.isPresent()
+        && archiver.map(it -> it.standstill().compareTo(FAILING_AFTER) > 0).orElse(true);
+  }
+
+  /** Whether the old groups of a switched regrouping may be deleted. Does not block. */
+  public boolean releases(Grouping.Change change) {
+    return running.map(it -> it.hold().releases(change, archiver)).orElse(true);
+  }
+
+  /** Empty if the archive is off. Does not block. */
+  public Optional<ArchiveStatus> status() {
+    var uptime = Duration.ofNanos(System.nanoTime() - startedNanos);
+    return running.map(
+        it ->
+            ArchiveHealth.of(
+                it.archive().store().toString(),
+                archiver,
+                problem(),
+                it.settings(),
+                new ArchiveHealth.Times(
+                    Instant.ofEpochMilli(ClusterClock.get(system).steadyMicros() / 1000), uptime)));
+  }
+
+  /**
+   * Gives the operator's consent, and completes when the archive has advanced, or after a while.
+   * Fails with a {@link BackupException} unless the cluster writes the archive then.
+   */
+  public CompletionStage<ArchiveStatus> claim() {
+    return CompletableFuture.supplyAsync(this::claimAndWait, RaftDispatchers.clients(system));
+  }
+
+  /**
+   * Completes when the archive has recorded the request, or fails with a {@link BackupException}.
+   */
+  public CompletionStage<ArchiveStatus> requestBase() {
+    AUDIT.info("Request for a base backup of the archive.");
+    var executor = RaftDispatchers.clients(system);
+    return CompletableFuture.supplyAsync(this::requireRunning, executor)
+        .thenCompose(own -> own.groups().requestBase())
+        .thenApplyAsync(
+            isRecorded -> {
+              if (!isRecorded) {
+                throw new BackupException(
+                    BackupException.Reason.FAILED,
+                    "The archive has not confirmed the request for a base backup. "
+                        + problem().orElse("Try again in a few seconds."));
+              }
+              return status().orElseThrow();
+            },
+            executor);
+  }
+
+  private Running requireRunning() {
+    return running.orElseThrow(
+        () ->
+            new BackupException(
+                BackupException.Reason.REFUSED,
+                "This node has no archive. Set pekko-raft.archive.location."));
+  }
+
+  private ArchiveStatus claimAndWait() {
+    var own = requireRunning();
+    var current =
+        archiver
+            .filter(Archiver::isRefused)
+            .orElseThrow(
+                () ->
+                    own.archive()
+                        .refused("needs no consent. " + problem().orElse("Nothing was changed.")));
+    var deadline = System.nanoTime() + CLAIM_TIMEOUT.toNanos();
+    while (current.isRefused() && System.nanoTime() - deadline < 0) {
+      report(ClusterGroups.Kind.CONSENT);
+      own.groups().passOnConsent();
+      hurry();
+      pause(5 * STOP_POLL.toNanos());
+    }
+    if (current.isRefused()) {
+      throw new BackupException(
+          BackupException.Reason.REFUSED, problem().orElse("The archive has not advanced."));
+    }
+    return status().orElseThrow();
+  }
+
+  /** Empty if the archive is off. */
+  public Optional<ArchiveReads> reads() {
+    return running.map(Running::reads);
+  }
+}

@@ -1,0 +1,66 @@
+package io.pekkoraft.internal.archive;
+
+import io.pekkoraft.internal.common.files.DataDirectory;
+import io.pekkoraft.internal.common.util.SettingsReader;
+import io.pekkoraft.internal.objectstore.DirectoryStore;
+import io.pekkoraft.internal.objectstore.ObjectStore;
+import java.time.Duration;
+import java.util.Collections;
+import java.util.List;
+import java.util.Optional;
+import org.apache.pekko.actor.typed.ActorSystem;
+
+/** The section {@code pekko-raft.archive}; see reference.conf. */
+public record ArchiveSettings(
+    String location,
+    Duration interval,
+    Duration baseInterval,
+    Duration retention,
+    Duration scrubInterval,
+    long maxBacklogBytes,
+    Duration maxRegroupingDelay) {
+  public ArchiveSettings {
+    require(
+        !location.matches("on|true|false|yes|no"),
+        "location must be a directory, s3://BUCKET/PREFIX, or off");
+    require(interval.toMillis() >= 100, "interval must be at least 100 ms");
+    require(baseInterval.compareTo(interval) >= 0, "base-interval must not be below the interval");
+    require(retention.compareTo(interval) >= 0, "retention must not be below the interval");
+    require(
+        scrubInterval.compareTo(interval) >= 0, "scrub-interval must not be below the interval");
+    require(maxBacklogBytes >= 1 << 20, "max-backlog-size must be at least 1 MiB");
+    require(!maxRegroupingDelay.isNegative(), "max-regrouping-delay must not be negative");
+  }
+
+  /** Writes alone cause no base sooner than this, because each segment lists all bases. */
+  Duration minBaseInterval() {
+    return Collections.min(List.of(baseInterval, Duration.ofDays(1)));
+  }
+
+  /**
+   * Empty if the archive is off.
+   *
+   * @throws IllegalArgumentException if a setting is invalid
+   * @throws IllegalStateException if the application lacks the AWS SDK
+   */
+  public static Optional<ArchiveSettings> of(ActorSystem<?> system) {
+    var config = DataDirectory.settingsOf(system);
+    var settings = SettingsReader.read(ArchiveSettings.class, config, "archive");
+    if (settings.location().isEmpty() || settings.location().equals("off")) {
+      return Optional.empty();
+    }
+    try (var store = ObjectStore.at(settings.location())) {
+      require(
+          !(store instanceof DirectoryStore directory
+              && directory.overlaps(config.getString("data-dir"))),
+          "location must be apart from pekko-raft.data-dir, or both are lost together");
+    }
+    return Optional.of(settings);
+  }
+
+  private static void require(boolean isValid, String rule) {
+    if (!isValid) {
+      throw new IllegalArgumentException("pekko-raft.archive." + rule + ".");
+    }
+  }
+}

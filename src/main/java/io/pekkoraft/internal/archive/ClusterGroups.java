@@ -1,0 +1,416 @@
+package io.pekkoraft.internal.archive;
+
+import io.pekkoraft.PeerId;
+import io.pekkoraft.admin.RaftStatus;
+import io.pekkoraft.internal.backup.BackupContent;
+import io.pekkoraft.internal.backup.BackupNode;
+import io.pekkoraft.internal.backup.BackupSource;
+import io.pekkoraft.internal.backup.ConsistentCut;
+import io.pekkoraft.internal.backup.EventGroups;
+import io.pekkoraft.internal.common.util.GroupLayout;
+import io.pekkoraft.internal.common.util.RaftDispatchers;
+import io.pekkoraft.internal.eventstore.EventRequest.ReadState;
+import io.pekkoraft.internal.eventstore.EventRequest.Watch;
+import io.pekkoraft.internal.eventstore.GroupProgress;
+import io.pekkoraft.internal.eventstore.GroupState;
+import io.pekkoraft.internal.eventstore.Offsets;
+import io.pekkoraft.internal.eventstore.client.EventClient;
+import io.pekkoraft.internal.eventstore.replica.Backlog;
+import io.pekkoraft.internal.eventstore.replica.BatchPosition;
+import io.pekkoraft.internal.eventstore.replica.Fence;
+import io.pekkoraft.internal.eventstore.replica.NodeStore;
+import io.pekkoraft.internal.eventstore.replica.ReplicaCommand;
+import io.pekkoraft.internal.placement.Placement;
+import io.pekkoraft.internal.placement.plan.Grouping;
+import io.pekkoraft.internal.transport.node.RaftNode;
+import io.pekkoraft.internal.transport.node.TypedService;
+import io.pekkoraft.internal.transport.node.TypedService.Empty;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.function.IntFunction;
+import java.util.function.Supplier;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.apache.pekko.actor.Address;
+import org.apache.pekko.actor.typed.ActorSystem;
+
+/** Reaches the groups of a running cluster, and serves this node's backlog to the archiver. */
+final class ClusterGroups implements Groups {
+
+  private static final Duration SURVEY_TIMEOUT = Duration.ofSeconds(2);
+  private static final int MAX_IDLE_BYTES = 64 << 10;
+  private static final Duration TIMEOUT = Duration.ofSeconds(10);
+
+  private final ActorSystem<?> system;
+  private final EventGroups data;
+  private final Placement placement;
+  private final EventClient client;
+
+  private final TypedService<Kind, Report> reports;
+  private final TypedService<Empty, Replica[]> replicas;
+  private final TypedService<BacklogRead, Backlog.Page> backlogs;
+  private final TypedService<Damage, Empty> damages;
+  private final TypedService<Empty, Boolean> baseRequests;
+  private volatile boolean isStopping;
+
+  /** Of a request for a node's report. */
+  enum Kind {
+    REPORT,
+    /** Also asks the archiver for a round at once. */
+    AWAITED_REPORT,
+    /** Also passes on an operator's consent. */
+    CONSENT
+  }
+
+  /**
+   * @param report empty until the node has read its bookmark
+   */
+  private record Report(Optional<ArchiveReport> report) {}
+
+  private record BacklogRead(BatchPosition after, int maxBytes) {}
+
+  private record OwnPeer(int group, PeerId peer) {}
+
+  /**
+   * @param isApplied whether the position includes the whole log of the peer
+   */
+  private record Replica(int group, BatchPosition position, boolean isApplied) {}
+
+  /**
+   * @param node empty for this node
+   */
+  private record Holder(Optional<Address> node, Replica report) {}
+
+  ClusterGroups(
+      ActorSystem<?> system,
+      EventGroups data,
+      EventClient client,
+      Function<Kind, Optional<ArchiveReport>> ownReport,
+      Consumer<Damage> onDamage,
+      Supplier<Boolean> onBaseRequest) {
+
+    this.system = system;
+    this.data = data;
+    this.placement = data.placement();
+    this.client = client;
+    this.reports =
+        serve("report", Kind.class, Report.class, kind -> new Report(ownReport.apply(kind)));
+    this.replicas = serve("survey", Empty.class, Replica[].class, empty -> ownReplicas());
+    this.damages =
+        serve(
+            "damage",
+            Damage.class,
+            Empty.class,
+            damage -> {
+              onDamage.accept(damage);
+              return new Empty();
+            });
+    this.baseRequests =
+        new TypedService<>(
+            placement.node(),
+            "raft-archive-base/1",
+            Empty.class,
+            Boolean.class,
+            // It waits for the location, so it must not take a thread that the store needs.
+            empty -> CompletableFuture.supplyAsync(onBaseRequest, RaftDispatchers.clients(system)));
+    this.backlogs =
+        serve(
+            "backlog",
+            BacklogRead.class,
+            Backlog.Page.class,
+            read -> NodeStore.get(system).backlog(read.after(), read.maxBytes()));
+  }
+
+  private <Q, R> TypedService<Q, R> serve(
+      String name, Class<Q> request, Class<R> reply, Function<Q, R> blockingHandler) {
+    return new TypedService<>(
+        placement.node(),
+        "raft-archive-" + name + "/1",
+        request,
+        reply,
+        it ->
+            CompletableFuture.supplyAsync(
+                () -> blockingHandler.apply(it), RaftDispatchers.blocking(system)));
+  }
+
+  @Override
+  public Grouping grouping() {
+    return placement.grouping();
+  }
+
+  @Override
+  public int format() {
+    return placement.formatVersion();
+  }
+
+  @Override
+  public boolean isArchiver() {
+    return data.writers().of(data.layout().first()).isLeading();
+  }
+
+  private boolean isThisNode(Optional<Address> node) {
+    return node.equals(placement.node().map(RaftNode::address));
+  }
+
+  private Stream<OwnPeer> ownPeers(List<Integer> numbers) {
+    return numbers.stream()
+        .flatMap(group -> placement.peers(group).stream().map(peer -> new OwnPeer(group, peer)))
+        .filter(it -> isThisNode(placement.nodeOf(it.peer())));
+  }
+
+  /** Blocks. */
+  private Optional<BatchPosition> positionOf(OwnPeer own) {
+    return NodeStore.ifUsed(system)
+        .flatMap(store -> store.position(Placement.groupName(own.group()), own.peer()));
+  }
+
+  /** Reads each position after the status of its peer, so it has all that was applied. Blocks. */
+  private Replica[] ownReplicas() {
+    var statuses = new LinkedHashMap<OwnPeer, CompletableFuture<Optional<RaftStatus>>>();
+    for (var own : ownPeers(grouping().numbers()).toList()) {
+      var status = placement.group(own.group()).admin().status(own.peer()).toCompletableFuture();
+      status.completeOnTimeout(
+          Optional.empty(), SURVEY_TIMEOUT.toMillis() / 2, TimeUnit.MILLISECONDS);
+      statuses.put(own, status);
+    }
+    var found = new ArrayList<Replica>();
+    statuses.forEach(
+        (own, status) -> {
+          var isApplied = status.join().filter(ClusterGroups::hasAppliedItsLog).isPresent();
+          positionOf(own).ifPresent(at -> found.add(new Replica(own.group(), at, isApplied)));
+        });
+    return found.toArray(Replica[]::new);
+  }
+
+  /**
+   * Each committed batch is in a log of any majority. A leader's position proves less: a new one
+   * may not have applied its predecessor's last batch, and a deposed one lacks those of its
+   * successor.
+   */
+  static boolean hasAppliedItsLog(RaftStatus peer) {
+    return (peer.role() == RaftStatus.Role.LEADER || peer.role() == RaftStatus.Role.FOLLOWER)
+        && peer.dataLoss().isEmpty()
+        && peer.lastApplied().equals(peer.lastIndex());
+  }
+
+  @Override
+  public List<ArchiveReport> reports() {
+    return reports(isStopping ? Kind.AWAITED_REPORT : Kind.REPORT);
+  }
+
+  /** Blocks. */
+  void passOnConsent() {
+    reports(Kind.CONSENT);
+  }
+
+  /**
+   * Tells this node, and each that may be the archiver. If none hears it, the scrub finds it.
+   * Blocks.
+   */
+  void passOn(Damage damage) {
+    Stream.concat(Stream.of(Optional.<Address>empty()), otherCandidates())
+        .map(
+            node -> damages.call(node, damage, SURVEY_TIMEOUT).exceptionally(silent -> new Empty()))
+        .toList()
+        .forEach(CompletableFuture::join);
+  }
+
+  /** Asks each node that may be the archiver, and tells whether one has recorded the request. */
+  CompletionStage<Boolean> requestBase() {
+    return Stream.concat(Stream.of(Optional.<Address>empty()), otherCandidates())
+        .map(node -> baseRequests.call(node, new Empty(), TIMEOUT).exceptionally(silent -> false))
+        .reduce((one, other) -> one.thenCombine(other, Boolean::logicalOr))
+        .orElseThrow();
+  }
+
+  private List<ArchiveReport> reports(Kind kind) {
+    var replies =
+        otherCandidates()
+            .map(
+                node ->
+                    reports
+                        .call(node, kind, SURVEY_TIMEOUT)
+                        .thenApply(reply -> reply.report().stream())
+                        .exceptionally(silent -> Stream.empty()))
+            .toList();
+    return replies.stream().flatMap(CompletableFuture::join).toList();
+  }
+
+  /**
+   * During a regrouping, a node with another table may take either first group for the right one.
+   */
+  private Stream<Optional<Address>> otherCandidates() {
+    return grouping().layouts().stream()
+        .flatMap(layout -> placement.peers(layout.first()).stream())
+        .map(placement::nodeOf)
+        .filter(node -> node.isPresent() && !isThisNode(node))
+        .distinct();
+  }
+
+  /** Whether this node needs no other to write the archive. */
+  boolean isAlone() {
+    return grouping().numbers().stream()
+        .allMatch(
+            group -> data.writers().of(group).isLeading() && placement.peers(group).size() == 1);
+  }
+
+  /** Asks the archiver for a round at once, now and in each round of this node. */
+  void beginStopping() {
+    isStopping = true;
+  }
+
+  /** Of the replicas on this node that serve, or have served. Blocks. */
+  Map<GroupLayout, List<BatchPosition>> ownPositions() {
+    var grouping = grouping();
+    return grouping.layouts().stream()
+        .filter(layout -> layout.first() <= grouping.layout().first())
+        .collect(
+            Collectors.toMap(
+                layout -> layout,
+                layout ->
+                    ownPeers(layout.numbers()).flatMap(own -> positionOf(own).stream()).toList()));
+  }
+
+  /** Whether the batches between an index and some positions are known to have no write. Blocks. */
+  boolean hasNoWrites(Index from, Map<GroupLayout, List<BatchPosition>> to) {
+    return to.keySet().stream()
+        .filter(layout -> layout.first() >= from.groups().first())
+        .flatMap(layout -> to.get(layout).stream())
+        .allMatch(
+            end ->
+                from.positions().stream()
+                    .anyMatch(start -> start.group() == end.group() && hasNoWrites(start, end)));
+  }
+
+  private boolean hasNoWrites(BatchPosition from, BatchPosition to) {
+    var count = Math.max(0, to.batch() - from.batch());
+    return NodeStore.get(system).backlog(from, MAX_IDLE_BYTES).batches().stream()
+            .limit(count)
+            .filter(batch -> batch.stamps().isEmpty())
+            .count()
+        == count;
+  }
+
+  @Override
+  public List<Survey> survey(GroupLayout layout) {
+    var others =
+        layout.numbers().stream()
+            .flatMap(group -> placement.peers(group).stream())
+            .map(placement::nodeOf)
+            .filter(node -> !isThisNode(node));
+    var replies =
+        Stream.concat(Stream.of(Optional.<Address>empty()), others)
+            .distinct()
+            .map(this::holdersOn)
+            .toList();
+    var holders =
+        replies.stream()
+            .flatMap(CompletableFuture::join)
+            .collect(Collectors.groupingBy(holder -> holder.report().group()));
+    return layout.numbers().stream()
+        .map(group -> surveyOf(group, holders.getOrDefault(group, List.of())))
+        .toList();
+  }
+
+  private CompletableFuture<Stream<Holder>> holdersOn(Optional<Address> node) {
+    return replicas
+        .call(node, new Empty(), SURVEY_TIMEOUT)
+        .thenApply(reply -> Stream.of(reply).map(it -> new Holder(node, it)))
+        .exceptionally(silent -> Stream.empty());
+  }
+
+  private Survey surveyOf(int group, List<Holder> holders) {
+    var positions = holders.stream().map(holder -> holder.report().position()).toList();
+    if (positions.stream().map(BatchPosition::group).distinct().count() != 1) {
+      throw new IllegalStateException(
+          "Group "
+              + Placement.groupName(group)
+              + " is being recovered, or none of its replicas answers. Each node needs"
+              + " pekko-raft.archive.location.");
+    }
+    return new Survey(
+        Collections.max(positions, Comparator.comparingLong(BatchPosition::batch)),
+        2 * holders.stream().filter(holder -> holder.report().isApplied()).count()
+            > placement.peers(group).size(),
+        holders.size() >= placement.peers(group).size(),
+        holders.stream().map(holder -> backlogOn(holder.node())).toList());
+  }
+
+  private BacklogReader backlogOn(Optional<Address> node) {
+    return (after, maxBytes) ->
+        backlogs.call(node, new BacklogRead(after, maxBytes), TIMEOUT).join();
+  }
+
+  @Override
+  public long settle(GroupLayout layout, long atLeast) {
+    var highest =
+        ofAll(layout, group -> client.ask(layout, Watch.end(layout.firstSliceOf(group)), TIMEOUT))
+            .stream()
+            .mapToLong(GroupProgress::lastOffset)
+            .reduce(atLeast, Math::max);
+    var target = Offsets.at(Offsets.microsOf(highest));
+    var deadline = System.nanoTime() + TIMEOUT.toNanos();
+    ofAll(
+        layout, group -> reach(layout, Watch.until(layout.firstSliceOf(group), target), deadline));
+    return target;
+  }
+
+  private CompletionStage<GroupProgress> reach(GroupLayout layout, Watch watch, long deadline) {
+    return client
+        .ask(layout, watch, TIMEOUT)
+        .thenCompose(
+            progress -> {
+              if (progress.watermark() >= watch.atLeast()) {
+                return CompletableFuture.completedStage(progress);
+              }
+              return System.nanoTime() - deadline < 0
+                  ? reach(layout, watch, deadline)
+                  : CompletableFuture.failedStage(new TimeoutException());
+            });
+  }
+
+  @Override
+  public List<Fence> fences(GroupLayout layout) {
+    return ofAll(layout, group -> placement.group(group).read(new ReplicaCommand.ReadFence()));
+  }
+
+  @Override
+  public List<GroupState> states(GroupLayout layout) {
+    return ofAll(
+        layout, group -> client.ask(layout, new ReadState(layout.firstSliceOf(group)), TIMEOUT));
+  }
+
+  private static <T> List<T> ofAll(GroupLayout layout, IntFunction<CompletionStage<T>> request) {
+    return ConsistentCut.forAll(
+        layout, request, System.nanoTime() + TIMEOUT.toNanos(), "did not answer");
+  }
+
+  @Override
+  public void release(List<BatchPosition> archived) {
+    if (Placement.hasDataDir(system)) {
+      NodeStore.get(system).release(archived);
+    }
+  }
+
+  @Override
+  public boolean hasPlainGroups() {
+    return BackupSource.hasPlainGroups(system);
+  }
+
+  @Override
+  public BackupContent openCut() {
+    return new BackupSource(system, BackupNode.get(system), Optional.of(data), () -> !isArchiver());
+  }
+}

@@ -1,0 +1,25 @@
+package io.pekkoraft.internal.archive;
+
+import java.time.Instant;
+
+/** How far the restore of an archive goes. It never divides an atomic write. */
+public sealed interface RestorePoint {
+  record Newest() implements RestorePoint {}
+
+  record AtTime(Instant time) implements RestorePoint {}
+
+  record AtOffset(long offset) implements RestorePoint {}
+
+  /** All that is archived, even if the newest times are uncertain. */
+  static RestorePoint newest() {
+    return new Newest();
+  }
+
+  static RestorePoint at(Instant time) {
+    return new AtTime(time);
+  }
+
+  static RestorePoint atOffset(long offset) {
+    return new AtOffset(offset);
+  }
+}

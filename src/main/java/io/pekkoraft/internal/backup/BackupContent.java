@@ -1,0 +1,31 @@
+package io.pekkoraft.internal.backup;
+
+import io.pekkoraft.admin.backup.BackupInfo;
+import io.pekkoraft.internal.common.util.Bytes;
+import io.pekkoraft.internal.common.util.GroupLayout;
+import io.pekkoraft.internal.eventstore.replica.Fence;
+import io.pekkoraft.internal.eventstore.replica.Mutations;
+import java.util.Iterator;
+import java.util.List;
+import java.util.Map;
+
+/** All groups at one instant, as a backup that has yet to be read. The methods block. */
+public interface BackupContent extends AutoCloseable {
+  /** The event groups that served at the cut. A backup knows them only by their indexes. */
+  GroupLayout layout();
+
+  /** The fence of each event group at the cut, by its index. */
+  List<Fence> fences();
+
+  /** The contents of the manifest and the data files, by their names. Read them in this order. */
+  Map<String, Iterator<Bytes>> files();
+
+  /** The next keys of an event group, instead of its file; none after the last. */
+  Mutations nextPage(int index);
+
+  /** Tells the nodes that the backup is complete. */
+  void stored(BackupInfo backup);
+
+  @Override
+  void close();
+}

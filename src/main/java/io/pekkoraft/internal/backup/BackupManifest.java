@@ -1,0 +1,147 @@
+package io.pekkoraft.internal.backup;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import io.pekkoraft.LogIndex;
+import io.pekkoraft.Term;
+import io.pekkoraft.admin.LogPosition;
+import io.pekkoraft.admin.backup.BackupException;
+import io.pekkoraft.admin.backup.BackupInfo;
+import io.pekkoraft.internal.adminapi.AdminJson;
+import io.pekkoraft.internal.common.util.Bytes;
+import io.pekkoraft.internal.common.util.FormatVersions;
+import io.pekkoraft.internal.common.util.NameRule;
+import io.pekkoraft.internal.common.util.Slices;
+import io.pekkoraft.internal.common.values.BackupInfoValue;
+import io.pekkoraft.internal.eventstore.replica.CompressedPage;
+import io.pekkoraft.internal.eventstore.replica.Mutations;
+import io.pekkoraft.internal.placement.Placement;
+import java.net.InetAddress;
+import java.net.UnknownHostException;
+import java.nio.ByteBuffer;
+import java.nio.file.Path;
+import java.time.Instant;
+import java.util.List;
+import java.util.Objects;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+
+/**
+ * Says what a backup contains. It is the file {@code manifest.json}.
+ *
+ * @param format the format version of the data
+ * @param time when the backup began, in ISO 8601
+ * @param eventGroups 0 without an event store
+ * @param cluster whether the event store ran on Pekko Cluster
+ */
+record BackupManifest(
+    int format,
+    String id,
+    String time,
+    int eventGroups,
+    int replicas,
+    boolean cluster,
+    List<PlainGroup> plainGroups) {
+
+  static final String FILE = "manifest.json";
+
+  private static final NameRule GROUP_NAME = new NameRule("A group name", 128);
+
+  /**
+   * A group whose file is the content of a snapshot.
+   *
+   * @param term of the last entry that the snapshot includes
+   * @param index of that entry
+   * @param local whether all voters ran in one actor system
+   */
+  record PlainGroup(
+      String name, long term, long index, long bytes, List<String> voters, boolean local) {
+
+    PlainGroup {
+      GROUP_NAME.require(name);
+    }
+
+    String file() {
+      return name + ".snapshot";
+    }
+
+    LogPosition position() {
+      return new LogPosition(Term.of(term), LogIndex.of(index));
+    }
+  }
+
+  BackupManifest {
+    Instant.parse(time);
+    Objects.checkIndex(eventGroups, Slices.COUNT + 1);
+    plainGroups = List.copyOf(plainGroups);
+  }
+
+  /** The file of an event group: pages of keys and values, each after its length (4 bytes). */
+  static String eventGroupFile(int group) {
+    return Placement.groupName(group) + ".data";
+  }
+
+  /** A page with its length. Until an upgrade is finalized, the former release must read it. */
+  Bytes encodePage(CompressedPage page) {
+    var content = hasCompressedPages() ? page.bytes() : page.decompress().bytes();
+    var buffer = ByteBuffer.allocate(Integer.BYTES + content.size()).putInt(content.size());
+    content.copyTo(buffer);
+    return Bytes.wrap(buffer.array());
+  }
+
+  /**
+   * @param content what follows the length
+   * @throws IllegalArgumentException if it is malformed
+   */
+  Mutations decodePage(Bytes content) {
+    return hasCompressedPages()
+        ? new CompressedPage(content).decompress()
+        : Mutations.parse(content);
+  }
+
+  private boolean hasCompressedPages() {
+    return format >= FormatVersions.COMPRESSED_BACKUPS;
+  }
+
+  /** The names of the data files, in the order of the stream. */
+  List<String> files() {
+    return Stream.concat(
+            IntStream.range(0, eventGroups).mapToObj(BackupManifest::eventGroupFile),
+            plainGroups.stream().map(PlainGroup::file))
+        .toList();
+  }
+
+  BackupInfo describe(Path directory, long bytes) {
+    return describe(hostName() + ":" + directory.toAbsolutePath().normalize(), bytes);
+  }
+
+  BackupInfo describe(String location, long bytes) {
+    return new BackupInfoValue(
+        id,
+        Instant.parse(time),
+        bytes,
+        location,
+        eventGroups,
+        plainGroups.stream().map(PlainGroup::name).toList());
+  }
+
+  private static String hostName() {
+    try {
+      return InetAddress.getLocalHost().getHostName();
+    } catch (UnknownHostException e) {
+      return "localhost";
+    }
+  }
+
+  /**
+   * @throws BackupException if this build does not support the format version
+   * @throws IllegalArgumentException if the bytes are not a manifest
+   */
+  static BackupManifest parse(byte[] json) {
+    var format = AdminJson.read(json, JsonNode.class).required("format").asInt();
+    var refusal = FormatVersions.SUPPORTED.refusal("The backup", format);
+    if (refusal.isPresent()) {
+      throw new BackupException(BackupException.Reason.REFUSED, refusal.get());
+    }
+    return AdminJson.read(json, BackupManifest.class);
+  }
+}

@@ -1,0 +1,139 @@
+package io.pekkoraft.internal.backup;
+
+import io.pekkoraft.internal.adminapi.AdminJson;
+import io.pekkoraft.internal.backup.Frame.Kind;
+import io.pekkoraft.internal.common.util.Bytes;
+import io.pekkoraft.internal.common.util.Causes;
+import io.pekkoraft.internal.common.util.RaftDispatchers;
+import java.io.InputStream;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
+import org.apache.pekko.actor.typed.ActorSystem;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * A backup as {@link Frame}s. Each page is fetched when the reader asks for it, so the reader sets
+ * the pace for all nodes. A failure becomes the last frame. For one thread at a time.
+ */
+final class BackupStream extends InputStream {
+  private static final Logger LOG = LoggerFactory.getLogger(BackupStream.class);
+
+  /** Snapshots may take minutes, during which the connection must not look idle. */
+  private static final Duration WAITING_INTERVAL = Duration.ofSeconds(1);
+
+  private static final int MAX_RESTARTS = 2;
+
+  private final Supplier<CompletableFuture<BackupSource>> opener;
+  private @Nullable CompletableFuture<BackupSource> opening;
+  private @Nullable BackupSource source;
+  private ByteBuffer frame = ByteBuffer.allocate(0);
+  private int file;
+  private int files;
+  private int restarts;
+  private boolean hasEnded;
+  private volatile boolean isClosed;
+
+  BackupStream(ActorSystem<?> system, BackupNode node, Optional<EventGroups> eventGroups) {
+    this.opener =
+        () ->
+            CompletableFuture.supplyAsync(
+                () ->
+                    new BackupSource(
+                        system,
+                        node,
+                        eventGroups,
+                        () ->
+                            isClosed || system.getWhenTerminated().toCompletableFuture().isDone()),
+                RaftDispatchers.clients(system));
+  }
+
+  @Override
+  public int read() {
+    return fill() ? Byte.toUnsignedInt(frame.get()) : -1;
+  }
+
+  @Override
+  public int read(byte[] target, int offset, int length) {
+    if (length > 0 && !fill()) {
+      return -1;
+    }
+    var count = Math.min(length, frame.remaining());
+    frame.get(target, offset, count);
+    return count;
+  }
+
+  private boolean fill() {
+    if (!frame.hasRemaining() && !hasEnded && !isClosed) {
+      try {
+        frame = (source == null ? open() : nextOfFile()).encode();
+      } catch (RuntimeException e) {
+        hasEnded = true;
+        var message = "The backup has failed: " + Causes.reasonOf(e);
+        LOG.warn("{}", message);
+        frame = Frame.failure(message + " See `pekko-raft ctl status`, and try again.").encode();
+      }
+    }
+    return frame.hasRemaining();
+  }
+
+  private Frame open() {
+    if (opening == null) {
+      opening = opener.get();
+    }
+    source =
+        opening
+            .copy()
+            .completeOnTimeout(null, WAITING_INTERVAL.toMillis(), TimeUnit.MILLISECONDS)
+            .join();
+    if (source == null) {
+      return Frame.of(Kind.WAITING);
+    }
+    files = source.manifest().files().size();
+    var manifest = AdminJson.tree(source.manifest()).toPrettyString();
+    return new Frame(Kind.MANIFEST, Bytes.wrap(manifest.getBytes(StandardCharsets.UTF_8)));
+  }
+
+  private Frame nextOfFile() {
+    Bytes content;
+    try {
+      content = source.next(file);
+    } catch (RuntimeException e) {
+      if (++restarts > MAX_RESTARTS) {
+        throw e;
+      }
+      LOG.warn("The backup begins again: {}", Causes.reasonOf(e));
+      return restart();
+    }
+    if (content.size() > 0) {
+      return new Frame(Kind.DATA, content);
+    }
+    hasEnded = ++file == files;
+    return Frame.of(Kind.END_OF_FILE);
+  }
+
+  /**
+   * The lost view was of a replica that has died or is damaged, so its group gets another leader.
+   */
+  private Frame restart() {
+    source.close();
+    source = null;
+    opening = null;
+    file = 0;
+    return Frame.of(Kind.RESTART);
+  }
+
+  @Override
+  public void close() {
+    if (!isClosed && opening != null) {
+      opening.thenAccept(BackupSource::close);
+    }
+    isClosed = true;
+  }
+}

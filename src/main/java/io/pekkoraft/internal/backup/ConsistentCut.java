@@ -1,0 +1,224 @@
+package io.pekkoraft.internal.backup;
+
+import io.pekkoraft.PeerId;
+import io.pekkoraft.admin.RaftStatus;
+import io.pekkoraft.internal.common.util.Causes;
+import io.pekkoraft.internal.common.util.GroupLayout;
+import io.pekkoraft.internal.eventstore.GroupState;
+import io.pekkoraft.internal.eventstore.replica.Fence;
+import io.pekkoraft.internal.eventstore.replica.ReplicaCommand;
+import io.pekkoraft.internal.eventstore.transfer.ViewService;
+import io.pekkoraft.internal.eventstore.transfer.ViewService.RemoteView;
+import io.pekkoraft.internal.placement.Placement;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import java.util.function.IntFunction;
+
+/**
+ * Views of all event groups that show one instant, held by the nodes of their leaders.
+ *
+ * <p>The cut collects twice (Afek et al., "Atomic Snapshots of Shared Memory", 1993): first a view
+ * of each group, then, when all views exist, each group's last batch with a linearizable read. A
+ * view has only committed batches. So if each read finds the last batch of its view, all groups
+ * were in these states between the two passes. The pause of the writers only makes that likely; no
+ * clock, leader change or lost message can make a wrong cut pass.
+ *
+ * <p>The views also show whether their groups served at that instant, so an outdated placement
+ * table can't make a wrong cut pass either.
+ *
+ * <p>The methods block. Not thread-safe.
+ */
+public final class ConsistentCut implements AutoCloseable {
+  private static final Duration LOCATE_TIMEOUT = Duration.ofSeconds(10);
+
+  private final GroupLayout layout;
+
+  /** By the numbers of the groups, as are the fences. */
+  private final Map<Integer, CompletableFuture<RemoteView>> views = new ConcurrentHashMap<>();
+
+  private final Map<Integer, Fence> fences = new ConcurrentSkipListMap<>();
+  private long renewedNanos;
+
+  private ConsistentCut(GroupLayout layout) {
+    this.layout = layout;
+  }
+
+  /**
+   * Makes one attempt. No writer pauses unless all groups have a leader.
+   *
+   * @throws IllegalStateException with the reason if the attempt fails
+   */
+  static ConsistentCut take(EventGroups data) {
+    var layout = data.layout();
+    var leaders =
+        forAll(layout, group -> locate(data, group), deadline(LOCATE_TIMEOUT), "has no leader");
+    var cut = new ConsistentCut(layout);
+    try {
+      collectTwice(
+          layout,
+          group -> cut.hold(data, group, leaders.get(layout.indexOf(group))),
+          group -> readFence(data, group).thenApply(fence -> cut.note(group, fence)));
+      requireServing(layout, group -> cut.views.get(group).join().state());
+      cut.renew();
+      return cut;
+    } catch (RuntimeException e) {
+      cut.close();
+      throw e;
+    }
+  }
+
+  /**
+   * @param hold takes the view of the group with a number, and returns its last batch
+   * @param read returns the last batch of a group
+   * @throws IllegalStateException unless the views show one instant
+   */
+  static void collectTwice(
+      GroupLayout layout,
+      IntFunction<CompletionStage<Long>> hold,
+      IntFunction<CompletionStage<Long>> read) {
+    var deadline = deadline(ViewService.MAX_PAUSE);
+    var views = forAll(layout, hold, deadline, "did not pause");
+    var latest = forAll(layout, read, deadline, "did not answer");
+    for (var index = 0; index < layout.count(); index++) {
+      if (!latest.get(index).equals(views.get(index))) {
+        throw new IllegalStateException(
+            "Group "
+                + Placement.groupName(layout.numberAt(index))
+                + " has changed while it should pause.");
+      }
+    }
+  }
+
+  /**
+   * A regrouping switches only when all old groups are sealed, and they then stay so. One open
+   * group therefore proves that no later layout has a write.
+   *
+   * @param stored the state in the view of the group with a number
+   * @throws IllegalStateException unless the views have all acknowledged writes
+   */
+  static void requireServing(GroupLayout layout, IntFunction<Optional<GroupState>> stored) {
+    var kinds =
+        layout.numbers().stream()
+            .map(
+                group ->
+                    stored
+                        .apply(group)
+                        .map(GroupState::kind)
+                        .orElse(GroupState.Kind.firstIn(layout)))
+            .toList();
+    if (kinds.contains(GroupState.Kind.FILLING) || !kinds.contains(GroupState.Kind.OPEN)) {
+      throw new IllegalStateException("A regrouping is switching to its new groups.");
+    }
+  }
+
+  public GroupLayout layout() {
+    return layout;
+  }
+
+  private long note(int group, Fence fence) {
+    fences.put(group, fence);
+    return fence.lastBatch();
+  }
+
+  List<Fence> fences() {
+    return List.copyOf(fences.values());
+  }
+
+  private static CompletionStage<Fence> readFence(EventGroups data, int group) {
+    return data.placement().group(group).read(new ReplicaCommand.ReadFence());
+  }
+
+  /**
+   * The read waits for a leader, and wakes a quiescent group. The first peer that claims to lead is
+   * taken, because a silent one would delay the cut. If it is deposed, the second pass shows that.
+   */
+  private static CompletionStage<PeerId> locate(EventGroups data, int group) {
+    return readFence(data, group)
+        .thenCompose(
+            fence -> {
+              var leader = new CompletableFuture<PeerId>();
+              var admin = data.placement().group(group).admin();
+              Consumer<RaftStatus> found = status -> leader.complete(status.id());
+              CompletableFuture.allOf(
+                      admin.peers().stream()
+                          .map(admin::status)
+                          .map(
+                              reply ->
+                                  reply
+                                      .thenAccept(
+                                          it -> it.filter(RaftStatus::isLeader).ifPresent(found))
+                                      .toCompletableFuture())
+                          .toArray(CompletableFuture<?>[]::new))
+                  .thenRun(
+                      () ->
+                          leader.completeExceptionally(new IllegalStateException("no peer leads")));
+              return leader;
+            });
+  }
+
+  private CompletionStage<Long> hold(EventGroups data, int group, PeerId leader) {
+    var view = data.views().open(group, leader, data.placement().nodeOf(leader));
+    views.put(group, view);
+    return view.thenApply(RemoteView::lastBatch);
+  }
+
+  private static long deadline(Duration timeout) {
+    return System.nanoTime() + timeout.toNanos();
+  }
+
+  /**
+   * Asks all groups at once by their numbers, and returns their answers by their indexes.
+   *
+   * @param deadline a value of {@link System#nanoTime}
+   * @throws IllegalStateException with the first group that fails, and {@code problem}
+   */
+  public static <T> List<T> forAll(
+      GroupLayout layout, IntFunction<CompletionStage<T>> request, long deadline, String problem) {
+    var replies = layout.numbers().stream().map(request::apply).toList();
+    var results = new ArrayList<T>();
+    for (var reply : replies) {
+      try {
+        results.add(
+            reply
+                .toCompletableFuture()
+                .orTimeout(deadline - System.nanoTime(), TimeUnit.NANOSECONDS)
+                .join());
+      } catch (CompletionException e) {
+        var group = Placement.groupName(layout.numberAt(results.size()));
+        throw new IllegalStateException(
+            "Group " + group + " " + problem + " (" + Causes.reasonOf(e) + ").", e);
+      }
+    }
+    return results;
+  }
+
+  /** The view of a group. Get it anew for each page. */
+  public RemoteView view(int index) {
+    // Keeps the views of the groups whose turn comes later.
+    if (System.nanoTime() - renewedNanos > ViewService.LEASE.toNanos() / 6) {
+      renew();
+    }
+    return views.get(layout.numberAt(index)).join();
+  }
+
+  private void renew() {
+    renewedNanos = System.nanoTime();
+    views.values().forEach(view -> view.join().renew());
+  }
+
+  /** A view that opens only after the attempt has failed is closed then. */
+  @Override
+  public void close() {
+    views.values().forEach(view -> view.thenAccept(RemoteView::close));
+  }
+}

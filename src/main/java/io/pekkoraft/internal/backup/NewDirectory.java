@@ -1,0 +1,79 @@
+package io.pekkoraft.internal.backup;
+
+import io.pekkoraft.admin.backup.BackupException;
+import io.pekkoraft.internal.common.files.DataDirectory;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Collection;
+import java.util.List;
+import java.util.stream.Stream;
+
+/** A directory that was new or empty, and that can be returned to that state. */
+final class NewDirectory {
+  /** The only entry in the root of a new Linux file system. */
+  private static final String LOST_AND_FOUND = "lost+found";
+
+  private final Path path;
+
+  /** The directory and its parents, as far as they do not exist; the innermost first. */
+  private final List<Path> missing;
+
+  /**
+   * Changes nothing yet.
+   *
+   * @throws BackupException if the path is a file, or a directory with content
+   */
+  NewDirectory(Path directory) {
+    this(directory, false);
+  }
+
+  /**
+   * @param isResumed whether the directory may have an unfinished restore
+   */
+  NewDirectory(Path directory, boolean isResumed) {
+    this.path = directory.toAbsolutePath().normalize();
+    this.missing =
+        Stream.iterate(path, each -> each != null && Files.notExists(each), Path::getParent)
+            .toList();
+    try {
+      if (missing.isEmpty()
+          && (!Files.isDirectory(path) || entriesOf(path).size() > (isResumed ? 1 : 0))) {
+        throw new BackupException(
+            BackupException.Reason.REFUSED,
+            "[" + path + "] has data. Nothing was changed. Choose a new or empty directory.");
+      }
+    } catch (IOException e) {
+      throw new BackupException(
+          BackupException.Reason.FAILED, "[" + path + "] can't be read: " + e + ".", e);
+    }
+  }
+
+  Path path() {
+    return path;
+  }
+
+  static List<Path> entriesOf(Path directory) throws IOException {
+    try (var entries = Files.list(directory)) {
+      return entries.filter(entry -> !entry.endsWith(LOST_AND_FOUND)).toList();
+    }
+  }
+
+  /**
+   * Deletes what the caller has written, and the directories that were created for it.
+   *
+   * @param failure gets an error of the deletion as a suppressed exception
+   */
+  void undo(Collection<Path> written, Throwable failure) {
+    try {
+      for (var entry : written) {
+        DataDirectory.deleteTree(entry);
+      }
+      for (var directory : missing) {
+        Files.deleteIfExists(directory);
+      }
+    } catch (IOException e) {
+      failure.addSuppressed(e);
+    }
+  }
+}

@@ -1,0 +1,156 @@
+package io.pekkoraft.internal.backup;
+
+import io.pekkoraft.admin.backup.BackupException;
+import io.pekkoraft.admin.backup.RestoreResult;
+import io.pekkoraft.internal.common.files.DataDirectory;
+import io.pekkoraft.internal.common.files.DirectoryLock;
+import io.pekkoraft.internal.common.files.FormatMarker;
+import io.pekkoraft.internal.common.util.FormatVersions;
+import io.pekkoraft.internal.eventstore.rocksdb.StorageEngine;
+import io.pekkoraft.internal.placement.node.PlacementSettings;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.UUID;
+
+/**
+ * Notes how far the restore of an archive has come, in each of its directories, which it also
+ * locks. Writes after the last note may or may not be stored. They are puts and deletes, so
+ * repeating them in their order does no harm.
+ */
+final class RestoreProgress implements AutoCloseable {
+  static final String DIRECTORY = "progress";
+
+  /** Each note costs a flush of all stores. */
+  private static final Duration INTERVAL = Duration.ofSeconds(10);
+
+  private final List<Path> staged;
+  private final List<DirectoryLock> locks = new ArrayList<>();
+  private final boolean isResumed;
+  private Note note;
+  private long savedNanos = System.nanoTime();
+
+  /**
+   * @param restore identifies the data and the target
+   * @param run is random, and equal in all directories of one restore
+   * @param groups the number of complete groups of the base
+   * @param checkpoint see {@link Increments#checkpoint}
+   */
+  record Note(String restore, String run, long offset, int groups, String checkpoint) {}
+
+  /**
+   * Changes nothing yet.
+   *
+   * @throws BackupException if a directory has another unfinished restore
+   */
+  RestoreProgress(List<Path> staged, Increments increments, RestoreResult plan) {
+    this.staged = staged;
+    // Another release may give the groups other key ranges, so its restore can't be resumed.
+    var format = FormatVersions.SUPPORTED.newest();
+    var restore =
+        List.of(format, increments.id(), plan.replicas(), plan.cluster(), staged).toString();
+    var found = staged.stream().flatMap(directory -> read(directory).stream()).toList();
+    this.isResumed = !found.isEmpty();
+    this.note =
+        isResumed
+            ? found.get(0)
+            : new Note(
+                restore,
+                UUID.randomUUID().toString(),
+                increments.offset(),
+                0,
+                increments.checkpoint());
+    RestorePlan.require(
+        !isResumed
+            || found.size() == staged.size()
+                && found.stream()
+                    .allMatch(it -> it.restore().equals(restore) && it.run().equals(note.run())),
+        "A directory has another unfinished restore. Repeat its command with --offset "
+            + note.offset()
+            + " and the same release, or empty all directories.");
+  }
+
+  private static NodeFile<Note> fileIn(Path directory) {
+    return NodeFile.in(directory.resolve(DIRECTORY).toString(), "note", Note.class);
+  }
+
+  private static Optional<Note> read(Path directory) {
+    try {
+      return fileIn(directory).read();
+    } catch (IOException e) {
+      return Optional.empty(); // The directory is then refused, because it has data.
+    }
+  }
+
+  boolean isResumed() {
+    return isResumed;
+  }
+
+  Note note() {
+    return note;
+  }
+
+  /** Locks the directories, and deletes the peers that an earlier run has added. */
+  void begin() throws IOException {
+    for (var directory : staged) {
+      DataDirectory.create(directory.resolve(DIRECTORY));
+      locks.add(
+          DirectoryLock.take(directory.resolve(DIRECTORY))
+              .orElseThrow(
+                  () -> new IOException("another restore is writing to [" + directory + "]")));
+    }
+    for (var directory : staged) {
+      var kept =
+          Set.of(
+              directory.resolve(DIRECTORY),
+              directory.resolve(StorageEngine.DIRECTORY),
+              directory.resolve(FormatMarker.FILE),
+              Path.of(PlacementSettings.directoryIn(directory.toString())));
+      for (var entry : NewDirectory.entriesOf(directory)) {
+        if (!kept.contains(entry)) {
+          DataDirectory.deleteTree(entry);
+        }
+      }
+    }
+    save(() -> {});
+  }
+
+  /**
+   * @param flush makes the writes so far durable
+   */
+  void advance(int groups, String checkpoint, Runnable flush) {
+    note = new Note(note.restore(), note.run(), note.offset(), groups, checkpoint);
+    if (System.nanoTime() - savedNanos > INTERVAL.toNanos()) {
+      save(flush);
+    }
+  }
+
+  void save(Runnable flush) {
+    flush.run();
+    try {
+      for (var directory : staged) {
+        fileIn(directory).write(note);
+      }
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+    savedNanos = System.nanoTime();
+  }
+
+  void delete() throws IOException {
+    close();
+    for (var directory : staged) {
+      DataDirectory.deleteTree(directory.resolve(DIRECTORY));
+    }
+  }
+
+  @Override
+  public void close() {
+    locks.forEach(DirectoryLock::close);
+  }
+}

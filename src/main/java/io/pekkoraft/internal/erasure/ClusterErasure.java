@@ -1,0 +1,150 @@
+package io.pekkoraft.internal.erasure;
+
+import io.pekkoraft.PeerId;
+import io.pekkoraft.admin.PlacementStatus;
+import io.pekkoraft.internal.adminapi.ErasureApi.ErasureReport;
+import io.pekkoraft.internal.adminapi.ErasureApi.ErasureRequest;
+import io.pekkoraft.internal.adminapi.ErasureApi.NodeProgress;
+import io.pekkoraft.internal.adminapi.ErasureApi.Progress;
+import io.pekkoraft.internal.common.util.Causes;
+import io.pekkoraft.internal.common.util.Stages;
+import io.pekkoraft.internal.placement.Placement;
+import io.pekkoraft.internal.transport.node.TypedService;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import java.util.stream.Collectors;
+import org.apache.pekko.Done;
+
+/** Asks all nodes with a data directory to erase, and answers for this one. Thread-safe. */
+public final class ClusterErasure {
+
+  private static final Duration TIMEOUT = Duration.ofSeconds(5);
+  private static final long POLL_MILLIS = 250;
+  private static final Progress SILENT = Progress.absent("It does not answer.");
+  private static final Progress LOST =
+      Progress.absent(
+          "It is lost. Wipe its disk; it is named here until other nodes have its replicas.");
+
+  private final Placement placement;
+  private final Optional<Erasure> own;
+  private final TypedService<Call, Progress> service;
+
+  private record Call(String id, boolean begins) {}
+
+  /**
+   * @param own empty if this node has no files
+   */
+  public ClusterErasure(Placement placement, Optional<Erasure> own) {
+    this.placement = placement;
+    this.own = own;
+    this.service =
+        new TypedService<>(
+            placement.node(),
+            "raft-erasure/2",
+            Call.class,
+            Progress.class,
+            call -> CompletableFuture.completedStage(answer(call)));
+  }
+
+  public CompletionStage<ErasureReport> begin(ErasureRequest request) {
+    return askAll(new Call(request.id().toString(), true));
+  }
+
+  public CompletionStage<ErasureReport> progress(ErasureRequest request) {
+    return askAll(new Call(request.id().toString(), false));
+  }
+
+  /**
+   * Begins an erasure, and waits until no node works on it any more.
+   *
+   * @return fails with an {@link IllegalStateException} if nodes are left that have not erased
+   */
+  public CompletableFuture<Done> eraseAll(Executor executor) {
+    var request = new ErasureRequest(UUID.randomUUID());
+    var result = new CompletableFuture<Done>();
+    follow(() -> begin(request), request, result, executor);
+    return result;
+  }
+
+  private void follow(
+      Supplier<CompletionStage<ErasureReport>> ask,
+      ErasureRequest request,
+      CompletableFuture<Done> result,
+      Executor executor) {
+    CompletableFuture.supplyAsync(ask, executor)
+        .thenCompose(Function.identity())
+        .whenCompleteAsync(
+            (report, failure) -> {
+              if (failure != null) {
+                result.completeExceptionally(Causes.unwrapped(failure));
+              } else if (report.remaining().isEmpty()) {
+                result.complete(Done.done());
+              } else if (report.erasing().isEmpty()) {
+                result.completeExceptionally(notErased(report));
+              } else if (!result.isDone()) {
+                CompletableFuture.delayedExecutor(POLL_MILLIS, TimeUnit.MILLISECONDS, executor)
+                    .execute(() -> follow(() -> progress(request), request, result, executor));
+              }
+            },
+            executor);
+  }
+
+  private static IllegalStateException notErased(ErasureReport report) {
+    return new IllegalStateException(
+        report.remaining().stream()
+            .map(it -> "Node " + it.node() + " has not erased. " + it.progress().detail())
+            .collect(
+                Collectors.joining(
+                    " ", "", " A running node erases by itself; repeat this call to be sure.")));
+  }
+
+  private Progress answer(Call call) {
+    if (call.begins()) {
+      own.ifPresent(it -> it.request(call.id()));
+    }
+    return own.map(it -> it.progress(call.id())).orElse(Progress.ERASED);
+  }
+
+  private CompletionStage<ErasureReport> askAll(Call call) {
+    if (placement.operations().isEmpty()) {
+      return CompletableFuture.completedStage(
+          new ErasureReport(List.of(new NodeProgress("local", answer(call)))));
+    }
+    return placement
+        .operations()
+        .get()
+        .status()
+        .thenCompose(
+            status -> {
+              var replies =
+                  status.dataDirs().stream()
+                      .map(
+                          dataDir ->
+                              ask(dataDir, call)
+                                  .thenApply(it -> new NodeProgress(dataDir.node(), it)))
+                      .toList();
+              return Stages.all(replies).thenApply(ErasureReport::new);
+            });
+  }
+
+  private CompletableFuture<Progress> ask(PlacementStatus.DataDir dataDir, Call call) {
+
+    var address = placement.nodeOf(PeerId.of(dataDir.peer()));
+    if (dataDir.state() == PlacementStatus.State.LOST) {
+      return CompletableFuture.completedFuture(LOST);
+    }
+    // A node with another directory may have taken over the address of one that is away.
+    if (address.isEmpty() || dataDir.state() == PlacementStatus.State.DOWN) {
+      return CompletableFuture.completedFuture(SILENT);
+    }
+    return service.call(address, call, TIMEOUT).exceptionally(failure -> SILENT);
+  }
+}

@@ -1,0 +1,144 @@
+package io.pekkoraft.internal.export;
+
+import com.fasterxml.jackson.core.StreamWriteFeature;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import io.pekkoraft.internal.backup.BackupNode;
+import io.pekkoraft.internal.backup.BackupSource;
+import io.pekkoraft.internal.backup.ConsistentCut;
+import io.pekkoraft.internal.common.util.Bytes;
+import io.pekkoraft.internal.common.util.Causes;
+import io.pekkoraft.internal.common.util.ClusterClock;
+import io.pekkoraft.internal.common.util.Stages;
+import io.pekkoraft.internal.eventstore.EventRequest;
+import io.pekkoraft.internal.eventstore.EventRequest.Fetch;
+import io.pekkoraft.internal.eventstore.EventRequest.Watch;
+import io.pekkoraft.internal.eventstore.Feed;
+import io.pekkoraft.internal.eventstore.GroupProgress;
+import io.pekkoraft.internal.eventstore.Offsets;
+import io.pekkoraft.internal.eventstore.SequenceConflict;
+import io.pekkoraft.internal.eventstore.SequenceRange;
+import io.pekkoraft.internal.eventstore.client.EventClient;
+import io.pekkoraft.internal.eventstore.replica.PinnedView.Page;
+import io.pekkoraft.internal.eventstore.schema.GroupContent;
+import io.pekkoraft.internal.export.Line.Selection;
+import java.io.IOException;
+import java.io.OutputStream;
+import java.io.UncheckedIOException;
+import java.time.Duration;
+import java.util.Map;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Function;
+import java.util.function.IntFunction;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.apache.pekko.actor.typed.ActorSystem;
+
+/**
+ * Writes one export for the command line. Between its {@link Line}s are empty lines, which show
+ * that the node is at work. After a failure, the last line has the field {@link #FAILURE}.
+ *
+ * @param out sets the pace by blocking, and cancels the export by throwing
+ */
+public record Exporter(
+    ActorSystem<?> system, EventClient client, Selection selection, OutputStream out) {
+  public static final String MEDIA_TYPE = "application/vnd.pekko-raft.export";
+  public static final String FAILURE = "failure";
+
+  private static final Duration TIMEOUT = Duration.ofSeconds(20);
+  private static final ObjectMapper JSON =
+      LineJson.builder()
+          .disable(StreamWriteFeature.AUTO_CLOSE_TARGET, StreamWriteFeature.FLUSH_PASSED_TO_STREAM)
+          .build();
+
+  /** Blocks until the export has ended, and its views are released. */
+  public void run() {
+    try {
+      selection.after().ifPresent(this::requireOfThisHistory);
+      var lines = new Lines(selection, settledOffset(), this::write);
+      var data = BackupNode.get(system).eventGroups().orElseThrow();
+      try (var cut = BackupSource.awaitCut(data, () -> false)) {
+        lines.write(
+            ClusterClock.get(system).read().instant(),
+            () -> IntStream.range(0, cut.layout().count()).mapToObj(index -> content(cut, index)));
+      }
+    } catch (RuntimeException e) {
+      write(Map.of(FAILURE, Causes.reasonOf(e)));
+    }
+    showLife();
+  }
+
+  private void requireOfThisHistory(long offset) {
+    var any = new Feed(Feed.Kind.IDS, "");
+    var check =
+        new Fetch(Offsets.sliceOf(offset), any, SequenceRange.ALL, offset, offset, offset, 0);
+    try {
+      await(client.inOneLayout(layout -> client.ask(layout, check, TIMEOUT)));
+    } catch (SequenceConflict e) {
+      throw new IllegalArgumentException(
+          "The offset "
+              + offset
+              + " is of another store, or of writes that a restore has discarded. Begin again with"
+              + " --after 0.",
+          e);
+    }
+  }
+
+  /**
+   * An offset up to which all writes are committed. The last offset of a cut would not do: if a
+   * pause ends by its timer, a group whose clock is behind may still write below it.
+   */
+  private long settledOffset() {
+    var end = askAll(Watch::end).mapToLong(GroupProgress::lastOffset).max().orElseThrow();
+    var isPromised = false;
+    while (!isPromised) {
+      var answers = askAll(slice -> new Watch(slice, Long.MAX_VALUE, end, /* waits= */ true));
+      isPromised = answers.allMatch(progress -> progress.watermark() >= end);
+    }
+    return end;
+  }
+
+  private <R> Stream<R> askAll(IntFunction<EventRequest<R>> ofSlice) {
+    var answers =
+        client.inOneLayout(
+            layout -> {
+              var requests =
+                  layout.numbers().stream().map(layout::firstSliceOf).map(ofSlice::apply);
+              return Stages.all(requests.map(it -> client.ask(layout, it, TIMEOUT)).toList());
+            });
+    return await(answers).stream();
+  }
+
+  private <R> R await(CompletionStage<R> answer) {
+    showLife();
+    return Stages.await(answer);
+  }
+
+  /** Only a full export compares the replicas, as a backup does, because that reads all keys. */
+  private GroupContent content(ConsistentCut cut, int index) {
+    Function<Bytes, Page> pageFrom =
+        key -> {
+          showLife();
+          return cut.view(index).page(key, PagedView.PAGE_BYTES, !selection.isPartial());
+        };
+    return new GroupContent(new PagedView(cut.view(index).lastBatch(), pageFrom));
+  }
+
+  private void write(Object line) {
+    try {
+      JSON.writeValue(out, line);
+      out.write('\n');
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+
+  /** While nothing is selected, this keeps the connection open, and notices when it closes. */
+  private void showLife() {
+    try {
+      out.write('\n');
+      out.flush();
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+}

@@ -1,0 +1,170 @@
+package io.pekkoraft.internal.metrics;
+
+import io.micrometer.core.instrument.MeterRegistry;
+import io.micrometer.core.instrument.Tags;
+import io.pekkoraft.admin.ClusterStatus;
+import io.pekkoraft.admin.ClusterStatus.GroupState;
+import io.pekkoraft.admin.LayoutStatus;
+import io.pekkoraft.admin.Problem;
+import io.pekkoraft.admin.ProjectionStatus;
+import io.pekkoraft.admin.ProjectionStatus.Instance;
+import io.pekkoraft.admin.backup.ArchiveStatus;
+import io.pekkoraft.internal.adminapi.AdminJson;
+import io.pekkoraft.internal.downing.Downing;
+import io.pekkoraft.internal.erasure.Erasure;
+import io.pekkoraft.internal.metrics.Gauges.Row;
+import io.pekkoraft.internal.status.ClockStatus;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.EnumMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.function.Function;
+
+/**
+ * Gauges for the {@link ClusterStatus} as this node sees it. The number of their time series does
+ * not depend on the number of groups or nodes.
+ */
+final class ClusterGauges {
+  private static final String ANY_QUERY = "(any)";
+
+  private final MeterRegistry registry;
+  private final Map<RaftMeter, Gauges> gauges = new EnumMap<>(RaftMeter.class);
+
+  ClusterGauges(MeterRegistry registry) {
+    this.registry = registry;
+  }
+
+  void update(ClusterStatus status) {
+    setRows(
+        RaftMeter.CLUSTER_GROUPS,
+        Arrays.stream(GroupState.values())
+            .map(
+                state ->
+                    inState(
+                        state.name().toLowerCase(Locale.ROOT),
+                        status.groups().stream().filter(group -> group.state() == state).count()))
+            .toList());
+    var up = status.nodes().stream().filter(ClusterStatus.Node::isUp);
+    var down = status.nodes().stream().filter(ClusterStatus.Node::down);
+    setRows(
+        RaftMeter.CLUSTER_NODES, List.of(inState("up", up.count()), inState("down", down.count())));
+    setRows(RaftMeter.CLUSTER_PROBLEMS, problemsBySeverity(status));
+    set(RaftMeter.CLUSTER_SPLIT, Optional.of(status.problems(Problem.Kind.CLUSTER_SPLIT).size()));
+    set(RaftMeter.CLUSTER_MOVES, Optional.of(status.moves().size()));
+    set(RaftMeter.CLUSTER_EVENT_GROUPS, status.layout().map(it -> it.groups().size()));
+    set(
+        RaftMeter.REGROUPING_PROGRESS,
+        status.layout().flatMap(LayoutStatus::regrouping).map(it -> it.percent() / 100.0));
+    set(
+        RaftMeter.REGROUPING_STUCK,
+        Optional.of(status.problems(Problem.Kind.REGROUPING_STUCK).size()));
+    set(RaftMeter.CLUSTER_TOLERATED_FAILURES, Optional.of(status.toleratedFailures()));
+    set(
+        RaftMeter.CLUSTER_BACKUP_TIME,
+        status.lastBackup().map(backup -> backup.time().getEpochSecond()));
+    setRows(RaftMeter.READER_LAG, lagOfOwnReaders(status));
+    set(RaftMeter.ARCHIVE_AGE, status.archive().map(archive -> archive.age().toMillis() / 1e3));
+    set(RaftMeter.ARCHIVE_WARNINGS, status.archive().map(archive -> archive.warnings().size()));
+    var drill = status.archive().flatMap(ArchiveStatus::lastDrill);
+    set(RaftMeter.ARCHIVE_DRILL_TIME, drill.map(it -> it.time().getEpochSecond()));
+    set(RaftMeter.ARCHIVE_DRILL_FAILED, drill.map(it -> it.failure().isPresent() ? 1 : 0));
+    set(
+        RaftMeter.DATA_SIZE,
+        status.nodes().stream()
+            .filter(node -> node.name().equals(status.self()))
+            .findFirst()
+            .flatMap(ClusterStatus.Node::disk)
+            .map(ClusterStatus.Disk::dataBytes));
+  }
+
+  void update(List<ProjectionStatus> projections) {
+    var states = new ArrayList<Row>();
+    for (var projection : projections) {
+      for (var state : ProjectionStatus.State.values()) {
+        var tags = Tags.of("projection", projection.name(), "state", AdminJson.word(state));
+        states.add(new Row(tags, projection.state() == state ? 1 : 0));
+      }
+    }
+    setRows(RaftMeter.PROJECTION_STATE, states);
+    setEach(RaftMeter.PROJECTION_LAG, projections, ClusterGauges::lagSeconds);
+    setEach(
+        RaftMeter.PROJECTION_FAILURES,
+        projections,
+        it -> it.instances().stream().mapToInt(Instance::failuresInARow).sum());
+    var views = projections.stream().filter(it -> it.view().isPresent()).toList();
+    setEach(RaftMeter.VIEW_ROWS, views, it -> it.view().get().rows());
+    setEach(RaftMeter.VIEW_SIZE, views, it -> it.view().get().bytes());
+  }
+
+  private static double lagSeconds(ProjectionStatus projection) {
+    var known = projection.instances().stream().flatMap(it -> it.lagMillis().stream());
+    return known.mapToDouble(millis -> millis / 1e3).max().orElse(Double.NaN);
+  }
+
+  private void setEach(
+      RaftMeter meter, List<ProjectionStatus> all, Function<ProjectionStatus, Number> value) {
+    setRows(
+        meter,
+        all.stream()
+            .map(it -> new Row(Tags.of("projection", it.name()), value.apply(it)))
+            .toList());
+  }
+
+  void updateClock(Optional<ClockStatus> clock) {
+    set(RaftMeter.CLOCK_SKEW, clock.map(it -> it.skewMillis() / 1e3));
+    set(RaftMeter.CLOCK_UNCERTAIN, clock.map(it -> it.isCertain() ? 0 : 1));
+  }
+
+  void update(Erasure erasure) {
+    set(RaftMeter.ERASURE_OVERDUE, Optional.of(erasure.overdue().toMillis() / 1e3));
+  }
+
+  void update(Downing downing) {
+    set(RaftMeter.CLUSTER_EVICTIONS, downing.evictionCount().map(Long::doubleValue));
+    set(RaftMeter.MEMBER_LEASE, downing.remainingLease().map(time -> time.toMillis() / 1e3));
+  }
+
+  private static List<Row> problemsBySeverity(ClusterStatus status) {
+    return Arrays.stream(Problem.Severity.values())
+        .map(
+            severity ->
+                new Row(
+                    Tags.of("severity", AdminJson.word(severity)),
+                    status.problems().stream().filter(it -> it.severity() == severity).count()))
+        .toList();
+  }
+
+  private static List<Row> lagOfOwnReaders(ClusterStatus status) {
+    var millis = new TreeMap<>(Map.of(ANY_QUERY, 0L));
+    for (var reader : status.readers()) {
+      if (reader.node().equals(status.self())) {
+        millis.put(reader.query(), reader.lagMillis());
+        millis.merge(ANY_QUERY, reader.lagMillis(), Math::max);
+      }
+    }
+    return millis.entrySet().stream()
+        .map(lag -> new Row(Tags.of("query", lag.getKey()), lag.getValue() / 1e3))
+        .toList();
+  }
+
+  private static Row inState(String state, long count) {
+    return new Row(Tags.of("state", state), count);
+  }
+
+  /** An unknown value is exported as NaN. */
+  private void set(RaftMeter meter, Optional<Number> value) {
+    gaugesOf(meter).set(value.orElse(Double.NaN));
+  }
+
+  private void setRows(RaftMeter meter, List<Row> rows) {
+    gaugesOf(meter).set(rows);
+  }
+
+  private Gauges gaugesOf(RaftMeter meter) {
+    return gauges.computeIfAbsent(meter, it -> it.gauges(registry));
+  }
+}

@@ -1,0 +1,381 @@
+package io.pekkoraft.internal.metrics;
+
+import io.micrometer.core.instrument.Counter;
+import io.micrometer.core.instrument.FunctionCounter;
+import io.micrometer.core.instrument.Gauge;
+import io.micrometer.core.instrument.Meter;
+import io.micrometer.core.instrument.MeterRegistry;
+import io.micrometer.core.instrument.Tags;
+import io.micrometer.core.instrument.Timer;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.DoubleSupplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The meters that the library registers with Micrometer, with their names, tags and descriptions.
+ * In Prometheus, names have underscores instead of dots, counters end in {@code _total}, and timers
+ * are histograms in seconds.
+ */
+public enum RaftMeter {
+  COMMANDS(
+      "commands",
+      Kind.COUNTER,
+      "Commands and session requests that a leader has appended to its log."),
+  COMMANDS_SIZE(
+      "commands.size",
+      Kind.COUNTER,
+      Unit.BYTES,
+      "Bytes of the commands and session requests that a leader has appended to its log."),
+  REFUSALS(
+      "refusals",
+      Kind.COUNTER,
+      "Commands and session requests that a leader has refused.",
+      "reason"),
+  COMMAND_LATENCY(
+      "command.latency",
+      Kind.TIMER,
+      "Time from writing a batch of entries until the leader has applied it."),
+  APPLIED("applied", Kind.COUNTER, "Entries of its own term that a leader has applied."),
+  APPENDED("appended", Kind.COUNTER, "Entries that were appended to the log of a peer."),
+  APPENDED_SIZE(
+      "appended.size",
+      Kind.COUNTER,
+      Unit.BYTES,
+      "Bytes of the entries that were appended to the log of a peer."),
+  WRITE(
+      "write",
+      Kind.TIMER,
+      "Time until a write of a peer is durable, including its wait for other writes."),
+  READS("reads", Kind.COUNTER, "Reads that a peer has answered.", "consistency"),
+  CANDIDACIES("candidacies", Kind.COUNTER, "Times that a peer has become a candidate."),
+  ELECTION("election", Kind.TIMER, "Time from becoming a candidate to being elected."),
+  WARNINGS("warnings", Kind.COUNTER, "Events that may require action by an operator.", "event"),
+  SNAPSHOTS("snapshots", Kind.COUNTER, "Snapshots taken or installed.", "action"),
+  SNAPSHOTS_SIZE(
+      "snapshots.size",
+      Kind.COUNTER,
+      Unit.BYTES,
+      "Bytes of the snapshots taken or installed.",
+      "action"),
+
+  CLUSTER_GROUPS(
+      "cluster.groups", Kind.NODE_GAUGE, "Groups by state, as this node sees them.", "state"),
+  CLUSTER_NODES(
+      "cluster.nodes", Kind.NODE_GAUGE, "Nodes by state, as this node sees them.", "state"),
+  CLUSTER_EVICTIONS(
+      "cluster.evictions",
+      Kind.NODE_GAUGE,
+      "Members that the downing provider has evicted so far."),
+  MEMBER_LEASE(
+      "member.lease",
+      Kind.NODE_GAUGE,
+      Unit.SECONDS,
+      "Time until this node downs itself, unless its lease is renewed."),
+  CLUSTER_MOVES("cluster.moves", Kind.NODE_GAUGE, "Replicas that are being moved."),
+  CLUSTER_EVENT_GROUPS("cluster.event.groups", Kind.NODE_GAUGE, "Event groups that serve."),
+  REGROUPING_PROGRESS(
+      "regrouping.progress",
+      Kind.NODE_GAUGE,
+      "Share of the data that the regrouping has copied, from 0 to 1; NaN without one."),
+  REGROUPING_STUCK(
+      "regrouping.stuck",
+      Kind.NODE_GAUGE,
+      "1 while a regrouping keeps failing, has given up or lacks room."),
+  CLUSTER_PROBLEMS(
+      "cluster.problems",
+      Kind.NODE_GAUGE,
+      "Problems of the cluster by severity, as this node sees them.",
+      "severity"),
+  CLUSTER_SPLIT(
+      "cluster.split", Kind.NODE_GAUGE, "1 while the nodes are in more than one Pekko Cluster."),
+  CLUSTER_TOLERATED_FAILURES(
+      "cluster.tolerated.failures",
+      Kind.NODE_GAUGE,
+      "Further nodes that may fail before a group loses its quorum."),
+  ARCHIVE_AGE(
+      "archive.age",
+      Kind.NODE_GAUGE,
+      Unit.SECONDS,
+      "Age of the newest instant that the archive can restore."),
+  ARCHIVE_WARNINGS(
+      "archive.warnings",
+      Kind.NODE_GAUGE,
+      "Warnings of the archive: a recent loss, uncertain times, or a late expiry."),
+  ARCHIVE_DRILL_TIME(
+      "archive.drill.time",
+      Kind.NODE_GAUGE,
+      Unit.SECONDS,
+      "When the last restore drill ended, since 1970."),
+  ARCHIVE_DRILL_FAILED(
+      "archive.drill.failed",
+      Kind.NODE_GAUGE,
+      "1 if the last restore drill has failed, and 0 if it has passed."),
+  ERASURE_OVERDUE(
+      "erasure.overdue",
+      Kind.NODE_GAUGE,
+      Unit.SECONDS,
+      "Time since this node should have erased deleted data."),
+  CLOCK_SKEW(
+      "clock.skew",
+      Kind.NODE_GAUGE,
+      Unit.SECONDS,
+      "Time by which the clock of this node is ahead; negative if it is behind."),
+  CLOCK_UNCERTAIN(
+      "clock.uncertain", Kind.NODE_GAUGE, "1 while the time is uncertain on this node, else 0."),
+  CLUSTER_BACKUP_TIME(
+      "cluster.backup.time",
+      Kind.NODE_GAUGE,
+      Unit.SECONDS,
+      "Time of the last complete backup, in seconds since 1970."),
+  CERTIFICATE_EXPIRY(
+      "certificate.expiry",
+      Kind.NODE_GAUGE,
+      Unit.SECONDS,
+      "Time at which the first certificate of this node expires, in seconds since 1970."),
+  READER_LAG(
+      "reader.lag",
+      Kind.NODE_GAUGE,
+      Unit.SECONDS,
+      "Age of the events that a query on this node works on or waits for.",
+      "query"),
+  PROJECTION_STATE(
+      "projection.state",
+      Kind.NODE_GAUGE,
+      "1 for the state that a projection has, and 0 for the others.",
+      "projection",
+      "state"),
+  PROJECTION_LAG(
+      "projection.lag",
+      Kind.NODE_GAUGE,
+      Unit.SECONDS,
+      "Age of the oldest event that an instance of a projection has not committed.",
+      "projection"),
+  PROJECTION_FAILURES(
+      "projection.failures",
+      Kind.NODE_GAUGE,
+      "Failures of a projection's instances since each last made progress.",
+      "projection"),
+  VIEW_ROWS("view.rows", Kind.NODE_GAUGE, "Rows of a view.", "projection"),
+  VIEW_SIZE(
+      "view.size",
+      Kind.NODE_GAUGE,
+      Unit.BYTES,
+      "Size of a view's rows and index entries, before compression.",
+      "projection"),
+  DATA_SIZE("data.size", Kind.NODE_GAUGE, Unit.BYTES, "Size of this node's data directory."),
+  LEADER_CHANGES_MAX(
+      "leader.changes.max",
+      Kind.NODE_GAUGE,
+      "Most new leaders that one group of this node has had in the last 15 minutes."),
+  FOLLOWER_LAG_MAX(
+      "follower.lag.max",
+      Kind.NODE_GAUGE,
+      "Most entries that a follower has not acknowledged to a leader on this node."),
+  PEERS("peers", Kind.NODE_GAUGE, "Peers on this node in all groups, by role.", "role"),
+  LEADER("leader", Kind.GAUGE, "1 for a peer that leads, 0 for one that does not."),
+  TERM("term", Kind.GAUGE, "Current term of a peer."),
+  COMMIT_INDEX("commit.index", Kind.GAUGE, "Highest index that a peer knows to be committed."),
+  APPLIED_INDEX("applied.index", Kind.GAUGE, "Highest index that a peer has applied."),
+  LOG_ENTRIES("log.entries", Kind.GAUGE, "Log entries that a peer holds in memory."),
+  FOLLOWER_LAG(
+      "follower.lag",
+      Kind.GAUGE,
+      "Entries that a follower has not acknowledged to the leader.",
+      "follower"),
+  DAMAGED(
+      "damaged",
+      Kind.NODE_GAUGE,
+      "Peers on this node that have lost data and wait for their repair."),
+  MEMORY(
+      "memory",
+      Kind.NODE_GAUGE,
+      Unit.BYTES,
+      "Memory that the peers on this node use for their logs and for writes that wait for the"
+          + " disk."),
+  MEMORY_MAX(
+      "memory.max",
+      Kind.NODE_GAUGE,
+      Unit.BYTES,
+      "Maximum memory that the peers on this node may use for their logs and for writes that wait"
+          + " for the disk."),
+  DROPPED(
+      "dropped",
+      Kind.NODE_COUNTER,
+      "Messages from other nodes that were dropped or not handled, by reason.",
+      "reason"),
+
+  ENTITY_COMMANDS(
+      "entity.commands",
+      Kind.NODE_TIMER,
+      "Time until a write that this node has sent has ended, by entity type.",
+      "type"),
+  ENTITY_FAILURES(
+      "entity.failures",
+      Kind.NODE_COUNTER,
+      "Writes of this node that were refused, have failed or have timed out.",
+      "type"),
+  SCRUB_SIZE(
+      "scrub.size",
+      Kind.NODE_COUNTER,
+      Unit.BYTES,
+      "Bytes that have counted against the scrub's rate."),
+  SCRUB_PASSES(
+      "scrub.passes", Kind.NODE_COUNTER, "Passes of the scrub that have checked everything."),
+  SCRUB_FINDINGS(
+      "scrub.findings",
+      Kind.NODE_COUNTER,
+      "How often the scrub, a read or a start has found damaged data."),
+  SCRUB_UNREPAIRED("scrub.unrepaired", Kind.NODE_GAUGE, "Findings that are not repaired yet."),
+  SCRUB_OUTVOTED(
+      "scrub.outvoted",
+      Kind.NODE_GAUGE,
+      "Outvoted event stores that are kept until they are released."),
+
+  JOURNAL_SYNC("journal.sync", Kind.JOURNAL_TIMER, "Time for a write to disk, including its sync."),
+  JOURNAL_WRITES("journal.writes", Kind.JOURNAL_COUNTER, "Writes that were synced."),
+  JOURNAL_SIZE("journal.size", Kind.JOURNAL_COUNTER, Unit.BYTES, "Bytes that were synced."),
+  JOURNAL_FAILURES(
+      "journal.failures", Kind.JOURNAL_COUNTER, "Writes that failed, for example on a full disk."),
+  JOURNAL_QUEUE("journal.queue", Kind.JOURNAL_GAUGE, "Writes that wait for the disk."),
+  JOURNAL_QUEUE_SIZE(
+      "journal.queue.size",
+      Kind.JOURNAL_GAUGE,
+      Unit.BYTES,
+      "Bytes of the writes that wait for the disk."),
+  JOURNAL_FREE("journal.free", Kind.JOURNAL_GAUGE, Unit.BYTES, "Free space on the journal's disk.");
+
+  /** The type of a meter, and whether it measures a peer, the node or the journal. */
+  public enum Kind {
+    COUNTER("group", "peer"),
+    TIMER("group", "peer"),
+    GAUGE("group", "peer"),
+    NODE_GAUGE,
+    NODE_COUNTER,
+    NODE_TIMER,
+    JOURNAL_COUNTER,
+    JOURNAL_TIMER,
+    JOURNAL_GAUGE;
+
+    private final List<String> tags;
+
+    Kind(String... tags) {
+      this.tags = List.of(tags);
+    }
+  }
+
+  private enum Unit {
+    NONE(null),
+    BYTES("bytes"),
+    SECONDS("seconds");
+
+    private final @Nullable String baseUnit;
+
+    Unit(@Nullable String baseUnit) {
+      this.baseUnit = baseUnit;
+    }
+  }
+
+  static final String PREFIX = "pekko.raft.";
+
+  /**
+   * The upper bounds of a timer's buckets. There are only a few buckets, because each is a time
+   * series.
+   */
+  private static final Duration[] BUCKETS =
+      List.of(0.25, 0.5, 1.0, 2.0, 4.0, 8.0, 16.0, 32.0, 64.0, 128.0, 256.0, 512.0, 1024.0, 4096.0)
+          .stream()
+          .map(millis -> Duration.ofNanos((long) (millis * 1e6)))
+          .toArray(Duration[]::new);
+
+  private final String meterName;
+  private final Kind kind;
+  private final Unit unit;
+  private final String description;
+  private final List<String> additionalTags;
+
+  RaftMeter(String name, Kind kind, String description, String... additionalTags) {
+    this(name, kind, Unit.NONE, description, additionalTags);
+  }
+
+  RaftMeter(String name, Kind kind, Unit unit, String description, String... additionalTags) {
+    this.meterName = PREFIX + name;
+    this.kind = kind;
+    this.unit = unit;
+    this.description = description;
+    this.additionalTags = List.of(additionalTags);
+  }
+
+  /** The name of the meter in Micrometer, such as {@code pekko.raft.commands}. */
+  public String meterName() {
+    return meterName;
+  }
+
+  public Kind kind() {
+    return kind;
+  }
+
+  public String description() {
+    return description;
+  }
+
+  /** The keys of the tags. */
+  public List<String> tags() {
+    var tags = new ArrayList<>(kind.tags);
+    tags.addAll(additionalTags);
+    return List.copyOf(tags);
+  }
+
+  Counter counter(MeterRegistry registry, Tags tags) {
+    return Counter.builder(meterName)
+        .description(description)
+        .baseUnit(unit.baseUnit)
+        .tags(tags)
+        .register(registry);
+  }
+
+  void functionCounter(MeterRegistry registry, Tags tags, DoubleSupplier count) {
+    removeEarlier(registry, registry.find(meterName).tags(tags).functionCounter());
+    FunctionCounter.builder(meterName, count, DoubleSupplier::getAsDouble)
+        .description(description)
+        .baseUnit(unit.baseUnit)
+        .tags(tags)
+        .register(registry);
+  }
+
+  Timer timer(MeterRegistry registry, Tags tags) {
+    return Timer.builder(meterName)
+        .description(description)
+        .tags(tags)
+        .serviceLevelObjectives(BUCKETS)
+        .register(registry);
+  }
+
+  /**
+   * Removes the meter of an earlier actor system of this process. Micrometer would otherwise keep
+   * the earlier meter and ignore the new one.
+   */
+  private static void removeEarlier(MeterRegistry registry, @Nullable Meter earlier) {
+    if (earlier != null) {
+      registry.remove(earlier);
+    }
+  }
+
+  Gauge gauge(MeterRegistry registry, DoubleSupplier value) {
+    return gauge(registry, Tags.empty(), value);
+  }
+
+  Gauge gauge(MeterRegistry registry, Tags tags, DoubleSupplier value) {
+    removeEarlier(registry, registry.find(meterName).tags(tags).gauge());
+    return Gauge.builder(meterName, value::getAsDouble)
+        .description(description)
+        .baseUnit(unit.baseUnit)
+        .tags(tags)
+        .register(registry);
+  }
+
+  Gauges gauges(MeterRegistry registry) {
+    return new Gauges(this, registry);
+  }
+}

@@ -1,0 +1,80 @@
+package io.pekkoraft.internal.status;
+
+import io.pekkoraft.admin.Problem;
+import io.pekkoraft.internal.common.util.ClusterClock;
+import java.time.Duration;
+import java.util.List;
+import java.util.Locale;
+import java.util.Optional;
+
+/**
+ * What a node knows about its own clock.
+ *
+ * @param skewMillis by how much its wall clock is ahead of its reference line
+ */
+public record ClockStatus(Fault fault, long skewMillis, boolean isCertain) {
+  /** A start or a slow moment is not worth a warning. */
+  private static final Duration PATIENCE = Duration.ofSeconds(30);
+
+  /** What is wrong with the time of a node. */
+  public enum Fault {
+    NONE,
+    OUTVOTED,
+    JUMPED,
+    UNCONFIRMED
+  }
+
+  public static ClockStatus of(ClusterClock clock) {
+    var now = clock.now();
+    var skewMillis = (now.wallMicros() - now.steadyMicros()) / 1000;
+    Fault fault;
+    if (now.isCertain()) {
+      fault = isLarge(skewMillis) ? Fault.OUTVOTED : Fault.NONE;
+    } else if (now.hasMajority()) {
+      fault = Fault.JUMPED;
+    } else {
+      var hasLasted = clock.withoutMajority().filter(time -> time.compareTo(PATIENCE) >= 0);
+      fault = hasLasted.isPresent() ? Fault.UNCONFIRMED : Fault.NONE;
+    }
+    return new ClockStatus(fault, skewMillis, now.isCertain());
+  }
+
+  private static boolean isLarge(long skewMillis) {
+    return Math.abs(skewMillis) > ClusterClock.MAX_SKEW.toMillis();
+  }
+
+  public Optional<Problem> problem(String node) {
+    return warning(node).map(text -> Problem.of(Problem.Kind.CLOCK, text).withNodes(List.of(node)));
+  }
+
+  public Optional<String> warning(String node) {
+    var skew =
+        isLarge(skewMillis)
+            ? String.format(
+                Locale.ROOT,
+                "The clock of %s is %d s %s. ",
+                node,
+                Math.round(Math.abs(skewMillis) / 1e3),
+                skewMillis > 0 ? "ahead" : "behind")
+            : "";
+    var uncertain = skew + "The time is uncertain on " + node;
+    return switch (fault) {
+      case NONE -> Optional.empty();
+      case OUTVOTED ->
+          Optional.of(
+              skew + "The node uses the time of the others. Correct its clock, and run NTP.");
+      case JUMPED ->
+          Optional.of(
+              uncertain
+                  + ", because it has jumped. If the new time is wrong, set it back; otherwise it"
+                  + " becomes certain after "
+                  + ClusterClock.PROBATION.toMinutes()
+                  + " minutes.");
+      case UNCONFIRMED ->
+          Optional.of(
+              uncertain
+                  + ", because no majority of the storing nodes agrees on it. Check their clocks,"
+                  + " and that they answer.");
+    };
+  }
+}

@@ -1,0 +1,181 @@
+package io.pekkoraft.internal.status;
+
+import io.pekkoraft.admin.ClusterStatus;
+import io.pekkoraft.admin.ClusterStatus.Disk;
+import io.pekkoraft.admin.PlacementStatus;
+import io.pekkoraft.admin.Problem;
+import io.pekkoraft.internal.common.util.ClusterClock;
+import io.pekkoraft.internal.common.util.ExtensionKey;
+import io.pekkoraft.internal.common.util.RaftDispatchers;
+import io.pekkoraft.internal.common.util.SystemClock;
+import io.pekkoraft.internal.eventstore.scrub.ScrubStatus;
+import io.pekkoraft.internal.group.EntityTraffic;
+import io.pekkoraft.internal.group.Explanations;
+import io.pekkoraft.internal.placement.cluster.NodeRoster;
+import io.pekkoraft.internal.placement.plan.Grouping;
+import io.pekkoraft.internal.transport.node.RaftNode;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.IntSupplier;
+import java.util.function.Supplier;
+import org.apache.pekko.actor.typed.ActorSystem;
+import org.apache.pekko.actor.typed.Extension;
+import org.apache.pekko.annotation.InternalApi;
+import org.apache.pekko.pattern.StatusReply;
+
+/** Collects the {@link ClusterStatus}, on any node. Thread-safe. */
+public final class ClusterMonitor implements Extension {
+  private static final ExtensionKey<ClusterMonitor> ID = new ExtensionKey<>(ClusterMonitor::new);
+  private static final Duration MAX_STATUS_AGE = Duration.ofSeconds(1);
+  private static final Duration MAX_DISK_AGE = Duration.ofSeconds(5);
+
+  private final ActorSystem<?> system;
+  private final Cached<ClusterStatus> status;
+  private final Cached<Optional<Disk>> disk;
+  private final TrafficWindow traffic = new TrafficWindow();
+  private volatile Optional<Placed> placed = Optional.empty();
+
+  /**
+   * The groups whose members the placement chooses.
+   *
+   * @param regrouping the problem of the regrouping that this node drives, or of one that can't
+   *     begin
+   * @param placement empty without a cluster, and while this node knows no placement
+   */
+  @InternalApi
+  public record Placed(
+      Supplier<Grouping> grouping,
+      Supplier<Optional<Problem>> regrouping,
+      IntSupplier replicas,
+      Supplier<Map<String, NodeRoster.Entry>> roster,
+      Supplier<Optional<CompletionStage<PlacementStatus>>> placement,
+      ProjectionMonitor projections) {}
+
+  private ClusterMonitor(ActorSystem<?> system) {
+    this.system = system;
+    this.status = new Cached<>(SystemClock.of(system), MAX_STATUS_AGE, this::freshStatus);
+    this.disk =
+        new Cached<>(
+            SystemClock.of(system),
+            MAX_DISK_AGE,
+            () ->
+                CompletableFuture.supplyAsync(
+                    () -> DiskUsage.of(system), RaftDispatchers.blocking(system)));
+    sampleTraffic();
+    system
+        .scheduler()
+        .scheduleWithFixedDelay(
+            TrafficWindow.SAMPLE_INTERVAL,
+            TrafficWindow.SAMPLE_INTERVAL,
+            this::sampleTraffic,
+            RaftDispatchers.clients(system));
+    serveOtherNodes();
+  }
+
+  /** Returns the monitor of an actor system. It starts no groups. */
+  public static ClusterMonitor get(ActorSystem<?> system) {
+    return ID.apply(system);
+  }
+
+  /**
+   * Asks all peers and nodes. It needs no quorum and wakes no quiescent group. A peer or node that
+   * does not answer within 2 s counts as down. Calls within one second share their result.
+   */
+  public CompletionStage<ClusterStatus> status() {
+    return status.get();
+  }
+
+  /** The names of the groups in the {@link #status}, without asking them. */
+  public List<String> groupNames() {
+    return groupNames(placedNow());
+  }
+
+  private List<String> groupNames(PlacedGroups groups) {
+    return groups.and(Explanations.localGroups(system));
+  }
+
+  /**
+   * The event groups that exist, and the placement group; empty until they have started on this
+   * node.
+   */
+  public List<String> placedGroups() {
+    return placedNow().names();
+  }
+
+  /** Whether this is the name of an event group that a regrouping has deleted. */
+  public boolean isDeleted(String group) {
+    return placedNow().isDeleted(group);
+  }
+
+  private PlacedGroups placedNow() {
+    return new PlacedGroups(placed.map(it -> it.grouping().get()));
+  }
+
+  /** Empty unless this node runs the event store. */
+  public Optional<ProjectionMonitor> projections() {
+    return placed.map(Placed::projections);
+  }
+
+  /** Empty unless this node runs the event store: nothing else compares the clocks. */
+  @InternalApi
+  public Optional<ClockStatus> clock() {
+    return placed.map(it -> ClockStatus.of(ClusterClock.get(system)));
+  }
+
+  @InternalApi
+  public void include(Placed groups) {
+    placed = Optional.of(groups);
+    serveOtherNodes();
+  }
+
+  /** Like {@link #status}, but with no answer from before this call. */
+  public CompletionStage<ClusterStatus> freshStatus() {
+    serveOtherNodes();
+    var groups = placedNow();
+    // The groups that were asked as the serving ones may have been deleted before they answered.
+    return new StatusCollector(system, placed, groups, this::usage)
+        .collect(groupNames(groups))
+        .thenCompose(
+            it ->
+                groups.hasSameGroupsAs(placedNow())
+                    ? CompletableFuture.completedStage(it)
+                    : freshStatus());
+  }
+
+  /** The transport may start after this extension, so this method is called repeatedly. */
+  private void serveOtherNodes() {
+    RaftNode.find(system)
+        .ifPresent(
+            node ->
+                node.serve(
+                    StatusCollector.SERVICE,
+                    (request, timeout) ->
+                        usage().thenApply(own -> StatusReply.success(own.encode()))));
+  }
+
+  private CompletionStage<NodeUsage> usage() {
+    var recent =
+        traffic.recent(SystemClock.of(system).nanoTime(), EntityTraffic.get(system).snapshot());
+    var isOpen = RaftNode.find(system).filter(RaftNode::isOpenToAnyone).isPresent();
+    return disk.get()
+        .thenApply(
+            own ->
+                new NodeUsage(
+                    own,
+                    recent,
+                    QueryUsage.of(system),
+                    isOpen,
+                    clock(),
+                    placed.flatMap(it -> it.regrouping().get()),
+                    ScrubStatus.get(system).disputed(),
+                    ScrubStatus.get(system).late()));
+  }
+
+  private void sampleTraffic() {
+    traffic.sample(SystemClock.of(system).nanoTime(), EntityTraffic.get(system).snapshot());
+  }
+}

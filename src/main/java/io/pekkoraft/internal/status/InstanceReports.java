@@ -1,0 +1,54 @@
+package io.pekkoraft.internal.status;
+
+import io.pekkoraft.admin.ProjectionStatus.State;
+import io.pekkoraft.internal.plugin.view.LocalInstances.Report;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
+
+/**
+ * What the nodes say about the instances of projections that they have started, and which states
+ * follow from that.
+ *
+ * @param silentNodes may run any instance
+ */
+record InstanceReports(List<OnNode> instances, List<String> silentNodes) {
+  record OnNode(String node, Report report) {}
+
+  static InstanceReports silent(String node) {
+    return new InstanceReports(List.of(), List.of(node));
+  }
+
+  static InstanceReports union(List<InstanceReports> parts) {
+    return new InstanceReports(
+        parts.stream().flatMap(it -> it.instances.stream()).toList(),
+        parts.stream().flatMap(it -> it.silentNodes.stream()).toList());
+  }
+
+  InstanceReports where(Predicate<Report> filter) {
+    return new InstanceReports(
+        instances.stream().filter(it -> filter.test(it.report())).toList(), silentNodes);
+  }
+
+  Stream<Report> reports() {
+    return instances.stream().map(OnNode::report);
+  }
+
+  /**
+   * The state of the instance that all these reports concern.
+   *
+   * @param isPaused empty if the store has not said so
+   */
+  State state(Optional<Boolean> isPaused) {
+    var live = reports().filter(it -> !it.hasEnded()).toList();
+    if (isPaused.orElse(false)) {
+      return State.PAUSED;
+    } else if (live.stream().anyMatch(it -> it.failuresInARow() > 0)) {
+      return State.FAILING;
+    } else if (isPaused.isEmpty() || instances.isEmpty() && !silentNodes.isEmpty()) {
+      return State.UNKNOWN;
+    }
+    return live.isEmpty() ? State.STOPPED : State.RUNNING;
+  }
+}

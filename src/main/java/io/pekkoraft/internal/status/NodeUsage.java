@@ -1,0 +1,30 @@
+package io.pekkoraft.internal.status;
+
+import io.pekkoraft.admin.ClusterStatus.Disk;
+import io.pekkoraft.admin.Problem;
+import io.pekkoraft.internal.adminapi.AdminJson;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * What only a node itself knows, and tells another node on request. Unlike a {@code NodeReport}, it
+ * changes all the time, so it is not gossiped. Unknown fields are ignored, so that nodes of
+ * different versions can read it.
+ */
+record NodeUsage(
+    Optional<Disk> disk,
+    TrafficWindow.Recent traffic,
+    List<QueryUsage> queries,
+    boolean openToAnyone,
+    Optional<ClockStatus> clock,
+    Optional<Problem> regrouping,
+    List<String> disputedGroups,
+    Optional<String> lateScrub) {
+  byte[] encode() {
+    return AdminJson.write(this);
+  }
+
+  static NodeUsage decode(byte[] bytes) {
+    return AdminJson.read(bytes, NodeUsage.class);
+  }
+}

@@ -1,0 +1,112 @@
+package io.pekkoraft.internal.status;
+
+import io.pekkoraft.admin.ProjectionStatus;
+import io.pekkoraft.admin.ProjectionStatus.Failure;
+import io.pekkoraft.admin.ProjectionStatus.Instance;
+import io.pekkoraft.admin.ProjectionStatus.State;
+import io.pekkoraft.admin.ProjectionStatus.ViewSize;
+import io.pekkoraft.internal.common.util.Stages;
+import io.pekkoraft.internal.eventstore.ProjectionState;
+import io.pekkoraft.internal.eventstore.ProjectionState.StoredOffset;
+import io.pekkoraft.internal.eventstore.ViewState;
+import io.pekkoraft.internal.plugin.view.LocalInstances.Report;
+import io.pekkoraft.internal.plugin.view.OffsetInspector;
+import io.pekkoraft.internal.status.InstanceReports.OnNode;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.stream.Stream;
+
+/**
+ * Combines what the store and the nodes know of a projection.
+ *
+ * @param showsData whether the status may have texts of the application
+ */
+record ProjectionDiagnosis(InstanceReports nodes, OffsetInspector offsets, boolean showsData) {
+
+  /**
+   * @param stored empty if its group does not answer, or if no instance has reached the store yet
+   */
+  CompletionStage<ProjectionStatus> status(String name, Optional<ProjectionState> stored) {
+    var own = nodes.where(report -> report.name().equals(name));
+    var keys = new TreeSet<>(own.reports().map(Report::key).toList());
+    // An instance that was refused at its start has no source and no offset, and is not missed
+    // after the rollback.
+    stored.stream()
+        .flatMap(it -> it.instances().stream())
+        .filter(
+            it ->
+                !it.sources().isEmpty()
+                    || offsetsIn(stored)
+                        .anyMatch(
+                            offset -> offset.isOfPartition() || offset.key().equals(it.key())))
+        .forEach(it -> keys.add(it.key()));
+    var partitions = new TreeMap<String, String>();
+    offsetsIn(stored)
+        .filter(StoredOffset::isOfPartition)
+        .forEach(it -> partitions.put(it.key(), offsets.text(it.value().get(), showsData)));
+    var view = stored.flatMap(ProjectionState::view).map(ProjectionDiagnosis::sizeOf);
+    // A rebuild also clears the list of the instances.
+    var withoutInstances = own.state(stored.map(it -> it.header().pause().isPaused()));
+    var instances =
+        keys.stream().map(key -> instance(key, stored, own.where(it -> it.key().equals(key))));
+    return Stages.all(instances.toList())
+        .thenApply(
+            all -> {
+              var state = all.stream().map(Instance::state).max(State::compareTo);
+              return new ProjectionStatus(
+                  name, state.orElse(withoutInstances), view, all, partitions);
+            });
+  }
+
+  private CompletionStage<Instance> instance(
+      String key, Optional<ProjectionState> stored, InstanceReports own) {
+    var state = own.state(stored.map(it -> it.pauseOf(Optional.of(key)).isPaused()));
+    var sources = stored.flatMap(it -> it.instance(key)).map(it -> it.sources()).orElse(List.of());
+    var offset =
+        offsetsIn(stored)
+            .filter(it -> !it.isOfPartition() && it.key().equals(key))
+            .findAny()
+            .flatMap(StoredOffset::value);
+    var text = offset.map(it -> offsets.text(it, showsData));
+    var names = own.instances().stream().map(OnNode::node).toList();
+    var failures = own.reports().mapToInt(Report::failuresInARow).sum();
+    var lastFailure =
+        own.reports()
+            .flatMap(it -> it.lastFailure().stream())
+            .map(it -> new Failure(it.at(), showsData ? Optional.of(it.text()) : Optional.empty()))
+            .max(Comparator.comparing(Failure::time));
+    var pending =
+        own.reports()
+            .flatMap(it -> it.pendingSince().stream())
+            .map(since -> offsets.ageOf(since.toEpochMilli()))
+            .max(Long::compare);
+
+    // Only an instance that runs has received its next envelope, if there is one.
+    CompletionStage<Optional<Long>> lag;
+    if (sources.isEmpty() || offsetsIn(stored).anyMatch(StoredOffset::isOfPartition)) {
+      lag = CompletableFuture.completedStage(pending);
+    } else if (state == State.RUNNING) {
+      lag = CompletableFuture.completedStage(Optional.of(pending.orElse(0L)));
+    } else {
+      lag = offsets.lag(sources, offset);
+    }
+    return lag.thenApply(it -> new Instance(key, state, names, text, it, failures, lastFailure));
+  }
+
+  private static Stream<StoredOffset> offsetsIn(Optional<ProjectionState> stored) {
+    return stored.stream()
+        .flatMap(it -> it.offsets().stream())
+        .filter(it -> it.value().isPresent());
+  }
+
+  private static ViewSize sizeOf(ViewState view) {
+    var indexes = view.indexes();
+    var incomplete = indexes.declared().stream().filter(id -> !indexes.complete().contains(id));
+    return new ViewSize(view.rows(), view.bytes(), incomplete.toList());
+  }
+}

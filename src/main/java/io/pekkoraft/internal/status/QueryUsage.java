@@ -1,0 +1,48 @@
+package io.pekkoraft.internal.status;
+
+import io.pekkoraft.admin.ReaderLag;
+import io.pekkoraft.internal.eventstore.Feed;
+import io.pekkoraft.internal.plugin.Plugins;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Locale;
+import java.util.TreeMap;
+import org.apache.pekko.actor.typed.ActorSystem;
+
+/** The running queries of this node that read the same feed. */
+record QueryUsage(String query, int readers, long lagMillis) {
+  /** An application may have a tag for each user. */
+  private static final int MAX_FEEDS = 100;
+
+  /** The feeds with the most lag. */
+  static List<QueryUsage> of(ActorSystem<?> system) {
+    var byName = new TreeMap<String, QueryUsage>();
+    for (var reader : Plugins.runningReaders(system)) {
+      var name = nameOf(reader.query().feed());
+      byName.merge(name, new QueryUsage(name, 1, reader.lag().toMillis()), QueryUsage::plus);
+    }
+    return byName.values().stream()
+        .sorted(Comparator.comparingLong(QueryUsage::lagMillis).reversed())
+        .limit(MAX_FEEDS)
+        .toList();
+  }
+
+  /** The status needs no token, so it names no persistence id. */
+  private static String nameOf(Feed feed) {
+    var kind = feed.kind().name().toLowerCase(Locale.ROOT).replace('_', ' ');
+    if (feed.kind() == Feed.Kind.EVENTS_BY_ID) {
+      return kind;
+    }
+    var hasAllSlices = feed.equals(new Feed(feed.kind(), feed.name()));
+    return (kind + " " + feed.name()).strip()
+        + (hasAllSlices ? "" : ", slices " + feed.minSlice() + "-" + feed.maxSlice());
+  }
+
+  private QueryUsage plus(QueryUsage other) {
+    return new QueryUsage(query, readers + other.readers, Math.max(lagMillis, other.lagMillis));
+  }
+
+  ReaderLag on(String node) {
+    return new ReaderLag(node, query, readers, lagMillis);
+  }
+}

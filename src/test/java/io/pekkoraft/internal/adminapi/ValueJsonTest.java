@@ -1,0 +1,57 @@
+package io.pekkoraft.internal.adminapi;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import io.pekkoraft.admin.NodeInfo;
+import io.pekkoraft.admin.PlacementStatus;
+import io.pekkoraft.admin.RecoveryPlan;
+import io.pekkoraft.admin.backup.ArchiveStatus;
+import java.util.Map;
+import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Test;
+
+class ValueJsonTest {
+  private static final Map<Class<?>, String> SAMPLES =
+      Map.of(
+          PlacementStatus.class,
+          """
+          {"version": 1, "paused": false, "replicas": 3, "replicasToChange": 0,
+           "configuredReplicas": 3, "balanced": false, "withoutQuorum": [],
+           "layout": {"groups": ["a"], "pinned": true, "lastEnd": "out-of-space", "whyWaiting": null,
+                      "regrouping": {"oldGroups": ["a"], "newGroups": ["b"], "phase": "copying",
+                                     "percent": 40}},
+           "dataDirs": [{"node": "a", "peer": "p1", "state": "up", "zone": null, "replicas": 1,
+                         "leaders": 0, "whyNoReplica": null}],
+           "moves": [{"group": "g", "from": "a", "to": null, "progress": 0.5}]}\
+          """,
+          NodeInfo.class,
+          """
+          {"address": "a:1", "membership": "second-cluster", "version": "1", "appVersion": null,
+           "downSince": null, "lastEviction": {"time": "2030-01-01T00:00:00Z", "reason": "r"}}\
+          """,
+          RecoveryPlan.class,
+          """
+          {"id": "i", "lostNodes": ["a"], "groups": [{"name": "g", "node": "b",
+           "last": {"term": 1, "index": 2}, "lastWrite": null, "damaged": true}]}\
+          """,
+          ArchiveStatus.class,
+          """
+          {"location": "l", "newest": null, "age": 1.5, "problem": null, "warnings": [],
+           "lastDrill": {"time": "2030-01-01T00:00:00Z", "failure": null, "compared": 0.5}}\
+          """);
+
+  @Test
+  @DisplayName(
+      "a public interface and its parts are read from JSON, and written with the same fields")
+  void roundTrip() {
+    SAMPLES.forEach(
+        (type, text) -> {
+          var json = text.getBytes(UTF_8);
+          var written = AdminJson.write(AdminJson.read(json, type));
+          assertThat(AdminJson.read(written, JsonNode.class))
+              .isEqualTo(AdminJson.read(json, JsonNode.class));
+        });
+  }
+}

@@ -1,0 +1,692 @@
+package io.pekkoraft.internal.archive;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.pekkoraft.admin.backup.ArchiveStatus;
+import io.pekkoraft.admin.backup.BackupException;
+import io.pekkoraft.admin.backup.BackupInfo;
+import io.pekkoraft.internal.adminapi.AdminJson;
+import io.pekkoraft.internal.backup.BackupContent;
+import io.pekkoraft.internal.common.util.Bytes;
+import io.pekkoraft.internal.common.util.ClusterClock;
+import io.pekkoraft.internal.common.util.FormatVersions;
+import io.pekkoraft.internal.common.util.GroupLayout;
+import io.pekkoraft.internal.common.util.LogicalClock;
+import io.pekkoraft.internal.eventstore.CopyPosition;
+import io.pekkoraft.internal.eventstore.EventRequest;
+import io.pekkoraft.internal.eventstore.EventRequest.Watch;
+import io.pekkoraft.internal.eventstore.Exported;
+import io.pekkoraft.internal.eventstore.Feed;
+import io.pekkoraft.internal.eventstore.FeedPage;
+import io.pekkoraft.internal.eventstore.GroupState;
+import io.pekkoraft.internal.eventstore.Offsets;
+import io.pekkoraft.internal.eventstore.TestEvents;
+import io.pekkoraft.internal.eventstore.replica.Backlog;
+import io.pekkoraft.internal.eventstore.replica.BatchPosition;
+import io.pekkoraft.internal.eventstore.replica.CompressedPage;
+import io.pekkoraft.internal.eventstore.replica.Fence;
+import io.pekkoraft.internal.eventstore.replica.Mutations;
+import io.pekkoraft.internal.eventstore.replica.StoreView;
+import io.pekkoraft.internal.eventstore.schema.InMemoryEventGroup;
+import io.pekkoraft.internal.eventstore.schema.Regrouping;
+import io.pekkoraft.internal.eventstore.schema.WriterHandover;
+import io.pekkoraft.internal.eventstore.writer.HybridClock;
+import io.pekkoraft.internal.eventstore.writer.LoggedGroup;
+import io.pekkoraft.internal.objectstore.ObjectStore;
+import io.pekkoraft.internal.placement.Placement;
+import io.pekkoraft.internal.placement.plan.Grouping;
+import java.nio.ByteBuffer;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.Iterator;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.BiConsumer;
+import java.util.function.BooleanSupplier;
+import java.util.function.Function;
+import java.util.function.LongSupplier;
+import java.util.function.UnaryOperator;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import java.util.stream.LongStream;
+import java.util.stream.Stream;
+
+/**
+ * Nodes with the real clock, archiver and maintenance, and groups with real writers, on one thread
+ * and in virtual time. Raft is left out: the test says what commits, and which node leads.
+ */
+final class ModelCluster {
+  static final int GROUPS = 3;
+
+  static final ArchiveSettings SETTINGS =
+      new ArchiveSettings(
+          "",
+          Duration.ofSeconds(1),
+          Duration.ofHours(1),
+          Duration.ofHours(3),
+          Duration.ofHours(2),
+          1 << 20,
+          Duration.ofMinutes(30));
+
+  /** So small that most rounds need several pages and segments. */
+  private static final int SEGMENT_BYTES = 8 << 10;
+
+  /** So few that most drills need several passes. */
+  private static final int DRILL_KEYS = 256;
+
+  final List<Member> members = new ArrayList<>();
+
+  final Archive archive;
+
+  /** A node reads them at its start. */
+  ArchiveSettings settings = SETTINGS;
+
+  boolean hasPlainGroups;
+
+  boolean isConfirmed = true;
+  boolean doAllAnswer = true;
+  int wakings;
+
+  /** Changes each page of the next cuts, as damage in the store or a fault in the code would. */
+  UnaryOperator<Mutations> pages = UnaryOperator.identity();
+
+  /** Runs before the fences are read, which follows the other requests of a round. */
+  Runnable beforeFences = () -> {};
+
+  private long id;
+  private final World world;
+  private Grouping grouping;
+
+  /** By their numbers. The new groups of a regrouping exist from its switch on. */
+  private final Map<Integer, Group> existing = new TreeMap<>();
+
+  private final class Group {
+    final int number;
+    final LoggedGroup logged;
+    final List<BatchPosition> positions = new ArrayList<>();
+    Member leader;
+
+    /** The backlog has the batches after this one. */
+    long released;
+
+    Group(int number, Function<HybridClock, LoggedGroup> start) {
+      this.number = number;
+      this.leader = members.get(number % members.size());
+      this.logged = start.apply(leader.offsets);
+      existing.put(number, this);
+    }
+
+    void elect(Member member, int surviving) {
+      leader = member;
+      logged.elect(member.offsets, surviving);
+    }
+
+    /** Commits no more than the condition needs. */
+    void commitUntil(BooleanSupplier condition) {
+      for (var steps = 0; !condition.getAsBoolean(); steps++) {
+        assertThat(steps).isLessThan(10_000);
+        if (!logged.commit() && !condition.getAsBoolean()) {
+          pass(Duration.ofMillis(50));
+        }
+      }
+    }
+
+    <R> R run(EventRequest<R> request) {
+      var result = logged.submit(request);
+      commitUntil(result::isDone);
+      return result.join();
+    }
+
+    WriterHandover stored() {
+      return WriterHandover.read(logged.data());
+    }
+
+    /** The scripted fence has no digest. */
+    GroupState state() {
+      var state = run(new EventRequest.ReadState(0));
+      var filled = position((int) state.filledBatch());
+      return new GroupState(state.kind(), state.step(), filled.batch(), filled.digest());
+    }
+
+    BatchPosition position(int batch) {
+      if (positions.isEmpty()) {
+        positions.add(new BatchPosition(id + number, 0, 0));
+      }
+      for (var next = positions.size() - 1; next < batch; next++) {
+        positions.add(positions.get(next).after(List.of(logged.log().get(next))));
+      }
+      return positions.get(batch);
+    }
+
+    BatchPosition end() {
+      return position(logged.log().size());
+    }
+
+    Backlog.Page page(BatchPosition start, int maxBytes) {
+      var log = logged.log();
+      var after = (int) start.batch();
+      var end = after;
+      for (var size = 0;
+          after >= released && end < log.size() && (size == 0 || size < maxBytes);
+          end++) {
+        size += log.get(end).size();
+      }
+      return new Backlog.Page(List.copyOf(log.subList(after, end)), position(end).digest());
+    }
+  }
+
+  /** The true time, which a cluster shares with its copies. */
+  private static final class World {
+    final List<ModelCluster> clusters = new ArrayList<>();
+    long micros = TestEvents.START_MICROS;
+    int writers;
+  }
+
+  ModelCluster(long id, ObjectStore store, int nodes) {
+    this(id, store, nodes, GROUPS);
+  }
+
+  ModelCluster(long id, ObjectStore store, int nodes, int groupCount) {
+    this(id, new Archive(store), new World(), nodes, Grouping.first(groupCount));
+    found(grouping.layout());
+  }
+
+  private ModelCluster(long id, Archive archive, World world, int nodes, Grouping grouping) {
+    this.grouping = grouping;
+    this.id = id;
+    this.archive = archive;
+    this.world = world;
+    world.clusters.add(this);
+    IntStream.range(0, nodes).forEach(number -> members.add(new Member("n" + number)));
+    members.forEach(Member::start);
+    exchangeClocks();
+  }
+
+  private void found(GroupLayout layout) {
+    layout.numbers().forEach(it -> new Group(it, clock -> new LoggedGroup(it, grouping, clock)));
+  }
+
+  Grouping grouping() {
+    return grouping;
+  }
+
+  private void store(Grouping next) {
+    grouping = next;
+    existing.values().forEach(group -> group.logged.follow(next));
+    existing.keySet().retainAll(next.numbers());
+  }
+
+  /** Begins a regrouping, and seals the old groups. */
+  void seal(int count) {
+    store(grouping.begun(count).sealing());
+    for (var group : groupsOf(grouping.layout())) {
+      group.commitUntil(
+          () -> group.stored().state().filter(it -> it.step() == grouping.step()).isPresent());
+    }
+  }
+
+  void cancel() {
+    store(grouping.cancelled());
+  }
+
+  /** Copies the sealed groups, and switches. The new groups have yet to commit their openings. */
+  void switchOver() {
+    var from = grouping.layout();
+    var to = grouping.change().orElseThrow().to();
+    var end = new CopyPosition(1, 1, 0, CopyPosition.END, grouping.step());
+    var floor = 0L;
+    found(to);
+    for (var source : groupsOf(from)) {
+      Regrouping.divide(keysOf(source.logged.data(), ""), from, source.number, to)
+          .forEach(
+              (target, part) -> {
+                var steps = List.of(new Exported.Step(part.bytes(), end));
+                existing
+                    .get(target)
+                    .run(new EventRequest.Import(0, source.number, CopyPosition.START, steps));
+              });
+      floor = Math.max(floor, Math.max(source.stored().lastOffset(), source.stored().ceiling()));
+    }
+    groupsOf(to).forEach(group -> group.released = group.logged.log().size());
+    store(grouping.switched(floor));
+  }
+
+  void regroup(int count) {
+    seal(count);
+    switchOver();
+  }
+
+  /** Deletes the old groups, whatever the archive has. */
+  void finish() {
+    groupsOf(grouping.layout()).forEach(group -> group.run(Watch.end(0)));
+    store(grouping.finished());
+  }
+
+  /** As the regrouper does on a node. */
+  void finishIfReleasedBy(Member member) {
+    if (grouping.isIn(Grouping.Phase.SWITCHED)
+        && member.hold.releases(grouping.change().orElseThrow(), Optional.of(member.archiver))) {
+      finish();
+    }
+  }
+
+  private List<Group> groupsOf(GroupLayout layout) {
+    if (!existing.keySet().containsAll(layout.numbers())) {
+      throw new IllegalStateException("No replica of " + layout + " exists.");
+    }
+    return layout.numbers().stream().map(existing::get).toList();
+  }
+
+  private <T> List<T> each(GroupLayout layout, Function<Group, T> ofGroup) {
+    return groupsOf(layout).stream().map(ofGroup).toList();
+  }
+
+  private void requireServing(GroupLayout layout) {
+    if (!layout.equals(grouping.layout()) || grouping.isIn(Grouping.Phase.SEALING)) {
+      throw new IllegalStateException("No replica of " + layout + " serves.");
+    }
+  }
+
+  /** Those that serve. */
+  List<LoggedGroup> groups() {
+    return each(grouping.layout(), it -> it.logged);
+  }
+
+  List<Long> released() {
+    return each(grouping.layout(), it -> it.released);
+  }
+
+  /** Gives the groups new ids while the nodes run, as {@code pekko-raft recover} does. */
+  void recover() {
+    id += 1000;
+    existing.values().forEach(group -> group.positions.clear());
+  }
+
+  /** A cluster that starts on a copy of the disks. */
+  ModelCluster copyAt(String path) {
+    var copy = new ModelCluster(id, archive, world, members.size(), grouping);
+    for (var number = 0; number < members.size(); number++) {
+      copy.members.get(number).saved = members.get(number).saved;
+      copy.members.get(number).path = path;
+      copy.members.get(number).start();
+    }
+    copy.exchangeClocks();
+    for (var group : existing.values()) {
+      var copied = copy.new Group(group.number, clock -> new LoggedGroup(group.logged, clock));
+      copied.released = group.released;
+    }
+    return copy;
+  }
+
+  /** A node. Its bookmark outlasts its process. */
+  final class Member implements Groups {
+    final String name;
+    String path = "/data";
+    String location = "";
+    Optional<Bookmark.Saved> saved = Optional.empty();
+
+    /** By how much its wall clock is wrong. */
+    Duration shift = Duration.ZERO;
+
+    /** Whether it takes itself for the archiver although it was deposed. */
+    boolean isDeluded;
+
+    /** The table that it keeps although there are newer ones. */
+    Optional<Grouping> outdated = Optional.empty();
+
+    ClusterClock clock;
+    HybridClock offsets;
+    Archiver archiver;
+    private RegroupingHold hold;
+    private Maintenance maintenance;
+    private long startMicros;
+    private Optional<String> problem;
+
+    Member(String name) {
+      this.name = name;
+    }
+
+    private void start() {
+      var born = world.micros;
+      LongSupplier nanoTime = () -> 1000 * (world.micros - born);
+      startMicros = born;
+      clock = ClusterClock.ofClusterNode(() -> world.micros + 1000 * shift.toMillis(), nanoTime);
+      clock.setVoters(others().map(it -> it.name).collect(Collectors.toSet()), true);
+      offsets = new HybridClock(new LogicalClock(), clock);
+      var environment =
+          new Archiver.Environment(clock, nanoTime, () -> "w" + ++world.writers, SEGMENT_BYTES);
+      var bookmark =
+          new Bookmark(
+              location,
+              new Bookmark.Home(List.of(name), path),
+              saved,
+              it -> saved = Optional.of(it));
+      archiver = new Archiver(archive, this, bookmark, settings.interval(), environment);
+      hold = new RegroupingHold(settings, nanoTime);
+      maintenance =
+          new Maintenance(archive, this, archiver, settings, environment, size -> {}, DRILL_KEYS);
+      problem = Optional.empty();
+      isDeluded = false;
+    }
+
+    /** Its groups get new writers, without the proposals that were not committed. */
+    void restart() {
+      start();
+      exchangeClocks();
+      existing.values().stream().filter(it -> it.leader == this).forEach(it -> it.elect(this, 0));
+    }
+
+    void lead(int index, int surviving) {
+      groupsOf(grouping.layout()).get(index).elect(this, surviving);
+    }
+
+    private Stream<Member> others() {
+      return members.stream().filter(it -> it != this);
+    }
+
+    /** Runs rounds until nothing is left. A failure becomes the problem in the status. */
+    void rounds() {
+      problem = Optional.empty();
+      attempt(
+          () -> {
+            while (archiver.round()) {}
+          });
+    }
+
+    void maintain() {
+      attempt(maintenance::run);
+    }
+
+    private void attempt(Runnable task) {
+      try {
+        task.run();
+      } catch (BackupException | SegmentBuilder.Gap | SegmentBuilder.Diverged e) {
+        problem = problem.or(() -> Optional.of(e.getMessage()));
+      } catch (IllegalStateException e) {
+        assertThat(e).hasMessageStartingWith("No replica of");
+        problem = problem.or(() -> Optional.of(e.getMessage()));
+      }
+    }
+
+    ArchiveStatus status() {
+      return ArchiveHealth.of(
+          "",
+          Optional.of(archiver),
+          problem,
+          settings,
+          new ArchiveHealth.Times(
+              Instant.ofEpochMilli(clock.steadyMicros() / 1000),
+              Duration.of(world.micros - startMicros, ChronoUnit.MICROS)));
+    }
+
+    @Override
+    public int format() {
+      return FormatVersions.SUPPORTED.newest();
+    }
+
+    @Override
+    public Grouping grouping() {
+      return outdated.orElse(grouping);
+    }
+
+    @Override
+    public boolean isArchiver() {
+      var first = existing.get(grouping().layout().first());
+      return first != null && first.leader == this || isDeluded;
+    }
+
+    @Override
+    public List<ArchiveReport> reports() {
+      return others().map(it -> it.archiver.report()).toList();
+    }
+
+    @Override
+    public List<Survey> survey(GroupLayout layout) {
+      return each(layout, it -> new Survey(it.end(), isConfirmed, doAllAnswer, List.of(it::page)));
+    }
+
+    @Override
+    public long settle(GroupLayout layout, long atLeast) {
+      wakings++;
+      requireServing(layout);
+      long highest =
+          each(layout, it -> it.run(Watch.end(0)).lastOffset()).stream().reduce(atLeast, Math::max);
+      var target = Offsets.at(Offsets.microsOf(highest));
+      for (var group : groupsOf(layout)) {
+        while (group.run(Watch.until(0, target)).watermark() < target) {}
+      }
+      return target;
+    }
+
+    @Override
+    public List<Fence> fences(GroupLayout layout) {
+      wakings++;
+      beforeFences.run();
+      return each(layout, it -> new Fence(0, it.end().batch(), it.end().digest(), List.of()));
+    }
+
+    @Override
+    public List<GroupState> states(GroupLayout layout) {
+      return each(layout, Group::state);
+    }
+
+    @Override
+    public void release(List<BatchPosition> archived) {
+      for (var group : existing.values()) {
+        archived.stream()
+            .filter(it -> it.group() == id + group.number)
+            .forEach(it -> group.released = Math.max(group.released, it.batch()));
+      }
+    }
+
+    @Override
+    public boolean hasPlainGroups() {
+      return hasPlainGroups;
+    }
+
+    @Override
+    public BackupContent openCut() {
+      var layout = grouping().layout();
+      requireServing(layout);
+      if (grouping.isIn(Grouping.Phase.SWITCHED)) {
+        settle(layout, 0); // The real cut is repeated until the groups have opened.
+      }
+      return new ModelCut(
+          layout, fences(layout), each(layout, it -> pages.apply(keysOf(it.logged.data(), ""))));
+    }
+  }
+
+  private final class ModelCut implements BackupContent {
+    final GroupLayout layout;
+    final List<Fence> fences;
+    final List<Mutations> unread;
+
+    ModelCut(GroupLayout layout, List<Fence> fences, List<Mutations> pages) {
+      this.layout = layout;
+      this.fences = fences;
+      this.unread = new ArrayList<>(pages);
+    }
+
+    @Override
+    public List<Fence> fences() {
+      return fences;
+    }
+
+    @Override
+    public GroupLayout layout() {
+      return layout;
+    }
+
+    @Override
+    public Mutations nextPage(int group) {
+      return unread.set(group, Mutations.NONE);
+    }
+
+    @Override
+    public Map<String, Iterator<Bytes>> files() {
+      var manifest =
+          Map.of(
+              "format", FormatVersions.SUPPORTED.newest(),
+              "id", "",
+              "time", now(),
+              "eventGroups", layout.count(),
+              "plainGroups", List.of());
+      var files = new LinkedHashMap<String, Iterator<Bytes>>();
+      files.put("manifest.json", List.of(Bytes.wrap(AdminJson.write(manifest))).iterator());
+      for (var group = 0; group < layout.count(); group++) {
+        var page = CompressedPage.of(unread.get(group)).bytes();
+        var length = Bytes.wrap(ByteBuffer.allocate(Integer.BYTES).putInt(page.size()).array());
+        files.put(Placement.groupName(group) + ".data", List.of(length, page).iterator());
+      }
+      return files;
+    }
+
+    @Override
+    public void stored(BackupInfo backup) {}
+
+    @Override
+    public void close() {}
+  }
+
+  /** The true time. */
+  Instant now() {
+    return Instant.EPOCH.plus(world.micros, ChronoUnit.MICROS);
+  }
+
+  Member archiver() {
+    return existing.get(grouping.layout().first()).leader;
+  }
+
+  /** No round runs meanwhile. */
+  void pass(Duration time) {
+    world.micros += 1000 * time.toMillis();
+    for (var cluster : world.clusters) {
+      cluster.exchangeClocks();
+      cluster.existing.values().forEach(group -> group.logged.pass(time));
+    }
+  }
+
+  void exchangeClocks() {
+    for (var member : members) {
+      member
+          .others()
+          .forEach(it -> member.clock.receive(it.name, member.clock.nanoTime(), it.clock.report()));
+    }
+  }
+
+  /** All nodes are down for a while, and then start. */
+  void restartAfter(Duration downtime) {
+    pass(downtime);
+    members.forEach(Member::start);
+    exchangeClocks();
+    existing.values().forEach(group -> group.elect(group.leader, 0));
+  }
+
+  /** Lets time pass, and each node do what is due; the archiver first. */
+  void step(Duration time) {
+    pass(time);
+    archiver().rounds();
+    archiver().maintain();
+    archiver().others().forEach(Member::rounds);
+    finishIfReleasedBy(members.get(0));
+  }
+
+  /** Takes steps of a minute. */
+  void runFor(Duration time) {
+    LongStream.range(0, time.toMinutes()).forEach(minute -> step(Duration.ofMinutes(1)));
+  }
+
+  /** Takes as many steps as a new archiver, a gap and a base need together. */
+  ArchiveStatus work() {
+    IntStream.range(0, Archiver.GAP_ROUNDS + 5).forEach(step -> step(SETTINGS.interval()));
+    return archiver().status();
+  }
+
+  /** Returns the newest restorable instant, which must be the present. */
+  Instant catchUp() {
+    var status = work();
+    assertThat(status.problem()).isEmpty();
+    assertThat(status.newest().orElseThrow()).isBetween(now().minusSeconds(1), now());
+    return status.newest().orElseThrow();
+  }
+
+  <R> CompletableFuture<R> submit(EventRequest<R> request) {
+    return groupOf(request).logged.submit(request);
+  }
+
+  /** Commits no more than the request needs. */
+  <R> R run(EventRequest<R> request) {
+    return groupOf(request).run(request);
+  }
+
+  private Group groupOf(EventRequest<?> request) {
+    return existing.get(grouping.layout().numberOfSlice(request.slice()));
+  }
+
+  List<InMemoryEventGroup> data() {
+    return groups().stream().map(LoggedGroup::data).toList();
+  }
+
+  List<InMemoryEventGroup> restore(RestorePoint point) {
+    return restore(archive.catalog().to(point));
+  }
+
+  static List<InMemoryEventGroup> restore(RollForward steps) {
+    var restored = restoreBase(steps);
+    while (steps.applyNext((group, changes) -> restored.get(group).write(changes), size -> {})) {}
+    return restored;
+  }
+
+  static List<InMemoryEventGroup> restoreBase(RollForward steps) {
+    var restored =
+        Stream.generate(() -> new InMemoryEventGroup(TestEvents.MAX_BATCH_BYTES, () -> 1))
+            .limit(steps.groups())
+            .toList();
+    steps.verifyBase(size -> {});
+    BiConsumer<Integer, Mutations> target = (group, changes) -> restored.get(group).write(changes);
+    for (var group = 0; group < steps.base().info().eventGroups(); group++) {
+      steps.readPages(group, target, size -> {});
+    }
+
+    return restored;
+  }
+
+  /** Events that get their timestamps from the writer. */
+  static EventRequest.Append append(String id, long from, long to) {
+    var events = TestEvents.append(id, from, to).events().stream().map(it -> it.withTimestamp(0));
+    return new EventRequest.Append(id, EventRequest.Append.ANY, events.toList());
+  }
+
+  /** The events of {@link TestEvents#append}, by their offsets. */
+  static List<FeedPage.Entry> orderOf(List<InMemoryEventGroup> groups) {
+    return groups.stream()
+        .flatMap(it -> TestEvents.entries(it, new Feed(Feed.Kind.EVENTS_BY_TAG, "a")).stream())
+        .sorted(Comparator.comparingLong(FeedPage.Entry::offset))
+        .toList();
+  }
+
+  void dropBacklog() {
+    existing.values().forEach(group -> group.released = group.end().batch());
+  }
+
+  /** All keys but the ceiling, which each round may raise, and those of a regrouping. */
+  static Mutations content(StoreView view) {
+    return keysOf(view, "cm");
+  }
+
+  private static Mutations keysOf(StoreView view, String withoutKinds) {
+    var puts = Mutations.builder();
+    view.scan(
+        new byte[0],
+        new byte[] {-1},
+        (key, value) -> withoutKinds.indexOf(key[0]) >= 0 || puts.put(key, value).size() > 0);
+    return puts.build();
+  }
+}
