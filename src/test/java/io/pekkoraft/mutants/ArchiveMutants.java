@@ -25,13 +25,13 @@ final class ArchiveMutants {
             "the archive takes all times for certain",
             PREFIX,
             Story.ARCHIVE,
-            in("Timeline", "if (!write.time().isCertain() ||", "if ("),
-            in("Timeline", "if (!began.isCertain())", "if (false)")),
+            in("Timeline", "if (!write.time().isTrusted() ||", "if ("),
+            in("Timeline", "if (!began.isTrusted())", "if (false)")),
         mutant(
             "the archive ignores the doubt of a writer",
             PREFIX,
             Story.ARCHIVE_TIMES,
-            in("Timeline", "if (!write.time().isCertain() ||", "if (")),
+            in("Timeline", "if (!write.time().isTrusted() ||", "if (")),
         mutant(
             "a restore to a time takes the rest of its segment",
             PREFIX,
@@ -57,7 +57,7 @@ final class ArchiveMutants {
             "a refuted stretch stays certain",
             PREFIX,
             Story.ARCHIVE_TIMES,
-            in("Archiver", "clock.refuted()", "Optional.empty()")),
+            in("Archiver", "clock.revokedRange()", "Optional.empty()")),
         mutant(
             "a write that commits slowly counts as a step back",
             RECOVERS,

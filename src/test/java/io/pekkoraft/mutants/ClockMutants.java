@@ -10,8 +10,8 @@ final class ClockMutants {
   private static final String CERTAIN = "own: a certain reading is true";
   private static final String OFFSETS = "own: a wrong clock does not move the offsets";
   private static final String SEARCH = "own: a query from a time is right";
-  private static final String CLOCK = "internal/common/util/ClusterClock.java";
-  private static final String LINE = "internal/common/util/ReferenceLine.java";
+  private static final String CLOCK = "internal/common/clock/ClusterClock.java";
+  private static final String LINE = "internal/common/clock/ClockBaseline.java";
   private static final String MARKS = "internal/eventstore/schema/TimeSearch.java";
 
   private ClockMutants() {}
@@ -42,7 +42,7 @@ final class ClockMutants {
             "a young line convinces a node that has watched longer",
             CERTAIN,
             Story.CLOCK,
-            edit(LINE, "Math.min(own.age(now), PROBATION)", "0")),
+            edit(LINE, "Math.min(own.age(now), SETTLING_TIME)", "0")),
         mutant(
             "a return to the previous line refutes nothing",
             CERTAIN,
@@ -54,7 +54,7 @@ final class ClockMutants {
             Story.TIME,
             edit(
                 "internal/eventstore/writer/Watermark.java",
-                "time.steadyMicros()",
+                "time.baselineMicros()",
                 "time.micros()")),
         mutant(
             "a writer does not wait for the clocks of other nodes",
@@ -62,7 +62,7 @@ final class ClockMutants {
             Story.TIME,
             edit(
                 "internal/eventstore/writer/WriterActor.java",
-                "clock.time().isInformed()",
+                "clock.time().isInitialized()",
                 "true")),
         mutant(
             "offsets that are ahead stand still",

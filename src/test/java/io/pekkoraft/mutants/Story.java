@@ -75,7 +75,7 @@ enum Story implements LongFunction<String> {
   FENCING(1, new UnitTests("eventstore.writer.FencingTest")),
   EVICTED_NODES(10, FencingStories::chaos),
   WATERMARK(1, new UnitTests("eventstore.writer.WatermarkTest")),
-  CLOCK(1, new UnitTests("common.util.ClusterClockTest")),
+  CLOCK(1, new UnitTests("common.clock.ClusterClockTest")),
   TIME(1, new UnitTests("eventstore.writer.TimeTest")),
   READERS(1, new UnitTests("eventstore.reader.ReadersTest")),
   ACTORS(5, JournalStories::withoutFaults),

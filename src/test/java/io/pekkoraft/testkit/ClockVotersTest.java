@@ -2,7 +2,7 @@ package io.pekkoraft.testkit;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.pekkoraft.internal.common.util.ClusterClock;
+import io.pekkoraft.internal.common.clock.ClusterClock;
 import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.DisplayName;
@@ -31,11 +31,11 @@ class ClockVotersTest {
           hosts.runFor(SILENCE);
 
           assertThat(hosts.table().dataDirs()).hasSize(6);
-          assertThat(hosts.all()).allMatch(ClockVotersTest::isCertain, "is certain of the time");
+          assertThat(hosts.all()).allMatch(ClockVotersTest::isTrusted, "is certain of the time");
         });
   }
 
-  private static boolean isCertain(Host host) {
-    return ClusterClock.get(host.process().system()).read().isCertain();
+  private static boolean isTrusted(Host host) {
+    return ClusterClock.get(host.process().system()).read().isTrusted();
   }
 }

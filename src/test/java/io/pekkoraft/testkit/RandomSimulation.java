@@ -2,7 +2,7 @@ package io.pekkoraft.testkit;
 
 import io.pekkoraft.internal.archive.ArchiveChaosTest;
 import io.pekkoraft.internal.archive.ArchiveSimulation;
-import io.pekkoraft.internal.common.util.ClusterClockTest;
+import io.pekkoraft.internal.common.clock.ClusterClockTest;
 import io.pekkoraft.internal.eventstore.replica.StoreStories;
 import io.pekkoraft.internal.eventstore.writer.FencingStories;
 import io.pekkoraft.internal.raft.wal.JournalCrashTest;

@@ -5,7 +5,7 @@ import io.pekkoraft.admin.backup.BackupInfo;
 import io.pekkoraft.internal.adminapi.AdminJson;
 import io.pekkoraft.internal.backup.BackupDirectory;
 import io.pekkoraft.internal.common.util.Bytes;
-import io.pekkoraft.internal.common.util.ClusterClock;
+import io.pekkoraft.internal.common.clock.ClusterClock;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.HashMap;
@@ -113,7 +113,7 @@ final class BaseBackups {
     var ageMillis =
         Math.max(
             index.elapsedMillis() - base.elapsedMillis(),
-            now.isCertain() ? now.millis() - base.time().toEpochMilli() : 0);
+            now.isTrusted() ? now.millis() - base.time().toEpochMilli() : 0);
     if (ageMillis < settings.minBaseInterval().toMillis()) {
       return false;
     }
@@ -159,7 +159,7 @@ final class BaseBackups {
                   offset,
                   Optional.empty(),
                   0,
-                  Instant.ofEpochMilli(clock.steadyMicros() / 1000),
+                  Instant.ofEpochMilli(clock.baselineMicros() / 1000),
                   Base.Drilled.NOT_YET,
                   /* isMissing= */ false,
                   /* isDamaged= */ false));

@@ -1,7 +1,7 @@
 package io.pekkoraft.internal.archive;
 
 import io.pekkoraft.admin.backup.BackupException;
-import io.pekkoraft.internal.common.util.ClusterClock;
+import io.pekkoraft.internal.common.clock.ClusterClock;
 import io.pekkoraft.internal.common.util.GroupLayout;
 import io.pekkoraft.internal.common.values.RestoreDrillValue;
 import io.pekkoraft.internal.eventstore.replica.BatchPosition;
@@ -115,7 +115,7 @@ final class Drill {
             .or(() -> comparison.get().differences().stream().findFirst().map(this::describe));
     var result =
         new RestoreDrillValue(
-            Instant.ofEpochMilli(clock.steadyMicros() / 1000), failure, comparison.get().share());
+            Instant.ofEpochMilli(clock.baselineMicros() / 1000), failure, comparison.get().share());
     failure.ifPresentOrElse(
         reason -> LOG.error("The restore drill has failed. {}", reason),
         () -> LOG.info("The restore drill has passed: the archive restores the running store."));

@@ -168,7 +168,7 @@ final class Takeover {
   private boolean hasPassedOverWrites(Index found) {
     var completeMillis = found.timeline().latestMillis() - Timeline.MAX_COMMIT_MILLIS;
     return SegmentBuilder.firstWritesAfter(found, groups).stream()
-        .anyMatch(it -> it.time().isCertain() && it.time().millis() < completeMillis);
+        .anyMatch(it -> it.time().isTrusted() && it.time().millis() < completeMillis);
   }
 
   private static Optional<String> unlessKnown(Index found, List<ArchiveReport> reports) {

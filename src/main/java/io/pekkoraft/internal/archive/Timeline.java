@@ -1,8 +1,8 @@
 package io.pekkoraft.internal.archive;
 
 import io.pekkoraft.admin.backup.RestorableRange;
-import io.pekkoraft.internal.common.util.ClockReading;
-import io.pekkoraft.internal.common.util.ClusterClock;
+import io.pekkoraft.internal.common.clock.ClockReading;
+import io.pekkoraft.internal.common.clock.ClusterClock;
 import io.pekkoraft.internal.eventstore.replica.Mutations.Stamp;
 import java.time.Instant;
 import java.util.ArrayDeque;
@@ -22,7 +22,7 @@ import java.util.stream.Stream;
  * @param isOpen whether the last reading belongs to the last stretch
  * @param refuted the last refutation of a clock that was applied
  */
-record Timeline(List<Stretch> stretches, boolean isOpen, Optional<ClusterClock.Refuted> refuted) {
+record Timeline(List<Stretch> stretches, boolean isOpen, Optional<ClusterClock.RevokedRange> refuted) {
   static final Timeline EMPTY = new Timeline(List.of(), false, Optional.empty());
   static final long SKEW_MILLIS = ClusterClock.MAX_SKEW.toMillis();
 
@@ -69,13 +69,13 @@ record Timeline(List<Stretch> stretches, boolean isOpen, Optional<ClusterClock.R
    * @param began before the groups were asked; empty if the segment was cut short, and so may lack
    *     earlier writes
    * @param endedMillis the steady time after the writes were fetched
-   * @param steadySinceMillis see {@link ClusterClock#steadySinceMillis}
+   * @param observedSinceMillis see {@link ClusterClock#observedSinceMillis}
    */
   record Round(
       Optional<ClockReading> began,
       long endedMillis,
-      long steadySinceMillis,
-      Optional<ClusterClock.Refuted> refuted) {}
+      long observedSinceMillis,
+      Optional<ClusterClock.RevokedRange> refuted) {}
 
   /** The last certain time; 0 if there was none. */
   long latestMillis() {
@@ -113,7 +113,7 @@ record Timeline(List<Stretch> stretches, boolean isOpen, Optional<ClusterClock.R
     final Deque<Stretch> all = new ArrayDeque<>(stretches);
     final long segment;
     final Round round;
-    final Optional<ClusterClock.Refuted> newlyRefuted;
+    final Optional<ClusterClock.RevokedRange> newlyRefuted;
     boolean isOpen = Timeline.this.isOpen;
 
     Extension(long segment, Round round) {
@@ -138,7 +138,7 @@ record Timeline(List<Stretch> stretches, boolean isOpen, Optional<ClusterClock.R
 
     void add(Stamp write) {
       var millis = write.time().millis();
-      if (!write.time().isCertain()
+      if (!write.time().isTrusted()
           || millis > round.endedMillis() + SKEW_MILLIS
           || precedesOpenStretch(millis + MAX_COMMIT_MILLIS)
           || isRefuted(millis)) {
@@ -146,7 +146,7 @@ record Timeline(List<Stretch> stretches, boolean isOpen, Optional<ClusterClock.R
       } else if (continues(millis)) {
         // A write that was acknowledged after the round began may be in the next segment.
         var complete =
-            round.began().filter(ClockReading::isCertain).map(ClockReading::millis).orElse(millis);
+            round.began().filter(ClockReading::isTrusted).map(ClockReading::millis).orElse(millis);
         extend(write.last(), Math.min(millis, complete));
       } else {
         begin(new Point(segment, write.last(), millis));
@@ -157,7 +157,7 @@ record Timeline(List<Stretch> stretches, boolean isOpen, Optional<ClusterClock.R
      * The segment has all writes that were acknowledged before the reading, and maybe later ones.
      */
     void end(ClockReading began, long offset, boolean hasNoWrites) {
-      if (!began.isCertain()) {
+      if (!began.isTrusted()) {
         close();
       } else if (continues(began.millis())) {
         extend(offset, began.millis());
@@ -182,7 +182,7 @@ record Timeline(List<Stretch> stretches, boolean isOpen, Optional<ClusterClock.R
         return false;
       }
       var last = all.getLast().last().millis();
-      var wasWatched = round.steadySinceMillis() <= last + SKEW_MILLIS;
+      var wasWatched = round.observedSinceMillis() <= last + SKEW_MILLIS;
       return wasWatched || millis <= last + MAX_UNWATCHED_MILLIS;
     }
 
@@ -247,7 +247,7 @@ record Timeline(List<Stretch> stretches, boolean isOpen, Optional<ClusterClock.R
         && next.millis() > contradicted.stream().mapToLong(Stretch::millis).sum()) {
       accepted.removeAll(contradicted);
       accepted.add(next);
-    } else if (next.millis() >= ClusterClock.PROBATION.toMillis()) {
+    } else if (next.millis() >= ClusterClock.SETTLING_TIME.toMillis()) {
       accepted.add(next);
     }
   }

@@ -5,7 +5,7 @@ import io.pekkoraft.admin.backup.BackupInfo;
 import io.pekkoraft.internal.adminapi.AdminJson;
 import io.pekkoraft.internal.common.files.DataDirectory;
 import io.pekkoraft.internal.common.util.Bytes;
-import io.pekkoraft.internal.common.util.ClusterClock;
+import io.pekkoraft.internal.common.clock.ClusterClock;
 import io.pekkoraft.internal.common.util.FormatVersions;
 import io.pekkoraft.internal.common.util.GroupLayout;
 import io.pekkoraft.internal.eventstore.replica.CompressedPage;

@@ -1,7 +1,7 @@
 package io.pekkoraft.internal.backup;
 
 import io.pekkoraft.admin.backup.BackupInfo;
-import io.pekkoraft.internal.common.util.ClusterClock;
+import io.pekkoraft.internal.common.clock.ClusterClock;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -1,6 +1,6 @@
 package io.pekkoraft.internal.downing;
 
-import io.pekkoraft.internal.common.util.ClusterClock;
+import io.pekkoraft.internal.common.clock.ClusterClock;
 import io.pekkoraft.internal.downing.rules.Environment;
 import io.pekkoraft.internal.downing.rules.Environment.ProcessState;
 import io.pekkoraft.internal.downing.rules.LeaseMessage;

@@ -1,6 +1,6 @@
 package io.pekkoraft.internal.erasure;
 
-import io.pekkoraft.internal.common.util.ClusterClock;
+import io.pekkoraft.internal.common.clock.ClusterClock;
 import io.pekkoraft.internal.eventstore.replica.PendingErasure;
 import java.time.Duration;
 import java.time.Instant;
@@ -34,7 +34,7 @@ record DeletionAge(
       Deadline deadline,
       ClusterClock.Moment time,
       Instant now) {
-    var steady = Instant.EPOCH.plus(time.steadyMicros(), ChronoUnit.MICROS);
+    var steady = Instant.EPOCH.plus(time.baselineMicros(), ChronoUnit.MICROS);
     var age =
         pending.since().isBefore(steady)
             ? Duration.between(pending.since(), steady)

@@ -2,7 +2,7 @@ package io.pekkoraft.internal.erasure;
 
 import io.pekkoraft.internal.adminapi.ErasureApi;
 import io.pekkoraft.internal.common.util.Causes;
-import io.pekkoraft.internal.common.util.ClusterClock;
+import io.pekkoraft.internal.common.clock.ClusterClock;
 import io.pekkoraft.internal.common.util.ExtensionKey;
 import io.pekkoraft.internal.eventstore.client.EventClient;
 import io.pekkoraft.internal.eventstore.replica.NodeStore;

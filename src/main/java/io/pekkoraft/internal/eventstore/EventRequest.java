@@ -1,6 +1,6 @@
 package io.pekkoraft.internal.eventstore;
 
-import io.pekkoraft.internal.common.util.ClusterClock;
+import io.pekkoraft.internal.common.clock.ClusterClock;
 import io.pekkoraft.internal.common.util.Slices;
 import io.pekkoraft.internal.eventstore.ProjectionRequests.Backfill;
 import io.pekkoraft.internal.eventstore.ProjectionRequests.Clear;
@@ -416,9 +416,9 @@ public sealed interface EventRequest<R> {
    *
    * @param slice any slice of the group
    * @param presentMicros the latest time that it may be now
-   * @param lineStart see {@link ClusterClock.Moment#lineStart}
+   * @param baselineStart see {@link ClusterClock.Moment#baselineStart}
    */
-  record FindTime(int slice, long micros, long presentMicros, long lineStart)
+  record FindTime(int slice, long micros, long presentMicros, long baselineStart)
       implements EventRequest<TimeRanges> {}
 
   /**

@@ -21,7 +21,7 @@ public final class Offsets {
   public static final long IMPORT_LIMIT = 1L << 53;
 
   /** Offsets that are far ahead of the time stay ahead by a multiple of this. */
-  public static final long LEAD_STEP_MICROS = 20_000_000;
+  public static final long BIAS_STEP_MICROS = 20_000_000;
 
   private static final long EPOCH_MICROS = 1_735_689_600_000_000L;
   private static final int SLICE_SHIFT = 2;

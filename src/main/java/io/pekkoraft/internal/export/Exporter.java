@@ -7,7 +7,7 @@ import io.pekkoraft.internal.backup.BackupSource;
 import io.pekkoraft.internal.backup.ConsistentCut;
 import io.pekkoraft.internal.common.util.Bytes;
 import io.pekkoraft.internal.common.util.Causes;
-import io.pekkoraft.internal.common.util.ClusterClock;
+import io.pekkoraft.internal.common.clock.ClusterClock;
 import io.pekkoraft.internal.common.util.Stages;
 import io.pekkoraft.internal.eventstore.EventRequest;
 import io.pekkoraft.internal.eventstore.EventRequest.Fetch;

@@ -8,7 +8,7 @@ import io.pekkoraft.internal.common.settings.PeerSettings;
 import io.pekkoraft.internal.common.util.Causes;
 import io.pekkoraft.internal.common.util.PrintableText;
 import io.pekkoraft.internal.common.util.RaftDispatchers;
-import io.pekkoraft.internal.common.util.SafetyViolation;
+import io.pekkoraft.internal.raft.rules.SafetyViolation;
 import io.pekkoraft.internal.common.util.SystemClock;
 import io.pekkoraft.internal.transport.PeerKey;
 import java.time.Duration;

@@ -116,7 +116,7 @@ final class ClusterGauges {
 
   void updateClock(Optional<ClockStatus> clock) {
     set(RaftMeter.CLOCK_SKEW, clock.map(it -> it.skewMillis() / 1e3));
-    set(RaftMeter.CLOCK_UNCERTAIN, clock.map(it -> it.isCertain() ? 0 : 1));
+    set(RaftMeter.CLOCK_UNCERTAIN, clock.map(it -> it.isTrusted() ? 0 : 1));
   }
 
   void update(Erasure erasure) {

@@ -3,8 +3,8 @@ package io.pekkoraft.internal.node;
 import static java.util.concurrent.CompletableFuture.completedStage;
 
 import io.pekkoraft.internal.adminapi.AdminJson;
-import io.pekkoraft.internal.common.util.ClusterClock;
-import io.pekkoraft.internal.common.util.LogicalClock;
+import io.pekkoraft.internal.common.clock.ClusterClock;
+import io.pekkoraft.internal.common.clock.LogicalClock;
 import io.pekkoraft.internal.common.util.RaftDispatchers;
 import io.pekkoraft.internal.common.util.Timers;
 import io.pekkoraft.internal.eventstore.writer.HybridClock;
@@ -57,7 +57,7 @@ final class ClockExchange {
     var exchange = new ClockExchange(system, placement);
     exchange.calls.ifPresentOrElse(
         calls -> calls.serve((request, timeout) -> completedStage(exchange.reply())),
-        () -> exchange.clock.setVoters(Set.of(), true));
+        () -> exchange.clock.setSources(Set.of(), true));
     exchange.tick();
   }
 
@@ -67,7 +67,7 @@ final class ClockExchange {
 
   private void tick() {
     var isUrgent =
-        !clock.isInformed()
+        !clock.isInitialized()
             || clock.withoutMajority().filter(time -> time.compareTo(HURRY) < 0).isPresent();
     var timer =
         Timers.once(
@@ -78,7 +78,7 @@ final class ClockExchange {
     if (timer.isCancelled()) {
       return; // The actor system terminates.
     }
-    new HybridClock(LogicalClock.get(system), clock).keepLead();
+    new HybridClock(LogicalClock.get(system), clock).keepBias();
     if (placement instanceof ClusterPlacement cluster) {
       cluster.view().table().ifPresent(table -> askVoters(table, cluster.view().ownDataDir()));
     }
@@ -100,7 +100,7 @@ final class ClockExchange {
     var self = ownDataDir.map(table.dataDirs()::get).map(PlacementTable.DataDir::node);
     var isVoter = self.filter(others::containsKey).isPresent();
     self.ifPresent(others::remove);
-    clock.setVoters(others.keySet(), isVoter);
+    clock.setSources(others.keySet(), isVoter);
     others.forEach((name, address) -> address.ifPresent(known -> ask(name, known)));
   }
 

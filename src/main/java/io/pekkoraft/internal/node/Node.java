@@ -10,7 +10,7 @@ import io.pekkoraft.internal.common.files.DataDirectory;
 import io.pekkoraft.internal.common.files.FormatMarker;
 import io.pekkoraft.internal.common.settings.PeerSettings;
 import io.pekkoraft.internal.common.util.Ask;
-import io.pekkoraft.internal.common.util.ClusterClock;
+import io.pekkoraft.internal.common.clock.ClusterClock;
 import io.pekkoraft.internal.common.util.ExtensionKey;
 import io.pekkoraft.internal.common.util.RaftDispatchers;
 import io.pekkoraft.internal.common.util.SystemClock;

@@ -1,7 +1,7 @@
 package io.pekkoraft.internal.node;
 
 import io.pekkoraft.internal.common.pekko.MailboxHooks;
-import io.pekkoraft.internal.common.util.TestPlugins;
+import io.pekkoraft.internal.common.settings.TestPlugins;
 import io.pekkoraft.internal.placement.ClusterPlacement;
 import io.pekkoraft.internal.placement.Placement;
 import io.pekkoraft.internal.placement.cluster.PekkoCluster;

@@ -1,6 +1,6 @@
 package io.pekkoraft.internal.node;
 
-import io.pekkoraft.internal.common.util.ClusterClock;
+import io.pekkoraft.internal.common.clock.ClusterClock;
 import io.pekkoraft.internal.common.util.Namespace;
 import io.pekkoraft.internal.common.util.PersistenceIds;
 import io.pekkoraft.internal.eventstore.Inventory;

@@ -7,7 +7,7 @@ import io.pekkoraft.internal.common.files.DataDirectory;
 import io.pekkoraft.internal.common.files.FormatMarker;
 import io.pekkoraft.internal.common.util.Causes;
 import io.pekkoraft.internal.common.util.FormatVersions;
-import io.pekkoraft.internal.common.util.LogSize;
+import io.pekkoraft.internal.common.settings.LogSize;
 import io.pekkoraft.internal.common.util.RaftDispatchers;
 import io.pekkoraft.internal.group.PeerStorage;
 import io.pekkoraft.internal.placement.driver.PlacementGroup;

@@ -1,7 +1,8 @@
 package io.pekkoraft.internal.status;
 
+import com.fasterxml.jackson.annotation.JsonProperty;
 import io.pekkoraft.admin.Problem;
-import io.pekkoraft.internal.common.util.ClusterClock;
+import io.pekkoraft.internal.common.clock.ClusterClock;
 import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
@@ -12,7 +13,7 @@ import java.util.Optional;
  *
  * @param skewMillis by how much its wall clock is ahead of its reference line
  */
-public record ClockStatus(Fault fault, long skewMillis, boolean isCertain) {
+public record ClockStatus(Fault fault, long skewMillis, @JsonProperty("isCertain") boolean isTrusted) {
   /** A start or a slow moment is not worth a warning. */
   private static final Duration PATIENCE = Duration.ofSeconds(30);
 
@@ -26,9 +27,9 @@ public record ClockStatus(Fault fault, long skewMillis, boolean isCertain) {
 
   public static ClockStatus of(ClusterClock clock) {
     var now = clock.now();
-    var skewMillis = (now.wallMicros() - now.steadyMicros()) / 1000;
+    var skewMillis = (now.wallMicros() - now.baselineMicros()) / 1000;
     Fault fault;
-    if (now.isCertain()) {
+    if (now.isTrusted()) {
       fault = isLarge(skewMillis) ? Fault.OUTVOTED : Fault.NONE;
     } else if (now.hasMajority()) {
       fault = Fault.JUMPED;
@@ -36,7 +37,7 @@ public record ClockStatus(Fault fault, long skewMillis, boolean isCertain) {
       var hasLasted = clock.withoutMajority().filter(time -> time.compareTo(PATIENCE) >= 0);
       fault = hasLasted.isPresent() ? Fault.UNCONFIRMED : Fault.NONE;
     }
-    return new ClockStatus(fault, skewMillis, now.isCertain());
+    return new ClockStatus(fault, skewMillis, now.isTrusted());
   }
 
   private static boolean isLarge(long skewMillis) {
@@ -68,7 +69,7 @@ public record ClockStatus(Fault fault, long skewMillis, boolean isCertain) {
               uncertain
                   + ", because it has jumped. If the new time is wrong, set it back; otherwise it"
                   + " becomes certain after "
-                  + ClusterClock.PROBATION.toMinutes()
+                  + ClusterClock.SETTLING_TIME.toMinutes()
                   + " minutes.");
       case UNCONFIRMED ->
           Optional.of(

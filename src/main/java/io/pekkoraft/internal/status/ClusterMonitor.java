@@ -4,7 +4,7 @@ import io.pekkoraft.admin.ClusterStatus;
 import io.pekkoraft.admin.ClusterStatus.Disk;
 import io.pekkoraft.admin.PlacementStatus;
 import io.pekkoraft.admin.Problem;
-import io.pekkoraft.internal.common.util.ClusterClock;
+import io.pekkoraft.internal.common.clock.ClusterClock;
 import io.pekkoraft.internal.common.util.ExtensionKey;
 import io.pekkoraft.internal.common.util.RaftDispatchers;
 import io.pekkoraft.internal.common.util.SystemClock;

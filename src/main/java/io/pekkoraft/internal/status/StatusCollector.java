@@ -16,7 +16,7 @@ import io.pekkoraft.admin.Problem;
 import io.pekkoraft.admin.ReaderLag;
 import io.pekkoraft.internal.archive.ArchiveNode;
 import io.pekkoraft.internal.backup.BackupNode;
-import io.pekkoraft.internal.common.util.ClusterClock;
+import io.pekkoraft.internal.common.clock.ClusterClock;
 import io.pekkoraft.internal.common.util.RaftDispatchers;
 import io.pekkoraft.internal.common.util.SystemClock;
 import io.pekkoraft.internal.group.Explanations;

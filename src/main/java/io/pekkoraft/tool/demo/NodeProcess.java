@@ -5,7 +5,7 @@ import com.typesafe.config.ConfigFactory;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.admin.management.RaftManagement;
 import io.pekkoraft.internal.common.util.Causes;
-import io.pekkoraft.internal.common.util.UnknownSettingsCheck;
+import io.pekkoraft.internal.common.settings.UnknownSettingsCheck;
 import io.pekkoraft.javadsl.RaftGroup;
 import io.pekkoraft.javadsl.RaftSettings;
 import io.pekkoraft.tls.ArteryTls;

@@ -18,7 +18,7 @@ import io.pekkoraft.admin.PlacementStatus;
 import io.pekkoraft.admin.backup.ArchiveStatus;
 import io.pekkoraft.admin.backup.RestoreTarget;
 import io.pekkoraft.internal.common.util.EpochMicros;
-import io.pekkoraft.internal.common.util.LogicalClock;
+import io.pekkoraft.internal.common.clock.LogicalClock;
 import io.pekkoraft.internal.eventstore.BitFlips;
 import io.pekkoraft.internal.eventstore.Offsets;
 import io.pekkoraft.internal.eventstore.replica.NewStore;

@@ -18,7 +18,7 @@ import io.pekkoraft.admin.backup.ArchiveStatus;
 import io.pekkoraft.admin.backup.RestoreTarget;
 import io.pekkoraft.admin.management.RaftManagement;
 import io.pekkoraft.internal.common.util.Bytes;
-import io.pekkoraft.internal.common.util.ClusterClock;
+import io.pekkoraft.internal.common.clock.ClusterClock;
 import io.pekkoraft.internal.eventstore.TestEvents;
 import io.pekkoraft.internal.node.Node;
 import io.pekkoraft.internal.objectstore.ObjectStore;

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.pekkoraft.admin.backup.BackupException;
 import io.pekkoraft.admin.backup.RestorableRange;
-import io.pekkoraft.internal.common.util.ClusterClock;
+import io.pekkoraft.internal.common.clock.ClusterClock;
 import io.pekkoraft.internal.eventstore.FeedPage;
 import io.pekkoraft.internal.eventstore.TestEvents;
 import io.pekkoraft.internal.placement.plan.Grouping;

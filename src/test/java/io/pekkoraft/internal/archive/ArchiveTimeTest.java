@@ -3,8 +3,8 @@ package io.pekkoraft.internal.archive;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.pekkoraft.internal.common.util.ClockReading;
-import io.pekkoraft.internal.common.util.ClusterClock;
+import io.pekkoraft.internal.common.clock.ClockReading;
+import io.pekkoraft.internal.common.clock.ClusterClock;
 import io.pekkoraft.internal.eventstore.writer.LoggedGroup;
 import java.io.IOException;
 import java.time.Duration;
@@ -99,7 +99,7 @@ class ArchiveTimeTest extends ArchiveFixture {
     var first = writeAndArchive();
     setClock(Duration.ofHours(-2));
     write();
-    cluster.runFor(ClusterClock.PROBATION.multipliedBy(3));
+    cluster.runFor(ClusterClock.SETTLING_TIME.multipliedBy(3));
     setClock(Duration.ZERO);
     writeAndArchive();
 
@@ -141,7 +141,7 @@ class ArchiveTimeTest extends ArchiveFixture {
     cluster.work();
     assertThatThrownBy(() -> eventsAt(cluster.now())).hasMessageContaining("can't restore");
 
-    cluster.runFor(ClusterClock.PROBATION.plusMinutes(2));
+    cluster.runFor(ClusterClock.SETTLING_TIME.plusMinutes(2));
     assertThat(eventsAt(writeAndArchive())).isEqualTo(3);
     assertThat(verify()).noneMatch(it -> it.last().isAfter(cluster.now()));
   }

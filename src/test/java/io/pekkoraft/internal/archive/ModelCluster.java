@@ -8,10 +8,10 @@ import io.pekkoraft.admin.backup.BackupInfo;
 import io.pekkoraft.internal.adminapi.AdminJson;
 import io.pekkoraft.internal.backup.BackupContent;
 import io.pekkoraft.internal.common.util.Bytes;
-import io.pekkoraft.internal.common.util.ClusterClock;
+import io.pekkoraft.internal.common.clock.ClusterClock;
 import io.pekkoraft.internal.common.util.FormatVersions;
 import io.pekkoraft.internal.common.util.GroupLayout;
-import io.pekkoraft.internal.common.util.LogicalClock;
+import io.pekkoraft.internal.common.clock.LogicalClock;
 import io.pekkoraft.internal.eventstore.CopyPosition;
 import io.pekkoraft.internal.eventstore.EventRequest;
 import io.pekkoraft.internal.eventstore.EventRequest.Watch;
@@ -358,7 +358,7 @@ final class ModelCluster {
       LongSupplier nanoTime = () -> 1000 * (world.micros - born);
       startMicros = born;
       clock = ClusterClock.ofClusterNode(() -> world.micros + 1000 * shift.toMillis(), nanoTime);
-      clock.setVoters(others().map(it -> it.name).collect(Collectors.toSet()), true);
+      clock.setSources(others().map(it -> it.name).collect(Collectors.toSet()), true);
       offsets = new HybridClock(new LogicalClock(), clock);
       var environment =
           new Archiver.Environment(clock, nanoTime, () -> "w" + ++world.writers, SEGMENT_BYTES);
@@ -422,7 +422,7 @@ final class ModelCluster {
           problem,
           settings,
           new ArchiveHealth.Times(
-              Instant.ofEpochMilli(clock.steadyMicros() / 1000),
+              Instant.ofEpochMilli(clock.baselineMicros() / 1000),
               Duration.of(world.micros - startMicros, ChronoUnit.MICROS)));
     }
 

@@ -17,7 +17,7 @@ import io.pekkoraft.admin.backup.BackupProgress;
 import io.pekkoraft.admin.backup.RestoreTarget;
 import io.pekkoraft.admin.management.RaftManagement;
 import io.pekkoraft.internal.common.util.EpochMicros;
-import io.pekkoraft.internal.common.util.LogicalClock;
+import io.pekkoraft.internal.common.clock.LogicalClock;
 import io.pekkoraft.internal.common.util.Sha256;
 import io.pekkoraft.internal.eventstore.Offsets;
 import io.pekkoraft.internal.eventstore.TestEvents;

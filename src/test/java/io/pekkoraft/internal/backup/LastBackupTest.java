@@ -3,7 +3,7 @@ package io.pekkoraft.internal.backup;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.pekkoraft.admin.backup.BackupInfo;
-import io.pekkoraft.internal.common.util.TestClocks;
+import io.pekkoraft.internal.common.clock.TestClocks;
 import io.pekkoraft.internal.common.values.BackupInfoValue;
 import java.nio.file.Path;
 import java.time.Duration;

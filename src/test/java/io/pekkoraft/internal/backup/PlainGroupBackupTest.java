@@ -12,7 +12,7 @@ import io.pekkoraft.FullTier;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.SumMachine;
 import io.pekkoraft.admin.backup.RestoreTarget;
-import io.pekkoraft.internal.common.util.ClusterClock;
+import io.pekkoraft.internal.common.clock.ClusterClock;
 import io.pekkoraft.internal.common.util.EpochMicros;
 import io.pekkoraft.internal.eventstore.rocksdb.StorageEngine;
 import io.pekkoraft.javadsl.RaftGroup;

@@ -3,7 +3,7 @@ package io.pekkoraft.internal.erasure;
 import static java.time.Duration.ofMinutes;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.pekkoraft.internal.common.util.TestClocks;
+import io.pekkoraft.internal.common.clock.TestClocks;
 import io.pekkoraft.internal.eventstore.replica.PendingErasure;
 import java.time.Duration;
 import java.time.Instant;

@@ -11,7 +11,7 @@ import io.pekkoraft.Marker;
 import io.pekkoraft.Notebook;
 import io.pekkoraft.PersistenceSystems;
 import io.pekkoraft.admin.Problem;
-import io.pekkoraft.internal.common.util.ClusterClock;
+import io.pekkoraft.internal.common.clock.ClusterClock;
 import io.pekkoraft.internal.common.util.EpochMicros;
 import io.pekkoraft.internal.eventstore.EventRequest.DeleteEntity;
 import io.pekkoraft.internal.eventstore.Offsets;
@@ -145,7 +145,7 @@ class WrongClockTest {
 
     // Each node is wrong in turn, so each group's leader is.
     for (var node : List.of(n1, n2, n3)) {
-      awaitUntil(() -> ClusterClock.get(node).read().isCertain());
+      awaitUntil(() -> ClusterClock.get(node).read().isTrusted());
       ClusterClock.get(node).shiftWallClock(YEAR);
       write(node, "jump" + node.address().getPort().orElseThrow());
       awaitWarning(n1, "The clock of n. is 31536000 s ahead. The node uses.*");

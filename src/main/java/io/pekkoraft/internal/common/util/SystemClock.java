@@ -31,7 +31,7 @@ public interface SystemClock {
     return System.nanoTime();
   }
 
-  /** Microseconds since 1970. It may be wrong, and may jump: prefer {@link ClusterClock}. */
+  /** Microseconds since 1970. It may be wrong, and may jump: prefer {@code ClusterClock}. */
   default long wallMicros() {
     return EpochMicros.now();
   }

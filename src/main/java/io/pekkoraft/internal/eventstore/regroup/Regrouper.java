@@ -73,7 +73,7 @@ public final class Regrouper {
   private boolean isPollDue;
 
   /** Outlasts a run, because a regrouping that begins again is another run. */
-  private Setbacks setbacks = new Setbacks();
+  private StallDetector setbacks = new StallDetector();
 
   private volatile Optional<Problem> problem = Optional.empty();
 
@@ -132,7 +132,7 @@ public final class Regrouper {
     }
     // After the switch, the new groups report their own problems, and so does the archive.
     if (own.filter(it -> it.phase() != Phase.SWITCHED).isEmpty()) {
-      setbacks = new Setbacks();
+      setbacks = new StallDetector();
     }
     problem = setbacks.problem(host.currentTimeMillis());
     if (problem.isEmpty() && run != null && run.slowsWrites()) {

@@ -54,7 +54,7 @@ final class ErasureMarks {
       long millis =
           batch.stamps().stream()
               .findFirst()
-              .map(stamp -> stamp.time().isCertain() ? stamp.time().millis() : UNKNOWN)
+              .map(stamp -> stamp.time().isTrusted() ? stamp.time().millis() : UNKNOWN)
               .orElseGet(System::currentTimeMillis);
       later.put(range, Instant.ofEpochMilli(millis));
       if (!stored.containsKey(range)) {

@@ -3,7 +3,7 @@ package io.pekkoraft.internal.eventstore.replica;
 import com.fasterxml.jackson.annotation.JsonCreator;
 import com.fasterxml.jackson.annotation.JsonValue;
 import io.pekkoraft.internal.common.util.Bytes;
-import io.pekkoraft.internal.common.util.ClockReading;
+import io.pekkoraft.internal.common.clock.ClockReading;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -50,7 +50,7 @@ public record Mutations(Bytes bytes) {
     }
 
     private void writeTo(ByteBuffer buffer) {
-      buffer.putLong(first).putLong(last).putLong(time.millis() << 1 | (time.isCertain() ? 1 : 0));
+      buffer.putLong(first).putLong(last).putLong(time.millis() << 1 | (time.isTrusted() ? 1 : 0));
     }
   }
 

@@ -1,6 +1,6 @@
 package io.pekkoraft.internal.eventstore.schema;
 
-import io.pekkoraft.internal.common.util.ClusterClock;
+import io.pekkoraft.internal.common.clock.ClusterClock;
 import io.pekkoraft.internal.eventstore.Offsets;
 import io.pekkoraft.internal.eventstore.RecordInput;
 import io.pekkoraft.internal.eventstore.RecordOutput;
@@ -21,9 +21,9 @@ import java.util.Optional;
  *     true lead may be up to {@link #PRECISION_MICROS} larger
  * @param jump the microseconds by which the timestamps are ahead of the steady time, rounded up; 0
  *     unless a jump was on probation
- * @param lineStart see {@link ClusterClock.Moment#lineStart}
+ * @param baselineStart see {@link ClusterClock.Moment#baselineStart}
  */
-public record TimeMark(long first, long last, long lead, long jump, long lineStart) {
+public record TimeMark(long first, long last, long lead, long jump, long baselineStart) {
   public static final long PRECISION_MICROS = 3_000_000;
 
   private static final long OPEN = Long.MAX_VALUE;
@@ -35,12 +35,12 @@ public record TimeMark(long first, long last, long lead, long jump, long lineSta
    * @param offset the write's first one
    */
   public static TimeMark of(Optional<TimeMark> current, long offset, ClusterClock.Moment time) {
-    var lead = Offsets.microsOf(offset) - time.steadyMicros();
-    var jump = time.micros() - time.steadyMicros();
-    var regular = lead - Math.floorMod(lead, Offsets.LEAD_STEP_MICROS);
+    var lead = Offsets.microsOf(offset) - time.baselineMicros();
+    var jump = time.micros() - time.baselineMicros();
+    var regular = lead - Math.floorMod(lead, Offsets.BIAS_STEP_MICROS);
     var isRegular = lead - regular <= PRECISION_MICROS;
     return current
-        .filter(mark -> mark.lineStart == time.lineStart())
+        .filter(mark -> mark.baselineStart == time.baselineStart())
         .filter(
             mark -> isRegular ? mark.lead == regular : isWithin(lead - mark.lead, PRECISION_MICROS))
         .filter(
@@ -55,7 +55,7 @@ public record TimeMark(long first, long last, long lead, long jump, long lineSta
                         ? regular
                         : lead - 2 * SECOND, // Offsets that stand still fall behind.
                     jump == 0 ? 0 : jump + SECOND / 4,
-                    time.lineStart()));
+                    time.baselineStart()));
   }
 
   private static boolean isWithin(long difference, long max) {
@@ -81,7 +81,7 @@ public record TimeMark(long first, long last, long lead, long jump, long lineSta
   private Optional<TimeMark> closed(long lastOffset) {
     return first > lastOffset
         ? Optional.empty()
-        : Optional.of(new TimeMark(first, Math.min(last, lastOffset), lead, jump, lineStart));
+        : Optional.of(new TimeMark(first, Math.min(last, lastOffset), lead, jump, baselineStart));
   }
 
   static Optional<TimeMark> readOpen(StoreView view) {
@@ -116,7 +116,7 @@ public record TimeMark(long first, long last, long lead, long jump, long lineSta
    * @return 0 without a lasting lead: the time itself is then ahead of that history
    */
   public long boundAt(long micros) {
-    return lead < Offsets.LEAD_STEP_MICROS ? 0 : Offsets.at(micros + lead + PRECISION_MICROS);
+    return lead < Offsets.BIAS_STEP_MICROS ? 0 : Offsets.at(micros + lead + PRECISION_MICROS);
   }
 
   static TimeMark decode(byte[] value) {
@@ -130,7 +130,7 @@ public record TimeMark(long first, long last, long lead, long jump, long lineSta
         .number(last)
         .number(lead)
         .number(jump)
-        .number(lineStart)
+        .number(baselineStart)
         .toArray();
   }
 }

@@ -1,6 +1,6 @@
 package io.pekkoraft.internal.eventstore.schema;
 
-import io.pekkoraft.internal.common.util.ClusterClock;
+import io.pekkoraft.internal.common.clock.ClusterClock;
 import io.pekkoraft.internal.eventstore.EventRequest.FindTime;
 import io.pekkoraft.internal.eventstore.Offsets;
 import io.pekkoraft.internal.eventstore.TimeRanges;
@@ -82,12 +82,12 @@ final class TimeSearch {
   /** For each mark, the start of the line that has followed its own, if any has. */
   private long[] nextLineStarts(List<TimeMark> marks) {
     var starts = new long[marks.size()];
-    var line = request.lineStart();
+    var line = request.baselineStart();
     var next = Long.MAX_VALUE;
     for (var i = marks.size() - 1; i >= 0; i--) {
-      if (marks.get(i).lineStart() != line) {
-        next = line == ClusterClock.Moment.NO_LINE ? next : line;
-        line = marks.get(i).lineStart();
+      if (marks.get(i).baselineStart() != line) {
+        next = line == ClusterClock.Moment.NO_BASELINE ? next : line;
+        line = marks.get(i).baselineStart();
       }
       starts[i] = next;
     }

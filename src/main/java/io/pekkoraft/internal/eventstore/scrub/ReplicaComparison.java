@@ -2,7 +2,7 @@ package io.pekkoraft.internal.eventstore.scrub;
 
 import io.pekkoraft.PeerId;
 import io.pekkoraft.internal.common.util.Bytes;
-import io.pekkoraft.internal.common.util.ClusterClock;
+import io.pekkoraft.internal.common.clock.ClusterClock;
 import io.pekkoraft.internal.common.util.FormatVersions;
 import io.pekkoraft.internal.eventstore.replica.HeldViews;
 import io.pekkoraft.internal.eventstore.replica.NodeStore;
@@ -245,7 +245,7 @@ final class ReplicaComparison {
                 + own
                 + " differs from that of the majority at batch "
                 + batch,
-            Instant.ofEpochMilli(ClusterClock.get(system).steadyMicros() / 1000));
+            Instant.ofEpochMilli(ClusterClock.get(system).baselineMicros() / 1000));
       }
       // This node may have to read as much for each of the others.
       return new Span(verdict, digest.cost() * (pins.size() + 1), digest.nextKey());

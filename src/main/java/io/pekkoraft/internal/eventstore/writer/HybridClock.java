@@ -1,7 +1,7 @@
 package io.pekkoraft.internal.eventstore.writer;
 
-import io.pekkoraft.internal.common.util.ClusterClock;
-import io.pekkoraft.internal.common.util.LogicalClock;
+import io.pekkoraft.internal.common.clock.ClusterClock;
+import io.pekkoraft.internal.common.clock.LogicalClock;
 import io.pekkoraft.internal.eventstore.Offsets;
 
 /**
@@ -10,7 +10,7 @@ import io.pekkoraft.internal.eventstore.Offsets;
  *
  * <p>Offsets that are far ahead would stand still until the time has caught up, and so would not
  * order the writes of different nodes. A <em>lead</em> is added to the time instead. It is a
- * multiple of {@link Offsets#LEAD_STEP_MICROS}, so all nodes derive the same one.
+ * multiple of {@link Offsets#BIAS_STEP_MICROS}, so all nodes derive the same one.
  */
 public record HybridClock(LogicalClock logical, ClusterClock time) {
   /**
@@ -20,23 +20,23 @@ public record HybridClock(LogicalClock logical, ClusterClock time) {
   private static final long MAX_AGE_MICROS = 4_000_000;
 
   long now() {
-    return at(time.steadyMicros());
+    return at(time.baselineMicros());
   }
 
-  long at(long steadyMicros) {
-    return Math.max(logical.latest(), Offsets.at(steadyMicros + lead(steadyMicros)));
+  long at(long baselineMicros) {
+    return Math.max(logical.latest(), Offsets.at(baselineMicros + lead(baselineMicros)));
   }
 
-  private long lead(long steadyMicros) {
+  private long lead(long baselineMicros) {
     var latest = logical.latest();
-    var ahead = Offsets.microsOf(latest) - steadyMicros + MAX_AGE_MICROS;
-    return ahead < 0 || Offsets.isImported(latest) ? 0 : ahead - ahead % Offsets.LEAD_STEP_MICROS;
+    var ahead = Offsets.microsOf(latest) - baselineMicros + MAX_AGE_MICROS;
+    return ahead < 0 || Offsets.isImported(latest) ? 0 : ahead - ahead % Offsets.BIAS_STEP_MICROS;
   }
 
   /** Keeps the lead while nothing is written. Call it about once a second. */
-  public void keepLead() {
-    var steady = time.steadyMicros();
-    if (time.isInformed() && lead(steady) > 0) {
+  public void keepBias() {
+    var steady = time.baselineMicros();
+    if (time.isInitialized() && lead(steady) > 0) {
       observe(at(steady));
     }
   }
@@ -47,7 +47,7 @@ public record HybridClock(LogicalClock logical, ClusterClock time) {
 
   /** Negative if the steady time, with its lead, has passed the offset. */
   long microsUntil(long offset) {
-    var steady = time.steadyMicros();
+    var steady = time.baselineMicros();
     return Offsets.microsOf(offset) - steady - lead(steady);
   }
 }

@@ -1,6 +1,6 @@
 package io.pekkoraft.internal.eventstore.writer;
 
-import io.pekkoraft.internal.common.util.ClusterClock;
+import io.pekkoraft.internal.common.clock.ClusterClock;
 import io.pekkoraft.internal.eventstore.Offsets;
 import io.pekkoraft.internal.eventstore.replica.Mutations;
 import io.pekkoraft.internal.eventstore.schema.WriterHandover;
@@ -64,7 +64,7 @@ final class Watermark {
    * How long a successor waits for the ceiling. Otherwise its offsets would be ahead of time, and a
    * later write on another node could get a lower one, although their clocks agree.
    */
-  static Duration delayOfSuccessor(HybridClock clock, WriterHandover handover) {
+  static Duration delayOfNextWriter(HybridClock clock, WriterHandover handover) {
     var micros =
         handover.ceiling() > handover.lastOffset() ? clock.microsUntil(handover.ceiling()) : 0;
     return Duration.ofNanos(1000 * Math.max(0, Math.min(micros, LEAD_MICROS)));
@@ -72,7 +72,7 @@ final class Watermark {
 
   /** The next write takes its offsets above this one. */
   long floor(ClusterClock.Moment time) {
-    return clock.at(time.steadyMicros());
+    return clock.at(time.baselineMicros());
   }
 
   long lastAssigned() {

@@ -323,11 +323,11 @@ final class WriterActor {
   private Behavior<WriterMessage> checkClock(
       Fence fence, WriterHandover handover, Duration patience) {
     var clock = setup.clock();
-    if (!clock.time().isInformed() && !patience.isNegative()) {
+    if (!clock.time().isInitialized() && !patience.isNegative()) {
       scheduleClockTimer(POLL_INTERVAL, new CheckClock(patience.minus(POLL_INTERVAL)));
       return waitingForClock(fence, handover);
     }
-    var delay = Watermark.delayOfSuccessor(clock, handover);
+    var delay = Watermark.delayOfNextWriter(clock, handover);
     if (delay.isZero()) {
       return beginSession(fence, handover);
     }

@@ -6,7 +6,7 @@ import io.pekkoraft.admin.VersionedConfiguration;
 import io.pekkoraft.internal.common.files.DataDirectory;
 import io.pekkoraft.internal.common.settings.PeerSettings;
 import io.pekkoraft.internal.common.util.GroupLayout;
-import io.pekkoraft.internal.common.util.LogSize;
+import io.pekkoraft.internal.common.settings.LogSize;
 import io.pekkoraft.internal.group.GroupPeers;
 import io.pekkoraft.internal.group.PeerRegistry;
 import io.pekkoraft.internal.placement.plan.Grouping;

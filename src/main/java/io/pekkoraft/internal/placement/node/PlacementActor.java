@@ -5,7 +5,7 @@ import io.pekkoraft.admin.RaftEvent.PeerFailed;
 import io.pekkoraft.admin.RaftEvent.RoleChanged;
 import io.pekkoraft.admin.RaftStatus;
 import io.pekkoraft.internal.common.util.Ask;
-import io.pekkoraft.internal.common.util.ClusterClock;
+import io.pekkoraft.internal.common.clock.ClusterClock;
 import io.pekkoraft.internal.common.util.FormatVersions;
 import io.pekkoraft.internal.common.util.LogLevels;
 import io.pekkoraft.internal.common.util.RaftDispatchers;

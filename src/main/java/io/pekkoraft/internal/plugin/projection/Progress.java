@@ -1,6 +1,6 @@
 package io.pekkoraft.internal.plugin.projection;
 
-import io.pekkoraft.internal.common.util.ClusterClock;
+import io.pekkoraft.internal.common.clock.ClusterClock;
 import io.pekkoraft.internal.common.util.PrintableText;
 import io.pekkoraft.internal.plugin.view.LocalInstances.Failure;
 import io.pekkoraft.internal.plugin.view.LocalInstances.Report;

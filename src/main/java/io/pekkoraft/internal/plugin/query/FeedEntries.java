@@ -1,6 +1,6 @@
 package io.pekkoraft.internal.plugin.query;
 
-import io.pekkoraft.internal.common.util.ClusterClock;
+import io.pekkoraft.internal.common.clock.ClusterClock;
 import io.pekkoraft.internal.eventstore.Feed;
 import io.pekkoraft.internal.eventstore.FeedPage.Entry;
 import io.pekkoraft.internal.eventstore.SequenceConflict;

@@ -1,6 +1,6 @@
 package io.pekkoraft.internal.plugin.query;
 
-import io.pekkoraft.internal.common.util.ClusterClock;
+import io.pekkoraft.internal.common.clock.ClusterClock;
 import io.pekkoraft.internal.common.util.EpochMicros;
 import io.pekkoraft.internal.common.util.GroupLayout;
 import io.pekkoraft.internal.common.util.Slices;
@@ -45,11 +45,11 @@ record TimeStart(
       GroupLayout layout,
       Function<FindTime, CompletionStage<TimeRanges>> ask) {
     var micros = Math.max(0, Math.min(EpochMicros.of(time), MAX_MICROS));
-    var present = Math.max(now.micros(), now.steadyMicros());
+    var present = Math.max(now.micros(), now.baselineMicros());
 
     var replies = new HashMap<Integer, CompletableFuture<TimeRanges>>();
     for (var group : layout.numbersOfSlices(feed.minSlice(), feed.maxSlice())) {
-      var request = new FindTime(layout.firstSliceOf(group), micros, present, now.lineStart());
+      var request = new FindTime(layout.firstSliceOf(group), micros, present, now.baselineStart());
       replies.put(group, ask.apply(request).toCompletableFuture());
     }
     var start = new TimeStart(micros / 1000, micros > present, layout, new HashMap<>());

@@ -8,7 +8,7 @@ import io.pekkoraft.admin.RepairOption;
 import io.pekkoraft.admin.RepairReport;
 import io.pekkoraft.admin.RepairReport.Change;
 import io.pekkoraft.admin.RepairReport.Status;
-import io.pekkoraft.internal.common.util.ClusterClock;
+import io.pekkoraft.internal.common.clock.ClusterClock;
 import io.pekkoraft.internal.common.util.Namespace;
 import io.pekkoraft.internal.common.util.Stages;
 import io.pekkoraft.internal.eventstore.EventRequest.Prune;
@@ -210,7 +210,7 @@ public final class CleanupRun {
   /** While a jump of the clock is on probation, the earlier of its two times counts. */
   public static boolean isYoungerThan(Duration age, Inventory entity, ClusterClock clock) {
     var now = clock.now();
-    var millis = Math.min(now.micros(), now.steadyMicros()) / 1000 - entity.writtenAt();
+    var millis = Math.min(now.micros(), now.baselineMicros()) / 1000 - entity.writtenAt();
     return entity.hasData() && Duration.ofMillis(millis).compareTo(age) < 0;
   }
 

@@ -3,7 +3,7 @@ package io.pekkoraft.internal.plugin.snapshot;
 import com.typesafe.config.Config;
 import io.pekkoraft.internal.common.util.CallOrder;
 import io.pekkoraft.internal.common.util.Stages;
-import io.pekkoraft.internal.common.util.TestPlugins;
+import io.pekkoraft.internal.common.settings.TestPlugins;
 import io.pekkoraft.internal.eventstore.EventRequest.DeleteSnapshots;
 import io.pekkoraft.internal.eventstore.EventRequest.LoadSnapshot;
 import io.pekkoraft.internal.eventstore.EventRequest.Recover;

@@ -4,7 +4,7 @@ import static java.util.concurrent.CompletableFuture.completedStage;
 
 import io.pekkoraft.internal.common.util.ApplicationCode;
 import io.pekkoraft.internal.common.util.ApplicationCode.ApplicationFailure;
-import io.pekkoraft.internal.common.util.ClusterClock;
+import io.pekkoraft.internal.common.clock.ClusterClock;
 import io.pekkoraft.internal.common.util.GroupLayout;
 import io.pekkoraft.internal.common.util.Stages;
 import io.pekkoraft.internal.eventstore.EventRequest.Fetch;

@@ -3,7 +3,7 @@ package io.pekkoraft.internal.raft.leader;
 import io.pekkoraft.LogIndex;
 import io.pekkoraft.RaftException.Overloaded;
 import io.pekkoraft.internal.common.settings.PeerSettings.Proposals;
-import io.pekkoraft.internal.common.util.SafetyViolation;
+import io.pekkoraft.internal.raft.rules.SafetyViolation;
 import io.pekkoraft.internal.raft.rules.apply.Applier.Outcome;
 import java.util.ArrayDeque;
 import java.util.Deque;

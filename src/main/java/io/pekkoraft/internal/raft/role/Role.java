@@ -6,7 +6,7 @@ import io.pekkoraft.RaftException.NotLeader;
 import io.pekkoraft.admin.LogPosition;
 import io.pekkoraft.admin.RaftStatus;
 import io.pekkoraft.admin.RaftStatus.FollowerStatus;
-import io.pekkoraft.internal.common.util.SafetyViolation;
+import io.pekkoraft.internal.raft.rules.SafetyViolation;
 import io.pekkoraft.internal.raft.peer.Peer;
 import io.pekkoraft.internal.raft.peer.PeerContext;
 import io.pekkoraft.internal.raft.peer.PeerState;

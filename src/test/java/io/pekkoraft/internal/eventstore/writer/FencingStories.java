@@ -12,7 +12,7 @@ import io.pekkoraft.RaftException.CommandRefused;
 import io.pekkoraft.RaftException.OutcomeUnknown;
 import io.pekkoraft.internal.common.settings.PeerSettings;
 import io.pekkoraft.internal.common.util.Ask;
-import io.pekkoraft.internal.common.util.ClusterClock;
+import io.pekkoraft.internal.common.clock.ClusterClock;
 import io.pekkoraft.internal.common.util.FormatVersions;
 import io.pekkoraft.internal.common.util.RaftDispatchers;
 import io.pekkoraft.internal.eventstore.EventRequest;

@@ -1,7 +1,7 @@
 package io.pekkoraft.internal.eventstore.writer;
 
 import io.pekkoraft.RaftException.NotLeader;
-import io.pekkoraft.internal.common.util.ClusterClock;
+import io.pekkoraft.internal.common.clock.ClusterClock;
 import io.pekkoraft.internal.common.util.GroupLayout;
 import io.pekkoraft.internal.common.util.Slices;
 import io.pekkoraft.internal.eventstore.EventRequest;

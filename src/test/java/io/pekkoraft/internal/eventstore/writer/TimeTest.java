@@ -5,10 +5,10 @@ import static java.time.Duration.ZERO;
 import static java.time.Duration.ofSeconds;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.pekkoraft.internal.common.util.ClusterClock;
+import io.pekkoraft.internal.common.clock.ClusterClock;
 import io.pekkoraft.internal.common.util.EpochMicros;
-import io.pekkoraft.internal.common.util.LogicalClock;
-import io.pekkoraft.internal.common.util.TestClocks;
+import io.pekkoraft.internal.common.clock.LogicalClock;
+import io.pekkoraft.internal.common.clock.TestClocks;
 import io.pekkoraft.internal.eventstore.EventRequest.FindTime;
 import io.pekkoraft.internal.eventstore.Offsets;
 import io.pekkoraft.internal.eventstore.TestEvents;
@@ -51,7 +51,7 @@ class TimeTest {
   private void run(Duration time) {
     for (var second = 0; second < time.toSeconds(); second++) {
       world.pass(ofSeconds(1));
-      clock.keepLead();
+      clock.keepBias();
     }
   }
 
@@ -75,8 +75,8 @@ class TimeTest {
 
   private List<Written> foundSince(Instant time, InMemoryEventGroup data, List<Written> writes) {
     var now = machine.clock.now();
-    var present = Math.max(now.micros(), now.steadyMicros());
-    var ranges = data.execute(new FindTime(0, EpochMicros.of(time), present, now.lineStart()));
+    var present = Math.max(now.micros(), now.baselineMicros());
+    var ranges = data.execute(new FindTime(0, EpochMicros.of(time), present, now.baselineStart()));
     return writes.stream().filter(it -> ranges.contains(it.stamp().first())).toList();
   }
 
@@ -112,9 +112,9 @@ class TimeTest {
     assertFoundByTrueTime(0, 4);
     var after = write(2);
 
-    assertThat(during.stamp().time().isCertain()).isFalse();
+    assertThat(during.stamp().time().isTrusted()).isFalse();
     assertThat(during.stamp().time().instant()).isEqualTo(during.trueTime().plusSeconds(seconds));
-    assertThat(after.stamp().time().isCertain()).isTrue();
+    assertThat(after.stamp().time().isTrusted()).isTrue();
     assertThat(written).allMatch(it -> it.lead() == 1);
     assertFoundByTrueTime(0, 6);
   }
@@ -124,7 +124,7 @@ class TimeTest {
   void lastingJump() {
     machine.skew = YEAR;
     assertThat(write(1).lead()).isOne();
-    run(ClusterClock.PROBATION);
+    run(ClusterClock.SETTLING_TIME);
 
     assertThat(write(1).lead()).isEqualTo(YEAR.toNanos() / 1000 + 1);
   }
@@ -179,7 +179,7 @@ class TimeTest {
         .contains(written.get(1));
     machine.skew = ZERO;
     write(2);
-    run(ClusterClock.PROBATION);
+    run(ClusterClock.SETTLING_TIME);
 
     assertThat(write(1).lead()).isOne();
     assertFoundByTrueTime(0, 3);
@@ -193,7 +193,7 @@ class TimeTest {
     write(2);
     machine.skew = ZERO;
     write(3);
-    run(ClusterClock.PROBATION);
+    run(ClusterClock.SETTLING_TIME);
     write(4);
 
     for (var i : List.of(3, 4, 7, 8)) {

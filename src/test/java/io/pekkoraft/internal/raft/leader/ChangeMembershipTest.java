@@ -30,7 +30,7 @@ import io.pekkoraft.admin.MembershipChange;
 import io.pekkoraft.admin.RaftEvent.ConfigurationChanged;
 import io.pekkoraft.admin.RaftStatus.Role;
 import io.pekkoraft.admin.VersionedConfiguration;
-import io.pekkoraft.internal.common.util.SafetyViolation;
+import io.pekkoraft.internal.raft.rules.SafetyViolation;
 import io.pekkoraft.internal.raft.protocol.PeerMessage.AppendEntries;
 import io.pekkoraft.internal.raft.protocol.PeerMessage.PreVote;
 import io.pekkoraft.internal.raft.protocol.PeerMessage.RequestVote;

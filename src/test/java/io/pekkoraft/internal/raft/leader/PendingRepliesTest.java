@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.pekkoraft.LogIndex;
 import io.pekkoraft.internal.common.settings.PeerSettings.Proposals;
-import io.pekkoraft.internal.common.util.SafetyViolation;
+import io.pekkoraft.internal.raft.rules.SafetyViolation;
 import io.pekkoraft.internal.raft.rules.apply.Applier.Outcome;
 import org.apache.pekko.actor.testkit.typed.javadsl.TestInbox;
 import org.apache.pekko.pattern.StatusReply;

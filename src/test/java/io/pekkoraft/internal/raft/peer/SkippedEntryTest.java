@@ -13,7 +13,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.pekkoraft.LogIndex;
 import io.pekkoraft.Term;
-import io.pekkoraft.internal.common.util.SafetyViolation;
+import io.pekkoraft.internal.raft.rules.SafetyViolation;
 import io.pekkoraft.internal.raft.protocol.PeerMessage.AppendRejected;
 import io.pekkoraft.internal.raft.protocol.SelfMessage.RetryApply;
 import io.pekkoraft.internal.raft.protocol.SnapshotProgress.Taken;

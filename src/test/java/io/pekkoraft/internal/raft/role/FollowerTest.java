@@ -23,7 +23,7 @@ import io.pekkoraft.LogIndex;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.RaftException.NotLeader;
 import io.pekkoraft.Term;
-import io.pekkoraft.internal.common.util.SafetyViolation;
+import io.pekkoraft.internal.raft.rules.SafetyViolation;
 import io.pekkoraft.internal.raft.persistence.PeerEvent.EntriesAppended;
 import io.pekkoraft.internal.raft.persistence.PeerEvent.LogTruncated;
 import io.pekkoraft.internal.raft.persistence.PeerEvent.TermStarted;

@@ -27,7 +27,7 @@ import io.pekkoraft.RaftException.NotLeader;
 import io.pekkoraft.RaftException.OutcomeUnknown;
 import io.pekkoraft.Term;
 import io.pekkoraft.admin.RaftStatus.Role;
-import io.pekkoraft.internal.common.util.SafetyViolation;
+import io.pekkoraft.internal.raft.rules.SafetyViolation;
 import io.pekkoraft.internal.raft.persistence.PeerEvent.EntriesAppended;
 import io.pekkoraft.internal.raft.protocol.PeerMessage.PreVote;
 import io.pekkoraft.internal.raft.protocol.SelfMessage.PersistenceFailed;

@@ -2,7 +2,7 @@ package io.pekkoraft.internal.raft.rules.log;
 
 import io.pekkoraft.LogIndex;
 import io.pekkoraft.admin.LogPosition;
-import io.pekkoraft.internal.common.util.SafetyViolation;
+import io.pekkoraft.internal.raft.rules.SafetyViolation;
 import java.util.Optional;
 import java.util.function.BiConsumer;
 

@@ -6,7 +6,7 @@ import io.pekkoraft.RaftException.ChangeRefused;
 import io.pekkoraft.admin.Configuration;
 import io.pekkoraft.admin.MembershipChange;
 import io.pekkoraft.admin.VersionedConfiguration;
-import io.pekkoraft.internal.common.util.SafetyViolation;
+import io.pekkoraft.internal.raft.rules.SafetyViolation;
 import java.util.Optional;
 import java.util.SortedSet;
 import java.util.TreeMap;

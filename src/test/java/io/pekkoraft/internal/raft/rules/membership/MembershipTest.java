@@ -11,7 +11,7 @@ import io.pekkoraft.RaftException.ChangeRefused.Reason;
 import io.pekkoraft.admin.Configuration;
 import io.pekkoraft.admin.MembershipChange;
 import io.pekkoraft.admin.VersionedConfiguration;
-import io.pekkoraft.internal.common.util.SafetyViolation;
+import io.pekkoraft.internal.raft.rules.SafetyViolation;
 import java.util.Random;
 import java.util.TreeMap;
 import org.junit.jupiter.api.DisplayName;

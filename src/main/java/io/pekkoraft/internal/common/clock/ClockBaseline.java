@@ -1,6 +1,6 @@
-package io.pekkoraft.internal.common.util;
+package io.pekkoraft.internal.common.clock;
 
-import io.pekkoraft.internal.common.util.ClusterClock.Refuted;
+import io.pekkoraft.internal.common.clock.ClusterClock.RevokedRange;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
@@ -10,8 +10,8 @@ import java.util.OptionalLong;
  * Tells a jump of the agreed time from its passing. A <em>line</em> is a time minus the monotonic
  * clock, so it is constant while nothing jumps. All numbers are microseconds. Not thread-safe.
  */
-public final class ReferenceLine {
-  private static final long PROBATION = ClusterClock.PROBATION.toNanos() / 1000;
+public final class ClockBaseline {
+  private static final long SETTLING_TIME = ClusterClock.SETTLING_TIME.toNanos() / 1000;
 
   private Optional<Line> line = Optional.empty();
   private Optional<Line> previous = Optional.empty();
@@ -21,7 +21,7 @@ public final class ReferenceLine {
   /** The time on the line at which the agreed time was last seen on it, or first seen off it. */
   private long certainUntil;
 
-  private boolean isCertain;
+  private boolean isTrusted;
 
   /**
    * @param since the time on the line since which it is watched. Nodes that agree take the
@@ -61,14 +61,14 @@ public final class ReferenceLine {
   /**
    * @param number counts the refutations, since their times do not order them
    */
-  public record Refutation(long number, Refuted stretch) {
+  public record Refutation(long number, RevokedRange stretch) {
     Refutation merged(Refutation other) {
       if (number != other.number) {
         return number > other.number ? this : other;
       }
       return new Refutation(
           number,
-          new Refuted(
+          new RevokedRange(
               Math.min(stretch.firstMillis(), other.stretch.firstMillis()),
               Math.max(stretch.lastMillis(), other.stretch.lastMillis())));
     }
@@ -92,7 +92,7 @@ public final class ReferenceLine {
     }
   }
 
-  ReferenceLine() {}
+  ClockBaseline() {}
 
   Optional<Line> line() {
     return line;
@@ -102,7 +102,7 @@ public final class ReferenceLine {
     return line.filter(it -> it.contains(offset)).isPresent();
   }
 
-  Optional<Refuted> refuted() {
+  Optional<RevokedRange> revokedRange() {
     return refutation.map(Refutation::stretch);
   }
 
@@ -129,22 +129,22 @@ public final class ReferenceLine {
         var time = now + agreed.getAsLong();
         line = Optional.of(new Line(agreed.getAsLong(), time, time, time));
       }
-      isCertain = line.isPresent();
+      isTrusted = line.isPresent();
     }
-    if (isCertain) {
+    if (isTrusted) {
       certainUntil = now + line.orElseThrow().offset();
     }
     if (agreed.isPresent() && !contains(agreed.getAsLong())) {
       successor(now, agreed.getAsLong(), known, others).ifPresent(next -> change(now, next));
     }
-    isCertain = agreed.isPresent() && contains(agreed.getAsLong());
-    if (isCertain) {
+    isTrusted = agreed.isPresent() && contains(agreed.getAsLong());
+    if (isTrusted) {
       line = line.map(it -> it.at(agreed.getAsLong()));
       onProbation = Optional.empty();
       certainUntil = now + agreed.getAsLong();
     }
     others.forEach(this::learn);
-    return isCertain;
+    return isTrusted;
   }
 
   /** The line that replaces the reference now that the agreed time has left it, if any does. */
@@ -155,7 +155,7 @@ public final class ReferenceLine {
         onProbation
             .filter(it -> it.contains(agreed))
             .map(it -> it.at(agreed))
-            .orElse(new Line(agreed, time, time + PROBATION, time));
+            .orElse(new Line(agreed, time, time + SETTLING_TIME, time));
     for (var other : others) {
       candidate = candidate.joined(other.onProbation());
     }
@@ -165,7 +165,7 @@ public final class ReferenceLine {
         known.stream()
             .filter(it -> it.contains(agreed))
             .filter(
-                it -> it.since() == own.since() || it.age(now) >= Math.min(own.age(now), PROBATION))
+                it -> it.since() == own.since() || it.age(now) >= Math.min(own.age(now), SETTLING_TIME))
             .findFirst();
     return previous
         .filter(it -> it.contains(agreed))
@@ -189,7 +189,7 @@ public final class ReferenceLine {
         Optional.of(
             new Line(next.offset(), next.since(), next.certainSince(), now + next.offset()));
     var skew = ClusterClock.MAX_SKEW.toMillis();
-    var stretch = new Refuted(old.certainSince() / 1000 - skew, certainUntil / 1000 + skew);
+    var stretch = new RevokedRange(old.certainSince() / 1000 - skew, certainUntil / 1000 + skew);
     var number =
         refutation
             .map(it -> it.number() + (covers(it.stretch(), old.certainSince() / 1000) ? 0 : 1))
@@ -197,7 +197,7 @@ public final class ReferenceLine {
     add(new Refutation(number, stretch));
   }
 
-  private static boolean covers(Refuted stretch, long millis) {
+  private static boolean covers(RevokedRange stretch, long millis) {
     return stretch.firstMillis() <= millis && millis <= stretch.lastMillis();
   }
 

@@ -1,5 +1,7 @@
-package io.pekkoraft.internal.common.util;
+package io.pekkoraft.internal.common.clock;
 
+import io.pekkoraft.internal.common.util.SystemClock;
+import io.pekkoraft.internal.common.util.ExtensionKey;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
@@ -16,7 +18,7 @@ import org.apache.pekko.actor.typed.Extension;
  * A node's view of the time. It has no I/O and no timers. Thread-safe.
  *
  * <p>The <em>agreed time</em> is the own wall clock if a majority of the voters confirms it, and
- * otherwise their median if a majority confirms that. {@link ReferenceLine} compares it with the
+ * otherwise their median if a majority confirms that. {@link ClockBaseline} compares it with the
  * monotonic clock. A reading is certain if there is an agreed time, and it is on that line.
  *
  * <p>One exchange is {@code sent = a.nanoTime(); report = b.report(); a.receive("b", sent,
@@ -27,7 +29,7 @@ public final class ClusterClock implements Extension {
   public static final Duration MAX_SKEW = Duration.ofSeconds(1);
 
   /** How long the agreed time must be steady after a jump until it is certain again. */
-  public static final Duration PROBATION = Duration.ofMinutes(15);
+  public static final Duration SETTLING_TIME = Duration.ofMinutes(15);
 
   /** Two majorities share a clock, so two agreed times differ by at most twice this. */
   static final long TOLERANCE_MICROS = 400_000;
@@ -52,7 +54,7 @@ public final class ClusterClock implements Extension {
   private volatile Decision decision;
 
   // Guarded by this.
-  private final ReferenceLine reference = new ReferenceLine();
+  private final ClockBaseline reference = new ClockBaseline();
   private final Map<String, Sample> samples = new HashMap<>();
   private Set<String> otherVoters = Set.of();
   private boolean isVoter;
@@ -60,10 +62,10 @@ public final class ClusterClock implements Extension {
   private long majorityMissedSince;
 
   /** The readings from first to last, by a line that was called certain and then found wrong. */
-  public record Refuted(long firstMillis, long lastMillis) {}
+  public record RevokedRange(long firstMillis, long lastMillis) {}
 
   /** What a node tells another. Its lines are relative to its wall clock. */
-  public record Report(long wallMicros, ReferenceLine.State lines) {}
+  public record Report(long wallMicros, ClockBaseline.State lines) {}
 
   /**
    * A report, placed on the own monotonic clock.
@@ -71,7 +73,7 @@ public final class ClusterClock implements Extension {
    * @param line the other's wall clock minus the own monotonic clock
    * @param error half of the round trip
    */
-  private record Sample(long sent, long line, long error, ReferenceLine.State lines) {
+  private record Sample(long sent, long line, long error, ClockBaseline.State lines) {
     boolean isPrecise() {
       return error <= TOLERANCE_MICROS / 2;
     }
@@ -91,32 +93,32 @@ public final class ClusterClock implements Extension {
       long wallLine,
       long correction,
       long steadyCorrection,
-      long lineStart,
+      long baselineStart,
       boolean hasMajority,
-      boolean isCertain,
-      boolean isInformed) {}
+      boolean isTrusted,
+      boolean isInitialized) {}
 
   /**
    * All that a node knows about one moment, in microseconds since 1970.
    *
-   * @param micros the agreed time, or else {@code steadyMicros}
-   * @param steadyMicros the time on the reference line
-   * @param lineStart the time on that line when it became the reference, or its probation began.
+   * @param micros the agreed time, or else {@code baselineMicros}
+   * @param baselineMicros the time on the reference line
+   * @param baselineStart the time on that line when it became the reference, or its probation began.
    *     All readings by other lines were earlier
    * @param hasMajority whether there is an agreed time
    */
   public record Moment(
       long wallMicros,
       long micros,
-      long steadyMicros,
-      long lineStart,
+      long baselineMicros,
+      long baselineStart,
       boolean hasMajority,
-      boolean isCertain) {
-    /** The {@link #lineStart} while there is no line. */
-    public static final long NO_LINE = 0;
+      boolean isTrusted) {
+    /** The {@link #baselineStart} while there is no line. */
+    public static final long NO_BASELINE = 0;
 
     public ClockReading reading() {
-      return new ClockReading(Math.floorDiv(micros, 1000), isCertain);
+      return new ClockReading(Math.floorDiv(micros, 1000), isTrusted);
     }
   }
 
@@ -164,8 +166,8 @@ public final class ClusterClock implements Extension {
   }
 
   /** The time on the reference line, which a jump does not move before its probation ends. */
-  public long steadyMicros() {
-    return now().steadyMicros();
+  public long baselineMicros() {
+    return now().baselineMicros();
   }
 
   public Moment now() {
@@ -181,30 +183,30 @@ public final class ClusterClock implements Extension {
         wall,
         wall + last.correction(),
         wall + last.steadyCorrection(),
-        last.lineStart(),
+        last.baselineStart(),
         last.hasMajority(),
-        last.isCertain());
+        last.isTrusted());
   }
 
   /**
    * The time on the reference line since which the monotonic clocks of this or of agreeing nodes
    * have watched that line without a break. The present, while there is no line.
    */
-  public synchronized long steadySinceMillis() {
+  public synchronized long observedSinceMillis() {
     var now = decide();
     var present = now.madeAt() + now.wallLine() + now.steadyCorrection();
-    return Math.floorDiv(reference.line().map(ReferenceLine.Line::since).orElse(present), 1000);
+    return Math.floorDiv(reference.line().map(ClockBaseline.Line::since).orElse(present), 1000);
   }
 
   /** The latest stretch that this or another running node has found wrong. */
-  public synchronized Optional<Refuted> refuted() {
+  public synchronized Optional<RevokedRange> revokedRange() {
     decide();
-    return reference.refuted();
+    return reference.revokedRange();
   }
 
-  /** Whether {@link #steadyMicros} rests on a line, or on the clocks of a majority. */
-  public boolean isInformed() {
-    return decision.isInformed();
+  /** Whether {@link #baselineMicros} rests on a line, or on the clocks of a majority. */
+  public boolean isInitialized() {
+    return decision.isInitialized();
   }
 
   /** For how long an informed clock has had no agreed time; empty if it has one. */
@@ -219,7 +221,7 @@ public final class ClusterClock implements Extension {
    * @param others the names of the other storing nodes, also of those that are down
    * @param isVoter whether this is a storing node
    */
-  public synchronized void setVoters(Set<String> others, boolean isVoter) {
+  public synchronized void setSources(Set<String> others, boolean isVoter) {
     this.otherVoters = Set.copyOf(others);
     this.isVoter = isVoter;
     samples.keySet().retainAll(others);
@@ -276,9 +278,9 @@ public final class ClusterClock implements Extension {
         LongStream.concat(LongStream.of(own.line()), median(precise, own).stream())
             .filter(line -> isConfirmed(line, precise, own))
             .findFirst();
-    var isCertain = reference.update(now, agreed, precise.stream().map(Sample::lines).toList());
-    long steady = reference.line().map(ReferenceLine.Line::offset).orElseGet(() -> guess(own));
-    if (decision == null || decision.hasMajority() || !decision.isInformed()) {
+    var isTrusted = reference.update(now, agreed, precise.stream().map(Sample::lines).toList());
+    long steady = reference.line().map(ClockBaseline.Line::offset).orElseGet(() -> guess(own));
+    if (decision == null || decision.hasMajority() || !decision.isInitialized()) {
       majorityMissedSince = now;
     }
     decision =
@@ -287,9 +289,9 @@ public final class ClusterClock implements Extension {
             own.line(),
             agreed.orElse(steady) - own.line(),
             steady - own.line(),
-            reference.line().map(ReferenceLine.Line::start).orElse(Moment.NO_LINE),
+            reference.line().map(ClockBaseline.Line::start).orElse(Moment.NO_BASELINE),
             agreed.isPresent(),
-            isCertain,
+            isTrusted,
             reference.line().isPresent() || isMajority(samples.size() + (isVoter ? 1 : 0)));
     return decision;
   }
@@ -312,7 +314,7 @@ public final class ClusterClock implements Extension {
       var wall = wall();
       var after = monotonicMicros();
       if (after - before <= NOISE_MICROS / 2 || attempt == MAX_ATTEMPTS) {
-        return new Sample(after, wall - after, 0, ReferenceLine.State.NONE);
+        return new Sample(after, wall - after, 0, ClockBaseline.State.NONE);
       }
     }
   }

@@ -1,5 +1,6 @@
-package io.pekkoraft.internal.common.util;
+package io.pekkoraft.internal.common.clock;
 
+import io.pekkoraft.internal.common.util.ExtensionKey;
 import java.util.concurrent.atomic.AtomicLong;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.actor.typed.Extension;

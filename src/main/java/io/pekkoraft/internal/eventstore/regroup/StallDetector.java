@@ -7,7 +7,7 @@ import java.util.Optional;
  * Tells a regrouping that is stuck from one that is slow, or that an election has interrupted. The
  * percentage can't: in a large store it stands still for minutes. Not thread-safe.
  */
-final class Setbacks {
+final class StallDetector {
 
   static final long STUCK_AFTER_MILLIS = 60_000;
 

@@ -1,4 +1,4 @@
-package io.pekkoraft.internal.common.util;
+package io.pekkoraft.internal.raft.rules;
 
 /**
  * Thrown when a guarantee of Raft is violated, for example by two leaders in one term. The peer

@@ -1,4 +1,4 @@
-package io.pekkoraft.internal.common.util;
+package io.pekkoraft.internal.common.settings;
 
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;

@@ -5,9 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
-class SetbacksTest {
+class StallDetectorTest {
 
-  private final Setbacks setbacks = new Setbacks();
+  private final StallDetector setbacks = new StallDetector();
 
   private void failEvery(long intervalMillis, long untilMillis) {
     for (long now = 0; now <= untilMillis; now += intervalMillis) {
@@ -25,7 +25,7 @@ class SetbacksTest {
 
     assertThat(setbacks.problem(60_000).orElseThrow().description())
         .contains("Cause: a disk is full", "ctl groups --cancel");
-    assertThat(setbacks.problem(60_001 + Setbacks.FORGET_AFTER_MILLIS)).isEmpty();
+    assertThat(setbacks.problem(60_001 + StallDetector.FORGET_AFTER_MILLIS)).isEmpty();
   }
 
   @Test
@@ -39,7 +39,7 @@ class SetbacksTest {
   @Test
   @DisplayName("a regrouping is stuck when it lifts its seal, or begins again, for the third time")
   void repeats() {
-    for (var i = 1; i < Setbacks.STUCK_AFTER_REPEATS; i++) {
+    for (var i = 1; i < StallDetector.STUCK_AFTER_REPEATS; i++) {
       setbacks.unsealed();
       setbacks.restarted();
     }

@@ -1,10 +1,9 @@
-package io.pekkoraft.internal.common.util;
+package io.pekkoraft.internal.common.settings;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
-import io.pekkoraft.internal.common.settings.PeerSettings;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;

@@ -1,13 +1,13 @@
-package io.pekkoraft.internal.common.util;
+package io.pekkoraft.internal.common.clock;
 
-import static io.pekkoraft.internal.common.util.ClusterClock.MAX_SKEW;
-import static io.pekkoraft.internal.common.util.ClusterClock.PROBATION;
+import static io.pekkoraft.internal.common.clock.ClusterClock.MAX_SKEW;
+import static io.pekkoraft.internal.common.clock.ClusterClock.SETTLING_TIME;
 import static java.time.Duration.ZERO;
 import static java.time.Duration.ofMillis;
 import static java.time.Duration.ofSeconds;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.pekkoraft.internal.common.util.TestClocks.Machine;
+import io.pekkoraft.internal.common.clock.TestClocks.Machine;
 import java.time.Duration;
 import java.util.List;
 import java.util.Random;
@@ -29,7 +29,7 @@ public class ClusterClockTest {
 
   private static void assertRight(Machine... machines) {
     for (var machine : machines) {
-      assertThat(machine.isCertain()).as(machine.name + " is certain").isTrue();
+      assertThat(machine.isTrusted()).as(machine.name + " is certain").isTrue();
       assertThat(machine.error()).as("the error of " + machine.name).isZero();
       assertThat(machine.steadyError()).isZero();
     }
@@ -39,19 +39,19 @@ public class ClusterClockTest {
   @ValueSource(longs = {2, -2, 86_400, -31_536_000})
   @DisplayName("in one JVM, the time is uncertain during a jump, and certain at once after it")
   void jump(long seconds) {
-    var since = alone.clock.steadySinceMillis();
+    var since = alone.clock.observedSinceMillis();
     alone.skew = ofSeconds(seconds);
     jvm.run(ofSeconds(8));
 
-    assertThat(alone.isCertain()).isFalse();
+    assertThat(alone.isTrusted()).isFalse();
     assertThat(alone.error()).isEqualTo(1000 * seconds);
     assertThat(alone.steadyError()).isZero();
 
     alone.skew = ZERO;
 
     assertRight(alone);
-    assertThat(alone.clock.steadySinceMillis()).isEqualTo(since);
-    assertThat(alone.clock.refuted()).isEmpty();
+    assertThat(alone.clock.observedSinceMillis()).isEqualTo(since);
+    assertThat(alone.clock.revokedRange()).isEmpty();
   }
 
   @Test
@@ -59,7 +59,7 @@ public class ClusterClockTest {
   void smallSteps() {
     for (var step = 1; step <= 5; step++) {
       alone.skew = ofMillis(300 * step);
-      assertThat(alone.isCertain()).isTrue();
+      assertThat(alone.isTrusted()).isTrue();
       assertThat(alone.steadyError()).isEqualTo(300 * step);
     }
   }
@@ -70,30 +70,30 @@ public class ClusterClockTest {
     alone.skew = YEAR;
     alone.restart();
     alone.skew = ofSeconds(60);
-    jvm.run(PROBATION.minusSeconds(1));
+    jvm.run(SETTLING_TIME.minusSeconds(1));
     alone.skew = ZERO;
     var corrected = jvm.now();
-    jvm.run(PROBATION.minusSeconds(1));
-    assertThat(alone.isCertain()).isFalse();
+    jvm.run(SETTLING_TIME.minusSeconds(1));
+    assertThat(alone.isTrusted()).isFalse();
 
     jvm.run(ofSeconds(1));
 
     assertRight(alone);
-    assertThat(alone.clock.steadySinceMillis()).isEqualTo(corrected.toEpochMilli());
+    assertThat(alone.clock.observedSinceMillis()).isEqualTo(corrected.toEpochMilli());
   }
 
   @Test
   @DisplayName("a return to the previous line is certain at once, and refutes the stretch between")
   void refutes() {
     cluster.run(ofSeconds(5));
-    var since = a.clock.steadySinceMillis();
+    var since = a.clock.observedSinceMillis();
     cluster.machines.forEach(it -> it.skew = YEAR);
-    cluster.run(PROBATION.plusSeconds(2));
+    cluster.run(SETTLING_TIME.plusSeconds(2));
     var first = a.clock.read();
     c.restart();
     cluster.run(ofSeconds(100));
     var last = c.clock.read();
-    assertThat(List.of(first, last)).allMatch(ClockReading::isCertain);
+    assertThat(List.of(first, last)).allMatch(ClockReading::isTrusted);
 
     cluster.machines.forEach(it -> it.skew = ZERO);
     cluster.exchange();
@@ -102,11 +102,11 @@ public class ClusterClockTest {
     cluster.exchange();
 
     for (var machine : cluster.machines) {
-      assertThat(machine.clock.refuted()).isPresent();
-      var refuted = machine.clock.refuted().orElseThrow();
+      assertThat(machine.clock.revokedRange()).isPresent();
+      var refuted = machine.clock.revokedRange().orElseThrow();
       assertThat(refuted.firstMillis()).isBetween(first.millis() - 5000, first.millis());
       assertThat(refuted.lastMillis()).isBetween(last.millis(), last.millis() + 5000);
-      assertThat(machine.clock.steadySinceMillis()).isEqualTo(since);
+      assertThat(machine.clock.observedSinceMillis()).isEqualTo(since);
     }
   }
 
@@ -118,7 +118,7 @@ public class ClusterClockTest {
     a.skew = ofSeconds(seconds);
     assertThat(a.error()).isZero();
 
-    cluster.run(PROBATION.multipliedBy(2));
+    cluster.run(SETTLING_TIME.multipliedBy(2));
 
     assertRight(a, b, c);
   }
@@ -127,12 +127,12 @@ public class ClusterClockTest {
   @DisplayName("a node that starts with a wrong clock is uncertain until it has heard a majority")
   void wrongStart() {
     a.skew = YEAR;
-    assertThat(a.isCertain()).isFalse();
-    assertThat(a.clock.isInformed()).isFalse();
+    assertThat(a.isTrusted()).isFalse();
+    assertThat(a.clock.isInitialized()).isFalse();
 
     a.ask(b, ZERO, ZERO);
-    assertThat(a.clock.isInformed()).isTrue();
-    assertThat(a.isCertain()).isFalse();
+    assertThat(a.clock.isInitialized()).isTrue();
+    assertThat(a.isTrusted()).isFalse();
     assertThat(a.steadyError()).isZero();
 
     a.ask(c, ZERO, ZERO);
@@ -145,28 +145,28 @@ public class ClusterClockTest {
     cluster.exchange();
     c.isDown = true;
     a.skew = YEAR.negated();
-    cluster.run(PROBATION.multipliedBy(2));
+    cluster.run(SETTLING_TIME.multipliedBy(2));
 
-    assertThat(List.of(a, b)).noneMatch(Machine::isCertain).allMatch(it -> it.error() == 0);
+    assertThat(List.of(a, b)).noneMatch(Machine::isTrusted).allMatch(it -> it.error() == 0);
   }
 
   @Test
   @DisplayName("restarts one by one neither end a probation nor the watch of the line")
   void rollingRestart() {
     cluster.run(ofSeconds(5));
-    var since = a.clock.steadySinceMillis();
+    var since = a.clock.observedSinceMillis();
     cluster.machines.forEach(it -> it.skew = YEAR);
     for (var machine : cluster.machines) {
       cluster.run(ofSeconds(5));
       machine.restart();
     }
-    cluster.run(PROBATION.minusSeconds(20));
+    cluster.run(SETTLING_TIME.minusSeconds(20));
 
     assertThat(cluster.machines)
-        .noneMatch(Machine::isCertain)
-        .allMatch(it -> it.steadyError() == 0 && it.clock.steadySinceMillis() == since);
+        .noneMatch(Machine::isTrusted)
+        .allMatch(it -> it.steadyError() == 0 && it.clock.observedSinceMillis() == since);
     cluster.run(ofSeconds(10));
-    assertThat(cluster.machines).allMatch(Machine::isCertain);
+    assertThat(cluster.machines).allMatch(Machine::isTrusted);
   }
 
   @Test
@@ -181,15 +181,15 @@ public class ClusterClockTest {
     b.ask(a, ZERO, ZERO);
     var wrong = a.clock.read();
     cluster.run(ofSeconds(8));
-    assertThat(c.isCertain()).isFalse();
+    assertThat(c.isTrusted()).isFalse();
 
     a.skew = ZERO;
     b.skew = ZERO;
     cluster.exchange();
 
     assertRight(a, b, c);
-    assertThat(a.clock.refuted()).isPresent();
-    var refuted = a.clock.refuted().orElseThrow();
+    assertThat(a.clock.revokedRange()).isPresent();
+    var refuted = a.clock.revokedRange().orElseThrow();
     assertThat(wrong.millis()).isBetween(refuted.firstMillis(), refuted.lastMillis());
   }
 
@@ -198,12 +198,12 @@ public class ClusterClockTest {
   void suspended() {
     cluster.run(ofSeconds(5));
     a.suspend(ofSeconds(30));
-    assertThat(a.isCertain()).isFalse();
+    assertThat(a.isTrusted()).isFalse();
 
     a.ask(b, ZERO, ZERO);
 
     assertRight(a);
-    assertThat(a.clock.refuted()).isEmpty();
+    assertThat(a.clock.revokedRange()).isEmpty();
   }
 
   @Test
@@ -217,7 +217,7 @@ public class ClusterClockTest {
     a.skew = ofSeconds(2);
     a.ask(b, ofSeconds(4), ZERO);
     a.ask(c, ofSeconds(4), ZERO);
-    assertThat(a.isCertain()).isFalse();
+    assertThat(a.isTrusted()).isFalse();
   }
 
   @Test
@@ -254,14 +254,14 @@ public class ClusterClockTest {
           var delay = random.nextInt(10) == 0 ? 1500 : 100;
           one.ask(other, ofMillis(random.nextInt(delay)), ofMillis(random.nextInt(delay)));
         }
-        var errors = all.stream().filter(Machine::isCertain).mapToLong(Machine::error);
+        var errors = all.stream().filter(Machine::isTrusted).mapToLong(Machine::error);
         assertThat(errors.map(Math::abs).max().orElse(0))
             .as("seed %d, round %d, step %d", seed, round, step)
             .isLessThan(MAX_SKEW.toMillis() / 2);
       }
       all.forEach(it -> it.skew = ZERO);
       world.run(ofSeconds(2));
-      assertThat(all).as("seed %d, round %d", seed, round).allMatch(Machine::isCertain);
+      assertThat(all).as("seed %d, round %d", seed, round).allMatch(Machine::isTrusted);
     }
   }
 }

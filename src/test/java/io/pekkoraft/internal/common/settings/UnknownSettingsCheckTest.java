@@ -1,4 +1,4 @@
-package io.pekkoraft.internal.common.util;
+package io.pekkoraft.internal.common.settings;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatCode;
@@ -6,8 +6,6 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
-import io.pekkoraft.internal.common.settings.InternalLimits;
-import io.pekkoraft.internal.common.settings.PeerSettings;
 import java.nio.file.Path;
 import java.util.Map;
 import org.apache.pekko.actor.typed.ActorSystem;

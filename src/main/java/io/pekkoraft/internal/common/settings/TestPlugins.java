@@ -1,4 +1,4 @@
-package io.pekkoraft.internal.common.util;
+package io.pekkoraft.internal.common.settings;
 
 import org.apache.pekko.actor.ClassicActorSystemProvider;
 

@@ -1,5 +1,6 @@
-package io.pekkoraft.internal.common.util;
+package io.pekkoraft.internal.common.clock;
 
+import io.pekkoraft.internal.common.util.EpochMicros;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -26,7 +27,7 @@ public final class TestClocks {
       clock =
           ClusterClock.ofClusterNode(
               () -> trueMicros + skew.toMillis() * 1000, () -> 1000 * (trueMicros - origin));
-      clock.setVoters(
+      clock.setSources(
           machines.stream().filter(it -> it != this).map(it -> it.name).collect(Collectors.toSet()),
           true);
     }
@@ -54,11 +55,11 @@ public final class TestClocks {
     }
 
     public long steadyError() {
-      return (clock.steadyMicros() - trueMicros) / 1000;
+      return (clock.baselineMicros() - trueMicros) / 1000;
     }
 
-    public boolean isCertain() {
-      return clock.read().isCertain();
+    public boolean isTrusted() {
+      return clock.read().isTrusted();
     }
   }
 
