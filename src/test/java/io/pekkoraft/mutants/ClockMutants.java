@@ -7,11 +7,11 @@ import java.util.stream.Stream;
 
 /** Mutants (deliberate mistakes) in the rules about time. */
 final class ClockMutants {
-  private static final String CERTAIN = "own: a certain reading is true";
+  private static final String TRUSTED = "own: a trusted reading is true";
   private static final String OFFSETS = "own: a wrong clock does not move the offsets";
   private static final String SEARCH = "own: a query from a time is right";
   private static final String CLOCK = "internal/common/clock/ClusterClock.java";
-  private static final String LINE = "internal/common/clock/ClockBaseline.java";
+  private static final String BASELINE = "internal/common/clock/ClockBaseline.java";
   private static final String MARKS = "internal/eventstore/schema/TimeSearch.java";
 
   private ClockMutants() {}
@@ -20,34 +20,34 @@ final class ClockMutants {
     return Stream.of(
         mutant(
             "one clock is a majority",
-            CERTAIN,
+            TRUSTED,
             Story.CLOCK,
             edit(CLOCK, "2 * votes >", "9 * votes >")),
         mutant(
             "samples outlast a suspension",
-            CERTAIN,
+            TRUSTED,
             Story.CLOCK,
             edit(CLOCK, "samples.clear();", "")),
         mutant(
-            "a jump needs no probation",
-            CERTAIN,
+            "a jump needs no settling time",
+            TRUSTED,
             Story.CLOCK,
-            edit(LINE, "time >= it.certainSince()", "true")),
+            edit(BASELINE, "time >= it.trustedSince()", "true")),
         mutant(
-            "a restarted node adopts the agreed time instead of the others' line",
-            CERTAIN,
+            "a restarted node adopts the cluster time instead of the others' baseline",
+            TRUSTED,
             Story.CLOCK,
-            edit(LINE, "line = known.stream().findFirst();", "")),
+            edit(BASELINE, "current = oldestFirst.stream().findFirst();", "")),
         mutant(
-            "a young line convinces a node that has watched longer",
-            CERTAIN,
+            "a young baseline convinces a node that has watched longer",
+            TRUSTED,
             Story.CLOCK,
-            edit(LINE, "Math.min(own.age(now), SETTLING_TIME)", "0")),
+            edit(BASELINE, "Math.min(own.age(now), SETTLING_MICROS)", "0")),
         mutant(
-            "a return to the previous line refutes nothing",
-            CERTAIN,
+            "a return to the previous baseline revokes nothing",
+            TRUSTED,
             Story.CLOCK,
-            edit(LINE, "add(new Refutation(number, stretch));", "")),
+            edit(BASELINE, "revoke(old);", "")),
         mutant(
             "offsets follow a jump",
             OFFSETS,
@@ -73,7 +73,7 @@ final class ClockMutants {
             "a search takes offsets for times",
             SEARCH,
             Story.TIME,
-            edit(MARKS, "request.micros() + lead - 1", "request.micros() - 1")),
+            edit(MARKS, "request.micros() + bias - 1", "request.micros() - 1")),
         mutant(
             "a search believes a time in the future",
             SEARCH,

@@ -27,7 +27,7 @@ final class OrderMutants {
                 edit(WATERMARK, "Math.min(kept, Math.max(lastCommitted, ceiling))", "kept"))
             .withFirstSeed(4),
         mutant(
-            "a successor begins below the ceiling of the watermarks",
+            "the next writer begins below the ceiling of the watermarks",
             PROMISE,
             Story.WATERMARK,
             edit(
@@ -40,7 +40,7 @@ final class OrderMutants {
             Story.WATERMARK,
             edit(WATERMARK, "clock.observe(promised);", "")),
         mutant(
-            "a successor does not wait for the ceiling of the watermarks",
+            "the next writer does not wait for the ceiling of the watermarks",
             CAUSE,
             Story.WATERMARK,
             edit(WATERMARK, "clock.microsUntil(handover.ceiling())", "0")),

@@ -20,7 +20,9 @@ import java.time.Duration;
 public final class Offsets {
   public static final long IMPORT_LIMIT = 1L << 53;
 
-  /** Offsets that are far ahead of the time stay ahead by a multiple of this. */
+  /**
+   * Offsets that are far ahead of the time stay ahead by a multiple of this: see {@code HybridClock}.
+   */
   public static final long BIAS_STEP_MICROS = 20_000_000;
 
   private static final long EPOCH_MICROS = 1_735_689_600_000_000L;

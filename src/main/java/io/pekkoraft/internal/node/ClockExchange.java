@@ -25,8 +25,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Feeds the {@link ClusterClock} of a node with the reports of the storing nodes, and logs its
- * doubts. It involves no group. The calls also carry the logical clock, and so the lead.
+ * Asks the storing nodes for their wall clocks once a second, passes the replies to this node's {@link ClusterClock}, and logs when a fault of the clock begins or ends. The requests bypass Raft, so they need no leader. They also carry the {@link LogicalClock}, so even an idle node knows how far the offsets are.
  */
 final class ClockExchange {
   private static final Logger LOG = LoggerFactory.getLogger(ClockExchange.class);
@@ -34,17 +33,27 @@ final class ClockExchange {
   private static final Duration INTERVAL = Duration.ofSeconds(1);
   private static final Duration TIMEOUT = Duration.ofSeconds(2);
 
-  /** While writers wait for the clock, and for some seconds after the majority is lost. */
-  private static final Duration SHORT_INTERVAL = Duration.ofMillis(50);
+  /**
+   * Applies until the clock is initialized, for which writers wait, and for {@link #URGENT_PERIOD} after it has lost its majority.
+   */
+  private static final Duration URGENT_INTERVAL = Duration.ofMillis(50);
 
-  private static final Duration HURRY = Duration.ofSeconds(5);
+  private static final Duration URGENT_PERIOD = Duration.ofSeconds(5);
 
   private final ActorSystem<?> system;
   private final Placement placement;
   private final ClusterClock clock;
+
+  /**
+   * Empty in a single JVM, which has no other node to ask.
+   */
   private final Optional<ClockedCalls> calls;
-  private final Set<String> asked = ConcurrentHashMap.newKeySet();
-  private volatile ClockStatus.Fault logged = ClockStatus.Fault.NONE;
+
+  /**
+   * The sources whose reply is outstanding. Each gets one request at a time.
+   */
+  private final Set<String> inFlight = ConcurrentHashMap.newKeySet();
+  private volatile ClockStatus.Fault loggedFault = ClockStatus.Fault.NONE;
 
   private ClockExchange(ActorSystem<?> system, Placement placement) {
     this.system = system;
@@ -68,11 +77,11 @@ final class ClockExchange {
   private void tick() {
     var isUrgent =
         !clock.isInitialized()
-            || clock.withoutMajority().filter(time -> time.compareTo(HURRY) < 0).isPresent();
+            || clock.withoutMajority().filter(time -> time.compareTo(URGENT_PERIOD) < 0).isPresent();
     var timer =
         Timers.once(
             system.scheduler(),
-            isUrgent ? SHORT_INTERVAL : INTERVAL,
+            isUrgent ? URGENT_INTERVAL : INTERVAL,
             this::tick,
             RaftDispatchers.peers(system));
     if (timer.isCancelled()) {
@@ -80,13 +89,15 @@ final class ClockExchange {
     }
     new HybridClock(LogicalClock.get(system), clock).keepBias();
     if (placement instanceof ClusterPlacement cluster) {
-      cluster.view().table().ifPresent(table -> askVoters(table, cluster.view().ownDataDir()));
+      cluster.view().table().ifPresent(table -> askSources(table, cluster.view().ownDataDir()));
     }
     log(ClockStatus.of(clock));
   }
 
-  /** A node has one vote, also while it has a new data directory beside its lost one. */
-  private void askVoters(PlacementTable table, Optional<Integer> ownDataDir) {
+  /**
+   * Takes the time sources from the placement table, and asks each. A node counts once, even if the table has both its old and its new data directory.
+   */
+  private void askSources(PlacementTable table, Optional<Integer> ownDataDir) {
     var others = new HashMap<String, Optional<Address>>();
     table
         .dataDirs()
@@ -98,15 +109,14 @@ final class ClockExchange {
               }
             });
     var self = ownDataDir.map(table.dataDirs()::get).map(PlacementTable.DataDir::node);
-    var isVoter = self.filter(others::containsKey).isPresent();
+    var isSource = self.filter(others::containsKey).isPresent();
     self.ifPresent(others::remove);
-    clock.setSources(others.keySet(), isVoter);
+    clock.setSources(others.keySet(), isSource);
     others.forEach((name, address) -> address.ifPresent(known -> ask(name, known)));
   }
 
   /**
-   * Three finished jobs beside three storing nodes would leave no majority. A node that this one
-   * has never seen keeps its vote, or the first nodes to start could agree on a wrong time.
+   * Whether a node, such as a finished batch job, no longer counts as a time source. Otherwise three finished jobs beside three running nodes would leave no majority. A node that this one has never seen still counts, or the first nodes to start could agree on a wrong time.
    */
   private boolean hasLeftWithoutReplicas(PlacementTable table, int dataDir) {
     var node = placement.roster().get(table.dataDirs().get(dataDir).node());
@@ -116,9 +126,9 @@ final class ClockExchange {
         && table.groupsOn(dataDir).isEmpty();
   }
 
-  private void ask(String voter, Address address) {
+  private void ask(String source, Address address) {
     var node = calls.orElseThrow().node();
-    if (!address.equals(node.address()) && asked.add(voter)) {
+    if (!address.equals(node.address()) && inFlight.add(source)) {
       var sent = clock.nanoTime();
       calls
           .orElseThrow()
@@ -126,14 +136,14 @@ final class ClockExchange {
           .thenAccept(
               reply ->
                   clock.receive(
-                      voter, sent, AdminJson.read(reply.getValue(), ClusterClock.Report.class)))
-          .whenComplete((done, noAnswer) -> asked.remove(voter));
+                      source, sent, AdminJson.read(reply.getValue(), ClusterClock.Report.class)))
+          .whenComplete((done, noAnswer) -> inFlight.remove(source));
     }
   }
 
   private void log(ClockStatus status) {
-    if (status.fault() != logged) {
-      logged = status.fault();
+    if (status.fault() != loggedFault) {
+      loggedFault = status.fault();
       status
           .warning("this node")
           .ifPresentOrElse(LOG::warn, () -> LOG.info("The clock of this node shows no fault now."));

@@ -9,19 +9,33 @@ import java.util.Locale;
 import java.util.Optional;
 
 /**
- * What a node knows about its own clock.
+ * What a node reports about its own clock, for the status, the log and the metrics.
  *
- * @param skewMillis by how much its wall clock is ahead of its reference line
+ * @param skewMillis by how much its wall clock is ahead of the baseline time of its {@link ClusterClock}
  */
 public record ClockStatus(Fault fault, long skewMillis, @JsonProperty("isCertain") boolean isTrusted) {
-  /** A start or a slow moment is not worth a warning. */
-  private static final Duration PATIENCE = Duration.ofSeconds(30);
+  /**
+   * How long a majority may be missing without a warning, as it is during a start.
+   */
+  private static final Duration WARN_AFTER = Duration.ofSeconds(30);
 
   /** What is wrong with the time of a node. */
   public enum Fault {
     NONE,
+
+    /**
+     * This node's wall clock is wrong. The node uses the time of the majority, which is trusted.
+     */
     OUTVOTED,
+
+    /**
+     * The cluster time has jumped, and has not settled yet.
+     */
     JUMPED,
+
+    /**
+     * No majority of the storing nodes agrees on a time.
+     */
     UNCONFIRMED
   }
 
@@ -34,7 +48,7 @@ public record ClockStatus(Fault fault, long skewMillis, @JsonProperty("isCertain
     } else if (now.hasMajority()) {
       fault = Fault.JUMPED;
     } else {
-      var hasLasted = clock.withoutMajority().filter(time -> time.compareTo(PATIENCE) >= 0);
+      var hasLasted = clock.withoutMajority().filter(time -> time.compareTo(WARN_AFTER) >= 0);
       fault = hasLasted.isPresent() ? Fault.UNCONFIRMED : Fault.NONE;
     }
     return new ClockStatus(fault, skewMillis, now.isTrusted());
@@ -68,7 +82,7 @@ public record ClockStatus(Fault fault, long skewMillis, @JsonProperty("isCertain
           Optional.of(
               uncertain
                   + ", because it has jumped. If the new time is wrong, set it back; otherwise it"
-                  + " becomes certain after "
+                  + " is trusted after "
                   + ClusterClock.SETTLING_TIME.toMinutes()
                   + " minutes.");
       case UNCONFIRMED ->

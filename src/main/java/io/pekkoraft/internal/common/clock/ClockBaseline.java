@@ -1,5 +1,6 @@
 package io.pekkoraft.internal.common.clock;
 
+import com.fasterxml.jackson.annotation.JsonProperty;
 import io.pekkoraft.internal.common.clock.ClusterClock.RevokedRange;
 import java.util.Comparator;
 import java.util.List;
@@ -7,209 +8,269 @@ import java.util.Optional;
 import java.util.OptionalLong;
 
 /**
- * Tells a jump of the agreed time from its passing. A <em>line</em> is a time minus the monotonic
- * clock, so it is constant while nothing jumps. All numbers are microseconds. Not thread-safe.
+ * Detects jumps of the cluster time, and decides when to accept one. Read {@link ClusterClock} first.
+ *
+ * <p>While time passes normally, the cluster time minus the monotonic clock is constant. That difference is its <em>origin</em>, and the <em>baseline</em> is the origin that the node has accepted. If the two differ by more than 400 ms, the cluster time has jumped.
+ *
+ * <p>A jump is either a fault or the correction of an earlier fault, and both look the same. Accepting it at once would let a short fault do lasting harm. Never accepting it would keep a wrong time forever. So the new origin is only a <em>candidate</em> until it has lasted for 15 minutes. For example, all clocks jump three hours ahead at 10:00:
+ *
+ * <ul>
+ * <li>If they are set back at 10:05, the candidate is dropped. No wrong reading was trusted.
+ * <li>Otherwise the candidate becomes the baseline at 10:15, and the readings from 13:15 on are trusted.
+ * <li>If the clocks are then set back at 11:00, they match the previous baseline, which is trusted again at once. The readings from 13:15 to 14:00 are <em>revoked</em>.
+ * </ul>
+ *
+ * <p>Nothing is stored on disk, because a monotonic clock ends with its process. Instead, the nodes exchange their {@link State}, so a restarted node continues with what the others know.
+ *
+ * <p>Numbers are microseconds, and {@code now} is always the monotonic clock. Not thread-safe.
  */
 public final class ClockBaseline {
-  private static final long SETTLING_TIME = ClusterClock.SETTLING_TIME.toNanos() / 1000;
+  private static final long SETTLING_MICROS = ClusterClock.SETTLING_TIME.toNanos() / 1000;
 
-  private Optional<Line> line = Optional.empty();
-  private Optional<Line> previous = Optional.empty();
-  private Optional<Line> onProbation = Optional.empty();
-  private Optional<Refutation> refutation = Optional.empty();
+  /**
+   * Empty until there is a cluster time, or another node reports a baseline. Never empty again.
+   */
+  private Optional<Baseline> current = Optional.empty();
 
-  /** The time on the line at which the agreed time was last seen on it, or first seen off it. */
-  private long certainUntil;
+  /**
+   * The baseline before the last accepted jump, to which the clocks may still return.
+   */
+  private Optional<Baseline> previous = Optional.empty();
 
+  /**
+   * The origin to which the cluster time has jumped. Always empty while the time is trusted.
+   */
+  private Optional<Baseline> candidate = Optional.empty();
+
+  /**
+   * The latest revocation that this node has made or heard of.
+   */
+  private Optional<Revocation> revocation = Optional.empty();
+
+  /**
+   * The baseline time up to which readings may have been trusted. A revocation ends there.
+   */
+  private long trustedUntil;
+
+  /**
+   * The result of the last {@link #update}.
+   */
   private boolean isTrusted;
 
   /**
-   * @param since the time on the line since which it is watched. Nodes that agree take the
-   *     earliest, so it also identifies the line
-   * @param certainSince the time on the line at which its probation ends
-   * @param start the time on the line since which it is the reference, or was on probation. Unlike
-   *     {@code since}, a return renews it
+   * An origin with its history. The three times are counted by this baseline, since 1970.
+   *
+   * @param origin is added to the monotonic clock to get the time
+   * @param observedSince when a node first saw this origin. Nodes that agree take the earliest value, so it also identifies the baseline among them
+   * @param trustedSince when its settling time ends. The first baseline after a start has none
+   * @param start equal to {@code observedSince}, unless the clocks have left this baseline for another and returned: then the time of that return
    */
-  public record Line(long offset, long since, long certainSince, long start) {
-    Line at(long newOffset) {
-      return new Line(newOffset, since, certainSince, start);
+  public record Baseline(@JsonProperty("offset") long origin, @JsonProperty("since") long observedSince, @JsonProperty("certainSince") long trustedSince, long start) {
+    Baseline withOrigin(long newOrigin) {
+      return new Baseline(newOrigin, observedSince, trustedSince, start);
     }
 
-    boolean contains(long other) {
-      return Math.abs(offset - other) <= ClusterClock.TOLERANCE_MICROS;
+    Baseline restartedAt(long now) {
+return new Baseline(origin, observedSince, trustedSince, now + origin);
+}
+
+boolean matches(long other) {
+      return Math.abs(origin - other) <= ClusterClock.TOLERANCE_MICROS;
     }
 
     long age(long now) {
-      return now + offset - since;
+      return now + origin - observedSince;
     }
 
-    /** Adds the watch of another node, if that has the same line. */
-    Line joined(Optional<Line> other) {
+    /**
+     * Takes over the history of another node that has seen the same origin for at least as long.
+     */
+    Baseline mergedWith(Optional<Baseline> other) {
       return other
-          .filter(it -> contains(it.offset) && it.since <= since)
+          .filter(it -> matches(it.origin) && it.observedSince <= observedSince)
           .map(
               it ->
-                  new Line(
-                      offset,
-                      it.since,
-                      Math.min(certainSince, it.certainSince),
-                      it.since < since ? it.start : Math.max(start, it.start)))
+                  new Baseline(
+                      origin,
+                      it.observedSince,
+                      Math.min(trustedSince, it.trustedSince),
+                      it.observedSince < observedSince ? it.start : Math.max(start, it.start)))
           .orElse(this);
     }
   }
 
   /**
-   * @param number counts the refutations, since their times do not order them
+   * A revoked range, as the nodes pass it on.
+   *
+   * @param number rises with each revocation. The ranges hold wrong times, so they can't tell which is the latest
    */
-  public record Refutation(long number, RevokedRange stretch) {
-    Refutation merged(Refutation other) {
+  public record Revocation(long number, @JsonProperty("stretch") RevokedRange range) {
+    Revocation mergedWith(Revocation other) {
       if (number != other.number) {
         return number > other.number ? this : other;
       }
-      return new Refutation(
+      return new Revocation(
           number,
           new RevokedRange(
-              Math.min(stretch.firstMillis(), other.stretch.firstMillis()),
-              Math.max(stretch.lastMillis(), other.stretch.lastMillis())));
+              Math.min(range.firstMillis(), other.range.firstMillis()),
+              Math.max(range.lastMillis(), other.range.lastMillis())));
     }
   }
 
-  /** What another node takes over. */
+  /**
+   * The fields of this class that a node reports to the others.
+   */
   public record State(
-      Optional<Line> line,
-      Optional<Line> previous,
-      Optional<Line> onProbation,
-      Optional<Refutation> refutation) {
+      @JsonProperty("line") Optional<Baseline> current,
+      Optional<Baseline> previous,
+      @JsonProperty("onProbation") Optional<Baseline> candidate,
+      @JsonProperty("refutation") Optional<Revocation> revocation) {
     static final State NONE =
         new State(Optional.empty(), Optional.empty(), Optional.empty(), Optional.empty());
 
+    /**
+     * Converts all origins to another clock, by adding the difference between the two.
+     */
     State shifted(long by) {
       return new State(
-          line.map(it -> it.at(it.offset + by)),
-          previous.map(it -> it.at(it.offset + by)),
-          onProbation.map(it -> it.at(it.offset + by)),
-          refutation);
+          current.map(it -> it.withOrigin(it.origin + by)),
+          previous.map(it -> it.withOrigin(it.origin + by)),
+          candidate.map(it -> it.withOrigin(it.origin + by)),
+          revocation);
     }
   }
 
   ClockBaseline() {}
 
-  Optional<Line> line() {
-    return line;
+  Optional<Baseline> current() {
+    return current;
   }
 
-  boolean contains(long offset) {
-    return line.filter(it -> it.contains(offset)).isPresent();
+  boolean matches(long origin) {
+    return current.filter(it -> it.matches(origin)).isPresent();
   }
 
   Optional<RevokedRange> revokedRange() {
-    return refutation.map(Refutation::stretch);
+    return revocation.map(Revocation::range);
   }
 
   State state() {
-    return new State(line, previous, onProbation, refutation);
+    return new State(current, previous, candidate, revocation);
   }
 
   /**
-   * Returns whether the agreed time is on the reference line.
+   * Takes the latest measurements, and returns whether the time is trusted.
    *
-   * @param now by the monotonic clock
-   * @param agreed the line of the agreed time
-   * @param others the states of the other nodes, on the own monotonic clock
+   * @param clusterOrigin the origin of the cluster time; empty if no majority agrees
+   * @param others the states of the other nodes, converted to this node's monotonic clock
    */
-  boolean update(long now, OptionalLong agreed, List<State> others) {
-    var known =
+  boolean update(long now, OptionalLong clusterOrigin, List<State> others) {
+    var oldestFirst =
         others.stream()
-            .flatMap(other -> other.line().stream())
+            .flatMap(other -> other.current().stream())
             .sorted(Comparator.comparingLong(it -> -it.age(now)))
             .toList();
-    if (line.isEmpty()) {
-      line = known.stream().findFirst();
-      if (line.isEmpty() && agreed.isPresent()) {
-        var time = now + agreed.getAsLong();
-        line = Optional.of(new Line(agreed.getAsLong(), time, time, time));
+    if (current.isEmpty()) {
+// The others come first: they may have seen a jump that happened before this node started.
+      current = oldestFirst.stream().findFirst();
+      if (current.isEmpty() && clusterOrigin.isPresent()) {
+        var time = now + clusterOrigin.getAsLong();
+        current = Optional.of(new Baseline(clusterOrigin.getAsLong(), time, time, time));
       }
-      isTrusted = line.isPresent();
+      isTrusted = current.isPresent();
     }
     if (isTrusted) {
-      certainUntil = now + line.orElseThrow().offset();
+      trustedUntil = now + current.orElseThrow().origin();
     }
-    if (agreed.isPresent() && !contains(agreed.getAsLong())) {
-      successor(now, agreed.getAsLong(), known, others).ifPresent(next -> change(now, next));
+    if (clusterOrigin.isPresent() && !matches(clusterOrigin.getAsLong())) {
+      replacement(now, clusterOrigin.getAsLong(), oldestFirst, others).ifPresent(next -> switchTo(now, next));
     }
-    isTrusted = agreed.isPresent() && contains(agreed.getAsLong());
+    isTrusted = clusterOrigin.isPresent() && matches(clusterOrigin.getAsLong());
     if (isTrusted) {
-      line = line.map(it -> it.at(agreed.getAsLong()));
-      onProbation = Optional.empty();
-      certainUntil = now + agreed.getAsLong();
+      // Follows drift, and the small corrections of NTP.
+current = current.map(it -> it.withOrigin(clusterOrigin.getAsLong()));
+      candidate = Optional.empty();
+      trustedUntil = now + clusterOrigin.getAsLong();
     }
-    others.forEach(this::learn);
+    others.forEach(this::learnFrom);
     return isTrusted;
   }
 
-  /** The line that replaces the reference now that the agreed time has left it, if any does. */
-  private Optional<Line> successor(long now, long agreed, List<Line> known, List<State> others) {
-    var own = line.orElseThrow();
-    var time = now + agreed;
-    var candidate =
-        onProbation
-            .filter(it -> it.contains(agreed))
-            .map(it -> it.at(agreed))
-            .orElse(new Line(agreed, time, time + SETTLING_TIME, time));
+  /**
+   * Updates the candidate after a jump, and returns the baseline to switch to, if there is one yet. That is the first of these that matches the cluster time:
+   *
+   * <ol>
+   * <li>the previous baseline;
+   * <li>the baseline of another node, if it is at least as old as this node's or as the settling time, or is the very one that this node had before it was suspended;
+   * <li>the candidate, once its settling time has ended.
+   * </ol>
+   */
+  private Optional<Baseline> replacement(long now, long clusterOrigin, List<Baseline> oldestFirst, List<State> others) {
+    var own = current.orElseThrow();
+    var time = now + clusterOrigin;
+    var settling =
+        candidate
+            .filter(it -> it.matches(clusterOrigin))
+            .map(it -> it.withOrigin(clusterOrigin))
+            .orElse(new Baseline(clusterOrigin, time, time + SETTLING_MICROS, time));
     for (var other : others) {
-      candidate = candidate.joined(other.onProbation());
+      settling = settling.mergedWith(other.candidate());
     }
-    onProbation = Optional.of(candidate);
+    candidate = Optional.of(settling);
     // Nodes that have just started with wrong clocks must not convince one that saw the jump.
-    var witnessed =
-        known.stream()
-            .filter(it -> it.contains(agreed))
+    var established =
+        oldestFirst.stream()
+            .filter(it -> it.matches(clusterOrigin))
             .filter(
-                it -> it.since() == own.since() || it.age(now) >= Math.min(own.age(now), SETTLING_TIME))
+                it -> it.observedSince() == own.observedSince() || it.age(now) >= Math.min(own.age(now), SETTLING_MICROS))
             .findFirst();
     return previous
-        .filter(it -> it.contains(agreed))
-        .or(() -> witnessed)
-        .or(() -> onProbation.filter(it -> time >= it.certainSince()))
-        .map(it -> it.at(agreed));
+        .filter(it -> it.matches(clusterOrigin))
+        .or(() -> established)
+        .or(() -> candidate.filter(it -> time >= it.trustedSince()))
+        .map(it -> it.withOrigin(clusterOrigin));
   }
 
-  private void change(long now, Line next) {
-    var old = line.orElseThrow();
-    line = Optional.of(next);
+  private void switchTo(long now, Baseline next) {
+    var old = current.orElseThrow();
+    current = Optional.of(next);
     previous = Optional.empty();
-    if (next.since() == old.since()) {
-      return; // It is the same line: the own monotonic clock has stood still.
-    }
-    if (next.age(now) <= old.age(now)) {
-      previous = Optional.of(old);
-      return;
-    }
-    line =
-        Optional.of(
-            new Line(next.offset(), next.since(), next.certainSince(), now + next.offset()));
-    var skew = ClusterClock.MAX_SKEW.toMillis();
-    var stretch = new RevokedRange(old.certainSince() / 1000 - skew, certainUntil / 1000 + skew);
+if (next.observedSince() == old.observedSince()) {
+return; // It is the same baseline: only this node's monotonic clock has stood still.
+}
+if (next.age(now) <= old.age(now)) {
+previous = Optional.of(old); // The jump is accepted, but the clocks may still return.
+} else {
+// The clocks have returned to an older baseline, so the one in between was wrong.
+current = Optional.of(next.restartedAt(now));
+revoke(old);
+}
+}
+
+/** Revokes the readings of a baseline. If another node has done so already, the two ranges merge. */
+private void revoke(Baseline old) {
+var skew = ClusterClock.MAX_SKEW.toMillis();
+    var range = new RevokedRange(old.trustedSince() / 1000 - skew, trustedUntil / 1000 + skew);
     var number =
-        refutation
-            .map(it -> it.number() + (covers(it.stretch(), old.certainSince() / 1000) ? 0 : 1))
+        revocation
+            .map(it -> it.number() + (covers(it.range(), old.trustedSince() / 1000) ? 0 : 1))
             .orElse(1L);
-    add(new Refutation(number, stretch));
+    remember(new Revocation(number, range));
   }
 
-  private static boolean covers(RevokedRange stretch, long millis) {
-    return stretch.firstMillis() <= millis && millis <= stretch.lastMillis();
+  private static boolean covers(RevokedRange range, long millis) {
+    return range.firstMillis() <= millis && millis <= range.lastMillis();
   }
 
-  private void learn(State other) {
-    other.refutation().ifPresent(this::add);
-    if (other.line().filter(it -> contains(it.offset())).isPresent()) {
-      line = line.map(it -> it.joined(other.line()));
+  private void learnFrom(State other) {
+    other.revocation().ifPresent(this::remember);
+    if (other.current().filter(it -> matches(it.origin())).isPresent()) {
+      current = current.map(it -> it.mergedWith(other.current()));
       previous = previous.or(other::previous);
     }
   }
 
-  private void add(Refutation next) {
-    refutation = Optional.of(refutation.map(next::merged).orElse(next));
+  private void remember(Revocation next) {
+    revocation = Optional.of(revocation.map(next::mergedWith).orElse(next));
   }
 }

@@ -3,11 +3,10 @@ package io.pekkoraft.internal.common.clock;
 import java.time.Instant;
 
 /**
- * A time from a {@link ClusterClock}.
+ * A timestamp from a {@link ClusterClock}.
  *
  * @param millis since 1970
- * @param isTrusted whether it is within {@link ClusterClock#MAX_SKEW} of all other certain readings
- *     of that moment, and of true time as far as any clock can tell
+ * @param isTrusted whether a majority of the clocks confirms it, and they have not just jumped. It is then within {@link ClusterClock#MAX_SKEW} of all other trusted readings of that moment
  */
 public record ClockReading(long millis, boolean isTrusted) {
   public Instant instant() {

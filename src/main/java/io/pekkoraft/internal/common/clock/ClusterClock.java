@@ -1,5 +1,7 @@
 package io.pekkoraft.internal.common.clock;
 
+import com.fasterxml.jackson.annotation.JsonProperty;
+import io.pekkoraft.internal.common.clock.ClockBaseline.Baseline;
 import io.pekkoraft.internal.common.util.SystemClock;
 import io.pekkoraft.internal.common.util.ExtensionKey;
 import java.time.Duration;
@@ -15,97 +17,182 @@ import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.actor.typed.Extension;
 
 /**
- * A node's view of the time. It has no I/O and no timers. Thread-safe.
+ * Tells a node what time it is, and whether that time can be trusted.
  *
- * <p>The <em>agreed time</em> is the own wall clock if a majority of the voters confirms it, and
- * otherwise their median if a majority confirms that. {@link ClockBaseline} compares it with the
- * monotonic clock. A reading is certain if there is an agreed time, and it is on that line.
+ * <p>Raft needs no wall clock, but the event store does. It gives events timestamps and offsets, restores to a point in time, expires old backups, and erases deleted data by a deadline.
  *
- * <p>One exchange is {@code sent = a.nanoTime(); report = b.report(); a.receive("b", sent,
- * report)}. Each node should have one with each other voter about once a second.
+ * <p>The machine's wall clock is not good enough for that. If it were a year ahead for only a few seconds, the archive would delete its backups as expired, and the offsets, which never go back, would stay a year ahead. The monotonic clock does not jump, but it does not know the date. So this class checks the wall clock twice:
+ *
+ * <ol>
+ * <li><b>Against the other nodes.</b> The nodes that store data are the <em>time sources</em>, and each node asks them for their wall clocks about once a second. The <em>cluster time</em> is this node's own wall clock if a majority of the sources is within 400 ms of it. Otherwise it is the median of the sources, if a majority is within 400 ms of that. Otherwise there is none. This overrules a minority of wrong clocks.
+ * <li><b>Against the monotonic clock.</b> Most clocks may jump together, for example after a fault of their NTP server, and a single JVM has no other node to ask. So {@link ClockBaseline} continues the earlier cluster time with the monotonic clock. The result is the <em>baseline time</em>. It follows a jump only when the new time has lasted for 15 minutes.
+ * </ol>
+ *
+ * <p>A reading is <em>trusted</em> if there is a cluster time, and it matches the baseline time. Otherwise it is <em>uncertain</em>. Timestamps use the cluster time. Offsets, and other things that can't be taken back, use the baseline time or require a trusted reading. For example, node A of three nodes reads:
+ *
+ * <pre>
+ * true time   clock of A, B, C      cluster time   baseline time   trusted
+ * 10:00       10:00  10:00  10:00   10:00          10:00           yes
+ * 10:01       13:01  10:01  10:01   10:01          10:01           yes: A is overruled
+ * 10:02       13:02  10:02  07:02   none           10:02           no: no majority
+ * 10:03       13:03  13:03  13:03   13:03          10:03           no: a jump
+ * 10:04       10:04  10:04  10:04   10:04          10:04           yes
+ * </pre>
+ *
+ * <p>If all nodes start together with the same wrong time, both checks pass, and the wrong time is trusted. docs/internals/decisions/time.md lists these limits.
+ *
+ * <p>To compare clocks that were read at different moments, the code represents each by its <em>origin</em>: its time minus this node's monotonic clock. The origin stays constant while a clock runs normally, and changes when it jumps. Numbers are microseconds unless their names say otherwise.
+ *
+ * <p>The class has no I/O and no timers. {@code ClockExchange} carries its messages, in the pattern {@code sent = a.nanoTime(); report = b.report(); a.receive("b", sent, report)}. Thread-safe.
  */
 public final class ClusterClock implements Extension {
-  /** Certain readings of one moment differ by less than this, on all nodes. */
+  /**
+   * Trusted readings of one moment differ by less than this, on all nodes.
+   */
   public static final Duration MAX_SKEW = Duration.ofSeconds(1);
 
-  /** How long the agreed time must be steady after a jump until it is certain again. */
+  /**
+   * After a jump, the cluster time is trusted again once it has run this long without another.
+   */
   public static final Duration SETTLING_TIME = Duration.ofMinutes(15);
 
-  /** Two majorities share a clock, so two agreed times differ by at most twice this. */
+  /**
+   * Two clocks agree if they differ by at most this. Any two majorities share a clock, so the cluster times of two nodes differ by at most twice this, which is below {@link #MAX_SKEW}.
+   */
   static final long TOLERANCE_MICROS = 400_000;
 
-  /** An older sample has no vote: monotonic clocks drift apart. */
+  /**
+   * Older samples are dropped, because the monotonic clocks of two machines drift apart.
+   */
   static final Duration MAX_SAMPLE_AGE = Duration.ofMinutes(1);
 
-  /** A reading uses the last decision, unless that is so old, or the wall clock has so moved. */
-  private static final long DECISION_MICROS = 100_000;
+  /**
+   * For how long readings reuse a {@link Decision}, unless the wall clock jumps.
+   */
+  private static final long MAX_DECISION_AGE_MICROS = 100_000;
 
   /** For tests: the {@link #shiftWallClock} with which a node starts. */
-  private static final String SHIFT = "pekko-raft-clock-shift";
+  private static final String SHIFT_SETTING = "pekko-raft-clock-shift";
 
+  /**
+   * The two local clocks are read one after the other, so a smaller change of the origin is no jump.
+   */
   private static final long NOISE_MICROS = 1000;
-  private static final int MAX_ATTEMPTS = 8;
+  private static final int MAX_READ_ATTEMPTS = 8;
 
   private static final ExtensionKey<ClusterClock> ID = new ExtensionKey<>(ClusterClock::create);
 
   private final LongSupplier wallMicros;
   private final LongSupplier nanoTime;
-  private volatile long shiftMicros;
-  private volatile Decision decision;
-
-  // Guarded by this.
-  private final ClockBaseline reference = new ClockBaseline();
-  private final Map<String, Sample> samples = new HashMap<>();
-  private Set<String> otherVoters = Set.of();
-  private boolean isVoter;
-  private long samplesValidFrom = Long.MIN_VALUE;
-  private long majorityMissedSince;
-
-  /** The readings from first to last, by a line that was called certain and then found wrong. */
-  public record RevokedRange(long firstMillis, long lastMillis) {}
-
-  /** What a node tells another. Its lines are relative to its wall clock. */
-  public record Report(long wallMicros, ClockBaseline.State lines) {}
 
   /**
-   * A report, placed on the own monotonic clock.
-   *
-   * @param line the other's wall clock minus the own monotonic clock
-   * @param error half of the round trip
+   * Is added to the wall clock; 0 except in tests.
    */
-  private record Sample(long sent, long line, long error, ClockBaseline.State lines) {
+  private volatile long shiftMicros;
+
+  /**
+   * The latest result of {@link #decide}. Each write reads the time, mostly from here without a lock.
+   */
+  private volatile Decision decision;
+
+  // The remaining fields are guarded by this.
+
+  private final ClockBaseline baseline = new ClockBaseline();
+
+  /**
+   * The most useful recent reply of each source. All keys are in {@link #otherSources}.
+   */
+  private final Map<String, Sample> samples = new HashMap<>();
+
+  /**
+   * The time sources besides this node. Those that are down still count for the size of a majority.
+   */
+  private Set<String> otherSources = Set.of();
+
+  /**
+   * Whether this node's own wall clock counts towards a majority.
+   */
+  private boolean isSource;
+
+  /**
+   * The monotonic time of the last suspected suspension. Replies to earlier requests are ignored.
+   */
+  private long samplesValidFrom = Long.MIN_VALUE;
+
+  /**
+   * The monotonic time since which there is no cluster time; meaningless while there is one.
+   */
+  private long majorityMissedSince;
+
+  /**
+   * Timestamps that were trusted, and later proved wrong. For example, all clocks jump a day ahead, are accepted after 15 minutes, and are then set back. Both bounds are inclusive, and are times of the wrong clocks. The archive stores this record, so its components keep their names.
+   */
+  public record RevokedRange(long firstMillis, long lastMillis) {}
+
+  /**
+   * The reply of a time source.
+   *
+   * @param baselines their origins are relative to the origin of the sender's wall clock, because its monotonic clock means nothing to the receiver
+   */
+  public record Report(long wallMicros, @JsonProperty("lines") ClockBaseline.State baselines) {}
+
+  /**
+   * A measurement of one wall clock. As in NTP, the source is assumed to have read it in the middle of the round trip.
+   *
+   * @param sentAt the monotonic time of the request
+   * @param origin the source's wall clock minus this node's monotonic clock
+   * @param error by how much the origin may be wrong: half of the round trip
+   * @param baselines those of the source, converted to this node's monotonic clock
+   */
+  private record Sample(long sentAt, long origin, long error, ClockBaseline.State baselines) {
+    /**
+     * Only precise samples count, so that a slow reply never makes a correct clock look wrong.
+     */
     boolean isPrecise() {
       return error <= TOLERANCE_MICROS / 2;
     }
 
+    /**
+     * Whether this clock agrees with another origin, even if the whole error is against it.
+     */
     boolean confirms(long other) {
-      return Math.abs(line - other) + error <= TOLERANCE_MICROS;
+      return Math.abs(origin - other) + error <= TOLERANCE_MICROS;
     }
 
     boolean isFresh(long now) {
-      return now - sent <= MAX_SAMPLE_AGE.toNanos() / 1000;
+      return now - sentAt <= MAX_SAMPLE_AGE.toNanos() / 1000;
     }
   }
 
-  /** The corrections are added to the wall clock, so that a right one keeps its precision. */
+  /**
+   * The result of both checks. It holds corrections instead of times, so that it can be reused, and so that a correct wall clock is passed on unchanged. {@link Moment} explains the other components.
+   *
+   * @param madeAt by the monotonic clock
+   * @param wallOrigin the origin of this node's wall clock at that moment
+   * @param clusterCorrection is added to the wall clock to get {@link Moment#micros}
+   * @param baselineCorrection is added to the wall clock to get the baseline time
+   */
   private record Decision(
       long madeAt,
-      long wallLine,
-      long correction,
-      long steadyCorrection,
+      long wallOrigin,
+      long clusterCorrection,
+      long baselineCorrection,
       long baselineStart,
       boolean hasMajority,
       boolean isTrusted,
-      boolean isInitialized) {}
+      boolean isInitialized) {
+long wallMicros() { return madeAt + wallOrigin; }
+}
 
   /**
    * All that a node knows about one moment, in microseconds since 1970.
    *
-   * @param micros the agreed time, or else {@code baselineMicros}
-   * @param baselineMicros the time on the reference line
-   * @param baselineStart the time on that line when it became the reference, or its probation began.
-   *     All readings by other lines were earlier
-   * @param hasMajority whether there is an agreed time
+   * @param wallMicros this node's own wall clock, unchecked
+   * @param micros the cluster time, or the baseline time if there is none
+   * @param baselineMicros the baseline time, or the best guess until there is a baseline
+   * @param baselineStart the baseline time of the start or the jump that has led to the current baseline. It identifies the baseline in stored data, and bounds the true time of what was written before
+   * @param hasMajority whether there is a cluster time
+   * @param isTrusted whether there is a cluster time, and it matches the baseline time
    */
   public record Moment(
       long wallMicros,
@@ -114,7 +201,9 @@ public final class ClusterClock implements Extension {
       long baselineStart,
       boolean hasMajority,
       boolean isTrusted) {
-    /** The {@link #baselineStart} while there is no line. */
+    /**
+     * The {@link #baselineStart} of a node that has no baseline yet.
+     */
     public static final long NO_BASELINE = 0;
 
     public ClockReading reading() {
@@ -123,7 +212,7 @@ public final class ClusterClock implements Extension {
   }
 
   /**
-   * The clock of one JVM, which is its only voter.
+   * The clock of a single JVM, which is its own only time source.
    *
    * @param wallMicros returns microseconds since 1970, and may jump in both directions
    */
@@ -131,19 +220,23 @@ public final class ClusterClock implements Extension {
     this(wallMicros, nanoTime, true);
   }
 
-  private ClusterClock(LongSupplier wallMicros, LongSupplier nanoTime, boolean isVoter) {
+  private ClusterClock(LongSupplier wallMicros, LongSupplier nanoTime, boolean isSource) {
     this.wallMicros = wallMicros;
     this.nanoTime = nanoTime;
-    this.isVoter = isVoter;
+    this.isSource = isSource;
     decide();
   }
 
-  /** A clock that is uncertain until it knows the voters, and has heard a majority of them. */
+  /**
+   * A clock that is uncertain until it knows its sources, and has heard a majority of them.
+   */
   public static ClusterClock ofClusterNode(LongSupplier wallMicros, LongSupplier nanoTime) {
     return new ClusterClock(wallMicros, nanoTime, false);
   }
 
-  /** The clock of a node. It is uncertain until the event store has told it the voters. */
+  /**
+   * The clock of a node. It is uncertain until the event store has called {@link #setSources}.
+   */
   public static ClusterClock get(ActorSystem<?> system) {
     return ID.apply(system);
   }
@@ -152,7 +245,7 @@ public final class ClusterClock implements Extension {
     var machine = SystemClock.of(system);
     var clock = ofClusterNode(machine::wallMicros, machine::nanoTime);
     var config = system.settings().config();
-    clock.shiftWallClock(config.hasPath(SHIFT) ? config.getDuration(SHIFT) : Duration.ZERO);
+    clock.shiftWallClock(config.hasPath(SHIFT_SETTING) ? config.getDuration(SHIFT_SETTING) : Duration.ZERO);
     return clock;
   }
 
@@ -161,11 +254,16 @@ public final class ClusterClock implements Extension {
     shiftMicros = shift.toMillis() * 1000;
   }
 
+  /**
+   * The time for a timestamp, and whether it is trusted.
+   */
   public ClockReading read() {
     return now().reading();
   }
 
-  /** The time on the reference line, which a jump does not move before its probation ends. */
+  /**
+   * The baseline time since 1970, which ignores a jump until {@link #SETTLING_TIME} has passed.
+   */
   public long baselineMicros() {
     return now().baselineMicros();
   }
@@ -174,42 +272,47 @@ public final class ClusterClock implements Extension {
     var last = decision;
     var monotonic = monotonicMicros();
     var wall = wall();
-    if (Math.abs(wall - monotonic - last.wallLine()) > NOISE_MICROS
-        || monotonic - last.madeAt() > DECISION_MICROS) {
+    if (Math.abs(wall - monotonic - last.wallOrigin()) > NOISE_MICROS
+        || monotonic - last.madeAt() > MAX_DECISION_AGE_MICROS) {
       last = decide();
-      wall = last.madeAt() + last.wallLine();
+      wall = last.wallMicros();
     }
     return new Moment(
         wall,
-        wall + last.correction(),
-        wall + last.steadyCorrection(),
+        wall + last.clusterCorrection(),
+        wall + last.baselineCorrection(),
         last.baselineStart(),
         last.hasMajority(),
         last.isTrusted());
   }
 
   /**
-   * The time on the reference line since which the monotonic clocks of this or of agreeing nodes
-   * have watched that line without a break. The present, while there is no line.
+   * The baseline time since which some running node has always had the current baseline; the present if there is none yet. Monotonic clocks have measured the time since then, so it has really passed. A rolling restart keeps this value, and a restart of all nodes resets it.
    */
   public synchronized long observedSinceMillis() {
     var now = decide();
-    var present = now.madeAt() + now.wallLine() + now.steadyCorrection();
-    return Math.floorDiv(reference.line().map(ClockBaseline.Line::since).orElse(present), 1000);
+    var present = now.wallMicros() + now.baselineCorrection();
+    return Math.floorDiv(baseline.current().map(Baseline::observedSince).orElse(present), 1000);
   }
 
-  /** The latest stretch that this or another running node has found wrong. */
+  /**
+   * The latest range of trusted timestamps that this or another running node has found wrong.
+   */
   public synchronized Optional<RevokedRange> revokedRange() {
     decide();
-    return reference.revokedRange();
+    return baseline.revokedRange();
   }
 
-  /** Whether {@link #baselineMicros} rests on a line, or on the clocks of a majority. */
+  /**
+   * Whether the node has a baseline, or has heard a majority of the sources. Until then, {@link #baselineMicros} may be just its own unchecked wall clock.
+   */
   public boolean isInitialized() {
     return decision.isInitialized();
   }
 
-  /** For how long an informed clock has had no agreed time; empty if it has one. */
+  /**
+   * For how long there has been no cluster time, since the initialization; empty if there is one.
+   */
   public synchronized Optional<Duration> withoutMajority() {
     var now = decide();
     return now.hasMajority()
@@ -218,12 +321,14 @@ public final class ClusterClock implements Extension {
   }
 
   /**
+   * Sets the nodes whose clocks count.
+   *
    * @param others the names of the other storing nodes, also of those that are down
-   * @param isVoter whether this is a storing node
+   * @param isSource whether this is a storing node
    */
-  public synchronized void setSources(Set<String> others, boolean isVoter) {
-    this.otherVoters = Set.copyOf(others);
-    this.isVoter = isVoter;
+  public synchronized void setSources(Set<String> others, boolean isSource) {
+    this.otherSources = Set.copyOf(others);
+    this.isSource = isSource;
     samples.keySet().retainAll(others);
     decide();
   }
@@ -234,7 +339,7 @@ public final class ClusterClock implements Extension {
 
   public synchronized Report report() {
     var now = decide();
-    return new Report(now.madeAt() + now.wallLine(), reference.state().shifted(-now.wallLine()));
+    return new Report(now.wallMicros(), baseline.state().shifted(-now.wallOrigin()));
   }
 
   /**
@@ -242,104 +347,115 @@ public final class ClusterClock implements Extension {
    *
    * @param sentNanos the {@link #nanoTime} before the report was asked for
    */
-  public synchronized void receive(String voter, long sentNanos, Report report) {
+  public synchronized void receive(String source, long sentNanos, Report report) {
     var now = decide().madeAt();
-    var sent = Math.floorDiv(sentNanos, 1000);
-    var error = (now - sent + 1) / 2;
-    var line = report.wallMicros() - (sent + error);
-    var sample = new Sample(sent, line, error, report.lines().shifted(line));
-    if (otherVoters.contains(voter) && sent >= samplesValidFrom) {
-      samples.merge(voter, sample, ClusterClock::better);
+    var sentAt = Math.floorDiv(sentNanos, 1000);
+    var error = (now - sentAt + 1) / 2;
+    var origin = report.wallMicros() - (sentAt + error);
+    var sample = new Sample(sentAt, origin, error, report.baselines().shifted(origin));
+    if (otherSources.contains(source) && sentAt >= samplesValidFrom) {
+      samples.merge(source, sample, ClusterClock::moreUseful);
       decide();
     }
   }
 
-  /** A slow reply says little, unless it contradicts the last one. */
-  private static Sample better(Sample old, Sample next) {
-    var isConsistent = Math.abs(old.line() - next.line()) <= old.error() + next.error();
-    return next.sent() < old.sent() || old.isPrecise() && !next.isPrecise() && isConsistent
+  /**
+   * Prefers the newer sample, unless it is imprecise and does not contradict a precise one.
+   */
+  private static Sample moreUseful(Sample old, Sample next) {
+    var isConsistent = Math.abs(old.origin() - next.origin()) <= old.error() + next.error();
+    return next.sentAt() < old.sentAt() || old.isPrecise() && !next.isPrecise() && isConsistent
         ? old
         : next;
   }
 
+  /**
+   * Runs the two checks that the class comment describes, and caches the result.
+   */
   private synchronized Decision decide() {
     var own = ownSample();
-    var now = own.sent();
+    var now = own.sentAt();
     if (decision != null
-        && own.line() - decision.wallLine() > TOLERANCE_MICROS
-        && !reference.contains(own.line())) {
-      // Perhaps the monotonic clock has stood still instead, which makes all samples wrong.
+        && own.origin() - decision.wallOrigin() > TOLERANCE_MICROS
+        && !baseline.matches(own.origin())) {
+      // Either the wall clock has jumped ahead, or the monotonic clock has stood still while the
+// machine was suspended. In the second case all samples are wrong, so the node asks again.
       samples.clear();
       samplesValidFrom = now;
     }
     samples.values().removeIf(sample -> !sample.isFresh(now));
     var precise = samples.values().stream().filter(Sample::isPrecise).toList();
-    var agreed =
-        LongStream.concat(LongStream.of(own.line()), median(precise, own).stream())
-            .filter(line -> isConfirmed(line, precise, own))
+    var clusterOrigin =
+        LongStream.concat(LongStream.of(own.origin()), median(precise, own).stream())
+            .filter(origin -> isConfirmed(origin, precise, own))
             .findFirst();
-    var isTrusted = reference.update(now, agreed, precise.stream().map(Sample::lines).toList());
-    long steady = reference.line().map(ClockBaseline.Line::offset).orElseGet(() -> guess(own));
+    var isTrusted = baseline.update(now, clusterOrigin, precise.stream().map(Sample::baselines).toList());
+    long baselineOrigin = baseline.current().map(Baseline::origin).orElseGet(() -> guessOrigin(own));
     if (decision == null || decision.hasMajority() || !decision.isInitialized()) {
       majorityMissedSince = now;
     }
     decision =
         new Decision(
             now,
-            own.line(),
-            agreed.orElse(steady) - own.line(),
-            steady - own.line(),
-            reference.line().map(ClockBaseline.Line::start).orElse(Moment.NO_BASELINE),
-            agreed.isPresent(),
+            own.origin(),
+            clusterOrigin.orElse(baselineOrigin) - own.origin(),
+            baselineOrigin - own.origin(),
+            baseline.current().map(Baseline::start).orElse(Moment.NO_BASELINE),
+            clusterOrigin.isPresent(),
             isTrusted,
-            reference.line().isPresent() || isMajority(samples.size() + (isVoter ? 1 : 0)));
+            baseline.current().isPresent() || isMajority(samples.size() + (isSource ? 1 : 0)));
     return decision;
   }
 
-  /** The best line before there is a reference. Slow replies count here. */
-  private long guess(Sample own) {
+  /**
+   * The most likely origin while there is no baseline. Even imprecise samples count here.
+   */
+  private long guessOrigin(Sample own) {
     var all = List.copyOf(samples.values());
     var agreeing =
         all.stream()
-            .filter(it -> Math.abs(it.line() - own.line()) - it.error() <= TOLERANCE_MICROS);
-    return isMajority(agreeing.count() + (isVoter ? 1 : 0))
-        ? own.line()
-        : median(all, own).orElse(own.line());
+            .filter(it -> Math.abs(it.origin() - own.origin()) - it.error() <= TOLERANCE_MICROS);
+    return isMajority(agreeing.count() + (isSource ? 1 : 0))
+        ? own.origin()
+        : median(all, own).orElse(own.origin());
   }
 
-  /** A pause of the thread between the two clocks must not look like a jump. */
+  /**
+   * Reads both local clocks, and retries if the thread paused in between, which would look like a jump.
+   */
   private Sample ownSample() {
     for (var attempt = 1; ; attempt++) {
       var before = monotonicMicros();
       var wall = wall();
       var after = monotonicMicros();
-      if (after - before <= NOISE_MICROS / 2 || attempt == MAX_ATTEMPTS) {
+      if (after - before <= NOISE_MICROS / 2 || attempt == MAX_READ_ATTEMPTS) {
         return new Sample(after, wall - after, 0, ClockBaseline.State.NONE);
       }
     }
   }
 
-  /** Of two in the middle, the earlier one: offsets that are ahead stay so. */
+  /**
+   * The median origin of the sources. Of two in the middle it takes the earlier one, because a time that is too late would move the offsets ahead for good.
+   */
   private OptionalLong median(List<Sample> others, Sample own) {
-    var lines =
-        LongStream.concat(
-                others.stream().mapToLong(Sample::line),
-                isVoter ? LongStream.of(own.line()) : LongStream.empty())
+    var origins = LongStream.concat(
+                others.stream().mapToLong(Sample::origin),
+                isSource ? LongStream.of(own.origin()) : LongStream.empty())
             .sorted()
             .toArray();
-    return lines.length == 0
+    return origins.length == 0
         ? OptionalLong.empty()
-        : OptionalLong.of(lines[(lines.length - 1) / 2]);
+        : OptionalLong.of(origins[(origins.length - 1) / 2]);
   }
 
-  private boolean isConfirmed(long line, List<Sample> others, Sample own) {
+  private boolean isConfirmed(long origin, List<Sample> others, Sample own) {
     return isMajority(
-        others.stream().filter(sample -> sample.confirms(line)).count()
-            + (isVoter && own.confirms(line) ? 1 : 0));
+        others.stream().filter(sample -> sample.confirms(origin)).count()
+            + (isSource && own.confirms(origin) ? 1 : 0));
   }
 
   private boolean isMajority(long votes) {
-    return 2 * votes > otherVoters.size() + (isVoter ? 1 : 0);
+    return 2 * votes > otherSources.size() + (isSource ? 1 : 0);
   }
 
   private long wall() {

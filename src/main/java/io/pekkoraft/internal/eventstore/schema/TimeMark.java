@@ -12,18 +12,19 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Dates a stretch of offsets, which by themselves only order. A writer begins a new mark when the
- * last one no longer fits: while the clocks are right, once after each start of all nodes. A closed
- * mark also holds in another group, so keys that move take a copy of all marks along.
+ * Records how to convert a range of a group's offsets into times, for queries such as "all events since 10:00".
  *
- * @param last {@link #OPEN} until the next mark begins
- * @param lead the microseconds by which an offset is ahead of the steady time of its write. The
- *     true lead may be up to {@link #PRECISION_MICROS} larger
- * @param jump the microseconds by which the timestamps are ahead of the steady time, rounded up; 0
- *     unless a jump was on probation
+ * <p>An offset contains a microsecond, but after a fault of the clocks that may be far ahead of the time of its write (see {@code HybridClock}). An index by time would cost a further key for each event. So a group stores only the difference, and only when it changes. For example, within a mark whose bias is an hour, the events since 10:00 are those whose offsets show 11:00 or later. {@link TimeSearch} does this conversion.
+ *
+ * <p>The newest mark of a group is <em>open</em>. The writer closes it and opens another when it no longer fits a write. With correct clocks, that happens once after each start of all nodes. A closed mark is valid in any group, so a regrouping copies the marks along with the events.
+ *
+ * @param first the first offset of the range
+ * @param last its last offset, or {@link #OPEN}
+ * @param bias the microseconds by which an offset is ahead of the baseline time of its write. The true value may be up to {@link #PRECISION_MICROS} larger, so a query may begin early, but not late
+ * @param jump the microseconds by which the timestamps are ahead of the baseline time, rounded up; 0 unless the cluster time had jumped, and had not settled yet
  * @param baselineStart see {@link ClusterClock.Moment#baselineStart}
  */
-public record TimeMark(long first, long last, long lead, long jump, long baselineStart) {
+public record TimeMark(long first, long last, long bias, long jump, long baselineStart) {
   public static final long PRECISION_MICROS = 3_000_000;
 
   private static final long OPEN = Long.MAX_VALUE;
@@ -35,35 +36,27 @@ public record TimeMark(long first, long last, long lead, long jump, long baselin
    * @param offset the write's first one
    */
   public static TimeMark of(Optional<TimeMark> current, long offset, ClusterClock.Moment time) {
-    var lead = Offsets.microsOf(offset) - time.baselineMicros();
+    var bias = Offsets.microsOf(offset) - time.baselineMicros();
     var jump = time.micros() - time.baselineMicros();
-    var regular = lead - Math.floorMod(lead, Offsets.BIAS_STEP_MICROS);
-    var isRegular = lead - regular <= PRECISION_MICROS;
-    return current
-        .filter(mark -> mark.baselineStart == time.baselineStart())
-        .filter(
-            mark -> isRegular ? mark.lead == regular : isWithin(lead - mark.lead, PRECISION_MICROS))
-        .filter(
-            mark ->
-                jump == 0 ? mark.jump == 0 : mark.jump != 0 && isWithin(mark.jump - jump, SECOND))
-        .orElseGet(
-            () ->
-                new TimeMark(
-                    offset,
-                    OPEN,
-                    isRegular
-                        ? regular
-                        : lead - 2 * SECOND, // Offsets that stand still fall behind.
-                    jump == 0 ? 0 : jump + SECOND / 4,
-                    time.baselineStart()));
-  }
+var wholeSteps = bias - Math.floorMod(bias, Offsets.BIAS_STEP_MICROS);
+// Otherwise the offsets wait for the time to catch up, and their bias shrinks meanwhile.
+var advancesWithTime = bias - wholeSteps <= PRECISION_MICROS;
+// The margins let a new mark fit the following writes too.
+var newBias = advancesWithTime ? wholeSteps : bias - 2 * SECOND;
+var newJump = jump == 0 ? 0 : jump + SECOND / 4;
+return current
+.filter(mark -> mark.baselineStart == time.baselineStart())
+.filter(mark -> advancesWithTime ? mark.bias == wholeSteps : isWithin(bias - mark.bias, PRECISION_MICROS))
+.filter(mark -> jump == 0 ? mark.jump == 0 : mark.jump != 0 && isWithin(mark.jump - jump, SECOND))
+.orElseGet(() -> new TimeMark(offset, OPEN, newBias, newJump, time.baselineStart()));
+}
 
   private static boolean isWithin(long difference, long max) {
     return 0 <= difference && difference <= max;
   }
 
   /**
-   * The step that must precede the first write of this mark.
+   * The changes that close the previous mark and open this one. They must precede its first write.
    *
    * @param lastOffset of the group before that write
    */
@@ -81,7 +74,7 @@ public record TimeMark(long first, long last, long lead, long jump, long baselin
   private Optional<TimeMark> closed(long lastOffset) {
     return first > lastOffset
         ? Optional.empty()
-        : Optional.of(new TimeMark(first, Math.min(last, lastOffset), lead, jump, baselineStart));
+        : Optional.of(new TimeMark(first, Math.min(last, lastOffset), bias, jump, baselineStart));
   }
 
   static Optional<TimeMark> readOpen(StoreView view) {
@@ -111,12 +104,12 @@ public record TimeMark(long first, long last, long lead, long jump, long baselin
   }
 
   /**
-   * An offset that this history has not reached yet, if it has gone on with this mark's lead.
+   * An offset that the group can't have reached at a time, if it has kept this mark's bias. A restored cluster begins above it, so that it does not reuse the offsets of discarded writes.
    *
-   * @return 0 without a lasting lead: the time itself is then ahead of that history
+   * @return 0 without a lasting bias, because the time itself is then such a bound
    */
   public long boundAt(long micros) {
-    return lead < Offsets.BIAS_STEP_MICROS ? 0 : Offsets.at(micros + lead + PRECISION_MICROS);
+    return bias < Offsets.BIAS_STEP_MICROS ? 0 : Offsets.at(micros + bias + PRECISION_MICROS);
   }
 
   static TimeMark decode(byte[] value) {
@@ -128,7 +121,7 @@ public record TimeMark(long first, long last, long lead, long jump, long baselin
     return new RecordOutput()
         .number(first)
         .number(last)
-        .number(lead)
+        .number(bias)
         .number(jump)
         .number(baselineStart)
         .toArray();

@@ -13,13 +13,13 @@ import java.util.List;
 import java.util.PriorityQueue;
 
 /**
- * Finds the offsets that were assigned at or after a time, by the {@link TimeMark}s. In doubt, a
- * write counts as late, so that a query does not hide it.
+ * Finds the offsets that a group has assigned at or after a time, for a query that begins at that time.
  *
- * <p>After a regrouping, a group has the marks of several old groups, which overlap. If one was
- * written from 10:00 to 12:00 and another from 10:01 to 11:00, the second mark begins later and
- * ends earlier, although no clock was set back. So a mark is compared only with those that have
- * ended before it begins.
+ * <p>Normally it adds the bias of each {@link TimeMark} to the time, and takes the mark's offsets from there on. That would be wrong for a mark that was written with wrong clocks. Such a mark lies in the future, or before the marks that precede it. Its writes count as made when the next baseline of the clock began, which is the latest time that they can have. So in doubt a query delivers an older event, rather than hiding a newer one.
+ *
+ * <p>For example, a cluster starts at 09:00 with clocks that are a year ahead, and restarts at 09:30 with correct ones. A query from 09:20 gets all events of that half hour, and a query from 09:40 gets none of them.
+ *
+ * <p>After a regrouping, a group has the marks of several old groups, which overlap. If one was written from 10:00 to 12:00 and another from 10:01 to 11:00, the second mark begins later and ends earlier, although no clock was set back. So a mark is compared only with those that have ended before it begins.
  */
 final class TimeSearch {
   /** A time is impossible if it is further beyond the present than a request can be delayed. */
@@ -28,10 +28,14 @@ final class TimeSearch {
   private final FindTime request;
   private final List<Range> ranges = new ArrayList<>();
 
-  /** The highest offset of the visited marks. */
+  /**
+   * The highest offset of the marks that were visited so far.
+   */
   private long visitedTo;
 
-  /** The highest offset of the ranges. */
+  /**
+   * The highest offset in {@link #ranges}, or -1; at most {@link #visitedTo}.
+   */
   private long foundTo = -1;
 
   /** The last write of a mark, and its time. */
@@ -52,7 +56,7 @@ final class TimeSearch {
   }
 
   private void visit(List<TimeMark> marks) {
-    var nextLineStarts = nextLineStarts(marks);
+    var nextBaselineStarts = nextBaselineStarts(marks);
     var reached = Long.MIN_VALUE; // The latest possible time of the earlier writes.
     var overlapping = new PriorityQueue<>(Comparator.comparingLong(End::offset));
     for (var i = 0; i < marks.size(); i++) {
@@ -60,18 +64,18 @@ final class TimeSearch {
       while (!overlapping.isEmpty() && overlapping.peek().offset() < mark.first()) {
         reached = Math.max(reached, overlapping.remove().micros());
       }
-      var lead = leadOf(mark);
-      var end = Offsets.microsOf(mark.last()) - lead;
-      var nextLine = nextLineStarts[i];
-      var wasAhead = isImpossible(Offsets.microsOf(mark.first()) - lead);
+      var bias = biasOf(mark);
+      var end = Offsets.microsOf(mark.last()) - bias;
+      var nextBaseline = nextBaselineStarts[i];
+      var wasAhead = isImpossible(Offsets.microsOf(mark.first()) - bias);
       var wasBehind =
-          end + FUTURE_MICROS < reached && reached <= nextLine && nextLine != Long.MAX_VALUE;
+          end + FUTURE_MICROS < reached && reached <= nextBaseline && nextBaseline != Long.MAX_VALUE;
       // A reader that asks for the future may know the time better than the clock does.
       if (wasAhead && !isImpossible(request.micros()) || wasBehind) {
-        // All that is known of these writes is that they precede the next line.
-        add(mark, request.micros() <= nextLine ? 0 : mark.last());
+        // All that is known of these writes is that they precede the next baseline.
+        add(mark, request.micros() <= nextBaseline ? 0 : mark.last());
       } else {
-        add(mark, Offsets.at(request.micros() + lead - 1));
+        add(mark, Offsets.at(request.micros() + bias - 1));
       }
       if (!wasAhead) {
         overlapping.add(new End(mark.last(), end));
@@ -79,25 +83,29 @@ final class TimeSearch {
     }
   }
 
-  /** For each mark, the start of the line that has followed its own, if any has. */
-  private long[] nextLineStarts(List<TimeMark> marks) {
+  /**
+   * For each mark, the start of the baseline after its own; {@code Long.MAX_VALUE} if there is none.
+   */
+  private long[] nextBaselineStarts(List<TimeMark> marks) {
     var starts = new long[marks.size()];
-    var line = request.baselineStart();
+    var baseline = request.baselineStart();
     var next = Long.MAX_VALUE;
     for (var i = marks.size() - 1; i >= 0; i--) {
-      if (marks.get(i).baselineStart() != line) {
-        next = line == ClusterClock.Moment.NO_BASELINE ? next : line;
-        line = marks.get(i).baselineStart();
+      if (marks.get(i).baselineStart() != baseline) {
+        next = baseline == ClusterClock.Moment.NO_BASELINE ? next : baseline;
+        baseline = marks.get(i).baselineStart();
       }
       starts[i] = next;
     }
     return starts;
   }
 
-  /** Of the two times that a write has during a jump, the later one counts if it is possible. */
-  private long leadOf(TimeMark mark) {
-    var toLater = mark.lead() - Math.max(0, mark.jump());
-    var toEarlier = mark.lead() - Math.min(0, mark.jump());
+  /**
+   * What to subtract from a mark's offsets to get their times. During a jump, a write has two times: the cluster time and the baseline time. The later one counts, unless it is in the future.
+   */
+  private long biasOf(TimeMark mark) {
+    var toLater = mark.bias() - Math.max(0, mark.jump());
+    var toEarlier = mark.bias() - Math.min(0, mark.jump());
     return isImpossible(Offsets.microsOf(mark.last()) - toLater) ? toEarlier : toLater;
   }
 

@@ -11,23 +11,26 @@ import java.util.TreeMap;
 import java.util.function.ToLongFunction;
 
 /**
- * A writer's promise to readers: the group commits no further write up to this offset.
+ * A writer's promise to readers that its group commits no further write up to an offset.
  *
- * <p>The writer keeps it by staying below its uncommitted writes, and by advancing its clock. Its
- * successors keep it because they begin above the last committed offset and the committed ceiling,
- * and it does not exceed both. So it holds with any clocks, and also if the writer is already
- * deposed.
+ * <p>A query merges the events of all groups by offset. It may deliver offset 100 of one group only when no other group can still commit 99. It can't wait for their next events, because a group may be idle. So each writer tells the readers its watermark.
+ *
+ * <p>The writer keeps the promise by staying below its uncommitted writes, and by advancing its clock. But the next writer, whose clock may be behind, must keep it too. So before a writer promises more than its last committed offset, it commits a <em>ceiling</em>, say 350, and promises at most that. The next writer begins above both. So the promise holds with any clocks, and even if the writer is already deposed.
  */
 final class Watermark {
-  /** How far a new ceiling is ahead. A longer lead saves batches, and delays a successor. */
-  static final long LEAD_MICROS = 250_000;
+  /**
+   * How far a new ceiling is ahead. More would save batches, and delay the next writer.
+   */
+  static final long CEILING_AHEAD_MICROS = 250_000;
 
   /** Bounds the memory. A forgotten span only moves the end of a current query further on. */
   private static final int MAX_SPANS = 1024;
 
   private final HybridClock clock;
 
-  /** The floors of the uncommitted writes, the oldest first. */
+  /**
+   * The {@link #floor} of each uncommitted write, the oldest first.
+   */
   private final Deque<Long> uncommitted = new ArrayDeque<>();
 
   /** The floors of the latest committed writes with several offsets, by their last offsets. */
@@ -39,7 +42,7 @@ final class Watermark {
   /** Of the last write in the pipeline; equal to {@link #lastCommitted} if there is none. */
   private long lastAssigned;
 
-  /** A successor reads it from the store, so promises up to it need no ceiling. */
+  /** The next writer reads it from the store, so promises up to it need no ceiling. */
   private long lastCommitted;
 
   /** The committed ceiling. A proposed one must not count: its batch may be lost. */
@@ -61,13 +64,12 @@ final class Watermark {
   }
 
   /**
-   * How long a successor waits for the ceiling. Otherwise its offsets would be ahead of time, and a
-   * later write on another node could get a lower one, although their clocks agree.
+   * How long a new writer waits for its clock to reach the ceiling. Otherwise its offsets would be ahead of the time, and a later write on another node could get a lower one, although their clocks agree.
    */
   static Duration delayOfNextWriter(HybridClock clock, WriterHandover handover) {
     var micros =
         handover.ceiling() > handover.lastOffset() ? clock.microsUntil(handover.ceiling()) : 0;
-    return Duration.ofNanos(1000 * Math.max(0, Math.min(micros, LEAD_MICROS)));
+    return Duration.ofNanos(1000 * Math.max(0, Math.min(micros, CEILING_AHEAD_MICROS)));
   }
 
   /** The next write takes its offsets above this one. */
@@ -124,7 +126,7 @@ final class Watermark {
     return lastCommitted;
   }
 
-  /** The watermark: the lower of what this writer can keep, and what its successors will keep. */
+  /** The watermark: the lower of what this writer can keep, and what later writers will keep. */
   long promise() {
     var kept = uncommitted.isEmpty() ? clock.now() : uncommitted.getFirst();
     var promised = Math.min(kept, Math.max(lastCommitted, ceiling));
@@ -142,7 +144,7 @@ final class Watermark {
     clock.observe(offset);
     // Up to the last assigned offset, the commits of the writes move the watermark anyway.
     if (offset > Math.max(lastAssigned, ceiling) && proposedCeiling == ceiling) {
-      proposedCeiling = Math.max(offset, Offsets.at(Offsets.microsOf(clock.now()) + LEAD_MICROS));
+      proposedCeiling = Math.max(offset, Offsets.at(Offsets.microsOf(clock.now()) + CEILING_AHEAD_MICROS));
       ceilingBatch = propose.applyAsLong(WriterHandover.raiseCeiling(proposedCeiling));
     }
   }

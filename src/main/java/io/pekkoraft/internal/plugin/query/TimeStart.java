@@ -29,7 +29,7 @@ import java.util.function.Function;
  */
 record TimeStart(
     long millis, boolean isOfFuture, GroupLayout layout, Map<Integer, TimeRanges> ranges) {
-  /** Far beyond all offsets, and yet a lead can be added. */
+  /** Far beyond all offsets, and yet a bias can be added. */
   private static final long MAX_MICROS = 1L << 60;
 
   static CompletionStage<TimeStart> find(

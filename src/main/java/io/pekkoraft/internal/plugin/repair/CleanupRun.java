@@ -207,7 +207,7 @@ public final class CleanupRun {
     return cleanup.byPrefix() && cleanup.data() == Data.ENTITIES && !has(RepairOption.ONLY_EMPTY);
   }
 
-  /** While a jump of the clock is on probation, the earlier of its two times counts. */
+  /** After a jump of the clock, the earlier of cluster time and baseline time counts. */
   public static boolean isYoungerThan(Duration age, Inventory entity, ClusterClock clock) {
     var now = clock.now();
     var millis = Math.min(now.micros(), now.baselineMicros()) / 1000 - entity.writtenAt();

@@ -29,15 +29,15 @@ public class ClusterClockTest {
 
   private static void assertRight(Machine... machines) {
     for (var machine : machines) {
-      assertThat(machine.isTrusted()).as(machine.name + " is certain").isTrue();
+      assertThat(machine.isTrusted()).as(machine.name + " is trusted").isTrue();
       assertThat(machine.error()).as("the error of " + machine.name).isZero();
-      assertThat(machine.steadyError()).isZero();
+      assertThat(machine.baselineError()).isZero();
     }
   }
 
   @ParameterizedTest
   @ValueSource(longs = {2, -2, 86_400, -31_536_000})
-  @DisplayName("in one JVM, the time is uncertain during a jump, and certain at once after it")
+  @DisplayName("in one JVM, the time is uncertain during a jump, and trusted at once after it")
   void jump(long seconds) {
     var since = alone.clock.observedSinceMillis();
     alone.skew = ofSeconds(seconds);
@@ -45,7 +45,7 @@ public class ClusterClockTest {
 
     assertThat(alone.isTrusted()).isFalse();
     assertThat(alone.error()).isEqualTo(1000 * seconds);
-    assertThat(alone.steadyError()).isZero();
+    assertThat(alone.baselineError()).isZero();
 
     alone.skew = ZERO;
 
@@ -55,18 +55,18 @@ public class ClusterClockTest {
   }
 
   @Test
-  @DisplayName("the line follows small steps")
+  @DisplayName("the baseline follows small steps")
   void smallSteps() {
     for (var step = 1; step <= 5; step++) {
       alone.skew = ofMillis(300 * step);
       assertThat(alone.isTrusted()).isTrue();
-      assertThat(alone.steadyError()).isEqualTo(300 * step);
+      assertThat(alone.baselineError()).isEqualTo(300 * step);
     }
   }
 
   @Test
-  @DisplayName("a corrected clock is certain after the probation, which each jump begins anew")
-  void probation() {
+  @DisplayName("a corrected clock is trusted after the settling time, which each jump begins anew")
+  void settlingTime() {
     alone.skew = YEAR;
     alone.restart();
     alone.skew = ofSeconds(60);
@@ -83,8 +83,8 @@ public class ClusterClockTest {
   }
 
   @Test
-  @DisplayName("a return to the previous line is certain at once, and refutes the stretch between")
-  void refutes() {
+  @DisplayName("a return to the previous baseline is trusted at once, and revokes the times between")
+  void revokes() {
     cluster.run(ofSeconds(5));
     var since = a.clock.observedSinceMillis();
     cluster.machines.forEach(it -> it.skew = YEAR);
@@ -103,9 +103,9 @@ public class ClusterClockTest {
 
     for (var machine : cluster.machines) {
       assertThat(machine.clock.revokedRange()).isPresent();
-      var refuted = machine.clock.revokedRange().orElseThrow();
-      assertThat(refuted.firstMillis()).isBetween(first.millis() - 5000, first.millis());
-      assertThat(refuted.lastMillis()).isBetween(last.millis(), last.millis() + 5000);
+      var revoked = machine.clock.revokedRange().orElseThrow();
+      assertThat(revoked.firstMillis()).isBetween(first.millis() - 5000, first.millis());
+      assertThat(revoked.lastMillis()).isBetween(last.millis(), last.millis() + 5000);
       assertThat(machine.clock.observedSinceMillis()).isEqualTo(since);
     }
   }
@@ -133,14 +133,14 @@ public class ClusterClockTest {
     a.ask(b, ZERO, ZERO);
     assertThat(a.clock.isInitialized()).isTrue();
     assertThat(a.isTrusted()).isFalse();
-    assertThat(a.steadyError()).isZero();
+    assertThat(a.baselineError()).isZero();
 
     a.ask(c, ZERO, ZERO);
     assertRight(a);
   }
 
   @Test
-  @DisplayName("two nodes that disagree stay on their line, and are uncertain")
+  @DisplayName("two nodes that disagree stay on their baseline, and are uncertain")
   void noMajority() {
     cluster.exchange();
     c.isDown = true;
@@ -151,7 +151,7 @@ public class ClusterClockTest {
   }
 
   @Test
-  @DisplayName("restarts one by one neither end a probation nor the watch of the line")
+  @DisplayName("restarts one by one keep the baseline, and do not shorten the settling time")
   void rollingRestart() {
     cluster.run(ofSeconds(5));
     var since = a.clock.observedSinceMillis();
@@ -164,7 +164,7 @@ public class ClusterClockTest {
 
     assertThat(cluster.machines)
         .noneMatch(Machine::isTrusted)
-        .allMatch(it -> it.steadyError() == 0 && it.clock.observedSinceMillis() == since);
+        .allMatch(it -> it.baselineError() == 0 && it.clock.observedSinceMillis() == since);
     cluster.run(ofSeconds(10));
     assertThat(cluster.machines).allMatch(Machine::isTrusted);
   }
@@ -189,12 +189,12 @@ public class ClusterClockTest {
 
     assertRight(a, b, c);
     assertThat(a.clock.revokedRange()).isPresent();
-    var refuted = a.clock.revokedRange().orElseThrow();
-    assertThat(wrong.millis()).isBetween(refuted.firstMillis(), refuted.lastMillis());
+    var revoked = a.clock.revokedRange().orElseThrow();
+    assertThat(wrong.millis()).isBetween(revoked.firstMillis(), revoked.lastMillis());
   }
 
   @Test
-  @DisplayName("a suspended node distrusts its samples, and then takes the line of the others")
+  @DisplayName("a suspended node distrusts its samples, and then takes the baseline of the others")
   void suspended() {
     cluster.run(ofSeconds(5));
     a.suspend(ofSeconds(30));
@@ -221,12 +221,12 @@ public class ClusterClockTest {
   }
 
   @Test
-  @DisplayName("under random faults, certain readings are true, and all are certain afterwards")
+  @DisplayName("under random faults, trusted readings are true, and all are trusted afterwards")
   void random() {
     LongStream.rangeClosed(1, 30).forEach(ClusterClockTest::randomFaults);
   }
 
-  /** Any clocks jump, but never most of them for a probation, and one node always runs. */
+  /** Any clocks jump, but never most of them for the settling time, and one node always runs. */
   public static void randomFaults(long seed) {
     var random = new Random(seed);
     var world =

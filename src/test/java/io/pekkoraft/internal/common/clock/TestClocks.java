@@ -54,7 +54,7 @@ public final class TestClocks {
       return clock.read().millis() - trueMicros / 1000;
     }
 
-    public long steadyError() {
+    public long baselineError() {
       return (clock.baselineMicros() - trueMicros) / 1000;
     }
 

@@ -71,7 +71,7 @@ final class ScriptedGroup {
     /** Makes the writer throw after it has taken a request from its queue. */
     boolean hasBug;
 
-    /** Moves the steady time, as the end of a probation does. */
+    /** Moves the baseline time, as a jump does once it has settled. */
     long skewMicros;
 
     Node() {

@@ -36,7 +36,7 @@ class TimeTest {
   private final List<Written> written = new ArrayList<>();
 
   private record Written(Instant trueTime, Mutations.Stamp stamp) {
-    long lead() {
+    long bias() {
       return Offsets.microsOf(stamp.first()) - EpochMicros.of(trueTime);
     }
   }
@@ -115,18 +115,18 @@ class TimeTest {
     assertThat(during.stamp().time().isTrusted()).isFalse();
     assertThat(during.stamp().time().instant()).isEqualTo(during.trueTime().plusSeconds(seconds));
     assertThat(after.stamp().time().isTrusted()).isTrue();
-    assertThat(written).allMatch(it -> it.lead() == 1);
+    assertThat(written).allMatch(it -> it.bias() == 1);
     assertFoundByTrueTime(0, 6);
   }
 
   @Test
-  @DisplayName("a jump forward that lasts moves the offsets only after its probation")
+  @DisplayName("a jump forward that lasts moves the offsets only after the settling time")
   void lastingJump() {
     machine.skew = YEAR;
-    assertThat(write(1).lead()).isOne();
+    assertThat(write(1).bias()).isOne();
     run(ClusterClock.SETTLING_TIME);
 
-    assertThat(write(1).lead()).isEqualTo(YEAR.toNanos() / 1000 + 1);
+    assertThat(write(1).bias()).isEqualTo(YEAR.toNanos() / 1000 + 1);
   }
 
   @Test
@@ -138,10 +138,10 @@ class TimeTest {
     restart(ZERO);
     run(ofSeconds(5));
     assertFoundSince(world.now(), 4);
-    var lead = write(3).lead();
+    var bias = write(3).bias();
     run(Duration.ofMinutes(10));
 
-    assertThat(write(2).lead()).isEqualTo(lead);
+    assertThat(write(2).bias()).isEqualTo(bias);
     assertFoundByTrueTime(0, 3);
     assertFoundByTrueTime(6, 9);
   }
@@ -170,7 +170,7 @@ class TimeTest {
   }
 
   @Test
-  @DisplayName("a start with a clock that is far behind hides no event, and leaves no lead")
+  @DisplayName("a start with a clock that is far behind hides no event, and leaves no bias")
   void startBehind() {
     write(2);
     restart(YEAR.multipliedBy(-57));
@@ -181,7 +181,7 @@ class TimeTest {
     write(2);
     run(ClusterClock.SETTLING_TIME);
 
-    assertThat(write(1).lead()).isOne();
+    assertThat(write(1).bias()).isOne();
     assertFoundByTrueTime(0, 3);
     assertFoundByTrueTime(5, 7);
   }
@@ -251,8 +251,8 @@ class TimeTest {
   }
 
   @Test
-  @DisplayName("nodes that hear of offsets a year ahead at different times have the same lead")
-  void sameLead() {
+  @DisplayName("nodes that hear of offsets a year ahead at different times have the same bias")
+  void sameBias() {
     var other = new HybridClock(new LogicalClock(), machine.clock);
     clock.observe(Offsets.at(EpochMicros.of(world.now().plus(YEAR).plusMillis(1234))));
     run(ofSeconds(60));
@@ -292,7 +292,7 @@ class TimeTest {
     while (group.commit()) {}
 
     var stamp = group.log().get(group.log().size() - 1).stamps().get(0);
-    assertThat(new Written(cluster.now(), stamp).lead()).isOne();
+    assertThat(new Written(cluster.now(), stamp).bias()).isOne();
 
     cluster.machines.get(1).restart();
     group.elect(new HybridClock(new LogicalClock(), cluster.machines.get(1).clock), 0);

@@ -10,7 +10,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 @Tag("simulated")
-class ClockVotersTest {
+class ClockSourcesTest {
   /** Longer than a clock's last report counts. */
   private static final Duration SILENCE = Duration.ofSeconds(65);
 
@@ -31,7 +31,7 @@ class ClockVotersTest {
           hosts.runFor(SILENCE);
 
           assertThat(hosts.table().dataDirs()).hasSize(6);
-          assertThat(hosts.all()).allMatch(ClockVotersTest::isTrusted, "is certain of the time");
+          assertThat(hosts.all()).allMatch(ClockSourcesTest::isTrusted, "trusts the time");
         });
   }
 
