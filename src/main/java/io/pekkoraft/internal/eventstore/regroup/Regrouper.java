@@ -26,28 +26,49 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Takes a regrouping from phase to phase, while this node leads the placement group. It keeps
- * nothing that a successor needs. Two may run at once: each step of a copy and each change of the
- * table takes effect only on the state that it was made for.
+ * Changes the number of Raft groups of the event store while it serves, so that a growing store can spread over more nodes. Other systems call this resharding.
+ *
+ * <p>Stopping the writes for the whole copy would take too long: 10 GiB need 11 minutes at the default rate. Copying without ever stopping them would miss the last ones. So a regrouping works like the live migration of a virtual machine. For example, from group 0 to the new groups 1 and 2, which get half of the persistence ids each:
+ *
+ * <ol>
+ * <li>{@code COPYING}: group 0 serves. Each <em>round</em> of its {@link SourceCopy} brings the new groups the latest writes, and up to 2 MiB of older data, until they have caught up.
+ * <li>{@code SEALING}: group 0 is <em>sealed</em>, which means that it commits nothing and lets requests wait. A last round copies the rest. If that takes more than 2 s, the regrouping returns to {@code COPYING}, and tries again later.
+ * <li>{@code SWITCHED}: groups 1 and 2 serve, and there is no way back. Group 0 is deleted when nothing needs it any more.
+ * </ol>
+ *
+ * <p>The phase is part of the replicated placement table ({@link Grouping}). {@code RegroupingPlanner} begins a regrouping there, and this class copies the data and advances the phase. It never tells a group to seal or to open: each group's writer reads that from the table ({@code RegroupingRules}).
+ *
+ * <p>Each node has a regrouper, which acts only while the node leads the placement group. The table has the phase, and the new groups have the position of the copy, so the next leader continues after a crash. A deposed leader that still runs does no harm, because each change of the table or of a position is a compare-and-set.
+ *
+ * <p>All state is confined to the tasks of {@code host}, which run one at a time.
  */
 public final class Regrouper {
 
   private static final Logger LOG = LoggerFactory.getLogger(Regrouper.class);
 
-  /** For a copy that has caught up, after a failure, and for the end of a regrouping. */
+  /**
+   * The interval of polls, and the pause of a copy that has caught up or has failed.
+   */
   private static final Duration IDLE_PAUSE = Duration.ofMillis(200);
 
+  /**
+   * The pause between rounds when requests wait for the copy, or soon will.
+   */
   private static final Duration URGENT_PAUSE = Duration.ofMillis(5);
   private static final Duration TIMEOUT = Duration.ofSeconds(10);
-  private static final long PROGRESS_MILLIS = 2_000;
-  private static final long WARNING_MILLIS = 30_000;
+  private static final long PROGRESS_INTERVAL_MILLIS = 2_000;
+  private static final long WARNING_INTERVAL_MILLIS = 30_000;
 
-  /** Requests wait so long at most for a seal. It doubles whenever it has not sufficed. */
-  static final Duration SEAL_PATIENCE = Duration.ofSeconds(2);
+  /**
+   * How long the old groups may stay sealed. It doubles after each timeout, up to 16 s.
+   */
+  static final Duration SEAL_TIMEOUT = Duration.ofSeconds(2);
 
   private static final int MAX_DOUBLINGS = 3;
 
-  /** The last round takes about as long as those before it, so a slower one is worth repeating. */
+  /**
+   * The round during the seal takes about as long as the one before it. So a copy that has caught up waits for a short round before it seals, but for at most this many rounds.
+   */
   private static final int MAX_LONG_ROUNDS = 10;
 
   /** The new keys and values in one round of all old groups together. */
@@ -65,15 +86,19 @@ public final class Regrouper {
   private final ReaderHost host;
   private final Executor blocking;
   private final long bytesPerSecond;
-  private final List<Function<Change, CompletionStage<Boolean>>> releases;
+  private final List<Function<Change, CompletionStage<Boolean>>> deletionGuards;
 
-  /** Null unless this node drives a regrouping. */
-  private @Nullable Run run;
+  /**
+   * Null unless a regrouping is under way, and this node leads the placement group.
+   */
+  private @Nullable Attempt attempt;
 
-  private boolean isPollDue;
+  private boolean isPollScheduled;
 
-  /** Outlasts a run, because a regrouping that begins again is another run. */
-  private StallDetector setbacks = new StallDetector();
+  /**
+   * Is kept across attempts, because it counts how often the regrouping begins again.
+   */
+  private StallDetector stallDetector = new StallDetector();
 
   private volatile Optional<Problem> problem = Optional.empty();
 
@@ -83,19 +108,21 @@ public final class Regrouper {
       ReaderHost host,
       Executor blocking,
       long bytesPerSecond,
-      List<Function<Change, CompletionStage<Boolean>>> releases) {
+      List<Function<Change, CompletionStage<Boolean>>> deletionGuards) {
     this.table = table;
     this.client = client;
     this.host = host;
     this.blocking = blocking;
     this.bytesPerSecond = bytesPerSecond;
-    this.releases = releases;
+    this.deletionGuards = deletionGuards;
   }
 
   /**
-   * @param host its clock must be monotonic
-   * @param bytesPerSecond by how much the copy gains on the writes
-   * @param releases each says whether the old groups of a switched regrouping may be deleted
+   * Starts the regrouper of a node, which from then on follows the table.
+   *
+   * @param host runs all tasks; its clock must be monotonic
+   * @param bytesPerSecond how fast existing data is copied. New writes are copied in addition
+   * @param deletionGuards after the switch, the old groups are deleted only when all of these return true. The archive, for example, may still need their last writes
    */
   public static Regrouper start(
       GroupingSource table,
@@ -103,8 +130,8 @@ public final class Regrouper {
       ReaderHost host,
       Executor blocking,
       long bytesPerSecond,
-      List<Function<Change, CompletionStage<Boolean>>> releases) {
-    var regrouper = new Regrouper(table, client, host, blocking, bytesPerSecond, releases);
+      List<Function<Change, CompletionStage<Boolean>>> deletionGuards) {
+    var regrouper = new Regrouper(table, client, host, blocking, bytesPerSecond, deletionGuards);
     table.onGrouping(grouping -> host.execute(regrouper::reconcile));
     return regrouper;
   }
@@ -117,64 +144,90 @@ public final class Regrouper {
     return problem;
   }
 
-  /** Polls only while there is a regrouping, so an idle cluster has no timer. */
+  /**
+   * Starts, advances or drops the attempt, as the table requires. It runs after each change of the table, and polls only during a regrouping, so an idle cluster has no timer.
+   */
   private void reconcile() {
     var change = table.grouping().change();
-    var own = change.filter(it -> table.leadsPlacement());
-    if (own.isEmpty()) {
-      run = null;
-    } else if (run == null || !run.change.to().equals(own.get().to())) {
-      run = new Run(own.get());
-      run.copies.forEach(Copy::begin);
+    var driven = change.filter(it -> table.leadsPlacement());
+    if (driven.isEmpty()) {
+      attempt = null;
+    } else if (attempt == null || !attempt.change.to().equals(driven.get().to())) {
+      attempt = new Attempt(driven.get());
+      attempt.copies.forEach(CopyLoop::beginRound);
     }
-    if (run != null) {
-      run.advance();
+    if (attempt != null) {
+      attempt.advance();
     }
     // After the switch, the new groups report their own problems, and so does the archive.
-    if (own.filter(it -> it.phase() != Phase.SWITCHED).isEmpty()) {
-      setbacks = new StallDetector();
+    if (driven.filter(it -> it.phase() != Phase.SWITCHED).isEmpty()) {
+      stallDetector = new StallDetector();
     }
-    problem = setbacks.problem(host.currentTimeMillis());
-    if (problem.isEmpty() && run != null && run.slowsWrites()) {
+    problem = stallDetector.problem(host.currentTimeMillis());
+    if (problem.isEmpty() && attempt != null && attempt.slowsWrites()) {
       problem = Optional.of(SLOWS_WRITES);
     }
-    if (change.isPresent() && !isPollDue) {
-      isPollDue = true;
+    if (change.isPresent() && !isPollScheduled) {
+      isPollScheduled = true;
       host.schedule(
           IDLE_PAUSE,
           () -> {
-            isPollDue = false;
+            isPollScheduled = false;
             reconcile();
           });
     }
   }
 
-  /** One regrouping, while this node drives it. */
-  private final class Run {
-
+  /**
+   * This node's work on one set of new groups. A regrouping that begins again has another set.
+   */
+  private final class Attempt {
+    /**
+     * Names the old and the new groups. Its phase is not updated: the table has the current one.
+     */
     final Change change;
-    final List<Copy> copies = new ArrayList<>();
 
-    /** Whether the table is being changed, or the old groups' release is being checked. */
-    boolean isBusy;
+    /**
+     * One for each old group.
+     */
+    final List<CopyLoop> copies = new ArrayList<>();
 
+    /**
+     * Whether a change of the table, or the check before the deletion, is in flight.
+     */
+    boolean isAwaitingReply;
+
+    /**
+     * When the percentage was last written to the table. All times are milliseconds of the host.
+     */
     long reportedAt = host.currentTimeMillis();
     long warnedAt = host.currentTimeMillis();
+
+    /**
+     * The {@link Grouping#step} of the latest seal, which this node first saw at {@link #sealedAt}.
+     */
     long sealStep;
     long sealedAt;
+
+    /**
+     * How many seals have timed out. Each also postpones {@link #nextSealAt}.
+     */
     int failedSeals;
     long nextSealAt = host.currentTimeMillis();
 
-    Run(Change change) {
+    Attempt(Change change) {
       this.change = change;
-      change.from().numbers().forEach(source -> copies.add(new Copy(this, source)));
+      change.from().numbers().forEach(source -> copies.add(new CopyLoop(this, source)));
     }
 
     boolean slowsWrites() {
       return !table.grouping().isIn(Phase.SWITCHED)
-          && copies.stream().anyMatch(copy -> copy.pace.limitsWrites());
+          && copies.stream().anyMatch(copy -> copy.throttle.limitsWrites());
     }
 
+    /**
+     * Moves the table to the next phase, if the copies allow that.
+     */
     void advance() {
       var grouping = table.grouping();
       if (grouping.change().filter(it -> it.to().equals(change.to())).isEmpty()) {
@@ -183,19 +236,19 @@ public final class Regrouper {
       if (grouping.isIn(Phase.SEALING) && sealStep != grouping.step()) {
         sealStep = grouping.step();
         sealedAt = host.currentTimeMillis();
-        copies.forEach(Copy::begin);
+        copies.forEach(CopyLoop::beginRound);
       }
-      if (isBusy) {
+      if (isAwaitingReply) {
         return;
       }
       if (grouping.isIn(Phase.SWITCHED)) {
-        finishIfReleased(grouping);
-      } else if (copies.stream().anyMatch(copy -> copy.last.filter(Round::isLost).isPresent())) {
+        finishIfUnneeded(grouping);
+      } else if (copies.stream().anyMatch(copy -> copy.lastRound.filter(Round::isLost).isPresent())) {
         LOG.warn(
             "The regrouping begins again: the leader of an old group lacks the batches at which the"
                 + " copy has stopped.");
-        setbacks.restarted();
-        store(grouping, Grouping::restarted);
+        stallDetector.restarted();
+        changeTable(grouping, Grouping::restarted);
       } else if (grouping.isIn(Phase.SEALING)) {
         switchOrUnseal(grouping);
       } else {
@@ -206,41 +259,47 @@ public final class Regrouper {
     private void sealOrReport(Grouping grouping) {
       var now = host.currentTimeMillis();
       var percent = copies.stream().mapToInt(copy -> copy.percent).sum() / copies.size();
-      if (copies.stream().allMatch(Copy::isReadyForSeal) && now >= nextSealAt) {
-        store(grouping, Grouping::sealing);
+      if (copies.stream().allMatch(CopyLoop::isReadyForSeal) && now >= nextSealAt) {
+        changeTable(grouping, Grouping::sealing);
       } else if (percent > grouping.change().orElseThrow().percent()
-          && now - reportedAt >= PROGRESS_MILLIS) {
+          && now - reportedAt >= PROGRESS_INTERVAL_MILLIS) {
         reportedAt = now;
-        store(grouping, it -> it.copiedTo(percent));
+        changeTable(grouping, it -> it.copiedTo(percent));
       }
     }
 
+    /**
+     * Switches when each old group is copied up to the current seal. An earlier seal does not count, because the group has accepted writes since.
+     */
     private void switchOrUnseal(Grouping grouping) {
-      var ends =
+      var finalRounds =
           copies.stream()
-              .flatMap(copy -> copy.last.stream())
+              .flatMap(copy -> copy.lastRound.stream())
               .filter(round -> round.seal() == grouping.step())
               .toList();
-      var patience = SEAL_PATIENCE.toMillis() << Math.min(failedSeals, MAX_DOUBLINGS);
-      if (ends.size() == copies.size()) {
-        var floor = ends.stream().mapToLong(Round::floor).max().orElseThrow();
-        store(grouping, it -> it.switched(floor));
-      } else if (host.currentTimeMillis() - sealedAt > patience) {
+      var timeoutMillis = SEAL_TIMEOUT.toMillis() << Math.min(failedSeals, MAX_DOUBLINGS);
+      if (finalRounds.size() == copies.size()) {
+        var floor = finalRounds.stream().mapToLong(Round::floor).max().orElseThrow();
+        changeTable(grouping, it -> it.switched(floor));
+      } else if (host.currentTimeMillis() - sealedAt > timeoutMillis) {
         LOG.warn(
             "The regrouping has not copied the last writes within {} ms, so the old groups serve"
                 + " again. It tries again later. Check that all groups have their quorum.",
-            patience);
+            timeoutMillis);
         failedSeals++;
-        setbacks.unsealed();
+        stallDetector.unsealed();
         // The old groups serve most of the time, however often that repeats.
-        nextSealAt = host.currentTimeMillis() + 5 * patience;
-        store(grouping, Grouping::unsealed);
+        nextSealAt = host.currentTimeMillis() + 5 * timeoutMillis;
+        changeTable(grouping, Grouping::unsealed);
       }
     }
 
-    private void finishIfReleased(Grouping grouping) {
+    /**
+     * Removes the old groups from the table once all new ones have opened, and all guards agree.
+     */
+    private void finishIfUnneeded(Grouping grouping) {
       var to = change.to();
-      isBusy = true;
+      isAwaitingReply = true;
       SourceCopy.all(
               to.numbers(),
               number -> client.ask(to, new ReadState(to.firstSliceOf(number)), TIMEOUT))
@@ -248,23 +307,23 @@ public final class Regrouper {
           .thenCompose(
               areOpen ->
                   areOpen
-                      ? SourceCopy.all(releases, it -> it.apply(grouping.change().orElseThrow()))
+                      ? SourceCopy.all(deletionGuards, it -> it.apply(grouping.change().orElseThrow()))
                       : CompletableFuture.completedStage(List.of(false)))
           .whenComplete(
               host.asTask(
                   (answers, failure) -> {
-                    isBusy = false;
+                    isAwaitingReply = false;
                     if (failure != null) {
                       failed(failure);
                     } else if (!answers.contains(false)) {
-                      store(grouping, Grouping::finished);
+                      changeTable(grouping, Grouping::finished);
                     }
                   }));
     }
 
     /** Changes nothing unless the stored table is still in the phase that this node has seen. */
-    private void store(Grouping seen, UnaryOperator<Grouping> transition) {
-      isBusy = true;
+    private void changeTable(Grouping seen, UnaryOperator<Grouping> transition) {
+      isAwaitingReply = true;
       var phase = seen.change().orElseThrow().phase();
       table
           .changeGrouping(
@@ -275,7 +334,7 @@ public final class Regrouper {
           .whenComplete(
               host.asTask(
                   (stored, failure) -> {
-                    isBusy = false;
+                    isAwaitingReply = false;
                     if (failure != null) {
                       failed(failure);
                     } else if (!stored.equals(seen)) {
@@ -285,107 +344,131 @@ public final class Regrouper {
     }
 
     void failed(Throwable failure) {
-      setbacks.failed(Causes.reasonOf(failure), host.currentTimeMillis());
+      stallDetector.failed(Causes.reasonOf(failure), host.currentTimeMillis());
       LOG.debug("A step of the regrouping has failed, and is repeated.", failure);
-      if (host.currentTimeMillis() - warnedAt >= WARNING_MILLIS) {
+      if (host.currentTimeMillis() - warnedAt >= WARNING_INTERVAL_MILLIS) {
         warnedAt = host.currentTimeMillis();
         LOG.warn("The regrouping waits, and keeps trying. Cause: {}", Causes.reasonOf(failure));
       }
     }
   }
 
-  /** Paces the rounds of one old group. */
-  private final class Copy {
+  /**
+   * Runs the rounds of one old group, one at a time, and chooses their sizes and pauses.
+   */
+  private final class CopyLoop {
 
-    final Run owner;
+    final Attempt owner;
     final SourceCopy source;
-    final Pace pace = new Pace();
+    final CopyThrottle throttle = new CopyThrottle();
 
-    /** Empty after a failure. */
-    Optional<Round> last = Optional.empty();
+    /**
+     * Empty before the first round, and after one that has failed.
+     */
+    Optional<Round> lastRound = Optional.empty();
 
     int percent;
     boolean isRunning;
+
+    /**
+     * Whether the last round took so little time that requests could wait for another like it.
+     */
     boolean wasShort;
+
+    /**
+     * How many rounds have reached the end of the old group; 0 while older data remains.
+     */
     int roundsCaughtUp;
     long endedAt = host.currentTimeMillis();
 
-    /** Before the current round. Without one, the next part is probably needed at once too. */
+    /**
+     * The pause before the current round. If it was zero, the round reads the next part ahead.
+     */
     Duration pause = IDLE_PAUSE;
 
-    /** Voids a pause when a round begins before its end. */
-    long rounds;
+    /**
+     * Counts the rounds. A seal begins one early, and the timer of the pause is then ignored.
+     */
+    long roundNumber;
 
-    Copy(Run owner, int number) {
+    CopyLoop(Attempt owner, int number) {
       this.owner = owner;
       this.source = new SourceCopy(client, host::execute, blocking, owner.change, number);
     }
 
     boolean isReadyForSeal() {
-      return last.filter(Round::hasCaughtUp).isPresent()
+      return lastRound.filter(Round::hasCaughtUp).isPresent()
           && roundsCaughtUp > (wasShort ? 0 : MAX_LONG_ROUNDS);
     }
 
-    void begin() {
+    void beginRound() {
       var grouping = table.grouping();
-      if (isRunning || run != owner || grouping.isIn(Phase.SWITCHED)) {
+      if (isRunning || attempt != owner || grouping.isIn(Phase.SWITCHED)) {
         return;
       }
       isRunning = true;
-      rounds++;
+      roundNumber++;
       var began = host.currentTimeMillis();
-      if (pace.limitsWrites()) {
+      if (throttle.limitsWrites()) {
         source.limitWrites(allowedBytes());
       }
       source
           .round(partBytes(), grouping.isIn(Phase.SEALING), pause.isZero(), began)
-          .whenComplete(host.asTask((round, failure) -> ended(round, failure, began)));
+          .whenComplete(host.asTask((round, failure) -> roundEnded(round, failure, began)));
     }
 
-    private long unfinished() {
+    private long unfinishedCopies() {
       return owner.copies.stream().filter(it -> it.roundsCaughtUp == 0).count();
     }
 
+    /**
+     * This copy's share of the configured rate, in bytes per second.
+     */
     private long rate() {
-      return Math.max(1, bytesPerSecond / Math.max(1, unfinished()));
+      return Math.max(1, bytesPerSecond / Math.max(1, unfinishedCopies()));
     }
 
+    /**
+     * How much the application may write for each round, while its writes are limited.
+     */
     private int allowedBytes() {
-      return unfinished() == 0 ? Pace.LAST_WRITTEN_BYTES : Pace.WRITTEN_BYTES;
+      return unfinishedCopies() == 0 ? CopyThrottle.FINAL_WRITE_BUDGET_BYTES : CopyThrottle.WRITE_BUDGET_BYTES;
     }
 
-    /** Several parts a second at a low rate. */
+    /**
+     * How much older data a round copies. A low rate gets small parts, about eight a second.
+     */
     private int partBytes() {
       var share = Math.max(2 * PinnedView.PAGE_BYTES, ROUND_BYTES / owner.copies.size());
-      return pace.limitsWrites() ? share : (int) Math.min(share, 1 + rate() / 8);
+      return throttle.limitsWrites() ? share : (int) Math.min(share, 1 + rate() / 8);
     }
 
-    private void ended(@Nullable Round round, @Nullable Throwable failure, long began) {
+    private void roundEnded(@Nullable Round round, @Nullable Throwable failure, long began) {
       var took = host.currentTimeMillis() - began;
       var cycle = began + took - endedAt;
       endedAt += cycle;
       isRunning = false;
-      if (run != owner) {
+      if (attempt != owner) {
         return;
       }
-      last = Optional.ofNullable(round);
-      wasShort = took <= Pace.SHORT_ROUND_MILLIS;
-      roundsCaughtUp += last.filter(Round::hasCaughtUp).isPresent() ? 1 : 0;
-      last.ifPresent(it -> percent = Math.min(99, it.percent()));
+      lastRound = Optional.ofNullable(round);
+      wasShort = took <= CopyThrottle.SHORT_ROUND_MILLIS;
+      roundsCaughtUp += lastRound.filter(Round::hasCaughtUp).isPresent() ? 1 : 0;
+      lastRound.ifPresent(it -> percent = Math.min(99, it.percent()));
       adjustLimit(took, cycle);
       if (failure != null) {
         owner.failed(failure);
-      } else if (round.isBehind() && pace.limitsWrites()) {
+      } else if (round.isBehind() && throttle.limitsWrites()) {
         owner.failed(
             new IllegalStateException(
                 "The copy falls behind the writes, although it delays them."));
       }
       pause = pauseAfter(took, cycle);
-      var current = rounds;
+      var current = roundNumber;
       Runnable next =
           () -> {
-            if (rounds == current) {
-              begin();
+            if (roundNumber == current) {
+              beginRound();
             }
           };
       if (pause.isZero()) {
@@ -397,37 +480,43 @@ public final class Regrouper {
     }
 
     private void adjustLimit(long tookMillis, long cycleMillis) {
-      var wasLimited = pace.limitsWrites();
-      last.ifPresentOrElse(
-          round -> pace.ended(round, tookMillis, cycleMillis, allowedBytes()),
-          () -> pace.relax(cycleMillis));
-      if (pace.limitsWrites() && !wasLimited) {
+      var wasLimited = throttle.limitsWrites();
+      lastRound.ifPresentOrElse(
+          round -> throttle.roundEnded(round, tookMillis, cycleMillis, allowedBytes()),
+          () -> throttle.relax(cycleMillis));
+      if (throttle.limitsWrites() && !wasLimited) {
         LOG.warn("{}", SLOWS_WRITES.description());
-      } else if (wasLimited && !pace.limitsWrites()) {
+      } else if (wasLimited && !throttle.limitsWrites()) {
         source.limitWrites(Long.MAX_VALUE);
       }
     }
 
+    /**
+     * The pause before the next round.
+     *
+     * @param tookMillis the duration of the last round
+     * @param cycleMillis the same, plus the pause before it
+     */
     private Duration pauseAfter(long tookMillis, long cycleMillis) {
       var grouping = table.grouping();
-      if (last.isEmpty() || last.get().isLost()) {
+      if (lastRound.isEmpty() || lastRound.get().isLost()) {
         return IDLE_PAUSE;
       } else if (grouping.isIn(Phase.SEALING)) {
-        return last.get().seal() == grouping.step() ? IDLE_PAUSE : URGENT_PAUSE;
+        return lastRound.get().seal() == grouping.step() ? IDLE_PAUSE : URGENT_PAUSE;
       }
-      var round = last.get();
-      var affordable =
-          pace.limitsWrites() ? 0 : Pace.affordableMillis(round, tookMillis, cycleMillis);
+      var round = lastRound.get();
+      var maxPause =
+          throttle.limitsWrites() ? 0 : CopyThrottle.maxPauseMillis(round, tookMillis, cycleMillis);
       if (round.hasCaughtUp()) {
-        return wasShort && affordable >= IDLE_PAUSE.toMillis() ? IDLE_PAUSE : URGENT_PAUSE;
+        return wasShort && maxPause >= IDLE_PAUSE.toMillis() ? IDLE_PAUSE : URGENT_PAUSE;
       } else if (round.isBehind() && round.writtenBytes() == 0) {
         return URGENT_PAUSE; // The old group's leader has yet to apply what is copied already.
-      } else if (round.isBehind() || pace.limitsWrites()) {
+      } else if (round.isBehind() || throttle.limitsWrites()) {
         return Duration.ZERO;
       }
-      var due = 1000L * round.gainedBytes() / rate() - tookMillis;
-      var yielding = Math.min(affordable, Pace.yieldMillis(round, tookMillis));
-      return Duration.ofMillis(Math.max(0, Math.max(due, yielding)));
+      var forRate = 1000L * round.gainedBytes() / rate() - tookMillis;
+      var forApplication = Math.min(maxPause, CopyThrottle.yieldMillis(round, tookMillis));
+      return Duration.ofMillis(Math.max(0, Math.max(forRate, forApplication)));
     }
   }
 }

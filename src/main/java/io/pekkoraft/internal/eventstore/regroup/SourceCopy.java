@@ -1,5 +1,6 @@
 package io.pekkoraft.internal.eventstore.regroup;
 
+import io.pekkoraft.internal.common.util.Stages;
 import io.pekkoraft.internal.eventstore.CopyPosition;
 import io.pekkoraft.internal.eventstore.EventRequest.Export;
 import io.pekkoraft.internal.eventstore.EventRequest.Import;
@@ -23,8 +24,11 @@ import java.util.concurrent.Executor;
 import java.util.function.Function;
 
 /**
- * Copies one old group into the new groups that share its slices, round by round. All that must
- * last is in those groups, so any node can continue. It runs in the tasks of one executor.
+ * Copies one old group of a regrouping, the <em>source</em>, into the new groups that take over its persistence ids, the <em>targets</em>.
+ *
+ * <p>The source keeps changing during the copy. So each round reads a <em>part</em> from its leader, which has the batches of writes since the last round, and then the next keys in ascending order. The round divides the part among the targets, and each commits its share with the new {@link CopyPosition}. For example, a round leads from "the keys before K, as of batch 70" to "the keys before M, as of batch 73".
+ *
+ * <p>The fields only cache what the groups have committed, so any node can continue the copy. They are confined to the executor {@code tasks}.
  */
 final class SourceCopy {
 
@@ -46,22 +50,30 @@ final class SourceCopy {
   private final int source;
   private final List<Integer> targets;
 
-  /** Of the new groups, as they have last answered. Empty after a failure. */
+  /**
+   * The position of each target. It is absent while a request to it is in flight, or has failed.
+   */
   private final Map<Integer, CopyPosition> positions = new TreeMap<>();
 
   /** The parts that were requested while the last ones were stored, by where they begin. */
-  private final Map<CopyPosition, CompletionStage<Exported>> ahead = new HashMap<>();
+  private final Map<CopyPosition, CompletionStage<Exported>> readAhead = new HashMap<>();
 
+  /**
+   * The source keeps its batches after this one, as asked at {@link #keptAtMillis}; at first -1.
+   */
   private long keptAfter = -1;
   private long keptAtMillis;
 
   /**
-   * The result of a round, for the new group that is furthest behind.
+   * The result of a round, for the target that is furthest behind.
    *
-   * @param writtenBytes the size of the old group's batches that the round has followed
-   * @param batches their number
-   * @param seal see {@link CopyPosition#seal}
-   * @see Exported
+   * @param hasCaughtUp whether the targets have all that the source had when it was read
+   * @param isLost whether the source lacks batches that the copy needs, so that it must begin again
+   * @param gainedBytes what the round has copied beyond the new writes
+   * @param writtenBytes the size of the new writes that it has copied
+   * @param batches the number of their batches
+   * @param seal identifies the seal up to which the source is completely copied; otherwise 0
+   * @param floor with a seal: the highest offset that the source has assigned or promised to readers
    */
   record Round(
       boolean hasCaughtUp,
@@ -100,12 +112,16 @@ final class SourceCopy {
     this.targets = change.to().overlapping(change.from(), source);
   }
 
-  /** A failure needs no handling: the next round repeats the request, or the limit expires. */
+  /**
+   * Allows the application to write so many further bytes to the source.
+   * A failure needs no handling: the next round repeats the request, or the limit expires.
+   */
   void limitWrites(long bytes) {
     client.ask(change.from(), new LimitWrites(slice(), bytes), TIMEOUT);
   }
 
   /**
+   * Copies one part.
    * Call it again only after it has completed.
    *
    * @param newBytes about how many bytes the round gains on the writes
@@ -113,8 +129,8 @@ final class SourceCopy {
    * @param readsAhead whether the old group reads the next part while the new ones store this one
    */
   CompletionStage<Round> round(int newBytes, boolean isUrgent, boolean readsAhead, long nowMillis) {
-    var requested = Map.copyOf(ahead);
-    ahead.clear();
+    var requested = Map.copyOf(readAhead);
+    readAhead.clear();
     var unknown = targets.stream().filter(target -> !positions.containsKey(target)).toList();
     return all(unknown, target -> store(target, CopyPosition.START, List.of()))
         .thenComposeAsync(known -> keepBatches(isUrgent, nowMillis), tasks)
@@ -131,10 +147,12 @@ final class SourceCopy {
     return List.copyOf(same.values());
   }
 
-  /** It is committed before the first read, so that each replica has the batches after that. */
+  /**
+   * Tells the source which batches the copy still needs, which releases the earlier ones. That is committed before the first read, so the copy survives a change of the source's leader.
+   */
   private CompletionStage<?> keepBatches(boolean isUrgent, long nowMillis) {
     var needed = positions.values().stream().mapToLong(CopyPosition::batch).min().orElseThrow();
-    // Its own batch is no reason for the next one.
+    // This request commits a batch itself, which must not cause the next request.
     var interval = needed > keptAfter + 1 ? RELEASE_MILLIS : RENEWAL_MILLIS;
     if (isUrgent || keptAfter >= 0 && nowMillis - keptAtMillis < interval) {
       return CompletableFuture.completedStage(needed);
@@ -163,7 +181,7 @@ final class SourceCopy {
     return reading.thenComposeAsync(
         part -> {
           if (readsAhead && !part.hasCaughtUp() && !part.steps().isEmpty()) {
-            ahead.put(part.end(from), read(part.end(from), newBytes));
+            readAhead.put(part.end(from), read(part.end(from), newBytes));
           }
           return CompletableFuture.supplyAsync(() -> divide(same, part), blocking)
               .thenComposeAsync(steps -> deliver(steps, from, part), tasks);
@@ -208,6 +226,9 @@ final class SourceCopy {
             });
   }
 
+  /**
+   * Has a target commit the steps if it is at {@code from}. Returns its position in either case.
+   */
   private CompletionStage<CopyPosition> store(
       int target, CopyPosition from, List<Exported.Step> steps) {
     var request = new Import(change.to().firstSliceOf(target), source, from, steps);
@@ -225,8 +246,6 @@ final class SourceCopy {
   /** Fails only when all have ended, so that no position changes after its round. */
   static <T, R> CompletionStage<List<R>> all(
       List<T> items, Function<T, CompletionStage<R>> request) {
-    var replies = items.stream().map(item -> request.apply(item).toCompletableFuture()).toList();
-    return CompletableFuture.allOf(replies.toArray(CompletableFuture<?>[]::new))
-        .thenApply(done -> replies.stream().map(CompletableFuture::join).toList());
+return Stages.all(items.stream().map(request).toList());
   }
 }

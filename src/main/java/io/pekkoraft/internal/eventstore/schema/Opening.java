@@ -14,8 +14,7 @@ import java.util.TreeMap;
 import java.util.stream.Stream;
 
 /**
- * What a regrouping has copied into a group besides the data, and the steps that merge it. After
- * them, readers continue or are refused as in the old groups, and the same nodes are fenced.
+ * Prepares a new group of a regrouping for its first write. Some keys describe a whole group instead of a persistence id: its last offset, its unused offsets, its time marks and the nodes that it refuses. If two old groups merge, these keys would overwrite each other. So the copy sets them aside for each old group, and this class combines them. Readers and nodes are then accepted or refused as in the old groups.
  */
 public final class Opening {
 

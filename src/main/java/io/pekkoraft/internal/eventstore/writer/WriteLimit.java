@@ -17,7 +17,7 @@ final class WriteLimit {
   static final Duration MAX_DELAY = Duration.ofSeconds(2);
 
   /** The limit ends unless it is renewed within this time. */
-  static final Duration LEASE = Duration.ofSeconds(10);
+  static final Duration EXPIRES_AFTER = Duration.ofSeconds(10);
 
   private final LongSupplier nanoTime;
   private final WriterMailbox mailbox;
@@ -63,7 +63,7 @@ final class WriteLimit {
   void release(Consumer<WriterRequest> action) {
     while (!delayed.isEmpty()) {
       var now = nanoTime.getAsLong();
-      isActive &= now - renewedNanos < LEASE.toNanos();
+      isActive &= now - renewedNanos < EXPIRES_AFTER.toNanos();
       var wait = delayed.getFirst().dueNanos() - now;
       if (isActive && Math.min(batchBytes, requestBytes) <= 0 && wait > 0) {
         mailbox.schedule(Duration.ofNanos(wait), new WritesDue());

@@ -12,6 +12,8 @@ import java.util.stream.IntStream;
 /**
  * How many groups a store should have, by the settings of one node.
  *
+ * <p>Each group costs processor time, but too few leave disks unused. For example, one group with three replicas uses only three of six equal nodes. Once it fills 30 % of their space, this rule asks for two groups, which fill 15 % on all six.
+ *
  * <p>Zones and capacities decide which number is best. The measured disks decide only whether it is
  * worth a copy, so their fluctuations can't cause one copy after another.
  *
@@ -24,7 +26,7 @@ public record GroupCountRule(boolean automatic, int minGroups, int splitAtPercen
    * A regrouping copies all data, so it must gain more than this factor. Otherwise each node that a
    * large cluster adds would cause one.
    */
-  private static final double TOLERANCE = 1.15;
+  private static final double MIN_GAIN = 1.15;
 
   /** Keeps the errors of floating-point numbers from deciding between equal loads. */
   private static final double EPSILON = 1e-9;
@@ -39,35 +41,37 @@ public record GroupCountRule(boolean automatic, int minGroups, int splitAtPercen
   public record Store(
       int groups, int replicas, List<DataDir> nodes, double fill, IntToDoubleFunction fillWith) {}
 
-  /** The present number, if no other is worth a regrouping. */
+  /** The number of groups to have: the current one, if no other is worth a regrouping. */
   public int groupsFor(Store store) {
     var nodes = store.nodes().size();
-    var present = store.groups();
+    var current = store.groups();
     if (!automatic) {
-      return present;
+      return current;
     } else if (nodes <= store.replicas()) {
       return minGroups;
-    } else if (!needsRelief(store.fill()) && present <= Math.max(nodes, minGroups)) {
-      return Math.max(present, minGroups);
+    } else if (!isTooFull(store.fill()) && current <= Math.max(nodes, minGroups)) {
+      return Math.max(current, minGroups);
     }
-    var fewest = fewestEven(store);
+    var fewest = fewestWithEvenLoad(store);
     // Each doubling of the groups on the same nodes costs about a fifth more processor time.
-    var hasTooMany = present > nodes && present >= 2 * fewest;
-    return present < minGroups || hasTooMany || relieves(store, fewest) ? fewest : present;
+    var hasTooMany = current > nodes && current >= 2 * fewest;
+    return current < minGroups || hasTooMany || lowersFillEnough(store, fewest) ? fewest : current;
   }
 
-  boolean needsRelief(double fill) {
+  boolean isTooFull(double fill) {
     return 100 * fill >= splitAtPercent;
   }
 
-  private boolean relieves(Store store, int groups) {
-    return needsRelief(store.fill())
+  private boolean lowersFillEnough(Store store, int groups) {
+    return isTooFull(store.fill())
         && groups != store.groups()
-        && store.fill() > TOLERANCE * store.fillWith().applyAsDouble(groups);
+        && store.fill() > MIN_GAIN * store.fillWith().applyAsDouble(groups);
   }
 
-  /** Among as many consecutive numbers as there are nodes, one gives equal nodes equal shares. */
-  private int fewestEven(Store store) {
+  /**
+   * The smallest number of groups that spreads the data most evenly. It suffices to try as many numbers as there are nodes, because one of them gives equal nodes equal shares.
+   */
+  private int fewestWithEvenLoad(Store store) {
     var best = minGroups;
     var bestLoad = highestLoad(store, best);
     var last = Math.min(Slices.COUNT, minGroups + store.nodes().size() - 1);

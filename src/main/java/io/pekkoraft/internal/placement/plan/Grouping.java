@@ -6,18 +6,28 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
- * The event groups that serve, and the regrouping that replaces them. It is part of the placement
- * table; docs/internals/decisions/regrouping.md has the design. Immutable.
+ * The part of the placement table that says which Raft groups hold the events, and how far a change of their number has come. That change is a <em>regrouping</em>; {@code Regrouper} explains it. For example, from one group to two:
+ *
+ * <pre>
+ * transition    layout   phase      step
+ * first(1)      0        none       0
+ * begun(2)      0        COPYING    1      groups 1 and 2 are founded and filled
+ * sealing()     0        SEALING    2      requests wait
+ * unsealed()    0        COPYING    3      the last round was too slow
+ * sealing()     0        SEALING    4
+ * switched(f)   1, 2     SWITCHED   4      it can no longer be cancelled
+ * finished()    1, 2     none       4      group 0 is deleted
+ * </pre>
+ *
+ * <p>The names of the components are stored as JSON. Immutable.
  *
  * @param layout the groups that serve
- * @param nextNumber no group has had this number, or a higher one
- * @param step rises whenever the serving groups must be sealed or unsealed, or must begin or cease
- *     to keep their batches. A group ignores a lower step than it has stored
- * @param pinned whether the number of groups no longer changes by itself, because an operator has
- *     chosen it, or a regrouping was cancelled
+ * @param nextNumber the number of the next new group. Numbers are never used again
+ * @param step a version number of the instructions to the serving groups. A group ignores a table with a lower step than it has stored, so a node that is still at step 3 above can't lift the seal of step 4
+ * @param change the regrouping that is under way
+ * @param pinned whether the number of groups no longer changes by itself, because an operator has chosen it, or a regrouping was cancelled
  * @param lastEnd how the last regrouping has ended; empty while one is under way
- * @param emptied the serving groups of which the recovery of a quorum has found no replica. They
- *     begin again without data
+ * @param emptied the serving groups of which the recovery of a lost quorum has found no replica. They begin again without data
  */
 public record Grouping(
     GroupLayout layout,
@@ -27,11 +37,10 @@ public record Grouping(
     boolean pinned,
     Optional<End> lastEnd,
     List<Integer> emptied) {
-
   /**
-   * More than the steps, and the groups, of the regroupings that a recovered table can have missed.
+   * Exceeds the steps and the group numbers that a table can lose in the recovery of a quorum.
    */
-  private static final int SKIPPED = 10_000;
+  private static final int RECOVERY_GAP = 10_000;
 
   /** How a regrouping has ended. In all cases but the first, the old groups still serve. */
   public enum End {
@@ -61,11 +70,11 @@ public record Grouping(
   }
 
   /**
-   * A regrouping.
+   * A regrouping from the old groups to the new ones.
    *
    * @param percent an estimate of the data that is copied, from 0 to 100
-   * @param floor once switched: the old groups have neither assigned nor promised a higher offset
-   * @param seal once switched: the step at which the old groups were sealed
+   * @param floor the new groups assign only higher offsets, because the old ones have assigned or promised those up to it; 0 until the switch
+   * @param seal the step of the seal that has led to the switch; 0 until then
    */
   public record Change(
       GroupLayout from, GroupLayout to, Phase phase, int percent, long floor, long seal) {
@@ -75,7 +84,9 @@ public record Grouping(
     }
   }
 
-  /** Of a new or restored cluster. Only these groups serve without having been filled. */
+  /**
+   * The grouping of a new or restored cluster. Only its groups serve without having been filled.
+   */
   public static Grouping first(int groups) {
     return new Grouping(
         new GroupLayout(0, groups),
@@ -116,6 +127,8 @@ public record Grouping(
   // The transitions.
 
   /**
+   * Begins a regrouping to so many new groups.
+   *
    * @throws IllegalArgumentException if the number is out of range, or a regrouping is under way
    */
   public Grouping begun(int groups) {
@@ -198,7 +211,9 @@ public record Grouping(
     return with(step + 1, require(Phase.SEALING).in(Phase.COPYING));
   }
 
-  /** Only after all new groups have copied the old ones as they were sealed at {@link #step}. */
+  /**
+   * Lets the new groups serve. They must have copied the old ones up to the seal of {@link #step}.
+   */
   public Grouping switched(long floor) {
     var now = require(Phase.SEALING);
     return new Grouping(
@@ -218,15 +233,16 @@ public record Grouping(
         layout, nextNumber, step, Optional.empty(), pinned, Optional.of(End.FINISHED), emptied);
   }
 
-  /** For a table that may have gone back: the groups may have stored later steps and numbers. */
+  /**
+   * Skips steps and group numbers after the recovery of a lost quorum. The recovered table may be an older one, and the groups may already have stored those that follow it.
+   */
   Grouping skippedAhead() {
     return new Grouping(
-        layout, nextNumber + SKIPPED, step + SKIPPED, change, pinned, lastEnd, emptied);
+        layout, nextNumber + RECOVERY_GAP, step + RECOVERY_GAP, change, pinned, lastEnd, emptied);
   }
 
   /**
-   * Not while the old groups of a regrouping are kept: an empty group that opens would release
-   * them, although they have the last copy of its data.
+   * Lets a group that has lost all replicas serve again without data. Does nothing just after a switch: the old groups then have the last copy of that data, and would be deleted once the empty group opens.
    */
   public Grouping withEmptied(int number) {
     return isIn(Phase.SWITCHED) || emptied.contains(number)

@@ -22,8 +22,20 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Decides when a regrouping begins, is refused or gives up, and where its groups are founded. It
- * also explains these decisions, in sentences for an operator.
+ * Decides whether the event store should change its number of groups now, and on which nodes the new groups are founded. {@code Regrouper} then copies the data.
+ *
+ * <p>A regrouping keeps a second copy of all data until it ends. Beginning one whenever {@link GroupCountRule} prefers another number could fill the disks, or react to the extra node of a rolling update. So it begins by itself only if:
+ *
+ * <ul>
+ * <li>the settings of all nodes lead to the same number, and the current one is not pinned;
+ * <li>the storing nodes have been the same for {@code stable-after};
+ * <li>all replicas are healthy, and none is being moved;
+ * <li>the disks have room. If 10 GiB go into two groups, each new replica needs 7.5 GiB, and each disk a margin of 160 MiB, which is 10 s of copying.
+ * </ul>
+ *
+ * <p>An operator's request needs only the last two. The planner cancels a regrouping when a disk runs out of its margin, and begins again when a new group has lost its quorum for good.
+ *
+ * <p>An instance is a pure function of one table and one observation of the cluster. The methods named {@code why...} return a sentence for the operator, or nothing if there is no obstacle.
  */
 public final class RegroupingPlanner {
   private static final String SETTINGS = "pekko-raft.event-store.regrouping.";
@@ -40,19 +52,29 @@ public final class RegroupingPlanner {
   private final PlacementTable table;
   private final Observation observation;
   private final Grouping grouping;
+
+  /**
+   * The numbers of the data directories whose nodes answer and have them open.
+   */
   private final Set<Integer> present;
 
   /** The reports of the present data directories, by their numbers. */
   private final SortedMap<Integer, StoreReport> reports = new TreeMap<>();
 
-  /** Of one copy of all data; empty while no node has measured it. */
+  /**
+   * The size of one copy of all data; empty while no node has measured it.
+   */
   private final Optional<Long> storeBytes;
 
-  /** See {@link GroupCountRule.Store#fill}. */
+  /**
+   * The share of its space that replicas take on the fullest disk, from 0 to 1.
+   */
   private final double fill;
 
-  /** The numbers that the settings of the nodes lead to. They may differ during a rollout. */
-  private final List<Integer> proposals;
+  /**
+   * The distinct numbers of groups that the nodes' settings lead to. A rollout may cause several.
+   */
+  private final List<Integer> proposedCounts;
 
   /**
    * @param stableAfter for how long the storing nodes must have been the same before a regrouping
@@ -78,7 +100,7 @@ public final class RegroupingPlanner {
             .average();
     this.storeBytes = mean.stream().mapToObj(Math::round).findAny();
     this.fill = highestFill(table, grouping.layout());
-    this.proposals = propose();
+    this.proposedCounts = proposeCounts();
   }
 
   /** The next table; equal to the present one if nothing has to change. */
@@ -87,7 +109,7 @@ public final class RegroupingPlanner {
       if (grouping.pinned() || !isStable()) {
         return table;
       }
-      return wanted()
+      return wantedCount()
           .filter(groups -> whyRefused(groups).isEmpty())
           .flatMap(this::begun)
           .orElse(table);
@@ -138,7 +160,7 @@ public final class RegroupingPlanner {
         .toList();
   }
 
-  private List<Integer> propose() {
+  private List<Integer> proposeCounts() {
     if (storeBytes.isEmpty() || grouping.change().isPresent()) {
       return List.of();
     }
@@ -149,14 +171,16 @@ public final class RegroupingPlanner {
     return rules().stream().map(rule -> rule.groupsFor(store)).distinct().sorted().toList();
   }
 
-  private boolean needsRelief() {
-    return rules().stream().anyMatch(rule -> rule.automatic() && rule.needsRelief(fill));
+  private boolean isTooFull() {
+    return rules().stream().anyMatch(rule -> rule.automatic() && rule.isTooFull(fill));
   }
 
-  /** Ignores the room for the copy: moves reach this placement once the old groups are gone. */
+  /**
+   * The {@link #fill} after a regrouping to so many groups. It ignores the room for the second copy, because replicas move to their best places once the old groups are gone.
+   */
   private double fillWith(int groups) {
     var begun = grouping.begun(groups);
-    var room = receivers().stream().collect(Collectors.toMap(it -> it, it -> groups));
+    var room = eligibleDataDirs().stream().collect(Collectors.toMap(it -> it, it -> groups));
     return new NewGroups(table.withGrouping(begun), room)
         .placed()
         .map(placed -> highestFill(placed, begun.change().orElseThrow().to()))
@@ -164,7 +188,7 @@ public final class RegroupingPlanner {
   }
 
   private double highestFill(PlacementTable placed, GroupLayout layout) {
-    return receivers().stream()
+    return eligibleDataDirs().stream()
         .mapToDouble(dataDir -> bytesOn(dataDir, placed, layout) / spaceOf(dataDir))
         .max()
         .orElse(0);
@@ -182,13 +206,15 @@ public final class RegroupingPlanner {
   }
 
   /** Another number of groups on which all nodes agree. */
-  private Optional<Integer> wanted() {
-    return proposals.stream()
-        .filter(groups -> proposals.size() == 1 && groups != table.eventGroupCount())
+  private Optional<Integer> wantedCount() {
+    return proposedCounts.stream()
+        .filter(groups -> proposedCounts.size() == 1 && groups != table.eventGroupCount())
         .findAny();
   }
 
-  /** The table is ahead of the observation in the round that adds a node, and after a drain. */
+  /**
+   * Whether the storing nodes have been the same for long enough. The table is compared too, because it shows an added or drained node before the observation does.
+   */
   private boolean isStable() {
     return observation.storing().equals(PlacementRules.storing(table, present))
         && observation.stableFor().compareTo(settings.stableAfter()) >= 0;
@@ -211,25 +237,25 @@ public final class RegroupingPlanner {
               + " have no reachable quorum. Start the nodes that are down, or see `pekko-raft"
               + " recover`.");
     }
-    return about(
+    return describeNodes(
             layout,
             dataDir -> !present.contains(dataDir),
             "The nodes %s have replicas, but do not answer. Start them, or replace them.")
         .or(
             () ->
-                about(
+                describeNodes(
                     layout,
                     reporting(it -> it.spareBytes() < 0),
                     "The disks of the nodes %s are full. Enlarge them."))
         .or(
             () ->
-                about(
+                describeNodes(
                     layout,
                     reporting(StoreReport::hasFailedReplica),
                     "Replicas have failed on the nodes %s. See `pekko-raft ctl explain`."))
         .or(
             () ->
-                about(
+                describeNodes(
                     layout,
                     reporting(StoreReport::hasArchiveProblem),
                     "The archive has a problem on the nodes %s, and the old groups could not be"
@@ -259,10 +285,13 @@ public final class RegroupingPlanner {
 
   // Room.
 
+  /**
+   * The table with data directories for all new replicas; empty if the disks lack the room.
+   */
   private Optional<PlacementTable> placed(PlacementTable begun) {
     var groups = begun.grouping().targetCount();
     var room = new TreeMap<Integer, Integer>();
-    receivers()
+    eligibleDataDirs()
         .forEach(
             dataDir -> {
               var usable = reports.get(dataDir).spareBytes() - marginBytes();
@@ -272,7 +301,7 @@ public final class RegroupingPlanner {
     return new NewGroups(begun, room).placed();
   }
 
-  private List<Integer> receivers() {
+  private List<Integer> eligibleDataDirs() {
     return upDataDirs().filter(reports::containsKey).toList();
   }
 
@@ -290,19 +319,19 @@ public final class RegroupingPlanner {
   }
 
   private Optional<String> whyNotPlaced(PlacementTable begun) {
-    if (receivers().size() < table.replicas()) {
+    if (eligibleDataDirs().size() < table.replicas()) {
       return Optional.of(
           "New groups need "
               + table.replicas()
               + " storing nodes that are up and not draining, but there are only "
-              + nodesOf(receivers())
+              + nodesOf(eligibleDataDirs())
               + ". Start more nodes.");
     } else if (placed(begun).isPresent()) {
       return Optional.empty();
     }
     var groups = begun.grouping().targetCount();
     var spare =
-        receivers().stream()
+        eligibleDataDirs().stream()
             .map(
                 dataDir ->
                     table.dataDirs().get(dataDir).node()
@@ -329,7 +358,7 @@ public final class RegroupingPlanner {
     return grouping
         .givenUp()
         .map(RegroupingPlanner::describe)
-        .or(this::whyReliefDoesNotFit)
+        .or(this::whySpreadingDoesNotFit)
         .map(text -> Problem.of(Problem.Kind.REGROUPING_STUCK, text));
   }
 
@@ -342,11 +371,13 @@ public final class RegroupingPlanner {
         + " to choose or keep a number.";
   }
 
-  /** A degraded cluster has problems of its own, and a merge can wait. */
-  private Optional<String> whyReliefDoesNotFit() {
-    return wanted()
+  /**
+   * Reports a store that should spread over more disks, but lacks the room for the copy. A degraded cluster is reported elsewhere, and a merge of groups is not urgent.
+   */
+  private Optional<String> whySpreadingDoesNotFit() {
+    return wantedCount()
         .filter(groups -> !grouping.pinned() && isStable() && whyDegraded().isEmpty())
-        .filter(groups -> needsRelief() && fillWith(groups) < fill)
+        .filter(groups -> isTooFull() && fillWith(groups) < fill)
         .flatMap(groups -> whyNotBegun());
   }
 
@@ -382,22 +413,22 @@ public final class RegroupingPlanner {
       // An operator's own number needs no explanation, but one that has pinned itself does.
       return grouping
           .givenUp()
-          .flatMap(end -> wanted())
+          .flatMap(end -> wantedCount())
           .map(
               groups ->
                   shouldHave(groups)
                       + "The last regrouping has given up, and pinned the number. "
                       + UNPIN);
-    } else if (proposals.size() > 1) {
+    } else if (proposedCounts.size() > 1) {
       return Optional.of(
           "The storing nodes want different numbers of groups, "
-              + proposals
+              + proposedCounts
               + ". Give all the same values of min-groups and regrouping in"
               + " pekko-raft.event-store.");
-    } else if (wanted().isEmpty() && needsRelief() && whyDegraded().isEmpty()) {
+    } else if (wantedCount().isEmpty() && isTooFull() && whyDegraded().isEmpty()) {
       return Optional.of(whatWouldHelp());
     }
-    return wanted()
+    return wantedCount()
         .flatMap(
             groups -> whyRefused(groups).or(this::whyUnstable).map(shouldHave(groups)::concat));
   }
@@ -431,7 +462,9 @@ public final class RegroupingPlanner {
                 + "stable-after), and a day longer if one has gone without a drain.");
   }
 
-  /** A recovery before the switch cancels the regrouping, so any recovered new group is later. */
+  /**
+   * Why the old groups are still kept after the switch. If a new group has had its quorum recovered, that was after the switch, because an earlier recovery cancels the regrouping.
+   */
   private Optional<String> whyNotFinished() {
     return namesOf(change().to())
         .filter(table.recoveries().generations()::containsKey)
@@ -445,7 +478,7 @@ public final class RegroupingPlanner {
                     + " backup. The old groups are kept meanwhile.")
         .or(
             () ->
-                about(
+                describeNodes(
                     change().to(),
                     dataDir -> !present.contains(dataDir) && !stateOf(dataDir).isLost(),
                     "The old groups are kept until the nodes %s have returned, or are lost."));
@@ -482,7 +515,7 @@ public final class RegroupingPlanner {
     } else if (rules().stream().anyMatch(rule -> !rule.automatic())) {
       return SETTINGS
           + "automatic is off, so only `pekko-raft ctl groups` changes the number of groups.";
-    } else if (wanted().isPresent() || proposals.size() > 1 || needsRelief()) {
+    } else if (wantedCount().isPresent() || proposedCounts.size() > 1 || isTooFull()) {
       return whyNotBegun().or(this::whyDegraded).orElse("A regrouping is about to begin.");
     }
     return "It needs more groups when replicas take "
@@ -532,7 +565,7 @@ public final class RegroupingPlanner {
   }
 
   /** A text about the nodes with replicas of a layout that meet a condition, if there are any. */
-  private Optional<String> about(GroupLayout layout, Predicate<Integer> condition, String format) {
+  private Optional<String> describeNodes(GroupLayout layout, Predicate<Integer> condition, String format) {
     return Optional.of(dataDirsOf(layout, condition))
         .filter(dataDirs -> !dataDirs.isEmpty())
         .map(dataDirs -> format.replace("%s", nodesOf(dataDirs).toString()));

@@ -77,7 +77,7 @@ class RegrouperTest implements GroupingSource, EventClient {
   }
 
   @ParameterizedTest
-  @ValueSource(ints = {0, 2 * Pace.WRITTEN_BYTES})
+  @ValueSource(ints = {0, 2 * CopyThrottle.WRITE_BUDGET_BYTES})
   @DisplayName("a slow copy yields neither to an idle group, nor to writes that would outrun it")
   void doesNotYield(int bytesPerRound) {
     writtenBytes = bytesPerRound;
@@ -101,9 +101,9 @@ class RegrouperTest implements GroupingSource, EventClient {
 
     host.pass(Duration.ofSeconds(2));
     gainedBytes = RATE;
-    writtenBytes = Pace.WRITTEN_BYTES;
+    writtenBytes = CopyThrottle.WRITE_BUDGET_BYTES;
     host.pass(Duration.ofSeconds(10));
-    assertThat(limit).isEqualTo(Pace.WRITTEN_BYTES);
+    assertThat(limit).isEqualTo(CopyThrottle.WRITE_BUDGET_BYTES);
     assertThat(regrouper.problem().map(Problem::kind))
         .contains(Problem.Kind.REGROUPING_SLOWS_WRITES);
 

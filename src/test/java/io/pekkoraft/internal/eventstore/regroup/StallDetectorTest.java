@@ -7,11 +7,11 @@ import org.junit.jupiter.api.Test;
 
 class StallDetectorTest {
 
-  private final StallDetector setbacks = new StallDetector();
+  private final StallDetector detector = new StallDetector();
 
   private void failEvery(long intervalMillis, long untilMillis) {
     for (long now = 0; now <= untilMillis; now += intervalMillis) {
-      setbacks.failed("no answer in time", now);
+      detector.failed("no answer in time", now);
     }
   }
 
@@ -19,13 +19,13 @@ class StallDetectorTest {
   @DisplayName("a regrouping is stuck after a minute of failures, and no longer when they end")
   void lastingFailures() {
     failEvery(10_000, 50_000);
-    assertThat(setbacks.problem(60_000)).isEmpty();
+    assertThat(detector.problem(60_000)).isEmpty();
 
-    setbacks.failed("a disk is full", 60_000);
+    detector.failed("a disk is full", 60_000);
 
-    assertThat(setbacks.problem(60_000).orElseThrow().description())
+    assertThat(detector.problem(60_000).orElseThrow().description())
         .contains("Cause: a disk is full", "ctl groups --cancel");
-    assertThat(setbacks.problem(60_001 + StallDetector.FORGET_AFTER_MILLIS)).isEmpty();
+    assertThat(detector.problem(60_001 + StallDetector.FORGET_AFTER_MILLIS)).isEmpty();
   }
 
   @Test
@@ -33,21 +33,21 @@ class StallDetectorTest {
   void occasionalFailures() {
     failEvery(60_000, 600_000);
 
-    assertThat(setbacks.problem(600_000)).isEmpty();
+    assertThat(detector.problem(600_000)).isEmpty();
   }
 
   @Test
   @DisplayName("a regrouping is stuck when it lifts its seal, or begins again, for the third time")
   void repeats() {
     for (var i = 1; i < StallDetector.STUCK_AFTER_REPEATS; i++) {
-      setbacks.unsealed();
-      setbacks.restarted();
+      detector.unsealed();
+      detector.restarted();
     }
-    assertThat(setbacks.problem(0)).isEmpty();
+    assertThat(detector.problem(0)).isEmpty();
 
-    setbacks.restarted();
-    assertThat(setbacks.problem(0).orElseThrow().text()).contains("begun again 3 times");
-    setbacks.unsealed();
-    assertThat(setbacks.problem(0).orElseThrow().text()).contains("requests wait 3 times");
+    detector.restarted();
+    assertThat(detector.problem(0).orElseThrow().text()).contains("begun again 3 times");
+    detector.unsealed();
+    assertThat(detector.problem(0).orElseThrow().text()).contains("requests wait 3 times");
   }
 }

@@ -157,7 +157,7 @@ class RegroupingWriterTest {
     pass(WriteLimit.MAX_DELAY);
     assertThat(write).isCompleted();
 
-    pass(WriteLimit.LEASE.minus(WriteLimit.MAX_DELAY));
+    pass(WriteLimit.EXPIRES_AFTER.minus(WriteLimit.MAX_DELAY));
     assertThat(writeOneKiB("A|2")).isCompleted();
   }
 
