@@ -8,62 +8,67 @@ import java.time.temporal.ChronoUnit;
 import java.util.Optional;
 
 /**
- * Places the oldest pending deletion on the monotonic clock, so that no jump of the time postpones
- * its erasure. All instants here are of that clock.
+ * Estimates when the oldest deletion happened that this node has not erased yet.
  *
- * @param seen when the node first saw the deletion's mark
- * @param seenMicros the reading of the time at that moment
- * @param known the time of the deletion by its mark; no later jump moves it. Alerts use it
- * @param doubted when the node first saw a mark of unknown or future time
- * @param assumed the earliest time that any clock suggests. The erasure uses it
+ * <p>The store has a timestamp for it. But comparing that with the wall clock would postpone the erasure by a year if the clock were set back by a year. So the node converts the timestamp to the monotonic clock when it first sees it. All instants here are of that clock.
+ *
+ * <p>An early erasure only costs work, whereas a late one breaks a promise. So the schedule uses the earliest time that any clock suggests, and the alert does not. For example, if the time jumps 8 days ahead an hour after a deletion, the node erases at once, but does not report a missed deadline of 7 days.
+ *
+ * @param pending the timestamps from the store
+ * @param firstSeenAt when the node first saw a pending deletion
+ * @param firstSeenMicros the cluster time at that moment, from which later jumps are measured
+ * @param deletedAt the converted timestamp, which no later jump moves. The alert uses it
+ * @param ageUnknownSince when the node first saw a deletion with an uncertain or future timestamp
+ * @param earliestDeletedAt never after {@code deletedAt}. The schedule uses it
  */
 record DeletionAge(
     PendingErasure pending,
-    Instant seen,
-    long seenMicros,
-    Instant known,
-    Optional<Instant> doubted,
-    Instant assumed) {
-
+    Instant firstSeenAt,
+    long firstSeenMicros,
+    Instant deletedAt,
+    Optional<Instant> ageUnknownSince,
+    Instant earliestDeletedAt) {
   /**
-   * @param before the result of the last call since the last pass
+   * Updates the estimate.
+   *
+   * @param before the previous estimate; empty after a start or a pass
    */
   static DeletionAge of(
       PendingErasure pending,
       Optional<DeletionAge> before,
-      Deadline deadline,
+      ErasureSchedule schedule,
       ClusterClock.Moment time,
       Instant now) {
-    var steady = Instant.EPOCH.plus(time.baselineMicros(), ChronoUnit.MICROS);
+    var baseline = Instant.EPOCH.plus(time.baselineMicros(), ChronoUnit.MICROS);
     var age =
-        pending.since().isBefore(steady)
-            ? Duration.between(pending.since(), steady)
+        pending.since().isBefore(baseline)
+            ? Duration.between(pending.since(), baseline)
             : Duration.ZERO;
-    var seen = before.map(DeletionAge::seen).orElse(now);
-    long seenMicros = before.map(DeletionAge::seenMicros).orElse(time.micros());
-    var known =
+    var firstSeenAt = before.map(DeletionAge::firstSeenAt).orElse(now);
+    long firstSeenMicros = before.map(DeletionAge::firstSeenMicros).orElse(time.micros());
+    var deletedAt =
         before
             .map(
                 it ->
                     it.pending.since().equals(pending.since())
-                        ? it.known
-                        : earlier(it.known, now.minus(age)))
+                        ? it.deletedAt
+                        : earlier(it.deletedAt, now.minus(age)))
             .orElse(now.minus(age));
-    var isInDoubt = pending.latestMark().isAfter(steady.plus(ClusterClock.MAX_SKEW));
-    var doubted =
-        before.flatMap(DeletionAge::doubted).or(() -> Optional.of(now).filter(it -> isInDoubt));
+    var isAgeUnknown = pending.latestMark().isAfter(baseline.plus(ClusterClock.MAX_SKEW));
+    var ageUnknownSince =
+        before.flatMap(DeletionAge::ageUnknownSince).or(() -> Optional.of(now).filter(it -> isAgeUnknown));
     // The monotonic clock stands still while a machine is suspended.
     var jump =
-        Duration.of(time.micros() - seenMicros, ChronoUnit.MICROS)
-            .minus(Duration.between(seen, now));
-    var assumed = earlier(earlier(known, known.minus(jump)), now.minus(age));
+        Duration.of(time.micros() - firstSeenMicros, ChronoUnit.MICROS)
+            .minus(Duration.between(firstSeenAt, now));
+    var earliestDeletedAt = earlier(earlier(deletedAt, deletedAt.minus(jump)), now.minus(age));
     return new DeletionAge(
         pending,
-        seen,
-        seenMicros,
-        known,
-        doubted,
-        earlier(assumed, doubted.map(deadline::assumedInDoubt).orElse(assumed)));
+        firstSeenAt,
+        firstSeenMicros,
+        deletedAt,
+        ageUnknownSince,
+        earlier(earliestDeletedAt, ageUnknownSince.map(schedule::assumedDeletionTime).orElse(earliestDeletedAt)));
   }
 
   private static Instant earlier(Instant one, Instant other) {

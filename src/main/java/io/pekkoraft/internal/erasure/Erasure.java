@@ -26,8 +26,15 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Runs the erasure passes of this node on a thread of its own, when they are due or requested.
- * Thread-safe.
+ * Makes deleted data leave the files of this node within {@code erase-within}, as the right to erasure of the GDPR requires.
+ *
+ * <p>Deleting an event only hides it. Its bytes stay in the Raft log and in RocksDB's files until these happen to be rewritten, which in an idle store is never. Rewriting them after each deletion would cost too much. So the store durably notes the time of its oldest deletion, and one {@link ErasurePass} rewrites the files for all deletions since then.
+ *
+ * <p>This class decides when a pass runs: when half of the time has passed ({@link ErasureSchedule}), or when an operator requests it ({@link ClusterErasure}). For example, with the default of 7 days, a deletion on Monday at 00:00 causes a pass on Thursday at 12:00, which also erases the deletions of Tuesday and Wednesday. A pass that fails is repeated. If none has succeeded by the next Monday, the node is {@link #overdue}, which raises an alert.
+ *
+ * <p>There is no coordinator. Each node learns of deletions through replication, so a node that was down erases after it has returned. Backups and the archive are not erased.
+ *
+ * <p>A pass may block for days, so it has a thread of its own. Other threads only add requests and read the progress. Thread-safe.
  */
 public final class Erasure implements Extension {
   private static final Logger LOG = LoggerFactory.getLogger(Erasure.class);
@@ -39,37 +46,56 @@ public final class Erasure implements Extension {
   private static final String REWRITING = "It rewrites its files.";
 
   private final ActorSystem<?> system;
-  private final Deadline deadline;
+  private final ErasureSchedule schedule;
   private final ClusterClock clock;
+
+  /**
+   * Ends a pause of the thread: for a request, the end of a regrouping, or the shutdown.
+   */
   private final Semaphore wakeUps = new Semaphore(0);
 
   /**
-   * For each request, the oldest first: the groups in which it was done. Guarded by {@code this}.
+   * The latest requests by their ids, the oldest first. The value is empty while a request is open, and then has the groups that existed during its pass. A restart forgets them. Guarded by {@code this}.
    */
-  private final Map<String, Optional<Groups>> requests = new LinkedHashMap<>();
+  private final Map<String, Optional<GroupSet>> requests = new LinkedHashMap<>();
 
   /** Set before the first request. */
   private volatile Placement placement;
 
-  private volatile Optional<DeletionAge> pending = Optional.empty();
+  /**
+   * The oldest deletion that was not erased at the last check. Only the erasure thread writes it.
+   */
+  private volatile Optional<DeletionAge> oldestDeletion = Optional.empty();
+
+  /**
+   * A sentence for the operator that says what this node does or waits for.
+   */
   private volatile String activity = "It is starting.";
   private volatile boolean stopped;
 
-  // Only the thread uses these.
-  private Optional<Groups> lastErased = Optional.empty();
+  /**
+   * Empty until a pass has succeeded in this process. Only the erasure thread uses it.
+   */
+  private Optional<GroupSet> groupsOfLastPass = Optional.empty();
+
+  /**
+   * Keeps the same obstacle from being logged twice in a row. Only the erasure thread uses it.
+   */
   private String lastWarning = "";
 
-  /** Changes whenever a regrouping founds or deletes groups. */
-  private record Groups(List<Integer> numbers, int nextNumber) {
-    static Groups of(Grouping grouping) {
-      return new Groups(grouping.numbers(), grouping.nextNumber());
+  /**
+   * The event groups that exist. With {@code nextNumber}, two values differ even if a regrouping has begun and was cancelled between them.
+   */
+  private record GroupSet(List<Integer> numbers, int nextNumber) {
+    static GroupSet of(Grouping grouping) {
+      return new GroupSet(grouping.numbers(), grouping.nextNumber());
     }
   }
 
   private Erasure(ActorSystem<?> system) {
     this.system = system;
     this.clock = ClusterClock.get(system);
-    this.deadline = Deadline.of(system.settings().config());
+    this.schedule = ErasureSchedule.of(system.settings().config());
   }
 
   /**
@@ -103,7 +129,7 @@ public final class Erasure implements Extension {
 
   /** The time since this node has missed the deadline; zero if it has not. Does not block. */
   public Duration overdue() {
-    return pending.map(it -> deadline.overdue(it.known(), now())).orElse(Duration.ZERO);
+    return oldestDeletion.map(it -> schedule.overdue(it.deletedAt(), monotonicNow())).orElse(Duration.ZERO);
   }
 
   /** Asks for a pass that begins after the first call with this id. */
@@ -122,7 +148,7 @@ public final class Erasure implements Extension {
     // A regrouping that began meanwhile may have brought data whose deletion was not finished.
     if (requests
         .get(id)
-        .filter(done -> !done.equals(Groups.of(placement.grouping())))
+        .filter(done -> !done.equals(GroupSet.of(placement.grouping())))
         .isPresent()) {
       requests.put(id, Optional.empty());
       wakeUps.release();
@@ -136,7 +162,7 @@ public final class Erasure implements Extension {
     return requests.keySet().stream().filter(id -> requests.get(id).isEmpty()).toList();
   }
 
-  private synchronized void complete(List<String> ids, Groups groups) {
+  private synchronized void complete(List<String> ids, GroupSet groups) {
     ids.forEach(id -> requests.replace(id, Optional.of(groups)));
   }
 
@@ -145,53 +171,46 @@ public final class Erasure implements Extension {
     while (!stopped) {
       try {
         if (!eraseIfDue(client)) {
-          pause(deadline.checkInterval().toMillis());
+          pause(schedule.checkInterval().toMillis());
         }
         backoff = MIN_PAUSE_MILLIS;
       } catch (IOException | RuntimeException | OutOfMemoryError e) {
         report(Causes.reasonOf(e));
-        backoff = Math.min(2 * backoff, deadline.checkInterval().toMillis());
+        backoff = Math.min(2 * backoff, schedule.checkInterval().toMillis());
         pause(backoff);
       }
     }
   }
 
+  /**
+   * Runs a pass if one is due or requested, and returns whether it has done so.
+   */
   private boolean eraseIfDue(EventClient client) throws IOException {
-    var began = now();
+    var began = monotonicNow();
     var time = clock.read().instant();
-    var requested = openRequests();
-    if (!requested.isEmpty()) {
-      var obstacle = obstacleToRequests();
-      obstacle.ifPresent(it -> activity = it);
-      requested = obstacle.isEmpty() ? requested : List.of();
-    }
+    var requested = servableRequests();
     var grouping = placement.grouping();
-    var groups = Groups.of(grouping);
-    var isFirstPass = !lastErased.equals(Optional.of(groups));
-    readPending();
-    if (requested.isEmpty()
-        && pending
-            .filter(
-                it ->
-                    deadline.isDue(
-                        it.assumed(), it.pending().hasDroppedReplica(), isFirstPass, began))
-            .isEmpty()) {
-      return false;
+    var groups = GroupSet.of(grouping);
+    var isFirstPass = !groupsOfLastPass.equals(Optional.of(groups));
+    readOldestDeletion();
+var isDue = oldestDeletion.filter(it -> schedule.isDue(it.earliestDeletedAt(), it.pending().hasDroppedReplica(), isFirstPass, began)).isPresent();
+if (requested.isEmpty() && !isDue) {
+return false;
     }
-    var oldest = pending.map(DeletionAge::assumed).orElse(began);
+    var oldest = oldestDeletion.map(DeletionAge::earliestDeletedAt).orElse(began);
     new ErasurePass(
             system,
             client,
             new RegroupingWait(placement, client, this::lastBatch, clock::nanoTime),
             this::await,
-            () -> deadline.patience(oldest, began, !openRequests().isEmpty(), now()))
+            () -> schedule.keepLogsFor(oldest, began, !openRequests().isEmpty(), monotonicNow()))
         .run();
     LOG.info(
         "This node has erased the data that was deleted before {}, in {} ms.",
         time,
-        Duration.between(began, now()).toMillis());
-    pending = Optional.empty();
-    lastErased = Optional.of(groups);
+        Duration.between(began, monotonicNow()).toMillis());
+    oldestDeletion = Optional.empty();
+    groupsOfLastPass = Optional.of(groups);
     lastWarning = "";
     if (grouping.change().isEmpty()) {
       complete(requested, groups);
@@ -200,8 +219,7 @@ public final class Erasure implements Extension {
   }
 
   /**
-   * A node of a new group can't see which deletions are still to come. This node's table may be
-   * outdated, so the stored one is read. The passes that are due go on in any case.
+   * Why a request can't be served now. During a regrouping, a node of a new group can't confirm an erasure, because it does not know which deletions the copy will still bring. This node's table may be outdated, so a change that changes nothing reads the committed one. Scheduled passes run in any case.
    */
   private Optional<String> obstacleToRequests() {
     if (placement.operations().isEmpty()) {
@@ -215,7 +233,16 @@ public final class Erasure implements Extension {
         .join();
   }
 
-  private long lastBatch(int group) {
+  /** The open requests that a pass would complete if it began now. */
+private List<String> servableRequests() {
+var open = openRequests();
+if (open.isEmpty()) { return open; }
+var obstacle = obstacleToRequests();
+obstacle.ifPresent(it -> activity = it);
+return obstacle.isEmpty() ? open : List.of();
+}
+
+private long lastBatch(int group) {
     return placement
         .group(group)
         .read(new ReplicaCommand.ReadFence())
@@ -224,23 +251,28 @@ public final class Erasure implements Extension {
         .lastBatch();
   }
 
-  private void readPending() {
-    pending =
+  private void readOldestDeletion() {
+    oldestDeletion =
         NodeStore.get(system)
             .pendingErasure()
-            .map(it -> DeletionAge.of(it, pending, deadline, clock.now(), now()));
+            .map(it -> DeletionAge.of(it, oldestDeletion, schedule, clock.now(), monotonicNow()));
   }
 
-  /** The monotonic clock. */
-  private Instant now() {
+  /**
+   * The monotonic clock, as an instant that is only good for differences.
+   */
+  private Instant monotonicNow() {
     return Instant.EPOCH.plusNanos(clock.nanoTime());
   }
 
+  /**
+   * Blocks a pass until a condition holds, and meanwhile keeps the status and the alert up to date.
+   */
   private void await(String subject, BooleanSupplier condition) {
     for (var millis = MIN_PAUSE_MILLIS;
         !condition.getAsBoolean();
         millis = Math.min(2 * millis, MAX_PAUSE_MILLIS)) {
-      readPending();
+      readOldestDeletion();
       report("It waits for " + subject + ".");
       pause(millis);
       if (stopped) {

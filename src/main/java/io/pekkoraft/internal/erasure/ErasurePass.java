@@ -14,19 +14,28 @@ import java.util.function.Supplier;
 import org.apache.pekko.actor.typed.ActorSystem;
 
 /**
- * Removes all that was deleted before it began from the files of this node. It may fail or be
- * interrupted anywhere, and is then repeated.
+ * Removes all data that was deleted before the pass began from the files of this node. It visits each place that may still have such data:
  *
- * @param patience says which followers the logs are still kept for
+ * <ol>
+ * <li>It waits until the deletions have reached the groups of a regrouping, and until the local replicas have applied them completely.
+ * <li>It has the quarantine emptied, where the files of a damaged RocksDB are kept.
+ * <li>It has each peer discard its Raft log, and then rewrites the files of the WAL.
+ * <li>It has RocksDB compact the replicas that have had deletions.
+ * <li>Only then does it remove the store's note that an erasure is pending. So a pass may fail or crash anywhere, and is then repeated.
+ * </ol>
+ *
+ * @param keepLogsFor is asked repeatedly, because the answer changes as the deadline nears
  */
 record ErasurePass(
     ActorSystem<?> system,
     EventClient client,
     RegroupingWait regrouping,
     Waiter waiter,
-    Supplier<Patience> patience) {
-  /** A follower that the pass does not wait for needs a copy of its whole replica. */
-  enum Patience {
+    Supplier<KeepLogsFor> keepLogsFor) {
+  /**
+   * The lagging followers for which a pass waits before it discards a log. Any other one then needs a copy of its whole replica.
+   */
+  enum KeepLogsFor {
     ALL_FOLLOWERS,
     RUNNING_FOLLOWERS,
     NONE
@@ -36,14 +45,14 @@ record ErasurePass(
   void run() throws IOException {
     var store = NodeStore.get(system);
     // First, because the steps below fail while a new group has no leader.
-    awaitCopy();
+    awaitRegroupingCopy();
     regrouping.untilUnusedGroupsAreDeleted(
         waiter, () -> LocalPeer.allOf(system).stream().map(LocalPeer::number).toList());
     LocalPeer.allOf(system).forEach(this::awaitDeletions);
     emptyQuarantine(store);
     if (store.pendingErasure().isPresent()) {
       var erasure = store.beginErasure();
-      awaitCopy(); // For each deletion whose mark this pass removes.
+      awaitRegroupingCopy(); // Again, because this pass also covers the deletions since the first call.
       discardLogs();
       WalExtension.eraseDeleted(system);
       erasure.rewrite(waiter);
@@ -52,8 +61,8 @@ record ErasurePass(
     emptyQuarantine(store); // An engine may have been moved aside before it was rewritten.
   }
 
-  private void awaitCopy() {
-    regrouping.untilDeletionsAreCopied(waiter, () -> patience.get() == Patience.NONE);
+  private void awaitRegroupingCopy() {
+    regrouping.untilDeletionsAreCopied(waiter, () -> keepLogsFor.get() == KeepLogsFor.NONE);
   }
 
   private void emptyQuarantine(NodeStore store) {
@@ -66,13 +75,16 @@ record ErasurePass(
         });
   }
 
+  /**
+   * A large deletion hides its data at once, but removes the keys over many batches. Waits for those.
+   */
   private void awaitDeletions(LocalPeer peer) {
     var ids = new HashSet<>(peer.unswept());
     waiter.until(
         "a large deletion in " + peer.group(),
         () -> {
           ids.retainAll(peer.unswept());
-          // After a failed claim, a writer resumes its sweeps only with the next request.
+          // A writer that has failed to start resumes its deletions only with the next request.
           ids.stream()
               .findAny()
               .ifPresent(id -> client.ask(new Describe(id), Duration.ofSeconds(5)));
@@ -81,8 +93,7 @@ record ErasurePass(
   }
 
   /**
-   * Ends when the WAL has deleted each event that the peers have written so far. Under load, that
-   * takes several checkpoints, because old entries share events with newer ones.
+   * Returns when the WAL has deleted each record that the peers have written so far. Under load, a peer must discard its log several times, because one record may hold both old and newer entries.
    */
   private void discardLogs() {
     // After a copy, the log may still have to bring payloads that the data no longer has.
@@ -112,9 +123,9 @@ record ErasurePass(
 
   /** Returns false if the log is kept for a follower. */
   private boolean discard(LocalPeer peer, LogIndex through) {
-    var awaited = patience.get();
-    if (awaited != Patience.NONE
-        && peer.isNeededByOthers(through, awaited == Patience.ALL_FOLLOWERS)) {
+    var awaited = keepLogsFor.get();
+    if (awaited != KeepLogsFor.NONE
+        && peer.isNeededByOthers(through, awaited == KeepLogsFor.ALL_FOLLOWERS)) {
       return false;
     }
     peer.discardLog(through);

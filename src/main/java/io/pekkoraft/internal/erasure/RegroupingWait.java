@@ -25,8 +25,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Keeps a pass from ending while a regrouping has deleted data in groups that the deletion has not
- * reached. Their nodes have no mark of it, so no deadline runs there. The methods block.
+ * Keeps an erasure from ending while a regrouping still has a second copy of the deleted data.
+ *
+ * <p>For example, an event is copied to a new group on node D, the copy stalls, and the event is then deleted in the old group on node A. D knows of no deletion, so it neither erases nor raises an alert. Therefore A's pass waits until the deletion has reached the new group, and cancels the regrouping when the deadline is near. The methods block.
  *
  * @param lastBatch reads the last committed batch of the group with a number
  */
@@ -36,12 +37,13 @@ record RegroupingWait(
   private static final Duration TIMEOUT = Duration.ofSeconds(5);
 
   /** Outlasts elections, so that even a short deadline cancels only a copy that stands still. */
-  static final Duration MIN_PATIENCE = Duration.ofMinutes(1);
+  static final Duration MIN_WAIT = Duration.ofMinutes(1);
 
   /** The part of a regrouping between two groups. */
   private record Copy(int source, int target) {}
 
   /**
+   * Returns when the groups that no longer serve are deleted.
    * Replaced and cancelled groups miss all later deletions.
    *
    * @param own the numbers of the groups that have a log or data on this node
@@ -85,7 +87,7 @@ record RegroupingWait(
           if (awaited.isEmpty() || !isCopying(table.grouping(), change.get())) {
             return true;
           }
-          if (nanoTime.getAsLong() - began >= MIN_PATIENCE.toNanos() && isLate.getAsBoolean()) {
+          if (nanoTime.getAsLong() - began >= MIN_WAIT.toNanos() && isLate.getAsBoolean()) {
             cancel(change.get());
           }
           return false;

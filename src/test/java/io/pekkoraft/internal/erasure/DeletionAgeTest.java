@@ -14,7 +14,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 class DeletionAgeTest {
-  private final Deadline deadline = new Deadline(ofMinutes(100));
+  private final ErasureSchedule schedule = new ErasureSchedule(ofMinutes(100));
   private final TestClocks world = new TestClocks(Duration.ZERO);
   private final TestClocks.Machine machine = world.machines.get(0);
   private PendingErasure pending = new PendingErasure(world.now(), world.now(), false);
@@ -26,12 +26,12 @@ class DeletionAgeTest {
 
   private boolean isDueAfter(int minutes) {
     world.run(ofMinutes(minutes));
-    age = Optional.of(DeletionAge.of(pending, age, deadline, machine.clock.now(), monotonic()));
-    return deadline.isDue(age.get().assumed(), false, false, monotonic());
+    age = Optional.of(DeletionAge.of(pending, age, schedule, machine.clock.now(), monotonic()));
+    return schedule.isDue(age.get().earliestDeletedAt(), false, false, monotonic());
   }
 
   private Duration overdue() {
-    return deadline.overdue(age.orElseThrow().known(), monotonic());
+    return schedule.overdue(age.orElseThrow().deletedAt(), monotonic());
   }
 
   @ParameterizedTest

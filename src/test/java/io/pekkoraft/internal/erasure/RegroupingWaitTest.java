@@ -94,7 +94,7 @@ class RegroupingWaitTest implements GroupingSource, EventClient {
   void stalled() {
     isLate = true;
     wait.untilDeletionsAreCopied(
-        endingAfter(() -> nanos = RegroupingWait.MIN_PATIENCE.toNanos(), () -> {}), () -> isLate);
+        endingAfter(() -> nanos = RegroupingWait.MIN_WAIT.toNanos(), () -> {}), () -> isLate);
     assertThat(grouping.lastEnd()).contains(Grouping.End.ERASURE_DUE);
   }
 

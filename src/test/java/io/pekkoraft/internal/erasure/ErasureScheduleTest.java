@@ -10,8 +10,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-class DeadlineTest {
-  private final Deadline deadline = new Deadline(Duration.ofMinutes(100));
+class ErasureScheduleTest {
+  private final ErasureSchedule schedule = new ErasureSchedule(Duration.ofMinutes(100));
 
   private static Instant minute(int number) {
     return Instant.ofEpochSecond(60L * number);
@@ -27,7 +27,7 @@ class DeadlineTest {
   })
   @DisplayName("a pass is due at half time, or soon after a started node has dropped a replica")
   void due(int now, boolean hasDropped, boolean isFirst, boolean isDue) {
-    assertThat(deadline.isDue(minute(0), hasDropped, isFirst, minute(now))).isEqualTo(isDue);
+    assertThat(schedule.isDue(minute(0), hasDropped, isFirst, minute(now))).isEqualTo(isDue);
   }
 
   @ParameterizedTest
@@ -39,16 +39,16 @@ class DeadlineTest {
     "200, 206, true, NONE"
   })
   @DisplayName("logs are kept for followers until the last quarter, and briefly in a late pass")
-  void patience(int began, int now, boolean isRequested, ErasurePass.Patience expected) {
-    assertThat(deadline.patience(minute(0), minute(began), isRequested, minute(now)))
+  void keepLogsFor(int began, int now, boolean isRequested, ErasurePass.KeepLogsFor expected) {
+    assertThat(schedule.keepLogsFor(minute(0), minute(began), isRequested, minute(now)))
         .isEqualTo(expected);
   }
 
   @Test
   @DisplayName("an erasure is overdue only after the deadline, which can't be zero")
   void overdue() {
-    assertThat(deadline.overdue(minute(0), minute(99))).isZero();
-    assertThat(deadline.overdue(minute(0), minute(103))).hasMinutes(3);
-    assertThatThrownBy(() -> new Deadline(Duration.ZERO)).hasMessageContaining("erase-within");
+    assertThat(schedule.overdue(minute(0), minute(99))).isZero();
+    assertThat(schedule.overdue(minute(0), minute(103))).hasMinutes(3);
+    assertThatThrownBy(() -> new ErasureSchedule(Duration.ZERO)).hasMessageContaining("erase-within");
   }
 }
