@@ -85,7 +85,7 @@ final class DowningMutants {
             ONE_SIDE,
             Story.LEASE_RULES,
             edit(
-                "internal/downing/rules/Lease.java",
+                "internal/downing/rules/MemberLease.java",
                 "last.sentAt() + last.leaseNanos()",
                 "now + last.leaseNanos()")),
         mutant(
@@ -98,7 +98,7 @@ final class DowningMutants {
                 NO_HARM,
                 Story.HARMLESS_FAULTS,
                 edit(
-                    "internal/downing/rules/Lease.java",
+                    "internal/downing/rules/MemberLease.java",
                     "GAPS_PER_LEASE = 4",
                     "GAPS_PER_LEASE = 0"))
             .withFirstSeed(8));

@@ -50,7 +50,7 @@ class PlacementSerializerTest {
           new TreeMap<>(Map.of("events-0", new TreeSet<>(Set.of(1)))),
           List.of(new PlacementTable.Move("events-0", 1, 2)),
           new Recoveries(
-              new TreeMap<>(Map.of("events-0", new Recoveries.Generation(5, 1))),
+              new TreeMap<>(Map.of("events-0", new Recoveries.RecoveryGeneration(5, 1))),
               new TreeSet<>(Set.of("d3"))),
           Grouping.first(1).withEmptied(0).begun(2),
           List.of(),

@@ -27,18 +27,21 @@ import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
 /**
- * One node's part in downing by a quorum. Not thread-safe.
+ * One node's part in removing failed members from the Pekko Cluster, which Pekko calls downing. Their entities and singletons then start on other members.
+ *
+ * <p>An unreachable member may still run behind a network partition. Downing it after a timeout could run an entity twice: a split brain. Keeping the side with most members could keep the side without the data. So the voters of the placement group, the Raft group that replicates the placement table, decide:
  *
  * <ol>
- *   <li>A member stays only while it has a {@link Lease} from a {@link LeaseQuorum}.
- *   <li>A member that has failed is evicted by an entry of the placement group. A {@link Grantor}
- *       that knows the eviction never renews its lease again.
- *   <li>The others down it when a quorum knows the eviction, and has seen its last grants expire.
+ * <li>A member stays only while it has a {@link MemberLease} from a quorum of these voters. Without one, it downs itself.
+ * <li>A member that has failed is <em>evicted</em> by an entry in the placement table. A voter ({@link Grantor}) that knows the eviction never renews its lease again.
+ * <li>The others down it when a quorum knows the eviction, and has seen its last grants expire.
  * </ol>
  *
- * <p>Any two quorums share a voter, so the member has stopped before it is downed, even if the
- * eviction was a misjudgment. There are two exceptions, for which the event store is fenced: a
- * paused process can't stop, and refused connections are taken as proof that a process has ended.
+ * <p>For example, with a lease of 5 s, node C is cut off from A and B at 0 s. At about 5 s, C downs itself, and A proposes its eviction. A and B then wait for the stop margin of 1 s and an allowance for clock drift before they down C.
+ *
+ * <p>Any two quorums share a voter, so the member has stopped before it is downed, even if the eviction was a misjudgment. There are two exceptions: a paused process can't stop, and refused connections are taken as proof that a process has ended. For these cases, the event store <em>fences</em> an evicted member: it refuses its requests.
+ *
+ * <p>Each node plays the member's role, and a voter also that of the grantor. Times are nanoseconds since the creation of this object. Not thread-safe.
  */
 public final class DowningNode {
 
@@ -54,22 +57,50 @@ public final class DowningNode {
   private final DowningSettings settings;
   private final Environment environment;
   private final LongSupplier clock;
-  private final Stopwatches<Proposal> proposals = new Stopwatches<>();
-  private final Stopwatches<Long> stopped = new Stopwatches<>();
 
-  /** The members that were downed without an eviction, which they still need to be fenced. */
-  private final Set<NodeIncarnation> downed = new TreeSet<>();
+  /**
+   * For how long each eviction has been due, to be compared with this node's delay as a proposer.
+   */
+  private final Stopwatches<Proposal> proposalAges = new Stopwatches<>();
 
-  private Lease lease;
+  /**
+   * For how long each evicted or exiting member, by its uid, has been known to have stopped.
+   */
+  private final Stopwatches<Long> stoppedFor = new Stopwatches<>();
+
+  /**
+   * Members that an operator or Pekko has downed. They must still be evicted, so that they are fenced.
+   */
+  private final Set<NodeIncarnation> downedWithoutEviction = new TreeSet<>();
+
+  /**
+   * This node's own lease. Once it is held, it is never replaced.
+   */
+  private MemberLease lease;
   private final Grantor grantor;
+
+  /**
+   * The latest committed table that this node follows. Without one, it ignores all messages.
+   */
   private Optional<PlacementTable> table = Optional.empty();
+
+  /**
+   * The evictions of {@link #table}.
+   */
   private Map<NodeIncarnation, Reason> evicted = Map.of();
-  private Map<NodeIncarnation, Boolean> availability = Map.of();
-  private CompletableFuture<?> proposing = CompletableFuture.completedFuture(null);
+
+  /**
+   * What Pekko's failure detector must say about a member: false, for good, once it has stopped, and true while it is exiting and may still run. For other members the detector decides.
+   */
+  private Map<NodeIncarnation, Boolean> detectorOverrides = Map.of();
+  private CompletableFuture<?> proposalInFlight = CompletableFuture.completedFuture(null);
   private long ticks;
   private long lastTickAt;
-  private boolean isDown;
+  private boolean hasDownedSelf;
 
+  /**
+   * An eviction to propose. It takes effect only if {@code number} is still the next in the table.
+   */
   private record Proposal(long number, NodeIncarnation member, Reason reason) {}
 
   /**
@@ -85,7 +116,7 @@ public final class DowningNode {
     this.settings = settings;
     this.environment = environment;
     this.clock = () -> nanoTime.getAsLong() - start;
-    this.lease = new Lease(settings);
+    this.lease = new MemberLease(settings);
     this.grantor = new Grantor(settings, environment);
     lease.onNothingUnreachable(0);
   }
@@ -93,7 +124,7 @@ public final class DowningNode {
   /** Empty until this node has had a lease. */
   public Optional<Duration> remainingLease() {
     return Optional.of(lease)
-        .filter(Lease::isHeld)
+        .filter(MemberLease::isHeld)
         .map(held -> Duration.ofNanos(held.remainingNanos(clock.getAsLong())));
   }
 
@@ -128,23 +159,25 @@ public final class DowningNode {
     if (members.stream().allMatch(MemberState::isReachable)) {
       lease.onNothingUnreachable(now);
     }
-    if (isDown || members.isEmpty()) {
+    if (hasDownedSelf || members.isEmpty()) {
       return;
     }
     var reason = reasonToStop(now);
     if (reason.isPresent()) {
-      isDown = true;
+      hasDownedSelf = true;
       environment.downSelf(reason.get());
     } else if (table.isPresent()) {
       if (ticks++ % TICKS_PER_RENEWAL == 0 || members.stream().anyMatch(this::isEvicted)) {
         renew(members, now);
       }
       downStopped(members, now);
-      propose(members, now);
+      proposeEvictions(members, now);
     }
   }
 
-  /** A holder ignores the table of emptied or restored data directories, so its lease ends. */
+  /**
+   * Whether to follow a table. One with another id comes from emptied or restored data directories. A node that has held a lease ignores it, so its lease ends, and it stops.
+   */
   private boolean isNew(PlacementTable next) {
     return next.version() > 0
         && table
@@ -158,7 +191,7 @@ public final class DowningNode {
 
   private void adopt(PlacementTable next, long now) {
     if (table.isPresent() && !table.get().id().equals(next.id())) {
-      lease = new Lease(settings);
+      lease = new MemberLease(settings);
       lease.onNothingUnreachable(now);
     }
     table = Optional.of(next);
@@ -208,6 +241,9 @@ public final class DowningNode {
     return evicted.containsKey(member.node());
   }
 
+  /**
+   * Whether the recent grants of a quorum all list the subject under this finding.
+   */
   private <T> boolean quorumFinds(Function<Findings, List<T>> finding, T subject, long now) {
     return lease
         .quorum()
@@ -215,6 +251,7 @@ public final class DowningNode {
   }
 
   /**
+   * Downs the members that have surely stopped (step 3).
    * Pekko removes a member that is unavailable, and either down or exiting. So a member becomes
    * unavailable as soon as it has stopped, and an exiting one not before.
    */
@@ -223,7 +260,7 @@ public final class DowningNode {
     var next = new HashMap<NodeIncarnation, Boolean>();
     for (var member : members) {
       var isExiting = member.status() == Status.EXITING;
-      if (!availability.getOrDefault(member.node(), true)) {
+      if (!detectorOverrides.getOrDefault(member.node(), true)) {
         next.put(member.node(), false);
       } else if (removable.contains(member.uid())) {
         next.put(member.node(), false);
@@ -234,15 +271,14 @@ public final class DowningNode {
         next.put(member.node(), true);
       }
     }
-    if (!next.equals(availability)) {
-      availability = next;
+    if (!next.equals(detectorOverrides)) {
+      detectorOverrides = next;
       environment.overrideDetector(next);
     }
   }
 
   /**
-   * Pekko downs an address. If the member is down already, Pekko may remove it and admit its
-   * successor before the command arrives, which would then shut the restarted node down.
+   * Pekko downs an address, not a process. If the member is down already, Pekko may remove it and admit the restarted node before the command arrives, which would then shut that node down.
    */
   private void down(MemberState member) {
     if (member.status() != Status.DOWN) {
@@ -252,8 +288,7 @@ public final class DowningNode {
   }
 
   /**
-   * The members that take over should know an eviction first, because their recoveries fence the
-   * evicted member. One that can't save the table delays the failover only by the time of a lease.
+   * The uids of the stopped members that may be removed now. The remaining members should know an eviction first, because they fence the evicted member when they recover its entities. One that can't save the table delays the failover only by the time of a lease.
    */
   private Set<Long> removable(List<MemberState> members, long now) {
     var gone =
@@ -262,18 +297,17 @@ public final class DowningNode {
             member ->
                 (member.status() == Status.EXITING || isEvicted(member))
                     && hasStopped(member, now));
-    var isKnown =
+    var areOthersInformed =
         gone.isEmpty()
             || lease.areInformed(
                 uids(members, member -> !isEvicted(member) && !gone.contains(member.uid())),
                 table.orElseThrow().evictionCount());
-    var isDue = isKnown && !letsOthersGoFirst(members);
-    return stopped.heldFor(isDue ? Duration.ZERO : settings.lease(), gone, now);
+    var isDue = areOthersInformed && !letsOthersGoFirst(members);
+    return stoppedFor.heldFor(isDue ? Duration.ZERO : settings.lease(), gone, now);
   }
 
   /**
-   * Pekko replaces a member without waiting for a joining node to see that it is down, so such a
-   * node could down the successor.
+   * Whether this node is still joining, and should leave the downing to a full member. Pekko replaces a member without waiting for a joining node to see that, so this node could down the restarted one.
    */
   private boolean letsOthersGoFirst(List<MemberState> members) {
     return members.stream().anyMatch(it -> it.node().equals(self) && it.status() == Status.JOINING)
@@ -287,31 +321,34 @@ public final class DowningNode {
         || quorumFinds(Findings::expired, member.uid(), now);
   }
 
-  private void propose(List<MemberState> members, long now) {
+  /**
+   * Proposes to evict the members that have failed (step 2), one at a time.
+   */
+  private void proposeEvictions(List<MemberState> members, long now) {
     var number = table.orElseThrow().evictionCount() + 1;
     var healthy = new ArrayList<MemberState>();
     var due = new ArrayList<Proposal>();
     for (var member : members) {
-      if (!isEvicted(member) && availability.getOrDefault(member.node(), true)) {
+      if (!isEvicted(member) && detectorOverrides.getOrDefault(member.node(), true)) {
         failureOf(member, now)
             .ifPresentOrElse(
                 reason -> due.add(new Proposal(number, member.node(), reason)),
                 () -> healthy.add(member));
       }
       if (member.status() == Status.DOWN) {
-        downed.add(member.node());
+        downedWithoutEviction.add(member.node());
       }
     }
-    downed.removeIf(evicted::containsKey);
-    downed.forEach(member -> due.add(new Proposal(number, member, Reason.DOWNED)));
+    downedWithoutEviction.removeIf(evicted::containsKey);
+    downedWithoutEviction.forEach(member -> due.add(new Proposal(number, member, Reason.DOWNED)));
     if (due.isEmpty()) {
       victimOfCuts(healthy, now)
           .ifPresent(victim -> due.add(new Proposal(number, victim.node(), Reason.LINK_CUT)));
     }
     var rank = healthy.stream().takeWhile(member -> !member.node().equals(self)).count();
-    for (var proposal : proposals.heldFor(PROPOSER_DELAY.multipliedBy(rank), due, now)) {
-      if (proposing.isDone() && !wouldForgetMember(members)) {
-        proposing =
+    for (var proposal : proposalAges.heldFor(PROPOSER_DELAY.multipliedBy(rank), due, now)) {
+      if (proposalInFlight.isDone() && !wouldForgetMember(members)) {
+        proposalInFlight =
             environment
                 .evict(proposal.number(), proposal.member(), proposal.reason())
                 .toCompletableFuture();
@@ -319,7 +356,9 @@ public final class DowningNode {
     }
   }
 
-  /** An eviction stays in the table until its member is down. */
+  /**
+   * The table keeps only the latest evictions. Returns whether another one would push out that of a member that is not down yet, whose lease the voters could then renew.
+   */
   private boolean wouldForgetMember(List<MemberState> members) {
     var evictions = table.orElseThrow().evictions();
     return evictions.size() == Eviction.MAX_KEPT
@@ -327,7 +366,7 @@ public final class DowningNode {
             .map(MemberState::node)
             .anyMatch(
                 node ->
-                    node.equals(evictions.get(0).node()) && availability.getOrDefault(node, true));
+                    node.equals(evictions.get(0).node()) && detectorOverrides.getOrDefault(node, true));
   }
 
   private Optional<Reason> failureOf(MemberState member, long now) {
@@ -339,6 +378,9 @@ public final class DowningNode {
         : Optional.empty();
   }
 
+  /**
+   * The member to evict if members that all have leases can't reach each other.
+   */
   private Optional<MemberState> victimOfCuts(List<MemberState> healthy, long now) {
     var reported = new LinkedHashSet<Link>();
     lease

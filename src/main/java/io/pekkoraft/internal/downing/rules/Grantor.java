@@ -19,7 +19,7 @@ import java.util.TreeMap;
 import java.util.stream.Collectors;
 
 /**
- * A voter's side of the leases. It grants one to each incarnation that its table does not list as
+ * A voter's side of the member leases. It grants one to each incarnation that its table does not list as
  * evicted, and remembers its grants only in memory. Times are nanoseconds since the node's start.
  */
 final class Grantor {
@@ -37,7 +37,10 @@ final class Grantor {
   /** When the grants of this voter's former process, or of former voters, have surely expired. */
   private long unknownGrantsExpireAt;
 
-  private long patientUntil;
+  /**
+   * After a pause of this voter, the members have until then to renew their leases.
+   */
+  private long noneOverdueUntil;
 
   /** A member that has sent a renewal, or that a renewal has named as a suspect. */
   private static final class Grantee {
@@ -46,7 +49,15 @@ final class Grantor {
     private boolean wasRunning;
     private long renewedAt;
     private long suspectedUntil;
+
+    /**
+     * When the granted lease ends. From then on, the member may be evicted.
+     */
     private long dueAt;
+
+    /**
+     * When the member has surely stopped without a renewal: {@link #dueAt} plus the margins.
+     */
     private long expiresAt;
   }
 
@@ -69,7 +80,7 @@ final class Grantor {
 
   /** The members could not renew their leases here while this voter was paused. */
   void onResumed(long now) {
-    patientUntil = now + settings.lease().toNanos();
+    noneOverdueUntil = now + settings.lease().toNanos();
     cuts.update(List.of(), now);
   }
 
@@ -102,7 +113,7 @@ final class Grantor {
   }
 
   /**
-   * The counterpart of {@link Lease#onNothingUnreachable}. The suspect's failure detector may
+   * The counterpart of {@link MemberLease#onNothingUnreachable}. The suspect's failure detector may
    * notice the partition later, for which it gets the time of one more lease.
    */
   private void onSuspected(Grantee suspect, long now) {
@@ -131,7 +142,7 @@ final class Grantor {
     grantees.forEach(
         (uid, grantee) -> {
           var hasDeadline = grantee.isHolder || now < grantee.suspectedUntil;
-          if (hasDeadline && now >= grantee.dueAt && now >= patientUntil) {
+          if (hasDeadline && now >= grantee.dueAt && now >= noneOverdueUntil) {
             overdue.add(uid);
           }
           if (hasDeadline

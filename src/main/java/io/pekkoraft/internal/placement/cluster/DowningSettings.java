@@ -40,7 +40,7 @@ public record DowningSettings(
     }
   }
 
-  /** The longest lease that a member requests and a voter grants. */
+  /** The longest member lease that a node requests and a voter grants. */
   public long maxLeaseNanos() {
     return 3 * lease.toNanos();
   }

@@ -14,7 +14,7 @@ import java.util.stream.Stream;
  *
  * <p>The table records the members. If none of them is reachable, one entry evicts them all and
  * records a founder. Once a quorum of the voters has that entry, no former member can renew its
- * lease, so the founder only has to wait until the last lease has expired.
+ * member lease, so the founder only has to wait until the last lease has expired.
  */
 record FoundingRules(ClusterRules rules) {
   private PlacementTable table() {
@@ -64,7 +64,7 @@ record FoundingRules(ClusterRules rules) {
   }
 
   /**
-   * Whether no process is left to hold a lease, after these members were replaced. A single one may
+   * Whether no process is left to hold a member lease, after these members were replaced. A single one may
    * have been a founder that was still waiting for earlier members.
    */
   boolean areLeasesVoid(List<NodeIncarnation> replaced) {

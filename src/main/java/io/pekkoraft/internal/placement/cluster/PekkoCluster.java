@@ -59,7 +59,7 @@ public interface PekkoCluster {
 
   Provider provider();
 
-  /** How long a member may still run after its lease was last renewed; empty without leases. */
+  /** How long a member may still run after its member lease was last renewed; empty if the downing provider has no such leases. */
   Optional<Duration> leaseTimeout();
 
   /**

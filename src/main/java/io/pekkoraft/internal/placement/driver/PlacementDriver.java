@@ -340,7 +340,7 @@ public final class PlacementDriver extends AbstractBehavior<PlacementDriver.Mess
     return placement.read().thenApply(stored -> stored.orElseThrow().moves());
   }
 
-  /** The voters of the placement group grant leases according to their own tables. */
+  /** The voters of the placement group grant member leases according to their own tables. */
   private boolean mayChangeVoters(Move move) {
     var current = table.orElseThrow();
     var version = firstVersions.computeIfAbsent(move, first -> current.version());

@@ -54,7 +54,7 @@ public final class OwnDataDir {
   private final GroupClients groups;
   private final Supplier<MovableStateMachine<?>> machine;
   private final LocalReplicas replicas;
-  private final GenerationCheck generationCheck;
+  private final RecoveredGroupCheck recoveredGroupCheck;
   private final StartThrottle startThrottle =
       new StartThrottle(MAX_PEERS_WITHOUT_LEADER, LEADER_TIMEOUT.toNanos());
 
@@ -84,7 +84,7 @@ public final class OwnDataDir {
     this.groups = groups;
     this.machine = machine;
     this.replicas = new LocalReplicas(system);
-    this.generationCheck = new GenerationCheck(system, groups, replicas, machine);
+    this.recoveredGroupCheck = new RecoveredGroupCheck(system, groups, replicas, machine);
   }
 
   String id() {
@@ -119,7 +119,7 @@ public final class OwnDataDir {
     startable.removeIf(
         group -> deletions.containsKey(new RemovedPeer(group, dataDir)) || !mayStart(group));
     startable.removeAll(
-        generationCheck.advance(placementView.table().orElseThrow(), dataDir, startable, nowNanos));
+        recoveredGroupCheck.advance(placementView.table().orElseThrow(), dataDir, startable, nowNanos));
     var next = startThrottle.next(startable, nowNanos);
     for (var group : startThrottle.allStarted(startable) ? startable : next) {
       replicas.start(dataDir, group, () -> createPeer(group, dataDir));

@@ -63,13 +63,22 @@ import org.apache.pekko.actor.typed.javadsl.TimerScheduler;
 import org.slf4j.event.Level;
 
 /**
- * Applies the placement table to this node. The node starts from the table that it has saved, and
- * learns newer ones from the other nodes. While it leads the placement group, the actor also runs
- * the {@link PlacementDriver}.
+ * Makes this node run the replicas that the placement table assigns to it. The table says which data directories hold the replicas of each Raft group. Each node of a cluster has one such actor.
  *
- * <pre>
- *   table is saved, received or created ─▶ data directory passes the DataDirCheck ─▶ replicas run
- * </pre>
+ * <p>The table is replicated by a Raft group of its own, the placement group. But a starting node can't simply ask that group: only the table says where it runs, and after a stop of all nodes it does not run at all. So each node saves the table, starts from its saved one, and learns newer versions by gossip.
+ *
+ * <p>Like a Kubernetes controller, the actor does not act on single changes. Every 250 ms, and when it has news, {@link #reconcile} takes whichever of these steps is possible:
+ *
+ * <ol>
+ * <li>Get a table: the saved one or a received one, or create the first one of a new cluster.
+ * <li>Open the data directory, if {@link DataDirCheck} finds that it is neither a clone of another one nor from another cluster. If it is, the node is <em>refused</em>, and shuts down.
+ * <li>Publish the table in the {@link PlacementView}, by which the node routes its requests.
+ * <li>Start the replicas that the table assigns to this data directory.
+ * </ol>
+ *
+ * <p>For example, version 8 of the table moves a replica of {@code events-0} from node C to node D. D hears of version 8, saves it, and starts an empty peer, which the group's leader fills. A later version ends the move, and C deletes its replica.
+ *
+ * <p>This actor only follows such decisions. The {@link PlacementDriver} makes them, and runs as its child while this node leads the placement group.
  */
 public final class PlacementActor extends AbstractBehavior<PlacementActor.Message> {
   private static final Duration TICK_INTERVAL = Duration.ofMillis(250);
@@ -83,9 +92,16 @@ public final class PlacementActor extends AbstractBehavior<PlacementActor.Messag
   /** How long a refused node waits for a join that may be under way, so that it leaves in order. */
   private static final Duration JOIN_TIME = Duration.ofSeconds(5);
 
+  /**
+   * With this many contacts, changed reports wait for the next tick: see {@link #reconcileSoon}.
+   */
   private static final int LARGE_CLUSTER_NODES = 8;
 
   private final Setup setup;
+
+  /**
+   * Shows the state of this actor to the other threads of the node.
+   */
   private final PlacementView view;
   private final RaftNode node;
   private final ThrottledLog log;
@@ -95,15 +111,50 @@ public final class PlacementActor extends AbstractBehavior<PlacementActor.Messag
   private final StoreReporter storeReporter;
   private final ClusterObserver observer = new ClusterObserver();
   private final DataDirOwners owners = new DataDirOwners();
+
+  /**
+   * The groups whose leader runs on this node. All of them are in {@link #table}.
+   */
   private final SortedSet<String> ledGroups = new TreeSet<>();
 
+  /**
+   * The table in use; empty until the node has one. A node with a data directory saves it before it uses it, so a restart never returns to an older one. Version 0 is the first table of a new cluster, which the placement group has not committed yet.
+   */
   private Optional<PlacementTable> table;
+
+  /**
+   * When this process first had a table; until then, when it started.
+   */
   private long firstTableAtNanos;
+
+  /**
+   * When {@link #adopt} last replaced the table.
+   */
   private long latestTableAtNanos;
+
+  /**
+   * When the node was refused; meaningful only if {@link #isRefused}.
+   */
   private long refusedAtNanos;
-  private boolean isOpen;
-  private NodeDirectory directory;
+
+  /**
+   * Whether replicas may run. If so, the node has a data directory and a table, and is not refused.
+   */
+  private boolean isDataDirOpen;
+
+  /**
+   * The reports of this node and of the nodes that it reaches, as of the last reconciliation.
+   */
+  private NodeDirectory nodes;
+
+  /**
+   * The nodes to which this one sends its gossip; never itself.
+   */
   private SortedSet<Address> contacts;
+
+  /**
+   * Present exactly while this node leads the placement group.
+   */
   private Optional<ActorRef<PlacementDriver.Message>> driver = Optional.empty();
 
   /**
@@ -155,14 +206,14 @@ public final class PlacementActor extends AbstractBehavior<PlacementActor.Messag
     this.gossip =
         new NodeGossip(context.getSystem(), received -> self.tell(new GossipReceived(received)));
     var clock = ClusterClock.get(context.getSystem());
-    this.joiner = new ClusterJoiner(setup.cluster(), () -> clock.read().millis(), this::store);
+    this.joiner = new ClusterJoiner(setup.cluster(), () -> clock.read().millis(), this::storeTable);
     this.roster = new NodeRoster(setup.cluster());
     this.storeReporter =
         new StoreReporter(
             setup.store(), setup.groupCountRule(), RaftDispatchers.blocking(context.getSystem()));
     this.table = setup.ownDataDir().flatMap(OwnDataDir::savedTable);
     this.firstTableAtNanos = nanoTime();
-    table.ifPresent(this::warnOfOtherReplicas);
+    table.ifPresent(this::warnIfReplicaCountDiffers);
     if (table.isEmpty()) {
       view.clusterVerified().complete(Done.done()); // This node brings no store of its own.
     }
@@ -216,18 +267,18 @@ public final class PlacementActor extends AbstractBehavior<PlacementActor.Messag
     reconcile();
     gossip.send(contacts, nanoTime());
     if (!isRefused()) {
-      log.warnIfLasting(Topic.NOT_JOINED, joiner.tick(directory, table, nanoTime()));
-    } else if (directory.self().hasJoined() || since(refusedAtNanos).compareTo(JOIN_TIME) > 0) {
+      log.warnIfLasting(Topic.NOT_JOINED, joiner.tick(nodes, table, nanoTime()));
+    } else if (nodes.self().hasJoined() || since(refusedAtNanos).compareTo(JOIN_TIME) > 0) {
       setup.cluster().shutDown(); // A member gets shards, whose entities could not recover here.
     }
     table.ifPresent(
         current ->
             view.setRoster(
                 roster.update(
-                    directory,
+                    nodes,
                     current,
                     ClusterClock.get(getContext().getSystem()).read().instant())));
-    if (isOpen) {
+    if (isDataDirOpen) {
       var self = getContext().getSelf();
       var dataDir = setup.ownDataDir().orElseThrow();
       dataDir.deleteRemovedPeers(result -> self.tell(new DeletionEnded(result)));
@@ -268,30 +319,35 @@ public final class PlacementActor extends AbstractBehavior<PlacementActor.Messag
     return Behaviors.same();
   }
 
-  /** Takes the steps that the table and the reports allow, and updates the view. */
+  /**
+   * Takes those steps of the class comment that are possible now. Repeating it does no harm.
+   */
   private Behavior<Message> reconcile() {
     var members = setup.cluster().members();
     var memberAddresses = members.stream().map(ClusterMember::address).collect(Collectors.toSet());
     var configured = new HashSet<>(memberAddresses);
     configured.addAll(setup.cluster().seedNodes());
-    updateDirectory(members);
+    updateNodes(members);
     if (!isRefused()) {
       checkDataDir(members, configured);
-      updateDirectory(members);
+      updateNodes(members);
     }
-    gossip.update(directory.self(), table);
-    view.setDirectory(directory);
+    gossip.update(nodes.self(), table);
+    view.setDirectory(nodes);
     updateContacts(members);
     configured.addAll(contacts);
-    view.update(table, owners.update(directory, gossip.known()), gossip.known(), configured);
+    view.update(table, owners.update(nodes, gossip.known()), gossip.known(), configured);
     if (table.isPresent() && !isRefused()) {
-      view.setObservation(observer.observe(table.get(), directory, memberAddresses, nanoTime()));
+      view.setObservation(observer.observe(table.get(), nodes, memberAddresses, nanoTime()));
       applyTable(table.get());
     }
     return Behaviors.same();
   }
 
-  private void updateDirectory(List<ClusterMember> members) {
+  /**
+   * Builds this node's own report, and combines it with those of the others.
+   */
+  private void updateNodes(List<ClusterMember> members) {
     var settings = setup.settings();
     var dataDir =
         setup
@@ -311,32 +367,32 @@ public final class PlacementActor extends AbstractBehavior<PlacementActor.Messag
             setup.cluster().selfUid(),
             new TreeSet<>(members.stream().map(ClusterMember::uid).toList()));
     var presentDataDirs = new TreeMap<String, Address>();
-    directory =
+    nodes =
         new NodeDirectory(
             new NodeReport(
                 node.address(),
                 node.uid(),
                 FormatVersions.SUPPORTED,
                 dataDir,
-                isOpen,
-                summary(),
+                isDataDirOpen,
+                tableSummary(),
                 new TreeSet<>(ledGroups),
                 presentDataDirs,
                 membership,
                 new NodeReport.Label(
                     settings.nodeName(), Release.VERSION, setup.cluster().appVersion()),
-                isOpen ? Optional.of(storeReporter.report()) : Optional.empty()),
+                isDataDirOpen ? Optional.of(storeReporter.report()) : Optional.empty()),
             gossip.reached(nanoTime()));
-    directory.present().forEach((id, report) -> presentDataDirs.put(id, report.address()));
+    nodes.present().forEach((id, report) -> presentDataDirs.put(id, report.address()));
   }
 
   private void updateContacts(List<ClusterMember> members) {
-    contacts = Contacts.of(directory, gossip.known(), table, members);
-    if (table.filter(directory::areAllPresent).isEmpty()
+    contacts = Contacts.of(nodes, gossip.known(), table, members);
+    if (table.filter(nodes::areAllPresent).isEmpty()
         || since(firstTableAtNanos).compareTo(SEED_SEARCH_TIME) < 0) {
       contacts.addAll(setup.cluster().seedNodes());
     }
-    if (!directory.self().hasJoined()) {
+    if (!nodes.self().hasJoined()) {
       contacts.addAll(setup.cluster().discovered().nodes());
     }
     contacts.remove(node.address());
@@ -344,39 +400,44 @@ public final class PlacementActor extends AbstractBehavior<PlacementActor.Messag
 
   // The data directory.
 
+  /**
+   * Opens the data directory, waits, or refuses the node. In a new cluster, it creates the table first.
+   */
   private void checkDataDir(List<ClusterMember> members, Set<Address> configured) {
     var oldest = oldestStoringMember(members);
     var decision =
         setup.ownDataDir().isPresent()
             ? DataDirCheck.decide(
-                directory, table, since(firstTableAtNanos), configured::contains, oldest)
+                nodes, table, since(firstTableAtNanos), configured::contains, oldest)
             : new Decision.Open();
     if (decision instanceof Decision.Refuse refuse) {
       refuse(new IllegalStateException(refuse.reason()));
     } else if (table.isEmpty()) {
-      createFirstTable(new FirstTable(directory, members, setup.replicas()));
+      createFirstTable(new FirstTable(nodes, members, setup.replicas()));
 
     } else if (decision instanceof Decision.Wait wait) {
       reportWaiting(wait.reason());
     } else {
-      isOpen = setup.ownDataDir().isPresent();
+      isDataDirOpen = setup.ownDataDir().isPresent();
     }
-    if (oldest.filter(member -> member.table().hasSameId(summary())).isPresent()) {
+    if (oldest.filter(member -> member.table().hasSameId(tableSummary())).isPresent()) {
       view.clusterVerified().complete(Done.done());
     }
   }
 
-  /** Shows which store the Pekko Cluster uses. Empty until that member has reported. */
+  /**
+   * The report of the oldest reachable member that may store data; empty until it has sent one. Its table shows which event store this Pekko Cluster uses.
+   */
   private Optional<NodeReport> oldestStoringMember(List<ClusterMember> members) {
     return members.stream()
         .filter(member -> member.mayHaveDataDir() && member.isReachable())
         .findFirst()
-        .flatMap(member -> directory.nodeAt(member.address()));
+        .flatMap(member -> nodes.nodeAt(member.address()));
   }
 
   /** Stops the peers and the driver of this node for good. A later tick shuts the node down. */
   private void refuse(IllegalStateException reason) {
-    isOpen = false;
+    isDataDirOpen = false;
     refusedAtNanos = nanoTime();
     setup.ownDataDir().ifPresent(OwnDataDir::stopPeers);
     setLeadership(PlacementTable.GROUP, false);
@@ -397,15 +458,17 @@ public final class PlacementActor extends AbstractBehavior<PlacementActor.Messag
 
   // The table.
 
-  private TableSummary summary() {
+  private TableSummary tableSummary() {
     return table.map(TableSummary::of).orElse(TableSummary.NONE);
   }
 
-  private CompletionStage<?> store(PlacementTable next) {
+  private CompletionStage<?> storeTable(PlacementTable next) {
     return new PlacementGroup(setup.groups()).store(next).thenAccept(tableReceiver());
   }
 
-  /** The result may be called on any thread. */
+  /**
+   * A callback that passes a committed table to this actor. Any thread may call it.
+   */
   private Consumer<PlacementTable> tableReceiver() {
     var self = getContext().getSelf();
     ActorRef<Done> ignore = getContext().getSystem().ignoreRef();
@@ -425,7 +488,7 @@ public final class PlacementActor extends AbstractBehavior<PlacementActor.Messag
 
   /** Saves and uses a table, unless this node has a better one. Returns whether it has done so. */
   private boolean adopt(PlacementTable next) {
-    if (isRefused() || !isBetter(TableSummary.of(next))) {
+    if (isRefused() || !shouldAdopt(TableSummary.of(next))) {
       return false;
     }
     var refusal = FormatVersions.SUPPORTED.refusal("The cluster", next.formatVersion());
@@ -443,7 +506,7 @@ public final class PlacementActor extends AbstractBehavior<PlacementActor.Messag
               + next.version()
               + " of the placement table, so it does not use this version yet. "
               + e.getMessage());
-      handOverIfOutdated(next);
+      transferLeadershipsIfOutdated(next);
       return false;
     }
     latestTableAtNanos = nanoTime();
@@ -451,7 +514,7 @@ public final class PlacementActor extends AbstractBehavior<PlacementActor.Messag
       firstTableAtNanos = latestTableAtNanos;
     }
     if (table.filter(known -> known.replicas() == next.replicas()).isEmpty()) {
-      warnOfOtherReplicas(next);
+      warnIfReplicaCountDiffers(next);
     }
     table = Optional.of(next);
     ledGroups.retainAll(next.groups().keySet()); // A leader that is stopped reports no new role.
@@ -459,15 +522,15 @@ public final class PlacementActor extends AbstractBehavior<PlacementActor.Messag
   }
 
   /**
-   * A writer follows the table of its node, so it would hold the requests of a seal without end.
+   * Gives up leading if this node can't save a table that advances a regrouping. A leader follows the table of its own node, so it might otherwise hold its group's requests forever, waiting for a phase that has already begun.
    */
-  private void handOverIfOutdated(PlacementTable unsaved) {
+  private void transferLeadershipsIfOutdated(PlacementTable unsaved) {
     if (!unsaved.grouping().equals(view.grouping())) {
       ledGroups.forEach(group -> setup.groups().of(group).admin().transferLeadership());
     }
   }
 
-  private void warnOfOtherReplicas(PlacementTable current) {
+  private void warnIfReplicaCountDiffers(PlacementTable current) {
     if (current.replicas() != setup.replicas()) {
       getContext()
           .getLog()
@@ -480,29 +543,34 @@ public final class PlacementActor extends AbstractBehavior<PlacementActor.Messag
     }
   }
 
-  private boolean isBetter(TableSummary next) {
-    return next.supersedes(summary())
-        || next.outranks(summary()) && directory.isFoundingBlocked(table.orElseThrow())
+  /**
+   * Whether a table should replace this node's. Normally it must be a newer version. It may also be the winner of two rival first tables, or replace one that no storing node has any more.
+   */
+  private boolean shouldAdopt(TableSummary next) {
+    return next.supersedes(tableSummary())
+        || next.outranks(tableSummary()) && nodes.isFoundingBlocked(table.orElseThrow())
         || isTableAbandoned();
   }
 
   /**
-   * A node without a data directory follows the directories when they were emptied or restored from
-   * a backup.
+   * Whether this node has no data directory, and its table is still ahead of all storing nodes that it reaches, seconds after it arrived. Their directories were then emptied or restored from a backup, and this node must follow them.
    */
   private boolean isTableAbandoned() {
     return setup.ownDataDir().isEmpty()
         && since(latestTableAtNanos).compareTo(CONFIRMATION_TIME) > 0
-        && directory.present().values().stream()
-            .allMatch(other -> summary().supersedes(other.table()));
+        && nodes.present().values().stream()
+            .allMatch(other -> tableSummary().supersedes(other.table()));
   }
 
+  /**
+   * Starts the assigned replicas, and tells the waiting parts of the node how far the start is.
+   */
   private void applyTable(PlacementTable current) {
     var isStored = current.version() > 0;
     if (isStored) {
       view.placed().complete(Done.done());
     }
-    if (isOpen) {
+    if (isDataDirOpen) {
       var dataDir = setup.ownDataDir().orElseThrow();
       var number = current.dataDirNumberOf(dataDir.id());
       view.setOwnDataDir(number);
@@ -510,7 +578,7 @@ public final class PlacementActor extends AbstractBehavior<PlacementActor.Messag
         dataDir.startPeers(number.get(), nanoTime());
       }
     }
-    if (isOpen || setup.ownDataDir().isEmpty()) {
+    if (isDataDirOpen || setup.ownDataDir().isEmpty()) {
       view.setProblem(Optional.empty());
       if (isStored) {
         view.opened().complete(Done.done());
@@ -535,7 +603,7 @@ public final class PlacementActor extends AbstractBehavior<PlacementActor.Messag
       setup.ownDataDir().ifPresent(own -> own.leaderFound(event.group()));
       storeReporter.leaderFound(event.group());
     }
-    return setLeadership(event.group(), isOpen && event.role() == RaftStatus.Role.LEADER);
+    return setLeadership(event.group(), isDataDirOpen && event.role() == RaftStatus.Role.LEADER);
   }
 
   private Behavior<Message> onPeerFailed(PeerHasFailed failed) {

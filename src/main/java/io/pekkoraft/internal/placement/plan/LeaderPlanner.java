@@ -146,7 +146,7 @@ public final class LeaderPlanner {
       if (to.isPresent()) {
         return Optional.of(chain(from, to.get(), reachedBy));
       }
-      frontier = successors(from, frontier, reachedBy);
+      frontier = nextFrontier(from, frontier, reachedBy);
     }
     return Optional.empty();
   }
@@ -155,7 +155,7 @@ public final class LeaderPlanner {
    * The data directories to which {@code dataDirs} can transfer leadership, except those reached
    * before.
    */
-  private Set<Integer> successors(
+  private Set<Integer> nextFrontier(
       int from, Set<Integer> dataDirs, Map<Integer, Transfer> reachedBy) {
     var next = new TreeSet<Integer>();
     leaders.forEach(

@@ -242,7 +242,7 @@ public record PlacementRules(Duration lostAfter, int movesPerNode) {
   }
 
   /**
-   * Marks a data directory as lost when it has been away for {@code lostAfter} or has a successor,
+   * Marks a data directory as lost when it has been away for {@code lostAfter} or has a replacement,
    * but only while a majority of the directories is present.
    */
   private PlacementTable withLostDataDirs(PlacementTable table, Map<Integer, Duration> away) {
@@ -252,7 +252,7 @@ public record PlacementRules(Duration lostAfter, int movesPerNode) {
     var next = table;
     for (var dataDir : away.entrySet()) {
       if (dataDir.getValue().compareTo(lostAfter) >= 0
-          || hasSuccessor(table, dataDir.getKey(), away)) {
+          || hasReplacement(table, dataDir.getKey(), away)) {
         next =
             next.withDataDir(dataDir.getKey(), known -> known.withState(known.state().whenLost()));
       }
@@ -262,9 +262,9 @@ public record PlacementRules(Duration lostAfter, int movesPerNode) {
 
   /**
    * Whether the node of an absent data directory has returned with an empty one. A directory with
-   * replicas is no successor: nodes that are named after their addresses may swap names.
+   * replicas is no replacement: nodes that are named after their addresses may swap names.
    */
-  private static boolean hasSuccessor(
+  private static boolean hasReplacement(
       PlacementTable table, int absent, Map<Integer, Duration> away) {
     // The time stays at zero while any node reaches the directory.
     return !away.get(absent).isZero()

@@ -274,7 +274,7 @@ public record PlacementTable(
   /**
    * The number of replicas that a group should have. With several event groups on five nodes or
    * more, two failures leave some of them a quorum. The placement group then needs one too, because
-   * the leases of all nodes depend on it.
+   * the member leases of all nodes depend on it.
    */
   public int replicasOf(String group) {
     var needsMore =

@@ -170,7 +170,7 @@ public record QuorumRecovery(
     }
     for (var choice : choices()) {
       requireUnchanged(current, choice.group());
-      next = withGeneration(next, choice);
+      next = withRecoveryGeneration(next, choice);
     }
     return next.withGrouping(recovered(current.grouping()));
   }
@@ -205,7 +205,7 @@ public record QuorumRecovery(
         "The plan is outdated. Nothing was changed. Ask for a new plan.");
   }
 
-  private PlacementTable withGeneration(PlacementTable current, Choice choice) {
+  private PlacementTable withRecoveryGeneration(PlacementTable current, Choice choice) {
     var group = choice.group();
     var next = current;
     for (var move : current.moves()) {
@@ -237,7 +237,7 @@ public record QuorumRecovery(
         UUID.nameUUIDFromBytes(name.getBytes(StandardCharsets.UTF_8)).getMostSignificantBits();
     return next.withGroup(group, members)
         .withRecoveries(
-            next.recoveries().with(group, new Recoveries.Generation(groupId, choice.founder())));
+            next.recoveries().with(group, new Recoveries.RecoveryGeneration(groupId, choice.founder())));
   }
 
   /** A lost data directory that stands for the replicas that a running directory has to discard. */

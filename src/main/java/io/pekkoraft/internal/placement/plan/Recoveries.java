@@ -10,10 +10,10 @@ import java.util.TreeSet;
 /**
  * The results of loss-of-quorum recoveries, as the placement table keeps them.
  *
- * @param generations the current generation of each group that was ever recovered
+ * @param generations the current recovery generation of each group that was ever recovered
  * @param abandoned the ids of the data directories that were given up, and must not be used again
  */
-public record Recoveries(SortedMap<String, Generation> generations, SortedSet<String> abandoned) {
+public record Recoveries(SortedMap<String, RecoveryGeneration> generations, SortedSet<String> abandoned) {
   static final Recoveries NONE =
       new Recoveries(Collections.emptySortedMap(), Collections.emptySortedSet());
 
@@ -24,15 +24,15 @@ public record Recoveries(SortedMap<String, Generation> generations, SortedSet<St
    * @param founder the number of the data directory that founds the group from its replica; 0 once
    *     the group has completed a move, so that it is never founded twice
    */
-  public record Generation(long groupId, int founder) {}
+  public record RecoveryGeneration(long groupId, int founder) {}
 
-  Recoveries with(String group, Generation generation) {
+  Recoveries with(String group, RecoveryGeneration generation) {
     var next = new TreeMap<>(generations);
     next.put(group, generation);
     return new Recoveries(next, abandoned);
   }
 
-  /** Without the generations of other groups. */
+  /** Without the recovery generations of other groups. */
   Recoveries of(Set<String> groups) {
     var next = new TreeMap<>(generations);
     next.keySet().retainAll(groups);
@@ -47,7 +47,7 @@ public record Recoveries(SortedMap<String, Generation> generations, SortedSet<St
 
   Recoveries founded(String group) {
     return generations.containsKey(group)
-        ? with(group, new Generation(generations.get(group).groupId(), 0))
+        ? with(group, new RecoveryGeneration(generations.get(group).groupId(), 0))
         : this;
   }
 }

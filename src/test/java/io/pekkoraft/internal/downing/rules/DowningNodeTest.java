@@ -37,7 +37,7 @@ class DowningNodeTest implements Environment {
   private final DowningNode node = new DowningNode(SELF, SETTINGS, this, () -> now);
 
   @Test
-  @DisplayName("a member that is down is not downed again, because its successor has its address")
+  @DisplayName("a member that is down is not downed again, because a restart reuses its address")
   void alreadyDown() {
     members = List.of(member(SELF, Status.UP), member(ENDED, Status.DOWN));
 

@@ -37,7 +37,7 @@ class LeaseRulesTest {
   private static final Move MOVE = new Move(PlacementTable.GROUP, 3, 4);
   private static final PlacementTable MOVING = TABLE.withMoves(List.of(MOVE)).withVersion(2);
 
-  private final Lease lease = new Lease(SETTINGS);
+  private final MemberLease lease = new MemberLease(SETTINGS);
   private final Grantor grantor = new Grantor(SETTINGS, null);
 
   private static NodeIncarnation node(long number) {

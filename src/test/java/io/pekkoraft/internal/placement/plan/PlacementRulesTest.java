@@ -66,8 +66,8 @@ class PlacementRulesTest {
   }
 
   @Test
-  @DisplayName("a node that returns empty replaces its predecessor as soon as no node reaches that")
-  void successor() {
+  @DisplayName("a node that returns empty replaces its old directory once no node reaches that")
+  void replacement() {
     var table = PlacementRules.firstTable(TABLE_ID, dataDirs(1, 2, 3), 4, 3);
     var present = List.of(named("n1", "empty"), named("n2", "disk-2"), named("n3", "disk-3"));
     assertThat(next(table, present, Map.of(1, Duration.ZERO)).moves()).isEmpty();
@@ -83,7 +83,7 @@ class PlacementRulesTest {
 
   @Test
   @DisplayName("a node with replicas or with another name replaces no absent node")
-  void noSuccessor() {
+  void noReplacement() {
     var table = PlacementRules.firstTable(TABLE_ID, dataDirs(1, 2, 3), 4, 3);
     var present = List.of(named("n4", "empty"), named("n1", "disk-2"), named("n3", "disk-3"));
     assertThat(next(table, present, Map.of(1, Duration.ofMinutes(1))).expectedDataDirIds())

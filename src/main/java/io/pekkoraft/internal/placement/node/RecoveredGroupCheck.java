@@ -7,7 +7,7 @@ import io.pekkoraft.internal.group.MovableStateMachine;
 import io.pekkoraft.internal.group.PeerStorage;
 import io.pekkoraft.internal.placement.driver.GroupClients;
 import io.pekkoraft.internal.placement.plan.PlacementTable;
-import io.pekkoraft.internal.placement.plan.Recoveries.Generation;
+import io.pekkoraft.internal.placement.plan.Recoveries.RecoveryGeneration;
 import io.pekkoraft.internal.raft.protocol.SelfMessage.Recovered;
 import java.time.Duration;
 import java.util.List;
@@ -23,13 +23,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Keeps a replica of a recovered group from running until it belongs to the group's current
- * generation. The founder {@linkplain ReplicaRebuild rebuilds} its replica. Other data directories
- * erase theirs, but only when the new group has a leader. The journal shows whether that has
- * happened, so a crash only repeats the step. Not thread-safe.
+ * Keeps outdated replicas from running after the recovery of a lost quorum. Such a recovery continues a group from one surviving replica under a new group id, as a new {@link RecoveryGeneration}.
+ *
+ * <p>The data directory with that replica {@linkplain ReplicaRebuild rebuilds} it. The others delete theirs, but only when the new group has a leader. The group id in the journal shows whether that has happened, so a crash only repeats the step. Not thread-safe.
  */
-final class GenerationCheck {
-  private static final Logger LOG = LoggerFactory.getLogger(GenerationCheck.class);
+final class RecoveredGroupCheck {
+  private static final Logger LOG = LoggerFactory.getLogger(RecoveredGroupCheck.class);
   private static final Duration RETRY_AFTER = Duration.ofSeconds(2);
 
   private final ActorSystem<?> system;
@@ -40,7 +39,7 @@ final class GenerationCheck {
 
   private record Attempt(long groupId, long startedAtNanos, CompletableFuture<Boolean> result) {}
 
-  GenerationCheck(
+  RecoveredGroupCheck(
       ActorSystem<?> system,
       GroupClients groups,
       LocalReplicas replicas,
@@ -89,7 +88,7 @@ final class GenerationCheck {
   }
 
   private CompletionStage<Boolean> update(
-      PlacementTable table, String group, int dataDir, Generation generation) {
+      PlacementTable table, String group, int dataDir, RecoveryGeneration generation) {
     var peer = PlacementTable.peerOn(dataDir);
     var settings = groups.settingsOf(group);
     var id = GroupId.of(generation.groupId());

@@ -16,11 +16,15 @@ import java.util.function.ToLongFunction;
  * A member's right to stay in the cluster. It lasts as long as the grants of a quorum, each counted
  * from the moment at which the member requested it. Times are nanoseconds since the node's start.
  */
-final class Lease {
+final class MemberLease {
   /** A lease lasts for this many of the longest recent gaps between renewals. */
   private static final int GAPS_PER_LEASE = 4;
 
   private final DowningSettings settings;
+
+  /**
+   * The latest grant of each voter, by the number of its data directory.
+   */
   private final Map<Integer, Grant> grants = new TreeMap<>();
   private final RecentDelays gaps = new RecentDelays();
 
@@ -29,13 +33,33 @@ final class Lease {
 
   private long tableVersion;
   private long evictionCount;
+
+  /**
+   * When the latest renewal was sent that a quorum has answered.
+   */
   private long renewedAt;
+
+  /**
+   * When the member must stop. Once the lease is held, it never decreases.
+   */
   private long endsAt;
+
+  /**
+   * Whether a quorum has ever granted the lease. It stays true when the lease has ended.
+   */
   private boolean isHeld;
+
+  /**
+   * Whether the member is evicted, or has missed so many evictions that its own may be among them.
+   */
   private boolean isRefused;
+
+  /**
+   * Whether {@link #onResumed} has extended the lease since its last renewal.
+   */
   private boolean hasUsedGrace;
 
-  Lease(DowningSettings settings) {
+  MemberLease(DowningSettings settings) {
     this.settings = settings;
   }
 
