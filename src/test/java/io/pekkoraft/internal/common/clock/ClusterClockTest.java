@@ -1,5 +1,7 @@
 package io.pekkoraft.internal.common.clock;
 
+import java.nio.charset.StandardCharsets;
+import io.pekkoraft.internal.adminapi.AdminJson;
 import static io.pekkoraft.internal.common.clock.ClusterClock.MAX_SKEW;
 import static io.pekkoraft.internal.common.clock.ClusterClock.SETTLING_TIME;
 import static java.time.Duration.ZERO;
@@ -55,7 +57,47 @@ public class ClusterClockTest {
   }
 
   @Test
-  @DisplayName("the baseline follows small steps")
+@DisplayName("three nodes read the times of the example in the class comment")
+void example() {
+var hours = Duration.ofHours(3);
+cluster.run(ofSeconds(60));
+a.skew = hours;
+cluster.run(ofSeconds(60));
+assertRight(a);
+
+c.skew = hours.negated();
+cluster.run(ofSeconds(60));
+assertThat(a.clock.now().hasMajority()).isFalse();
+assertThat(a.baselineError()).isZero();
+
+cluster.machines.forEach(it -> it.skew = hours);
+cluster.run(ofSeconds(60));
+assertThat(a.isTrusted()).isFalse();
+assertThat(a.error()).isEqualTo(hours.toMillis());
+assertThat(a.baselineError()).isZero();
+
+cluster.machines.forEach(it -> it.skew = ZERO);
+cluster.exchange();
+assertRight(a);
+}
+
+@Test
+@DisplayName("a report keeps the field names that other nodes expect")
+void reportFormat() {
+var json =
+        """
+        {"wallMicros":1,"lines":{"line":{"offset":2,"since":3,"certainSince":4,"start":5},
+        "previous":null,"onProbation":{"offset":6,"since":7,"certainSince":8,"start":9},
+        "refutation":{"number":10,"stretch":{"firstMillis":11,"lastMillis":12}}}}
+        """.getBytes(StandardCharsets.UTF_8);
+
+var written = AdminJson.write(AdminJson.read(json, ClusterClock.Report.class));
+
+assertThat(AdminJson.read(written, Object.class)).isEqualTo(AdminJson.read(json, Object.class));
+}
+
+@Test
+@DisplayName("the baseline follows small steps")
   void smallSteps() {
     for (var step = 1; step <= 5; step++) {
       alone.skew = ofMillis(300 * step);
