@@ -99,7 +99,10 @@ final class RegroupingMutants {
             "regrouping: a leader that can't save the table keeps its group",
             UNNOTICED,
             Story.OUTDATED_LEADER,
-            edit("internal/placement/node/PlacementActor.java", "transferLeadershipsIfOutdated(next);", "")),
+            edit(
+                "internal/placement/node/PlacementActor.java",
+                "transferLeadershipsIfOutdated(next);",
+                "")),
         mutant(
             "regrouping: a cancellation leaves the seal",
             UNNOTICED,

@@ -1,9 +1,9 @@
 package io.pekkoraft.admin.management;
 
 import io.pekkoraft.internal.common.pekko.RefusedStart;
+import io.pekkoraft.internal.common.settings.TestPlugins;
 import io.pekkoraft.internal.common.util.Causes;
 import io.pekkoraft.internal.common.util.OptionalDependency;
-import io.pekkoraft.internal.common.settings.TestPlugins;
 import io.pekkoraft.internal.http.RaftHttp;
 import java.util.concurrent.CompletionException;
 import org.apache.pekko.actor.AbstractExtensionId;

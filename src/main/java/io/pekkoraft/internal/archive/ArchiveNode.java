@@ -3,9 +3,9 @@ package io.pekkoraft.internal.archive;
 import io.pekkoraft.admin.backup.ArchiveStatus;
 import io.pekkoraft.admin.backup.BackupException;
 import io.pekkoraft.internal.backup.EventGroups;
+import io.pekkoraft.internal.common.clock.ClusterClock;
 import io.pekkoraft.internal.common.files.DataDirectory;
 import io.pekkoraft.internal.common.util.Causes;
-import io.pekkoraft.internal.common.clock.ClusterClock;
 import io.pekkoraft.internal.common.util.ExtensionKey;
 import io.pekkoraft.internal.common.util.GroupLayout;
 import io.pekkoraft.internal.common.util.RaftDispatchers;
@@ -368,7 +368,8 @@ public final class ArchiveNode implements Extension {
                 problem(),
                 it.settings(),
                 new ArchiveHealth.Times(
-                    Instant.ofEpochMilli(ClusterClock.get(system).baselineMicros() / 1000), uptime)));
+                    Instant.ofEpochMilli(ClusterClock.get(system).baselineMicros() / 1000),
+                    uptime)));
   }
 
   /**

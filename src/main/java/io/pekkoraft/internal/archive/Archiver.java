@@ -2,9 +2,9 @@ package io.pekkoraft.internal.archive;
 
 import io.pekkoraft.admin.backup.BackupException;
 import io.pekkoraft.admin.backup.RestoreDrill;
-import io.pekkoraft.internal.common.util.Causes;
 import io.pekkoraft.internal.common.clock.ClockReading;
 import io.pekkoraft.internal.common.clock.ClusterClock;
+import io.pekkoraft.internal.common.util.Causes;
 import io.pekkoraft.internal.common.util.GroupLayout;
 import io.pekkoraft.internal.placement.plan.Grouping;
 import java.time.Duration;
@@ -526,7 +526,10 @@ final class Archiver {
       Optional<ClockReading> began) {
     var round =
         new Timeline.Round(
-            began, clock.baselineMicros() / 1000, clock.observedSinceMillis(), clock.revokedRange());
+            began,
+            clock.baselineMicros() / 1000,
+            clock.observedSinceMillis(),
+            clock.revokedRange());
     var times = before.timeline().after(before.end().segment() + 1, segment, round);
     var content = Archive.compress(segment);
     return new Upload(

@@ -22,7 +22,8 @@ import java.util.stream.Stream;
  * @param isOpen whether the last reading belongs to the last stretch
  * @param refuted the last refutation of a clock that was applied
  */
-record Timeline(List<Stretch> stretches, boolean isOpen, Optional<ClusterClock.RevokedRange> refuted) {
+record Timeline(
+    List<Stretch> stretches, boolean isOpen, Optional<ClusterClock.RevokedRange> refuted) {
   static final Timeline EMPTY = new Timeline(List.of(), false, Optional.empty());
   static final long SKEW_MILLIS = ClusterClock.MAX_SKEW.toMillis();
 

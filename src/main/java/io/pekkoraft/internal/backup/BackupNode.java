@@ -1,8 +1,8 @@
 package io.pekkoraft.internal.backup;
 
 import io.pekkoraft.admin.backup.BackupInfo;
-import io.pekkoraft.internal.common.files.DataDirectory;
 import io.pekkoraft.internal.common.clock.ClusterClock;
+import io.pekkoraft.internal.common.files.DataDirectory;
 import io.pekkoraft.internal.common.util.ExtensionKey;
 import io.pekkoraft.internal.common.util.RaftDispatchers;
 import io.pekkoraft.internal.common.util.SystemClock;

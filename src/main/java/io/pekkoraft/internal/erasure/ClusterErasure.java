@@ -24,7 +24,10 @@ import java.util.stream.Collectors;
 import org.apache.pekko.Done;
 
 /**
- * Serves an operator's request to erase now, as from {@code pekko-raft ctl erase}. It passes the request to the {@link Erasure} of each node that has a data directory, and collects their progress. A node that is down or lost is reported as not erased, because its disk may still have the data. This class keeps no state, so any node can be asked for the progress. Thread-safe.
+ * Serves an operator's request to erase now, as from {@code pekko-raft ctl erase}. It passes the
+ * request to the {@link Erasure} of each node that has a data directory, and collects their
+ * progress. A node that is down or lost is reported as not erased, because its disk may still have
+ * the data. This class keeps no state, so any node can be asked for the progress. Thread-safe.
  */
 public final class ClusterErasure {
 

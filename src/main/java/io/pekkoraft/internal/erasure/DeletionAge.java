@@ -10,9 +10,14 @@ import java.util.Optional;
 /**
  * Estimates when the oldest deletion happened that this node has not erased yet.
  *
- * <p>The store has a timestamp for it. But comparing that with the wall clock would postpone the erasure by a year if the clock were set back by a year. So the node converts the timestamp to the monotonic clock when it first sees it. All instants here are of that clock.
+ * <p>The store has a timestamp for it. But comparing that with the wall clock would postpone the
+ * erasure by a year if the clock were set back by a year. So the node converts the timestamp to the
+ * monotonic clock when it first sees it. All instants here are of that clock.
  *
- * <p>An early erasure only costs work, whereas a late one breaks a promise. So the schedule uses the earliest time that any clock suggests, and the alert does not. For example, if the time jumps 8 days ahead an hour after a deletion, the node erases at once, but does not report a missed deadline of 7 days.
+ * <p>An early erasure only costs work, whereas a late one breaks a promise. So the schedule uses
+ * the earliest time that any clock suggests, and the alert does not. For example, if the time jumps
+ * 8 days ahead an hour after a deletion, the node erases at once, but does not report a missed
+ * deadline of 7 days.
  *
  * @param pending the timestamps from the store
  * @param firstSeenAt when the node first saw a pending deletion
@@ -56,7 +61,9 @@ record DeletionAge(
             .orElse(now.minus(age));
     var isAgeUnknown = pending.latestMark().isAfter(baseline.plus(ClusterClock.MAX_SKEW));
     var ageUnknownSince =
-        before.flatMap(DeletionAge::ageUnknownSince).or(() -> Optional.of(now).filter(it -> isAgeUnknown));
+        before
+            .flatMap(DeletionAge::ageUnknownSince)
+            .or(() -> Optional.of(now).filter(it -> isAgeUnknown));
     // The monotonic clock stands still while a machine is suspended.
     var jump =
         Duration.of(time.micros() - firstSeenMicros, ChronoUnit.MICROS)
@@ -68,7 +75,9 @@ record DeletionAge(
         firstSeenMicros,
         deletedAt,
         ageUnknownSince,
-        earlier(earliestDeletedAt, ageUnknownSince.map(schedule::assumedDeletionTime).orElse(earliestDeletedAt)));
+        earlier(
+            earliestDeletedAt,
+            ageUnknownSince.map(schedule::assumedDeletionTime).orElse(earliestDeletedAt)));
   }
 
   private static Instant earlier(Instant one, Instant other) {

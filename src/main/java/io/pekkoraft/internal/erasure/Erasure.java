@@ -1,8 +1,8 @@
 package io.pekkoraft.internal.erasure;
 
 import io.pekkoraft.internal.adminapi.ErasureApi;
-import io.pekkoraft.internal.common.util.Causes;
 import io.pekkoraft.internal.common.clock.ClusterClock;
+import io.pekkoraft.internal.common.util.Causes;
 import io.pekkoraft.internal.common.util.ExtensionKey;
 import io.pekkoraft.internal.eventstore.client.EventClient;
 import io.pekkoraft.internal.eventstore.replica.NodeStore;
@@ -26,15 +26,25 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Makes deleted data leave the files of this node within {@code erase-within}, as the right to erasure of the GDPR requires.
+ * Makes deleted data leave the files of this node within {@code erase-within}, as the right to
+ * erasure of the GDPR requires.
  *
- * <p>Deleting an event only hides it. Its bytes stay in the Raft log and in RocksDB's files until these happen to be rewritten, which in an idle store is never. Rewriting them after each deletion would cost too much. So the store durably notes the time of its oldest deletion, and one {@link ErasurePass} rewrites the files for all deletions since then.
+ * <p>Deleting an event only hides it. Its bytes stay in the Raft log and in RocksDB's files until
+ * these happen to be rewritten, which in an idle store is never. Rewriting them after each deletion
+ * would cost too much. So the store durably notes the time of its oldest deletion, and one {@link
+ * ErasurePass} rewrites the files for all deletions since then.
  *
- * <p>This class decides when a pass runs: when half of the time has passed ({@link ErasureSchedule}), or when an operator requests it ({@link ClusterErasure}). For example, with the default of 7 days, a deletion on Monday at 00:00 causes a pass on Thursday at 12:00, which also erases the deletions of Tuesday and Wednesday. A pass that fails is repeated. If none has succeeded by the next Monday, the node is {@link #overdue}, which raises an alert.
+ * <p>This class decides when a pass runs: when half of the time has passed ({@link
+ * ErasureSchedule}), or when an operator requests it ({@link ClusterErasure}). For example, with
+ * the default of 7 days, a deletion on Monday at 00:00 causes a pass on Thursday at 12:00, which
+ * also erases the deletions of Tuesday and Wednesday. A pass that fails is repeated. If none has
+ * succeeded by the next Monday, the node is {@link #overdue}, which raises an alert.
  *
- * <p>There is no coordinator. Each node learns of deletions through replication, so a node that was down erases after it has returned. Backups and the archive are not erased.
+ * <p>There is no coordinator. Each node learns of deletions through replication, so a node that was
+ * down erases after it has returned. Backups and the archive are not erased.
  *
- * <p>A pass may block for days, so it has a thread of its own. Other threads only add requests and read the progress. Thread-safe.
+ * <p>A pass may block for days, so it has a thread of its own. Other threads only add requests and
+ * read the progress. Thread-safe.
  */
 public final class Erasure implements Extension {
   private static final Logger LOG = LoggerFactory.getLogger(Erasure.class);
@@ -49,13 +59,13 @@ public final class Erasure implements Extension {
   private final ErasureSchedule schedule;
   private final ClusterClock clock;
 
-  /**
-   * Ends a pause of the thread: for a request, the end of a regrouping, or the shutdown.
-   */
+  /** Ends a pause of the thread: for a request, the end of a regrouping, or the shutdown. */
   private final Semaphore wakeUps = new Semaphore(0);
 
   /**
-   * The latest requests by their ids, the oldest first. The value is empty while a request is open, and then has the groups that existed during its pass. A restart forgets them. Guarded by {@code this}.
+   * The latest requests by their ids, the oldest first. The value is empty while a request is open,
+   * and then has the groups that existed during its pass. A restart forgets them. Guarded by {@code
+   * this}.
    */
   private final Map<String, Optional<GroupSet>> requests = new LinkedHashMap<>();
 
@@ -67,24 +77,20 @@ public final class Erasure implements Extension {
    */
   private volatile Optional<DeletionAge> oldestDeletion = Optional.empty();
 
-  /**
-   * A sentence for the operator that says what this node does or waits for.
-   */
+  /** A sentence for the operator that says what this node does or waits for. */
   private volatile String activity = "It is starting.";
+
   private volatile boolean stopped;
 
-  /**
-   * Empty until a pass has succeeded in this process. Only the erasure thread uses it.
-   */
+  /** Empty until a pass has succeeded in this process. Only the erasure thread uses it. */
   private Optional<GroupSet> groupsOfLastPass = Optional.empty();
 
-  /**
-   * Keeps the same obstacle from being logged twice in a row. Only the erasure thread uses it.
-   */
+  /** Keeps the same obstacle from being logged twice in a row. Only the erasure thread uses it. */
   private String lastWarning = "";
 
   /**
-   * The event groups that exist. With {@code nextNumber}, two values differ even if a regrouping has begun and was cancelled between them.
+   * The event groups that exist. With {@code nextNumber}, two values differ even if a regrouping
+   * has begun and was cancelled between them.
    */
   private record GroupSet(List<Integer> numbers, int nextNumber) {
     static GroupSet of(Grouping grouping) {
@@ -129,7 +135,9 @@ public final class Erasure implements Extension {
 
   /** The time since this node has missed the deadline; zero if it has not. Does not block. */
   public Duration overdue() {
-    return oldestDeletion.map(it -> schedule.overdue(it.deletedAt(), monotonicNow())).orElse(Duration.ZERO);
+    return oldestDeletion
+        .map(it -> schedule.overdue(it.deletedAt(), monotonicNow()))
+        .orElse(Duration.ZERO);
   }
 
   /** Asks for a pass that begins after the first call with this id. */
@@ -182,9 +190,7 @@ public final class Erasure implements Extension {
     }
   }
 
-  /**
-   * Runs a pass if one is due or requested, and returns whether it has done so.
-   */
+  /** Runs a pass if one is due or requested, and returns whether it has done so. */
   private boolean eraseIfDue(EventClient client) throws IOException {
     var began = monotonicNow();
     var time = clock.read().instant();
@@ -193,9 +199,18 @@ public final class Erasure implements Extension {
     var groups = GroupSet.of(grouping);
     var isFirstPass = !groupsOfLastPass.equals(Optional.of(groups));
     readOldestDeletion();
-var isDue = oldestDeletion.filter(it -> schedule.isDue(it.earliestDeletedAt(), it.pending().hasDroppedReplica(), isFirstPass, began)).isPresent();
-if (requested.isEmpty() && !isDue) {
-return false;
+    var isDue =
+        oldestDeletion
+            .filter(
+                it ->
+                    schedule.isDue(
+                        it.earliestDeletedAt(),
+                        it.pending().hasDroppedReplica(),
+                        isFirstPass,
+                        began))
+            .isPresent();
+    if (requested.isEmpty() && !isDue) {
+      return false;
     }
     var oldest = oldestDeletion.map(DeletionAge::earliestDeletedAt).orElse(began);
     new ErasurePass(
@@ -219,7 +234,10 @@ return false;
   }
 
   /**
-   * Why a request can't be served now. During a regrouping, a node of a new group can't confirm an erasure, because it does not know which deletions the copy will still bring. This node's table may be outdated, so a change that changes nothing reads the committed one. Scheduled passes run in any case.
+   * Why a request can't be served now. During a regrouping, a node of a new group can't confirm an
+   * erasure, because it does not know which deletions the copy will still bring. This node's table
+   * may be outdated, so a change that changes nothing reads the committed one. Scheduled passes run
+   * in any case.
    */
   private Optional<String> obstacleToRequests() {
     if (placement.operations().isEmpty()) {
@@ -234,15 +252,17 @@ return false;
   }
 
   /** The open requests that a pass would complete if it began now. */
-private List<String> servableRequests() {
-var open = openRequests();
-if (open.isEmpty()) { return open; }
-var obstacle = obstacleToRequests();
-obstacle.ifPresent(it -> activity = it);
-return obstacle.isEmpty() ? open : List.of();
-}
+  private List<String> servableRequests() {
+    var open = openRequests();
+    if (open.isEmpty()) {
+      return open;
+    }
+    var obstacle = obstacleToRequests();
+    obstacle.ifPresent(it -> activity = it);
+    return obstacle.isEmpty() ? open : List.of();
+  }
 
-private long lastBatch(int group) {
+  private long lastBatch(int group) {
     return placement
         .group(group)
         .read(new ReplicaCommand.ReadFence())
@@ -258,9 +278,7 @@ private long lastBatch(int group) {
             .map(it -> DeletionAge.of(it, oldestDeletion, schedule, clock.now(), monotonicNow()));
   }
 
-  /**
-   * The monotonic clock, as an instant that is only good for differences.
-   */
+  /** The monotonic clock, as an instant that is only good for differences. */
   private Instant monotonicNow() {
     return Instant.EPOCH.plusNanos(clock.nanoTime());
   }

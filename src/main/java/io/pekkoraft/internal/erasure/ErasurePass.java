@@ -14,14 +14,17 @@ import java.util.function.Supplier;
 import org.apache.pekko.actor.typed.ActorSystem;
 
 /**
- * Removes all data that was deleted before the pass began from the files of this node. It visits each place that may still have such data:
+ * Removes all data that was deleted before the pass began from the files of this node. It visits
+ * each place that may still have such data:
  *
  * <ol>
- * <li>It waits until the deletions have reached the groups of a regrouping, and until the local replicas have applied them completely.
- * <li>It has the quarantine emptied, where the files of a damaged RocksDB are kept.
- * <li>It has each peer discard its Raft log, and then rewrites the files of the WAL.
- * <li>It has RocksDB compact the replicas that have had deletions.
- * <li>Only then does it remove the store's note that an erasure is pending. So a pass may fail or crash anywhere, and is then repeated.
+ *   <li>It waits until the deletions have reached the groups of a regrouping, and until the local
+ *       replicas have applied them completely.
+ *   <li>It has the quarantine emptied, where the files of a damaged RocksDB are kept.
+ *   <li>It has each peer discard its Raft log, and then rewrites the files of the WAL.
+ *   <li>It has RocksDB compact the replicas that have had deletions.
+ *   <li>Only then does it remove the store's note that an erasure is pending. So a pass may fail or
+ *       crash anywhere, and is then repeated.
  * </ol>
  *
  * @param keepLogsFor is asked repeatedly, because the answer changes as the deadline nears
@@ -33,7 +36,8 @@ record ErasurePass(
     Waiter waiter,
     Supplier<KeepLogsFor> keepLogsFor) {
   /**
-   * The lagging followers for which a pass waits before it discards a log. Any other one then needs a copy of its whole replica.
+   * The lagging followers for which a pass waits before it discards a log. Any other one then needs
+   * a copy of its whole replica.
    */
   enum KeepLogsFor {
     ALL_FOLLOWERS,
@@ -52,7 +56,8 @@ record ErasurePass(
     emptyQuarantine(store);
     if (store.pendingErasure().isPresent()) {
       var erasure = store.beginErasure();
-      awaitRegroupingCopy(); // Again, because this pass also covers the deletions since the first call.
+      awaitRegroupingCopy(); // Again, because this pass also covers the deletions since the first
+                             // call.
       discardLogs();
       WalExtension.eraseDeleted(system);
       erasure.rewrite(waiter);
@@ -76,7 +81,8 @@ record ErasurePass(
   }
 
   /**
-   * A large deletion hides its data at once, but removes the keys over many batches. Waits for those.
+   * A large deletion hides its data at once, but removes the keys over many batches. Waits for
+   * those.
    */
   private void awaitDeletions(LocalPeer peer) {
     var ids = new HashSet<>(peer.unswept());
@@ -93,7 +99,9 @@ record ErasurePass(
   }
 
   /**
-   * Returns when the WAL has deleted each record that the peers have written so far. Under load, a peer must discard its log several times, because one record may hold both old and newer entries.
+   * Returns when the WAL has deleted each record that the peers have written so far. Under load, a
+   * peer must discard its log several times, because one record may hold both old and newer
+   * entries.
    */
   private void discardLogs() {
     // After a copy, the log may still have to bring payloads that the data no longer has.

@@ -23,9 +23,7 @@ import java.util.List;
 record ErasureSchedule(Duration eraseWithin) {
   private static final String KEY = "pekko-raft.event-store.erase-within";
 
-  /**
-   * Even an urgent erasure waits this long, so that nodes that start together can catch up.
-   */
+  /** Even an urgent erasure waits this long, so that nodes that start together can catch up. */
   private static final Duration GRACE = Duration.ofMinutes(5);
 
   ErasureSchedule {
@@ -50,16 +48,18 @@ record ErasureSchedule(Duration eraseWithin) {
   /**
    * Whether a pass should begin.
    *
-   * @param isFirstPass whether the node has had no pass since its start, or since groups were founded
-   *     or deleted. It then does not know the age of the deletions that a dropped replica has
-   *     missed
+   * @param isFirstPass whether the node has had no pass since its start, or since groups were
+   *     founded or deleted. It then does not know the age of the deletions that a dropped replica
+   *     has missed
    */
   boolean isDue(Instant deletedAt, boolean hasDroppedReplica, boolean isFirstPass, Instant now) {
-    return now.isAfter(deletedAt.plus(isFirstPass && hasDroppedReplica ? grace() : eraseWithin.dividedBy(2)));
+    return now.isAfter(
+        deletedAt.plus(isFirstPass && hasDroppedReplica ? grace() : eraseWithin.dividedBy(2)));
   }
 
   /**
-   * The time to assume for a deletion of unknown age, so that it is due after the grace period. If it were due at once, a wrong clock would cause one pass after another.
+   * The time to assume for a deletion of unknown age, so that it is due after the grace period. If
+   * it were due at once, a wrong clock would cause one pass after another.
    */
   Instant assumedDeletionTime(Instant firstSeenAt) {
     return firstSeenAt.plus(grace()).minus(eraseWithin.dividedBy(2));
@@ -77,6 +77,7 @@ record ErasureSchedule(Duration eraseWithin) {
   }
 
   Duration overdue(Instant deletedAt, Instant now) {
-    return Collections.max(List.of(Duration.ZERO, Duration.between(deletedAt.plus(eraseWithin), now)));
+    return Collections.max(
+        List.of(Duration.ZERO, Duration.between(deletedAt.plus(eraseWithin), now)));
   }
 }

@@ -17,7 +17,10 @@ import java.util.concurrent.Executor;
 import org.apache.pekko.actor.Address;
 
 /**
- * Lets an operator allow the deletion of a node's outvoted files. When the data of a replica differs from that of the majority, its node moves its files into the {@link Quarantine}, and gets a new copy. It keeps those files until an operator or an erasure releases them, in case the majority was wrong. Thread-safe.
+ * Lets an operator allow the deletion of a node's outvoted files. When the data of a replica
+ * differs from that of the majority, its node moves its files into the {@link Quarantine}, and gets
+ * a new copy. It keeps those files until an operator or an erasure releases them, in case the
+ * majority was wrong. Thread-safe.
  */
 public final class OutvotedFiles {
 

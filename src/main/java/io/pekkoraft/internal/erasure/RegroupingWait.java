@@ -27,7 +27,10 @@ import org.slf4j.LoggerFactory;
 /**
  * Keeps an erasure from ending while a regrouping still has a second copy of the deleted data.
  *
- * <p>For example, an event is copied to a new group on node D, the copy stalls, and the event is then deleted in the old group on node A. D knows of no deletion, so it neither erases nor raises an alert. Therefore A's pass waits until the deletion has reached the new group, and cancels the regrouping when the deadline is near. The methods block.
+ * <p>For example, an event is copied to a new group on node D, the copy stalls, and the event is
+ * then deleted in the old group on node A. D knows of no deletion, so it neither erases nor raises
+ * an alert. Therefore A's pass waits until the deletion has reached the new group, and cancels the
+ * regrouping when the deadline is near. The methods block.
  *
  * @param lastBatch reads the last committed batch of the group with a number
  */
@@ -43,8 +46,8 @@ record RegroupingWait(
   private record Copy(int source, int target) {}
 
   /**
-   * Returns when the groups that no longer serve are deleted.
-   * Replaced and cancelled groups miss all later deletions.
+   * Returns when the groups that no longer serve are deleted. Replaced and cancelled groups miss
+   * all later deletions.
    *
    * @param own the numbers of the groups that have a log or data on this node
    */

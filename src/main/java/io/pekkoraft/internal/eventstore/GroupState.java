@@ -6,7 +6,8 @@ import io.pekkoraft.internal.common.util.GroupLayout;
  * Whether a group serves. A group stores it with its data, and its writer changes it as the
  * placement table says.
  *
- * @param step the {@code Grouping.step} of the table that has asked for this state. Tables with a lower one are outdated
+ * @param step the {@code Grouping.step} of the table that has asked for this state. Tables with a
+ *     lower one are outdated
  * @param filledBatch the last batch of the copy that has filled the group. The group's own history,
  *     which the archive needs, follows it. 0 for a group of a new or restored cluster
  * @param filledDigest the digest of the group's batches up to that one

@@ -21,7 +21,8 @@ public final class Offsets {
   public static final long IMPORT_LIMIT = 1L << 53;
 
   /**
-   * Offsets that are far ahead of the time stay ahead by a multiple of this: see {@code HybridClock}.
+   * Offsets that are far ahead of the time stay ahead by a multiple of this: see {@code
+   * HybridClock}.
    */
   public static final long BIAS_STEP_MICROS = 20_000_000;
 

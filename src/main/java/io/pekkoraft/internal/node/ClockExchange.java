@@ -25,7 +25,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Asks the storing nodes for their wall clocks once a second, passes the replies to this node's {@link ClusterClock}, and logs when a fault of the clock begins or ends. The requests bypass Raft, so they need no leader. They also carry the {@link LogicalClock}, so even an idle node knows how far the offsets are.
+ * Asks the storing nodes for their wall clocks once a second, passes the replies to this node's
+ * {@link ClusterClock}, and logs when a fault of the clock begins or ends. The requests bypass
+ * Raft, so they need no leader. They also carry the {@link LogicalClock}, so even an idle node
+ * knows how far the offsets are.
  */
 final class ClockExchange {
   private static final Logger LOG = LoggerFactory.getLogger(ClockExchange.class);
@@ -34,7 +37,8 @@ final class ClockExchange {
   private static final Duration TIMEOUT = Duration.ofSeconds(2);
 
   /**
-   * Applies until the clock is initialized, for which writers wait, and for {@link #URGENT_PERIOD} after it has lost its majority.
+   * Applies until the clock is initialized, for which writers wait, and for {@link #URGENT_PERIOD}
+   * after it has lost its majority.
    */
   private static final Duration URGENT_INTERVAL = Duration.ofMillis(50);
 
@@ -44,15 +48,12 @@ final class ClockExchange {
   private final Placement placement;
   private final ClusterClock clock;
 
-  /**
-   * Empty in a single JVM, which has no other node to ask.
-   */
+  /** Empty in a single JVM, which has no other node to ask. */
   private final Optional<ClockedCalls> calls;
 
-  /**
-   * The sources whose reply is outstanding. Each gets one request at a time.
-   */
+  /** The sources whose reply is outstanding. Each gets one request at a time. */
   private final Set<String> inFlight = ConcurrentHashMap.newKeySet();
+
   private volatile ClockStatus.Fault loggedFault = ClockStatus.Fault.NONE;
 
   private ClockExchange(ActorSystem<?> system, Placement placement) {
@@ -77,7 +78,10 @@ final class ClockExchange {
   private void tick() {
     var isUrgent =
         !clock.isInitialized()
-            || clock.withoutMajority().filter(time -> time.compareTo(URGENT_PERIOD) < 0).isPresent();
+            || clock
+                .withoutMajority()
+                .filter(time -> time.compareTo(URGENT_PERIOD) < 0)
+                .isPresent();
     var timer =
         Timers.once(
             system.scheduler(),
@@ -95,7 +99,8 @@ final class ClockExchange {
   }
 
   /**
-   * Takes the time sources from the placement table, and asks each. A node counts once, even if the table has both its old and its new data directory.
+   * Takes the time sources from the placement table, and asks each. A node counts once, even if the
+   * table has both its old and its new data directory.
    */
   private void askSources(PlacementTable table, Optional<Integer> ownDataDir) {
     var others = new HashMap<String, Optional<Address>>();
@@ -116,7 +121,9 @@ final class ClockExchange {
   }
 
   /**
-   * Whether a node, such as a finished batch job, no longer counts as a time source. Otherwise three finished jobs beside three running nodes would leave no majority. A node that this one has never seen still counts, or the first nodes to start could agree on a wrong time.
+   * Whether a node, such as a finished batch job, no longer counts as a time source. Otherwise
+   * three finished jobs beside three running nodes would leave no majority. A node that this one
+   * has never seen still counts, or the first nodes to start could agree on a wrong time.
    */
   private boolean hasLeftWithoutReplicas(PlacementTable table, int dataDir) {
     var node = placement.roster().get(table.dataDirs().get(dataDir).node());

@@ -2,8 +2,8 @@ package io.pekkoraft.internal.placement;
 
 import io.pekkoraft.PeerId;
 import io.pekkoraft.admin.Problem;
-import io.pekkoraft.internal.common.settings.PeerSettings;
 import io.pekkoraft.internal.common.settings.LogSize;
+import io.pekkoraft.internal.common.settings.PeerSettings;
 import io.pekkoraft.internal.group.MovableStateMachine;
 import io.pekkoraft.internal.placement.cluster.MembershipView;
 import io.pekkoraft.internal.placement.cluster.NodeRoster;

@@ -1,10 +1,10 @@
 package io.pekkoraft.internal.plugin;
 
 import io.pekkoraft.internal.common.clock.ClusterClock;
+import io.pekkoraft.internal.common.settings.TestPlugins;
 import io.pekkoraft.internal.common.util.ExtensionKey;
 import io.pekkoraft.internal.common.util.RaftDispatchers;
 import io.pekkoraft.internal.common.util.SettingsReader;
-import io.pekkoraft.internal.common.settings.TestPlugins;
 import io.pekkoraft.internal.eventstore.client.EventClient;
 import io.pekkoraft.internal.eventstore.client.PayloadCodec;
 import io.pekkoraft.internal.eventstore.reader.ActorHost;

@@ -11,12 +11,12 @@ import java.util.Optional;
 /**
  * What a node reports about its own clock, for the status, the log and the metrics.
  *
- * @param skewMillis by how much its wall clock is ahead of the baseline time of its {@link ClusterClock}
+ * @param skewMillis by how much its wall clock is ahead of the baseline time of its {@link
+ *     ClusterClock}
  */
-public record ClockStatus(Fault fault, long skewMillis, @JsonProperty("isCertain") boolean isTrusted) {
-  /**
-   * How long a majority may be missing without a warning, as it is during a start.
-   */
+public record ClockStatus(
+    Fault fault, long skewMillis, @JsonProperty("isCertain") boolean isTrusted) {
+  /** How long a majority may be missing without a warning, as it is during a start. */
   private static final Duration WARN_AFTER = Duration.ofSeconds(30);
 
   /** What is wrong with the time of a node. */
@@ -28,14 +28,10 @@ public record ClockStatus(Fault fault, long skewMillis, @JsonProperty("isCertain
      */
     OUTVOTED,
 
-    /**
-     * The cluster time has jumped, and has not settled yet.
-     */
+    /** The cluster time has jumped, and has not settled yet. */
     JUMPED,
 
-    /**
-     * No majority of the storing nodes agrees on a time.
-     */
+    /** No majority of the storing nodes agrees on a time. */
     UNCONFIRMED
   }
 

@@ -49,6 +49,7 @@ class ErasureScheduleTest {
   void overdue() {
     assertThat(schedule.overdue(minute(0), minute(99))).isZero();
     assertThat(schedule.overdue(minute(0), minute(103))).hasMinutes(3);
-    assertThatThrownBy(() -> new ErasureSchedule(Duration.ZERO)).hasMessageContaining("erase-within");
+    assertThatThrownBy(() -> new ErasureSchedule(Duration.ZERO))
+        .hasMessageContaining("erase-within");
   }
 }

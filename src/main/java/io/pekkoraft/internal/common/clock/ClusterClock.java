@@ -2,8 +2,8 @@ package io.pekkoraft.internal.common.clock;
 
 import com.fasterxml.jackson.annotation.JsonProperty;
 import io.pekkoraft.internal.common.clock.ClockBaseline.Baseline;
-import io.pekkoraft.internal.common.util.SystemClock;
 import io.pekkoraft.internal.common.util.ExtensionKey;
+import io.pekkoraft.internal.common.util.SystemClock;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
@@ -19,16 +19,31 @@ import org.apache.pekko.actor.typed.Extension;
 /**
  * Tells a node what time it is, and whether that time can be trusted.
  *
- * <p>Raft needs no wall clock, but the event store does. It gives events timestamps and offsets, restores to a point in time, expires old backups, and erases deleted data by a deadline.
+ * <p>Raft needs no wall clock, but the event store does. It gives events timestamps and offsets,
+ * restores to a point in time, expires old backups, and erases deleted data by a deadline.
  *
- * <p>The machine's wall clock is not good enough for that. If it were a year ahead for only a few seconds, the archive would delete its backups as expired, and the offsets, which never go back, would stay a year ahead. The monotonic clock does not jump, but it does not know the date. So this class checks the wall clock twice:
+ * <p>The machine's wall clock is not good enough for that. If it were a year ahead for only a few
+ * seconds, the archive would delete its backups as expired, and the offsets, which never go back,
+ * would stay a year ahead. The monotonic clock does not jump, but it does not know the date. So
+ * this class checks the wall clock twice:
  *
  * <ol>
- * <li><b>Against the other nodes.</b> The nodes that store data are the <em>time sources</em>, and each node asks them for their wall clocks about once a second. The <em>cluster time</em> is this node's own wall clock if a majority of the sources is within 400 ms of it. Otherwise it is the median of the sources, if a majority is within 400 ms of that. Otherwise there is none. This overrules a minority of wrong clocks.
- * <li><b>Against the monotonic clock.</b> Most clocks may jump together, for example after a fault of their NTP server, and a single JVM has no other node to ask. So {@link ClockBaseline} continues the earlier cluster time with the monotonic clock. The result is the <em>baseline time</em>. It follows a jump only when the new time has lasted for 15 minutes.
+ *   <li><b>Against the other nodes.</b> The nodes that store data are the <em>time sources</em>,
+ *       and each node asks them for their wall clocks about once a second. The <em>cluster
+ *       time</em> is this node's own wall clock if a majority of the sources is within 400 ms of
+ *       it. Otherwise it is the median of the sources, if a majority is within 400 ms of that.
+ *       Otherwise there is none. This overrules a minority of wrong clocks.
+ *   <li><b>Against the monotonic clock.</b> Most clocks may jump together, for example after a
+ *       fault of their NTP server, and a single JVM has no other node to ask. So {@link
+ *       ClockBaseline} continues the earlier cluster time with the monotonic clock. The result is
+ *       the <em>baseline time</em>. It follows a jump only when the new time has lasted for 15
+ *       minutes.
  * </ol>
  *
- * <p>A reading is <em>trusted</em> if there is a cluster time, and it matches the baseline time. Otherwise it is <em>uncertain</em>. Timestamps use the cluster time. Offsets, and other things that can't be taken back, use the baseline time or require a trusted reading. For example, node A of three nodes reads:
+ * <p>A reading is <em>trusted</em> if there is a cluster time, and it matches the baseline time.
+ * Otherwise it is <em>uncertain</em>. Timestamps use the cluster time. Offsets, and other things
+ * that can't be taken back, use the baseline time or require a trusted reading. For example, node A
+ * of three nodes reads:
  *
  * <pre>
  * true time   clock of A, B, C      cluster time   baseline time   trusted
@@ -39,45 +54,45 @@ import org.apache.pekko.actor.typed.Extension;
  * 10:04       10:04  10:04  10:04   10:04          10:04           yes
  * </pre>
  *
- * <p>If all nodes start together with the same wrong time, both checks pass, and the wrong time is trusted. docs/internals/decisions/time.md lists these limits.
+ * <p>If all nodes start together with the same wrong time, both checks pass, and the wrong time is
+ * trusted. docs/internals/decisions/time.md lists these limits.
  *
- * <p>To compare clocks that were read at different moments, the code represents each by its <em>origin</em>: its time minus this node's monotonic clock. The origin stays constant while a clock runs normally, and changes when it jumps. Numbers are microseconds unless their names say otherwise.
+ * <p>To compare clocks that were read at different moments, the code represents each by its
+ * <em>origin</em>: its time minus this node's monotonic clock. The origin stays constant while a
+ * clock runs normally, and changes when it jumps. Numbers are microseconds unless their names say
+ * otherwise.
  *
- * <p>The class has no I/O and no timers. {@code ClockExchange} carries its messages, in the pattern {@code sent = a.nanoTime(); report = b.report(); a.receive("b", sent, report)}. Thread-safe.
+ * <p>The class has no I/O and no timers. {@code ClockExchange} carries its messages, in the pattern
+ * {@code sent = a.nanoTime(); report = b.report(); a.receive("b", sent, report)}. Thread-safe.
  */
 public final class ClusterClock implements Extension {
-  /**
-   * Trusted readings of one moment differ by less than this, on all nodes.
-   */
+  /** Trusted readings of one moment differ by less than this, on all nodes. */
   public static final Duration MAX_SKEW = Duration.ofSeconds(1);
 
-  /**
-   * After a jump, the cluster time is trusted again once it has run this long without another.
-   */
+  /** After a jump, the cluster time is trusted again once it has run this long without another. */
   public static final Duration SETTLING_TIME = Duration.ofMinutes(15);
 
   /**
-   * Two clocks agree if they differ by at most this. Any two majorities share a clock, so the cluster times of two nodes differ by at most twice this, which is below {@link #MAX_SKEW}.
+   * Two clocks agree if they differ by at most this. Any two majorities share a clock, so the
+   * cluster times of two nodes differ by at most twice this, which is below {@link #MAX_SKEW}.
    */
   static final long TOLERANCE_MICROS = 400_000;
 
-  /**
-   * Older samples are dropped, because the monotonic clocks of two machines drift apart.
-   */
+  /** Older samples are dropped, because the monotonic clocks of two machines drift apart. */
   static final Duration MAX_SAMPLE_AGE = Duration.ofMinutes(1);
 
-  /**
-   * For how long readings reuse a {@link Decision}, unless the wall clock jumps.
-   */
+  /** For how long readings reuse a {@link Decision}, unless the wall clock jumps. */
   private static final long MAX_DECISION_AGE_MICROS = 100_000;
 
   /** For tests: the {@link #shiftWallClock} with which a node starts. */
   private static final String SHIFT_SETTING = "pekko-raft-clock-shift";
 
   /**
-   * The two local clocks are read one after the other, so a smaller change of the origin is no jump.
+   * The two local clocks are read one after the other, so a smaller change of the origin is no
+   * jump.
    */
   private static final long NOISE_MICROS = 1000;
+
   private static final int MAX_READ_ATTEMPTS = 8;
 
   private static final ExtensionKey<ClusterClock> ID = new ExtensionKey<>(ClusterClock::create);
@@ -85,13 +100,12 @@ public final class ClusterClock implements Extension {
   private final LongSupplier wallMicros;
   private final LongSupplier nanoTime;
 
-  /**
-   * Is added to the wall clock; 0 except in tests.
-   */
+  /** Is added to the wall clock; 0 except in tests. */
   private volatile long shiftMicros;
 
   /**
-   * The latest result of {@link #decide}. Each write reads the time, mostly from here without a lock.
+   * The latest result of {@link #decide}. Each write reads the time, mostly from here without a
+   * lock.
    */
   private volatile Decision decision;
 
@@ -99,9 +113,7 @@ public final class ClusterClock implements Extension {
 
   private final ClockBaseline baseline = new ClockBaseline();
 
-  /**
-   * The most useful recent reply of each source. All keys are in {@link #otherSources}.
-   */
+  /** The most useful recent reply of each source. All keys are in {@link #otherSources}. */
   private final Map<String, Sample> samples = new HashMap<>();
 
   /**
@@ -109,9 +121,7 @@ public final class ClusterClock implements Extension {
    */
   private Set<String> otherSources = Set.of();
 
-  /**
-   * Whether this node's own wall clock counts towards a majority.
-   */
+  /** Whether this node's own wall clock counts towards a majority. */
   private boolean isSource;
 
   /**
@@ -119,25 +129,27 @@ public final class ClusterClock implements Extension {
    */
   private long samplesValidFrom = Long.MIN_VALUE;
 
-  /**
-   * The monotonic time since which there is no cluster time; meaningless while there is one.
-   */
+  /** The monotonic time since which there is no cluster time; meaningless while there is one. */
   private long majorityMissedSince;
 
   /**
-   * Timestamps that were trusted, and later proved wrong. For example, all clocks jump a day ahead, are accepted after 15 minutes, and are then set back. Both bounds are inclusive, and are times of the wrong clocks. The archive stores this record, so its components keep their names.
+   * Timestamps that were trusted, and later proved wrong. For example, all clocks jump a day ahead,
+   * are accepted after 15 minutes, and are then set back. Both bounds are inclusive, and are times
+   * of the wrong clocks. The archive stores this record, so its components keep their names.
    */
   public record RevokedRange(long firstMillis, long lastMillis) {}
 
   /**
    * The reply of a time source.
    *
-   * @param baselines their origins are relative to the origin of the sender's wall clock, because its monotonic clock means nothing to the receiver
+   * @param baselines their origins are relative to the origin of the sender's wall clock, because
+   *     its monotonic clock means nothing to the receiver
    */
   public record Report(long wallMicros, @JsonProperty("lines") ClockBaseline.State baselines) {}
 
   /**
-   * A measurement of one wall clock. As in NTP, the source is assumed to have read it in the middle of the round trip.
+   * A measurement of one wall clock. As in NTP, the source is assumed to have read it in the middle
+   * of the round trip.
    *
    * @param sentAt the monotonic time of the request
    * @param origin the source's wall clock minus this node's monotonic clock
@@ -145,16 +157,12 @@ public final class ClusterClock implements Extension {
    * @param baselines those of the source, converted to this node's monotonic clock
    */
   private record Sample(long sentAt, long origin, long error, ClockBaseline.State baselines) {
-    /**
-     * Only precise samples count, so that a slow reply never makes a correct clock look wrong.
-     */
+    /** Only precise samples count, so that a slow reply never makes a correct clock look wrong. */
     boolean isPrecise() {
       return error <= TOLERANCE_MICROS / 2;
     }
 
-    /**
-     * Whether this clock agrees with another origin, even if the whole error is against it.
-     */
+    /** Whether this clock agrees with another origin, even if the whole error is against it. */
     boolean confirms(long other) {
       return Math.abs(origin - other) + error <= TOLERANCE_MICROS;
     }
@@ -165,7 +173,9 @@ public final class ClusterClock implements Extension {
   }
 
   /**
-   * The result of both checks. It holds corrections instead of times, so that it can be reused, and so that a correct wall clock is passed on unchanged. {@link Moment} explains the other components.
+   * The result of both checks. It holds corrections instead of times, so that it can be reused, and
+   * so that a correct wall clock is passed on unchanged. {@link Moment} explains the other
+   * components.
    *
    * @param madeAt by the monotonic clock
    * @param wallOrigin the origin of this node's wall clock at that moment
@@ -181,8 +191,10 @@ public final class ClusterClock implements Extension {
       boolean hasMajority,
       boolean isTrusted,
       boolean isInitialized) {
-long wallMicros() { return madeAt + wallOrigin; }
-}
+    long wallMicros() {
+      return madeAt + wallOrigin;
+    }
+  }
 
   /**
    * All that a node knows about one moment, in microseconds since 1970.
@@ -190,7 +202,9 @@ long wallMicros() { return madeAt + wallOrigin; }
    * @param wallMicros this node's own wall clock, unchecked
    * @param micros the cluster time, or the baseline time if there is none
    * @param baselineMicros the baseline time, or the best guess until there is a baseline
-   * @param baselineStart the baseline time of the start or the jump that has led to the current baseline. It identifies the baseline in stored data, and bounds the true time of what was written before
+   * @param baselineStart the baseline time of the start or the jump that has led to the current
+   *     baseline. It identifies the baseline in stored data, and bounds the true time of what was
+   *     written before
    * @param hasMajority whether there is a cluster time
    * @param isTrusted whether there is a cluster time, and it matches the baseline time
    */
@@ -201,9 +215,7 @@ long wallMicros() { return madeAt + wallOrigin; }
       long baselineStart,
       boolean hasMajority,
       boolean isTrusted) {
-    /**
-     * The {@link #baselineStart} of a node that has no baseline yet.
-     */
+    /** The {@link #baselineStart} of a node that has no baseline yet. */
     public static final long NO_BASELINE = 0;
 
     public ClockReading reading() {
@@ -227,16 +239,12 @@ long wallMicros() { return madeAt + wallOrigin; }
     decide();
   }
 
-  /**
-   * A clock that is uncertain until it knows its sources, and has heard a majority of them.
-   */
+  /** A clock that is uncertain until it knows its sources, and has heard a majority of them. */
   public static ClusterClock ofClusterNode(LongSupplier wallMicros, LongSupplier nanoTime) {
     return new ClusterClock(wallMicros, nanoTime, false);
   }
 
-  /**
-   * The clock of a node. It is uncertain until the event store has called {@link #setSources}.
-   */
+  /** The clock of a node. It is uncertain until the event store has called {@link #setSources}. */
   public static ClusterClock get(ActorSystem<?> system) {
     return ID.apply(system);
   }
@@ -245,7 +253,8 @@ long wallMicros() { return madeAt + wallOrigin; }
     var machine = SystemClock.of(system);
     var clock = ofClusterNode(machine::wallMicros, machine::nanoTime);
     var config = system.settings().config();
-    clock.shiftWallClock(config.hasPath(SHIFT_SETTING) ? config.getDuration(SHIFT_SETTING) : Duration.ZERO);
+    clock.shiftWallClock(
+        config.hasPath(SHIFT_SETTING) ? config.getDuration(SHIFT_SETTING) : Duration.ZERO);
     return clock;
   }
 
@@ -254,16 +263,12 @@ long wallMicros() { return madeAt + wallOrigin; }
     shiftMicros = shift.toMillis() * 1000;
   }
 
-  /**
-   * The time for a timestamp, and whether it is trusted.
-   */
+  /** The time for a timestamp, and whether it is trusted. */
   public ClockReading read() {
     return now().reading();
   }
 
-  /**
-   * The baseline time since 1970, which ignores a jump until {@link #SETTLING_TIME} has passed.
-   */
+  /** The baseline time since 1970, which ignores a jump until {@link #SETTLING_TIME} has passed. */
   public long baselineMicros() {
     return now().baselineMicros();
   }
@@ -287,7 +292,9 @@ long wallMicros() { return madeAt + wallOrigin; }
   }
 
   /**
-   * The baseline time since which some running node has always had the current baseline; the present if there is none yet. Monotonic clocks have measured the time since then, so it has really passed. A rolling restart keeps this value, and a restart of all nodes resets it.
+   * The baseline time since which some running node has always had the current baseline; the
+   * present if there is none yet. Monotonic clocks have measured the time since then, so it has
+   * really passed. A rolling restart keeps this value, and a restart of all nodes resets it.
    */
   public synchronized long observedSinceMillis() {
     var now = decide();
@@ -295,16 +302,15 @@ long wallMicros() { return madeAt + wallOrigin; }
     return Math.floorDiv(baseline.current().map(Baseline::observedSince).orElse(present), 1000);
   }
 
-  /**
-   * The latest range of trusted timestamps that this or another running node has found wrong.
-   */
+  /** The latest range of trusted timestamps that this or another running node has found wrong. */
   public synchronized Optional<RevokedRange> revokedRange() {
     decide();
     return baseline.revokedRange();
   }
 
   /**
-   * Whether the node has a baseline, or has heard a majority of the sources. Until then, {@link #baselineMicros} may be just its own unchecked wall clock.
+   * Whether the node has a baseline, or has heard a majority of the sources. Until then, {@link
+   * #baselineMicros} may be just its own unchecked wall clock.
    */
   public boolean isInitialized() {
     return decision.isInitialized();
@@ -359,9 +365,7 @@ long wallMicros() { return madeAt + wallOrigin; }
     }
   }
 
-  /**
-   * Prefers the newer sample, unless it is imprecise and does not contradict a precise one.
-   */
+  /** Prefers the newer sample, unless it is imprecise and does not contradict a precise one. */
   private static Sample moreUseful(Sample old, Sample next) {
     var isConsistent = Math.abs(old.origin() - next.origin()) <= old.error() + next.error();
     return next.sentAt() < old.sentAt() || old.isPrecise() && !next.isPrecise() && isConsistent
@@ -369,9 +373,7 @@ long wallMicros() { return madeAt + wallOrigin; }
         : next;
   }
 
-  /**
-   * Runs the two checks that the class comment describes, and caches the result.
-   */
+  /** Runs the two checks that the class comment describes, and caches the result. */
   private synchronized Decision decide() {
     var own = ownSample();
     var now = own.sentAt();
@@ -379,7 +381,7 @@ long wallMicros() { return madeAt + wallOrigin; }
         && own.origin() - decision.wallOrigin() > TOLERANCE_MICROS
         && !baseline.matches(own.origin())) {
       // Either the wall clock has jumped ahead, or the monotonic clock has stood still while the
-// machine was suspended. In the second case all samples are wrong, so the node asks again.
+      // machine was suspended. In the second case all samples are wrong, so the node asks again.
       samples.clear();
       samplesValidFrom = now;
     }
@@ -389,8 +391,10 @@ long wallMicros() { return madeAt + wallOrigin; }
         LongStream.concat(LongStream.of(own.origin()), median(precise, own).stream())
             .filter(origin -> isConfirmed(origin, precise, own))
             .findFirst();
-    var isTrusted = baseline.update(now, clusterOrigin, precise.stream().map(Sample::baselines).toList());
-    long baselineOrigin = baseline.current().map(Baseline::origin).orElseGet(() -> guessOrigin(own));
+    var isTrusted =
+        baseline.update(now, clusterOrigin, precise.stream().map(Sample::baselines).toList());
+    long baselineOrigin =
+        baseline.current().map(Baseline::origin).orElseGet(() -> guessOrigin(own));
     if (decision == null || decision.hasMajority() || !decision.isInitialized()) {
       majorityMissedSince = now;
     }
@@ -407,9 +411,7 @@ long wallMicros() { return madeAt + wallOrigin; }
     return decision;
   }
 
-  /**
-   * The most likely origin while there is no baseline. Even imprecise samples count here.
-   */
+  /** The most likely origin while there is no baseline. Even imprecise samples count here. */
   private long guessOrigin(Sample own) {
     var all = List.copyOf(samples.values());
     var agreeing =
@@ -421,7 +423,8 @@ long wallMicros() { return madeAt + wallOrigin; }
   }
 
   /**
-   * Reads both local clocks, and retries if the thread paused in between, which would look like a jump.
+   * Reads both local clocks, and retries if the thread paused in between, which would look like a
+   * jump.
    */
   private Sample ownSample() {
     for (var attempt = 1; ; attempt++) {
@@ -435,10 +438,12 @@ long wallMicros() { return madeAt + wallOrigin; }
   }
 
   /**
-   * The median origin of the sources. Of two in the middle it takes the earlier one, because a time that is too late would move the offsets ahead for good.
+   * The median origin of the sources. Of two in the middle it takes the earlier one, because a time
+   * that is too late would move the offsets ahead for good.
    */
   private OptionalLong median(List<Sample> others, Sample own) {
-    var origins = LongStream.concat(
+    var origins =
+        LongStream.concat(
                 others.stream().mapToLong(Sample::origin),
                 isSource ? LongStream.of(own.origin()) : LongStream.empty())
             .sorted()

@@ -6,9 +6,12 @@ import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 
 /**
- * Says which Raft group stores which persistence ids. Pekko hashes each id to one of 1024 slices, and each group of a layout has a contiguous block of them, which never changes.
+ * Says which Raft group stores which persistence ids. Pekko hashes each id to one of 1024 slices,
+ * and each group of a layout has a contiguous block of them, which never changes.
  *
- * <p>A group's <em>number</em> names it, and is never used again in its cluster. Its <em>index in the layout</em> counts from 0. For example, {@code GroupLayout(3, 2)} has the group {@code events-3} at index 0 with the slices 0 to 511, and {@code events-4} at index 1 with the rest.
+ * <p>A group's <em>number</em> names it, and is never used again in its cluster. Its <em>index in
+ * the layout</em> counts from 0. For example, {@code GroupLayout(3, 2)} has the group {@code
+ * events-3} at index 0 with the slices 0 to 511, and {@code events-4} at index 1 with the rest.
  *
  * @param first the number of the first group; the others follow it
  */

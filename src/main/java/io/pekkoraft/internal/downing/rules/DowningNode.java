@@ -27,21 +27,33 @@ import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
 /**
- * One node's part in removing failed members from the Pekko Cluster, which Pekko calls downing. Their entities and singletons then start on other members.
+ * One node's part in removing failed members from the Pekko Cluster, which Pekko calls downing.
+ * Their entities and singletons then start on other members.
  *
- * <p>An unreachable member may still run behind a network partition. Downing it after a timeout could run an entity twice: a split brain. Keeping the side with most members could keep the side without the data. So the voters of the placement group, the Raft group that replicates the placement table, decide:
+ * <p>An unreachable member may still run behind a network partition. Downing it after a timeout
+ * could run an entity twice: a split brain. Keeping the side with most members could keep the side
+ * without the data. So the voters of the placement group, the Raft group that replicates the
+ * placement table, decide:
  *
  * <ol>
- * <li>A member stays only while it has a {@link MemberLease} from a quorum of these voters. Without one, it downs itself.
- * <li>A member that has failed is <em>evicted</em> by an entry in the placement table. A voter ({@link Grantor}) that knows the eviction never renews its lease again.
- * <li>The others down it when a quorum knows the eviction, and has seen its last grants expire.
+ *   <li>A member stays only while it has a {@link MemberLease} from a quorum of these voters.
+ *       Without one, it downs itself.
+ *   <li>A member that has failed is <em>evicted</em> by an entry in the placement table. A voter
+ *       ({@link Grantor}) that knows the eviction never renews its lease again.
+ *   <li>The others down it when a quorum knows the eviction, and has seen its last grants expire.
  * </ol>
  *
- * <p>For example, with a lease of 5 s, node C is cut off from A and B at 0 s. At about 5 s, C downs itself, and A proposes its eviction. A and B then wait for the stop margin of 1 s and an allowance for clock drift before they down C.
+ * <p>For example, with a lease of 5 s, node C is cut off from A and B at 0 s. At about 5 s, C downs
+ * itself, and A proposes its eviction. A and B then wait for the stop margin of 1 s and an
+ * allowance for clock drift before they down C.
  *
- * <p>Any two quorums share a voter, so the member has stopped before it is downed, even if the eviction was a misjudgment. There are two exceptions: a paused process can't stop, and refused connections are taken as proof that a process has ended. For these cases, the event store <em>fences</em> an evicted member: it refuses its requests.
+ * <p>Any two quorums share a voter, so the member has stopped before it is downed, even if the
+ * eviction was a misjudgment. There are two exceptions: a paused process can't stop, and refused
+ * connections are taken as proof that a process has ended. For these cases, the event store
+ * <em>fences</em> an evicted member: it refuses its requests.
  *
- * <p>Each node plays the member's role, and a voter also that of the grantor. Times are nanoseconds since the creation of this object. Not thread-safe.
+ * <p>Each node plays the member's role, and a voter also that of the grantor. Times are nanoseconds
+ * since the creation of this object. Not thread-safe.
  */
 public final class DowningNode {
 
@@ -63,36 +75,32 @@ public final class DowningNode {
    */
   private final Stopwatches<Proposal> proposalAges = new Stopwatches<>();
 
-  /**
-   * For how long each evicted or exiting member, by its uid, has been known to have stopped.
-   */
+  /** For how long each evicted or exiting member, by its uid, has been known to have stopped. */
   private final Stopwatches<Long> stoppedFor = new Stopwatches<>();
 
   /**
-   * Members that an operator or Pekko has downed. They must still be evicted, so that they are fenced.
+   * Members that an operator or Pekko has downed. They must still be evicted, so that they are
+   * fenced.
    */
   private final Set<NodeIncarnation> downedWithoutEviction = new TreeSet<>();
 
-  /**
-   * This node's own lease. Once it is held, it is never replaced.
-   */
+  /** This node's own lease. Once it is held, it is never replaced. */
   private MemberLease lease;
+
   private final Grantor grantor;
 
-  /**
-   * The latest committed table that this node follows. Without one, it ignores all messages.
-   */
+  /** The latest committed table that this node follows. Without one, it ignores all messages. */
   private Optional<PlacementTable> table = Optional.empty();
 
-  /**
-   * The evictions of {@link #table}.
-   */
+  /** The evictions of {@link #table}. */
   private Map<NodeIncarnation, Reason> evicted = Map.of();
 
   /**
-   * What Pekko's failure detector must say about a member: false, for good, once it has stopped, and true while it is exiting and may still run. For other members the detector decides.
+   * What Pekko's failure detector must say about a member: false, for good, once it has stopped,
+   * and true while it is exiting and may still run. For other members the detector decides.
    */
   private Map<NodeIncarnation, Boolean> detectorOverrides = Map.of();
+
   private CompletableFuture<?> proposalInFlight = CompletableFuture.completedFuture(null);
   private long ticks;
   private long lastTickAt;
@@ -176,7 +184,8 @@ public final class DowningNode {
   }
 
   /**
-   * Whether to follow a table. One with another id comes from emptied or restored data directories. A node that has held a lease ignores it, so its lease ends, and it stops.
+   * Whether to follow a table. One with another id comes from emptied or restored data directories.
+   * A node that has held a lease ignores it, so its lease ends, and it stops.
    */
   private boolean isNew(PlacementTable next) {
     return next.version() > 0
@@ -241,9 +250,7 @@ public final class DowningNode {
     return evicted.containsKey(member.node());
   }
 
-  /**
-   * Whether the recent grants of a quorum all list the subject under this finding.
-   */
+  /** Whether the recent grants of a quorum all list the subject under this finding. */
   private <T> boolean quorumFinds(Function<Findings, List<T>> finding, T subject, long now) {
     return lease
         .quorum()
@@ -251,9 +258,9 @@ public final class DowningNode {
   }
 
   /**
-   * Downs the members that have surely stopped (step 3).
-   * Pekko removes a member that is unavailable, and either down or exiting. So a member becomes
-   * unavailable as soon as it has stopped, and an exiting one not before.
+   * Downs the members that have surely stopped (step 3). Pekko removes a member that is
+   * unavailable, and either down or exiting. So a member becomes unavailable as soon as it has
+   * stopped, and an exiting one not before.
    */
   private void downStopped(List<MemberState> members, long now) {
     var removable = removable(members, now);
@@ -278,7 +285,8 @@ public final class DowningNode {
   }
 
   /**
-   * Pekko downs an address, not a process. If the member is down already, Pekko may remove it and admit the restarted node before the command arrives, which would then shut that node down.
+   * Pekko downs an address, not a process. If the member is down already, Pekko may remove it and
+   * admit the restarted node before the command arrives, which would then shut that node down.
    */
   private void down(MemberState member) {
     if (member.status() != Status.DOWN) {
@@ -288,7 +296,9 @@ public final class DowningNode {
   }
 
   /**
-   * The uids of the stopped members that may be removed now. The remaining members should know an eviction first, because they fence the evicted member when they recover its entities. One that can't save the table delays the failover only by the time of a lease.
+   * The uids of the stopped members that may be removed now. The remaining members should know an
+   * eviction first, because they fence the evicted member when they recover its entities. One that
+   * can't save the table delays the failover only by the time of a lease.
    */
   private Set<Long> removable(List<MemberState> members, long now) {
     var gone =
@@ -307,7 +317,9 @@ public final class DowningNode {
   }
 
   /**
-   * Whether this node is still joining, and should leave the downing to a full member. Pekko replaces a member without waiting for a joining node to see that, so this node could down the restarted one.
+   * Whether this node is still joining, and should leave the downing to a full member. Pekko
+   * replaces a member without waiting for a joining node to see that, so this node could down the
+   * restarted one.
    */
   private boolean letsOthersGoFirst(List<MemberState> members) {
     return members.stream().anyMatch(it -> it.node().equals(self) && it.status() == Status.JOINING)
@@ -321,9 +333,7 @@ public final class DowningNode {
         || quorumFinds(Findings::expired, member.uid(), now);
   }
 
-  /**
-   * Proposes to evict the members that have failed (step 2), one at a time.
-   */
+  /** Proposes to evict the members that have failed (step 2), one at a time. */
   private void proposeEvictions(List<MemberState> members, long now) {
     var number = table.orElseThrow().evictionCount() + 1;
     var healthy = new ArrayList<MemberState>();
@@ -357,7 +367,8 @@ public final class DowningNode {
   }
 
   /**
-   * The table keeps only the latest evictions. Returns whether another one would push out that of a member that is not down yet, whose lease the voters could then renew.
+   * The table keeps only the latest evictions. Returns whether another one would push out that of a
+   * member that is not down yet, whose lease the voters could then renew.
    */
   private boolean wouldForgetMember(List<MemberState> members) {
     var evictions = table.orElseThrow().evictions();
@@ -366,7 +377,8 @@ public final class DowningNode {
             .map(MemberState::node)
             .anyMatch(
                 node ->
-                    node.equals(evictions.get(0).node()) && detectorOverrides.getOrDefault(node, true));
+                    node.equals(evictions.get(0).node())
+                        && detectorOverrides.getOrDefault(node, true));
   }
 
   private Optional<Reason> failureOf(MemberState member, long now) {
@@ -378,9 +390,7 @@ public final class DowningNode {
         : Optional.empty();
   }
 
-  /**
-   * The member to evict if members that all have leases can't reach each other.
-   */
+  /** The member to evict if members that all have leases can't reach each other. */
   private Optional<MemberState> victimOfCuts(List<MemberState> healthy, long now) {
     var reported = new LinkedHashSet<Link>();
     lease

@@ -19,8 +19,9 @@ import java.util.TreeMap;
 import java.util.stream.Collectors;
 
 /**
- * A voter's side of the member leases. It grants one to each incarnation that its table does not list as
- * evicted, and remembers its grants only in memory. Times are nanoseconds since the node's start.
+ * A voter's side of the member leases. It grants one to each incarnation that its table does not
+ * list as evicted, and remembers its grants only in memory. Times are nanoseconds since the node's
+ * start.
  */
 final class Grantor {
   private static final long FORGET_AFTER_NANOS = Duration.ofMinutes(1).toNanos();
@@ -37,9 +38,7 @@ final class Grantor {
   /** When the grants of this voter's former process, or of former voters, have surely expired. */
   private long unknownGrantsExpireAt;
 
-  /**
-   * After a pause of this voter, the members have until then to renew their leases.
-   */
+  /** After a pause of this voter, the members have until then to renew their leases. */
   private long noneOverdueUntil;
 
   /** A member that has sent a renewal, or that a renewal has named as a suspect. */
@@ -50,14 +49,10 @@ final class Grantor {
     private long renewedAt;
     private long suspectedUntil;
 
-    /**
-     * When the granted lease ends. From then on, the member may be evicted.
-     */
+    /** When the granted lease ends. From then on, the member may be evicted. */
     private long dueAt;
 
-    /**
-     * When the member has surely stopped without a renewal: {@link #dueAt} plus the margins.
-     */
+    /** When the member has surely stopped without a renewal: {@link #dueAt} plus the margins. */
     private long expiresAt;
   }
 

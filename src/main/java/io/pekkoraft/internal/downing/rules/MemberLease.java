@@ -22,10 +22,9 @@ final class MemberLease {
 
   private final DowningSettings settings;
 
-  /**
-   * The latest grant of each voter, by the number of its data directory.
-   */
+  /** The latest grant of each voter, by the number of its data directory. */
   private final Map<Integer, Grant> grants = new TreeMap<>();
+
   private final RecentDelays gaps = new RecentDelays();
 
   /** From the newest table of this node or a voter, so that the lease needs no working disk. */
@@ -34,19 +33,13 @@ final class MemberLease {
   private long tableVersion;
   private long evictionCount;
 
-  /**
-   * When the latest renewal was sent that a quorum has answered.
-   */
+  /** When the latest renewal was sent that a quorum has answered. */
   private long renewedAt;
 
-  /**
-   * When the member must stop. Once the lease is held, it never decreases.
-   */
+  /** When the member must stop. Once the lease is held, it never decreases. */
   private long endsAt;
 
-  /**
-   * Whether a quorum has ever granted the lease. It stays true when the lease has ended.
-   */
+  /** Whether a quorum has ever granted the lease. It stays true when the lease has ended. */
   private boolean isHeld;
 
   /**
@@ -54,9 +47,7 @@ final class MemberLease {
    */
   private boolean isRefused;
 
-  /**
-   * Whether {@link #onResumed} has extended the lease since its last renewal.
-   */
+  /** Whether {@link #onResumed} has extended the lease since its last renewal. */
   private boolean hasUsedGrace;
 
   MemberLease(DowningSettings settings) {

@@ -3,11 +3,16 @@ package io.pekkoraft.internal.eventstore.regroup;
 import io.pekkoraft.internal.eventstore.regroup.SourceCopy.Round;
 
 /**
- * Balances the copy of one old group against the application's writes to it. A copy at full speed would slow the application. A copy that always gives way would never end, because each round must first copy all that was written since the last one. So there are two stages:
+ * Balances the copy of one old group against the application's writes to it. A copy at full speed
+ * would slow the application. A copy that always gives way would never end, because each round must
+ * first copy all that was written since the last one. So there are two stages:
  *
  * <ol>
- * <li>When a round was slow and the application is writing, the copy pauses for up to a second, but only so long that the next round finds at most 2 MiB of writes. At 8 MiB/s that is 250 ms, less the time of a round.
- * <li>When the copy has been falling behind for 5 s, it stops pausing, and the writes are limited to 2 MiB for each round. The limit ends when they have used less than half of that for 5 s.
+ *   <li>When a round was slow and the application is writing, the copy pauses for up to a second,
+ *       but only so long that the next round finds at most 2 MiB of writes. At 8 MiB/s that is 250
+ *       ms, less the time of a round.
+ *   <li>When the copy has been falling behind for 5 s, it stops pausing, and the writes are limited
+ *       to 2 MiB for each round. The limit ends when they have used less than half of that for 5 s.
  * </ol>
  *
  * <p>Not thread-safe.
@@ -18,9 +23,7 @@ final class CopyThrottle {
    */
   static final int WRITE_BUDGET_BYTES = 2 << 20;
 
-  /**
-   * The budget just before the seal, during which all requests wait for about two rounds.
-   */
+  /** The budget just before the seal, during which all requests wait for about two rounds. */
   static final int FINAL_WRITE_BUDGET_BYTES = WRITE_BUDGET_BYTES / 8;
 
   static final long SHORT_ROUND_MILLIS = 100;
@@ -48,7 +51,8 @@ final class CopyThrottle {
   private static final long LIMIT_AFTER_MILLIS = 5_000;
 
   /**
-   * Rises while the copy falls behind, and sinks otherwise; from 0 to {@link #LIMIT_AFTER_MILLIS}. The limit on writes begins at the upper bound and ends at 0, so that it does not flap.
+   * Rises while the copy falls behind, and sinks otherwise; from 0 to {@link #LIMIT_AFTER_MILLIS}.
+   * The limit on writes begins at the upper bound and ends at 0, so that it does not flap.
    */
   private long behindMillis;
 
@@ -82,9 +86,7 @@ final class CopyThrottle {
     limitsWrites &= behindMillis > 0;
   }
 
-  /**
-   * How long the copy should pause for the application's sake; not positive if it need not.
-   */
+  /** How long the copy should pause for the application's sake; not positive if it need not. */
   static long yieldMillis(Round round, long tookMillis) {
     var unhindered = Math.max(SHORT_ROUND_MILLIS, round.gainedBytes() / UNHINDERED_BYTES_PER_MILLI);
     var forLoad = YIELD_MILLIS_PER_BATCH * (round.batches() - IDLE_BATCHES);

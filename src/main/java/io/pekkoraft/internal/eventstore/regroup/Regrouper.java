@@ -26,19 +26,33 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Changes the number of Raft groups of the event store while it serves, so that a growing store can spread over more nodes. Other systems call this resharding.
+ * Changes the number of Raft groups of the event store while it serves, so that a growing store can
+ * spread over more nodes. Other systems call this resharding.
  *
- * <p>Stopping the writes for the whole copy would take too long: 10 GiB need 11 minutes at the default rate. Copying without ever stopping them would miss the last ones. So a regrouping works like the live migration of a virtual machine. For example, from group 0 to the new groups 1 and 2, which get half of the persistence ids each:
+ * <p>Stopping the writes for the whole copy would take too long: 10 GiB need 11 minutes at the
+ * default rate. Copying without ever stopping them would miss the last ones. So a regrouping works
+ * like the live migration of a virtual machine. For example, from group 0 to the new groups 1 and
+ * 2, which get half of the persistence ids each:
  *
  * <ol>
- * <li>{@code COPYING}: group 0 serves. Each <em>round</em> of its {@link SourceCopy} brings the new groups the latest writes, and up to 2 MiB of older data, until they have caught up.
- * <li>{@code SEALING}: group 0 is <em>sealed</em>, which means that it commits nothing and lets requests wait. A last round copies the rest. If that takes more than 2 s, the regrouping returns to {@code COPYING}, and tries again later.
- * <li>{@code SWITCHED}: groups 1 and 2 serve, and there is no way back. Group 0 is deleted when nothing needs it any more.
+ *   <li>{@code COPYING}: group 0 serves. Each <em>round</em> of its {@link SourceCopy} brings the
+ *       new groups the latest writes, and up to 2 MiB of older data, until they have caught up.
+ *   <li>{@code SEALING}: group 0 is <em>sealed</em>, which means that it commits nothing and lets
+ *       requests wait. A last round copies the rest. If that takes more than 2 s, the regrouping
+ *       returns to {@code COPYING}, and tries again later.
+ *   <li>{@code SWITCHED}: groups 1 and 2 serve, and there is no way back. Group 0 is deleted when
+ *       nothing needs it any more.
  * </ol>
  *
- * <p>The phase is part of the replicated placement table ({@link Grouping}). {@code RegroupingPlanner} begins a regrouping there, and this class copies the data and advances the phase. It never tells a group to seal or to open: each group's writer reads that from the table ({@code RegroupingRules}).
+ * <p>The phase is part of the replicated placement table ({@link Grouping}). {@code
+ * RegroupingPlanner} begins a regrouping there, and this class copies the data and advances the
+ * phase. It never tells a group to seal or to open: each group's writer reads that from the table
+ * ({@code RegroupingRules}).
  *
- * <p>Each node has a regrouper, which acts only while the node leads the placement group. The table has the phase, and the new groups have the position of the copy, so the next leader continues after a crash. A deposed leader that still runs does no harm, because each change of the table or of a position is a compare-and-set.
+ * <p>Each node has a regrouper, which acts only while the node leads the placement group. The table
+ * has the phase, and the new groups have the position of the copy, so the next leader continues
+ * after a crash. A deposed leader that still runs does no harm, because each change of the table or
+ * of a position is a compare-and-set.
  *
  * <p>All state is confined to the tasks of {@code host}, which run one at a time.
  */
@@ -46,28 +60,24 @@ public final class Regrouper {
 
   private static final Logger LOG = LoggerFactory.getLogger(Regrouper.class);
 
-  /**
-   * The interval of polls, and the pause of a copy that has caught up or has failed.
-   */
+  /** The interval of polls, and the pause of a copy that has caught up or has failed. */
   private static final Duration IDLE_PAUSE = Duration.ofMillis(200);
 
-  /**
-   * The pause between rounds when requests wait for the copy, or soon will.
-   */
+  /** The pause between rounds when requests wait for the copy, or soon will. */
   private static final Duration URGENT_PAUSE = Duration.ofMillis(5);
+
   private static final Duration TIMEOUT = Duration.ofSeconds(10);
   private static final long PROGRESS_INTERVAL_MILLIS = 2_000;
   private static final long WARNING_INTERVAL_MILLIS = 30_000;
 
-  /**
-   * How long the old groups may stay sealed. It doubles after each timeout, up to 16 s.
-   */
+  /** How long the old groups may stay sealed. It doubles after each timeout, up to 16 s. */
   static final Duration SEAL_TIMEOUT = Duration.ofSeconds(2);
 
   private static final int MAX_DOUBLINGS = 3;
 
   /**
-   * The round during the seal takes about as long as the one before it. So a copy that has caught up waits for a short round before it seals, but for at most this many rounds.
+   * The round during the seal takes about as long as the one before it. So a copy that has caught
+   * up waits for a short round before it seals, but for at most this many rounds.
    */
   private static final int MAX_LONG_ROUNDS = 10;
 
@@ -88,16 +98,12 @@ public final class Regrouper {
   private final long bytesPerSecond;
   private final List<Function<Change, CompletionStage<Boolean>>> deletionGuards;
 
-  /**
-   * Null unless a regrouping is under way, and this node leads the placement group.
-   */
+  /** Null unless a regrouping is under way, and this node leads the placement group. */
   private @Nullable Attempt attempt;
 
   private boolean isPollScheduled;
 
-  /**
-   * Is kept across attempts, because it counts how often the regrouping begins again.
-   */
+  /** Is kept across attempts, because it counts how often the regrouping begins again. */
   private StallDetector stallDetector = new StallDetector();
 
   private volatile Optional<Problem> problem = Optional.empty();
@@ -122,7 +128,8 @@ public final class Regrouper {
    *
    * @param host runs all tasks; its clock must be monotonic
    * @param bytesPerSecond how fast existing data is copied. New writes are copied in addition
-   * @param deletionGuards after the switch, the old groups are deleted only when all of these return true. The archive, for example, may still need their last writes
+   * @param deletionGuards after the switch, the old groups are deleted only when all of these
+   *     return true. The archive, for example, may still need their last writes
    */
   public static Regrouper start(
       GroupingSource table,
@@ -145,7 +152,8 @@ public final class Regrouper {
   }
 
   /**
-   * Starts, advances or drops the attempt, as the table requires. It runs after each change of the table, and polls only during a regrouping, so an idle cluster has no timer.
+   * Starts, advances or drops the attempt, as the table requires. It runs after each change of the
+   * table, and polls only during a regrouping, so an idle cluster has no timer.
    */
   private void reconcile() {
     var change = table.grouping().change();
@@ -178,41 +186,36 @@ public final class Regrouper {
     }
   }
 
-  /**
-   * This node's work on one set of new groups. A regrouping that begins again has another set.
-   */
+  /** This node's work on one set of new groups. A regrouping that begins again has another set. */
   private final class Attempt {
     /**
      * Names the old and the new groups. Its phase is not updated: the table has the current one.
      */
     final Change change;
 
-    /**
-     * One for each old group.
-     */
+    /** One for each old group. */
     final List<CopyLoop> copies = new ArrayList<>();
 
-    /**
-     * Whether a change of the table, or the check before the deletion, is in flight.
-     */
+    /** Whether a change of the table, or the check before the deletion, is in flight. */
     boolean isAwaitingReply;
 
     /**
      * When the percentage was last written to the table. All times are milliseconds of the host.
      */
     long reportedAt = host.currentTimeMillis();
+
     long warnedAt = host.currentTimeMillis();
 
     /**
      * The {@link Grouping#step} of the latest seal, which this node first saw at {@link #sealedAt}.
      */
     long sealStep;
+
     long sealedAt;
 
-    /**
-     * How many seals have timed out. Each also postpones {@link #nextSealAt}.
-     */
+    /** How many seals have timed out. Each also postpones {@link #nextSealAt}. */
     int failedSeals;
+
     long nextSealAt = host.currentTimeMillis();
 
     Attempt(Change change) {
@@ -225,9 +228,7 @@ public final class Regrouper {
           && copies.stream().anyMatch(copy -> copy.throttle.limitsWrites());
     }
 
-    /**
-     * Moves the table to the next phase, if the copies allow that.
-     */
+    /** Moves the table to the next phase, if the copies allow that. */
     void advance() {
       var grouping = table.grouping();
       if (grouping.change().filter(it -> it.to().equals(change.to())).isEmpty()) {
@@ -243,7 +244,8 @@ public final class Regrouper {
       }
       if (grouping.isIn(Phase.SWITCHED)) {
         finishIfUnneeded(grouping);
-      } else if (copies.stream().anyMatch(copy -> copy.lastRound.filter(Round::isLost).isPresent())) {
+      } else if (copies.stream()
+          .anyMatch(copy -> copy.lastRound.filter(Round::isLost).isPresent())) {
         LOG.warn(
             "The regrouping begins again: the leader of an old group lacks the batches at which the"
                 + " copy has stopped.");
@@ -269,7 +271,8 @@ public final class Regrouper {
     }
 
     /**
-     * Switches when each old group is copied up to the current seal. An earlier seal does not count, because the group has accepted writes since.
+     * Switches when each old group is copied up to the current seal. An earlier seal does not
+     * count, because the group has accepted writes since.
      */
     private void switchOrUnseal(Grouping grouping) {
       var finalRounds =
@@ -307,7 +310,8 @@ public final class Regrouper {
           .thenCompose(
               areOpen ->
                   areOpen
-                      ? SourceCopy.all(deletionGuards, it -> it.apply(grouping.change().orElseThrow()))
+                      ? SourceCopy.all(
+                          deletionGuards, it -> it.apply(grouping.change().orElseThrow()))
                       : CompletableFuture.completedStage(List.of(false)))
           .whenComplete(
               host.asTask(
@@ -353,42 +357,31 @@ public final class Regrouper {
     }
   }
 
-  /**
-   * Runs the rounds of one old group, one at a time, and chooses their sizes and pauses.
-   */
+  /** Runs the rounds of one old group, one at a time, and chooses their sizes and pauses. */
   private final class CopyLoop {
 
     final Attempt owner;
     final SourceCopy source;
     final CopyThrottle throttle = new CopyThrottle();
 
-    /**
-     * Empty before the first round, and after one that has failed.
-     */
+    /** Empty before the first round, and after one that has failed. */
     Optional<Round> lastRound = Optional.empty();
 
     int percent;
     boolean isRunning;
 
-    /**
-     * Whether the last round took so little time that requests could wait for another like it.
-     */
+    /** Whether the last round took so little time that requests could wait for another like it. */
     boolean wasShort;
 
-    /**
-     * How many rounds have reached the end of the old group; 0 while older data remains.
-     */
+    /** How many rounds have reached the end of the old group; 0 while older data remains. */
     int roundsCaughtUp;
+
     long endedAt = host.currentTimeMillis();
 
-    /**
-     * The pause before the current round. If it was zero, the round reads the next part ahead.
-     */
+    /** The pause before the current round. If it was zero, the round reads the next part ahead. */
     Duration pause = IDLE_PAUSE;
 
-    /**
-     * Counts the rounds. A seal begins one early, and the timer of the pause is then ignored.
-     */
+    /** Counts the rounds. A seal begins one early, and the timer of the pause is then ignored. */
     long roundNumber;
 
     CopyLoop(Attempt owner, int number) {
@@ -421,23 +414,19 @@ public final class Regrouper {
       return owner.copies.stream().filter(it -> it.roundsCaughtUp == 0).count();
     }
 
-    /**
-     * This copy's share of the configured rate, in bytes per second.
-     */
+    /** This copy's share of the configured rate, in bytes per second. */
     private long rate() {
       return Math.max(1, bytesPerSecond / Math.max(1, unfinishedCopies()));
     }
 
-    /**
-     * How much the application may write for each round, while its writes are limited.
-     */
+    /** How much the application may write for each round, while its writes are limited. */
     private int allowedBytes() {
-      return unfinishedCopies() == 0 ? CopyThrottle.FINAL_WRITE_BUDGET_BYTES : CopyThrottle.WRITE_BUDGET_BYTES;
+      return unfinishedCopies() == 0
+          ? CopyThrottle.FINAL_WRITE_BUDGET_BYTES
+          : CopyThrottle.WRITE_BUDGET_BYTES;
     }
 
-    /**
-     * How much older data a round copies. A low rate gets small parts, about eight a second.
-     */
+    /** How much older data a round copies. A low rate gets small parts, about eight a second. */
     private int partBytes() {
       var share = Math.max(2 * PinnedView.PAGE_BYTES, ROUND_BYTES / owner.copies.size());
       return throttle.limitsWrites() ? share : (int) Math.min(share, 1 + rate() / 8);

@@ -24,11 +24,17 @@ import java.util.concurrent.Executor;
 import java.util.function.Function;
 
 /**
- * Copies one old group of a regrouping, the <em>source</em>, into the new groups that take over its persistence ids, the <em>targets</em>.
+ * Copies one old group of a regrouping, the <em>source</em>, into the new groups that take over its
+ * persistence ids, the <em>targets</em>.
  *
- * <p>The source keeps changing during the copy. So each round reads a <em>part</em> from its leader, which has the batches of writes since the last round, and then the next keys in ascending order. The round divides the part among the targets, and each commits its share with the new {@link CopyPosition}. For example, a round leads from "the keys before K, as of batch 70" to "the keys before M, as of batch 73".
+ * <p>The source keeps changing during the copy. So each round reads a <em>part</em> from its
+ * leader, which has the batches of writes since the last round, and then the next keys in ascending
+ * order. The round divides the part among the targets, and each commits its share with the new
+ * {@link CopyPosition}. For example, a round leads from "the keys before K, as of batch 70" to "the
+ * keys before M, as of batch 73".
  *
- * <p>The fields only cache what the groups have committed, so any node can continue the copy. They are confined to the executor {@code tasks}.
+ * <p>The fields only cache what the groups have committed, so any node can continue the copy. They
+ * are confined to the executor {@code tasks}.
  */
 final class SourceCopy {
 
@@ -62,6 +68,7 @@ final class SourceCopy {
    * The source keeps its batches after this one, as asked at {@link #keptAtMillis}; at first -1.
    */
   private long keptAfter = -1;
+
   private long keptAtMillis;
 
   /**
@@ -73,7 +80,8 @@ final class SourceCopy {
    * @param writtenBytes the size of the new writes that it has copied
    * @param batches the number of their batches
    * @param seal identifies the seal up to which the source is completely copied; otherwise 0
-   * @param floor with a seal: the highest offset that the source has assigned or promised to readers
+   * @param floor with a seal: the highest offset that the source has assigned or promised to
+   *     readers
    */
   record Round(
       boolean hasCaughtUp,
@@ -113,16 +121,15 @@ final class SourceCopy {
   }
 
   /**
-   * Allows the application to write so many further bytes to the source.
-   * A failure needs no handling: the next round repeats the request, or the limit expires.
+   * Allows the application to write so many further bytes to the source. A failure needs no
+   * handling: the next round repeats the request, or the limit expires.
    */
   void limitWrites(long bytes) {
     client.ask(change.from(), new LimitWrites(slice(), bytes), TIMEOUT);
   }
 
   /**
-   * Copies one part.
-   * Call it again only after it has completed.
+   * Copies one part. Call it again only after it has completed.
    *
    * @param newBytes about how many bytes the round gains on the writes
    * @param isUrgent whether requests wait for the copy
@@ -148,7 +155,8 @@ final class SourceCopy {
   }
 
   /**
-   * Tells the source which batches the copy still needs, which releases the earlier ones. That is committed before the first read, so the copy survives a change of the source's leader.
+   * Tells the source which batches the copy still needs, which releases the earlier ones. That is
+   * committed before the first read, so the copy survives a change of the source's leader.
    */
   private CompletionStage<?> keepBatches(boolean isUrgent, long nowMillis) {
     var needed = positions.values().stream().mapToLong(CopyPosition::batch).min().orElseThrow();
@@ -246,6 +254,6 @@ final class SourceCopy {
   /** Fails only when all have ended, so that no position changes after its round. */
   static <T, R> CompletionStage<List<R>> all(
       List<T> items, Function<T, CompletionStage<R>> request) {
-return Stages.all(items.stream().map(request).toList());
+    return Stages.all(items.stream().map(request).toList());
   }
 }

@@ -4,7 +4,10 @@ import io.pekkoraft.admin.Problem;
 import java.util.Optional;
 
 /**
- * Decides when to warn the operator that a regrouping is stuck. The percentage of the copy can't tell, because in a large store it stands still for minutes. One failure can't either, because each election causes some. So a regrouping counts as stuck when its requests have kept failing for a minute, or when it has lifted its seal or begun again three times. Not thread-safe.
+ * Decides when to warn the operator that a regrouping is stuck. The percentage of the copy can't
+ * tell, because in a large store it stands still for minutes. One failure can't either, because
+ * each election causes some. So a regrouping counts as stuck when its requests have kept failing
+ * for a minute, or when it has lifted its seal or begun again three times. Not thread-safe.
  */
 final class StallDetector {
 
@@ -15,10 +18,9 @@ final class StallDetector {
 
   static final int STUCK_AFTER_REPEATS = 3;
 
-  /**
-   * The latest series of failures, in which no gap exceeds {@link #FORGET_AFTER_MILLIS}.
-   */
+  /** The latest series of failures, in which no gap exceeds {@link #FORGET_AFTER_MILLIS}. */
   private Optional<Failures> failures = Optional.empty();
+
   private int liftedSeals;
   private int restarts;
 

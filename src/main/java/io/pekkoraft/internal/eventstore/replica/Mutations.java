@@ -2,8 +2,8 @@ package io.pekkoraft.internal.eventstore.replica;
 
 import com.fasterxml.jackson.annotation.JsonCreator;
 import com.fasterxml.jackson.annotation.JsonValue;
-import io.pekkoraft.internal.common.util.Bytes;
 import io.pekkoraft.internal.common.clock.ClockReading;
+import io.pekkoraft.internal.common.util.Bytes;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Arrays;

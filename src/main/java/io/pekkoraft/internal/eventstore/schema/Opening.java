@@ -14,7 +14,11 @@ import java.util.TreeMap;
 import java.util.stream.Stream;
 
 /**
- * Prepares a new group of a regrouping for its first write. Some keys describe a whole group instead of a persistence id: its last offset, its unused offsets, its time marks and the nodes that it refuses. If two old groups merge, these keys would overwrite each other. So the copy sets them aside for each old group, and this class combines them. Readers and nodes are then accepted or refused as in the old groups.
+ * Prepares a new group of a regrouping for its first write. Some keys describe a whole group
+ * instead of a persistence id: its last offset, its unused offsets, its time marks and the nodes
+ * that it refuses. If two old groups merge, these keys would overwrite each other. So the copy sets
+ * them aside for each old group, and this class combines them. Readers and nodes are then accepted
+ * or refused as in the old groups.
  */
 public final class Opening {
 

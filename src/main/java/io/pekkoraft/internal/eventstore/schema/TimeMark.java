@@ -12,16 +12,26 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Records how to convert a range of a group's offsets into times, for queries such as "all events since 10:00".
+ * Records how to convert a range of a group's offsets into times, for queries such as "all events
+ * since 10:00".
  *
- * <p>An offset contains a microsecond, but after a fault of the clocks that may be far ahead of the time of its write (see {@code HybridClock}). An index by time would cost a further key for each event. So a group stores only the difference, and only when it changes. For example, within a mark whose bias is an hour, the events since 10:00 are those whose offsets show 11:00 or later. {@link TimeSearch} does this conversion.
+ * <p>An offset contains a microsecond, but after a fault of the clocks that may be far ahead of the
+ * time of its write (see {@code HybridClock}). An index by time would cost a further key for each
+ * event. So a group stores only the difference, and only when it changes. For example, within a
+ * mark whose bias is an hour, the events since 10:00 are those whose offsets show 11:00 or later.
+ * {@link TimeSearch} does this conversion.
  *
- * <p>The newest mark of a group is <em>open</em>. The writer closes it and opens another when it no longer fits a write. With correct clocks, that happens once after each start of all nodes. A closed mark is valid in any group, so a regrouping copies the marks along with the events.
+ * <p>The newest mark of a group is <em>open</em>. The writer closes it and opens another when it no
+ * longer fits a write. With correct clocks, that happens once after each start of all nodes. A
+ * closed mark is valid in any group, so a regrouping copies the marks along with the events.
  *
  * @param first the first offset of the range
  * @param last its last offset, or {@link #OPEN}
- * @param bias the microseconds by which an offset is ahead of the baseline time of its write. The true value may be up to {@link #PRECISION_MICROS} larger, so a query may begin early, but not late
- * @param jump the microseconds by which the timestamps are ahead of the baseline time, rounded up; 0 unless the cluster time had jumped, and had not settled yet
+ * @param bias the microseconds by which an offset is ahead of the baseline time of its write. The
+ *     true value may be up to {@link #PRECISION_MICROS} larger, so a query may begin early, but not
+ *     late
+ * @param jump the microseconds by which the timestamps are ahead of the baseline time, rounded up;
+ *     0 unless the cluster time had jumped, and had not settled yet
  * @param baselineStart see {@link ClusterClock.Moment#baselineStart}
  */
 public record TimeMark(long first, long last, long bias, long jump, long baselineStart) {
@@ -38,18 +48,24 @@ public record TimeMark(long first, long last, long bias, long jump, long baselin
   public static TimeMark of(Optional<TimeMark> current, long offset, ClusterClock.Moment time) {
     var bias = Offsets.microsOf(offset) - time.baselineMicros();
     var jump = time.micros() - time.baselineMicros();
-var wholeSteps = bias - Math.floorMod(bias, Offsets.BIAS_STEP_MICROS);
-// Otherwise the offsets wait for the time to catch up, and their bias shrinks meanwhile.
-var advancesWithTime = bias - wholeSteps <= PRECISION_MICROS;
-// The margins let a new mark fit the following writes too.
-var newBias = advancesWithTime ? wholeSteps : bias - 2 * SECOND;
-var newJump = jump == 0 ? 0 : jump + SECOND / 4;
-return current
-.filter(mark -> mark.baselineStart == time.baselineStart())
-.filter(mark -> advancesWithTime ? mark.bias == wholeSteps : isWithin(bias - mark.bias, PRECISION_MICROS))
-.filter(mark -> jump == 0 ? mark.jump == 0 : mark.jump != 0 && isWithin(mark.jump - jump, SECOND))
-.orElseGet(() -> new TimeMark(offset, OPEN, newBias, newJump, time.baselineStart()));
-}
+    var wholeSteps = bias - Math.floorMod(bias, Offsets.BIAS_STEP_MICROS);
+    // Otherwise the offsets wait for the time to catch up, and their bias shrinks meanwhile.
+    var advancesWithTime = bias - wholeSteps <= PRECISION_MICROS;
+    // The margins let a new mark fit the following writes too.
+    var newBias = advancesWithTime ? wholeSteps : bias - 2 * SECOND;
+    var newJump = jump == 0 ? 0 : jump + SECOND / 4;
+    return current
+        .filter(mark -> mark.baselineStart == time.baselineStart())
+        .filter(
+            mark ->
+                advancesWithTime
+                    ? mark.bias == wholeSteps
+                    : isWithin(bias - mark.bias, PRECISION_MICROS))
+        .filter(
+            mark ->
+                jump == 0 ? mark.jump == 0 : mark.jump != 0 && isWithin(mark.jump - jump, SECOND))
+        .orElseGet(() -> new TimeMark(offset, OPEN, newBias, newJump, time.baselineStart()));
+  }
 
   private static boolean isWithin(long difference, long max) {
     return 0 <= difference && difference <= max;
@@ -104,7 +120,8 @@ return current
   }
 
   /**
-   * An offset that the group can't have reached at a time, if it has kept this mark's bias. A restored cluster begins above it, so that it does not reuse the offsets of discarded writes.
+   * An offset that the group can't have reached at a time, if it has kept this mark's bias. A
+   * restored cluster begins above it, so that it does not reuse the offsets of discarded writes.
    *
    * @return 0 without a lasting bias, because the time itself is then such a bound
    */

@@ -13,13 +13,23 @@ import java.util.List;
 import java.util.PriorityQueue;
 
 /**
- * Finds the offsets that a group has assigned at or after a time, for a query that begins at that time.
+ * Finds the offsets that a group has assigned at or after a time, for a query that begins at that
+ * time.
  *
- * <p>Normally it adds the bias of each {@link TimeMark} to the time, and takes the mark's offsets from there on. That would be wrong for a mark that was written with wrong clocks. Such a mark lies in the future, or before the marks that precede it. Its writes count as made when the next baseline of the clock began, which is the latest time that they can have. So in doubt a query delivers an older event, rather than hiding a newer one.
+ * <p>Normally it adds the bias of each {@link TimeMark} to the time, and takes the mark's offsets
+ * from there on. That would be wrong for a mark that was written with wrong clocks. Such a mark
+ * lies in the future, or before the marks that precede it. Its writes count as made when the next
+ * baseline of the clock began, which is the latest time that they can have. So in doubt a query
+ * delivers an older event, rather than hiding a newer one.
  *
- * <p>For example, a cluster starts at 09:00 with clocks that are a year ahead, and restarts at 09:30 with correct ones. A query from 09:20 gets all events of that half hour, and a query from 09:40 gets none of them.
+ * <p>For example, a cluster starts at 09:00 with clocks that are a year ahead, and restarts at
+ * 09:30 with correct ones. A query from 09:20 gets all events of that half hour, and a query from
+ * 09:40 gets none of them.
  *
- * <p>After a regrouping, a group has the marks of several old groups, which overlap. If one was written from 10:00 to 12:00 and another from 10:01 to 11:00, the second mark begins later and ends earlier, although no clock was set back. So a mark is compared only with those that have ended before it begins.
+ * <p>After a regrouping, a group has the marks of several old groups, which overlap. If one was
+ * written from 10:00 to 12:00 and another from 10:01 to 11:00, the second mark begins later and
+ * ends earlier, although no clock was set back. So a mark is compared only with those that have
+ * ended before it begins.
  */
 final class TimeSearch {
   /** A time is impossible if it is further beyond the present than a request can be delayed. */
@@ -28,14 +38,10 @@ final class TimeSearch {
   private final FindTime request;
   private final List<Range> ranges = new ArrayList<>();
 
-  /**
-   * The highest offset of the marks that were visited so far.
-   */
+  /** The highest offset of the marks that were visited so far. */
   private long visitedTo;
 
-  /**
-   * The highest offset in {@link #ranges}, or -1; at most {@link #visitedTo}.
-   */
+  /** The highest offset in {@link #ranges}, or -1; at most {@link #visitedTo}. */
   private long foundTo = -1;
 
   /** The last write of a mark, and its time. */
@@ -69,7 +75,9 @@ final class TimeSearch {
       var nextBaseline = nextBaselineStarts[i];
       var wasAhead = isImpossible(Offsets.microsOf(mark.first()) - bias);
       var wasBehind =
-          end + FUTURE_MICROS < reached && reached <= nextBaseline && nextBaseline != Long.MAX_VALUE;
+          end + FUTURE_MICROS < reached
+              && reached <= nextBaseline
+              && nextBaseline != Long.MAX_VALUE;
       // A reader that asks for the future may know the time better than the clock does.
       if (wasAhead && !isImpossible(request.micros()) || wasBehind) {
         // All that is known of these writes is that they precede the next baseline.
@@ -84,7 +92,8 @@ final class TimeSearch {
   }
 
   /**
-   * For each mark, the start of the baseline after its own; {@code Long.MAX_VALUE} if there is none.
+   * For each mark, the start of the baseline after its own; {@code Long.MAX_VALUE} if there is
+   * none.
    */
   private long[] nextBaselineStarts(List<TimeMark> marks) {
     var starts = new long[marks.size()];
@@ -101,7 +110,9 @@ final class TimeSearch {
   }
 
   /**
-   * What to subtract from a mark's offsets to get their times. During a jump, a write has two times: the cluster time and the baseline time. The later one counts, unless it is in the future.
+   * What to subtract from a mark's offsets to get their times. During a jump, a write has two
+   * times: the cluster time and the baseline time. The later one counts, unless it is in the
+   * future.
    */
   private long biasOf(TimeMark mark) {
     var toLater = mark.bias() - Math.max(0, mark.jump());

@@ -33,11 +33,17 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Reads all data of a node in the background, to find damage while other replicas can still repair it.
+ * Reads all data of a node in the background, to find damage while other replicas can still repair
+ * it.
  *
- * <p>Checksums reveal damage only when the data is read, and old events may not be read for years. By then all replicas could be damaged. So a <em>pass</em> verifies the checksums of RocksDB's files, the WAL and the snapshots, and compares each replica with those on other nodes ({@link ReplicaComparison}). A check without a result, for example because nodes are down, is repeated. A restart continues the pass.
+ * <p>Checksums reveal damage only when the data is read, and old events may not be read for years.
+ * By then all replicas could be damaged. So a <em>pass</em> verifies the checksums of RocksDB's
+ * files, the WAL and the snapshots, and compares each replica with those on other nodes ({@link
+ * ReplicaComparison}). A check without a result, for example because nodes are down, is repeated. A
+ * restart continues the pass.
  *
- * <p>By default a pass begins every 24 hours and reads 2 MiB/s. If it has more than 84 GiB to read, {@link ScrubSchedule} raises the rate, so that it still ends within 12 hours.
+ * <p>By default a pass begins every 24 hours and reads 2 MiB/s. If it has more than 84 GiB to read,
+ * {@link ScrubSchedule} raises the rate, so that it still ends within 12 hours.
  */
 public final class Scrub {
   private static final Logger LOG = LoggerFactory.getLogger(Scrub.class);
@@ -195,7 +201,9 @@ public final class Scrub {
   }
 
   /**
-   * Compares the replicas that were just copied from another node. Such a replica has the faults of its source, so it does not count towards a majority until then, and should not wait for the next pass.
+   * Compares the replicas that were just copied from another node. Such a replica has the faults of
+   * its source, so it does not count towards a majority until then, and should not wait for the
+   * next pass.
    */
   private void compareCopies(ScrubSchedule schedule, Duration interval) {
     var replicas = comparison.orElseThrow();

@@ -7,13 +7,24 @@ import io.pekkoraft.internal.eventstore.Offsets;
 /**
  * The clock from which writers take the offsets of events.
  *
- * <p>An effect must get a higher offset than its cause, even on another node. Wall clocks alone differ too much for that. A logical clock alone misses causes that travel outside the store, such as a message between two entities. So this clock shows the later of the two: the baseline time of the {@link ClusterClock}, and the highest offset that the node has seen (Kulkarni et al., "Logical Physical Clocks", 2014).
+ * <p>An effect must get a higher offset than its cause, even on another node. Wall clocks alone
+ * differ too much for that. A logical clock alone misses causes that travel outside the store, such
+ * as a message between two entities. So this clock shows the later of the two: the baseline time of
+ * the {@link ClusterClock}, and the highest offset that the node has seen (Kulkarni et al.,
+ * "Logical Physical Clocks", 2014).
  *
- * <p>That fails after a cluster has run with clocks that were ahead. Offsets never go back, so the clock would be only a logical one until the time has caught up, perhaps for years. Therefore a <em>bias</em> is added to the time. It is a multiple of 20 s, so that all nodes derive the same one from slightly different offsets, and it is normally 0. For example, if the highest offset is 3607 s ahead, the bias is 3600 s. After 7 s, the offsets advance with the time again, and stay an hour ahead of it.
+ * <p>That fails after a cluster has run with clocks that were ahead. Offsets never go back, so the
+ * clock would be only a logical one until the time has caught up, perhaps for years. Therefore a
+ * <em>bias</em> is added to the time. It is a multiple of 20 s, so that all nodes derive the same
+ * one from slightly different offsets, and it is normally 0. For example, if the highest offset is
+ * 3607 s ahead, the bias is 3600 s. After 7 s, the offsets advance with the time again, and stay an
+ * hour ahead of it.
  */
 public record HybridClock(LogicalClock logical, ClusterClock time) {
   /**
-   * How old the highest known offset may be without lowering the bias by a step. It must be a small part of a step, or nodes that disagree about the time would raise each other's bias without end.
+   * How old the highest known offset may be without lowering the bias by a step. It must be a small
+   * part of a step, or nodes that disagree about the time would raise each other's bias without
+   * end.
    */
   private static final long MAX_AGE_MICROS = 4_000_000;
 
@@ -21,9 +32,7 @@ public record HybridClock(LogicalClock logical, ClusterClock time) {
     return at(time.baselineMicros());
   }
 
-  /**
-   * The offset that this clock shows at a baseline time.
-   */
+  /** The offset that this clock shows at a baseline time. */
   long at(long baselineMicros) {
     return Math.max(logical.latest(), Offsets.at(baselineMicros + bias(baselineMicros)));
   }
@@ -35,7 +44,8 @@ public record HybridClock(LogicalClock logical, ClusterClock time) {
   }
 
   /**
-   * Advances the logical clock of an idle node. The bias is derived from that clock, and would otherwise shrink at different moments on different nodes. Call it about once a second.
+   * Advances the logical clock of an idle node. The bias is derived from that clock, and would
+   * otherwise shrink at different moments on different nodes. Call it about once a second.
    */
   public void keepBias() {
     var baseline = time.baselineMicros();
@@ -49,7 +59,8 @@ public record HybridClock(LogicalClock logical, ClusterClock time) {
   }
 
   /**
-   * How long the baseline time plus the bias takes to reach an offset; negative if it has passed it.
+   * How long the baseline time plus the bias takes to reach an offset; negative if it has passed
+   * it.
    */
   long microsUntil(long offset) {
     var baseline = time.baselineMicros();

@@ -22,9 +22,12 @@ import java.util.Optional;
 import java.util.TreeMap;
 
 /**
- * Decides what the writer of one group commits during a regrouping, which {@code Regrouper} explains.
+ * Decides what the writer of one group commits during a regrouping, which {@code Regrouper}
+ * explains.
  *
- * <p>A persistence id must never be writable in its old and its new group at once. Commands to seal and to open could be lost, or arrive late. So the writer compares the group's stored {@link GroupState} with the placement table of its node, and commits the difference:
+ * <p>A persistence id must never be writable in its old and its new group at once. Commands to seal
+ * and to open could be lost, or arrive late. So the writer compares the group's stored {@link
+ * GroupState} with the placement table of its node, and commits the difference:
  *
  * <pre>
  * old group   OPEN    ─▶ SEALED   the table is SEALING or SWITCHED
@@ -32,12 +35,12 @@ import java.util.TreeMap;
  * new group   FILLING ─▶ OPEN     the table is SWITCHED, and the group has the whole copy
  * </pre>
  *
- * <p>An instance belongs to one session of the writer, which ends when it has committed another state. The next session reads that state from the store, as after any change of leader. The methods only return changes, which the caller must commit in their order.
+ * <p>An instance belongs to one session of the writer, which ends when it has committed another
+ * state. The next session reads that state from the store, as after any change of leader. The
+ * methods only return changes, which the caller must commit in their order.
  */
 final class RegroupingRules {
-  /**
-   * Marks a batch as copied data, which the archive already has from the old group.
-   */
+  /** Marks a batch as copied data, which the archive already has from the old group. */
   private static final Mutations COPIED =
       Mutations.builder().put(RegroupingKeys.COPIED, new byte[0]).build();
 
@@ -46,15 +49,12 @@ final class RegroupingRules {
 
   private final int groupNumber;
 
-  /**
-   * Names the group's last batch when this session began.
-   */
+  /** Names the group's last batch when this session began. */
   private final Fence fenceAtStart;
 
-  /**
-   * What the session has read from the store when it began. It is not updated.
-   */
+  /** What the session has read from the store when it began. It is not updated. */
   private final WriterHandover handover;
+
   private final GroupState state;
 
   /**
@@ -62,9 +62,7 @@ final class RegroupingRules {
    */
   private final Map<Integer, CopyPosition> positions;
 
-  /**
-   * In an old group: which batches its replicas keep for the copy.
-   */
+  /** In an old group: which batches its replicas keep for the copy. */
   private Optional<Keep> keep;
 
   RegroupingRules(int groupNumber, Grouping grouping, Fence fenceAtStart, WriterHandover handover) {
@@ -72,8 +70,8 @@ final class RegroupingRules {
     this.fenceAtStart = fenceAtStart;
     this.handover = handover;
     // An empty group must not pass for a store without events, unless the cluster began with it.
-var initial = grouping.layoutOf(groupNumber).map(Kind::firstIn).orElse(Kind.FILLING);
-this.state = handover.state().orElse(new GroupState(initial, 0, 0, 0));
+    var initial = grouping.layoutOf(groupNumber).map(Kind::firstIn).orElse(Kind.FILLING);
+    this.state = handover.state().orElse(new GroupState(initial, 0, 0, 0));
     this.positions = new TreeMap<>(handover.opening().positions());
     this.keep = handover.keep();
   }
@@ -83,7 +81,9 @@ this.state = handover.state().orElse(new GroupState(initial, 0, 0, 0));
   }
 
   /**
-   * The changes that bring the group to the state that a table asks for. The result is absent if the group has that state, or the table is outdated. An empty list means that the session only has to end.
+   * The changes that bring the group to the state that a table asks for. The result is absent if
+   * the group has that state, or the table is outdated. An empty list means that the session only
+   * has to end.
    */
   Optional<List<Mutations>> transition(Grouping grouping) {
     if (state.kind() == Kind.FILLING && grouping.emptied().contains(groupNumber)) {
@@ -107,7 +107,8 @@ this.state = handover.state().orElse(new GroupState(initial, 0, 0, 0));
   }
 
   /**
-   * Whether this new group has its old groups up to their seal. After the switch, that is false only if the recovery of a lost quorum has continued from a replica that was behind.
+   * Whether this new group has its old groups up to their seal. After the switch, that is false
+   * only if the recovery of a lost quorum has continued from a replica that was behind.
    */
   private boolean hasCopied(Change change) {
     return change.from().overlapping(change.to(), groupNumber).stream()
@@ -126,7 +127,8 @@ this.state = handover.state().orElse(new GroupState(initial, 0, 0, 0));
   }
 
   private Mutations putOpenState(long step) {
-    return putState(new GroupState(Kind.OPEN, step, fenceAtStart.lastBatch(), fenceAtStart.digest()));
+    return putState(
+        new GroupState(Kind.OPEN, step, fenceAtStart.lastBatch(), fenceAtStart.digest()));
   }
 
   /** Why a group without a {@link #transition} does not serve, although the table says so. */
@@ -147,17 +149,13 @@ this.state = handover.state().orElse(new GroupState(initial, 0, 0, 0));
 
   // An old group.
 
-  /**
-   * The change that has the replicas keep all batches after {@code afterBatch} for the copy.
-   */
+  /** The change that has the replicas keep all batches after {@code afterBatch} for the copy. */
   Mutations keep(long afterBatch, long step) {
     keep = Optional.of(new Keep(afterBatch, step));
     return Mutations.builder().put(RegroupingKeys.KEEP, keep.get().encode()).build();
   }
 
-  /**
-   * The change that releases the kept batches, if their regrouping was cancelled.
-   */
+  /** The change that releases the kept batches, if their regrouping was cancelled. */
   Optional<Mutations> release(Grouping grouping) {
     if (keep.isEmpty() || keep.get().step() >= grouping.step() || grouping.change().isPresent()) {
       return Optional.empty();
@@ -167,7 +165,8 @@ this.state = handover.state().orElse(new GroupState(initial, 0, 0, 0));
   }
 
   /**
-   * Marks a part of the copy as the final one, if the group is sealed and the part reaches its end. A sealed session commits nothing, so that end is where the session began.
+   * Marks a part of the copy as the final one, if the group is sealed and the part reaches its end.
+   * A sealed session commits nothing, so that end is where the session began.
    */
   Exported marked(Exported part) {
     var highest = Math.max(handover.lastOffset(), handover.ceiling());
@@ -183,7 +182,9 @@ this.state = handover.state().orElse(new GroupState(initial, 0, 0, 0));
   }
 
   /**
-   * The changes that store a part of a copy; none unless it continues the group's position. A crash may commit only the first few. That is safe: the copy then continues from an earlier position, and repeats each later change, including the deletions.
+   * The changes that store a part of a copy; none unless it continues the group's position. A crash
+   * may commit only the first few. That is safe: the copy then continues from an earlier position,
+   * and repeats each later change, including the deletions.
    */
   List<Mutations> store(Import part, int maxStepBytes) {
     var source = part.source();
@@ -196,7 +197,8 @@ this.state = handover.state().orElse(new GroupState(initial, 0, 0, 0));
       if (step.changes().size() > 0) {
         new Mutations(step.changes())
             .dividedAt(maxStepBytes / PIECES_PER_BATCH)
-            .forEach(piece -> changes.add(Mutations.builder().addAll(COPIED).addAll(piece).build()));
+            .forEach(
+                piece -> changes.add(Mutations.builder().addAll(COPIED).addAll(piece).build()));
       }
       // A deposed leader exports the same end without its seal, on which the switch may rely.
       if (!step.to().equals(positionOf(source)) && !isOlderSeal(step.to(), positionOf(source))) {
@@ -208,14 +210,16 @@ this.state = handover.state().orElse(new GroupState(initial, 0, 0, 0));
   }
 
   /**
-   * Stores a new position. The old one may contain the key of a view's row, such as an e-mail address, whose deletion only another new group will see. So it is deleted before it is replaced, because only a deletion makes the replicas erase it from their files.
+   * Stores a new position. The old one may contain the key of a view's row, such as an e-mail
+   * address, whose deletion only another new group will see. So it is deleted before it is
+   * replaced, because only a deletion makes the replicas erase it from their files.
    */
   private Mutations putPosition(int source, CopyPosition next) {
-    var step = Mutations.builder().addAll(COPIED);
+    var changes = Mutations.builder().addAll(COPIED);
     if (Regrouping.isInProjection(positionOf(source))) {
-      step.delete(RegroupingKeys.position(source));
+      changes.delete(RegroupingKeys.position(source));
     }
-    return step.put(RegroupingKeys.position(source), next.encode()).build();
+    return changes.put(RegroupingKeys.position(source), next.encode()).build();
   }
 
   private static boolean isOlderSeal(CopyPosition next, CopyPosition stored) {

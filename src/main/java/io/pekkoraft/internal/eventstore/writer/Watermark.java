@@ -13,14 +13,18 @@ import java.util.function.ToLongFunction;
 /**
  * A writer's promise to readers that its group commits no further write up to an offset.
  *
- * <p>A query merges the events of all groups by offset. It may deliver offset 100 of one group only when no other group can still commit 99. It can't wait for their next events, because a group may be idle. So each writer tells the readers its watermark.
+ * <p>A query merges the events of all groups by offset. It may deliver offset 100 of one group only
+ * when no other group can still commit 99. It can't wait for their next events, because a group may
+ * be idle. So each writer tells the readers its watermark.
  *
- * <p>The writer keeps the promise by staying below its uncommitted writes, and by advancing its clock. But the next writer, whose clock may be behind, must keep it too. So before a writer promises more than its last committed offset, it commits a <em>ceiling</em>, say 350, and promises at most that. The next writer begins above both. So the promise holds with any clocks, and even if the writer is already deposed.
+ * <p>The writer keeps the promise by staying below its uncommitted writes, and by advancing its
+ * clock. But the next writer, whose clock may be behind, must keep it too. So before a writer
+ * promises more than its last committed offset, it commits a <em>ceiling</em>, say 350, and
+ * promises at most that. The next writer begins above both. So the promise holds with any clocks,
+ * and even if the writer is already deposed.
  */
 final class Watermark {
-  /**
-   * How far a new ceiling is ahead. More would save batches, and delay the next writer.
-   */
+  /** How far a new ceiling is ahead. More would save batches, and delay the next writer. */
   static final long CEILING_AHEAD_MICROS = 250_000;
 
   /** Bounds the memory. A forgotten span only moves the end of a current query further on. */
@@ -28,9 +32,7 @@ final class Watermark {
 
   private final HybridClock clock;
 
-  /**
-   * The {@link #floor} of each uncommitted write, the oldest first.
-   */
+  /** The {@link #floor} of each uncommitted write, the oldest first. */
   private final Deque<Long> uncommitted = new ArrayDeque<>();
 
   /** The floors of the latest committed writes with several offsets, by their last offsets. */
@@ -64,7 +66,9 @@ final class Watermark {
   }
 
   /**
-   * How long a new writer waits for its clock to reach the ceiling. Otherwise its offsets would be ahead of the time, and a later write on another node could get a lower one, although their clocks agree.
+   * How long a new writer waits for its clock to reach the ceiling. Otherwise its offsets would be
+   * ahead of the time, and a later write on another node could get a lower one, although their
+   * clocks agree.
    */
   static Duration delayOfNextWriter(HybridClock clock, WriterHandover handover) {
     var micros =
@@ -144,7 +148,8 @@ final class Watermark {
     clock.observe(offset);
     // Up to the last assigned offset, the commits of the writes move the watermark anyway.
     if (offset > Math.max(lastAssigned, ceiling) && proposedCeiling == ceiling) {
-      proposedCeiling = Math.max(offset, Offsets.at(Offsets.microsOf(clock.now()) + CEILING_AHEAD_MICROS));
+      proposedCeiling =
+          Math.max(offset, Offsets.at(Offsets.microsOf(clock.now()) + CEILING_AHEAD_MICROS));
       ceilingBatch = propose.applyAsLong(WriterHandover.raiseCeiling(proposedCeiling));
     }
   }

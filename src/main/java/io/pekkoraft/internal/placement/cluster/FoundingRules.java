@@ -64,8 +64,8 @@ record FoundingRules(ClusterRules rules) {
   }
 
   /**
-   * Whether no process is left to hold a member lease, after these members were replaced. A single one may
-   * have been a founder that was still waiting for earlier members.
+   * Whether no process is left to hold a member lease, after these members were replaced. A single
+   * one may have been a founder that was still waiting for earlier members.
    */
   boolean areLeasesVoid(List<NodeIncarnation> replaced) {
     return replaced.size() > 1

@@ -59,7 +59,10 @@ public interface PekkoCluster {
 
   Provider provider();
 
-  /** How long a member may still run after its member lease was last renewed; empty if the downing provider has no such leases. */
+  /**
+   * How long a member may still run after its member lease was last renewed; empty if the downing
+   * provider has no such leases.
+   */
   Optional<Duration> leaseTimeout();
 
   /**

@@ -119,7 +119,8 @@ public final class OwnDataDir {
     startable.removeIf(
         group -> deletions.containsKey(new RemovedPeer(group, dataDir)) || !mayStart(group));
     startable.removeAll(
-        recoveredGroupCheck.advance(placementView.table().orElseThrow(), dataDir, startable, nowNanos));
+        recoveredGroupCheck.advance(
+            placementView.table().orElseThrow(), dataDir, startable, nowNanos));
     var next = startThrottle.next(startable, nowNanos);
     for (var group : startThrottle.allStarted(startable) ? startable : next) {
       replicas.start(dataDir, group, () -> createPeer(group, dataDir));

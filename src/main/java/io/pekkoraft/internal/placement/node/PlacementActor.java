@@ -4,8 +4,8 @@ import io.pekkoraft.admin.Problem;
 import io.pekkoraft.admin.RaftEvent.PeerFailed;
 import io.pekkoraft.admin.RaftEvent.RoleChanged;
 import io.pekkoraft.admin.RaftStatus;
-import io.pekkoraft.internal.common.util.Ask;
 import io.pekkoraft.internal.common.clock.ClusterClock;
+import io.pekkoraft.internal.common.util.Ask;
 import io.pekkoraft.internal.common.util.FormatVersions;
 import io.pekkoraft.internal.common.util.LogLevels;
 import io.pekkoraft.internal.common.util.RaftDispatchers;
@@ -63,22 +63,32 @@ import org.apache.pekko.actor.typed.javadsl.TimerScheduler;
 import org.slf4j.event.Level;
 
 /**
- * Makes this node run the replicas that the placement table assigns to it. The table says which data directories hold the replicas of each Raft group. Each node of a cluster has one such actor.
+ * Makes this node run the replicas that the placement table assigns to it. The table says which
+ * data directories hold the replicas of each Raft group. Each node of a cluster has one such actor.
  *
- * <p>The table is replicated by a Raft group of its own, the placement group. But a starting node can't simply ask that group: only the table says where it runs, and after a stop of all nodes it does not run at all. So each node saves the table, starts from its saved one, and learns newer versions by gossip.
+ * <p>The table is replicated by a Raft group of its own, the placement group. But a starting node
+ * can't simply ask that group: only the table says where it runs, and after a stop of all nodes it
+ * does not run at all. So each node saves the table, starts from its saved one, and learns newer
+ * versions by gossip.
  *
- * <p>Like a Kubernetes controller, the actor does not act on single changes. Every 250 ms, and when it has news, {@link #reconcile} takes whichever of these steps is possible:
+ * <p>Like a Kubernetes controller, the actor does not act on single changes. Every 250 ms, and when
+ * it has news, {@link #reconcile} takes whichever of these steps is possible:
  *
  * <ol>
- * <li>Get a table: the saved one or a received one, or create the first one of a new cluster.
- * <li>Open the data directory, if {@link DataDirCheck} finds that it is neither a clone of another one nor from another cluster. If it is, the node is <em>refused</em>, and shuts down.
- * <li>Publish the table in the {@link PlacementView}, by which the node routes its requests.
- * <li>Start the replicas that the table assigns to this data directory.
+ *   <li>Get a table: the saved one or a received one, or create the first one of a new cluster.
+ *   <li>Open the data directory, if {@link DataDirCheck} finds that it is neither a clone of
+ *       another one nor from another cluster. If it is, the node is <em>refused</em>, and shuts
+ *       down.
+ *   <li>Publish the table in the {@link PlacementView}, by which the node routes its requests.
+ *   <li>Start the replicas that the table assigns to this data directory.
  * </ol>
  *
- * <p>For example, version 8 of the table moves a replica of {@code events-0} from node C to node D. D hears of version 8, saves it, and starts an empty peer, which the group's leader fills. A later version ends the move, and C deletes its replica.
+ * <p>For example, version 8 of the table moves a replica of {@code events-0} from node C to node D.
+ * D hears of version 8, saves it, and starts an empty peer, which the group's leader fills. A later
+ * version ends the move, and C deletes its replica.
  *
- * <p>This actor only follows such decisions. The {@link PlacementDriver} makes them, and runs as its child while this node leads the placement group.
+ * <p>This actor only follows such decisions. The {@link PlacementDriver} makes them, and runs as
+ * its child while this node leads the placement group.
  */
 public final class PlacementActor extends AbstractBehavior<PlacementActor.Message> {
   private static final Duration TICK_INTERVAL = Duration.ofMillis(250);
@@ -99,10 +109,9 @@ public final class PlacementActor extends AbstractBehavior<PlacementActor.Messag
 
   private final Setup setup;
 
-  /**
-   * Shows the state of this actor to the other threads of the node.
-   */
+  /** Shows the state of this actor to the other threads of the node. */
   private final PlacementView view;
+
   private final RaftNode node;
   private final ThrottledLog log;
   private final NodeGossip gossip;
@@ -112,29 +121,23 @@ public final class PlacementActor extends AbstractBehavior<PlacementActor.Messag
   private final ClusterObserver observer = new ClusterObserver();
   private final DataDirOwners owners = new DataDirOwners();
 
-  /**
-   * The groups whose leader runs on this node. All of them are in {@link #table}.
-   */
+  /** The groups whose leader runs on this node. All of them are in {@link #table}. */
   private final SortedSet<String> ledGroups = new TreeSet<>();
 
   /**
-   * The table in use; empty until the node has one. A node with a data directory saves it before it uses it, so a restart never returns to an older one. Version 0 is the first table of a new cluster, which the placement group has not committed yet.
+   * The table in use; empty until the node has one. A node with a data directory saves it before it
+   * uses it, so a restart never returns to an older one. Version 0 is the first table of a new
+   * cluster, which the placement group has not committed yet.
    */
   private Optional<PlacementTable> table;
 
-  /**
-   * When this process first had a table; until then, when it started.
-   */
+  /** When this process first had a table; until then, when it started. */
   private long firstTableAtNanos;
 
-  /**
-   * When {@link #adopt} last replaced the table.
-   */
+  /** When {@link #adopt} last replaced the table. */
   private long latestTableAtNanos;
 
-  /**
-   * When the node was refused; meaningful only if {@link #isRefused}.
-   */
+  /** When the node was refused; meaningful only if {@link #isRefused}. */
   private long refusedAtNanos;
 
   /**
@@ -142,19 +145,13 @@ public final class PlacementActor extends AbstractBehavior<PlacementActor.Messag
    */
   private boolean isDataDirOpen;
 
-  /**
-   * The reports of this node and of the nodes that it reaches, as of the last reconciliation.
-   */
+  /** The reports of this node and of the nodes that it reaches, as of the last reconciliation. */
   private NodeDirectory nodes;
 
-  /**
-   * The nodes to which this one sends its gossip; never itself.
-   */
+  /** The nodes to which this one sends its gossip; never itself. */
   private SortedSet<Address> contacts;
 
-  /**
-   * Present exactly while this node leads the placement group.
-   */
+  /** Present exactly while this node leads the placement group. */
   private Optional<ActorRef<PlacementDriver.Message>> driver = Optional.empty();
 
   /**
@@ -275,9 +272,7 @@ public final class PlacementActor extends AbstractBehavior<PlacementActor.Messag
         current ->
             view.setRoster(
                 roster.update(
-                    nodes,
-                    current,
-                    ClusterClock.get(getContext().getSystem()).read().instant())));
+                    nodes, current, ClusterClock.get(getContext().getSystem()).read().instant())));
     if (isDataDirOpen) {
       var self = getContext().getSelf();
       var dataDir = setup.ownDataDir().orElseThrow();
@@ -319,9 +314,7 @@ public final class PlacementActor extends AbstractBehavior<PlacementActor.Messag
     return Behaviors.same();
   }
 
-  /**
-   * Takes those steps of the class comment that are possible now. Repeating it does no harm.
-   */
+  /** Takes those steps of the class comment that are possible now. Repeating it does no harm. */
   private Behavior<Message> reconcile() {
     var members = setup.cluster().members();
     var memberAddresses = members.stream().map(ClusterMember::address).collect(Collectors.toSet());
@@ -344,9 +337,7 @@ public final class PlacementActor extends AbstractBehavior<PlacementActor.Messag
     return Behaviors.same();
   }
 
-  /**
-   * Builds this node's own report, and combines it with those of the others.
-   */
+  /** Builds this node's own report, and combines it with those of the others. */
   private void updateNodes(List<ClusterMember> members) {
     var settings = setup.settings();
     var dataDir =
@@ -401,7 +392,8 @@ public final class PlacementActor extends AbstractBehavior<PlacementActor.Messag
   // The data directory.
 
   /**
-   * Opens the data directory, waits, or refuses the node. In a new cluster, it creates the table first.
+   * Opens the data directory, waits, or refuses the node. In a new cluster, it creates the table
+   * first.
    */
   private void checkDataDir(List<ClusterMember> members, Set<Address> configured) {
     var oldest = oldestStoringMember(members);
@@ -426,7 +418,8 @@ public final class PlacementActor extends AbstractBehavior<PlacementActor.Messag
   }
 
   /**
-   * The report of the oldest reachable member that may store data; empty until it has sent one. Its table shows which event store this Pekko Cluster uses.
+   * The report of the oldest reachable member that may store data; empty until it has sent one. Its
+   * table shows which event store this Pekko Cluster uses.
    */
   private Optional<NodeReport> oldestStoringMember(List<ClusterMember> members) {
     return members.stream()
@@ -466,9 +459,7 @@ public final class PlacementActor extends AbstractBehavior<PlacementActor.Messag
     return new PlacementGroup(setup.groups()).store(next).thenAccept(tableReceiver());
   }
 
-  /**
-   * A callback that passes a committed table to this actor. Any thread may call it.
-   */
+  /** A callback that passes a committed table to this actor. Any thread may call it. */
   private Consumer<PlacementTable> tableReceiver() {
     var self = getContext().getSelf();
     ActorRef<Done> ignore = getContext().getSystem().ignoreRef();
@@ -522,7 +513,9 @@ public final class PlacementActor extends AbstractBehavior<PlacementActor.Messag
   }
 
   /**
-   * Gives up leading if this node can't save a table that advances a regrouping. A leader follows the table of its own node, so it might otherwise hold its group's requests forever, waiting for a phase that has already begun.
+   * Gives up leading if this node can't save a table that advances a regrouping. A leader follows
+   * the table of its own node, so it might otherwise hold its group's requests forever, waiting for
+   * a phase that has already begun.
    */
   private void transferLeadershipsIfOutdated(PlacementTable unsaved) {
     if (!unsaved.grouping().equals(view.grouping())) {
@@ -544,7 +537,8 @@ public final class PlacementActor extends AbstractBehavior<PlacementActor.Messag
   }
 
   /**
-   * Whether a table should replace this node's. Normally it must be a newer version. It may also be the winner of two rival first tables, or replace one that no storing node has any more.
+   * Whether a table should replace this node's. Normally it must be a newer version. It may also be
+   * the winner of two rival first tables, or replace one that no storing node has any more.
    */
   private boolean shouldAdopt(TableSummary next) {
     return next.supersedes(tableSummary())
@@ -553,7 +547,9 @@ public final class PlacementActor extends AbstractBehavior<PlacementActor.Messag
   }
 
   /**
-   * Whether this node has no data directory, and its table is still ahead of all storing nodes that it reaches, seconds after it arrived. Their directories were then emptied or restored from a backup, and this node must follow them.
+   * Whether this node has no data directory, and its table is still ahead of all storing nodes that
+   * it reaches, seconds after it arrived. Their directories were then emptied or restored from a
+   * backup, and this node must follow them.
    */
   private boolean isTableAbandoned() {
     return setup.ownDataDir().isEmpty()
@@ -562,9 +558,7 @@ public final class PlacementActor extends AbstractBehavior<PlacementActor.Messag
             .allMatch(other -> tableSummary().supersedes(other.table()));
   }
 
-  /**
-   * Starts the assigned replicas, and tells the waiting parts of the node how far the start is.
-   */
+  /** Starts the assigned replicas, and tells the waiting parts of the node how far the start is. */
   private void applyTable(PlacementTable current) {
     var isStored = current.version() > 0;
     if (isStored) {

@@ -23,9 +23,13 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Keeps outdated replicas from running after the recovery of a lost quorum. Such a recovery continues a group from one surviving replica under a new group id, as a new {@link RecoveryGeneration}.
+ * Keeps outdated replicas from running after the recovery of a lost quorum. Such a recovery
+ * continues a group from one surviving replica under a new group id, as a new {@link
+ * RecoveryGeneration}.
  *
- * <p>The data directory with that replica {@linkplain ReplicaRebuild rebuilds} it. The others delete theirs, but only when the new group has a leader. The group id in the journal shows whether that has happened, so a crash only repeats the step. Not thread-safe.
+ * <p>The data directory with that replica {@linkplain ReplicaRebuild rebuilds} it. The others
+ * delete theirs, but only when the new group has a leader. The group id in the journal shows
+ * whether that has happened, so a crash only repeats the step. Not thread-safe.
  */
 final class RecoveredGroupCheck {
   private static final Logger LOG = LoggerFactory.getLogger(RecoveredGroupCheck.class);

@@ -12,7 +12,9 @@ import java.util.stream.IntStream;
 /**
  * How many groups a store should have, by the settings of one node.
  *
- * <p>Each group costs processor time, but too few leave disks unused. For example, one group with three replicas uses only three of six equal nodes. Once it fills 30 % of their space, this rule asks for two groups, which fill 15 % on all six.
+ * <p>Each group costs processor time, but too few leave disks unused. For example, one group with
+ * three replicas uses only three of six equal nodes. Once it fills 30 % of their space, this rule
+ * asks for two groups, which fill 15 % on all six.
  *
  * <p>Zones and capacities decide which number is best. The measured disks decide only whether it is
  * worth a copy, so their fluctuations can't cause one copy after another.
@@ -69,7 +71,8 @@ public record GroupCountRule(boolean automatic, int minGroups, int splitAtPercen
   }
 
   /**
-   * The smallest number of groups that spreads the data most evenly. It suffices to try as many numbers as there are nodes, because one of them gives equal nodes equal shares.
+   * The smallest number of groups that spreads the data most evenly. It suffices to try as many
+   * numbers as there are nodes, because one of them gives equal nodes equal shares.
    */
   private int fewestWithEvenLoad(Store store) {
     var best = minGroups;

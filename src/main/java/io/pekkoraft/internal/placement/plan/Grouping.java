@@ -6,7 +6,9 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
- * The part of the placement table that says which Raft groups hold the events, and how far a change of their number has come. That change is a <em>regrouping</em>; {@code Regrouper} explains it. For example, from one group to two:
+ * The part of the placement table that says which Raft groups hold the events, and how far a change
+ * of their number has come. That change is a <em>regrouping</em>; {@code Regrouper} explains it.
+ * For example, from one group to two:
  *
  * <pre>
  * transition    layout   phase      step
@@ -23,11 +25,15 @@ import java.util.stream.Stream;
  *
  * @param layout the groups that serve
  * @param nextNumber the number of the next new group. Numbers are never used again
- * @param step a version number of the instructions to the serving groups. A group ignores a table with a lower step than it has stored, so a node that is still at step 3 above can't lift the seal of step 4
+ * @param step a version number of the instructions to the serving groups. A group ignores a table
+ *     with a lower step than it has stored, so a node that is still at step 3 above can't lift the
+ *     seal of step 4
  * @param change the regrouping that is under way
- * @param pinned whether the number of groups no longer changes by itself, because an operator has chosen it, or a regrouping was cancelled
+ * @param pinned whether the number of groups no longer changes by itself, because an operator has
+ *     chosen it, or a regrouping was cancelled
  * @param lastEnd how the last regrouping has ended; empty while one is under way
- * @param emptied the serving groups of which the recovery of a lost quorum has found no replica. They begin again without data
+ * @param emptied the serving groups of which the recovery of a lost quorum has found no replica.
+ *     They begin again without data
  */
 public record Grouping(
     GroupLayout layout,
@@ -37,9 +43,7 @@ public record Grouping(
     boolean pinned,
     Optional<End> lastEnd,
     List<Integer> emptied) {
-  /**
-   * Exceeds the steps and the group numbers that a table can lose in the recovery of a quorum.
-   */
+  /** Exceeds the steps and the group numbers that a table can lose in the recovery of a quorum. */
   private static final int RECOVERY_GAP = 10_000;
 
   /** How a regrouping has ended. In all cases but the first, the old groups still serve. */
@@ -73,7 +77,8 @@ public record Grouping(
    * A regrouping from the old groups to the new ones.
    *
    * @param percent an estimate of the data that is copied, from 0 to 100
-   * @param floor the new groups assign only higher offsets, because the old ones have assigned or promised those up to it; 0 until the switch
+   * @param floor the new groups assign only higher offsets, because the old ones have assigned or
+   *     promised those up to it; 0 until the switch
    * @param seal the step of the seal that has led to the switch; 0 until then
    */
   public record Change(
@@ -234,7 +239,8 @@ public record Grouping(
   }
 
   /**
-   * Skips steps and group numbers after the recovery of a lost quorum. The recovered table may be an older one, and the groups may already have stored those that follow it.
+   * Skips steps and group numbers after the recovery of a lost quorum. The recovered table may be
+   * an older one, and the groups may already have stored those that follow it.
    */
   Grouping skippedAhead() {
     return new Grouping(
@@ -242,7 +248,9 @@ public record Grouping(
   }
 
   /**
-   * Lets a group that has lost all replicas serve again without data. Does nothing just after a switch: the old groups then have the last copy of that data, and would be deleted once the empty group opens.
+   * Lets a group that has lost all replicas serve again without data. Does nothing just after a
+   * switch: the old groups then have the last copy of that data, and would be deleted once the
+   * empty group opens.
    */
   public Grouping withEmptied(int number) {
     return isIn(Phase.SWITCHED) || emptied.contains(number)

@@ -242,8 +242,8 @@ public record PlacementRules(Duration lostAfter, int movesPerNode) {
   }
 
   /**
-   * Marks a data directory as lost when it has been away for {@code lostAfter} or has a replacement,
-   * but only while a majority of the directories is present.
+   * Marks a data directory as lost when it has been away for {@code lostAfter} or has a
+   * replacement, but only while a majority of the directories is present.
    */
   private PlacementTable withLostDataDirs(PlacementTable table, Map<Integer, Duration> away) {
     if (!isMajorityPresent(table, away.keySet())) {

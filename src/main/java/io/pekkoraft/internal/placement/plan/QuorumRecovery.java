@@ -237,7 +237,8 @@ public record QuorumRecovery(
         UUID.nameUUIDFromBytes(name.getBytes(StandardCharsets.UTF_8)).getMostSignificantBits();
     return next.withGroup(group, members)
         .withRecoveries(
-            next.recoveries().with(group, new Recoveries.RecoveryGeneration(groupId, choice.founder())));
+            next.recoveries()
+                .with(group, new Recoveries.RecoveryGeneration(groupId, choice.founder())));
   }
 
   /** A lost data directory that stands for the replicas that a running directory has to discard. */

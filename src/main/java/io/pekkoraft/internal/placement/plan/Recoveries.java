@@ -13,7 +13,8 @@ import java.util.TreeSet;
  * @param generations the current recovery generation of each group that was ever recovered
  * @param abandoned the ids of the data directories that were given up, and must not be used again
  */
-public record Recoveries(SortedMap<String, RecoveryGeneration> generations, SortedSet<String> abandoned) {
+public record Recoveries(
+    SortedMap<String, RecoveryGeneration> generations, SortedSet<String> abandoned) {
   static final Recoveries NONE =
       new Recoveries(Collections.emptySortedMap(), Collections.emptySortedSet());
 

@@ -22,20 +22,26 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Decides whether the event store should change its number of groups now, and on which nodes the new groups are founded. {@code Regrouper} then copies the data.
+ * Decides whether the event store should change its number of groups now, and on which nodes the
+ * new groups are founded. {@code Regrouper} then copies the data.
  *
- * <p>A regrouping keeps a second copy of all data until it ends. Beginning one whenever {@link GroupCountRule} prefers another number could fill the disks, or react to the extra node of a rolling update. So it begins by itself only if:
+ * <p>A regrouping keeps a second copy of all data until it ends. Beginning one whenever {@link
+ * GroupCountRule} prefers another number could fill the disks, or react to the extra node of a
+ * rolling update. So it begins by itself only if:
  *
  * <ul>
- * <li>the settings of all nodes lead to the same number, and the current one is not pinned;
- * <li>the storing nodes have been the same for {@code stable-after};
- * <li>all replicas are healthy, and none is being moved;
- * <li>the disks have room. If 10 GiB go into two groups, each new replica needs 7.5 GiB, and each disk a margin of 160 MiB, which is 10 s of copying.
+ *   <li>the settings of all nodes lead to the same number, and the current one is not pinned;
+ *   <li>the storing nodes have been the same for {@code stable-after};
+ *   <li>all replicas are healthy, and none is being moved;
+ *   <li>the disks have room. If 10 GiB go into two groups, each new replica needs 7.5 GiB, and each
+ *       disk a margin of 160 MiB, which is 10 s of copying.
  * </ul>
  *
- * <p>An operator's request needs only the last two. The planner cancels a regrouping when a disk runs out of its margin, and begins again when a new group has lost its quorum for good.
+ * <p>An operator's request needs only the last two. The planner cancels a regrouping when a disk
+ * runs out of its margin, and begins again when a new group has lost its quorum for good.
  *
- * <p>An instance is a pure function of one table and one observation of the cluster. The methods named {@code why...} return a sentence for the operator, or nothing if there is no obstacle.
+ * <p>An instance is a pure function of one table and one observation of the cluster. The methods
+ * named {@code why...} return a sentence for the operator, or nothing if there is no obstacle.
  */
 public final class RegroupingPlanner {
   private static final String SETTINGS = "pekko-raft.event-store.regrouping.";
@@ -53,22 +59,16 @@ public final class RegroupingPlanner {
   private final Observation observation;
   private final Grouping grouping;
 
-  /**
-   * The numbers of the data directories whose nodes answer and have them open.
-   */
+  /** The numbers of the data directories whose nodes answer and have them open. */
   private final Set<Integer> present;
 
   /** The reports of the present data directories, by their numbers. */
   private final SortedMap<Integer, StoreReport> reports = new TreeMap<>();
 
-  /**
-   * The size of one copy of all data; empty while no node has measured it.
-   */
+  /** The size of one copy of all data; empty while no node has measured it. */
   private final Optional<Long> storeBytes;
 
-  /**
-   * The share of its space that replicas take on the fullest disk, from 0 to 1.
-   */
+  /** The share of its space that replicas take on the fullest disk, from 0 to 1. */
   private final double fill;
 
   /**
@@ -176,7 +176,8 @@ public final class RegroupingPlanner {
   }
 
   /**
-   * The {@link #fill} after a regrouping to so many groups. It ignores the room for the second copy, because replicas move to their best places once the old groups are gone.
+   * The {@link #fill} after a regrouping to so many groups. It ignores the room for the second
+   * copy, because replicas move to their best places once the old groups are gone.
    */
   private double fillWith(int groups) {
     var begun = grouping.begun(groups);
@@ -213,7 +214,8 @@ public final class RegroupingPlanner {
   }
 
   /**
-   * Whether the storing nodes have been the same for long enough. The table is compared too, because it shows an added or drained node before the observation does.
+   * Whether the storing nodes have been the same for long enough. The table is compared too,
+   * because it shows an added or drained node before the observation does.
    */
   private boolean isStable() {
     return observation.storing().equals(PlacementRules.storing(table, present))
@@ -285,9 +287,7 @@ public final class RegroupingPlanner {
 
   // Room.
 
-  /**
-   * The table with data directories for all new replicas; empty if the disks lack the room.
-   */
+  /** The table with data directories for all new replicas; empty if the disks lack the room. */
   private Optional<PlacementTable> placed(PlacementTable begun) {
     var groups = begun.grouping().targetCount();
     var room = new TreeMap<Integer, Integer>();
@@ -372,7 +372,8 @@ public final class RegroupingPlanner {
   }
 
   /**
-   * Reports a store that should spread over more disks, but lacks the room for the copy. A degraded cluster is reported elsewhere, and a merge of groups is not urgent.
+   * Reports a store that should spread over more disks, but lacks the room for the copy. A degraded
+   * cluster is reported elsewhere, and a merge of groups is not urgent.
    */
   private Optional<String> whySpreadingDoesNotFit() {
     return wantedCount()
@@ -463,7 +464,8 @@ public final class RegroupingPlanner {
   }
 
   /**
-   * Why the old groups are still kept after the switch. If a new group has had its quorum recovered, that was after the switch, because an earlier recovery cancels the regrouping.
+   * Why the old groups are still kept after the switch. If a new group has had its quorum
+   * recovered, that was after the switch, because an earlier recovery cancels the regrouping.
    */
   private Optional<String> whyNotFinished() {
     return namesOf(change().to())
@@ -565,7 +567,8 @@ public final class RegroupingPlanner {
   }
 
   /** A text about the nodes with replicas of a layout that meet a condition, if there are any. */
-  private Optional<String> describeNodes(GroupLayout layout, Predicate<Integer> condition, String format) {
+  private Optional<String> describeNodes(
+      GroupLayout layout, Predicate<Integer> condition, String format) {
     return Optional.of(dataDirsOf(layout, condition))
         .filter(dataDirs -> !dataDirs.isEmpty())
         .map(dataDirs -> format.replace("%s", nodesOf(dataDirs).toString()));

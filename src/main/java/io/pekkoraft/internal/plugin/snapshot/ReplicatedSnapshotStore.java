@@ -1,9 +1,9 @@
 package io.pekkoraft.internal.plugin.snapshot;
 
 import com.typesafe.config.Config;
+import io.pekkoraft.internal.common.settings.TestPlugins;
 import io.pekkoraft.internal.common.util.CallOrder;
 import io.pekkoraft.internal.common.util.Stages;
-import io.pekkoraft.internal.common.settings.TestPlugins;
 import io.pekkoraft.internal.eventstore.EventRequest.DeleteSnapshots;
 import io.pekkoraft.internal.eventstore.EventRequest.LoadSnapshot;
 import io.pekkoraft.internal.eventstore.EventRequest.Recover;

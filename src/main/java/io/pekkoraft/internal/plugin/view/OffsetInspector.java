@@ -2,9 +2,9 @@ package io.pekkoraft.internal.plugin.view;
 
 import static java.util.concurrent.CompletableFuture.completedStage;
 
+import io.pekkoraft.internal.common.clock.ClusterClock;
 import io.pekkoraft.internal.common.util.ApplicationCode;
 import io.pekkoraft.internal.common.util.ApplicationCode.ApplicationFailure;
-import io.pekkoraft.internal.common.clock.ClusterClock;
 import io.pekkoraft.internal.common.util.GroupLayout;
 import io.pekkoraft.internal.common.util.Stages;
 import io.pekkoraft.internal.eventstore.EventRequest.Fetch;

@@ -1,7 +1,7 @@
 package io.pekkoraft.internal.plugin.view;
 
-import io.pekkoraft.internal.common.util.Bytes;
 import io.pekkoraft.internal.common.clock.ClusterClock;
+import io.pekkoraft.internal.common.util.Bytes;
 import io.pekkoraft.internal.common.util.RaftDispatchers;
 import io.pekkoraft.internal.common.util.Timers;
 import io.pekkoraft.internal.eventstore.ProjectionRequests.Backfill;

@@ -2,8 +2,8 @@ package io.pekkoraft.internal.raft.peer;
 
 import io.pekkoraft.LogIndex;
 import io.pekkoraft.SnapshotFormat;
-import io.pekkoraft.internal.raft.rules.SafetyViolation;
 import io.pekkoraft.internal.raft.protocol.SelfMessage;
+import io.pekkoraft.internal.raft.rules.SafetyViolation;
 import io.pekkoraft.internal.raft.rules.apply.Applier;
 import io.pekkoraft.internal.raft.rules.apply.Applier.FailedEntry;
 import io.pekkoraft.internal.raft.rules.replication.CatchUpTarget;

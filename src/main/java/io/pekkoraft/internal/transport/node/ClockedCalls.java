@@ -15,8 +15,8 @@ import org.apache.pekko.pattern.StatusReply;
 
 /**
  * The calls of a service whose requests and successful replies end with the sender's {@link
- * io.pekkoraft.internal.common.clock.LogicalClock}. A write that follows such a message has a higher
- * offset than the writes before it.
+ * io.pekkoraft.internal.common.clock.LogicalClock}. A write that follows such a message has a
+ * higher offset than the writes before it.
  */
 public record ClockedCalls(RaftNode node, String service) {
   public void serve(NodeService handler) {

@@ -1,7 +1,5 @@
 package io.pekkoraft.internal.common.clock;
 
-import java.nio.charset.StandardCharsets;
-import io.pekkoraft.internal.adminapi.AdminJson;
 import static io.pekkoraft.internal.common.clock.ClusterClock.MAX_SKEW;
 import static io.pekkoraft.internal.common.clock.ClusterClock.SETTLING_TIME;
 import static java.time.Duration.ZERO;
@@ -9,7 +7,9 @@ import static java.time.Duration.ofMillis;
 import static java.time.Duration.ofSeconds;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.pekkoraft.internal.adminapi.AdminJson;
 import io.pekkoraft.internal.common.clock.TestClocks.Machine;
+import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.List;
 import java.util.Random;
@@ -57,47 +57,48 @@ public class ClusterClockTest {
   }
 
   @Test
-@DisplayName("three nodes read the times of the example in the class comment")
-void example() {
-var hours = Duration.ofHours(3);
-cluster.run(ofSeconds(60));
-a.skew = hours;
-cluster.run(ofSeconds(60));
-assertRight(a);
+  @DisplayName("three nodes read the times of the example in the class comment")
+  void example() {
+    var hours = Duration.ofHours(3);
+    cluster.run(ofSeconds(60));
+    a.skew = hours;
+    cluster.run(ofSeconds(60));
+    assertRight(a);
 
-c.skew = hours.negated();
-cluster.run(ofSeconds(60));
-assertThat(a.clock.now().hasMajority()).isFalse();
-assertThat(a.baselineError()).isZero();
+    c.skew = hours.negated();
+    cluster.run(ofSeconds(60));
+    assertThat(a.clock.now().hasMajority()).isFalse();
+    assertThat(a.baselineError()).isZero();
 
-cluster.machines.forEach(it -> it.skew = hours);
-cluster.run(ofSeconds(60));
-assertThat(a.isTrusted()).isFalse();
-assertThat(a.error()).isEqualTo(hours.toMillis());
-assertThat(a.baselineError()).isZero();
+    cluster.machines.forEach(it -> it.skew = hours);
+    cluster.run(ofSeconds(60));
+    assertThat(a.isTrusted()).isFalse();
+    assertThat(a.error()).isEqualTo(hours.toMillis());
+    assertThat(a.baselineError()).isZero();
 
-cluster.machines.forEach(it -> it.skew = ZERO);
-cluster.exchange();
-assertRight(a);
-}
+    cluster.machines.forEach(it -> it.skew = ZERO);
+    cluster.exchange();
+    assertRight(a);
+  }
 
-@Test
-@DisplayName("a report keeps the field names that other nodes expect")
-void reportFormat() {
-var json =
+  @Test
+  @DisplayName("a report keeps the field names that other nodes expect")
+  void reportFormat() {
+    var json =
         """
         {"wallMicros":1,"lines":{"line":{"offset":2,"since":3,"certainSince":4,"start":5},
         "previous":null,"onProbation":{"offset":6,"since":7,"certainSince":8,"start":9},
         "refutation":{"number":10,"stretch":{"firstMillis":11,"lastMillis":12}}}}
-        """.getBytes(StandardCharsets.UTF_8);
+        """
+            .getBytes(StandardCharsets.UTF_8);
 
-var written = AdminJson.write(AdminJson.read(json, ClusterClock.Report.class));
+    var written = AdminJson.write(AdminJson.read(json, ClusterClock.Report.class));
 
-assertThat(AdminJson.read(written, Object.class)).isEqualTo(AdminJson.read(json, Object.class));
-}
+    assertThat(AdminJson.read(written, Object.class)).isEqualTo(AdminJson.read(json, Object.class));
+  }
 
-@Test
-@DisplayName("the baseline follows small steps")
+  @Test
+  @DisplayName("the baseline follows small steps")
   void smallSteps() {
     for (var step = 1; step <= 5; step++) {
       alone.skew = ofMillis(300 * step);
@@ -125,7 +126,8 @@ assertThat(AdminJson.read(written, Object.class)).isEqualTo(AdminJson.read(json,
   }
 
   @Test
-  @DisplayName("a return to the previous baseline is trusted at once, and revokes the times between")
+  @DisplayName(
+      "a return to the previous baseline is trusted at once, and revokes the times between")
   void revokes() {
     cluster.run(ofSeconds(5));
     var since = a.clock.observedSinceMillis();

@@ -54,6 +54,7 @@ public final class SamplePlacement {
               .withDataDir(lost, dataDir -> dataDir.withState(DataDirState.LOST))
               .withRecoveries(table.recoveries().abandoning(dataDir(lost).id()));
     }
-    return table.withRecoveries(table.recoveries().with("g", new Recoveries.RecoveryGeneration(7, 1)));
+    return table.withRecoveries(
+        table.recoveries().with("g", new Recoveries.RecoveryGeneration(7, 1)));
   }
 }
