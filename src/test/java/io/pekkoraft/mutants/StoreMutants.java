@@ -72,7 +72,7 @@ final class StoreMutants {
             "a table that a crash has left beyond the position of a copy stays",
             COPY,
             Story.INTERRUPTED_COPY,
-            edit(PARTIAL_COPY, "!Arrays.equals(key, Database.DISPOSABLE)", "false")),
+            edit(PARTIAL_COPY, "!Arrays.equals(key, KeyRanges.DISPOSABLE)", "false")),
         mutant(
             "a table is ingested before the mark of its copy is durable",
             COPY,
@@ -207,7 +207,7 @@ final class StoreMutants {
             Story.CRASHES_AFTER_CHECKPOINTS,
             edit(
                 "internal/eventstore/replica/Database.java",
-                "writeQueued(); var needed",
+                "batches.writeQueued(); var needed",
                 "var needed")));
   }
 }

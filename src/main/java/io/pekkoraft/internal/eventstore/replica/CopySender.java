@@ -65,7 +65,7 @@ final class CopySender {
     try (var view = source.pin()) {
       copy = new ReplicaCopy(view);
       from.ifPresent(it -> copy.readAfter(source.replica().name(), it, newBytes));
-      part = copy.toPart(source.database().size(view.stored().range()));
+      part = copy.toPart(source.database().ranges().sizeOf(view.stored().range()));
     }
     // Pauses after the view is closed, so that neither compactions nor erasures wait for it.
     credit = from.isEmpty() ? 0 : credit - copy.gainedBytes();

@@ -116,12 +116,13 @@ public final class NodeStore implements Extension, AutoCloseable {
    */
   public void open() {
     try {
-      database().writeQueued();
+      database().batches().writeQueued();
     } catch (StoreException e) {
       if (!e.isDamage()) {
         throw e;
       }
-      database().writeQueued(); // The first reads have left a mark, which the quarantine now sees.
+      // The first reads have left a mark, which the quarantine now sees.
+      database().batches().writeQueued();
     }
   }
 
@@ -142,7 +143,7 @@ public final class NodeStore implements Extension, AutoCloseable {
    */
   public void verify(IntConsumer throttle) {
     var current = database();
-    current.maintain(store -> current.scrubPosition().verifyFiles(throttle));
+    current.runMaintenance(store -> current.scrubPosition().verifyFiles(throttle));
   }
 
   /** Blocks. */
@@ -165,7 +166,7 @@ public final class NodeStore implements Extension, AutoCloseable {
   /** Empty if all deletions that the peers have applied are erased. Blocks. */
   public Optional<PendingErasure> pendingErasure() {
     var current = database();
-    current.writeQueued();
+    current.batches().writeQueued();
     var pending = current.pendingErasure();
     // The engine in place is younger than an outvoted one, so it has missed no older deletion.
     return quarantine
@@ -191,7 +192,7 @@ public final class NodeStore implements Extension, AutoCloseable {
   /** Like {@link #pin}, but the view also records the following batches, for a comparison. */
   public PinnedView pinAndRecord(String group, PeerId peer) {
     var binding = find(group, peer).binding();
-    return binding.database().pinAndRecord(binding);
+    return binding.database().batches().pinAndRecord(binding);
   }
 
   /**
@@ -229,7 +230,7 @@ public final class NodeStore implements Extension, AutoCloseable {
    */
   public long sizeOf(String group, PeerId peer) {
     var replica = find(group, peer);
-    return replica.binding().database().sizeOf(replica.name());
+    return replica.binding().database().catalog().sizeOf(replica.name());
   }
 
   public ReplicaStore replica(String group, PeerId peer) {
@@ -257,7 +258,7 @@ public final class NodeStore implements Extension, AutoCloseable {
 
   /** The kept batches that follow a position, until they reach {@code maxBytes}. Blocks. */
   public Backlog.Page backlog(BatchPosition after, int maxBytes) {
-    database().writeQueued();
+    database().batches().writeQueued();
     try (var view = database().view()) {
       return Backlog.read(view, Backlog.RANGE, after, maxBytes);
     }
@@ -269,7 +270,8 @@ public final class NodeStore implements Extension, AutoCloseable {
    */
   public void release(List<BatchPosition> archived) {
     database()
-        .release(
+        .retention()
+        .releaseArchived(
             archived.stream()
                 .collect(Collectors.toMap(BatchPosition::group, BatchPosition::batch)));
   }
@@ -280,7 +282,7 @@ public final class NodeStore implements Extension, AutoCloseable {
 
   /** How far the copy that a replica receives has got. Blocks. */
   Optional<CopyPart.Position> partialCopy(String group, PeerId peer) {
-    return database().partialCopy(find(group, peer).name());
+    return database().partialCopies().positionOf(find(group, peer).name());
   }
 
   IncomingCopies incomingCopies() {
@@ -295,7 +297,7 @@ public final class NodeStore implements Extension, AutoCloseable {
   public void erase(String group, PeerId peer) {
     var replica = find(group, peer);
     var current = database();
-    current.erase(replica.name());
+    current.deleteReplica(replica.name());
     replica.detach();
     current.flush();
   }

@@ -12,8 +12,12 @@ import java.util.TreeMap;
 import java.util.concurrent.Executor;
 
 /**
- * The copies that this node has begun to receive, at most one for each replica. Guarded by the
- * monitor of its {@link Database}, which only {@link #receive} and {@link #find} take themselves.
+ * The unfinished copies that this node receives, at most one for each replica. A leader sends a
+ * copy of all its data, in parts, to a replica that is too far behind to catch up from the Raft
+ * log.
+ *
+ * <p>Guarded by the monitor of its {@link Database}, which only {@link #receive} and {@link
+ * #positionOf} take themselves.
  */
 final class PartialCopies {
   private final Database database;
@@ -44,7 +48,8 @@ final class PartialCopies {
     synchronized (database) {
       if (part.isLast() && added.isPresent() && copies.remove(name, added.get())) {
         added.get().close();
-        database.switchTo(replica, part.source().withRange(added.get().range).withCopy(true));
+        var complete = part.source().withRange(added.get().range).withCopy(true);
+        database.catalog().switchToCopy(replica, complete);
         return Optional.empty();
       }
       dropIfOvertaken(name);
@@ -77,7 +82,7 @@ final class PartialCopies {
   private void begin(String name, Position at) {
     synchronized (database) {
       drop(name);
-      copies.put(name, PartialCopy.begin(database, name, database.newRange(), at));
+      copies.put(name, PartialCopy.begin(database, name, database.ranges().allocate(), at));
     }
     database.flush();
   }
@@ -90,7 +95,12 @@ final class PartialCopies {
     }
   }
 
-  Optional<PartialCopy> find(String name) {
+  /** How far the copy of a replica has got, if it has one. */
+  Optional<Position> positionOf(String name) {
+    return database.call(store -> find(name).map(PartialCopy::position));
+  }
+
+  private Optional<PartialCopy> find(String name) {
     synchronized (database) {
       return Optional.ofNullable(copies.get(name));
     }
@@ -100,14 +110,17 @@ final class PartialCopies {
     var copy = copies.remove(name);
     if (copy != null) {
       copy.close();
-      database.run(store -> database.discard(store, copy.range, changes -> {}));
+      database.ranges().delete(copy.range, changes -> {});
     }
   }
 
-  /** The copy may have data that the replica has deleted, and that an erasure would not find. */
+  /**
+   * Drops an unfinished copy once the replica has passed it by applying the log. The copy may still
+   * hold events that were deleted since, and erasure would miss them.
+   */
   void dropIfOvertaken(String name) {
     var copy = copies.get(name);
-    if (copy != null && database.stored(name).lastBatch() >= copy.durableBatch()) {
+    if (copy != null && database.catalog().get(name).lastBatch() >= copy.durableBatch()) {
       drop(name);
     }
   }

@@ -62,7 +62,7 @@ final class PartialCopy {
    */
   static PartialCopy begin(Database database, String name, int range, Position at) {
     var mark = new Mark(name, at);
-    database.write(changes -> changes.put(range, Database.DISPOSABLE, RaftCbor.write(mark)));
+    database.write(changes -> changes.put(range, KeyRanges.DISPOSABLE, RaftCbor.write(mark)));
     return database.call(store -> new PartialCopy(database, store, range, mark));
   }
 
@@ -74,7 +74,7 @@ final class PartialCopy {
           mark.position().nextKey().toArray(),
           Optional.empty(),
           (key, value) -> {
-            if (!Arrays.equals(key, Database.DISPOSABLE)) {
+            if (!Arrays.equals(key, KeyRanges.DISPOSABLE)) {
               store.write(changes -> changes.delete(range, key));
             }
             return true;
@@ -97,7 +97,7 @@ final class PartialCopy {
   }
 
   synchronized CopyCursor cursor(long totalBytes) {
-    var missing = totalBytes - database.size(range) - tableBytes;
+    var missing = totalBytes - database.ranges().sizeOf(range) - tableBytes;
     return new CopyCursor(received.encode(), durableBatch(), totalBytes, Math.max(0, missing));
   }
 
@@ -129,8 +129,8 @@ final class PartialCopy {
   }
 
   /**
-   * Adds the received pages to the table. Whoever needs them there calls it, and waits for no other
-   * thread to begin.
+   * Adds the received pages to the table. A thread that needs them there calls this itself, instead
+   * of waiting for the background thread.
    */
   synchronized void writePages() {
     while (!unwrittenPages.isEmpty()) {
@@ -166,9 +166,9 @@ final class PartialCopy {
                     if (Bytes.wrap(key).compareTo(step.to().nextKey()) < 0) {
                       changes.delete(range, key);
                     }
-                    database.noteDeletion(range, key, step.changes(), changes);
+                    database.ranges().noteDeletion(range, key, step.changes(), changes);
                   });
-          changes.put(range, Database.DISPOSABLE, RaftCbor.write(new Mark(name, step.to())));
+          changes.put(range, KeyRanges.DISPOSABLE, RaftCbor.write(new Mark(name, step.to())));
         });
   }
 

@@ -101,7 +101,7 @@ public final class PinnedView implements AutoCloseable {
    * Blocks.
    */
   public void confirmCopy() {
-    source.database().confirmCopy(source.replica().name(), view.stored().range());
+    database().catalog().confirmCopy(source.replica().name(), view.stored().range());
   }
 
   /** Where the comparison of the pinned copy continues. The view may be closed. */
@@ -222,7 +222,7 @@ public final class PinnedView implements AutoCloseable {
   @Override
   public synchronized void close() {
     isClosed = true;
-    source.database().unpin(this);
+    database().batches().stopRecording(this);
     view.close();
     recorded.clear();
   }

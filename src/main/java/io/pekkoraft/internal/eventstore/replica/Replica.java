@@ -92,7 +92,7 @@ final class Replica implements ReplicaStore {
                 .export(
                     request.from(),
                     request.newBytes(),
-                    key -> view.database().percentBefore(range, key));
+                    key -> view.database().ranges().percentBefore(range, key));
           }
         },
         environment.readers().apply(Workload.COPY));

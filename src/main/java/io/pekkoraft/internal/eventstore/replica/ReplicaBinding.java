@@ -92,12 +92,12 @@ final class ReplicaBinding implements DiskState {
 
   /** Queues the batch that has led to {@code fence}. */
   void enqueue(Fence fence, Mutations mutations) {
-    database.enqueue(new BatchQueue.Queued(this, fence, mutations));
+    database.batches().enqueue(new BatchQueue.Queued(this, fence, mutations));
   }
 
   @Override
   public boolean isLagging() {
-    return database.queue().isFullFor(this);
+    return database.batches().isQueueFullFor(this);
   }
 
   void caughtUp() {
@@ -174,7 +174,7 @@ final class ReplicaBinding implements DiskState {
   ReplicaView view(boolean withQueued) {
     // Until the log has confirmed the data, the queue may hold the batch that refutes it.
     if (withQueued || !matchesLog) {
-      database.writeQueued();
+      database.batches().writeQueued();
     }
     var view = new ReplicaView(database.view(), replica.name(), this::readFailed);
     checkGroup(view.stored());
@@ -249,7 +249,7 @@ final class ReplicaBinding implements DiskState {
     if (after == CopyCursor.KEEP_NONE) {
       sender.forget();
     }
-    database.keepForCopies(group.value(), after);
+    database.retention().keepForCopies(group.value(), after);
   }
 
   @Override
@@ -269,7 +269,7 @@ final class ReplicaBinding implements DiskState {
     var part = RaftCbor.read(content, CopyPart.class);
     // A replica that has the batches of the checkpoint needs no keys: data may be ahead of it.
     if (stored().lastBatch() < part.checkpointBatch()) {
-      var cursor = database.copies().receive(replica, part);
+      var cursor = database.partialCopies().receive(replica, part);
       if (cursor.isPresent()) {
         return new Copy.Partial(cursor.get());
       }

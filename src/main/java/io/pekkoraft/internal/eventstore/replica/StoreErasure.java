@@ -29,8 +29,8 @@ public final class StoreErasure {
   public void rewrite(Waiter waiter) {
     waiter.until("the archive to catch up", () -> database.call(isArchived::test));
     waiter.until("a copy to another node to go on", () -> database.call(isCopied::test));
-    database.maintain(store -> database.scrubPosition().rewrite());
-    database.maintain(store -> store.eraseDeleted(ranges, waiter));
+    database.runMaintenance(store -> database.scrubPosition().rewrite());
+    database.runMaintenance(store -> store.eraseDeleted(ranges, waiter));
   }
 
   /** Durably records that the data has left all files of the node. */

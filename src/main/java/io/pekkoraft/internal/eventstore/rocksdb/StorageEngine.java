@@ -31,6 +31,13 @@ public interface StorageEngine extends AutoCloseable {
   /** The current content, which later writes do not change. */
   View view();
 
+  /** The current value of a key. */
+  default Optional<byte[]> get(int range, byte[] key) {
+    try (var view = view()) {
+      return view.get(range, key);
+    }
+  }
+
   /** Visits all keys of a range with their values, in ascending order. */
   default void forEach(int range, BiConsumer<byte[], byte[]> visitor) {
     try (var view = view()) {

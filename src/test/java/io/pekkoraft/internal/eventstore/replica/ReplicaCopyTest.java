@@ -119,7 +119,7 @@ class ReplicaCopyTest {
     }
 
     long keptBytes() {
-      return disk.database().size(CopyBacklog.RANGE);
+      return disk.database().ranges().sizeOf(CopyBacklog.RANGE);
     }
 
     boolean hasPartialCopy() {
