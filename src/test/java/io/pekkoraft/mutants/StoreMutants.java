@@ -154,8 +154,8 @@ final class StoreMutants {
             Story.EVICTED_NODES,
             edit(
                 "internal/eventstore/writer/WriterSession.java",
-                "fenced.requireAbsent(job.sender);",
-                "if (job.request.addsData()) fenced.requireAbsent(job.sender);")),
+                "fencing.requireNotFenced(job.sender);",
+                "if (job.request.addsData()) fencing.requireNotFenced(job.sender);")),
         mutant(
             "a new writer forgets the evicted nodes",
             EVICTION,
@@ -174,7 +174,7 @@ final class StoreMutants {
             EVICTION,
             Story.FENCING,
             edit(
-                "internal/eventstore/writer/WriterSession.java",
+                "internal/eventstore/writer/NodeFencing.java",
                 "pipeline.lastCommitted() >= fencingBatch",
                 "true")),
         mutant(

@@ -18,9 +18,11 @@ import org.apache.pekko.Done;
 
 /** Executes the {@link CopyRequest}s of a regrouping for a session, which need not be serving. */
 final class CopyRequests {
-  private final WriterSession session;
   private final RegroupingRules rules;
+  private final WriteSequencer sequencer;
   private final BatchPipeline<?> pipeline;
+  private final ReadConfirmations confirmations;
+  private final WriteLimit limit;
   private final LocalReplica replica;
   private final WriterMailbox mailbox;
   private final JobQueue jobs;
@@ -31,15 +33,19 @@ final class CopyRequests {
   private record Stored(WriterRequest job, Object result, long batch) {}
 
   CopyRequests(
-      WriterSession session,
       RegroupingRules rules,
+      WriteSequencer sequencer,
       BatchPipeline<?> pipeline,
+      ReadConfirmations confirmations,
+      WriteLimit limit,
       LocalReplica replica,
       WriterMailbox mailbox,
       JobQueue jobs) {
-    this.session = session;
     this.rules = rules;
+    this.sequencer = sequencer;
     this.pipeline = pipeline;
+    this.confirmations = confirmations;
+    this.limit = limit;
     this.replica = replica;
     this.mailbox = mailbox;
     this.jobs = jobs;
@@ -57,35 +63,39 @@ final class CopyRequests {
               cause -> new PartRead(this, job, null, cause)));
     } else if (job.request instanceof Import part) {
       store(job, part);
-    } else if (job.request instanceof LimitWrites limit) {
-      session.limitWrites(limit.bytes());
+    } else if (job.request instanceof LimitWrites allowed) {
+      // The request may arrive after the regrouping was cancelled.
+      if (grouping.change().isPresent()) {
+        limit.allow(allowed.bytes());
+      }
       jobs.end(job, Done.done(), null);
     } else if (!(job.request instanceof KeepBatches keep)) {
-      session.answer(job, rules.state());
+      confirmations.answer(job, rules.state());
     } else if (rules.state().kind() != GroupState.Kind.OPEN) {
-      session.answer(job, Done.done());
+      confirmations.answer(job, Done.done());
     } else if (grouping.change().isEmpty()) {
       // After a cancellation, no later table would release the batches.
-      session.refuse(job, new NotLeader("This node knows of no regrouping.", Optional.empty()));
+      confirmations.refuse(
+          job, new NotLeader("This node knows of no regrouping.", Optional.empty()));
     } else {
-      var batch = session.addStep(rules.keep(keep.afterBatch(), grouping.step()));
+      var batch = sequencer.addStep(rules.keep(keep.afterBatch(), grouping.step()));
       storing.add(new Stored(job, Done.done(), batch));
     }
   }
 
   private void store(WriterRequest job, Import part) {
     try {
-      session.requireDiskSpace();
+      replica.requireDiskSpace();
       rules.store(part, pipeline.maxStepBytes()).forEach(pipeline::addStep);
     } catch (CommandRefused | IllegalArgumentException reason) {
-      session.refuse(job, reason);
+      confirmations.refuse(job, reason);
       return;
     }
     var position = rules.positionOf(part.source());
     if (pipeline.lastAdded() > pipeline.lastCommitted()) {
       storing.add(new Stored(job, position, pipeline.lastAdded()));
     } else {
-      session.answer(job, position);
+      confirmations.answer(job, position);
     }
   }
 

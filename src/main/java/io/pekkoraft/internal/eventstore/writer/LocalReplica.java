@@ -1,6 +1,7 @@
 package io.pekkoraft.internal.eventstore.writer;
 
 import io.pekkoraft.Command;
+import io.pekkoraft.RaftException.CommandRefused;
 import io.pekkoraft.internal.eventstore.EventRequest.Export;
 import io.pekkoraft.internal.eventstore.Exported;
 import io.pekkoraft.internal.eventstore.Workload;
@@ -29,6 +30,14 @@ public interface LocalReplica {
 
   /** Why no data should be added now; empty unless a disk is nearly full. */
   Optional<String> writeRefusal();
+
+  /** Throws {@link CommandRefused} if there is a {@link #writeRefusal}. */
+  default void requireDiskSpace() {
+    var refusal = writeRefusal();
+    if (refusal.isPresent()) {
+      throw new CommandRefused(CommandRefused.Reason.DISK_FULL, refusal.get());
+    }
+  }
 
   /** Whether the peer takes requests. A leader that stops reports no change of its role. */
   boolean isRunning();

@@ -195,7 +195,7 @@ final class WriterActor {
         .onMessage(Poll.class, thenFlush(poll -> poll(poll.session())))
         .onMessage(Polled.class, thenFlush(this::onPolled))
         .onMessage(PollFailed.class, thenFlush(failed -> pollLater(failed.session())))
-        .onMessage(GiveUp.class, thenFlush(timeout -> timeout.session().giveUp()))
+        .onMessage(GiveUp.class, thenFlush(timeout -> timeout.session().failWritesInDoubt()))
         .onMessage(Pause.class, thenFlush(this::onPause))
         .onMessage(Resume.class, thenFlush(this::onResume))
         .onMessage(LeadershipGained.class, this::onLeadershipGained)
@@ -273,7 +273,7 @@ final class WriterActor {
   /** No earlier writer can add a batch now, so the handover that is read next stays true. */
   private Behavior<WriterMessage> onClaimed(Claimed claimed) {
     var fence = claimed.fence();
-    lastSession.ifPresent(session -> session.learn(fence));
+    lastSession.ifPresent(session -> session.settle(fence));
     requestFlush();
     replica()
         .read(
@@ -386,7 +386,7 @@ final class WriterActor {
       mailbox.schedule(setup.doubtTimeout(), new GiveUp(session));
       mailbox.self().tell(new Poll(session));
     }
-    if (session.hasChangedState()) {
+    if (session.hasChangedGroupState()) {
       mailbox.self().tell(new GroupingChanged());
     }
     return becomeIdle();
@@ -403,7 +403,7 @@ final class WriterActor {
   }
 
   private void onPolled(Polled polled) {
-    polled.session().learn(polled.fence());
+    polled.session().settle(polled.fence());
     pollLater(polled.session());
   }
 

@@ -75,7 +75,7 @@ sealed interface WriterMessage extends DeadLetterSuppression {
   record StoreRead(WriterSession session, List<WriterRequest> requests, List<Decided> decided)
       implements WriterMessage {}
 
-  record Confirmed(WriterSession session, List<WriterSession.Reply> replies, Fence fence)
+  record Confirmed(WriterSession session, List<ReadConfirmations.Reply> replies, Fence fence)
       implements WriterMessage {}
 
   /** A read of the store or of the fence has failed. */

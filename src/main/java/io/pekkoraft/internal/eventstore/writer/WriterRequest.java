@@ -8,7 +8,7 @@ import java.util.function.BiConsumer;
 import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
-/** A request on its way through the writer. */
+/** A request on its way through the writer, with its callback. The writer calls it a job. */
 public final class WriterRequest {
   /** An estimate of the memory that a request needs besides its payloads. */
   private static final int OVERHEAD_BYTES = 256;
@@ -55,5 +55,10 @@ public final class WriterRequest {
     this.callback = (BiConsumer<Object, Throwable>) callback;
     // Idle readers must not fill the queue. A watch is held for a limited time.
     this.bytes = request.waits() ? 0 : OVERHEAD_BYTES + request.payloadBytes();
+  }
+
+  /** Only for a request that concerns one persistence id, as all writes do. */
+  String persistenceId() {
+    return ((EventRequest.IdRequest<?>) request).persistenceId();
   }
 }

@@ -5,33 +5,22 @@ import io.pekkoraft.RaftException.CommandRefused;
 import io.pekkoraft.RaftException.NotLeader;
 import io.pekkoraft.RaftException.OutcomeUnknown;
 import io.pekkoraft.RaftException.Overloaded;
-import io.pekkoraft.internal.common.clock.ClusterClock;
 import io.pekkoraft.internal.eventstore.EventRequest.CopyRequest;
 import io.pekkoraft.internal.eventstore.EventRequest.Fetch;
 import io.pekkoraft.internal.eventstore.EventRequest.IdRequest;
-import io.pekkoraft.internal.eventstore.EventRequest.SaveSnapshot;
-import io.pekkoraft.internal.eventstore.EventRequest.Watch;
-import io.pekkoraft.internal.eventstore.FeedPage;
 import io.pekkoraft.internal.eventstore.GroupState;
-import io.pekkoraft.internal.eventstore.ImportRequests.ImportSlice;
-import io.pekkoraft.internal.eventstore.Offsets;
-import io.pekkoraft.internal.eventstore.Sender;
 import io.pekkoraft.internal.eventstore.SequenceConflict;
 import io.pekkoraft.internal.eventstore.replica.Fence;
 import io.pekkoraft.internal.eventstore.replica.Mutations;
 import io.pekkoraft.internal.eventstore.replica.ReplicaCommand;
 import io.pekkoraft.internal.eventstore.schema.Decision;
-import io.pekkoraft.internal.eventstore.schema.FencedNodes;
-import io.pekkoraft.internal.eventstore.schema.Head;
 import io.pekkoraft.internal.eventstore.schema.MutationBuilder;
 import io.pekkoraft.internal.eventstore.schema.OffsetGaps;
-import io.pekkoraft.internal.eventstore.schema.RequestRules;
-import io.pekkoraft.internal.eventstore.schema.TimeMark;
 import io.pekkoraft.internal.eventstore.schema.WriterHandover;
+import io.pekkoraft.internal.eventstore.writer.WriteSequencer.PendingWrite;
 import io.pekkoraft.internal.eventstore.writer.WriterMessage.BatchAnswered;
 import io.pekkoraft.internal.eventstore.writer.WriterMessage.BatchFailed;
 import io.pekkoraft.internal.eventstore.writer.WriterMessage.Confirmed;
-import io.pekkoraft.internal.eventstore.writer.WriterMessage.ReadFailed;
 import io.pekkoraft.internal.eventstore.writer.WriterMessage.StoreRead;
 import io.pekkoraft.internal.eventstore.writer.WriterMessage.WatchesDue;
 import io.pekkoraft.internal.placement.plan.Eviction;
@@ -39,125 +28,90 @@ import io.pekkoraft.internal.placement.plan.Grouping;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.OptionalLong;
-import java.util.function.IntSupplier;
-import java.util.function.LongFunction;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.LoggerFactory;
 
 /**
- * Executes requests from one claim until the first failure. While the epoch is the group's current
- * one, the store has no other writer, so the local replica and the cached heads are up to date. A
- * write proves this by passing the fence. A read or refusal waits for a linearizable read of the
- * fence that begins after it was decided; one such read confirms many requests.
+ * Executes the requests to one group of the event store, such as appends and recoveries, for as
+ * long as this node is the group's only writer. It runs in the {@link WriterActor}, without locks.
  *
- * <p>Each request that the session has taken is in exactly one place, from which {@link #end} or
- * {@link #learn} settles it:
+ * <p>The session checks each request against the local replica, and replicates only the resulting
+ * puts and deletes, in numbered batches. That alone would be unsafe: a leader may be deposed
+ * without knowing it, and then decides on outdated data. So a session begins with a <em>claim</em>,
+ * a Raft command that gives it the next <em>epoch</em>. The group's state machine, the {@link
+ * Fence}, accepts only batches of the latest epoch, and without gaps. A write is answered when the
+ * fence has accepted its batch, and a read when the fence has shown that the epoch is still
+ * current.
+ *
+ * <p>Example: the session of epoch 7 proposes batches 41 and 42, and loses leadership. Both are
+ * <em>in doubt</em>. After the next claim, the fence shows that epoch 7 has ended with batch 41. So
+ * the writes in batch 41 are acknowledged, and those in batch 42 can safely be tried again.
+ *
+ * <p>A <em>job</em> is a request with its callback. Each job that the session has taken from the
+ * queue is in exactly one of these fields, where {@link #end} or {@link #settle} finds it:
  *
  * <pre>
- * jobs ─┬─ head is cached ─┬─▶ Write ───────────▶ pipeline ──────▶ reply after the commit
- *       ├─▶ reads ─────────┴─▶ Answer, Refusal ─▶ confirmations ─▶ reply
- *       └─▶ watches                (a Write may first wait in deferred or in snapshots)
+ * jobs ─┬─▶ (limit) ─▶ decider ─┬─ write ─▶ (snapshots) ─▶ pipeline ─▶ reply after the commit
+ *       │                       └─ read or refusal ─▶ confirmations ─▶ reply
+ *       ├─▶ watches   live queries that wait for a write
+ *       ├─▶ copies    the requests of a regrouping
+ *       └─▶ held      requests that the state does not allow
  * </pre>
- *
- * <p>During a regrouping, a write may wait in the {@link WriteLimit} before all that.
  */
 final class WriterSession {
+  private static final long NO_BATCH = Long.MAX_VALUE;
 
   private final long epoch;
   private final LocalReplica replica;
   private final WriterMailbox mailbox;
-  private final HybridClock clock;
+
+  /** Belongs to the actor and outlives the session, so the next session continues its jobs. */
   private final JobQueue jobs;
-  private final BatchPipeline<PendingWrite> pipeline;
 
-  private final HeadCache heads;
-
-  private final StoreReads reads;
+  private final RequestDecider decider;
+  private final NodeFencing fencing;
+  private final WriteSequencer sequencer;
   private final LargeSnapshots snapshots;
-  private final Stage<Reply> confirmations = new Stage<>(Stage.MIN_IN_FLIGHT);
+  private final BatchPipeline<PendingWrite> pipeline;
+  private final ReadConfirmations confirmations;
   private final Watermark watermark;
   private final Watches watches;
 
-  /** The writes that came during a pause. They get their offsets after it. */
-  private final List<WriterRequest> deferred = new ArrayList<>();
-
+  /** Tells which groups exist, and how far a regrouping is, by this node's placement table. */
   private final Supplier<Grouping> grouping;
+
   private final RegroupingRules regrouping;
   private final CopyRequests copies;
   private final WriteLimit limit;
 
-  /** The requests that wait until the group is open, or is replaced. */
+  /** {@link SessionState} lists the transitions. */
+  private SessionState state;
+
+  /**
+   * The jobs that wait for another state, the oldest first. They have had no effect. Empty in
+   * SERVING. In PAUSED they are writes, which are decided again after the pause. In HOLDING and
+   * CLOSING they are any requests, which return to the queue when the session ends.
+   */
   private final List<WriterRequest> held = new ArrayList<>();
 
-  /** Unless it is set, the session decides nothing, and commits only what a regrouping needs. */
-  private boolean isServing;
-
-  /** The batch that changes the group's state. It is the session's last. */
-  private OptionalLong closingBatch = OptionalLong.empty();
-
-  /** The last that the session has followed. Compared by identity, as the evictions are. */
-  private @Nullable Grouping followed;
-
-  private final IntSupplier activeFormat;
-
   /**
-   * The newest format that the group has, or that a step in the pipeline begins. It never falls.
+   * The last batch of a session that changes the {@link GroupState}. It is {@link #NO_BATCH} until
+   * CLOSING begins, and keeps its value in ENDED, where that batch may still be committed.
    */
-  private int storedFormat;
+  private long closingBatch = NO_BATCH;
 
-  /** Whether a backup holds the writes back, so that it copies a prefix of the order. */
-  private boolean isPaused;
-
-  /** False until the first write has recorded the {@linkplain OffsetGaps gap} before it. */
-  private boolean hasWritten;
-
-  private Optional<TimeMark> timeMark;
-
-  /** Null until the session ends. Only requests that had no effect get this error. */
+  /** The error for jobs that had no effect and are not tried again. Null except in ENDED. */
   private @Nullable RaftException endReason;
 
-  /** Compared by identity, because each turn of the writer checks for new evictions. */
-  private List<Eviction> knownEvictions = List.of();
-
-  /** Includes the nodes whose fencing is still in the pipeline, so their refusal begins at once. */
-  private FencedNodes fenced;
-
-  /** The batch that stores {@link #fenced}. No request begins until it is committed. */
-  private long fencingBatch;
-
-  /** What a decision amounts to. */
-  private sealed interface Outcome {}
-
-  /** The result of a read, or of a write that changes nothing. */
-  private record Answer(Object result) implements Outcome {}
-
-  private record Refusal(RuntimeException reason) implements Outcome {}
+  /** The last grouping that the session has acted on. The object changes only with its content. */
+  private @Nullable Grouping followedGrouping;
 
   /**
-   * @param floor the offsets of the change are above it
+   * @param number of the group
+   * @param claimed the fence right after the claim
+   * @param handover what the earlier sessions have stored for this one
    */
-  private record Write(
-      Object result,
-      MutationBuilder mutations,
-      List<Mutations> steps,
-      long floor,
-      ClusterClock.Moment time,
-      int format)
-      implements Outcome {}
-
-  /** A write that waits for the commit of its batch. Only then may its head enter the cache. */
-  private record PendingWrite(
-      WriterRequest job,
-      Object result,
-      Optional<Head> head,
-      MutationBuilder.FollowUp followUp,
-      long lastOffset) {}
-
-  /** An answer or refusal that waits for a read of the fence. */
-  record Reply(WriterRequest job, @Nullable Object result, @Nullable RuntimeException refusal) {}
-
   WriterSession(
       int number,
       WriterSetup setup,
@@ -169,144 +123,105 @@ final class WriterSession {
     this.epoch = claimed.epoch();
     this.replica = replica;
     this.mailbox = mailbox;
-    this.clock = setup.clock();
     this.jobs = jobs;
-    this.pipeline = new BatchPipeline<>(claimed, setup.maxBatchBytes());
     this.grouping = setup.grouping();
     this.regrouping = new RegroupingRules(number, grouping.get(), claimed, handover);
-    this.copies = new CopyRequests(this, regrouping, pipeline, replica, mailbox, jobs);
-    this.limit = new WriteLimit(clock.time()::nanoTime, mailbox);
-    var groups = setup.shares(number);
-    this.heads = new HeadCache(setup.headCacheBytes() / groups);
-    this.reads = new StoreReads(setup.cores(), groups, replica, mailbox, this);
+    this.pipeline = new BatchPipeline<>(claimed, setup.maxBatchBytes());
     this.snapshots = new LargeSnapshots(pipeline);
-    this.watermark = new Watermark(clock, handover);
-    this.watches =
-        new Watches(
-            () -> mailbox.schedule(Watches.MAX_HOLD, new WatchesDue(this)),
-            groups,
-            jobs,
-            watermark,
-            pipeline::lastCommitted);
-    this.activeFormat = setup.activeFormat();
-    this.storedFormat = handover.formatVersion();
-    this.fenced = handover.fenced();
-    this.timeMark = handover.timeMark();
-    this.isServing = regrouping.state().kind() == GroupState.Kind.OPEN;
-    if (isServing) {
+    this.watermark = new Watermark(setup.clock(), handover);
+    this.sequencer = new WriteSequencer(setup, handover, pipeline, snapshots, watermark);
+    this.fencing = new NodeFencing(handover.fenced(), sequencer, snapshots, pipeline);
+    this.confirmations = new ReadConfirmations(this, replica, mailbox, jobs);
+    this.limit = new WriteLimit(setup.clock().time()::nanoTime, mailbox);
+    this.copies =
+        new CopyRequests(
+            regrouping, sequencer, pipeline, confirmations, limit, replica, mailbox, jobs);
+    var groups = setup.shares(number);
+    Runnable startTimer = () -> mailbox.schedule(Watches.MAX_HOLD, new WatchesDue(this));
+    this.watches = new Watches(startTimer, groups, jobs, watermark, pipeline::lastCommitted);
+    var heads = new HeadCache(setup.headCacheBytes() / groups);
+    var reads = new StoreReads(setup.cores(), groups, replica, mailbox, this);
+    this.decider = new RequestDecider(heads, reads, watches, this::execute);
+    var isOpen = regrouping.state().kind() == GroupState.Kind.OPEN;
+    this.state = isOpen ? SessionState.SERVING : SessionState.HOLDING;
+    if (isOpen) {
+      // Removes what the interrupted large writes and deletions of earlier sessions have left.
       handover.cleanup().forEach(pipeline::addStep);
       handover.unswept().forEach(jobs::sweep);
     }
   }
 
   boolean hasEnded() {
-    return endReason != null;
+    return state == SessionState.ENDED;
   }
 
-  /** Whether the epoch has ended with batches that may or may not be committed. */
+  /** Whether the session has ended with batches that may or may not be committed. */
   boolean isInDoubt() {
     return hasEnded() && pipeline.hasInFlight();
   }
 
+  /** Whether a proposed batch, or a write that has its offsets, is not committed yet. */
   boolean hasInFlight() {
     return pipeline.hasInFlight() || watermark.hasUncommitted();
   }
 
+  /** Whether the session has committed a new {@link GroupState}, which needs a new session. */
+  boolean hasChangedGroupState() {
+    return pipeline.lastCommitted() >= closingBatch;
+  }
+
+  /** Refuses the requests of these nodes from now on. See {@link NodeFencing}. */
   void learnEvictions(List<Eviction> evictions) {
-    if (isServing && evictions != knownEvictions) {
-      knownEvictions = evictions;
-      ensureFenced(Sender.uidsOf(evictions));
+    if (state.decidesRequests()) {
+      fencing.learn(evictions);
     }
   }
+
+  // Taking requests.
 
   /**
-   * Fences the incarnations that are not fenced yet, and returns whether that is committed. A
-   * recovery must not read before that: a write of the evicted node could be committed after the
-   * read, and the entity's new actor would not know of it.
+   * Takes the jobs that are ready, and starts the reads and proposals that are due. The actor calls
+   * it once for all messages that were in its mailbox, so that their writes share a batch.
+   *
+   * @param mayWrite false during a pause
    */
-  private boolean ensureFenced(List<Long> evicted) {
-    if (!fenced.containsAll(evicted)) {
-      snapshots.finishBeforeFencing(evicted);
-      fenced = fenced.with(evicted);
-      fencingBatch = addStep(fenced.toStep());
-    }
-    return pipeline.lastCommitted() >= fencingBatch;
-  }
-
-  /** Adds a step that belongs to no request, and returns the number of its batch. */
-  long addStep(Mutations step) {
-    beginFormat(activeFormat.getAsInt());
-    pipeline.addStep(step);
-    return pipeline.lastAdded();
-  }
-
-  /** Decides the ready requests, and starts the reads and proposals that they need. */
   void advance(boolean mayWrite) {
-    isPaused = !mayWrite;
-    if (mayWrite) {
-      follow(grouping.get());
+    if (state.decidesRequests()) {
+      state = mayWrite ? SessionState.SERVING : SessionState.PAUSED;
     }
-    if (!isServing) {
-      advanceClosed();
-      return;
+    if (mayWrite && (state == SessionState.SERVING || state == SessionState.HOLDING)) {
+      followRegrouping(grouping.get());
     }
-    if (mayWrite) {
-      deferred.forEach(jobs::repeat);
-      deferred.clear();
+    if (hasChangedGroupState()) {
+      end(new NotLeader("The group is being regrouped.", Optional.empty()));
     }
-    while (jobs.hasReady() && ensureFenced(jobs.peekReady().sender.evicted())) {
-      var job = jobs.takeReady();
-      if (job.request instanceof CopyRequest) {
-        copies.execute(job, grouping.get());
-        continue;
-      }
-      // A held watch never touches the fence. So it is not held by a stopped peer, which reports no
-      // loss of leadership, nor for an evicted node, which has to be refused.
-      if (job.request.waits()
-          && replica.isRunning()
-          && !fenced.containsAll(List.of(job.sender.uid()))) {
-        watches.hold(job);
-        continue;
-      }
-      if (!limit.delays(job)) {
-        decide(job);
-      }
+    switch (state) {
+      case SERVING, PAUSED -> serveRequests();
+      case HOLDING, CLOSING -> holdRequests();
+      case ENDED -> {}
     }
-    limit.release(this::decide);
-    watches.advance(this::addStep);
-    if (mayWrite) {
-      snapshots.advance();
-    }
-    // A pause waits for the writes that already have offsets, so these still leave.
-    if (mayWrite || watermark.hasUncommitted()) {
-      pipeline.send(this::propose);
-    }
-    // The store gets a batch some time after its commit, so a read names the batch that it needs.
-    reads.start(pipeline.lastCommitted());
-    confirmations.start(Integer.MAX_VALUE, this::confirm);
   }
 
-  // Regrouping.
-
-  /**
-   * A seal follows the writes that have their offsets, and no other request is decided after it.
-   */
-  private void follow(Grouping latest) {
-    if (latest == followed || closingBatch.isPresent()) {
+  /** Begins to close if a regrouping needs the group to stop serving, or to start. */
+  private void followRegrouping(Grouping latest) {
+    if (latest == followedGrouping) {
       return;
     }
-    followed = latest;
+    followedGrouping = latest;
     if (latest.change().isEmpty()) {
       limit.lift();
     }
-    var transition = regrouping.transition(latest);
-    if (transition.isPresent()) {
-      isServing = false;
+    var stepsToNewState = regrouping.transition(latest);
+    if (stepsToNewState.isPresent()) {
+      // The writes in the pipeline precede the new state. None may follow it, because the copy of
+      // a stopped group ends there. So the large snapshots, which are only partly in it, must wait.
+      state = SessionState.CLOSING;
       snapshots.drain(held::add);
-      transition.get().forEach(pipeline::addStep);
-      closingBatch = OptionalLong.of(pipeline.lastAdded());
-    } else if (isServing) {
-      regrouping.release(latest).ifPresent(this::addStep);
+      stepsToNewState.get().forEach(pipeline::addStep);
+      closingBatch = pipeline.lastAdded();
+    } else if (state == SessionState.SERVING) {
+      // After a cancelled regrouping, the replicas can stop retaining batches for it.
+      regrouping.release(latest).ifPresent(sequencer::addStep);
     } else {
       regrouping
           .whyNeverOpens(latest)
@@ -314,207 +229,107 @@ final class WriterSession {
     }
   }
 
-  /** The request may arrive after a cancellation. */
-  void limitWrites(long bytes) {
-    if (grouping.get().change().isPresent()) {
-      limit.allow(bytes);
+  private void serveRequests() {
+    if (state == SessionState.SERVING) {
+      held.forEach(jobs::repeat);
+      held.clear();
     }
+    while (jobs.hasReady() && fencing.ensureFenced(jobs.peekReady().sender.evicted())) {
+      var job = jobs.takeReady();
+      if (job.request instanceof CopyRequest) {
+        copies.execute(job, grouping.get());
+      } else if (mayWaitForWrites(job)) {
+        watches.hold(job);
+      } else if (!limit.delays(job)) {
+        decider.decide(job);
+      }
+    }
+    limit.release(decider::decide);
+    watches.advance(sequencer::addStep);
+    if (state == SessionState.SERVING) {
+      snapshots.advance();
+    }
+    // A backup waits for the commit of the writes that have offsets, so a pause must not stop them.
+    if (state == SessionState.SERVING || watermark.hasUncommitted()) {
+      pipeline.send(this::propose);
+    }
+    decider.startReads(pipeline.lastCommitted());
+    confirmations.start();
   }
 
-  /** Whether another {@link GroupState} is committed, which only a new session can take over. */
-  boolean hasChangedState() {
-    return closingBatch.isPresent() && pipeline.lastCommitted() >= closingBatch.getAsLong();
+  /**
+   * Whether a job is the long poll of a live query, and may wait here. {@link Watches} answers it
+   * without any check. So it goes the ordinary way, and fails there, if its node is evicted, or if
+   * the local peer has stopped: such a peer does not report that it no longer leads.
+   */
+  private boolean mayWaitForWrites(WriterRequest job) {
+    return job.request.waits() && replica.isRunning() && !fencing.isFenced(job.sender);
   }
 
-  private void advanceClosed() {
-    if (hasChangedState()) {
-      end(new NotLeader("The group is being regrouped.", Optional.empty()));
-      return;
-    }
+  private void holdRequests() {
     while (jobs.hasReady()) {
       var job = jobs.takeReady();
-      if (job.request instanceof CopyRequest && closingBatch.isEmpty()) {
+      if (job.request instanceof CopyRequest && state == SessionState.HOLDING) {
         copies.execute(job, grouping.get());
       } else {
         held.add(job);
       }
     }
     pipeline.send(this::propose);
-    confirmations.start(Integer.MAX_VALUE, this::confirm);
-  }
-
-  // Deciding.
-
-  private void decide(WriterRequest job) {
-    decideFromCache(job).ifPresentOrElse(decision -> execute(job, decision), () -> reads.add(job));
-  }
-
-  private Optional<Decision<?>> decideFromCache(WriterRequest job) {
-    if (job.request instanceof Watch watch) {
-      return Optional.of(change -> watches.progress(watch));
-    }
-    return job.request instanceof IdRequest<?> request
-        ? heads
-            .get(request.persistenceId())
-            .flatMap(head -> RequestRules.decideFromHead(request, head))
-        : Optional.empty();
+    confirmations.start();
   }
 
   void onStoreRead(StoreRead read) {
-    reads.finish(
-        read,
-        (job, decided) -> {
-          cache(job, decided.head());
-          execute(job, decided.decision());
-        });
+    decider.onStoreRead(read);
   }
 
   void onWatchesDue() {
     watches.answerAll();
   }
 
+  /** Carries out the decision about a job, which amounts to a refusal, an answer or a write. */
   private void execute(WriterRequest job, Decision<?> decision) {
-    if (!isServing) {
-      held.add(job);
+    if (!state.decidesRequests()) {
+      held.add(job); // The session has begun to close while the store was read.
       return;
     }
-    if (job.request instanceof ImportSlice imported) {
-      watermark.skipTo(Offsets.reservedAfter(imported.lastOffset()));
-    }
-    var outcome = outcomeOf(job, decision);
-    if (outcome instanceof Answer answer) {
-      answer(job, answer.result());
-    } else if (outcome instanceof Write write) {
-      write(job, write);
-    } else {
-      refuse(job, ((Refusal) outcome).reason());
-    }
-  }
-
-  /** Changes nothing, so the outcome may be dropped. */
-  private Outcome outcomeOf(WriterRequest job, Decision<?> decision) {
-    var time = clock.time().now();
-    var floor = watermark.floor(time);
-    // An earlier writer may have learned of an upgrade before this node.
-    var format = Math.max(storedFormat, activeFormat.getAsInt());
-    var change =
-        new MutationBuilder(
-            floor, job.request.slice(), time.reading().millis(), pipeline.maxStepBytes(), format);
+    var draft = sequencer.draft(job);
+    Object result;
+    List<Mutations> steps;
     try {
-      fenced.requireAbsent(job.sender);
-      Object result = decision.applyTo(change);
-      var steps = change.finish();
-      if (steps.isEmpty()) {
-        return new Answer(result);
+      fencing.requireNotFenced(job.sender);
+      result = decision.applyTo(draft.change());
+      steps = draft.change().finish();
+      if (!steps.isEmpty() && job.request.addsData()) {
+        replica.requireDiskSpace();
       }
-      if (job.request.addsData()) {
-        requireDiskSpace();
-      }
-      return new Write(result, change, steps, floor, time, format);
     } catch (RuntimeException reason) {
-      return new Refusal(reason);
-    }
-  }
-
-  /**
-   * The answer of a deposed writer may be outdated, so it waits for the fence. A page with all that
-   * it has asked for is final, and need not wait.
-   */
-  void answer(WriterRequest job, Object result) {
-    if (job.request.mayBeStale()
-        || job.request instanceof Fetch fetch && fetch.to() <= ((FeedPage) result).end()) {
-      jobs.end(job, result, null);
-    } else {
-      confirmations.waiting.add(new Reply(job, result, null));
-    }
-  }
-
-  /** A refusal waits for the fence too: it may rest on data that another writer has changed. */
-  void refuse(WriterRequest job, RuntimeException reason) {
-    if (job.request instanceof Fetch fetch && reason instanceof SequenceConflict) {
-      addStep(OffsetGaps.refusal(fetch.seen()));
-    }
-    confirmations.waiting.add(new Reply(job, null, reason));
-  }
-
-  private void write(WriterRequest job, Write write) {
-    if (isPaused) {
-      deferred.add(job);
+      refuse(job, reason);
       return;
     }
-    beginFormat(write.format());
-    var mutations = write.mutations();
-    LongFunction<PendingWrite> endingAt =
-        last -> new PendingWrite(job, write.result(), mutations.head(), mutations.followUp(), last);
-    if (job.request instanceof SaveSnapshot && write.steps().size() > 1) {
-      // Other writes pass its steps, so it gets its place in the order with the last of them.
-      watermark.skipTo(mutations.lastOffset());
-      snapshots.add(
-          job,
-          write.steps(),
-          rest -> {
-            var then = clock.time().now();
-            var later = watermark.floor(then);
-            add(endingAt.apply(Offsets.next(later, job.request.slice())), rest, later, then);
-          });
+    if (steps.isEmpty()) {
+      confirmations.answer(job, result);
+    } else if (state == SessionState.PAUSED) {
+      held.add(job);
     } else {
-      add(endingAt.apply(mutations.lastOffset()), write.steps(), write.floor(), write.time());
+      sequencer.addWrite(draft, steps, result);
     }
   }
 
-  /**
-   * Gives a write its place in the order. The steps that describe its offsets precede it, because
-   * any prefix of the batches may be all that is committed.
-   */
-  private void add(
-      PendingWrite write, List<Mutations> steps, long floor, ClusterClock.Moment time) {
-    if (!hasWritten) {
-      hasWritten = true;
-      pipeline.addStep(OffsetGaps.step(watermark.lastCommitted(), floor));
+  private void refuse(WriterRequest job, RuntimeException reason) {
+    if (job.request instanceof Fetch fetch && reason instanceof SequenceConflict) {
+      // The query continues from an offset that this group never had, as after a restore. The
+      // refusal is stored, because the offset would look valid once new writes have passed it.
+      sequencer.addStep(OffsetGaps.refusal(fetch.seen()));
     }
-    var first = Offsets.next(floor, write.job().request.slice());
-    var mark = TimeMark.of(timeMark, first, time);
-    if (mark != timeMark.orElse(null)) {
-      pipeline.addStep(mark.replacing(timeMark, watermark.lastAssigned()));
-      timeMark = Optional.of(mark);
-    }
-    watermark.assigned(floor, write.lastOffset());
-    pipeline.add(write, steps, new Mutations.Stamp(first, write.lastOffset(), time.reading()));
+    confirmations.refuse(job, reason);
   }
 
-  private void beginFormat(int format) {
-    if (format > storedFormat) {
-      pipeline.addStep(WriterHandover.beginFormat(format));
-      storedFormat = format;
-    }
-  }
-
-  void requireDiskSpace() {
-    var refusal = replica.writeRefusal();
-    if (refusal.isPresent()) {
-      throw new CommandRefused(CommandRefused.Reason.DISK_FULL, refusal.get());
-    }
-  }
-
-  private void confirm(List<Reply> replies) {
-    replica.readFence(
-        mailbox.pipe(
-            fence -> new Confirmed(this, replies, fence), cause -> new ReadFailed(this, cause)));
-  }
-
-  /** If the epoch is still the current one, it was also when these replies were decided. */
-  void onConfirmed(Confirmed confirmed) {
-    var fence = confirmed.fence();
-    if (fence.epoch() != epoch) {
-      learn(fence);
-    } else if (confirmations.finish(confirmed.replies())) {
-      confirmed.replies().forEach(reply -> jobs.end(reply.job(), reply.result(), reply.refusal()));
-    }
-  }
+  // Proposing batches, and learning their outcome.
 
   private void propose(ReplicaCommand.Batch batch) {
     limit.proposed(batch.mutations().size());
-    var batchNumber = batch.number(); // The callback must not hold the batch's bytes.
+    var batchNumber = batch.number(); // The callback must not keep the batch's bytes in memory.
     replica.propose(
         batch,
         mailbox.pipe(
@@ -522,93 +337,112 @@ final class WriterSession {
             cause -> new BatchFailed(this, batchNumber, cause)));
   }
 
-  /** A refused batch voids all later ones of this epoch, because the fence accepts no gap. */
+  /** If the fence has refused a batch, it refuses all later ones too, because it accepts no gap. */
   void onBatchAnswered(BatchAnswered answered) {
     if (!answered.fence().contains(epoch, answered.batch())) {
       end(superseded());
-      retry(pipeline.takeSentFrom(answered.batch()));
+      retryAll(pipeline.takeSentFrom(answered.batch()));
     }
-    learn(answered.fence());
+    settle(answered.fence());
   }
 
-  /** After any failure but these, the batch may still be committed, and stays in doubt. */
+  /** After a failure such as a timeout, Raft may still commit the batch, so it stays in doubt. */
   void onBatchFailed(BatchFailed failed) {
     var failure = failed.cause();
     end(failure);
-    if (failure instanceof NotLeader
-        || failure instanceof Overloaded
-        || failure instanceof CommandRefused) {
-      retry(pipeline.takeSentFrom(failed.batch()));
+    var hadNoEffect =
+        failure instanceof NotLeader
+            || failure instanceof Overloaded
+            || failure instanceof CommandRefused;
+    if (hadNoEffect) {
+      retryAll(pipeline.takeSentFrom(failed.batch()));
     }
   }
 
-  /** Settles the batches whose outcome follows from a committed state of the fence. */
-  void learn(Fence fence) {
-    pipeline.takeCommitted(fence).forEach(this::committed);
+  /** If the epoch is still current, no other writer existed when these replies were decided. */
+  void onConfirmed(Confirmed confirmed) {
+    var fence = confirmed.fence();
+    if (fence.epoch() != epoch) {
+      settle(fence);
+    } else {
+      confirmations.send(confirmed.replies());
+    }
+  }
+
+  /** Completes the proposed writes whose outcome follows from a committed state of the fence. */
+  void settle(Fence fence) {
+    pipeline.takeCommitted(fence).forEach(this::onCommitted);
     watermark.batchCommitted(pipeline.lastCommitted());
     copies.answerCommitted();
     if (fence.epoch() > epoch) {
       end(superseded());
-      // The fence remembers where this epoch has ended, so the remaining batches will never be
-      // accepted. After too many further claims it does not, and their outcome stays unknown.
+      // The fence remembers the last batch of a few earlier epochs. If this epoch is among them,
+      // the remaining batches were not accepted, and never will be. Otherwise it can't tell.
       if (fence.lastBatchOf(epoch).isPresent()) {
-        retry(pipeline.takeSentFrom(0));
+        retryAll(pipeline.takeSentFrom(0));
       } else {
-        giveUp();
+        failWritesInDoubt();
       }
     }
   }
 
-  private void committed(PendingWrite write) {
-    cache(write.job(), write.head());
+  private void onCommitted(PendingWrite write) {
+    var job = write.job();
+    decider.cacheHead(job, write.head());
     watermark.committed(write.lastOffset());
-    watches.committed((IdRequest<?>) write.job().request, write.lastOffset());
+    watches.committed((IdRequest<?>) job.request, write.lastOffset());
     if (write.followUp() == MutationBuilder.FollowUp.REPEAT) {
-      jobs.repeat(write.job());
+      jobs.repeat(job); // The write was only a part of the job's work.
       return;
     }
-    jobs.end(write.job(), write.result(), null);
+    jobs.end(job, write.result(), null);
     if (write.followUp() == MutationBuilder.FollowUp.SWEEP) {
-      jobs.sweep(idOf(write.job()));
+      jobs.sweep(job.persistenceId()); // A deletion only hides the keys; this removes them.
     }
   }
 
+  // Ending.
+
   /**
-   * Stops deciding, and returns the requests that have certainly had no effect to the queue. The
-   * proposed batches stay, since they may be committed yet.
+   * Ends the session, and returns the jobs that can safely be tried again to the queue. The writes
+   * in proposed batches stay, because Raft may still commit them.
    */
   void end(Throwable cause) {
     if (!hasEnded()) {
       endReason = refusalFor(cause);
-      heads.clear();
-      retry(pipeline.takeUnsent());
-      snapshots.drain(job -> jobs.retry(job, endReason));
-      confirmations.drain(reply -> jobs.retry(reply.job(), endReason));
-      reads.drain(job -> jobs.retry(job, endReason));
-      watches.drain(job -> jobs.retry(job, endReason));
-      deferred.forEach(job -> jobs.retry(job, endReason));
-      held.forEach(job -> jobs.retry(job, endReason));
+      state = SessionState.ENDED;
+      retryAll(pipeline.takeUnsent());
+      snapshots.drain(this::retry);
+      confirmations.drain(this::retry);
+      decider.drain(this::retry);
+      watches.drain(this::retry);
+      held.forEach(this::retry);
       limit.lift();
-      limit.release(job -> jobs.retry(job, endReason));
-      copies.drain(job -> jobs.retry(job, endReason));
+      limit.release(this::retry);
+      copies.drain(this::retry);
     }
   }
 
-  /** Answers the writes that are still in doubt. */
-  void giveUp() {
+  private void retry(WriterRequest job) {
+    jobs.retry(job, endReason);
+  }
+
+  private void retryAll(List<PendingWrite> writes) {
+    writes.forEach(write -> retry(write.job()));
+  }
+
+  /** Stops waiting for the outcome of the proposed batches, and tells their clients so. */
+  void failWritesInDoubt() {
     for (var write : pipeline.takeSentFrom(0)) {
-      jobs.end(
-          write.job(),
-          null,
-          new OutcomeUnknown(
-              "The write to "
-                  + idOf(write.job())
-                  + " may or may not be stored: its group's leader has lost contact with a"
-                  + " quorum."));
+      var message =
+          "The write to "
+              + write.job().persistenceId()
+              + " may or may not be stored: its group's leader has lost contact with a quorum.";
+      jobs.end(write.job(), null, new OutcomeUnknown(message));
     }
   }
 
-  /** The error for a request that {@code cause} has kept from having an effect. */
+  /** Turns any failure into an error that tells a client that its request had no effect. */
   static RaftException refusalFor(Throwable cause) {
     if (cause instanceof NotLeader || cause instanceof Overloaded) {
       return (RaftException) cause;
@@ -622,17 +456,5 @@ final class WriterSession {
 
   static NotLeader superseded() {
     return new NotLeader("Another writer has claimed the group.", Optional.empty());
-  }
-
-  private void retry(List<PendingWrite> writes) {
-    writes.forEach(write -> jobs.retry(write.job(), endReason));
-  }
-
-  private void cache(WriterRequest job, Optional<Head> head) {
-    head.ifPresent(present -> heads.put(idOf(job), present));
-  }
-
-  private static String idOf(WriterRequest job) {
-    return ((IdRequest<?>) job.request).persistenceId();
   }
 }
