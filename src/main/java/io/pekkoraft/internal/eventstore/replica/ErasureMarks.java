@@ -13,9 +13,10 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 
 /**
- * The ranges whose deleted data may still be in files. A mark is written atomically with the first
- * deletion after an erasure, so no crash forgets it, and further deletions write nothing. Guarded
- * by the monitor of its {@link Database}.
+ * Remembers the key ranges whose deleted data may still be in files, so that the next {@link
+ * StoreErasure} rewrites them. A mark is written atomically with the first deletion after an
+ * erasure, so no crash forgets it, and further deletions write nothing. Guarded by the monitor of
+ * its {@link Database}.
  *
  * <pre>
  *   range (4 bytes)  ->  time of its oldest such deletion, in milliseconds since 1970 (8 bytes)
@@ -24,7 +25,10 @@ import java.util.TreeSet;
 final class ErasureMarks {
   static final int RANGE = Backlog.RANGE - 1;
 
-  /** It is in the future, like the time of a clock that was ahead, and has the same effect. */
+  /**
+   * Stands for the time of a deletion whose timestamp was not trusted. The erasure treats it like
+   * any other time in the future, which a clock that was ahead may have left.
+   */
   private static final long UNKNOWN = Long.MAX_VALUE;
 
   private final Map<Integer, Instant> stored = new TreeMap<>();

@@ -20,7 +20,13 @@ import org.apache.pekko.actor.setup.Setup;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.actor.typed.Extension;
 
-/** The event store of a node, which all its replicas share. Thread-safe. */
+/**
+ * The event store of a node, which all its replicas share. Thread-safe.
+ *
+ * <p>Its monitor guards the map of replicas and the current {@link Database}. Peers take it, so it
+ * is never held during I/O. A failing database takes it while holding its own monitor, so code
+ * under this monitor must not take that one.
+ */
 public final class NodeStore implements Extension, AutoCloseable {
   private static final ExtensionKey<NodeStore> ID =
       new ExtensionKey<>(
@@ -198,7 +204,7 @@ public final class NodeStore implements Extension, AutoCloseable {
   /**
    * Stops all peers, and has the engine of a view kept in the {@link Quarantine}. Blocks.
    *
-   * @param now the steady time; a wrong wall clock would make the erasure of the files due
+   * @param now the baseline time; a wrong wall clock would make the erasure of the files due
    */
   public void markOutvoted(PinnedView view, String reason, Instant now) {
     var outvoted = view.database();

@@ -19,6 +19,9 @@ import java.util.concurrent.CompletableFuture;
  *
  * <p>A view may also <em>record</em> the batches that are stored after it. It can then be read at
  * any of them, so replicas can be compared at the same batch while no write waits.
+ *
+ * <p>The monitor of a view is taken before that of its {@link Database}. So {@link #record}, which
+ * runs under the latter, must not be synchronized.
  */
 public final class PinnedView implements AutoCloseable {
   /** With its last value, a page fits the smallest {@code max-frame-size}. */

@@ -7,7 +7,7 @@ import io.pekkoraft.Query;
 public sealed interface ReplicaCommand {
   /**
    * Begins a new epoch, whose only writer is the sender. Send it only to the peer on the writer's
-   * own node: if it were routed to the leader, a deposed writer would depose its successor.
+   * own node: if it were routed to the leader, a deposed writer would depose the next writer.
    */
   record Claim() implements ReplicaCommand, Command<Fence> {}
 

@@ -16,6 +16,8 @@ import org.slf4j.LoggerFactory;
 /**
  * How far the scrub has got in one storage engine, so that it continues after a restart. A position
  * that is lost or outdated only makes it read data again. Thread-safe; the methods may block.
+ *
+ * <p>Its monitor orders the writes of the file, and is taken before the locks of the engine.
  */
 public final class ScrubPosition {
   private static final Logger LOG = LoggerFactory.getLogger(ScrubPosition.class);

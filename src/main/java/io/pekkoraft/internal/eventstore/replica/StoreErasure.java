@@ -6,8 +6,9 @@ import java.util.Set;
 import java.util.function.Predicate;
 
 /**
- * The store's part of an erasure, for the deletions up to its creation. Only the newest one of a
- * store may be used. The methods block.
+ * Removes deleted data from the files of the storage engine, where a deletion alone only hides it.
+ * It covers the deletions up to its creation. Only the newest one of a store may be used. The
+ * methods block.
  */
 public final class StoreErasure {
   private final Database database;
@@ -25,7 +26,11 @@ public final class StoreErasure {
     ranges.addAll(Set.of(backlog.range(), forCopies.range()));
   }
 
-  /** Dropping the backlog instead of waiting would leave a gap in what can be restored. */
+  /**
+   * Rewrites the files. The {@linkplain BatchRetention retained batches} may hold the deleted data
+   * too, so it first waits for their release. Dropping them instead would leave a gap in the
+   * archive.
+   */
   public void rewrite(Waiter waiter) {
     waiter.until("the archive to catch up", () -> database.call(isArchived::test));
     waiter.until("a copy to another node to go on", () -> database.call(isCopied::test));

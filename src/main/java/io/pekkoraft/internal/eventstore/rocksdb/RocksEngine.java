@@ -36,6 +36,10 @@ import org.rocksdb.WriteBatch;
 /**
  * A key-value store on RocksDB. A key begins with the 4 bytes of its range. All keys are in one
  * column family, because without a write-ahead log only that keeps writes atomic in a crash.
+ *
+ * <p>Lock order: the monitor, which only {@link #close} takes, then {@link #usage}, then the
+ * monitor of a table. The visitor of a scan runs under the read lock, so it must not wait for a
+ * lock that is held during other calls of the engine.
  */
 public final class RocksEngine implements StorageEngine {
   private static final byte[] FIRST = new byte[0];

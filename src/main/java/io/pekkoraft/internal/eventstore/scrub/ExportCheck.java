@@ -17,6 +17,9 @@ import org.slf4j.LoggerFactory;
 /**
  * Compares a replica with the others while a backup reads it, at the pace of that backup. Without a
  * verdict the backup goes on, because a degraded cluster needs it most. For one caller at a time.
+ *
+ * <p>Its monitor is held while it reads views and waits for other nodes, so it is taken before the
+ * locks of the store.
  */
 public final class ExportCheck {
   private static final Logger LOG = LoggerFactory.getLogger(ExportCheck.class);

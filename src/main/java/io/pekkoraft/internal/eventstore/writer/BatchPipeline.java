@@ -113,7 +113,7 @@ final class BatchPipeline<W> {
       if (batch.reservedFor != null) {
         batch.mutations.addAll(batch.reservedFor.get());
       }
-      // In the same batch as the writes, so that no successor begins below a committed offset.
+      // In the same batch as the writes, so that no later writer begins below a committed offset.
       if (batch.lastOffset > 0) {
         WriterHandover.putLastOffset(batch.mutations, batch.lastOffset);
       }

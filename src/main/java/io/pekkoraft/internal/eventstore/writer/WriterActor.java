@@ -58,8 +58,8 @@ import org.jspecify.annotations.Nullable;
  * </pre>
  *
  * <p>A claim also settles the batches that the previous session had in flight, because it fixes the
- * last batch of that epoch. A deposed writer reads the fence until its successor has claimed. So an
- * outcome stays unknown only if the local peer can't reach a leader in time.
+ * last batch of that epoch. A deposed writer reads the fence until the next writer has claimed. So
+ * an outcome stays unknown only if the local peer can't reach a leader in time.
  */
 final class WriterActor {
   /** A group may have its quorum while most nodes are down, and then must not wait for them. */
@@ -143,7 +143,7 @@ final class WriterActor {
         Behaviors.receive(WriterMessage.class)
             .onMessage(Flush.class, flush -> claimForRequests())
             .onMessage(GroupingChanged.class, changed -> claimForGrouping())
-            // If the peer still leads, there is no successor to wait for.
+            // If the peer still leads, there is no later writer to wait for.
             .onMessage(Poll.class, poll -> poll(poll.session()) ? claim() : Behaviors.same()));
   }
 
@@ -288,8 +288,8 @@ final class WriterActor {
 
   /**
    * A store may be ahead of its own peer's log, after a crash or a copy, but never of the group's:
-   * it would take new batches for replayed ones. So if it is ahead of the claim, either a successor
-   * has written since, or the store does not belong to this log.
+   * it would take new batches for replayed ones. So if it is ahead of the claim, either a later
+   * writer has written since, or the store does not belong to this log.
    */
   private Behavior<WriterMessage> onHandoverRead(HandoverRead read) {
     if (read.stored() > read.fence().lastBatch()) {

@@ -9,6 +9,9 @@ import java.util.function.Consumer;
  * The grouping that this node knows, and the listeners that follow it. Each change is announced
  * only once, so a listener that missed it would go on using groups that no longer exist.
  * Thread-safe.
+ *
+ * <p>The listeners run under the monitor, which keeps the changes in order. They must not block,
+ * and a caller must hold no lock that they take.
  */
 public final class CurrentGrouping {
   private final List<Consumer<Grouping>> listeners = new ArrayList<>();

@@ -43,6 +43,8 @@ import scala.jdk.javaapi.OptionConverters;
  * Keeps an instance running until its {@code ProjectionBehavior} stops it. It begins a new {@link
  * Run} after a failure, and when an operator has paused, resumed or rebuilt the projection.
  * Thread-safe.
+ *
+ * <p>Its monitor is taken before those of {@link KnownOffsets} and {@link Progress}.
  */
 final class Supervisor<O, E> implements RunningProjection, RunningProjectionManagement<O> {
   private static final Logger LOG = LoggerFactory.getLogger(Supervisor.class);

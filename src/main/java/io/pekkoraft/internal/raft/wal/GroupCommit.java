@@ -28,6 +28,10 @@ import scala.concurrent.BlockContext;
  * <p>After a failed write, no further write is accepted. The state of the disk after a failed sync
  * is unknown, and a later successful sync proves nothing about the earlier bytes. Those bytes have
  * to be read again, which happens when the WAL is reopened.
+ *
+ * <p>Lock order: a commit holds the monitor while it takes those of {@link ReopeningWal}, {@link
+ * SegmentedLog} and {@link EventIndex}. Queuing a write takes only {@link #lock}, which is never
+ * held during I/O.
  */
 final class GroupCommit implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(GroupCommit.class);

@@ -14,6 +14,9 @@ import java.util.function.Function;
  * Wraps an {@link Wal} and reopens it after a failure. After a failed write, for example on a full
  * disk, the state of the disk is unknown until it is read again. The WAL is therefore closed and
  * opened again. Operations wait until the WAL is open again, and fail if it can't be opened.
+ *
+ * <p>A failing commit takes this monitor while it holds that of its {@link GroupCommit}. So the WAL
+ * must not be closed under this monitor, because closing waits for the commit.
  */
 final class ReopeningWal implements AutoCloseable {
   @FunctionalInterface
