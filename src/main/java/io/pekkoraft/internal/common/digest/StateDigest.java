@@ -47,7 +47,7 @@ public final class StateDigest {
         if (mapper.isEmpty()) {
           return OptionalLong.empty();
         }
-        mapper.get().writeValue((JsonGenerator) generator, state);
+        writeWithActorRefs(serialization, mapper.get(), generator, state);
       }
     } catch (DigestGenerator.TooLargeException e) {
       return OptionalLong.empty();

@@ -15,6 +15,8 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
+import org.apache.pekko.actor.typed.ActorRef;
+import org.apache.pekko.actor.typed.javadsl.Behaviors;
 import org.apache.pekko.serialization.Serialization;
 import org.apache.pekko.serialization.SerializationExtension;
 import org.junit.jupiter.api.AutoClose;
@@ -125,5 +127,21 @@ class StateDigestTest {
     assertThat(StateDigest.of(serialization, "x".repeat(100), 50)).isEmpty();
     assertThat(StateDigest.ofBytes(out -> out.write(new byte[100]), 50)).isEmpty();
     assertThat(StateDigest.ofBytes(out -> out.write(new byte[100]), 100)).isPresent();
+  }
+
+  record Subscription(ActorRef<String> subscriber) implements CborSerializable {}
+
+  @Test
+  @DisplayName("a state with an ActorRef has a digest, which stays the same after the actor stops")
+  void coversActorRefs() {
+    var state = new Subscription(kit.spawn(Behaviors.<String>empty()));
+    var digest = digest(state);
+    assertThat(digest).isPresent();
+    assertThat(digest(new Subscription(kit.spawn(Behaviors.<String>empty())))).isNotEqualTo(digest);
+
+    kit.stop(state.subscriber());
+    var snapshot = serialization.serialize(state).get();
+    assertThat(digest(serialization.deserialize(snapshot, Subscription.class).get()))
+        .isEqualTo(digest);
   }
 }
