@@ -5,8 +5,6 @@ package io.pekkoraft.testkit;
  * differs from the state that was written.
  */
 final class StateDivergence extends AssertionError {
-  private static final long serialVersionUID = 1L;
-
   StateDivergence(String message) {
     super(message);
   }

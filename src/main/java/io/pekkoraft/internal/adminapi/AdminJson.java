@@ -130,8 +130,6 @@ public final class AdminJson {
   }
 
   private static final class Scalars extends SimpleModule {
-    private static final long serialVersionUID = 1L;
-
     Scalars() {
       add(PeerId.class, String.class, PeerId::value, PeerId::of);
       add(Term.class, Long.class, Term::value, Term::of);

@@ -5,8 +5,6 @@ package io.pekkoraft.internal.eventstore;
  * changed or deleted the entity. The request had no effect.
  */
 public final class SequenceConflict extends RuntimeException {
-  private static final long serialVersionUID = 1L;
-
   public SequenceConflict(String message) {
     super(message, null, false, false);
   }

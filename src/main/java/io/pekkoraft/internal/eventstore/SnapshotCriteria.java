@@ -4,7 +4,6 @@ package io.pekkoraft.internal.eventstore;
 public record SnapshotCriteria(
     long minSequenceNr, long maxSequenceNr, long minTimestamp, long maxTimestamp) {
   public static final SnapshotCriteria ALL = upTo(Long.MAX_VALUE);
-  public static final SnapshotCriteria NONE = upTo(-1);
 
   public static SnapshotCriteria upTo(long maxSequenceNr) {
     return new SnapshotCriteria(0, maxSequenceNr, 0, Long.MAX_VALUE);

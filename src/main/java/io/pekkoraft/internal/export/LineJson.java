@@ -25,7 +25,6 @@ public final class LineJson {
 
   /** Always has three decimals, so that times can be compared as text. */
   private static final class Time extends ToStringSerializerBase {
-    private static final long serialVersionUID = 1L;
     private static final DateTimeFormatter MILLIS =
         new DateTimeFormatterBuilder().appendInstant(3).toFormatter(Locale.ROOT);
 

@@ -8,8 +8,6 @@ import org.apache.pekko.http.javadsl.model.StatusCodes;
  * has started sends the problem as the response.
  */
 public final class ProblemException extends RuntimeException {
-  private static final long serialVersionUID = 1L;
-
   private final transient HttpProblem problem;
 
   public ProblemException(HttpProblem problem) {

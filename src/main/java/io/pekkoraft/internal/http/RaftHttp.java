@@ -68,8 +68,6 @@ public final class RaftHttp {
 
   /** Signals that the server can't listen on {@code pekko-raft.http.probes-port}. */
   public static final class ProbesBindException extends BindException {
-    private static final long serialVersionUID = 1L;
-
     private ProbesBindException(int port, String reason) {
       super(
           "pekko-raft.http.probes-port = "

@@ -2,8 +2,6 @@ package io.pekkoraft.tool.cli;
 
 /** The failure of a command, with a message for the user and an exit code. */
 final class CommandException extends RuntimeException {
-  private static final long serialVersionUID = 1L;
-
   private final int exitCode;
 
   /**

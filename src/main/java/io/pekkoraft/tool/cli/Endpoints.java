@@ -109,8 +109,6 @@ final class Endpoints {
 
   /** The failure of a request to one endpoint. */
   private static final class NoResponseException extends Exception {
-    private static final long serialVersionUID = 1L;
-
     private final boolean mayHaveTakenEffect;
 
     private NoResponseException(URI endpoint, String reason, boolean mayHaveTakenEffect) {

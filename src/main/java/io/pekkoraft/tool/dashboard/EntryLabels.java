@@ -25,8 +25,6 @@ final class EntryLabels {
 
   private final Map<LogPosition, Optional<String>> cache =
       new LinkedHashMap<>() {
-        private static final long serialVersionUID = 1L;
-
         @Override
         protected boolean removeEldestEntry(Map.Entry<LogPosition, Optional<String>> eldest) {
           return size() > MAX_CACHED_LABELS;

@@ -75,7 +75,7 @@ public final class Import implements AutoCloseable {
       this.scratch = new Scratch(target.workDirectory().resolve("run"), /* isTemporary= */ true);
       opened.add(scratch);
       this.log = ImportLog.of(store, target, source);
-      this.scan = new Scan(rules, scratch, log, target::qualify);
+      this.scan = new Scan(rules, scratch, target::qualify);
       this.index = source.index(scan);
       this.changed = scratch.table("changed");
       this.outdatedIds = new Fingerprints(scratch.table("outdated-ids"));

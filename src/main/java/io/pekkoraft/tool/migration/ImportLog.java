@@ -63,11 +63,7 @@ record ImportLog(Scratch store, String mark, String source, String server, boole
 
   /** Invariant: if an id is in the event store, it has exactly the rows of its fingerprint. */
   Fingerprints copied() {
-    return new Fingerprints(table(""));
-  }
-
-  Scratch.Table table(String name) {
-    return store.table(mark + name);
+    return new Fingerprints(store.table(mark));
   }
 
   /**

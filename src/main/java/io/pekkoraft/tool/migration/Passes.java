@@ -45,8 +45,6 @@ public record Passes(Progress progress) {
 
   /** Concerns only one id, so the pass goes on. */
   static final class Obstacle extends RuntimeException {
-    private static final long serialVersionUID = 1L;
-
     Obstacle(String message) {
       super(message, null, false, false);
     }

@@ -11,15 +11,13 @@ public final class Scan {
   private final String id = UUID.randomUUID().toString().substring(0, 8);
   private final RowRules rules;
   private final Scratch scratch;
-  private final ImportLog log;
 
   /** Gives the id that the target stores. */
   private final UnaryOperator<String> qualify;
 
-  Scan(RowRules rules, Scratch scratch, ImportLog log, UnaryOperator<String> qualify) {
+  Scan(RowRules rules, Scratch scratch, UnaryOperator<String> qualify) {
     this.rules = rules;
     this.scratch = scratch;
-    this.log = log;
     this.qualify = qualify;
   }
 
@@ -30,11 +28,6 @@ public final class Scan {
   /** A table that is empty when the scan begins, and is deleted after the run. */
   public Scratch.Table table(String name) {
     return scratch.table(id + name);
-  }
-
-  /** A table that later runs into the same target see again. It is durable before a run writes. */
-  public Scratch.Table keptTable(String name) {
-    return log.table(name);
   }
 
   RowRules rules() {
@@ -62,7 +55,6 @@ public final class Scan {
 
   /** A further scan, whose findings are not printed. */
   Scan repeated() {
-    return new Scan(
-        new RowRules(new Findings(line -> {}), false, false, false), scratch, log, qualify);
+    return new Scan(new RowRules(new Findings(line -> {}), false, false, false), scratch, qualify);
   }
 }

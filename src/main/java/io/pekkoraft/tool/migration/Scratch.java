@@ -141,10 +141,6 @@ public final class Scratch implements AutoCloseable {
       return between(prefix, end);
     }
 
-    public Stream<Entry> entries(byte[] from) {
-      return between(stored(from), end);
-    }
-
     public Stream<Entry> entries(byte[] from, byte[] toExclusive) {
       return between(stored(from), stored(toExclusive));
     }

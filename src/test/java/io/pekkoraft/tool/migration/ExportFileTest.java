@@ -66,8 +66,7 @@ class ExportFileTest {
   private List<Row> read(String text, boolean acceptsEdits, String... kept) throws IOException {
     Files.writeString(file, text.replace('\'', '"'));
     var scan =
-        new Scan(
-            new RowRules(new Findings(report::add), false, false, false), scratch, null, id -> id);
+        new Scan(new RowRules(new Findings(report::add), false, false, false), scratch, id -> id);
     var rows = new ArrayList<Row>();
     new ExportSource(file, acceptsEdits, Set.of(kept)).read(scan, rows::add);
     scan.findings().requireNoObstacles();
@@ -215,7 +214,7 @@ class ExportFileTest {
   void renamedIntoGap() {
     var slice = Slices.sliceOf("b");
     var end = TIME + 100_000;
-    var offsets = new ExportedOffsets(end, new Scan(null, scratch, null, id -> id), row -> {});
+    var offsets = new ExportedOffsets(end, new Scan(null, scratch, id -> id), row -> {});
     offsets.add(new Row("b", new Item.Event(TestEvents.event(1, "w", 1)), OF_A), "a");
     offsets.finish();
 

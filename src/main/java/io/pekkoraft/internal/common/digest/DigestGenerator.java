@@ -48,9 +48,7 @@ final class DigestGenerator extends GeneratorBase {
   private long remainingBytes;
 
   /** Thrown when the content is larger than the maximum size. */
-  static final class TooLargeException extends IOException {
-    private static final long serialVersionUID = 1L;
-  }
+  static final class TooLargeException extends IOException {}
 
   @SuppressWarnings("deprecation") // Jackson 2.14 lacks the constructor that replaces this one.
   DigestGenerator(long maxSize) {

@@ -23,8 +23,6 @@ public record ChecksummedFile(Path path) {
 
   /** The text of a file does not match its checksum. */
   public static final class Damaged extends IOException {
-    private static final long serialVersionUID = 1L;
-
     private Damaged(Path path) {
       super("the file [" + path + "] is damaged: its checksum is wrong or missing");
     }

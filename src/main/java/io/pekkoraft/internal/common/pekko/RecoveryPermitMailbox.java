@@ -40,8 +40,6 @@ public final class RecoveryPermitMailbox implements MailboxType {
   }
 
   private static final class Requests extends UnboundedMailbox.MessageQueue {
-    private static final long serialVersionUID = 1L;
-
     @Override
     public void enqueue(ActorRef permitter, Envelope envelope) {
       if (!(envelope.message() instanceof RecoveryPermitter.Request)

@@ -36,8 +36,6 @@ public final class ApplicationCode {
    * message describes that exception and is truncated if it is very long.
    */
   public static final class ApplicationFailure extends RuntimeException {
-    private static final long serialVersionUID = 1L;
-
     /**
      * The number of characters after which messages are truncated. Exception messages are logged,
      * sent and replicated, and an application may put its whole state into one.

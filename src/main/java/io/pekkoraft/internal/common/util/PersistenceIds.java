@@ -6,10 +6,6 @@ public final class PersistenceIds {
 
   private PersistenceIds() {}
 
-  public static String of(String type, String entityId) {
-    return type + SEPARATOR + entityId;
-  }
-
   /** The name of the entity type in a persistence id. */
   public static String typeOf(String persistenceId) {
     return persistenceId.substring(0, Math.max(0, persistenceId.indexOf(SEPARATOR)));

@@ -14,8 +14,6 @@ import io.pekkoraft.admin.backup.RestoreResult;
 
 /** Lets Jackson read each public interface as its record. */
 public final class ValueModule extends SimpleModule {
-  private static final long serialVersionUID = 1L;
-
   public ValueModule() {
     addAbstractTypeMapping(RaftStatus.class, RaftStatusValue.class);
     addAbstractTypeMapping(RaftStatus.FollowerStatus.class, RaftStatusValue.FollowerValue.class);

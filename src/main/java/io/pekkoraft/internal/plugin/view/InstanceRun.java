@@ -20,8 +20,6 @@ public record InstanceRun(
    * Ends a run because the projection was stopped, paused, rebuilt or dropped. That is no failure.
    */
   public static final class Interrupted extends RuntimeException {
-    private static final long serialVersionUID = 1L;
-
     public Interrupted() {
       super("The projection was stopped, paused, rebuilt or dropped.", null, false, false);
     }

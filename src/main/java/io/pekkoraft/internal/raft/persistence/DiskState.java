@@ -34,8 +34,6 @@ public interface DiskState {
 
   /** The disk could not be used. Unlike missing data, this is no reason to ask for a copy. */
   class Unavailable extends RuntimeException {
-    private static final long serialVersionUID = 1L;
-
     protected Unavailable(String message, Throwable cause) {
       super(message, cause);
     }

@@ -140,8 +140,6 @@ public final class RaftCbor {
    * binary format as in log entries.
    */
   static final class BinaryValues extends SimpleModule {
-    private static final long serialVersionUID = 1L;
-
     BinaryValues() {
       registerAsByteString(Bytes.class, Function.identity(), Function.identity());
       registerAsByteString(
@@ -153,8 +151,6 @@ public final class RaftCbor {
       addSerializer(
           type,
           new StdSerializer<>(type) {
-            private static final long serialVersionUID = 1L;
-
             @Override
             public void serialize(T value, JsonGenerator out, SerializerProvider serializers)
                 throws IOException {
@@ -165,8 +161,6 @@ public final class RaftCbor {
       addDeserializer(
           type,
           new StdDeserializer<>(type) {
-            private static final long serialVersionUID = 1L;
-
             @Override
             public T deserialize(JsonParser in, DeserializationContext context) throws IOException {
               return decode.apply(Bytes.wrap(in.getBinaryValue()));

@@ -257,8 +257,6 @@ public final class InboundRequests {
   }
 
   private static final class UnreadableRequestException extends RuntimeException {
-    private static final long serialVersionUID = 1L;
-
     private UnreadableRequestException(String message, IOException cause) {
       super(message, cause);
     }

@@ -240,7 +240,7 @@ class RequestRulesTest {
     assertThat(loaded.page().events()).isEqualTo(append(ID, 3, 3).events());
     assertThat(store.execute(new LoadSnapshot(ID, new SnapshotCriteria(0, 9, 0, 101))))
         .contains(snapshot(1, 10));
-    assertThat(store.execute(new LoadSnapshot(ID, SnapshotCriteria.NONE))).isEmpty();
+    assertThat(store.execute(new LoadSnapshot(ID, SnapshotCriteria.upTo(-1)))).isEmpty();
     assertThat(RequestRules.decideSome(List.of(recover(ID), recover(ID)), store)).hasSize(1);
 
     store.execute(new SaveSnapshot(ID, snapshot(2, 10)));

@@ -244,8 +244,6 @@ public final class Applier<State> {
    * the entry would let their states diverge.
    */
   static final class CannotApplyException extends RuntimeException {
-    private static final long serialVersionUID = 1L;
-
     CannotApplyException(String message, Throwable cause) {
       super(message, cause);
     }

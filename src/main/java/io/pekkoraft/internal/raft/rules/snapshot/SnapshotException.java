@@ -4,8 +4,6 @@ import io.pekkoraft.internal.common.util.ApplicationCode.ApplicationFailure;
 
 /** A snapshot could not be read or written, or its directory could not be used. */
 public final class SnapshotException extends RuntimeException {
-  private static final long serialVersionUID = 1L;
-
   public SnapshotException(String message) {
     super(message);
   }
