@@ -8,262 +8,140 @@ import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.Tags;
 import io.micrometer.core.instrument.Timer;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.function.DoubleSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The meters that the library registers with Micrometer, with their names, tags and descriptions.
+ * The meters that the library registers with Micrometer, with their names, units and descriptions.
  * In Prometheus, names have underscores instead of dots, counters end in {@code _total}, and timers
  * are histograms in seconds.
  */
 public enum RaftMeter {
-  COMMANDS(
-      "commands",
-      Kind.COUNTER,
-      "Commands and session requests that a leader has appended to its log."),
+  COMMANDS("commands", "Commands and session requests that a leader has appended to its log."),
   COMMANDS_SIZE(
       "commands.size",
-      Kind.COUNTER,
       Unit.BYTES,
       "Bytes of the commands and session requests that a leader has appended to its log."),
-  REFUSALS(
-      "refusals",
-      Kind.COUNTER,
-      "Commands and session requests that a leader has refused.",
-      "reason"),
+  REFUSALS("refusals", "Commands and session requests that a leader has refused."),
   COMMAND_LATENCY(
-      "command.latency",
-      Kind.TIMER,
-      "Time from writing a batch of entries until the leader has applied it."),
-  APPLIED("applied", Kind.COUNTER, "Entries of its own term that a leader has applied."),
-  APPENDED("appended", Kind.COUNTER, "Entries that were appended to the log of a peer."),
+      "command.latency", "Time from writing a batch of entries until the leader has applied it."),
+  APPLIED("applied", "Entries of its own term that a leader has applied."),
+  APPENDED("appended", "Entries that were appended to the log of a peer."),
   APPENDED_SIZE(
-      "appended.size",
-      Kind.COUNTER,
-      Unit.BYTES,
-      "Bytes of the entries that were appended to the log of a peer."),
-  WRITE(
-      "write",
-      Kind.TIMER,
-      "Time until a write of a peer is durable, including its wait for other writes."),
-  READS("reads", Kind.COUNTER, "Reads that a peer has answered.", "consistency"),
-  CANDIDACIES("candidacies", Kind.COUNTER, "Times that a peer has become a candidate."),
-  ELECTION("election", Kind.TIMER, "Time from becoming a candidate to being elected."),
-  WARNINGS("warnings", Kind.COUNTER, "Events that may require action by an operator.", "event"),
-  SNAPSHOTS("snapshots", Kind.COUNTER, "Snapshots taken or installed.", "action"),
-  SNAPSHOTS_SIZE(
-      "snapshots.size",
-      Kind.COUNTER,
-      Unit.BYTES,
-      "Bytes of the snapshots taken or installed.",
-      "action"),
+      "appended.size", Unit.BYTES, "Bytes of the entries that were appended to the log of a peer."),
+  WRITE("write", "Time until a write of a peer is durable, including its wait for other writes."),
+  READS("reads", "Reads that a peer has answered."),
+  CANDIDACIES("candidacies", "Times that a peer has become a candidate."),
+  ELECTION("election", "Time from becoming a candidate to being elected."),
+  WARNINGS("warnings", "Events that may require action by an operator."),
+  SNAPSHOTS("snapshots", "Snapshots taken or installed."),
+  SNAPSHOTS_SIZE("snapshots.size", Unit.BYTES, "Bytes of the snapshots taken or installed."),
 
-  CLUSTER_GROUPS(
-      "cluster.groups", Kind.NODE_GAUGE, "Groups by state, as this node sees them.", "state"),
-  CLUSTER_NODES(
-      "cluster.nodes", Kind.NODE_GAUGE, "Nodes by state, as this node sees them.", "state"),
-  CLUSTER_EVICTIONS(
-      "cluster.evictions",
-      Kind.NODE_GAUGE,
-      "Members that the downing provider has evicted so far."),
+  CLUSTER_GROUPS("cluster.groups", "Groups by state, as this node sees them."),
+  CLUSTER_NODES("cluster.nodes", "Nodes by state, as this node sees them."),
+  CLUSTER_EVICTIONS("cluster.evictions", "Members that the downing provider has evicted so far."),
   MEMBER_LEASE(
       "member.lease",
-      Kind.NODE_GAUGE,
       Unit.SECONDS,
       "Time until this node downs itself, unless its lease is renewed."),
-  CLUSTER_MOVES("cluster.moves", Kind.NODE_GAUGE, "Replicas that are being moved."),
-  CLUSTER_EVENT_GROUPS("cluster.event.groups", Kind.NODE_GAUGE, "Event groups that serve."),
+  CLUSTER_MOVES("cluster.moves", "Replicas that are being moved."),
+  CLUSTER_EVENT_GROUPS("cluster.event.groups", "Event groups that serve."),
   REGROUPING_PROGRESS(
       "regrouping.progress",
-      Kind.NODE_GAUGE,
       "Share of the data that the regrouping has copied, from 0 to 1; NaN without one."),
   REGROUPING_STUCK(
-      "regrouping.stuck",
-      Kind.NODE_GAUGE,
-      "1 while a regrouping keeps failing, has given up or lacks room."),
+      "regrouping.stuck", "1 while a regrouping keeps failing, has given up or lacks room."),
   CLUSTER_PROBLEMS(
-      "cluster.problems",
-      Kind.NODE_GAUGE,
-      "Problems of the cluster by severity, as this node sees them.",
-      "severity"),
-  CLUSTER_SPLIT(
-      "cluster.split", Kind.NODE_GAUGE, "1 while the nodes are in more than one Pekko Cluster."),
+      "cluster.problems", "Problems of the cluster by severity, as this node sees them."),
+  CLUSTER_SPLIT("cluster.split", "1 while the nodes are in more than one Pekko Cluster."),
   CLUSTER_TOLERATED_FAILURES(
-      "cluster.tolerated.failures",
-      Kind.NODE_GAUGE,
-      "Further nodes that may fail before a group loses its quorum."),
+      "cluster.tolerated.failures", "Further nodes that may fail before a group loses its quorum."),
   ARCHIVE_AGE(
-      "archive.age",
-      Kind.NODE_GAUGE,
-      Unit.SECONDS,
-      "Age of the newest instant that the archive can restore."),
+      "archive.age", Unit.SECONDS, "Age of the newest instant that the archive can restore."),
   ARCHIVE_WARNINGS(
       "archive.warnings",
-      Kind.NODE_GAUGE,
       "Warnings of the archive: a recent loss, uncertain times, or a late expiry."),
   ARCHIVE_DRILL_TIME(
-      "archive.drill.time",
-      Kind.NODE_GAUGE,
-      Unit.SECONDS,
-      "When the last restore drill ended, since 1970."),
+      "archive.drill.time", Unit.SECONDS, "When the last restore drill ended, since 1970."),
   ARCHIVE_DRILL_FAILED(
-      "archive.drill.failed",
-      Kind.NODE_GAUGE,
-      "1 if the last restore drill has failed, and 0 if it has passed."),
+      "archive.drill.failed", "1 if the last restore drill has failed, and 0 if it has passed."),
   ERASURE_OVERDUE(
-      "erasure.overdue",
-      Kind.NODE_GAUGE,
-      Unit.SECONDS,
-      "Time since this node should have erased deleted data."),
+      "erasure.overdue", Unit.SECONDS, "Time since this node should have erased deleted data."),
   CLOCK_SKEW(
       "clock.skew",
-      Kind.NODE_GAUGE,
       Unit.SECONDS,
       "Time by which the clock of this node is ahead; negative if it is behind."),
-  CLOCK_UNCERTAIN(
-      "clock.uncertain", Kind.NODE_GAUGE, "1 while the time is uncertain on this node, else 0."),
+  CLOCK_UNCERTAIN("clock.uncertain", "1 while the time is uncertain on this node, else 0."),
   CLUSTER_BACKUP_TIME(
       "cluster.backup.time",
-      Kind.NODE_GAUGE,
       Unit.SECONDS,
       "Time of the last complete backup, in seconds since 1970."),
   CERTIFICATE_EXPIRY(
       "certificate.expiry",
-      Kind.NODE_GAUGE,
       Unit.SECONDS,
       "Time at which the first certificate of this node expires, in seconds since 1970."),
   READER_LAG(
       "reader.lag",
-      Kind.NODE_GAUGE,
       Unit.SECONDS,
-      "Age of the events that a query on this node works on or waits for.",
-      "query"),
+      "Age of the events that a query on this node works on or waits for."),
   PROJECTION_STATE(
-      "projection.state",
-      Kind.NODE_GAUGE,
-      "1 for the state that a projection has, and 0 for the others.",
-      "projection",
-      "state"),
+      "projection.state", "1 for the state that a projection has, and 0 for the others."),
   PROJECTION_LAG(
       "projection.lag",
-      Kind.NODE_GAUGE,
       Unit.SECONDS,
-      "Age of the oldest event that an instance of a projection has not committed.",
-      "projection"),
+      "Age of the oldest event that an instance of a projection has not committed."),
   PROJECTION_FAILURES(
-      "projection.failures",
-      Kind.NODE_GAUGE,
-      "Failures of a projection's instances since each last made progress.",
-      "projection"),
-  VIEW_ROWS("view.rows", Kind.NODE_GAUGE, "Rows of a view.", "projection"),
+      "projection.failures", "Failures of a projection's instances since each last made progress."),
+  VIEW_ROWS("view.rows", "Rows of a view."),
   VIEW_SIZE(
-      "view.size",
-      Kind.NODE_GAUGE,
-      Unit.BYTES,
-      "Size of a view's rows and index entries, before compression.",
-      "projection"),
-  DATA_SIZE("data.size", Kind.NODE_GAUGE, Unit.BYTES, "Size of this node's data directory."),
+      "view.size", Unit.BYTES, "Size of a view's rows and index entries, before compression."),
+  DATA_SIZE("data.size", Unit.BYTES, "Size of this node's data directory."),
   LEADER_CHANGES_MAX(
       "leader.changes.max",
-      Kind.NODE_GAUGE,
       "Most new leaders that one group of this node has had in the last 15 minutes."),
   FOLLOWER_LAG_MAX(
       "follower.lag.max",
-      Kind.NODE_GAUGE,
       "Most entries that a follower has not acknowledged to a leader on this node."),
-  PEERS("peers", Kind.NODE_GAUGE, "Peers on this node in all groups, by role.", "role"),
-  LEADER("leader", Kind.GAUGE, "1 for a peer that leads, 0 for one that does not."),
-  TERM("term", Kind.GAUGE, "Current term of a peer."),
-  COMMIT_INDEX("commit.index", Kind.GAUGE, "Highest index that a peer knows to be committed."),
-  APPLIED_INDEX("applied.index", Kind.GAUGE, "Highest index that a peer has applied."),
-  LOG_ENTRIES("log.entries", Kind.GAUGE, "Log entries that a peer holds in memory."),
-  FOLLOWER_LAG(
-      "follower.lag",
-      Kind.GAUGE,
-      "Entries that a follower has not acknowledged to the leader.",
-      "follower"),
-  DAMAGED(
-      "damaged",
-      Kind.NODE_GAUGE,
-      "Peers on this node that have lost data and wait for their repair."),
+  PEERS("peers", "Peers on this node in all groups, by role."),
+  LEADER("leader", "1 for a peer that leads, 0 for one that does not."),
+  TERM("term", "Current term of a peer."),
+  COMMIT_INDEX("commit.index", "Highest index that a peer knows to be committed."),
+  APPLIED_INDEX("applied.index", "Highest index that a peer has applied."),
+  LOG_ENTRIES("log.entries", "Log entries that a peer holds in memory."),
+  FOLLOWER_LAG("follower.lag", "Entries that a follower has not acknowledged to the leader."),
+  DAMAGED("damaged", "Peers on this node that have lost data and wait for their repair."),
   MEMORY(
       "memory",
-      Kind.NODE_GAUGE,
       Unit.BYTES,
       "Memory that the peers on this node use for their logs and for writes that wait for the"
           + " disk."),
   MEMORY_MAX(
       "memory.max",
-      Kind.NODE_GAUGE,
       Unit.BYTES,
       "Maximum memory that the peers on this node may use for their logs and for writes that wait"
           + " for the disk."),
-  DROPPED(
-      "dropped",
-      Kind.NODE_COUNTER,
-      "Messages from other nodes that were dropped or not handled, by reason.",
-      "reason"),
+  DROPPED("dropped", "Messages from other nodes that were dropped or not handled, by reason."),
 
   ENTITY_COMMANDS(
-      "entity.commands",
-      Kind.NODE_TIMER,
-      "Time until a write that this node has sent has ended, by entity type.",
-      "type"),
+      "entity.commands", "Time until a write that this node has sent has ended, by entity type."),
   ENTITY_FAILURES(
-      "entity.failures",
-      Kind.NODE_COUNTER,
-      "Writes of this node that were refused, have failed or have timed out.",
-      "type"),
-  SCRUB_SIZE(
-      "scrub.size",
-      Kind.NODE_COUNTER,
-      Unit.BYTES,
-      "Bytes that have counted against the scrub's rate."),
-  SCRUB_PASSES(
-      "scrub.passes", Kind.NODE_COUNTER, "Passes of the scrub that have checked everything."),
+      "entity.failures", "Writes of this node that were refused, have failed or have timed out."),
+  SCRUB_SIZE("scrub.size", Unit.BYTES, "Bytes that have counted against the scrub's rate."),
+  SCRUB_PASSES("scrub.passes", "Passes of the scrub that have checked everything."),
   SCRUB_FINDINGS(
-      "scrub.findings",
-      Kind.NODE_COUNTER,
-      "How often the scrub, a read or a start has found damaged data."),
-  SCRUB_UNREPAIRED("scrub.unrepaired", Kind.NODE_GAUGE, "Findings that are not repaired yet."),
-  SCRUB_OUTVOTED(
-      "scrub.outvoted",
-      Kind.NODE_GAUGE,
-      "Outvoted event stores that are kept until they are released."),
+      "scrub.findings", "How often the scrub, a read or a start has found damaged data."),
+  SCRUB_UNREPAIRED("scrub.unrepaired", "Findings that are not repaired yet."),
+  SCRUB_OUTVOTED("scrub.outvoted", "Outvoted event stores that are kept until they are released."),
 
-  JOURNAL_SYNC("journal.sync", Kind.JOURNAL_TIMER, "Time for a write to disk, including its sync."),
-  JOURNAL_WRITES("journal.writes", Kind.JOURNAL_COUNTER, "Writes that were synced."),
-  JOURNAL_SIZE("journal.size", Kind.JOURNAL_COUNTER, Unit.BYTES, "Bytes that were synced."),
-  JOURNAL_FAILURES(
-      "journal.failures", Kind.JOURNAL_COUNTER, "Writes that failed, for example on a full disk."),
-  JOURNAL_QUEUE("journal.queue", Kind.JOURNAL_GAUGE, "Writes that wait for the disk."),
+  JOURNAL_SYNC("journal.sync", "Time for a write to disk, including its sync."),
+  JOURNAL_WRITES("journal.writes", "Writes that were synced."),
+  JOURNAL_SIZE("journal.size", Unit.BYTES, "Bytes that were synced."),
+  JOURNAL_FAILURES("journal.failures", "Writes that failed, for example on a full disk."),
+  JOURNAL_QUEUE("journal.queue", "Writes that wait for the disk."),
   JOURNAL_QUEUE_SIZE(
-      "journal.queue.size",
-      Kind.JOURNAL_GAUGE,
-      Unit.BYTES,
-      "Bytes of the writes that wait for the disk."),
-  JOURNAL_FREE("journal.free", Kind.JOURNAL_GAUGE, Unit.BYTES, "Free space on the journal's disk.");
-
-  /** The type of a meter, and whether it measures a peer, the node or the journal. */
-  public enum Kind {
-    COUNTER("group", "peer"),
-    TIMER("group", "peer"),
-    GAUGE("group", "peer"),
-    NODE_GAUGE,
-    NODE_COUNTER,
-    NODE_TIMER,
-    JOURNAL_COUNTER,
-    JOURNAL_TIMER,
-    JOURNAL_GAUGE;
-
-    private final List<String> tags;
-
-    Kind(String... tags) {
-      this.tags = List.of(tags);
-    }
-  }
+      "journal.queue.size", Unit.BYTES, "Bytes of the writes that wait for the disk."),
+  JOURNAL_FREE("journal.free", Unit.BYTES, "Free space on the journal's disk.");
 
   private enum Unit {
     NONE(null),
@@ -290,41 +168,22 @@ public enum RaftMeter {
           .toArray(Duration[]::new);
 
   private final String meterName;
-  private final Kind kind;
   private final Unit unit;
   private final String description;
-  private final List<String> additionalTags;
 
-  RaftMeter(String name, Kind kind, String description, String... additionalTags) {
-    this(name, kind, Unit.NONE, description, additionalTags);
+  RaftMeter(String name, String description) {
+    this(name, Unit.NONE, description);
   }
 
-  RaftMeter(String name, Kind kind, Unit unit, String description, String... additionalTags) {
+  RaftMeter(String name, Unit unit, String description) {
     this.meterName = PREFIX + name;
-    this.kind = kind;
     this.unit = unit;
     this.description = description;
-    this.additionalTags = List.of(additionalTags);
   }
 
   /** The name of the meter in Micrometer, such as {@code pekko.raft.commands}. */
   public String meterName() {
     return meterName;
-  }
-
-  public Kind kind() {
-    return kind;
-  }
-
-  public String description() {
-    return description;
-  }
-
-  /** The keys of the tags. */
-  public List<String> tags() {
-    var tags = new ArrayList<>(kind.tags);
-    tags.addAll(additionalTags);
-    return List.copyOf(tags);
   }
 
   Counter counter(MeterRegistry registry, Tags tags) {

@@ -19,7 +19,7 @@ public final class EntityCopy {
   private final String id;
   private final Keys keys;
   private final long maxBytes;
-  private final InMemoryEventGroup data = new InMemoryEventGroup(Integer.MAX_VALUE, () -> 0);
+  private final InMemoryView data = new InMemoryView();
   private long bytes;
 
   public EntityCopy(String persistenceId, long maxBytes) {

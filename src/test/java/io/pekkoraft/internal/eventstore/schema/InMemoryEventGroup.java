@@ -4,21 +4,12 @@ import io.pekkoraft.internal.eventstore.EventRequest;
 import io.pekkoraft.internal.eventstore.EventRequest.IdRequest;
 import io.pekkoraft.internal.eventstore.EventRequest.Sweep;
 import io.pekkoraft.internal.eventstore.replica.Mutations;
-import io.pekkoraft.internal.eventstore.replica.StoreView;
-import java.util.Arrays;
-import java.util.Map;
-import java.util.NavigableMap;
-import java.util.Optional;
-import java.util.TreeMap;
-import java.util.function.BiPredicate;
 import java.util.function.LongSupplier;
 
 /** Applies the rules to a sorted map, without Raft. Not thread-safe. */
-public final class InMemoryEventGroup implements StoreView {
-  private final NavigableMap<byte[], byte[]> data = new TreeMap<>(Arrays::compareUnsigned);
+public final class InMemoryEventGroup extends InMemoryView {
   private final int maxStepBytes;
   private final LongSupplier wallClock;
-  private long lastBatch;
 
   /**
    * @param wallClock returns milliseconds since 1970
@@ -45,38 +36,5 @@ public final class InMemoryEventGroup implements StoreView {
       execute(new Sweep(((IdRequest<?>) request).persistenceId()));
     }
     return change.followUp() == MutationBuilder.FollowUp.REPEAT ? execute(request) : result;
-  }
-
-  public void write(Mutations batch) {
-    batch.forEach(data::put, data::remove);
-    lastBatch++;
-  }
-
-  @Override
-  public long lastBatch() {
-    return lastBatch;
-  }
-
-  @Override
-  public Optional<byte[]> get(byte[] key) {
-    return Optional.ofNullable(data.get(key));
-  }
-
-  @Override
-  public void scan(byte[] from, byte[] to, BiPredicate<byte[], byte[]> visitor) {
-    visit(data.subMap(from, to), visitor);
-  }
-
-  @Override
-  public void scanBackward(byte[] from, byte[] to, BiPredicate<byte[], byte[]> visitor) {
-    visit(data.subMap(from, true, to, false).descendingMap(), visitor);
-  }
-
-  private static void visit(Map<byte[], byte[]> part, BiPredicate<byte[], byte[]> visitor) {
-    for (var entry : part.entrySet()) {
-      if (!visitor.test(entry.getKey(), entry.getValue())) {
-        return;
-      }
-    }
   }
 }
