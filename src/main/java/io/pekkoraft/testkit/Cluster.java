@@ -31,6 +31,7 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
+import org.apache.pekko.actor.setup.ActorSystemSetup;
 import org.apache.pekko.actor.typed.ActorRef;
 
 /**
@@ -58,6 +59,7 @@ public final class Cluster {
       SortedSet<PeerId> ids,
       Supplier<? extends StateMachine<?>> machine,
       Config overrides,
+      Function<Node, ActorSystemSetup> setup,
       boolean awaitsGroupFormation) {
     this.world = new World(seed, trace);
     this.ids = new TreeSet<>(ids);
@@ -77,7 +79,8 @@ public final class Cluster {
             // higher, because several peers may act as leaders at once and clocks may run fast.
             interval ->
                 oracles.allowNoOps(() -> ids.size() * (1 + 2 * world.now() / interval.toNanos())));
-    this.processes = new Processes(world, trace, oracles, network, founders, machine, config);
+    this.processes =
+        new Processes(world, trace, oracles, network, founders, machine, config, setup);
     this.shared =
         new SimulatedClient.Shared(
             world,

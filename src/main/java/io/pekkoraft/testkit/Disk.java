@@ -2,7 +2,6 @@ package io.pekkoraft.testkit;
 
 import io.pekkoraft.PeerId;
 import io.pekkoraft.admin.Incarnation;
-import io.pekkoraft.internal.eventstore.replica.NodeStore;
 import io.pekkoraft.internal.raft.persistence.PeerEvent;
 import io.pekkoraft.internal.raft.rules.membership.PeerIdentity;
 import java.io.IOException;
@@ -15,7 +14,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
-import java.util.concurrent.Executor;
+import java.util.function.BiFunction;
 import org.apache.pekko.serialization.Serialization;
 import org.apache.pekko.serialization.Serializers;
 
@@ -42,10 +41,7 @@ public final class Disk {
   private long stalledUntilNanos;
   private long fullUntilNanos;
   private Node nodeWithFailedWrite;
-  private long nearlyFullUntilNanos;
-  private SimulatedEngine eventStore;
-  private long storeWritesLeft = Long.MAX_VALUE;
-  private Node eventStoreUser;
+  private Store store;
 
   /** The records of each synced write, including those that were deleted later. */
   private final List<List<Record>> history = new ArrayList<>();
@@ -152,7 +148,6 @@ public final class Disk {
     this.oracles = oracles;
     this.world = world;
     this.random = world.random();
-    loseEventStore();
     oracles.ifPresent(checks -> checks.disks().watchSnapshots(peer, snapshots));
   }
 
@@ -174,46 +169,27 @@ public final class Disk {
     fullUntilNanos = Math.max(fullUntilNanos, world.now() + duration.toNanos());
   }
 
-  /** Leaves less than {@code event-store.min-free-space} free for {@code duration}. */
-  public void nearlyFill(Duration duration) {
-    nearlyFullUntilNanos = world.now() + duration.toNanos();
+  /** Data that a state machine keeps on this disk, beside the journal and the snapshots. */
+  interface Store {
+    void endFaults();
   }
 
-  /** Lets one write of the event store fail, after so many further ones have succeeded. */
-  public void failEventStoreAfter(long writes) {
-    storeWritesLeft = writes;
+  /** The store on this disk, which the first call creates. */
+  Store store(BiFunction<World, SplittableRandom, Store> create) {
+    if (store == null) {
+      store = create.apply(world, random);
+    }
+    return store;
   }
 
-  /** Empties the event store of a stopped process. Its journal and snapshots stay. */
-  public void loseEventStore() {
-    eventStore =
-        new SimulatedEngine(
-            random,
-            () -> eventStoreFails(storeWritesLeft-- == 0 || isFull()),
-            () -> eventStoreFails(false));
-  }
-
-  private boolean eventStoreFails(boolean certainly) {
+  /** Decides whether an operation of the store fails. The node may then stop. */
+  boolean storeFails(Node node, boolean certainly) {
     // A command causes several operations of the store for each write to the journal.
     var fails = certainly || random.nextDouble() < conditions.failureProbability() / 4;
     if (fails) {
-      nodeWithFailedWrite = eventStoreUser;
+      nodeWithFailedWrite = node;
     }
     return fails;
-  }
-
-  /** Creates the event store of a process. Its queue may be so short that peers often wait. */
-  NodeStore eventStore(Node node) {
-    eventStoreUser = node;
-    Executor blocking = work -> runBlocking(node, work);
-    return new NodeStore(
-        eventStore::open,
-        new NodeStore.Environment(
-            blocking,
-            workload -> blocking,
-            1L << random.nextInt(12, 22),
-            () -> world.now() < nearlyFullUntilNanos ? -1 : Long.MAX_VALUE,
-            bytes -> {}));
   }
 
   boolean isFull() {
@@ -229,8 +205,9 @@ public final class Disk {
     conditions = Conditions.FAST;
     stalledUntilNanos = 0;
     fullUntilNanos = 0;
-    nearlyFullUntilNanos = 0;
-    storeWritesLeft = Long.MAX_VALUE;
+    if (store != null) {
+      store.endFaults();
+    }
   }
 
   boolean hasFailedWriteBy(Node node) {

@@ -12,7 +12,6 @@ import io.pekkoraft.admin.RaftMetrics;
 import io.pekkoraft.internal.common.settings.InternalLimits;
 import io.pekkoraft.internal.common.settings.PeerSettings;
 import io.pekkoraft.internal.common.util.SystemClock;
-import io.pekkoraft.internal.eventstore.replica.NodeStore;
 import io.pekkoraft.internal.group.PeerFactory;
 import io.pekkoraft.internal.raft.peer.PeerSetup.PeerEnvironment;
 import io.pekkoraft.internal.raft.persistence.MemoryBudget;
@@ -30,6 +29,7 @@ import java.util.SplittableRandom;
 import java.util.TreeMap;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import org.apache.pekko.actor.BootstrapSetup;
 import org.apache.pekko.actor.setup.ActorSystemSetup;
@@ -59,6 +59,7 @@ final class Processes {
   private final Configuration founders;
   private final Supplier<? extends StateMachine<?>> machineFactory;
   private final Config settings;
+  private final Function<Node, ActorSystemSetup> setup;
   private final Map<PeerId, Config> changedSettings = new TreeMap<>();
   private final Map<PeerId, Long> handlerNanos = new TreeMap<>();
   private final SimulatedFailureDetector simulatedFailureDetector;
@@ -76,7 +77,8 @@ final class Processes {
       Network network,
       Configuration founders,
       Supplier<? extends StateMachine<?>> machineFactory,
-      Config settings) {
+      Config settings,
+      Function<Node, ActorSystemSetup> setup) {
     this.world = world;
     this.trace = trace;
     this.oracles = oracles;
@@ -85,6 +87,7 @@ final class Processes {
     this.founders = founders;
     this.machineFactory = machineFactory;
     this.settings = settings;
+    this.setup = setup;
     this.simulatedFailureDetector = new SimulatedFailureDetector(world, network);
     founders.peers().forEach(this::addEmptyDisk);
   }
@@ -131,11 +134,11 @@ final class Processes {
                 ActorSystem.create(
                     guardian,
                     "sim",
-                    ActorSystemSetup.create(
-                        BootstrapSetup.create(NodeConfig.COMPLETE).withClassloader(loader),
-                        MAPPERS,
-                        new SystemClock.Provided(node),
-                        new NodeStore.Provided(() -> node.disk().eventStore(node))))));
+                    setup
+                        .apply(node)
+                        .and(BootstrapSetup.create(NodeConfig.COMPLETE).withClassloader(loader))
+                        .and(MAPPERS)
+                        .and(new SystemClock.Provided(node)))));
     node.system(booted.get());
     return booted.get();
   }

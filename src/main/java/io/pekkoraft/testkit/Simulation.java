@@ -14,6 +14,7 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import java.util.stream.LongStream;
+import org.apache.pekko.actor.setup.ActorSystemSetup;
 
 /**
  * Runs a test on a simulated cluster. The seed determines everything that happens. Instances are
@@ -39,6 +40,7 @@ public final class Simulation {
   private Consumer<History> historyCheck = history -> {};
   private long seed = Long.getLong("sim.seed", 1);
   private boolean awaitsGroupFormation = true;
+  private Function<Node, ActorSystemSetup> setup = node -> ActorSystemSetup.empty();
 
   private Simulation(Supplier<? extends StateMachine<?>> machine) {
     this.machine = machine;
@@ -65,6 +67,7 @@ public final class Simulation {
     copy.historyCheck = historyCheck;
     copy.seed = seed;
     copy.awaitsGroupFormation = awaitsGroupFormation;
+    copy.setup = setup;
     change.accept(copy);
     return copy;
   }
@@ -119,6 +122,11 @@ public final class Simulation {
    */
   Simulation checkHistory(Consumer<History> check) {
     return with(copy -> copy.historyCheck = check);
+  }
+
+  /** Adds to the setup of each actor system. */
+  Simulation setup(Function<Node, ActorSystemSetup> ofNode) {
+    return with(copy -> copy.setup = ofNode);
   }
 
   /** Sets the seed, which determines the run. {@code -Dsim.seed=N} overrides it. */
@@ -180,7 +188,7 @@ public final class Simulation {
   }
 
   private Run run(Consumer<Cluster> test, Trace trace) {
-    var cluster = new Cluster(seed, trace, peers, machine, config, awaitsGroupFormation);
+    var cluster = new Cluster(seed, trace, peers, machine, config, setup, awaitsGroupFormation);
     test.accept(cluster);
     new FinalCheck(cluster).run();
     historyCheck.accept(cluster.history());

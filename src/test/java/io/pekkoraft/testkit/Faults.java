@@ -86,7 +86,7 @@ final class Faults {
       case SLOW_DISK ->
           degrade(disk, Conditions.FAST.withMaxLatency(Duration.ofMillis(random.nextInt(2, 50))));
       case STALLED_DISK -> once(() -> disk.stall(duration));
-      case NEARLY_FULL_DISK -> once(() -> disk.nearlyFill(duration));
+      case NEARLY_FULL_DISK -> once(() -> SimulatedStore.on(disk).nearlyFill(duration));
       case FULL_DISK -> once(() -> disk.fill(duration));
       case FAILING_DISK ->
           degrade(disk, Conditions.FAST.withFailureProbability(random.nextDouble(0.1)));
@@ -103,7 +103,7 @@ final class Faults {
       case LOST_SNAPSHOTS -> stop(victim, victim::loseSnapshots);
       case LOST_EVENT_STORE -> {
         victim.losePower();
-        disk.loseEventStore();
+        SimulatedStore.on(disk).lose();
         yield victim::start;
       }
       case LOST_DISK -> stop(victim, victim::loseDisk);

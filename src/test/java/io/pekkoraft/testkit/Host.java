@@ -146,7 +146,7 @@ final class Host {
         MAPPERS,
         new SystemClock.Provided(process),
         new RaftNode.TransportSetup(unused -> hosts.network().bind(process, address)),
-        new NodeStore.Provided(() -> volume.disk.eventStore(process)),
+        new NodeStore.Provided(() -> SimulatedStore.on(volume.disk).open(process)),
         new SimulatedRuntime(
             hosts.world().random(),
             volume.snapshots,

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.pekkoraft.Seeds;
 import io.pekkoraft.WithoutLogging;
 import io.pekkoraft.internal.eventstore.writer.FencingStories;
+import io.pekkoraft.testkit.SimulatedStore;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -68,7 +69,7 @@ class StoreSimulationTest {
           cluster.crash(follower);
           cluster.runFor(Duration.ofSeconds(3));
           story.write(100);
-          cluster.disk(follower).nearlyFill(Duration.ofSeconds(3));
+          SimulatedStore.on(cluster.disk(follower)).nearlyFill(Duration.ofSeconds(3));
           cluster.start(follower);
           cluster.runFor(Duration.ofSeconds(2));
           assertThat(story.replica(follower).whenStored(31)).isNotDone();
@@ -91,7 +92,7 @@ class StoreSimulationTest {
             var leader = cluster.awaitLeader();
             var follower = cluster.others(leader).get(0);
             cluster.runFor(Duration.ofSeconds(2));
-            cluster.disk(follower).nearlyFill(Duration.ofMinutes(1));
+            SimulatedStore.on(cluster.disk(follower)).nearlyFill(Duration.ofMinutes(1));
             story.write(100);
 
             cluster.runFor(Duration.ofSeconds(5));
@@ -100,7 +101,7 @@ class StoreSimulationTest {
             assertThat(story.replica(follower).whenStored(5)).isNotDone();
             assertThat(cluster.status(follower).orElseThrow().hasCaughtUp()).isFalse();
 
-            cluster.disk(follower).nearlyFill(Duration.ZERO);
+            SimulatedStore.on(cluster.disk(follower)).nearlyFill(Duration.ZERO);
             cluster.await(
                 "the follower catches up", story.replica(follower).whenStored(100)::isDone);
           });
@@ -116,7 +117,7 @@ class StoreSimulationTest {
         (cluster, story) -> {
           var full = cluster.awaitLeader();
           story.write(1);
-          cluster.disk(full).nearlyFill(Duration.ofSeconds(10));
+          SimulatedStore.on(cluster.disk(full)).nearlyFill(Duration.ofSeconds(10));
 
           cluster.await(
               "another leader",
@@ -125,7 +126,7 @@ class StoreSimulationTest {
                 assertThat(story.replica(full).writeRefusal()).isEmpty();
                 return cluster.leader().filter(leader -> !leader.equals(full)).isPresent();
               });
-          cluster.disk(full).nearlyFill(Duration.ZERO);
+          SimulatedStore.on(cluster.disk(full)).nearlyFill(Duration.ZERO);
         });
   }
 
@@ -140,7 +141,7 @@ class StoreSimulationTest {
           var leader = cluster.awaitLeader();
           var full = cluster.others(leader).get(0);
           var other = cluster.others(leader).get(1);
-          cluster.disk(full).nearlyFill(Duration.ofMinutes(5));
+          SimulatedStore.on(cluster.disk(full)).nearlyFill(Duration.ofMinutes(5));
           story.write(10);
 
           cluster.crash(other);
@@ -150,7 +151,7 @@ class StoreSimulationTest {
           cluster.start(other);
           cluster.await("writes are allowed", () -> story.replica(leader).writeRefusal().isEmpty());
 
-          cluster.disk(leader).nearlyFill(Duration.ofMinutes(5));
+          SimulatedStore.on(cluster.disk(leader)).nearlyFill(Duration.ofMinutes(5));
           cluster.runFor(Duration.ofSeconds(5));
           story.write(10);
           assertThat(story.replica(leader).writeRefusal()).isPresent();

@@ -11,6 +11,7 @@ import io.pekkoraft.testkit.Chaos;
 import io.pekkoraft.testkit.Cluster;
 import io.pekkoraft.testkit.PeerProcess;
 import io.pekkoraft.testkit.Request;
+import io.pekkoraft.testkit.SimulatedStore;
 import io.pekkoraft.testkit.Simulation;
 import java.nio.ByteBuffer;
 import java.time.Duration;
@@ -73,7 +74,7 @@ public final class StoreStories {
   }
 
   private static Simulation simulation(long seed, String settings) {
-    return Simulation.of(ReplicaStateMachine::new).seed(seed).settings(settings);
+    return SimulatedStore.simulation().seed(seed).settings(settings);
   }
 
   private static void run(Simulation simulation, BiConsumer<Cluster, StoreStories> story) {
@@ -127,7 +128,7 @@ public final class StoreStories {
           for (var peer : cluster.peers()) {
             story.write(30);
             cluster.crash(peer);
-            cluster.disk(peer).loseEventStore();
+            SimulatedStore.on(cluster.disk(peer)).lose();
             cluster.start(peer);
             story.check();
           }
@@ -191,14 +192,14 @@ public final class StoreStories {
           story.slowLinksTo(follower);
           for (var cut = 0; cut < 3; cut++) {
             cluster.start(follower);
-            cluster.disk(follower).failEventStoreAfter(story.random.nextInt(60));
+            SimulatedStore.on(cluster.disk(follower)).failAfter(story.random.nextInt(60));
             for (var i = 0; i < 10; i++) {
               story.writeAnyKeys();
               cluster.runFor(Duration.ofMillis(150));
             }
             cluster.crash(follower);
           }
-          cluster.disk(follower).failEventStoreAfter(Long.MAX_VALUE);
+          SimulatedStore.on(cluster.disk(follower)).failAfter(Long.MAX_VALUE);
           cluster.start(follower);
           for (var i = 0; i < 30; i++) {
             story.writeAnyKeys();

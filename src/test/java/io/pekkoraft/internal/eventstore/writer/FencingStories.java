@@ -33,7 +33,6 @@ import io.pekkoraft.internal.eventstore.client.EventTransport;
 import io.pekkoraft.internal.eventstore.client.ListAttempt;
 import io.pekkoraft.internal.eventstore.client.WriterClient;
 import io.pekkoraft.internal.eventstore.replica.ReplicaCommand.Batch;
-import io.pekkoraft.internal.eventstore.replica.ReplicaStateMachine;
 import io.pekkoraft.internal.group.GroupPeers;
 import io.pekkoraft.internal.group.client.ClientSetup;
 import io.pekkoraft.internal.group.client.PeerTransport;
@@ -42,7 +41,7 @@ import io.pekkoraft.internal.placement.plan.Grouping;
 import io.pekkoraft.protocol.ClientMessage.Request;
 import io.pekkoraft.testkit.Cluster;
 import io.pekkoraft.testkit.PeerProcess;
-import io.pekkoraft.testkit.Simulation;
+import io.pekkoraft.testkit.SimulatedStore;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -272,7 +271,7 @@ public final class FencingStories {
   /** Two virtual minutes of faults and evictions. The log is short, so followers need copies. */
   public static Counts chaos(long seed) {
     var counts = new ArrayList<Counts>();
-    Simulation.of(ReplicaStateMachine::new)
+    SimulatedStore.simulation()
         .seed(seed)
         .peers(seed % 4 == 0 ? 5 : 3)
         .settings(

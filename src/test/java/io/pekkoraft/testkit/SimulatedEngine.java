@@ -16,13 +16,11 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import java.util.random.RandomGenerator;
-import org.apache.pekko.annotation.InternalApi;
 
 /**
  * The files of an event store on a simulated disk. Opening them again is a crash: it loses
  * unflushed writes. Thread-safe.
  */
-@InternalApi
 public final class SimulatedEngine {
   private final RandomGenerator random;
   private final BooleanSupplier failsWrite;

@@ -1,0 +1,77 @@
+package io.pekkoraft.testkit;
+
+import io.pekkoraft.internal.eventstore.replica.NodeStore;
+import io.pekkoraft.internal.eventstore.replica.ReplicaStateMachine;
+import java.time.Duration;
+import java.util.SplittableRandom;
+import java.util.concurrent.Executor;
+import org.apache.pekko.actor.setup.ActorSystemSetup;
+
+/** The event store on a simulated {@link Disk}, and its faults. */
+public final class SimulatedStore implements Disk.Store {
+  private final Disk disk;
+  private final World world;
+  private final SplittableRandom random;
+  private SimulatedEngine engine;
+  private Node user;
+  private long nearlyFullUntilNanos;
+  private long writesLeft = Long.MAX_VALUE;
+
+  private SimulatedStore(Disk disk, World world, SplittableRandom random) {
+    this.disk = disk;
+    this.world = world;
+    this.random = random;
+    lose();
+  }
+
+  public static SimulatedStore on(Disk disk) {
+    return (SimulatedStore) disk.store((world, random) -> new SimulatedStore(disk, world, random));
+  }
+
+  /** A simulation of one event group, whose peers each have such a store. */
+  public static Simulation simulation() {
+    return Simulation.of(ReplicaStateMachine::new)
+        .setup(
+            node ->
+                ActorSystemSetup.create(new NodeStore.Provided(() -> on(node.disk()).open(node))));
+  }
+
+  /** Leaves less than {@code event-store.min-free-space} free for {@code duration}. */
+  public void nearlyFill(Duration duration) {
+    nearlyFullUntilNanos = world.now() + duration.toNanos();
+  }
+
+  /** Lets one write fail, after so many further ones have succeeded. */
+  public void failAfter(long writes) {
+    writesLeft = writes;
+  }
+
+  /** Empties the store of a stopped process. Its journal and snapshots stay. */
+  public void lose() {
+    engine =
+        new SimulatedEngine(
+            random,
+            () -> disk.storeFails(user, writesLeft-- == 0 || disk.isFull()),
+            () -> disk.storeFails(user, false));
+  }
+
+  /** Opens the store for a process. Its queue may be so short that peers often wait. */
+  NodeStore open(Node node) {
+    user = node;
+    Executor blocking = work -> disk.runBlocking(node, work);
+    return new NodeStore(
+        engine::open,
+        new NodeStore.Environment(
+            blocking,
+            workload -> blocking,
+            1L << random.nextInt(12, 22),
+            () -> world.now() < nearlyFullUntilNanos ? -1 : Long.MAX_VALUE,
+            bytes -> {}));
+  }
+
+  @Override
+  public void endFaults() {
+    nearlyFullUntilNanos = 0;
+    writesLeft = Long.MAX_VALUE;
+  }
+}
