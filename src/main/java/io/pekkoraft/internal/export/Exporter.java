@@ -98,14 +98,7 @@ public record Exporter(
   }
 
   private <R> Stream<R> askAll(IntFunction<EventRequest<R>> ofSlice) {
-    var answers =
-        client.inOneLayout(
-            layout -> {
-              var requests =
-                  layout.numbers().stream().map(layout::firstSliceOf).map(ofSlice::apply);
-              return Stages.all(requests.map(it -> client.ask(layout, it, TIMEOUT)).toList());
-            });
-    return await(answers).stream();
+    return await(client.askAllGroups(ofSlice, TIMEOUT)).stream();
   }
 
   private <R> R await(CompletionStage<R> answer) {

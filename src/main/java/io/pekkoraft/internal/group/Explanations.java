@@ -7,6 +7,7 @@ import io.pekkoraft.admin.Problem.Kind;
 import io.pekkoraft.admin.RaftStatus;
 import io.pekkoraft.internal.common.util.Ask;
 import io.pekkoraft.internal.common.util.RaftDispatchers;
+import io.pekkoraft.internal.common.util.Stages;
 import io.pekkoraft.internal.transport.PeerKey;
 import io.pekkoraft.protocol.ClientMessage.Explain;
 import io.pekkoraft.protocol.RaftMessage;
@@ -20,7 +21,6 @@ import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
 import org.apache.pekko.actor.typed.ActorSystem;
 
 /**
@@ -51,9 +51,10 @@ public final class Explanations {
    */
   public static CompletionStage<List<Explanation>> ofLocalPeers(
       ActorSystem<?> system, Duration timeout) {
-    return all(
+    return Stages.all(
         localPeers(system).stream()
-            .map(peer -> complete(system, peer, askLocal(system, peer, timeout), timeout)));
+            .map(peer -> complete(system, peer, askLocal(system, peer, timeout), timeout))
+            .toList());
   }
 
   private static Optional<CompletableFuture<Explanation>> askLocal(
@@ -70,7 +71,7 @@ public final class Explanations {
   public static CompletionStage<List<Explanation>> of(
       ActorSystem<?> system, String group, Collection<PeerId> peers, Duration timeout) {
     var registry = PeerRegistry.get(system);
-    return all(
+    return Stages.all(
         peers.stream()
             .map(
                 peer ->
@@ -78,14 +79,8 @@ public final class Explanations {
                         system,
                         new PeerKey(group, peer),
                         registry.ask(group, peer, Explain::new, timeout),
-                        timeout)));
-  }
-
-  private static CompletionStage<List<Explanation>> all(
-      Stream<CompletableFuture<Explanation>> requests) {
-    var replies = requests.toList();
-    return CompletableFuture.allOf(replies.toArray(CompletableFuture<?>[]::new))
-        .thenApply(done -> replies.stream().map(CompletableFuture::join).toList());
+                        timeout))
+            .toList());
   }
 
   /**

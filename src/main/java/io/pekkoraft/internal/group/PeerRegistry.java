@@ -14,6 +14,7 @@ import io.pekkoraft.internal.common.util.ExtensionKey;
 import io.pekkoraft.internal.common.util.MessageBatcher;
 import io.pekkoraft.internal.common.util.RaftDispatchers;
 import io.pekkoraft.internal.common.util.ShutdownPhases;
+import io.pekkoraft.internal.common.util.Stages;
 import io.pekkoraft.internal.raft.protocol.Envelope;
 import io.pekkoraft.internal.raft.protocol.PeerNetwork;
 import io.pekkoraft.internal.raft.protocol.ReadBatch;
@@ -327,10 +328,7 @@ public final class PeerRegistry implements Extension, LocalPeers {
 
   private static CompletionStage<Done> whenAllEnded(
       Stream<? extends CompletionStage<Done>> stages) {
-    return CompletableFuture.allOf(
-            stages
-                .map(stage -> stage.exceptionally(noReply -> Done.done()).toCompletableFuture())
-                .toArray(CompletableFuture<?>[]::new))
+    return Stages.all(stages.map(stage -> stage.exceptionally(noReply -> Done.done())).toList())
         .thenApply(all -> Done.done());
   }
 

@@ -8,6 +8,7 @@ import io.pekkoraft.admin.RaftStatus;
 import io.pekkoraft.internal.common.util.Ask;
 import io.pekkoraft.internal.common.util.GroupLayout;
 import io.pekkoraft.internal.common.util.RaftDispatchers;
+import io.pekkoraft.internal.common.util.Stages;
 import io.pekkoraft.internal.common.values.LayoutStatusValue;
 import io.pekkoraft.internal.common.values.PlacementStatusValue;
 import io.pekkoraft.internal.common.values.PlacementStatusValue.DataDirValue;
@@ -86,10 +87,8 @@ public final class PlacementOperations {
 
   private CompletionStage<PlacementStatus> status(PlacementTable table) {
     var moves = table.moves().stream().map(move -> moveStatus(table, move)).toList();
-    return CompletableFuture.allOf(moves.toArray(CompletableFuture<?>[]::new))
-        .thenApplyAsync(
-            all -> placementStatus(table, moves.stream().map(CompletableFuture::join).toList()),
-            RaftDispatchers.clients(system));
+    return Stages.all(moves)
+        .thenApplyAsync(all -> placementStatus(table, all), RaftDispatchers.clients(system));
   }
 
   /** See {@link RegroupingPlanner#problem}. */

@@ -5,10 +5,10 @@ import io.pekkoraft.internal.common.util.ExtensionKey;
 import io.pekkoraft.internal.group.MessageListeners;
 import io.pekkoraft.internal.group.PeerRegistry;
 import io.pekkoraft.internal.transport.PeerKey;
-import java.util.HashSet;
 import java.util.Set;
 import java.util.SortedSet;
 import java.util.TreeSet;
+import java.util.concurrent.ConcurrentHashMap;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.actor.typed.Extension;
 
@@ -21,7 +21,7 @@ public final class FaultInjection implements Extension, MessageListeners.Listene
   private static final ExtensionKey<FaultInjection> ID = new ExtensionKey<>(FaultInjection::new);
 
   private final ActorSystem<?> system;
-  private volatile Set<PeerKey> isolated = Set.of();
+  private final Set<PeerKey> isolated = ConcurrentHashMap.newKeySet();
 
   private FaultInjection(ActorSystem<?> system) {
     this.system = system;
@@ -32,18 +32,14 @@ public final class FaultInjection implements Extension, MessageListeners.Listene
   }
 
   public synchronized void isolate(String group, PeerId peer) {
-    var updated = new HashSet<>(isolated);
-    updated.add(new PeerKey(group, peer));
-    isolated = Set.copyOf(updated);
+    isolated.add(new PeerKey(group, peer));
     MessageListeners.get(system).add(this);
     // Quiescent peers miss no heartbeat; they rely on the failure detector.
     PeerRegistry.get(system).deathWatch().checkWatchesOf(new PeerKey(group, peer));
   }
 
   public synchronized void heal(String group, PeerId peer) {
-    var updated = new HashSet<>(isolated);
-    updated.remove(new PeerKey(group, peer));
-    isolated = Set.copyOf(updated);
+    isolated.remove(new PeerKey(group, peer));
   }
 
   @Override

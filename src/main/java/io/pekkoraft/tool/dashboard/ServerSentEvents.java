@@ -1,9 +1,7 @@
 package io.pekkoraft.tool.dashboard;
 
 import java.time.Duration;
-import org.apache.pekko.NotUsed;
 import org.apache.pekko.http.javadsl.model.sse.ServerSentEvent;
-import org.apache.pekko.japi.pf.PFBuilder;
 import org.apache.pekko.stream.BackpressureTimeoutException;
 import org.apache.pekko.stream.javadsl.Source;
 
@@ -25,10 +23,6 @@ public final class ServerSentEvents {
     return events
         .keepAlive(HEARTBEAT_INTERVAL, ServerSentEvent::heartbeat)
         .backpressureTimeout(timeout)
-        .recoverWithRetries(
-            1,
-            new PFBuilder<Throwable, Source<ServerSentEvent, NotUsed>>()
-                .match(BackpressureTimeoutException.class, stalled -> Source.empty())
-                .build());
+        .recoverWithRetries(1, BackpressureTimeoutException.class, Source::empty);
   }
 }

@@ -109,7 +109,7 @@ public record Passes(Progress progress) {
     if (failure.isDone()) {
       failure.join();
     }
-    requireNone(obstacles);
+    require(obstacles.isEmpty(), String.join("\n", new TreeSet<>(obstacles)));
   }
 
   private static <T> List<T> nextChunk(Iterator<T> ids, ToLongFunction<T> rows, int maxIds) {
@@ -124,10 +124,6 @@ public record Passes(Progress progress) {
 
   private synchronized void advance(List<?> chunk) {
     chunk.forEach(id -> progress.advance());
-  }
-
-  static void requireNone(Collection<String> obstacles) {
-    require(obstacles.isEmpty(), String.join("\n", new TreeSet<>(obstacles)));
   }
 
   static void require(boolean condition, String otherwise) {

@@ -5,7 +5,6 @@ import io.pekkoraft.internal.common.util.Bytes;
 import io.pekkoraft.internal.common.util.Causes;
 import io.pekkoraft.internal.common.util.Namespace;
 import io.pekkoraft.internal.common.util.Slices;
-import io.pekkoraft.internal.common.util.Stages;
 import io.pekkoraft.internal.eventstore.EventPage;
 import io.pekkoraft.internal.eventstore.EventRecord;
 import io.pekkoraft.internal.eventstore.EventRequest;
@@ -163,14 +162,7 @@ public final class RaftStorage {
   }
 
   private <R> Stream<R> askAllGroups(IntFunction<EventRequest<R>> ofSlice) {
-    var replies =
-        client.inOneLayout(
-            layout -> {
-              var requests =
-                  layout.numbers().stream().map(layout::firstSliceOf).map(ofSlice::apply);
-              return Stages.all(requests.map(it -> client.ask(layout, it, timeout)).toList());
-            });
-    return replies.toCompletableFuture().join().stream();
+    return client.askAllGroups(ofSlice, timeout).toCompletableFuture().join().stream();
   }
 
   /** The names of the further namespaces that have data. */

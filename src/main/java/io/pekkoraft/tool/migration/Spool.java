@@ -1,6 +1,7 @@
 package io.pekkoraft.tool.migration;
 
 import io.pekkoraft.internal.common.util.Namespace;
+import io.pekkoraft.internal.common.util.Sha256;
 import io.pekkoraft.internal.eventstore.Offsets;
 import io.pekkoraft.internal.eventstore.RecordInput;
 import io.pekkoraft.internal.eventstore.RecordOutput;
@@ -9,8 +10,6 @@ import io.pekkoraft.tool.migration.Fingerprint.Rows;
 import io.pekkoraft.tool.migration.RowRules.Outline;
 import io.pekkoraft.tool.migration.SourceIndex.Range;
 import java.nio.ByteBuffer;
-import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicLong;
@@ -149,11 +148,6 @@ final class Spool implements SourceIndex {
   }
 
   private static long hashOf(RecordOutput record) {
-    try {
-      return ByteBuffer.wrap(MessageDigest.getInstance("SHA-256").digest(record.toArray()))
-          .getLong();
-    } catch (NoSuchAlgorithmException e) {
-      throw new IllegalStateException(e);
-    }
+    return ByteBuffer.wrap(Sha256.newDigest().digest(record.toArray())).getLong();
   }
 }

@@ -2,13 +2,16 @@ package io.pekkoraft.internal.eventstore.client;
 
 import io.pekkoraft.internal.common.util.Causes;
 import io.pekkoraft.internal.common.util.GroupLayout;
+import io.pekkoraft.internal.common.util.Stages;
 import io.pekkoraft.internal.eventstore.EventRequest;
 import io.pekkoraft.internal.eventstore.EventRequest.IdRequest;
 import io.pekkoraft.internal.eventstore.Regrouped;
 import java.time.Duration;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
+import java.util.function.IntFunction;
 
 /** The event store as any node uses it. Thread-safe. */
 public interface EventClient {
@@ -31,6 +34,20 @@ public interface EventClient {
   /** Executes a request in whichever group has its persistence id. */
   default <R> CompletionStage<R> ask(IdRequest<R> request, Duration timeout) {
     return ask(layout(), request, timeout);
+  }
+
+  /**
+   * Asks each group of one layout, and returns the replies in the order of the groups.
+   *
+   * @param request creates the request from the first slice of a group
+   */
+  default <R> CompletionStage<List<R>> askAllGroups(
+      IntFunction<EventRequest<R>> request, Duration timeout) {
+    return inOneLayout(
+        layout -> {
+          var requests = layout.numbers().stream().map(layout::firstSliceOf).map(request::apply);
+          return Stages.all(requests.map(it -> ask(layout, it, timeout)).toList());
+        });
   }
 
   /** Runs requests to whole groups, and runs them again if their layout ends meanwhile. */

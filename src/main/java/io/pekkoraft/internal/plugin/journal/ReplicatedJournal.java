@@ -3,7 +3,6 @@ package io.pekkoraft.internal.plugin.journal;
 import com.typesafe.config.Config;
 import io.pekkoraft.internal.common.pekko.DirectJournal;
 import io.pekkoraft.internal.common.util.CallOrder;
-import io.pekkoraft.internal.common.util.Stages;
 import io.pekkoraft.internal.eventstore.EventPage;
 import io.pekkoraft.internal.eventstore.EventRecord;
 import io.pekkoraft.internal.eventstore.EventRequest.DeleteEvents;
@@ -168,7 +167,7 @@ final class ReplicatedJournal extends DirectJournal {
                         event.writer())
                     .withTimestamp(event.timestamp()))
         .thenCombine(
-            Stages.mapIfPresent(event.metadata(), store::decode),
+            store.decodeIfPresent(event.metadata()),
             (repr, metadata) -> metadata.map(repr::withMetadata).orElse(repr));
   }
 }

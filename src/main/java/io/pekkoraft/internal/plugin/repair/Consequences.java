@@ -6,10 +6,8 @@ import io.pekkoraft.admin.RepairReport.Change;
 import io.pekkoraft.admin.RepairReport.Status;
 import io.pekkoraft.internal.common.util.ApplicationCode;
 import io.pekkoraft.internal.common.util.ApplicationCode.ApplicationFailure;
-import io.pekkoraft.internal.common.util.GroupLayout;
 import io.pekkoraft.internal.common.util.Namespace;
 import io.pekkoraft.internal.common.util.Slices;
-import io.pekkoraft.internal.common.util.Stages;
 import io.pekkoraft.internal.eventstore.EventRequest.Inspect;
 import io.pekkoraft.internal.eventstore.EventRequest.LoadSnapshot;
 import io.pekkoraft.internal.eventstore.Feed;
@@ -25,7 +23,6 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
-import java.util.concurrent.CompletionStage;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.persistence.query.Sequence;
 
@@ -58,18 +55,12 @@ final class Consequences {
             && !config.getString(plugin + ".class").startsWith("io.pekkoraft.");
     this.store = store;
     this.codec = new PayloadCodec(system);
-    this.projections =
-        store.await(store.client().inOneLayout(this::projectionsIn)).stream()
-            .flatMap(List::stream)
-            .toList();
-  }
-
-  private CompletionStage<List<List<ProjectionState>>> projectionsIn(GroupLayout layout) {
-    return Stages.all(
-        layout.numbers().stream()
-            .map(group -> new ListProjections(layout.firstSliceOf(group), /* mayBeStale= */ false))
-            .map(request -> store.client().ask(layout, request, store.timeout()))
-            .toList());
+    var byGroup =
+        store
+            .client()
+            .askAllGroups(
+                slice -> new ListProjections(slice, /* mayBeStale= */ false), store.timeout());
+    this.projections = store.await(byGroup).stream().flatMap(List::stream).toList();
   }
 
   void note(String sentence) {
