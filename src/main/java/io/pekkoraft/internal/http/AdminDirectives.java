@@ -84,4 +84,20 @@ public abstract class AdminDirectives extends AllDirectives {
   private Route unless(Optional<HttpProblem> refusal, Supplier<Route> inner) {
     return refusal.map(problem -> complete(problem.response())).orElseGet(inner);
   }
+
+  /** Answers an illegal argument of a call with status 400. */
+  protected static <T> T valid(Supplier<T> call) {
+    try {
+      return call.get();
+    } catch (IllegalArgumentException e) {
+      throw ProblemException.badRequest(e.getMessage());
+    }
+  }
+
+  /** Answers with status 400 unless the request follows a rule. */
+  protected static void require(boolean isValid, String rule) {
+    if (!isValid) {
+      throw ProblemException.badRequest(rule);
+    }
+  }
 }

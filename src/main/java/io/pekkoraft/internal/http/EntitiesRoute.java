@@ -21,7 +21,6 @@ import io.pekkoraft.store.javadsl.StoredEntities;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.function.Supplier;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.http.javadsl.server.PathMatchers;
 import org.apache.pekko.http.javadsl.server.Route;
@@ -153,20 +152,5 @@ final class EntitiesRoute extends AdminDirectives {
 
   static Namespace namespaceOf(Optional<String> name) {
     return valid(() -> Namespace.named(name.orElse("")));
-  }
-
-  /** Answers an illegal argument of a call with status 400. */
-  static <T> T valid(Supplier<T> call) {
-    try {
-      return call.get();
-    } catch (IllegalArgumentException e) {
-      throw ProblemException.badRequest(e.getMessage());
-    }
-  }
-
-  private static void require(boolean isValid, String rule) {
-    if (!isValid) {
-      throw ProblemException.badRequest(rule);
-    }
   }
 }

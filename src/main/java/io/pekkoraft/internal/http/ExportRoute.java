@@ -54,19 +54,13 @@ final class ExportRoute extends AdminDirectives {
 
   /** Refuses an unknown parameter, because a misspelled one would export everything. */
   private static Selection selectionOf(Query query) {
-    if (!Set.of("namespace", "prefix", "tag", "after").containsAll(query.toMap().keySet())) {
-      throw ProblemException.badRequest("The parameters are namespace, prefix, tag and after.");
-    }
-    try {
-      var namespace = query.get("namespace").map(name -> Namespace.named(name).name());
-      var after = query.get("after").map(Long::parseLong);
-      if (after.orElse(0L) < 0) {
-        throw ProblemException.badRequest("An offset must not be negative.");
-      }
-      return new Selection(namespace, query.get("prefix"), query.get("tag"), after);
-    } catch (IllegalArgumentException e) {
-      throw ProblemException.badRequest(e.getMessage());
-    }
+    require(
+        Set.of("namespace", "prefix", "tag", "after").containsAll(query.toMap().keySet()),
+        "The parameters are namespace, prefix, tag and after.");
+    var namespace = valid(() -> query.get("namespace").map(name -> Namespace.named(name).name()));
+    var after = valid(() -> query.get("after").map(Long::parseLong));
+    require(after.orElse(0L) >= 0, "An offset must not be negative.");
+    return valid(() -> new Selection(namespace, query.get("prefix"), query.get("tag"), after));
   }
 
   /** The thread may block for hours, so it is one of those that Pekko's streams use for that. */

@@ -74,16 +74,18 @@ final class ProjectionsRoute extends AdminDirectives {
 
   private CompletionStage<?> rows(String name, RowsRequest request) {
     var limit = request.limit().orElse(ProjectionAdmin.MAX_PAGE_SIZE);
-    return admin.rows(name, valid(request.prefix().orElse("")), request.after(), limit);
+    return admin.rows(name, validKey(request.prefix().orElse("")), request.after(), limit);
   }
 
   private CompletionStage<?> row(String name, RowRequest request) {
-    return admin.row(name, valid(request.key())).thenApply(it -> it.orElseThrow(() -> noRow(name)));
+    return admin
+        .row(name, validKey(request.key()))
+        .thenApply(it -> it.orElseThrow(() -> noRow(name)));
   }
 
   private CompletionStage<?> deleteRow(String name, RowRequest request) {
     return admin
-        .deleteRow(name, valid(request.key()))
+        .deleteRow(name, validKey(request.key()))
         .thenAccept(
             existed -> {
               if (!existed) {
@@ -93,10 +95,8 @@ final class ProjectionsRoute extends AdminDirectives {
   }
 
   /** The store's own refusal would be logged with the key. */
-  private static String valid(String key) {
-    if (!StandardCharsets.UTF_8.newEncoder().canEncode(key)) {
-      throw ProblemException.badRequest("A key must be valid Unicode.");
-    }
+  private static String validKey(String key) {
+    require(StandardCharsets.UTF_8.newEncoder().canEncode(key), "A key must be valid Unicode.");
     return key;
   }
 
@@ -115,9 +115,7 @@ final class ProjectionsRoute extends AdminDirectives {
         extractRequest(
             request -> {
               var name = request.getUri().query().getOrElse("name", "");
-              if (name.isEmpty()) {
-                throw ProblemException.badRequest("Name the projection, as in ?name=balances.");
-              }
+              require(!name.isEmpty(), "Name the projection, as in ?name=balances.");
               CompletionStage<?> result =
                   CompletableFuture.completedStage(JsonBody.of(request, type))
                       .thenCompose(body -> action.apply(name, body));

@@ -82,8 +82,8 @@ final class RepairRoute extends AdminDirectives {
 
   private RepairReport replace(ReplaceRequest request, boolean isPreview) {
     var codec = new PayloadCodec(system);
-    var payload = EntitiesRoute.valid(() -> payloadOf(request, codec));
-    long offset = EntitiesRoute.valid(() -> Long.valueOf(request.offset()));
+    var payload = valid(() -> payloadOf(request, codec));
+    long offset = valid(() -> Long.valueOf(request.offset()));
     return new EventReplacement(
             request.id(),
             request.sequenceNr(),

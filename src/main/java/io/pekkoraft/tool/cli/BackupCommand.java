@@ -1,5 +1,7 @@
 package io.pekkoraft.tool.cli;
 
+import static io.pekkoraft.tool.cli.CommandException.requireUsage;
+
 import io.pekkoraft.PeerId;
 import io.pekkoraft.admin.backup.BackupInfo;
 import io.pekkoraft.admin.backup.RestoreResult;
@@ -97,10 +99,7 @@ final class BackupCommand {
 
     @Override
     public Integer call() {
-      if (rate < 1) {
-        throw new CommandException(
-            ExitCode.USAGE, "--rate must be at least 1, but was " + rate + ".");
-      }
+      requireUsage(rate >= 1, "--rate must be at least 1, but was " + rate + ".");
       var endpoints = ctl.endpoints(TIMEOUT);
       var backup =
           progress.of(

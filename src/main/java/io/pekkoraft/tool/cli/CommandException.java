@@ -16,4 +16,11 @@ final class CommandException extends RuntimeException {
   int exitCode() {
     return exitCode;
   }
+
+  /** Ends the command with {@link ExitCode#USAGE} unless its arguments follow a rule. */
+  static void requireUsage(boolean isValid, String rule) {
+    if (!isValid) {
+      throw new CommandException(ExitCode.USAGE, rule);
+    }
+  }
 }

@@ -1,5 +1,7 @@
 package io.pekkoraft.tool.cli;
 
+import static io.pekkoraft.tool.cli.CommandException.requireUsage;
+
 import io.pekkoraft.internal.adminapi.ArchiveApi;
 import io.pekkoraft.internal.adminapi.EntityApi;
 import io.pekkoraft.internal.adminapi.EntityApi.FindRequest;
@@ -157,18 +159,12 @@ final class EntityCommands {
     private long lines = Long.MAX_VALUE;
 
     long lines() {
-      require(lines > 0, "--limit must be at least 1.");
+      requireUsage(lines > 0, "--limit must be at least 1.");
       return lines;
     }
 
     Optional<Integer> pageSize() {
       return Optional.of((int) Math.min(lines(), EntityApi.PAGE_SIZE));
-    }
-  }
-
-  static void require(boolean isValid, String rule) {
-    if (!isValid) {
-      throw new CommandException(ExitCode.USAGE, rule);
     }
   }
 
@@ -275,9 +271,11 @@ final class EntityCommands {
     @Override
     public Integer call() throws InterruptedException {
       var isSearch = tag.isPresent() || since.isPresent() || until.isPresent();
-      require(isSearch == (id == null), "Give either an ID, or any of --tag, --since and --until.");
-      require(!isSearch || from.isEmpty() && time == null, "--from and --time need an ID.");
-      require(!follows || time == null && until.isEmpty(), "--follow excludes --time and --until.");
+      requireUsage(
+          isSearch == (id == null), "Give either an ID, or any of --tag, --since and --until.");
+      requireUsage(!isSearch || from.isEmpty() && time == null, "--from and --time need an ID.");
+      requireUsage(
+          !follows || time == null && until.isEmpty(), "--follow excludes --time and --until.");
       linesLeft = limit.lines();
       printNewEvents();
       if (follows) {

@@ -1,5 +1,7 @@
 package io.pekkoraft.tool.cli;
 
+import static io.pekkoraft.tool.cli.CommandException.requireUsage;
+
 import io.pekkoraft.internal.adminapi.AdminJson;
 import io.pekkoraft.internal.adminapi.ErasureApi.ErasureReport;
 import io.pekkoraft.internal.adminapi.ErasureApi.ErasureRequest;
@@ -29,9 +31,7 @@ final class EraseCommand extends CtlCommand.Subcommand {
 
   @Override
   public Integer call() throws InterruptedException {
-    if (waitSeconds < 0) {
-      throw new CommandException(ExitCode.USAGE, "--wait must not be negative.");
-    }
+    requireUsage(waitSeconds >= 0, "--wait must not be negative.");
     var report = erase();
     var remaining = report.remaining().stream().map(NodeProgress::node).toList();
     ctl.show(report, () -> print(report, remaining));

@@ -1,5 +1,7 @@
 package io.pekkoraft.tool.cli;
 
+import static io.pekkoraft.tool.cli.CommandException.requireUsage;
+
 import io.pekkoraft.tool.migration.CassandraDecisions;
 import io.pekkoraft.tool.migration.CassandraDecisions.Duplicates;
 import io.pekkoraft.tool.migration.CassandraDecisions.TagOnly;
@@ -75,9 +77,9 @@ final class FromCassandraCommand extends ImportCommand.Live {
 
   @Override
   Source open() {
-    if (offsets.values().stream().anyMatch(offset -> offset.version() != 1)) {
-      throw new CommandException(ExitCode.USAGE, "Each --offset must be a time UUID (version 1).");
-    }
+    requireUsage(
+        offsets.values().stream().allMatch(offset -> offset.version() == 1),
+        "Each --offset must be a time UUID (version 1).");
     var tables = new CassandraTables(settings(), consistency, keyspace, tableNames);
     warn("The source is " + tables + ".");
     var decisions =

@@ -1,5 +1,7 @@
 package io.pekkoraft.tool.cli;
 
+import static io.pekkoraft.tool.cli.CommandException.requireUsage;
+
 import io.pekkoraft.tool.migration.ExportSource;
 import io.pekkoraft.tool.migration.RaftStorage;
 import io.pekkoraft.tool.migration.Source;
@@ -36,9 +38,7 @@ final class FromExportCommand extends ImportCommand {
 
   @Override
   Source open() {
-    if (!Files.isRegularFile(file)) {
-      throw new CommandException(ExitCode.USAGE, "[" + file + "] is not a file.");
-    }
+    requireUsage(Files.isRegularFile(file), "[" + file + "] is not a file.");
     return new ExportSource(file, acceptsEdits, keptProjections);
   }
 

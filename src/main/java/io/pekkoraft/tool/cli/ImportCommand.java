@@ -1,5 +1,7 @@
 package io.pekkoraft.tool.cli;
 
+import static io.pekkoraft.tool.cli.CommandException.requireUsage;
+
 import io.pekkoraft.internal.common.util.Namespace;
 import io.pekkoraft.tool.migration.Findings;
 import io.pekkoraft.tool.migration.Import;
@@ -54,9 +56,9 @@ abstract class ImportCommand extends MigrateCommand.Copy {
 
   @Override
   public final Integer call() throws InterruptedException {
-    if (reportFile != null && Files.exists(reportFile)) {
-      throw new CommandException(ExitCode.USAGE, reportFile + " exists. Give --report a new file.");
-    }
+    requireUsage(
+        reportFile == null || !Files.exists(reportFile),
+        reportFile + " exists. Give --report a new file.");
     try (var source = open()) {
       return onNode(this::target, journal -> copy(source, journal));
     }

@@ -1,5 +1,7 @@
 package io.pekkoraft.tool.cli;
 
+import static io.pekkoraft.tool.cli.CommandException.requireUsage;
+
 import io.pekkoraft.tool.migration.JdbcDatabase;
 import io.pekkoraft.tool.migration.JdbcStorage;
 import java.io.File;
@@ -51,18 +53,15 @@ final class JdbcOptions {
               + " jdbc:postgresql://HOST/DATABASE?user=USER&password=PASSWORD, or the same with"
               + " jdbc:mariadb or jdbc:mysql. Other databases are not supported.");
     }
-    if (!JdbcStorage.TABLES.containsAll(tableNames.keySet())) {
-      throw new CommandException(
-          ExitCode.USAGE, "--table must begin with one of " + JdbcStorage.TABLES + ".");
-    }
+    requireUsage(
+        JdbcStorage.TABLES.containsAll(tableNames.keySet()),
+        "--table must begin with one of " + JdbcStorage.TABLES + ".");
     return new JdbcDatabase(url, drivers());
   }
 
   private ClassLoader drivers() {
     var own = JdbcOptions.class.getClassLoader();
-    if (driver != null && !driver.isFile()) {
-      throw new CommandException(ExitCode.USAGE, "--driver " + driver + " is no file.");
-    }
+    requireUsage(driver == null || driver.isFile(), "--driver " + driver + " is no file.");
     try {
       return driver == null ? own : new URLClassLoader(new URL[] {driver.toURI().toURL()}, own);
     } catch (MalformedURLException e) {

@@ -1,5 +1,7 @@
 package io.pekkoraft.tool.cli;
 
+import static io.pekkoraft.tool.cli.CommandException.requireUsage;
+
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
 import io.pekkoraft.internal.common.util.Namespace;
@@ -72,9 +74,7 @@ final class MigrateCommand {
     @Override
     public Integer call() throws InterruptedException {
       var settings = settings();
-      if (!MigrationNode.isForCluster(settings)) {
-        throw new CommandException(ExitCode.USAGE, NO_CLUSTER);
-      }
+      requireUsage(MigrationNode.isForCluster(settings), NO_CLUSTER);
       try (var node = MigrationNode.startForCopy(settings)) {
         var journal = new RaftStorage(node.system(), Namespace.DEFAULT);
         var reported = "";
@@ -121,13 +121,11 @@ final class MigrateCommand {
         Function<ActorSystem<?>, RaftStorage> storage, Function<RaftStorage, String> copy)
         throws InterruptedException {
       var settings = settings();
-      if (MigrationNode.isForCluster(settings) == isWithoutCluster) {
-        throw new CommandException(
-            ExitCode.USAGE,
-            isWithoutCluster
-                ? "The configuration is that of a cluster node. Remove --no-cluster."
-                : NO_CLUSTER + " If the application runs in one JVM, add --no-cluster.");
-      }
+      requireUsage(
+          MigrationNode.isForCluster(settings) != isWithoutCluster,
+          isWithoutCluster
+              ? "The configuration is that of a cluster node. Remove --no-cluster."
+              : NO_CLUSTER + " If the application runs in one JVM, add --no-cluster.");
       try (var node = MigrationNode.startForCopy(settings)) {
         if (!isWithoutCluster) {
           warn("Waiting for the groups. Run `migrate serve` on the other nodes.");

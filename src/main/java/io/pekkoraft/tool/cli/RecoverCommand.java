@@ -1,5 +1,7 @@
 package io.pekkoraft.tool.cli;
 
+import static io.pekkoraft.tool.cli.CommandException.requireUsage;
+
 import io.pekkoraft.admin.RecoveryPlan;
 import io.pekkoraft.internal.adminapi.ClusterApi.PlanRequest;
 import io.pekkoraft.internal.adminapi.ClusterApi.RecoverRequest;
@@ -70,9 +72,7 @@ final class RecoverCommand extends HttpCommand implements Callable<Integer> {
   }
 
   private int recoverDirectory() {
-    if (!lost.isEmpty()) {
-      throw new CommandException(ExitCode.USAGE, "Give either the lost nodes or --data, not both.");
-    }
+    requireUsage(lost.isEmpty(), "Give either the lost nodes or --data, not both.");
     Recovery recovery;
     // The lock keeps the node from starting, and the plan from ageing, while the operator decides.
     try (var data = directory.open()) {

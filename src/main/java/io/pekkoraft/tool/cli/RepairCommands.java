@@ -1,6 +1,6 @@
 package io.pekkoraft.tool.cli;
 
-import static io.pekkoraft.tool.cli.EntityCommands.require;
+import static io.pekkoraft.tool.cli.CommandException.requireUsage;
 
 import com.fasterxml.jackson.databind.DeserializationFeature;
 import io.pekkoraft.admin.Cleanup;
@@ -180,7 +180,7 @@ final class RepairCommands {
     private String id;
 
     final int run(Data data, long from, Optional<Long> to, Map<RepairOption, Boolean> flags) {
-      require(
+      requireUsage(
           0 <= from && from <= to.orElse(from), "The sequence numbers must be a range from 0 on.");
       return run(new Cleanup(data, id, false, from, to, Optional.empty(), options(flags)));
     }
@@ -285,7 +285,8 @@ final class RepairCommands {
 
     /** There is no "m", which one operator would read as minutes and another as months. */
     private static Duration parse(String age) {
-      require(age.matches("[0-9]{1,5}[dh]"), "--older-than takes days or hours, as in 90d or 12h.");
+      requireUsage(
+          age.matches("[0-9]{1,5}[dh]"), "--older-than takes days or hours, as in 90d or 12h.");
       return Duration.parse((age.endsWith("d") ? "P" : "PT") + age);
     }
   }
@@ -318,7 +319,7 @@ final class RepairCommands {
     public Integer call() throws IOException {
       var event = readEvent();
       var shown = event.payload();
-      require(
+      requireUsage(
           event.offset().isPresent()
               && event.sequenceNr().isPresent()
               && shown.base64().isPresent(),
@@ -331,7 +332,7 @@ final class RepairCommands {
               .filter(json -> !json.isNull())
               .map(Object::toString)
               .or(() -> shown.text().filter(text -> shown.serializerId() == STRING_SERIALIZER));
-      require(
+      requireUsage(
           bytes != null || edited.isPresent(),
           "The event is neither JSON nor a string. Give its new payload with --bytes.");
       var request =

@@ -1,5 +1,7 @@
 package io.pekkoraft.tool.cli;
 
+import static io.pekkoraft.tool.cli.CommandException.requireUsage;
+
 import io.pekkoraft.PeerId;
 import io.pekkoraft.Term;
 import io.pekkoraft.admin.RaftStatus.FollowerStatus;
@@ -182,17 +184,15 @@ final class StatusCommands {
 
     @Override
     public Integer call() throws InterruptedException {
-      if (intervalMillis < MIN_INTERVAL_MILLIS || count < 0) {
-        throw new CommandException(
-            ExitCode.USAGE,
-            "--interval must be at least "
-                + MIN_INTERVAL_MILLIS
-                + " ms, and --count at least 0, but they were "
-                + intervalMillis
-                + " ms and "
-                + count
-                + ".");
-      }
+      requireUsage(
+          intervalMillis >= MIN_INTERVAL_MILLIS && count >= 0,
+          "--interval must be at least "
+              + MIN_INTERVAL_MILLIS
+              + " ms, and --count at least 0, but they were "
+              + intervalMillis
+              + " ms and "
+              + count
+              + ".");
       var endpoints = ctl.endpoints();
       var exitCode = ExitCode.OK;
       for (var round = 1L; count == 0 || round <= count; round++) {

@@ -61,11 +61,7 @@ final class PeersRoute extends AdminDirectives {
   }
 
   private static PeerId parsePeerId(String name) {
-    try {
-      return PeerId.of(name);
-    } catch (IllegalArgumentException e) {
-      throw new ProblemException(StatusCodes.BAD_REQUEST, e.getMessage());
-    }
+    return valid(() -> PeerId.of(name));
   }
 
   private PeerId requireLocalPeer(String name) {
