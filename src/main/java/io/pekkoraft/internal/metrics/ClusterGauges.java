@@ -16,7 +16,6 @@ import io.pekkoraft.internal.metrics.Gauges.Row;
 import io.pekkoraft.internal.status.ClockStatus;
 import java.util.ArrayList;
 import java.util.Arrays;
-import java.util.EnumMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -31,15 +30,14 @@ import java.util.function.Function;
 final class ClusterGauges {
   private static final String ANY_QUERY = "(any)";
 
-  private final MeterRegistry registry;
-  private final Map<RaftMeter, Gauges> gauges = new EnumMap<>(RaftMeter.class);
+  private final Gauges gauges;
 
   ClusterGauges(MeterRegistry registry) {
-    this.registry = registry;
+    this.gauges = new Gauges(registry);
   }
 
   void update(ClusterStatus status) {
-    setRows(
+    gauges.set(
         RaftMeter.CLUSTER_GROUPS,
         Arrays.stream(GroupState.values())
             .map(
@@ -50,23 +48,21 @@ final class ClusterGauges {
             .toList());
     var up = status.nodes().stream().filter(ClusterStatus.Node::isUp);
     var down = status.nodes().stream().filter(ClusterStatus.Node::down);
-    setRows(
+    gauges.set(
         RaftMeter.CLUSTER_NODES, List.of(inState("up", up.count()), inState("down", down.count())));
-    setRows(RaftMeter.CLUSTER_PROBLEMS, problemsBySeverity(status));
-    set(RaftMeter.CLUSTER_SPLIT, Optional.of(status.problems(Problem.Kind.CLUSTER_SPLIT).size()));
-    set(RaftMeter.CLUSTER_MOVES, Optional.of(status.moves().size()));
+    gauges.set(RaftMeter.CLUSTER_PROBLEMS, problemsBySeverity(status));
+    gauges.set(RaftMeter.CLUSTER_SPLIT, status.problems(Problem.Kind.CLUSTER_SPLIT).size());
+    gauges.set(RaftMeter.CLUSTER_MOVES, status.moves().size());
     set(RaftMeter.CLUSTER_EVENT_GROUPS, status.layout().map(it -> it.groups().size()));
     set(
         RaftMeter.REGROUPING_PROGRESS,
         status.layout().flatMap(LayoutStatus::regrouping).map(it -> it.percent() / 100.0));
-    set(
-        RaftMeter.REGROUPING_STUCK,
-        Optional.of(status.problems(Problem.Kind.REGROUPING_STUCK).size()));
-    set(RaftMeter.CLUSTER_TOLERATED_FAILURES, Optional.of(status.toleratedFailures()));
+    gauges.set(RaftMeter.REGROUPING_STUCK, status.problems(Problem.Kind.REGROUPING_STUCK).size());
+    gauges.set(RaftMeter.CLUSTER_TOLERATED_FAILURES, status.toleratedFailures());
     set(
         RaftMeter.CLUSTER_BACKUP_TIME,
         status.lastBackup().map(backup -> backup.time().getEpochSecond()));
-    setRows(RaftMeter.READER_LAG, lagOfOwnReaders(status));
+    gauges.set(RaftMeter.READER_LAG, lagOfOwnReaders(status));
     set(RaftMeter.ARCHIVE_AGE, status.archive().map(archive -> archive.age().toMillis() / 1e3));
     set(RaftMeter.ARCHIVE_WARNINGS, status.archive().map(archive -> archive.warnings().size()));
     var drill = status.archive().flatMap(ArchiveStatus::lastDrill);
@@ -89,7 +85,7 @@ final class ClusterGauges {
         states.add(new Row(tags, projection.state() == state ? 1 : 0));
       }
     }
-    setRows(RaftMeter.PROJECTION_STATE, states);
+    gauges.set(RaftMeter.PROJECTION_STATE, states);
     setEach(RaftMeter.PROJECTION_LAG, projections, ClusterGauges::lagSeconds);
     setEach(
         RaftMeter.PROJECTION_FAILURES,
@@ -107,7 +103,7 @@ final class ClusterGauges {
 
   private void setEach(
       RaftMeter meter, List<ProjectionStatus> all, Function<ProjectionStatus, Number> value) {
-    setRows(
+    gauges.set(
         meter,
         all.stream()
             .map(it -> new Row(Tags.of("projection", it.name()), value.apply(it)))
@@ -120,7 +116,7 @@ final class ClusterGauges {
   }
 
   void update(Erasure erasure) {
-    set(RaftMeter.ERASURE_OVERDUE, Optional.of(erasure.overdue().toMillis() / 1e3));
+    gauges.set(RaftMeter.ERASURE_OVERDUE, erasure.overdue().toMillis() / 1e3);
   }
 
   void update(Downing downing) {
@@ -157,14 +153,6 @@ final class ClusterGauges {
 
   /** An unknown value is exported as NaN. */
   private void set(RaftMeter meter, Optional<Number> value) {
-    gaugesOf(meter).set(value.orElse(Double.NaN));
-  }
-
-  private void setRows(RaftMeter meter, List<Row> rows) {
-    gaugesOf(meter).set(rows);
-  }
-
-  private Gauges gaugesOf(RaftMeter meter) {
-    return gauges.computeIfAbsent(meter, it -> it.gauges(registry));
+    gauges.set(meter, value.orElse(Double.NaN));
   }
 }

@@ -1,6 +1,5 @@
 package io.pekkoraft.internal.metrics;
 
-import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.Tags;
 import io.pekkoraft.admin.Explanation;
 import io.pekkoraft.admin.Problem;
@@ -49,12 +48,11 @@ final class MetricsCollector {
   private final TimerScheduler<Message> timers;
   private final MeterRegistration meterRegistration;
   private final Duration interval;
-  private final PeerStatusGauges gauges;
+  private final Gauges gauges;
+  private final PeerStatusGauges peerGauges;
   private final ClusterGauges clusterGauges;
   private final LeaderChanges leaderChanges = new LeaderChanges();
-  private final Gauges maxLeaderChanges;
   private final CertificateExpiry certificateExpiry;
-  private final Gauges expiryGauge;
 
   sealed interface Message {}
 
@@ -79,11 +77,10 @@ final class MetricsCollector {
     this.timers = timers;
     this.meterRegistration = meterRegistration;
     this.interval = interval;
-    this.gauges = new PeerStatusGauges(meterRegistration.registry(), meterRegistration::admit);
+    this.gauges = new Gauges(meterRegistration.registry());
+    this.peerGauges = new PeerStatusGauges(gauges, meterRegistration::admit);
     this.clusterGauges = new ClusterGauges(meterRegistration.registry());
     this.certificateExpiry = new CertificateExpiry(system);
-    this.expiryGauge = RaftMeter.CERTIFICATE_EXPIRY.gauges(meterRegistration.registry());
-    this.maxLeaderChanges = RaftMeter.LEADER_CHANGES_MAX.gauges(meterRegistration.registry());
   }
 
   static Behavior<Message> create(MeterRegistration meterRegistration, Duration interval) {
@@ -156,10 +153,10 @@ final class MetricsCollector {
     return answers.thenApply(
         peers ->
             () -> {
-              gauges.update(peers);
+              peerGauges.update(peers);
               clusterGauges.update(Downing.get(system));
               clusterGauges.update(Erasure.get(system));
-              maxLeaderChanges.set(leaderChanges.max(System.nanoTime()));
+              gauges.set(RaftMeter.LEADER_CHANGES_MAX, leaderChanges.max(System.nanoTime()));
             });
   }
 
@@ -192,7 +189,7 @@ final class MetricsCollector {
     return CompletableFuture.supplyAsync(
             certificateExpiry::epochSeconds, RaftDispatchers.blocking(system))
         .exceptionally(unreadable -> Double.NaN)
-        .thenApply(seconds -> () -> expiryGauge.set(seconds));
+        .thenApply(seconds -> () -> gauges.set(RaftMeter.CERTIFICATE_EXPIRY, seconds));
   }
 
   /**
@@ -211,47 +208,40 @@ final class MetricsCollector {
                     status -> status.lastIndex().value() - status.firstIndex().value() + 1));
 
     private final Predicate<String> isAdmitted;
-    private final Gauges peers;
-    private final Gauges damaged;
-    private final Gauges lag;
-    private final Gauges maxLag;
-    private final Map<RaftMeter, Gauges> gauges = new EnumMap<>(RaftMeter.class);
+    private final Gauges gauges;
 
     /**
      * @param isAdmitted tests whether a group has gauges of its own
      */
-    PeerStatusGauges(MeterRegistry registry, Predicate<String> isAdmitted) {
+    PeerStatusGauges(Gauges gauges, Predicate<String> isAdmitted) {
       this.isAdmitted = isAdmitted;
-      this.peers = RaftMeter.PEERS.gauges(registry);
-      this.damaged = RaftMeter.DAMAGED.gauges(registry);
-      this.lag = RaftMeter.FOLLOWER_LAG.gauges(registry);
-      this.maxLag = RaftMeter.FOLLOWER_LAG_MAX.gauges(registry);
-      VALUES.keySet().forEach(meter -> gauges.put(meter, meter.gauges(registry)));
+      this.gauges = gauges;
     }
 
     void update(List<Explanation> reports) {
       var statuses = reports.stream().flatMap(report -> report.status().stream()).toList();
-      peers.set(Arrays.stream(Role.values()).map(role -> peersInRole(role, statuses)).toList());
+      gauges.set(
+          RaftMeter.PEERS,
+          Arrays.stream(Role.values()).map(role -> peersInRole(role, statuses)).toList());
       var problems = reports.stream().flatMap(report -> report.problems().stream());
-      damaged.set(problems.filter(it -> it.kind() == Problem.Kind.DATA_LOST).count());
-      var lags =
-          statuses.stream()
-              .flatMap(
-                  leader ->
-                      leader.followers().values().stream()
-                          .map(
-                              follower ->
-                                  leader.lastIndex().value() - follower.matchIndex().value()));
-      maxLag.set(lags.reduce(0L, Math::max));
+      gauges.set(
+          RaftMeter.DAMAGED, problems.filter(it -> it.kind() == Problem.Kind.DATA_LOST).count());
+      var lags = statuses.stream().flatMap(PeerStatusGauges::followerLags);
+      gauges.set(
+          RaftMeter.FOLLOWER_LAG_MAX,
+          lags.mapToLong(lag -> lag.value().longValue()).reduce(0, Math::max));
       var admittedStatuses =
           statuses.stream().filter(status -> isAdmitted.test(status.group())).toList();
-      gauges.forEach(
-          (meter, gauge) ->
-              gauge.set(
+      VALUES.forEach(
+          (meter, value) ->
+              gauges.set(
+                  meter,
                   admittedStatuses.stream()
-                      .map(status -> new Row(tags(status), VALUES.get(meter).applyAsLong(status)))
+                      .map(status -> new Row(tags(status), value.applyAsLong(status)))
                       .toList()));
-      lag.set(admittedStatuses.stream().flatMap(PeerStatusGauges::followerLags).toList());
+      gauges.set(
+          RaftMeter.FOLLOWER_LAG,
+          admittedStatuses.stream().flatMap(PeerStatusGauges::followerLags).toList());
     }
 
     private static Row peersInRole(Role role, List<RaftStatus> statuses) {

@@ -233,8 +233,4 @@ public enum RaftMeter {
         .tags(tags)
         .register(registry);
   }
-
-  Gauges gauges(MeterRegistry registry) {
-    return new Gauges(this, registry);
-  }
 }

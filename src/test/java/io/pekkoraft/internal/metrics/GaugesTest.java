@@ -19,11 +19,12 @@ class GaugesTest {
     var registry = new SimpleMeterRegistry();
     var removed = new ArrayList<String>();
     registry.config().onMeterRemoved(meter -> removed.add(meter.getId().getTag("role")));
-    var gauges = RaftMeter.PEERS.gauges(registry);
+    var gauges = new Gauges(registry);
 
     gauges.set(
+        RaftMeter.PEERS,
         List.of(new Row(Tags.of("role", "leader"), 1), new Row(Tags.of("role", "candidate"), 2)));
-    gauges.set(List.of(new Row(Tags.of("role", "leader"), 3)));
+    gauges.set(RaftMeter.PEERS, List.of(new Row(Tags.of("role", "leader"), 3)));
 
     assertThat(removed).containsExactly("candidate");
     assertThat(registry.getMeters())
