@@ -4,12 +4,14 @@ import os
 import re
 import shutil
 from pathlib import Path
+from zipfile import ZipFile
 
 from markdown_it import MarkdownIt
 from mkdocs.structure.files import File, InclusionLevel
 
 ROOT = Path(__file__).resolve().parents[2]
 JAVADOC = ROOT / "target/reports/apidocs"
+CONSOLE = ROOT / "src/main/resources/io/pekkoraft/internal/http/console"
 PAGES = ["*.md", "*/README.md", "docs/**/*.md"]
 PICTURES = ["docs/**/*.png", "docs/**/*.svg"]
 CODE_OR_LINK = re.compile(r"```.*?```|`[^`\n]*`|\]\((?P<path>[^):#\s]+)(?=[)#])", re.DOTALL)
@@ -42,6 +44,10 @@ def on_files(files, config):
     for picture in pictures:
         add(picture, abs_src_path=str(picture))
     add(ROOT / "api/index.html", abs_src_path=str(JAVADOC / "index.html"))
+    add(ROOT / "icon.svg", abs_src_path=str(CONSOLE / "icon.svg"))
+    add(ROOT / "colors.css", content=console_colors())
+    add(ROOT / "mermaid/mermaid.min.js", content=mermaid_file("dist/mermaid.min.js"))
+    add(ROOT / "mermaid/LICENSE", content=mermaid_file("LICENSE"))
 
 
 def on_page_markdown(markdown, page, **_):
@@ -56,6 +62,17 @@ def on_post_build(config):
 
 def find(patterns):
     return sorted(path for pattern in patterns for path in ROOT.glob(pattern))
+
+
+def console_colors():
+    """Returns the console's light and dark colors, under the selectors of the site's theme."""
+    light, dark = re.findall(r"^:root\S* (\{.*?\})", (CONSOLE / "base.css").read_text("utf-8"), re.DOTALL | re.MULTILINE)
+    return f'body {light}\nbody[data-md-color-scheme="slate"] {dark}\n'
+
+
+def mermaid_file(name):
+    with ZipFile(os.environ["MERMAID_JAR"]) as jar:
+        return jar.read(next(path for path in jar.namelist() if path.endswith("/" + name)))
 
 
 def source_page(path):

@@ -4,7 +4,8 @@ docs_dir: static
 site_dir: ../../target/site
 hooks: [hooks.py]
 use_directory_urls: false
-extra_css: [site.css]
+extra_css: [colors.css, site.css]
+extra_javascript: [{path: drawings.js, type: module}]
 
 strict: true
 validation:
@@ -16,82 +17,118 @@ validation:
 theme:
   name: material
   font: false # The pages make no requests to other hosts.
-  features: [content.code.copy, navigation.footer, navigation.tabs]
+  logo: icon.svg
+  favicon: icon.svg
+  features: [content.code.copy, navigation.footer, navigation.sections, navigation.tabs]
   palette:
+    - media: "(prefers-color-scheme)"
+      primary: custom
+      toggle: {icon: material/brightness-auto, name: Switch to light colors}
     - media: "(prefers-color-scheme: light)"
       scheme: default
+      primary: custom
+      toggle: {icon: material/weather-sunny, name: Switch to dark colors}
     - media: "(prefers-color-scheme: dark)"
       scheme: slate
+      primary: custom
+      toggle: {icon: material/weather-night, name: Switch to the system's colors}
+
+plugins:
+  - search:
+      separator: '[\s\-,.:;!?()\[\]"/=]+' # The default would not find "RPO" in "(RPO)".
 
 markdown_extensions:
   - sane_lists
   - pymdownx.highlight
-  - pymdownx.superfences
+  - pymdownx.superfences:
+      custom_fences: # For the class "mermaid", the theme would load Mermaid from another host.
+        - name: mermaid
+          class: drawing
+          format: !!python/name:pymdownx.superfences.fence_div_format
   - toc:
       permalink: true
       slugify: !!python/object/apply:pymdownx.slugs.slugify {kwds: {case: lower}} # as on GitHub
 
+# Each page is of one kind. Tutorials teach, how-to guides do a task, reference lists facts, and explanation gives reasons.
 nav:
   - Home: README.md
-  - Replicated journal:
-      - Tutorial: docs/guide/tutorial.md
-      - Pekko Persistence: docs/guide/persistence.md
-      - docs/guide/configuration.md
-      - docs/guide/projections.md
-      - docs/guide/views.md
-      - docs/guide/jobs.md
-      - docs/guide/downing.md
-      - Migration: docs/guide/migration.md
-      - docs/guide/from-mysql.md
-      - From Cassandra: docs/guide/from-cassandra.md
-      - docs/guide/from-akka.md
-      - docs/guide/way-back.md
-      - Export: docs/guide/export.md
-      - Import: docs/guide/import.md
-      - docs/guide/scala.md
-      - Reference application: samples/README.md
-      - docs/guide/demos.md
-  - Raft groups:
-      - docs/guide/getting-started.md
-      - docs/guide/state-machines.md
-      - docs/guide/consistency-and-errors.md
-      - docs/guide/clients-and-sessions.md
-      - Several nodes: docs/guide/several-nodes.md
-      - docs/guide/membership.md
-      - docs/guide/snapshots-and-storage.md
-  - Testing: docs/guide/testing.md
-  - Operations:
-      - docs/operations/deployment.md
-      - docs/operations/kubernetes.md
-      - docs/operations/security.md
-      - docs/operations/nodes.md
-      - docs/operations/disks.md
-      - docs/operations/monitoring.md
-      - docs/operations/dashboard.md
-      - docs/operations/projections.md
-      - docs/operations/backup.md
-      - docs/operations/stored-data.md
-      - docs/operations/repair.md
-      - docs/operations/erasure.md
-      - docs/operations/upgrades.md
-      - docs/operations/failures.md
-      - docs/operations/command-line.md
+  - Tutorials:
+      - A service on three nodes: docs/guide/tutorial.md
+      - Your first state machine: docs/guide/getting-started.md
+      - A state machine on three nodes: docs/guide/several-nodes.md
+      - Scala and sbt: docs/guide/scala.md
+      - Try the demos: docs/guide/demos.md
+      - The sample shop: samples/README.md
+  - How-to guides:
+      - Use the journal:
+          - Switch an application: docs/guide/persistence.md
+          - Add a view: docs/guide/views.md
+          - Run a projection: docs/guide/projections.md
+          - Run a batch job: docs/guide/jobs.md
+          - Write tests: docs/guide/testing.md
+      - Move your data:
+          - Migrate from PostgreSQL: docs/guide/migration.md
+          - Migrate from MySQL: docs/guide/from-mysql.md
+          - Migrate from Cassandra: docs/guide/from-cassandra.md
+          - Migrate from Akka: docs/guide/from-akka.md
+          - Roll back a migration: docs/guide/way-back.md
+          - Export data: docs/guide/export.md
+          - Import data: docs/guide/import.md
+      - Replicate a state machine:
+          - Write a state machine: docs/guide/state-machines.md
+          - Retry commands safely: docs/guide/clients-and-sessions.md
+          - Add and remove peers: docs/guide/membership.md
+          - Store log and snapshots: docs/guide/snapshots-and-storage.md
+      - Go to production:
+          - Production checklist: docs/operations/checklist.md
+          - Deploy: docs/operations/deployment.md
+          - Run on Kubernetes: docs/operations/kubernetes.md
+          - Set up TLS and the token: docs/operations/security.md
+          - Open the console: docs/operations/dashboard.md
+          - Set up monitoring: docs/operations/monitoring.md
+          - Back up: docs/operations/backup.md
+      - Operate a cluster:
+          - Point-in-time recovery: docs/operations/restore.md
+          - Replace a disk or a node: docs/operations/nodes.md
+          - Change the number of groups: docs/operations/regrouping.md
+          - Upgrade: docs/operations/upgrades.md
+          - Evolve a schema: docs/operations/schema-evolution.md
+          - Manage projections: docs/operations/projections.md
+          - Look at stored data: docs/operations/stored-data.md
+          - Repair stored data: docs/operations/repair.md
+          - Erase a customer (GDPR): docs/operations/erasure.md
+      - Runbooks:
+          - The cluster (start here): docs/operations/failures.md
+          - Disks and damaged data: docs/operations/disks.md
+          - Archive and backups: docs/operations/archive-failures.md
+          - A lost quorum: docs/operations/lost-quorum.md
+          - Your own state machines: docs/operations/plain-groups.md
   - Reference:
-      - docs/glossary.md
-      - docs/benchmarks.md
-      - CHANGELOG.md
-      - SECURITY.md
-      - THIRD-PARTY.md
-  - Internals:
+      - For applications:
+          - Dependencies: docs/guide/dependencies.md
+          - Configuration: docs/guide/configuration.md
+          - Journal guarantees and limits: docs/guide/journal.md
+          - Persistence Query: docs/guide/queries.md
+          - Consistency and errors: docs/guide/consistency-and-errors.md
+          - Javadoc: api/index.html
+      - For operators:
+          - Command line: docs/operations/command-line.md
+          - Metrics, problems and events: docs/operations/metrics.md
+          - Export format: docs/guide/export-format.md
+      - The project:
+          - docs/glossary.md
+          - docs/benchmarks.md
+          - docs/evidence.md
+          - CHANGELOG.md
+          - SECURITY.md
+          - THIRD-PARTY.md
+  - Explanation:
+      - docs/how-it-works.md
+      - Failover and split brain: docs/guide/downing.md
       - docs/internals/architecture.md
       - docs/internals/transport.md
       - docs/internals/placement.md
-      - docs/internals/simulation.md
-      - docs/evidence.md
-      - CONTRIBUTING.md
-      - Running the benchmarks: bench/README.md
-      - docs/internals/releasing.md
-      - Decisions:
+      - Design decisions:
           - Overview: docs/internals/decisions.md
           - Event store: docs/internals/decisions/event-store.md
           - Placement: docs/internals/decisions/placement.md
@@ -121,4 +158,8 @@ nav:
           - What is wrong: docs/internals/decisions/problems.md
           - State machines: docs/internals/decisions/state-machines.md
           - Clients and sessions: docs/internals/decisions/clients.md
-  - Javadoc: api/index.html
+  - Contributing:
+      - Build and test: CONTRIBUTING.md
+      - docs/internals/simulation.md
+      - Running the benchmarks: bench/README.md
+      - docs/internals/releasing.md
