@@ -236,6 +236,27 @@ class ReplicatorTest {
   class Probing {
     @Test
     @DisplayName(
+        "Figure 2: a new leader starts with nextIndex after its log, and with matchIndex 0")
+    void startsAfterItsOwnLog() {
+      var leader = given().inTerm(1).withEntriesOfTerms(1, 1, 1).leader();
+      assertThat(progress(leader, P2).nextIndex()).isEqualTo(LogIndex.of(4));
+      assertThat(progress(leader, P2).matchIndex()).isEqualTo(LogIndex.ZERO);
+    }
+
+    @Test
+    @DisplayName(
+        "Figure 2: an acknowledgement advances nextIndex and matchIndex of its sender only")
+    void advancesOnSuccess() {
+      var leader = given().inTerm(1).withEntriesOfTerms(1, 1, 1).leader();
+      leader.receives(accepted(P2, Term.of(2), 4));
+      assertThat(progress(leader, P2).nextIndex()).isEqualTo(LogIndex.of(5));
+      assertThat(progress(leader, P2).matchIndex()).isEqualTo(LogIndex.of(4));
+      assertThat(progress(leader, P3).nextIndex()).isEqualTo(LogIndex.of(4));
+      assertThat(progress(leader, P3).matchIndex()).isEqualTo(LogIndex.ZERO);
+    }
+
+    @Test
+    @DisplayName(
         "after lost messages the leader probes again, and the follower receives all entries")
     void lostMessages() {
       var leader =

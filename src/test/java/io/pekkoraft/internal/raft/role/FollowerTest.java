@@ -234,6 +234,18 @@ class FollowerTest {
   @DisplayName("Rules for servers (Figure 2)")
   class Rules {
     @Test
+    @DisplayName(
+        "a restarted peer has its term, vote and log, but has committed and applied nothing")
+    void startsFromItsDisk() {
+      var peer = given().inTerm(3).havingVotedFor(P3).withEntriesOfTerms(1, 2).follower();
+      assertThat(peer.term()).isEqualTo(Term.of(3));
+      assertThat(peer.status().votedFor()).contains(P3);
+      assertThat(peer.lastIndex()).isEqualTo(2);
+      assertThat(peer.commitIndex()).isZero();
+      assertThat(peer.status().lastApplied()).isEqualTo(LogIndex.ZERO);
+    }
+
+    @Test
     @DisplayName("a peer that sees a newer term adopts it and clears its vote")
     void adoptsANewerTerm() {
       var follower = given().inTerm(1).havingVotedFor(P3).follower();
