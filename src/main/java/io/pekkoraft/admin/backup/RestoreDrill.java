@@ -13,12 +13,13 @@ public interface RestoreDrill {
   /** When the drill ended. */
   Instant time();
 
-  /** What it has found; empty if the archive restores the running store. */
+  /** The damage or difference that the drill has found; empty if it has passed. */
   Optional<String> failure();
 
   /**
-   * The share of the keys that it has compared, from 0 to 1. It is below 1 if very many were
-   * written during the base; the checksums of all are checked in any case.
+   * The share of the keys that it has compared, from 0 to 1. It is below 1 if more keys were
+   * written during the base backup than the drill can hold in memory. All checksums are verified in
+   * any case.
    */
   double compared();
 }

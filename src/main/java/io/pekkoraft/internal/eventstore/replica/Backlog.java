@@ -12,15 +12,25 @@ import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 
 /**
- * The batches that this node keeps until the archive has them, or in a {@link CopyBacklog}. They
- * are written atomically with the data, so they survive what the data survives. The backlog is
- * dropped before it could fill the disk. Guarded by the monitor of its {@link Database}.
+ * Keeps committed batches on this node's disk until a slower reader has fetched them. A node has
+ * two: one for the continuous archive, and one inside the {@link CopyBacklog}, for replicas that
+ * are copied to other nodes.
+ *
+ * <p>The Raft log has the same batches, but it could not be compacted during an outage of the
+ * archive. So each replica stores a batch here, in the same atomic write as its data, and any
+ * replica can provide it after a failover. Example: the archive ends with batch 900, and the group
+ * is at 930. The backlog has 901 to 930, and deletes them when the node has seen them archived.
+ *
+ * <p>A backlog that exceeds its limit is dropped as a whole, so that it can't fill the disk. Its
+ * reader must then start again from a full copy of the data. Guarded by the monitor of its {@link
+ * Database}.
  *
  * <pre>
  *   group id (8 bytes), batch number (8 bytes)  ->  digest after the batch (8 bytes), mutations
  * </pre>
  */
 public final class Backlog {
+  /** The key range of the archive's backlog in the storage engine. */
   static final int RANGE = Integer.MAX_VALUE - 1;
 
   /** Bounds the time for which a release delays the writes. */
@@ -29,9 +39,13 @@ public final class Backlog {
   private final int range;
   private final LongSupplier limit;
 
-  /** The lowest and highest batch of each group id. Those that came in a copy are missing. */
+  /**
+   * The lowest and highest kept batch of each group id. Batches in between are missing if the
+   * replica has skipped them by installing a copy.
+   */
   private final Map<Long, Span> spans = new TreeMap<>();
 
+  /** The size of all kept values. */
   private long bytes;
 
   private record Span(long first, long last) {}
@@ -93,7 +107,10 @@ public final class Backlog {
     }
   }
 
-  /** Returns whether the caller must drop the range. */
+  /**
+   * Forgets all batches if they exceed the limit. If it returns true, the caller must delete their
+   * keys.
+   */
   boolean clearIfTooLarge() {
     if (bytes == 0 || bytes <= limit.getAsLong()) {
       return false;
@@ -136,8 +153,9 @@ public final class Backlog {
   }
 
   /**
-   * Returns a thread-safe test of whether the writes that are kept now have been released. The
-   * archive may leave batches without a write.
+   * Returns a thread-safe test of whether all writes that are kept now have left the backlog. An
+   * erasure waits for that, because they may have deleted payloads. Batches without a write don't
+   * count.
    */
   Predicate<StorageEngine> releaseOfKeptWrites() {
     var kept = Map.copyOf(spans);
