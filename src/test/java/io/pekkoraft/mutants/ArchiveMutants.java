@@ -7,9 +7,9 @@ import java.util.stream.Stream;
 
 /** Mutants (deliberate mistakes) in the archive. */
 final class ArchiveMutants {
-  private static final String PREFIX = "own: a certain instant restores the writes before it";
+  private static final String PREFIX = "own: a trusted instant restores the writes before it";
   private static final String STAYS = "own: an offered instant stays for its retention";
-  private static final String RECOVERS = "own: new instants are certain soon after a fault";
+  private static final String RECOVERS = "own: new instants are trusted soon after a fault";
   private static final String HISTORY = "own: a copy does not write the archive unnoticed";
   private static final String DRILL = "own: the drill finds what a restore would lack";
 
@@ -22,56 +22,62 @@ final class ArchiveMutants {
   static Stream<Mutant> all() {
     return Stream.of(
         mutant(
-            "the archive takes all times for certain",
+            "the archive trusts all times",
             PREFIX,
             Story.ARCHIVE,
-            in("Timeline", "if (!write.time().isTrusted() ||", "if ("),
-            in("Timeline", "if (!began.isTrusted())", "if (false)")),
+            in("TrustedTimes", "if (!write.time().isTrusted() ||", "if ("),
+            in("TrustedTimes", "if (!began.isTrusted())", "if (false)")),
         mutant(
-            "the archive ignores the doubt of a writer",
+            "the archive ignores the uncertain time of a write",
             PREFIX,
             Story.ARCHIVE_TIMES,
-            in("Timeline", "if (!write.time().isTrusted() ||", "if (")),
+            in("TrustedTimes", "if (!write.time().isTrusted() ||", "if (")),
         mutant(
             "a restore to a time takes the rest of its segment",
             PREFIX,
             Story.ARCHIVE,
-            in("Catalog", "|| write.time().millis() > millis + Timeline.SKEW_MILLIS", ""),
-            in("Catalog", "else if (write.time().millis() <= millis)", "else")),
+            in(
+                "RestorePlanner",
+                "|| write.time().millis() > millis + TrustedTimes.SKEW_MILLIS",
+                ""),
+            in("RestorePlanner", "else if (write.time().millis() <= millis)", "else")),
         mutant(
             "a restore to a time stops before its segment",
             PREFIX,
             Story.ARCHIVE,
-            in("Catalog", "else if (write.time().millis() <= millis)", "else if (false)")),
+            in("RestorePlanner", "else if (write.time().millis() <= millis)", "else if (false)")),
         mutant(
             "a restore lacks an event at its own timestamp",
             PREFIX,
             Story.ARCHIVE_TIMES,
-            in("Catalog", "write.time().millis() <= millis", "write.time().millis() < millis")),
+            in(
+                "RestorePlanner",
+                "write.time().millis() <= millis",
+                "write.time().millis() < millis")),
         mutant(
-            "the time in which no node ran is certain",
+            "the time in which no node ran is trusted",
             PREFIX,
             Story.ARCHIVE_TIMES,
-            in("Timeline", "return wasWatched ||", "return true ||")),
+            in("TrustedTimes", "return wasObserved ||", "return true ||")),
         mutant(
-            "a refuted stretch stays certain",
+            "a revoked time range stays trusted",
             PREFIX,
             Story.ARCHIVE_TIMES,
-            in("Archiver", "clock.revokedRange()", "Optional.empty()")),
+            in("UploadPlanner", "clock.revokedRange()", "Optional.empty()")),
         mutant(
             "a write that commits slowly counts as a step back",
             RECOVERS,
             Story.ARCHIVE,
             in(
-                "Timeline",
-                "precedesOpenStretch(millis + MAX_COMMIT_MILLIS)",
-                "precedesOpenStretch(millis + SKEW_MILLIS)")),
+                "TrustedTimes",
+                "isBeforeEndOfOpenRange(millis + MAX_COMMIT_MILLIS)",
+                "isBeforeEndOfOpenRange(millis + SKEW_MILLIS)")),
         mutant(
             "expiry goes by the wall clock",
             STAYS,
             Story.ARCHIVE,
             in(
-                "Archiver",
+                "UploadPlanner",
                 "times, elapsed.take())",
                 "times, Math.max(0, clock.read().millis() - before.end().millis()))")),
         mutant(
@@ -83,12 +89,15 @@ final class ArchiveMutants {
             "an empty location is taken for a new archive",
             STAYS,
             Story.ARCHIVE,
-            in("Takeover", "lost(found, mark).or(() -> foreign)", "foreign")),
+            in(
+                "OwnershipCheck",
+                "checkNothingLost(found, lastSeen).or(() -> foreignHistory)",
+                "foreignHistory")),
         mutant(
             "a deposed archiver offers its segment",
             STAYS,
             Story.ARCHIVE_LOCATION,
-            in("Archiver", "|| !archive.isNewest(own.claim)", "")),
+            in("Archiver", "!archive.isNewest(own.generation)", "false")),
         mutant(
             "a failed upload is repeated with other content",
             STAYS,
@@ -98,7 +107,7 @@ final class ArchiveMutants {
             "a segment is not read back",
             STAYS,
             Story.ARCHIVE_LOCATION,
-            in("Archiver", "() -> readBack(upload.index(), own.end)", "() -> {}")),
+            in("Archiver", "() -> readBack(upload.catalog(), own.catalog)", "() -> {}")),
         mutant(
             "a listing proves that a segment is missing",
             STAYS,
@@ -109,27 +118,30 @@ final class ArchiveMutants {
                 "return object.contains(\"segment\") ? store.list(object.replaceFirst(\"[^/]*$\","
                     + " \"\")).containsKey(object) : store.size(object).isPresent();")),
         mutant(
-            "a copy under other paths needs no consent",
+            "a copy under other paths needs no override",
             HISTORY,
             Story.ARCHIVE_LOCATION,
-            in("Takeover", "moved == 0 || moved < stayed", "true")),
+            in("OwnershipCheck", "moved == 0 || moved < stayed", "true")),
         mutant(
             "a copy does not wait for the original",
             HISTORY,
             Story.ARCHIVE_LOCATION,
-            in("Takeover", "if (mark.isEmpty() ||", "if (true ||")),
+            in("OwnershipCheck", "if (newest.isEmpty() ||", "if (true ||")),
         mutant(
             "the archive takes sealed groups for an idle store",
             PREFIX,
             Story.ARCHIVE_REGROUPING,
             in("Archiver", "own.mayBeSealed = upload.endsWithSeal();", "own.mayBeSealed = false;")),
         mutant(
-            "the archive's time advances with a crossing",
+            "the archive's time advances with a regrouping segment",
             PREFIX,
             Story.ARCHIVE_REGROUPING,
-            in("Archiver", "groups, to), Optional.empty())", "groups, to), Optional.of(began))")),
+            in(
+                "UploadPlanner",
+                "change.to(), segment, Optional.empty())",
+                "change.to(), segment, Optional.of(clock.read()))")),
         mutant(
-            "the archive's crossing ends within an opening",
+            "the archive's regrouping segment ends within an opening",
             PREFIX,
             Story.ARCHIVE_REGROUPING,
             in("SegmentBuilder", "surveys, Integer.MAX_VALUE)", "surveys, 8 << 10)")),
@@ -142,7 +154,7 @@ final class ArchiveMutants {
                 "if (layout.equals(target))",
                 "if (layout.groups().count() == groups())")),
         mutant(
-            "the archive releases the old groups before it has crossed",
+            "the archive releases the old groups before it has reached the new ones",
             STAYS,
             Story.ARCHIVE_REGROUPING,
             in("Archiver", "it.groups().equals(change.to())", "true")),
@@ -158,6 +170,6 @@ final class ArchiveMutants {
             "a base that has failed its drill replaces the older ones",
             DRILL,
             Story.DRILL,
-            in("Expiry", "it.drill() != Base.Drilled.FAILED", "true")));
+            in("Expiry", "it.drill() != BaseBackup.DrillResult.FAILED", "true")));
   }
 }

@@ -22,33 +22,38 @@ import java.util.stream.Stream;
 import java.util.zip.GZIPInputStream;
 
 /**
- * The objects of an archive. None is ever replaced, and each can be found without a listing. The
- * methods block, and throw a {@link BackupException}.
+ * Reads and writes the objects of an archive, in a directory or in S3.
  *
  * <pre>
- *   claims/G                        the writer of generation G: see {@link Claim}
- *   generation-G/WRITER/segment-N   length of the index (4 bytes), {@link Index}, {@link Segment}
- *   generation-G/WRITER/base-N/     an ordinary backup, and its positions.json
+ *   claims/G                    the marker of {@link Generation} G; it contains the random ID
+ *   generation-G/ID/segment-N   length of the catalog (4 bytes), {@link Catalog}, {@link Segment}
+ *   generation-G/ID/base-N/     an ordinary backup, and its positions.json
  * </pre>
  *
- * <p>The index is JSON, and the segment CBOR. Both are compressed with gzip, which also gives each
- * a checksum.
+ * <p>S3-compatible servers differ in how they overwrite objects, and their listings can be late or
+ * incomplete. So no object is ever replaced, and all are numbered, so that a reader finds them
+ * without a listing.
+ *
+ * <p>The catalog is JSON, and the segment CBOR. Both are compressed with gzip, which also gives
+ * each a checksum. The methods block, and throw a {@link BackupException}.
  */
 public record Archive(ObjectStore store) implements AutoCloseable {
+  /** The file of a base backup that names the last batch that it has of each group. */
   static final String POSITIONS = "positions.json";
-  static final String CLAIMS = "claims/";
+
+  static final String MARKERS = "claims/";
 
   /** Only the format before the first release had this object. */
   private static final String FORMER_HEAD = "head.json.gz";
 
-  private static final int MAX_INDEX_BYTES = 64 << 20;
+  private static final int MAX_CATALOG_BYTES = 64 << 20;
 
   /** See {@link ObjectStore#at}. */
   public static Archive at(String location) {
     return new Archive(ObjectStore.at(location));
   }
 
-  /** Whether the location is no single backup in a directory. */
+  /** Tells an archive from a single backup, for the commands that accept both. */
   public static boolean isAt(String location) {
     try (var store = ObjectStore.at(location)) {
       return !(store instanceof DirectoryStore directory)
@@ -56,8 +61,9 @@ public record Archive(ObjectStore store) implements AutoCloseable {
     }
   }
 
-  public Catalog catalog() {
-    return new Catalog(this, EndSearch.thorough(this));
+  /** Finds the newest segment, and returns a planner for its catalog. */
+  public RestorePlanner planner() {
+    return new RestorePlanner(this, NewestSegment.search(this));
   }
 
   BackupException refused(String problem) {
@@ -88,66 +94,70 @@ public record Archive(ObjectStore store) implements AutoCloseable {
     return store.size(object).isPresent();
   }
 
-  // Claims.
+  // Generations.
 
-  /** Returns false if the generation is taken. */
-  boolean claim(Claim claim) {
-    return store.create(CLAIMS + claim.generation(), claim.writer().getBytes(UTF_8));
+  /** Creates the marker of a generation. Returns false if another archiver was first. */
+  boolean begin(Generation generation) {
+    return store.create(MARKERS + generation.number(), generation.archiverId().getBytes(UTF_8));
   }
 
-  boolean isClaimed(long generation) {
-    return has(CLAIMS + generation);
+  boolean hasBegun(long number) {
+    return has(MARKERS + number);
   }
 
-  Optional<Claim> claimOf(int generation) {
+  /** Reads a marker; empty if it is missing or damaged. */
+  Optional<Generation> generation(int number) {
     return store
-        .get(CLAIMS + generation)
-        .map(writer -> new String(writer, UTF_8))
-        .filter(writer -> writer.matches("\\w+"))
-        .map(writer -> new Claim(generation, writer));
+        .get(MARKERS + number)
+        .map(archiverId -> new String(archiverId, UTF_8))
+        .filter(archiverId -> archiverId.matches("\\w+"))
+        .map(archiverId -> new Generation(number, archiverId));
   }
 
-  /** False if the location has vanished or was emptied. */
-  boolean has(Claim claim) {
-    return claimOf(claim.generation()).equals(Optional.of(claim));
+  /** Whether the marker is still there. It is not if the location was emptied or unmounted. */
+  boolean has(Generation generation) {
+    return generation(generation.number()).equals(Optional.of(generation));
   }
 
   /**
-   * Whether no later generation has begun. Its archiver looks for the end only after its claim, and
-   * so finds all that was written before this call.
+   * Whether no later generation has begun. If so, the next archiver will find all segments that
+   * were uploaded before this call, because it searches after it has created its marker.
    */
-  boolean isNewest(Claim claim) {
-    return has(claim) && !isClaimed(claim.generation() + 1);
+  boolean isNewest(Generation generation) {
+    return has(generation) && !hasBegun(generation.number() + 1);
   }
 
   // Segments.
 
-  /** The content of a segment's object. */
-  record Stored(Index index, Segment segment, int size) {}
+  /**
+   * The content of a segment's object.
+   *
+   * @param size of the compressed segment in bytes, without the catalog
+   */
+  record StoredSegment(Catalog catalog, Segment segment, int size) {}
 
   static byte[] compress(Segment segment) {
     return Gzip.compress(RaftCbor.write(segment));
   }
 
-  /**
-   * @param segment see {@link #compress}
-   */
-  void put(Index index, byte[] segment) {
-    var head = Gzip.compress(AdminJson.write(index));
+  /** Uploads a {@link #compress compressed} segment, under the name that its catalog gives it. */
+  void put(Catalog catalog, byte[] segment) {
+    var head = Gzip.compress(AdminJson.write(catalog));
     var length = ByteBuffer.allocate(Integer.BYTES).putInt(head.length).array();
-    store.put(index.mark().object(), Stream.of(length, head, segment).map(Bytes::wrap).iterator());
+    store.put(
+        catalog.segmentId().object(), Stream.of(length, head, segment).map(Bytes::wrap).iterator());
   }
 
-  /** Reads only the beginning of a segment. */
-  Index index(String object) {
-    return read(object, in -> indexIn(in, object));
+  /** Reads the catalog of a segment, without downloading its writes. */
+  Catalog catalog(String object) {
+    return read(object, in -> catalogIn(in, object));
   }
 
-  Stored segment(String object) {
+  StoredSegment segment(String object) {
     return read(object, in -> segmentIn(in, object));
   }
 
-  Stored segment(String object, byte[] downloaded) {
+  StoredSegment segment(String object, byte[] downloaded) {
     try (var in = new ByteArrayInputStream(downloaded)) {
       return segmentIn(in, object);
     } catch (IOException e) {
@@ -155,11 +165,15 @@ public record Archive(ObjectStore store) implements AutoCloseable {
     }
   }
 
-  private Stored segmentIn(InputStream in, String object) throws IOException {
-    var index = indexIn(in, object);
+  boolean hasIntactSegment(String object) {
+    return damageOf(() -> segment(object)).isEmpty();
+  }
+
+  private StoredSegment segmentIn(InputStream in, String object) throws IOException {
+    var catalog = catalogIn(in, object);
     var content = in.readAllBytes();
     var segment = RaftCbor.read(Bytes.wrap(decompressed(content, object)), Segment.class);
-    return new Stored(index, segment, content.length);
+    return new StoredSegment(catalog, segment, content.length);
   }
 
   /** Empty unless the object has fewer bytes than the limit. */
@@ -179,28 +193,28 @@ public record Archive(ObjectStore store) implements AutoCloseable {
     }
   }
 
-  private Index indexIn(InputStream in, String object) throws IOException {
+  private Catalog catalogIn(InputStream in, String object) throws IOException {
     var prefix = in.readNBytes(Integer.BYTES);
     var length = prefix.length < Integer.BYTES ? 0 : ByteBuffer.wrap(prefix).getInt();
     var json =
-        decompressed(in.readNBytes(length < 0 || length > MAX_INDEX_BYTES ? 0 : length), object);
+        decompressed(in.readNBytes(length < 0 || length > MAX_CATALOG_BYTES ? 0 : length), object);
     try {
-      var index = parse(json);
-      if (!index.mark().object().equals(object)) {
+      var catalog = parse(json);
+      if (!catalog.segmentId().object().equals(object)) {
         throw damaged(object + " belongs to another cluster, or has another name");
       }
-      return index;
+      return catalog;
     } catch (IllegalArgumentException e) {
       throw damaged(object + " is no segment");
     }
   }
 
-  /** A newer format is refused, whether or not it still looks like an index. */
-  private static Index parse(byte[] json) {
+  /** A newer format is refused, whether or not it still looks like a catalog. */
+  private static Catalog parse(byte[] json) {
     try {
-      var index = AdminJson.read(json, Index.class);
-      requireSupported(index.format());
-      return index;
+      var catalog = AdminJson.read(json, Catalog.class);
+      requireSupported(catalog.format());
+      return catalog;
     } catch (IllegalArgumentException e) {
       requireSupported(AdminJson.read(json, JsonNode.class).required("format").asInt());
       throw e;
@@ -214,18 +228,26 @@ public record Archive(ObjectStore store) implements AutoCloseable {
     }
   }
 
-  BackupDirectory base(Base base) {
+  /** Opens a base backup, which checks that none of its files is missing or emptied. */
+  BackupDirectory base(BaseBackup base) {
     return new BackupDirectory(store, base.folder());
   }
 
-  /** Compares each file that a restore needs of a base with its checksum. */
-  void verifyBase(Base base, LongConsumer progress) {
+  boolean hasAllFilesOf(BaseBackup base) {
+    return damageOf(() -> base(base)).isEmpty();
+  }
+
+  /** Compares each file that a restore needs of a base backup with its checksum. */
+  void verifyBase(BaseBackup base, LongConsumer progress) {
     var files = base(base);
     files.readAll(POSITIONS);
     files.verifyFiles(progress);
   }
 
-  /** Returns the damage that a read has found. Other errors are thrown. */
+  /**
+   * Runs a read, and returns its error if an object is missing or damaged. Other errors, such as a
+   * timeout, say nothing about the object, and are thrown.
+   */
   static Optional<BackupException> damageOf(Runnable read) {
     try {
       read.run();
@@ -239,9 +261,9 @@ public record Archive(ObjectStore store) implements AutoCloseable {
   }
 
   /** Empty if the segment is missing or damaged. */
-  Optional<Index> indexIfSound(String object) {
-    var found = new ArrayList<Index>();
-    damageOf(() -> found.add(index(object)));
+  Optional<Catalog> catalogIfIntact(String object) {
+    var found = new ArrayList<Catalog>();
+    damageOf(() -> found.add(catalog(object)));
     return found.stream().findFirst();
   }
 

@@ -10,9 +10,12 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
 
-/** Derives a node's {@link ArchiveStatus} from the index that it has read. */
+/**
+ * Turns what the {@link Archiver} of a node knows into the {@link ArchiveStatus} that operators see
+ * in {@code ctl status}, the console and the metrics.
+ */
 final class ArchiveHealth {
-  private static final String AWAITED =
+  private static final String REGROUPING_WAITS =
       " Until the archive continues or is turned off, the regrouping can't end, and its old groups"
           + " keep their disk space. After pekko-raft.archive.max-regrouping-delay they are"
           + " deleted, which leaves a gap in the archive.";
@@ -20,20 +23,29 @@ final class ArchiveHealth {
   private ArchiveHealth() {}
 
   /**
-   * @param now the steady time
-   * @param uptime of the node
+   * The clocks of the node.
+   *
+   * @param now the cluster time without its jumps
+   * @param uptime the time since the node has started
    */
   record Times(Instant now, Duration uptime) {}
 
+  /**
+   * Does not block.
+   *
+   * @param archiver empty while the node starts
+   * @param problem why the last round or background task has failed
+   */
   static ArchiveStatus of(
       String location,
       Optional<Archiver> archiver,
       Optional<String> problem,
       ArchiveSettings settings,
       Times times) {
-    var index = archiver.flatMap(Archiver::confirmed);
-    var newest = index.flatMap(Index::newest);
-    // The standstill does not depend on a wall clock, so no wrong one can hide an outage.
+    var status = archiver.map(Archiver::status);
+    var catalog = status.flatMap(ArchiverStatus::confirmed);
+    var newest = catalog.flatMap(Catalog::newest);
+    // The second measure uses the monotonic clock, so a wrong wall clock can't hide an outage.
     var age =
         newest
             .map(
@@ -41,15 +53,19 @@ final class ArchiveHealth {
                     Collections.max(
                         List.of(
                             Duration.between(it, times.now()),
-                            archiver.orElseThrow().standstill())))
+                            archiver.orElseThrow().timeSinceProgress())))
             .orElse(times.uptime());
     return new ArchiveStatusValue(
         location,
         newest,
         age.truncatedTo(ChronoUnit.MILLIS),
-        problem.map(it -> archiver.filter(Archiver::isAwaited).isPresent() ? it + AWAITED : it),
-        archiver.flatMap(Archiver::lastDrill),
-        index
+        problem.map(
+            it ->
+                archiver.filter(Archiver::delaysRegrouping).isPresent()
+                    ? it + REGROUPING_WAITS
+                    : it),
+        status.flatMap(ArchiverStatus::lastDrill),
+        catalog
             .map(
                 it ->
                     warnings(it, archiver.flatMap(Archiver::reportedDamage), settings, times.now()))
@@ -57,28 +73,29 @@ final class ArchiveHealth {
   }
 
   private static List<String> warnings(
-      Index index, Optional<Damage> reported, ArchiveSettings settings, Instant now) {
+      Catalog catalog, Optional<Damage> reported, ArchiveSettings settings, Instant now) {
     var warnings = new ArrayList<String>();
     reported.map(Damage::reason).ifPresent(warnings::add);
-    index
+    catalog
         .inventory()
         .lastLoss()
         .filter(
             it ->
-                index.elapsedMillis() - it.elapsedMillis() < settings.minBaseInterval().toMillis())
+                catalog.elapsedMillis() - it.elapsedMillis()
+                    < settings.minBaseInterval().toMillis())
         .ifPresent(loss -> warnings.add(loss.reason()));
-    if (index.current().isPresent() && !index.timeline().endsCertain()) {
+    if (catalog.currentChain().isPresent() && !catalog.times().isNewestTrusted()) {
       warnings.add(
           "The archive's newest times are uncertain, because a clock has jumped or the nodes"
               + " disagree. A restore without --time, or with --offset, has these writes.");
     }
-    if (ArchiveScrub.isLate(index, settings)) {
+    if (ArchiveScrub.isLate(catalog, settings)) {
       warnings.add(
           "A pass of the archive's scrub takes longer than pekko-raft.archive.scrub-interval, so"
               + " damage is found later. Raise that interval, or"
               + " pekko-raft.event-store.copy-rate.");
     }
-    var delay = Expiry.delay(index, settings, now);
+    var delay = Expiry.delay(catalog, settings, now);
     if (!delay.isZero()) {
       warnings.add(
           "The archive's expiry is "

@@ -40,8 +40,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Runs this node's part in the archive, on two threads of its own, for which no write ever waits.
- * Thread-safe.
+ * Connects the archive to a running node. It starts two threads: one calls {@link Archiver#round},
+ * and the other runs the {@link BackgroundTasks}. No write of the application ever waits for them.
+ * It also serves the operator's commands, and uploads the last writes during a coordinated
+ * shutdown. Thread-safe.
  */
 public final class ArchiveNode implements Extension {
   private static final Logger LOG = LoggerFactory.getLogger(ArchiveNode.class);
@@ -50,10 +52,10 @@ public final class ArchiveNode implements Extension {
   private static final ExtensionKey<ArchiveNode> ID = new ExtensionKey<>(ArchiveNode::new);
   private static final int SEGMENT_BYTES = 8 << 20;
 
-  /** A base that keeps failing is repeated after so many intervals at most. */
+  /** After repeated failures, the background tasks wait for at most this many intervals. */
   private static final int MAX_BASE_BACKOFF = 64;
 
-  /** The drill's table takes at most this part of the heap. */
+  /** The drill's {@link ChangedKeys} may take the size of the heap divided by this. */
   private static final int DRILL_HEAP_SHARE = 32;
 
   /** Below the request timeout of Pekko HTTP. */
@@ -66,15 +68,17 @@ public final class ArchiveNode implements Extension {
   private final CountDownLatch stopped = new CountDownLatch(1);
   private final Loop segments = new Loop("segments");
   private final Loop bases = new Loop("bases");
+
+  /** Empty if the archive is off. Set once, by {@link #start}. */
   private volatile Optional<Running> running = Optional.empty();
 
-  /** Empty until the node is ready, and has read its bookmark. */
+  /** Empty until the node is ready, and has read its {@link LastSeenSegment}. Set once. */
   private volatile Optional<Archiver> archiver = Optional.empty();
 
   private record Running(
       ArchiveSettings settings,
       Archive archive,
-      ClusterGroups groups,
+      RunningCluster cluster,
       ArchiveReads reads,
       RegroupingHold hold) {}
 
@@ -90,23 +94,26 @@ public final class ArchiveNode implements Extension {
   public void start(
       ArchiveSettings settings, EventGroups data, EventClient client, CompletionStage<?> ready) {
     var archive = Archive.at(settings.location());
-    var groups =
-        new ClusterGroups(system, data, client, this::report, this::onDamage, this::onBaseRequest);
-    var reads = new ArchiveReads(archive, client, groups::passOn, RaftDispatchers.clients(system));
+    var cluster =
+        new RunningCluster(system, data, client, this::report, this::onDamage, this::onBaseRequest);
+    var reads =
+        new ArchiveReads(
+            archive, client, cluster::broadcastDamage, RaftDispatchers.clients(system));
     var own =
         new Running(
-            settings, archive, groups, reads, new RegroupingHold(settings, System::nanoTime));
+            settings, archive, cluster, reads, new RegroupingHold(settings, System::nanoTime));
     running = Optional.of(own);
     system.classicSystem().registerOnTermination((Runnable) this::stop);
     ready.thenRun(() -> segments.start(() -> rounds(own, data), settings.interval(), 1));
     if (Placement.hasDataDir(system)) {
       var started = ready.toCompletableFuture();
-      // First while the other nodes still form a quorum, then for what was written since.
+      // The first upload runs while the other nodes still form a quorum. The second has the writes
+      // since then, and is only possible if this node needs no other.
       BooleanSupplier hasStarted = () -> started.isDone() && !started.isCompletedExceptionally();
       uploadAtStop(ShutdownPhases.of(system).transferLeadership(), hasStarted);
       uploadAtStop(
           CoordinatedShutdown.PhaseBeforeActorSystemTerminate(),
-          () -> hasStarted.getAsBoolean() && groups.isAlone());
+          () -> hasStarted.getAsBoolean() && cluster.isAlone());
     }
   }
 
@@ -116,13 +123,14 @@ public final class ArchiveNode implements Extension {
     segments.ended.runAfterBoth(bases.ended, running.orElseThrow().archive()::close);
   }
 
+  /** Runs rounds until the archive has caught up. */
   private void rounds(Running own, EventGroups data) {
     var current = archiver.orElseGet(() -> open(own, data));
-    var wasArchiver = current.written().isPresent();
+    var wasArchiver = current.catalogIfWriting().isPresent();
     while (current.round() && stopped.getCount() > 0) {
       segments.problem = Optional.empty();
     }
-    if (!wasArchiver && current.written().isPresent()) {
+    if (!wasArchiver && current.catalogIfWriting().isPresent()) {
       bases.wakeUp();
     }
   }
@@ -136,31 +144,33 @@ public final class ArchiveNode implements Extension {
             SEGMENT_BYTES);
     var interval = own.settings().interval();
     var opened =
-        new Archiver(own.archive(), own.groups(), bookmark(own, data), interval, environment);
+        new Archiver(own.archive(), own.cluster(), readLastSeen(own, data), interval, environment);
     var throttle =
         new Throttle(
             system.settings().config().getBytes("pekko-raft.event-store.copy-rate"),
             System::nanoTime,
             this::pause);
     var drillKeys = Runtime.getRuntime().maxMemory() / DRILL_HEAP_SHARE / ChangedKeys.BYTES_PER_KEY;
-    var maintenance =
-        new Maintenance(
+    var backgroundTasks =
+        new BackgroundTasks(
             own.archive(),
-            own.groups(),
+            own.cluster(),
             opened,
             own.settings(),
             environment,
             throttle,
             (int) Long.highestOneBit(Math.min(drillKeys, 1 << 24)));
     archiver = Optional.of(opened);
-    bases.start(maintenance::run, interval, MAX_BASE_BACKOFF);
+    bases.start(backgroundTasks::run, interval, MAX_BASE_BACKOFF);
     return opened;
   }
 
-  private Bookmark bookmark(Running own, EventGroups data) {
+  /** A node without a data directory keeps its record in memory. */
+  private LastSeenSegment readLastSeen(Running own, EventGroups data) {
     var location = own.archive().store().absoluteLocation();
     if (!Placement.hasDataDir(system)) {
-      return new Bookmark(location, new Bookmark.Home(List.of(""), ""), Optional.empty(), it -> {});
+      return new LastSeenSegment(
+          location, new LastSeenSegment.Identity(List.of(""), ""), Optional.empty(), it -> {});
     }
     var name = system.settings().config().getString("pekko-raft.event-store.node-name");
     var names =
@@ -169,7 +179,7 @@ public final class ArchiveNode implements Extension {
             .filter(node -> name.isEmpty())
             .map(node -> Stream.concat(Stream.of(node.address().hostPort()), hostName()).toList())
             .orElse(List.of(name));
-    return Bookmark.in(DataDirectory.of(system), location, names);
+    return LastSeenSegment.in(DataDirectory.of(system), location, names);
   }
 
   private static Stream<String> hostName() {
@@ -180,10 +190,11 @@ public final class ArchiveNode implements Extension {
     }
   }
 
-  private Optional<ArchiveReport> report(ClusterGroups.Kind request) {
-    if (request != ClusterGroups.Kind.REPORT && running.orElseThrow().groups().isArchiver()) {
-      if (request == ClusterGroups.Kind.CONSENT) {
-        archiver.filter(Archiver::isRefused).ifPresent(Archiver::consent);
+  /** Answers another node's request for a report, and does what else that request asks for. */
+  private Optional<ArchiveReport> report(RunningCluster.Kind request) {
+    if (request != RunningCluster.Kind.REPORT && running.orElseThrow().cluster().isArchiver()) {
+      if (request == RunningCluster.Kind.OVERRIDE) {
+        archiver.filter(Archiver::isRefused).ifPresent(Archiver::overrideOwnershipCheck);
       }
       hurry();
     }
@@ -201,16 +212,19 @@ public final class ArchiveNode implements Extension {
     return isRecorded;
   }
 
+  /** Starts the next round now, instead of at the end of the interval. */
   private void hurry() {
     archiver.ifPresent(Archiver::hurry);
     segments.wakeUp();
-    if (stopped.getCount() == 0 || bases.problem.isEmpty()) { // Each attempt pauses the writes.
+    // A failing base backup keeps its backoff, because each attempt pauses the writes.
+    if (stopped.getCount() == 0 || bases.problem.isEmpty()) {
       bases.wakeUp();
     }
   }
 
   // The orderly stop.
 
+  /** Lets a phase of the shutdown wait for the last writes, for at most 90 % of its timeout. */
   private void uploadAtStop(String phase, BooleanSupplier isPossible) {
     var shutdown = CoordinatedShutdown.get(system);
     var limit = shutdown.timeout(phase).toNanos() * 9 / 10;
@@ -246,15 +260,19 @@ public final class ArchiveNode implements Extension {
                     + ".timeout."));
   }
 
-  /** Returns whether the archive has all writes that this node has applied. */
+  /**
+   * Asks for rounds until the archive has all writes that this node has applied. Returns false if
+   * the deadline comes first, or the location is refused.
+   */
   private boolean uploadRest(long deadline) {
-    var groups = running.orElseThrow().groups();
-    var applied = groups.ownPositions();
-    groups.beginStopping();
+    var cluster = running.orElseThrow().cluster();
+    var applied = cluster.ownPositions();
+    cluster.beginStopping();
     while (archiver.filter(Archiver::isRefused).isEmpty() && System.nanoTime() - deadline < 0) {
       // The archiver may have stopped before it has told this node of its last segment.
-      if (restores(archiver.flatMap(Archiver::confirmed), applied)
-          || !groups.isArchiver() && restores(archiver.flatMap(Archiver::storedEnd), applied)) {
+      if (hasAllWrites(archiver.flatMap(it -> it.status().confirmed()), applied)
+          || !cluster.isArchiver()
+              && hasAllWrites(archiver.flatMap(Archiver::newestStoredCatalog), applied)) {
         return true;
       }
       hurry();
@@ -263,18 +281,24 @@ public final class ArchiveNode implements Extension {
     return false;
   }
 
-  /** A last batch without a write, such as a new ceiling, need not be archived. */
-  private boolean restores(Optional<Index> end, Map<GroupLayout, List<BatchPosition>> applied) {
-    return end.filter(index -> index.current().isPresent())
-        .filter(index -> running.orElseThrow().groups().hasNoWrites(index, applied))
+  /**
+   * Whether a restore from a catalog has all applied writes. It may lack batches that hold only the
+   * writer's bookkeeping, because the rounds themselves cause such batches.
+   */
+  private boolean hasAllWrites(
+      Optional<Catalog> end, Map<GroupLayout, List<BatchPosition>> applied) {
+    return end.filter(catalog -> catalog.currentChain().isPresent())
+        .filter(catalog -> running.orElseThrow().cluster().hasNoWrites(catalog, applied))
         .isPresent();
   }
 
-  /** Repeats a task on a thread of its own. */
+  /** Repeats a task on a thread of its own, with an exponential backoff after failures. */
   private final class Loop {
     final String name;
     final Semaphore wakeUps = new Semaphore(0);
     volatile CompletableFuture<Void> ended = CompletableFuture.completedFuture(null);
+
+    /** Why the last run has failed; empty after a success. */
     volatile Optional<String> problem = Optional.empty();
 
     Loop(String name) {
@@ -349,7 +373,7 @@ public final class ArchiveNode implements Extension {
   /** Whether the rounds have failed for longer than an election explains. Does not block. */
   public boolean isFailing() {
     return segments.problem.isPresent()
-        && archiver.map(it -> it.standstill().compareTo(FAILING_AFTER) > 0).orElse(true);
+        && archiver.map(it -> it.timeSinceProgress().compareTo(FAILING_AFTER) > 0).orElse(true);
   }
 
   /** Whether the old groups of a switched regrouping may be deleted. Does not block. */
@@ -373,8 +397,9 @@ public final class ArchiveNode implements Extension {
   }
 
   /**
-   * Gives the operator's consent, and completes when the archive has advanced, or after a while.
-   * Fails with a {@link BackupException} unless the cluster writes the archive then.
+   * Serves {@code ctl claim-archive}: overrides the {@link OwnershipCheck}, and completes when the
+   * archive has advanced. Fails with a {@link BackupException} if the location was not refused, or
+   * still is after 15 s.
    */
   public CompletionStage<ArchiveStatus> claim() {
     return CompletableFuture.supplyAsync(this::claimAndWait, RaftDispatchers.clients(system));
@@ -387,7 +412,7 @@ public final class ArchiveNode implements Extension {
     AUDIT.info("Request for a base backup of the archive.");
     var executor = RaftDispatchers.clients(system);
     return CompletableFuture.supplyAsync(this::requireRunning, executor)
-        .thenCompose(own -> own.groups().requestBase())
+        .thenCompose(own -> own.cluster().requestBase())
         .thenApplyAsync(
             isRecorded -> {
               if (!isRecorded) {
@@ -417,11 +442,11 @@ public final class ArchiveNode implements Extension {
             .orElseThrow(
                 () ->
                     own.archive()
-                        .refused("needs no consent. " + problem().orElse("Nothing was changed.")));
+                        .refused("needs no override. " + problem().orElse("Nothing was changed.")));
     var deadline = System.nanoTime() + CLAIM_TIMEOUT.toNanos();
     while (current.isRefused() && System.nanoTime() - deadline < 0) {
-      report(ClusterGroups.Kind.CONSENT);
-      own.groups().passOnConsent();
+      report(RunningCluster.Kind.OVERRIDE);
+      own.cluster().broadcastOverride();
       hurry();
       pause(5 * STOP_POLL.toNanos());
     }

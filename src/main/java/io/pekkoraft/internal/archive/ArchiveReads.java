@@ -22,8 +22,13 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads the archive for an operator. A read may take longer than a request, so it goes on while its
- * request is repeated. A node runs one at a time. Thread-safe.
+ * Serves the commands that read the archive through a node: to list or verify it, and to read or
+ * undelete one entity as of a time.
+ *
+ * <p>Such a read can take hours, far longer than an HTTP request may. So it runs in the background,
+ * and the client polls by repeating its request. Each request gets the progress or the result
+ * within 1 s. A read without a request for 10 s is cancelled. A node runs one read at a time.
+ * Thread-safe.
  */
 public final class ArchiveReads {
   private static final Duration ANSWER_WITHIN = Duration.ofSeconds(1);
@@ -34,17 +39,21 @@ public final class ArchiveReads {
   private final EventClient client;
   private final Consumer<Damage> onDamage;
   private final Executor executor;
+
+  /** The read that is running, or whose result is still kept. Guarded by this. */
   private @Nullable Read current;
 
-  /**
-   * @param result empty while the read goes on
-   */
+  /** The answer to one request. Its result is empty while the read goes on. */
   public record Outcome<T>(BackupProgress progress, Optional<T> result) {}
 
   private static final class Read {
+    /** Equal for all requests that ask for the same read. */
     final Object key;
+
     final CompletableFuture<Object> result = new CompletableFuture<>();
     volatile BackupProgress progress = new BackupProgressValue(0, 0);
+
+    /** Counts the requests, so that a timer can tell whether another has followed its own. */
     int requests;
 
     Read(Object key) {
@@ -74,8 +83,8 @@ public final class ArchiveReads {
         verifies,
         progress ->
             verifies
-                ? archive.catalog().reportingTo(onDamage).verify(progress)
-                : archive.catalog().ranges());
+                ? archive.planner().reportingTo(onDamage).verify(progress)
+                : archive.planner().ranges());
   }
 
   public CompletionStage<Outcome<EntityCopy>> entity(String persistenceId, Instant time) {
@@ -84,7 +93,7 @@ public final class ArchiveReads {
         progress -> {
           var copy =
               archive
-                  .catalog()
+                  .planner()
                   .reportingTo(onDamage)
                   .to(RestorePoint.at(time))
                   .entity(persistenceId, Runtime.getRuntime().maxMemory() / 16, progress);
@@ -100,6 +109,7 @@ public final class ArchiveReads {
         });
   }
 
+  /** Writes a copy from {@link #entity} back to the running store. */
   public CompletionStage<ArchiveApi.Undeleted> undelete(
       String persistenceId, EntityCopy copy, boolean force) {
     return client

@@ -32,7 +32,10 @@ public record ArchiveSettings(
     require(!maxRegroupingDelay.isNegative(), "max-regrouping-delay must not be negative");
   }
 
-  /** Writes alone cause no base sooner than this, because each segment lists all bases. */
+  /**
+   * The least time between two base backups that are caused by writes. Without it, a small store
+   * with many overwrites would get thousands, and each catalog lists them all.
+   */
   Duration minBaseInterval() {
     return Collections.min(List.of(baseInterval, Duration.ofDays(1)));
   }

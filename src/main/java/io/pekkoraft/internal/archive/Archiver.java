@@ -1,11 +1,8 @@
 package io.pekkoraft.internal.archive;
 
 import io.pekkoraft.admin.backup.BackupException;
-import io.pekkoraft.admin.backup.RestoreDrill;
-import io.pekkoraft.internal.common.clock.ClockReading;
 import io.pekkoraft.internal.common.clock.ClusterClock;
 import io.pekkoraft.internal.common.util.Causes;
-import io.pekkoraft.internal.common.util.GroupLayout;
 import io.pekkoraft.internal.placement.plan.Grouping;
 import java.time.Duration;
 import java.util.List;
@@ -16,284 +13,179 @@ import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.locks.Lock;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.BooleanSupplier;
-import java.util.function.Function;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
- * The rounds of one node. The archiver appends a segment, and reads it back; the other nodes read
- * the index of that segment. Only then does a node show it, and release its backlog. Thread-safe.
+ * Uploads committed writes for point-in-time recovery. Each node has one instance, and calls {@link
+ * #round} once per {@code archive.interval}. The node that leads the first event group is <em>the
+ * archiver</em>: it uploads a segment with the new writes. The other nodes only check that they can
+ * read the catalog of that segment.
+ *
+ * <p>A successful upload does not prove that a restore will find the writes. The object may be
+ * damaged, or another node may have become the archiver, and continued from the segment before. So
+ * a round of the archiver has five steps:
+ *
+ * <ol>
+ *   <li>Make sure that it has a {@link Generation} to write to. A new one needs the {@link
+ *       OwnershipCheck}.
+ *   <li>Upload the next segment, which the {@link UploadPlanner} provides.
+ *   <li>Read the segment back, and check that it continues the previous one.
+ *   <li>Check that no newer generation has begun.
+ *   <li><em>Confirm</em> the segment: record it on the local disk, show its time as restorable, and
+ *       delete its batches from this node's backlog of unarchived writes.
+ * </ol>
+ *
+ * <p>Example: segment 41 ends with batch 900, and the group has since committed 30 more. At
+ * 12:00:05, the archiver uploads batches 901 to 930 as segment 42, and confirms it. Its status now
+ * says that 12:00:05 is restorable. The other nodes confirm segment 42 in their next round. If the
+ * archiver crashes during the upload instead, they still have the 30 batches, and the next leader
+ * uploads them.
+ *
+ * <p>Thread-safe. One lock serializes the rounds, and readers get an immutable {@link
+ * ArchiverStatus}.
  */
 final class Archiver {
-  private static final Logger LOG = LoggerFactory.getLogger(Archiver.class);
+  /**
+   * {@code ctl claim-archive} overrides the ownership check for this long. Without the limit, an
+   * unused override could later hide a real fault, such as a missing mount.
+   */
+  private static final Duration OVERRIDE_DURATION = Duration.ofSeconds(20);
 
-  /** The archive goes on without a batch that no replica has had for so many rounds. */
-  static final int GAP_ROUNDS = 3;
-
-  /** It waits so long for a replica that does not answer. */
-  static final Duration GAP_PATIENCE = Duration.ofMinutes(5);
-
-  /** A consent that finds no use must not let a later fault pass. */
-  private static final Duration CONSENT_TIME = Duration.ofSeconds(20);
-
-  /** A node that is not the archiver never learns that reported damage was not confirmed. */
-  private static final Duration REPORT_TIME = Duration.ofHours(1);
+  /**
+   * How long the other nodes warn of reported damage. They need a limit, because the archiver does
+   * not tell them if it finds the object intact.
+   */
+  private static final Duration DAMAGE_WARNING_DURATION = Duration.ofHours(1);
 
   private final Archive archive;
-  private final Groups groups;
-  private final Bookmark bookmark;
-  private final ClusterClock clock;
+  private final ArchivedCluster cluster;
+  private final LastSeenSegment lastSeen;
   private final LongSupplier nanoTime;
 
-  private final int segmentBytes;
-  private final Takeover takeover;
-
-  /** Fair, so that a long series of rounds lets {@link Maintenance} in. It guards what follows. */
+  /** Held for a whole round. Fair, so that many rounds in a row don't starve {@link #update}. */
   private final Lock lock = new ReentrantLock(true);
 
-  private final ElapsedTime elapsed;
-  private Optional<Generation> generation = Optional.empty();
-  private boolean hasReadBookmark;
-  private int gapRounds;
-  private long gapSinceNanos;
+  // Guarded by the lock.
 
-  private volatile Optional<Index> confirmed = Optional.empty();
-  private volatile boolean isWriting;
-  private volatile Optional<String> lastWriter = Optional.empty();
-  private volatile Optional<ArchiveReport.Problem> problem = Optional.empty();
-  private volatile OptionalLong consentNanos = OptionalLong.empty();
-  private volatile long advancedNanos;
+  private final OwnershipCheck ownershipCheck;
+  private final UploadPlanner uploads;
+  private final ElapsedTime elapsed;
+
+  /** Present from a passed ownership check until this node finds that it may no longer write. */
+  private Optional<OwnGeneration> ownGeneration = Optional.empty();
+
+  /** Whether the first round has looked for the segment that this node saw before its start. */
+  private boolean hasLoadedLastSeen;
+
+  /** Replaced only under the lock, and read without it. */
+  private volatile ArchiverStatus status;
+
+  // Requests from other threads, which must not wait for a round.
+
+  /** When an operator has overridden the ownership check. Cleared when the archive advances. */
+  private volatile OptionalLong overriddenNanos = OptionalLong.empty();
+
+  /** Whether {@link #hurry} was called since the archive last advanced. */
   private volatile boolean isUrgent;
 
-  /** It lasts until the archive advances, whichever node leads meanwhile. */
-  private volatile Optional<BackupException> refusal = Optional.empty();
+  /** The last report of damage that is not checked yet; null if there is none. */
+  private final AtomicReference<DamageReport> damageReport = new AtomicReference<>();
 
-  private volatile Optional<RestoreDrill> lastDrill = Optional.empty();
+  private record DamageReport(Damage damage, long nanos) {}
 
-  private final AtomicReference<Reported> reported = new AtomicReference<>();
+  /** The generation that this node writes, and how far it has come. */
+  private static final class OwnGeneration {
+    final Generation generation;
 
-  private record Reported(Damage damage, long nanos) {}
-
-  /** The generation that this node writes. */
-  private static final class Generation {
-    final Claim claim;
-    Index end;
-
-    /** Its upload has failed, and may yet arrive. So its name can get no other content. */
-    Optional<Upload> unconfirmed = Optional.empty();
+    /** The catalog that the next segment continues. At first, that of an earlier generation. */
+    Catalog catalog;
 
     /**
-     * Sealed groups look idle, while others that this node's table lacks may serve. So they must
-     * answer before the archive's time advances.
+     * An upload that has begun, and is not confirmed. A request that has timed out may still reach
+     * the server. So the next round repeats the same bytes, and a name never has two contents.
      */
+    Optional<UploadPlanner.Upload> unconfirmed = Optional.empty();
+
+    /** True before the first segment, and after one that {@link Segment#endsWithSeal}. */
     boolean mayBeSealed = true;
 
-    Generation(Takeover.Start start) {
-      this.claim = start.claim();
-      this.end = start.index();
+    OwnGeneration(OwnershipCheck.Start start) {
+      this.generation = start.generation();
+      this.catalog = start.catalog();
     }
 
     boolean hasSegments() {
-      return !end.generations().isEmpty() && end.mark().claim().equals(claim);
+      return !catalog.generations().isEmpty() && catalog.generation().equals(generation);
     }
-  }
-
-  private record Upload(Index index, byte[] segment, boolean isCutShort, boolean endsWithSeal) {}
-
-  /** What a node needs from its surroundings, which a simulation replaces. */
-  record Environment(
-      ClusterClock clock, LongSupplier nanoTime, Supplier<String> randomWriter, int segmentBytes) {}
-
-  Archiver(
-      Archive archive,
-      Groups groups,
-      Bookmark bookmark,
-      Duration interval,
-      Environment environment) {
-    this.archive = archive;
-    this.groups = groups;
-    this.bookmark = bookmark;
-    this.clock = environment.clock();
-    this.nanoTime = environment.nanoTime();
-
-    this.segmentBytes = environment.segmentBytes();
-    this.takeover = new Takeover(archive, groups, interval, nanoTime, environment.randomWriter());
-    this.elapsed = new ElapsedTime(nanoTime, interval);
-    this.advancedNanos = nanoTime.getAsLong();
-  }
-
-  /** The newest index that this node has read; empty if the location no longer has it. */
-  Optional<Index> confirmed() {
-    return confirmed;
-  }
-
-  /** The newest index at the location; empty if that can't be read. Blocks. */
-  Optional<Index> storedEnd() {
-    try {
-      return EndSearch.from(bookmark.mark(), archive).index();
-    } catch (BackupException e) {
-      return Optional.empty();
-    }
-  }
-
-  /** Like {@link #confirmed}, but empty unless this node is the archiver. */
-  Optional<Index> written() {
-    return confirmed.filter(it -> isWriting);
-  }
-
-  /** Whether the archive needs nothing more from the groups that a regrouping has replaced. */
-  boolean hasCrossed(Grouping.Change change) {
-    return confirmed.filter(it -> it.groups().equals(change.to())).isPresent();
-  }
-
-  /** Whether a regrouping waits for {@link #hasCrossed}. */
-  boolean isAwaited() {
-    return groups.switched().filter(it -> !hasCrossed(it)).isPresent();
-  }
-
-  /** It outlasts the loss of the location, so that an alert does not end with it. */
-  Optional<RestoreDrill> lastDrill() {
-    return lastDrill;
-  }
-
-  /** The time since {@link #confirmed} has advanced, or since the start. */
-  Duration standstill() {
-    return Duration.ofNanos(nanoTime.getAsLong() - advancedNanos);
-  }
-
-  ArchiveReport report() {
-
-    return new ArchiveReport(
-        bookmark.location(), bookmark.mark(), bookmark.place(), lastWriter, isWriting, problem);
   }
 
   /**
-   * Keeps damage that an operator's read has found, for the status and the {@link ArchiveScrub}.
+   * The clocks, randomness and sizes that a simulation replaces.
+   *
+   * @param newArchiverId returns a random {@link Generation#archiverId}
+   * @param segmentBytes a segment ends at about this size before compression
    */
-  void reportDamage(Damage damage) {
-    reported.set(new Reported(damage, nanoTime.getAsLong()));
+  record Environment(
+      ClusterClock clock,
+      LongSupplier nanoTime,
+      Supplier<String> newArchiverId,
+      int segmentBytes) {}
+
+  Archiver(
+      Archive archive,
+      ArchivedCluster cluster,
+      LastSeenSegment lastSeen,
+      Duration interval,
+      Environment environment) {
+    this.archive = archive;
+    this.cluster = cluster;
+    this.lastSeen = lastSeen;
+    this.nanoTime = environment.nanoTime();
+    this.ownershipCheck =
+        new OwnershipCheck(archive, cluster, interval, nanoTime, environment.newArchiverId());
+    this.elapsed = new ElapsedTime(nanoTime, interval);
+    this.uploads = new UploadPlanner(archive, cluster, environment, elapsed);
+    this.status = ArchiverStatus.atStart(nanoTime.getAsLong());
   }
 
-  /** The last reported damage, as long as the archive offers instants that depend on it. */
-  Optional<Damage> reportedDamage() {
-    return Optional.ofNullable(reported.get())
-        .filter(it -> isWriting || nanoTime.getAsLong() - it.nanos() < REPORT_TIME.toNanos())
-        .map(Reported::damage)
-        .filter(it -> confirmed.filter(it::isOfferedBy).isPresent());
-  }
-
-  /** Forgets damage that has been checked, unless other damage was reported meanwhile. */
-  void dismiss(Damage checked) {
-    reported.updateAndGet(it -> it != null && it.damage().equals(checked) ? null : it);
-  }
-
-  /** Lets the cluster write the location although it is in doubt. */
-  void consent() {
-    consentNanos = OptionalLong.of(nanoTime.getAsLong());
-  }
-
-  private boolean hasConsent() {
-    return consentNanos.stream().anyMatch(it -> nanoTime.getAsLong() - it < CONSENT_TIME.toNanos());
-  }
-
-  /** Whether a round has found that the cluster must not write the location. */
-  boolean isRefused() {
-    return refusal.isPresent();
-  }
-
-  /** A node waits for the next round before it stops. */
-  void hurry() {
-    isUrgent = true;
-  }
-
-  /** Blocks. Returns whether the next round should follow at once. */
+  /**
+   * Uploads one segment if this node is the archiver, and otherwise reads the newest catalog.
+   * Blocks. An exception says why the archive does not advance; the next round tries again.
+   *
+   * @return whether more writes may wait, so that the next round should follow at once
+   */
   boolean round() {
     return locked(
         () -> {
-          if (!hasReadBookmark) {
-            // So that the status is right from the start. A takeover may yet withdraw it.
-            confirmed = bookmark.mark().map(Mark::object).flatMap(archive::indexIfSound);
-            lastDrill = confirmed.flatMap(it -> it.inventory().lastDrill());
-            hasReadBookmark = true;
-          }
-          if (groups.isArchiver()) {
-            return writeUnlessSwitched();
+          loadLastSeenOnce();
+          if (cluster.isArchiver()) {
+            return writeOrRetryAfterRegrouping();
           }
           endGeneration();
-          problem = Optional.empty();
-          follow(groups.reports());
+          status = status.withProblem(Optional.empty());
+          followArchiver(cluster.reports());
           return false;
         });
   }
 
   /**
-   * Runs a round whose index has a changed inventory.
-   *
-   * @param of the claim under which the reason for the change was seen
-   * @throws CancellationException if that generation has ended
+   * Runs a task under the lock. After a refusal, each call throws it until the archive advances.
    */
-  void update(Claim of, UnaryOperator<Inventory> change) {
-    locked(
-        () -> {
-          requireGeneration(of);
-          if (generation.flatMap(it -> it.unconfirmed).isPresent()) {
-            write(Function.identity());
-          }
-          write(index -> holds(of) ? index.with(change.apply(index.inventory())) : index);
-          requireGeneration(of);
-          return true;
-        });
-  }
-
-  /**
-   * Records in the index that a base is due, so that the request outlasts this node. Blocks.
-   *
-   * @return false unless this node is the archiver, and its last round has succeeded
-   */
-  boolean requestBase() {
-    var claim = written().filter(it -> problem.isEmpty()).map(it -> it.mark().claim());
-    claim.ifPresent(it -> update(it, inventory -> inventory.withBaseRequestedIn(it.generation())));
-    return claim.isPresent();
-  }
-
-  private boolean holds(Claim claim) {
-    return generation.filter(it -> it.claim.equals(claim)).isPresent();
-  }
-
-  /** Maintenance takes long, and must not depose the archiver that has followed meanwhile. */
-  private void requireGeneration(Claim claim) {
-    if (!holds(claim) || !groups.isArchiver()) {
-      throw new CancellationException("Another generation of the archive has begun.");
-    }
-  }
-
-  /** Runs a round in the generation after this one. */
-  void beginGeneration(Claim after) {
-    locked(
-        () -> {
-          requireGeneration(after);
-          generation = Optional.empty();
-          return write(Function.identity());
-        });
-  }
-
   private boolean locked(BooleanSupplier task) {
     lock.lock();
     try {
       elapsed.tick();
       var result = task.getAsBoolean();
-      if (refusal.isPresent()) {
-        throw refusal.get();
+      if (status.refusal().isPresent()) {
+        throw status.refusal().get();
       }
       return result;
     } catch (BackupException e) {
       if (Archive.isRefusal(e)) {
-        confirmed = Optional.empty();
-        refusal = Optional.of(e);
+        status = status.withRefusal(e);
       }
       throw e;
     } finally {
@@ -301,21 +193,166 @@ final class Archiver {
     }
   }
 
-  private void endGeneration() {
-    generation = Optional.empty();
-    isWriting = false;
+  /** Lets a restarted node show the restorable range before the archive advances again. */
+  private void loadLastSeenOnce() {
+    if (!hasLoadedLastSeen) {
+      lastSeen
+          .segmentId()
+          .map(SegmentId::object)
+          .flatMap(archive::catalogIfIntact)
+          .ifPresent(catalog -> status = status.withConfirmed(catalog, status.confirmedNanos()));
+      hasLoadedLastSeen = true;
+    }
   }
 
-  // The other nodes.
+  // A round of the archiver.
 
-  private void follow(List<ArchiveReport> reports) {
+  /**
+   * If a regrouping switches during a round, the requests to the old groups fail. That is no
+   * problem to report, so the next round follows at once.
+   */
+  private boolean writeOrRetryAfterRegrouping() {
+    var layout = cluster.grouping().layout();
+    try {
+      return write(UnaryOperator.identity());
+    } catch (IllegalStateException e) {
+      if (layout.equals(cluster.grouping().layout())) {
+        throw e;
+      }
+      status = status.withProblem(Optional.empty());
+      return true;
+    }
+  }
+
+  /**
+   * Takes all steps, and keeps a failure for the other nodes to show. Returns as {@link #round}.
+   *
+   * @param change is applied to the catalog that the new segment continues
+   */
+  private boolean write(UnaryOperator<Catalog> change) {
+    try {
+      var hasMore = ensureGeneration() && appendSegment(ownGeneration.orElseThrow(), change);
+      status = status.withProblem(Optional.empty());
+      return hasMore;
+    } catch (RuntimeException e) {
+      var problem = new ArchiveReport.Problem(Causes.reasonOf(e), Archive.isRefusal(e));
+      status = status.withProblem(Optional.of(problem));
+      throw e;
+    }
+  }
+
+  /** Step 1. Returns false if the ownership check needs another round. */
+  private boolean ensureGeneration() {
+    // While a new location is rolled out, some nodes still report on the old one.
+    var others =
+        cluster.reports().stream().filter(it -> it.location().equals(lastSeen.location())).toList();
+    if (ownGeneration.filter(it -> canContinue(it, others)).isEmpty()) {
+      endGeneration();
+      var reports = Stream.concat(others.stream(), Stream.of(report())).toList();
+      ownGeneration =
+          ownershipCheck
+              .tryBeginGeneration(reports, isOverridden(), isUrgent)
+              .map(OwnGeneration::new);
+      ownGeneration.ifPresent(it -> status = status.withArchiverId(it.generation.archiverId()));
+      if (!ownGeneration.map(it -> it.catalog).equals(status.confirmed())) {
+        elapsed.take(); // Discards the time, because another archiver may have counted it.
+      }
+    }
+    return ownGeneration.isPresent();
+  }
+
+  /** Whether this node's last object still exists, and no node has seen a later segment. */
+  private boolean canContinue(OwnGeneration own, List<ArchiveReport> others) {
+    var exists =
+        own.hasSegments()
+            ? archive.has(own.catalog.segmentId().object())
+            : archive.has(own.generation);
+    return exists && ArchiveReport.newestSeen(others).filter(own.catalog::precedes).isEmpty();
+  }
+
+  /** Steps 2 to 5. Returns as {@link #round}. */
+  private boolean appendSegment(OwnGeneration own, UnaryOperator<Catalog> change) {
+    var isRetry = own.unconfirmed.isPresent();
+    var upload = own.unconfirmed.orElseGet(() -> planUpload(own, change.apply(own.catalog)));
+    own.unconfirmed = Optional.of(upload);
+    if (!isRetry || !archive.has(upload.catalog().segmentId().object())) {
+      archive.put(upload.catalog(), upload.segment());
+    }
+
+    var damage = Archive.damageOf(() -> readBack(upload.catalog(), own.catalog));
+    if (damage.isPresent()) {
+      endGeneration(); // No object is replaced, so the next attempt needs a new folder.
+      throw damage.get();
+    }
+
+    if (!archive.isNewest(own.generation)) {
+      endGeneration();
+      return false;
+    }
+
+    own.unconfirmed = Optional.empty();
+    own.catalog = upload.catalog();
+    own.mayBeSealed = upload.endsWithSeal();
+    confirm(own.catalog);
+    status = status.withWriting(true);
+    return isRetry || upload.isPartial();
+  }
+
+  /** If the archive is not this cluster's history, the next round repeats the ownership check. */
+  private UploadPlanner.Upload planUpload(OwnGeneration own, Catalog before) {
+    try {
+      return uploads.next(own.generation, before, own.mayBeSealed);
+    } catch (RuntimeException e) {
+      if (e instanceof SegmentBuilder.Diverged || Archive.isRefusal(e)) {
+        endGeneration();
+      }
+      throw e;
+    }
+  }
+
+  /** Downloads the new segment, and checks that it continues the last one, as a restore does. */
+  private void readBack(Catalog written, Catalog before) {
+    var object = written.segmentId().object();
+    var stored = archive.segment(object);
+    var skipsWrites =
+        written.inventory().gaps().contains(Inventory.Gap.permanentAfter(before.end()))
+            || before.startsNewChain();
+    var linked = stored.segment().after(skipsWrites ? written.positions() : before.positions());
+    if (!stored.catalog().equals(written)
+        || !linked.map(Segment::positions).equals(Optional.of(written.positions()))) {
+      throw archive.damaged(object + " is read back with other content");
+    }
+  }
+
+  /**
+   * Step 5, which each node takes. The record on disk comes first: without it, a restarted node
+   * could take a lost archive for a new one, although the backlog is already gone.
+   */
+  private void confirm(Catalog catalog) {
+    lastSeen.advanceTo(catalog.segmentId());
+    reportedDamage().filter(it -> !it.affectsAnyChainOf(catalog)).ifPresent(this::dismiss);
+    status = status.withConfirmed(catalog, nanoTime.getAsLong());
+    overriddenNanos = OptionalLong.empty();
+    isUrgent = false;
+    uploads.onArchiveAdvanced();
+    cluster.trimBacklog(catalog.positions());
+  }
+
+  private void endGeneration() {
+    ownGeneration = Optional.empty();
+    status = status.withWriting(false);
+  }
+
+  // A round of the other nodes.
+
+  /** Confirms the archiver's newest segment, and throws its problem, so that all nodes show it. */
+  private void followArchiver(List<ArchiveReport> reports) {
     var written =
-        ArchiveReport.newestMark(reports.stream().filter(ArchiveReport::isWriting).toList());
-    if (written.isPresent()
-        && bookmark.mark().map(own -> own.compareTo(written.get()) <= 0).orElse(true)
-        && !written.equals(confirmed.map(Index::mark))) {
-      confirm(archive.indexIfSound(written.get().object()).orElseThrow(() -> lacks(written.get())));
-      elapsed.take();
+        ArchiveReport.newestSeen(reports.stream().filter(ArchiveReport::isWriting).toList());
+    if (written.filter(this::needsConfirmation).isPresent()) {
+      var object = written.get().object();
+      confirm(archive.catalogIfIntact(object).orElseThrow(() -> notVisibleHere(object)));
+      elapsed.take(); // Discards the time, because the archiver has counted it.
     }
     var failed = reports.stream().flatMap(it -> it.problem().stream()).findFirst();
     if (failed.isPresent()) {
@@ -325,218 +362,168 @@ final class Archiver {
     }
   }
 
-  private BackupException lacks(Mark written) {
+  /** False for the confirmed segment, and for an older one that a deposed archiver reports. */
+  private boolean needsConfirmation(SegmentId written) {
+    return lastSeen.segmentId().map(seen -> seen.compareTo(written) <= 0).orElse(true)
+        && !status.confirmed().map(Catalog::segmentId).equals(Optional.of(written));
+  }
+
+  private BackupException notVisibleHere(String object) {
     return archive.refused(
         "lacks "
-            + written.object()
+            + object
             + " on this node, although another node has written it. Check that all nodes reach"
             + " the same location.");
   }
 
-  /** The bookmark comes first: without it, a restart could take a lost archive for a new one. */
-  private void confirm(Index index) {
-    bookmark.advanceTo(index.mark());
-    reportedDamage().filter(it -> !it.isOfferedBy(index)).ifPresent(this::dismiss);
-    confirmed = Optional.of(index);
-    advancedNanos = nanoTime.getAsLong();
-    consentNanos = OptionalLong.empty();
-    refusal = Optional.empty();
-    lastDrill = index.inventory().lastDrill().or(() -> lastDrill);
-    gapRounds = 0;
-    isUrgent = false;
-    groups.release(index.positions());
+  // For the background tasks. These methods block.
+
+  /**
+   * Changes the inventory, for example to add a base backup. A catalog is only stored with a
+   * segment, so this runs an extra round.
+   *
+   * @param generation the generation in which the caller has found the reason for the change
+   * @throws CancellationException if that generation has ended
+   */
+  void update(Generation generation, UnaryOperator<Inventory> change) {
+    locked(
+        () -> {
+          requireOwn(generation);
+          if (ownGeneration.flatMap(it -> it.unconfirmed).isPresent()) {
+            write(
+                UnaryOperator.identity()); // A retry keeps its bytes, so it can't take the change.
+          }
+          write(it -> owns(generation) ? it.with(change.apply(it.inventory())) : it);
+          requireOwn(generation);
+          return true;
+        });
   }
 
-  // The archiver.
+  /** Ends this node's generation, and runs a round in a new one. Throws as {@link #update}. */
+  void beginGeneration(Generation after) {
+    locked(
+        () -> {
+          requireOwn(after);
+          ownGeneration = Optional.empty();
+          return write(UnaryOperator.identity());
+        });
+  }
 
-  /** A switch fails the requests to the old groups, which is no problem to report. */
-  private boolean writeUnlessSwitched() {
-    var layout = groups.grouping().layout();
-    try {
-      return write(Function.identity());
-    } catch (IllegalStateException e) {
-      if (layout.equals(groups.grouping().layout())) {
-        throw e;
-      }
-      problem = Optional.empty();
-      return true;
+  private boolean owns(Generation generation) {
+    return ownGeneration.filter(it -> it.generation.equals(generation)).isPresent();
+  }
+
+  /**
+   * A background task can take hours, in which another node may become the archiver. A round on
+   * this node would then begin a new generation, and so depose that node.
+   */
+  private void requireOwn(Generation generation) {
+    if (!owns(generation) || !cluster.isArchiver()) {
+      throw new CancellationException("Another generation of the archive has begun.");
     }
   }
 
-  private boolean write(Function<Index, Index> change) {
-    try {
-      var isBehind = holdsGeneration() && append(generation.orElseThrow(), change);
-      problem = Optional.empty();
-      return isBehind;
-    } catch (RuntimeException e) {
-      problem = Optional.of(new ArchiveReport.Problem(Causes.reasonOf(e), Archive.isRefusal(e)));
-      throw e;
-    }
-  }
+  // Requests of operators, and of nodes that stop.
 
-  private boolean holdsGeneration() {
-    // While a new location is rolled out, the bookmarks of the old one say nothing about it.
-    var others =
-        groups.reports().stream().filter(it -> it.location().equals(bookmark.location())).toList();
-    if (generation.filter(it -> isStillAtEnd(it, others)).isEmpty()) {
-      endGeneration();
-      var reports = Stream.concat(others.stream(), Stream.of(report())).toList();
-      generation = takeover.attempt(reports, hasConsent(), isUrgent).map(Generation::new);
-      generation.ifPresent(it -> lastWriter = Optional.of(it.claim.writer()));
-      if (!generation.map(it -> it.end).equals(confirmed)) {
-        elapsed.take(); // It may have been counted by another archiver.
-      }
-    }
+  /**
+   * Records in the catalog that a base backup is due, so that the request survives a restart.
+   * Blocks.
+   *
+   * @return false unless this node is the archiver, and its last round has succeeded
+   */
+  boolean requestBase() {
+    var now = status;
+    var generation =
+        now.catalogIfWriting().filter(it -> now.problem().isEmpty()).map(Catalog::generation);
+    generation.ifPresent(it -> update(it, inventory -> inventory.withBaseRequestedIn(it.number())));
     return generation.isPresent();
   }
 
-  private boolean isStillAtEnd(Generation own, List<ArchiveReport> others) {
-    var isPresent =
-        own.hasSegments() ? archive.has(own.end.mark().object()) : archive.has(own.claim);
-    return isPresent && ArchiveReport.newestMark(others).filter(own.end::precedes).isEmpty();
+  /** Lets the next rounds write although the {@link OwnershipCheck} objects. */
+  void overrideOwnershipCheck() {
+    overriddenNanos = OptionalLong.of(nanoTime.getAsLong());
   }
 
-  private boolean append(Generation own, Function<Index, Index> change) {
-    var isRepeated = own.unconfirmed.isPresent();
-    var upload = own.unconfirmed.orElseGet(() -> next(own, change.apply(own.end)));
-    own.unconfirmed = Optional.of(upload);
-    var object = upload.index().mark().object();
-    if (!isRepeated || !archive.has(object)) {
-      archive.put(upload.index(), upload.segment());
-    }
-    var damage = Archive.damageOf(() -> readBack(upload.index(), own.end));
-    if (damage.isPresent() || !archive.isNewest(own.claim)) {
-      endGeneration();
-      if (damage.isPresent()) {
-        throw damage.get();
-      }
-      return false;
-    }
-    own.unconfirmed = Optional.empty();
-    own.end = upload.index();
-    own.mayBeSealed = upload.endsWithSeal();
-    confirm(own.end);
-    isWriting = true;
-    return isRepeated || upload.isCutShort();
+  private boolean isOverridden() {
+    return overriddenNanos.stream()
+        .anyMatch(it -> nanoTime.getAsLong() - it < OVERRIDE_DURATION.toNanos());
   }
 
-  /** Reads and links the segment as a restore does. */
-  private void readBack(Index written, Index before) {
-    var object = written.mark().object();
-    var stored = archive.segment(object);
-    var passesOver =
-        written.inventory().holes().contains(new Inventory.Hole(before.end(), false))
-            || before.isAtBeginning();
-    var linked = stored.segment().after(passesOver ? written.positions() : before.positions());
-    if (!stored.index().equals(written)
-        || !linked.map(Segment::positions).equals(Optional.of(written.positions()))) {
-      throw archive.damaged(object + " is read back with other content");
-    }
+  /** Lets the ownership check skip its wait, because a node that stops needs a last upload. */
+  void hurry() {
+    isUrgent = true;
   }
 
-  private Upload next(Generation own, Index before) {
-    var claim = own.claim;
-    var began = clock.read();
-    var layout = before.groups();
-    var needed =
-        before.inventory().bases().stream()
-            .mapToLong(Base::offset)
-            .reduce(before.end().offset(), Math::max);
-    if (!groups.grouping().layouts().contains(layout)) {
-      var cause = "A regrouping has deleted groups whose last writes it lacks.";
-      return passOver(claim, before, cause, needed, began);
-    }
-    var surveys = groups.survey(layout);
-    if (Index.clusterOf(surveys.stream().map(Groups.Survey::newest).toList()) != before.cluster()) {
-      endGeneration();
-      throw Takeover.ofAnotherCluster(archive);
-    } else if (before.isAtBeginning()) {
-      return passOver(claim, before, "", needed, began);
-    }
-    var builder = new SegmentBuilder(before, surveys, segmentBytes);
-    var switched = groups.switched().filter(it -> it.from().equals(layout));
+  /** Keeps damage that an operator's read has found, until the {@link ArchiveScrub} checks it. */
+  void reportDamage(Damage damage) {
+    damageReport.set(new DamageReport(damage, nanoTime.getAsLong()));
+  }
+
+  /** The last reported damage, as long as the catalog counts on the damaged object. */
+  Optional<Damage> reportedDamage() {
+    var now = status;
+    return Optional.ofNullable(damageReport.get())
+        .filter(
+            it ->
+                now.isWriting()
+                    || nanoTime.getAsLong() - it.nanos() < DAMAGE_WARNING_DURATION.toNanos())
+        .map(DamageReport::damage)
+        .filter(it -> now.confirmed().filter(it::affectsAnyChainOf).isPresent());
+  }
+
+  /** Forgets damage that has been checked, unless other damage was reported meanwhile. */
+  void dismiss(Damage checked) {
+    damageReport.updateAndGet(it -> it != null && it.damage().equals(checked) ? null : it);
+  }
+
+  // What this node knows. These methods take no lock.
+
+  ArchiverStatus status() {
+    return status;
+  }
+
+  /** The confirmed catalog, if this node is the archiver and has written it. */
+  Optional<Catalog> catalogIfWriting() {
+    return status.catalogIfWriting();
+  }
+
+  /** Whether a round has found that the cluster must not write to the location. */
+  boolean isRefused() {
+    return status.refusal().isPresent();
+  }
+
+  /** The time since this node has last confirmed a segment, or else since its start. */
+  Duration timeSinceProgress() {
+    return Duration.ofNanos(nanoTime.getAsLong() - status.confirmedNanos());
+  }
+
+  /** Whether the archive has reached the new groups of a regrouping, so the old ones can go. */
+  boolean hasArchived(Grouping.Change change) {
+    return status.confirmed().filter(it -> it.groups().equals(change.to())).isPresent();
+  }
+
+  /** Whether a regrouping keeps its old groups because the archive still needs them. */
+  boolean delaysRegrouping() {
+    return cluster.switched().filter(it -> !hasArchived(it)).isPresent();
+  }
+
+  ArchiveReport report() {
+    var now = status;
+    return new ArchiveReport(
+        lastSeen.location(),
+        lastSeen.segmentId(),
+        lastSeen.identityMatch(),
+        now.archiverId(),
+        now.isWriting(),
+        now.problem());
+  }
+
+  /** Searches the location for the newest catalog; empty if it can't be read. Blocks. */
+  Optional<Catalog> newestStoredCatalog() {
     try {
-      if (switched.isPresent()) {
-        // The new groups may have earlier writes, so this round's time does not count.
-        var ends = groups.fences(layout);
-        var to = switched.get().to();
-        return Groups.positionsAt(ends, surveys).equals(before.positions())
-            ? upload(
-                claim, before, to, SegmentBuilder.crossing(before, groups, to), Optional.empty())
-            : upload(
-                claim,
-                before,
-                layout,
-                builder.build(switched.get().floor(), ends),
-                Optional.empty());
-      } else if (needed == before.end().offset() && builder.isIdle() && !own.mayBeSealed) {
-        var segment = Segment.empty(needed, before.positions());
-        return upload(claim, before, layout, segment, Optional.of(began));
-      }
-      var segment = builder.build(groups.settle(layout, needed), groups.fences(layout));
-      return upload(
-          claim, before, layout, segment, Optional.of(began).filter(it -> !builder.isCutShort()));
-    } catch (SegmentBuilder.Diverged e) {
-      endGeneration();
-      throw e;
-    } catch (SegmentBuilder.Gap gap) {
-      if (!isPermanent(gap)) {
-        throw gap;
-      }
-      return passOver(claim, before, gap.getMessage(), needed, began);
+      return NewestSegment.searchFrom(lastSeen.segmentId(), archive).catalog();
+    } catch (BackupException e) {
+      return Optional.empty();
     }
-  }
-
-  /** A replica that does not answer may still have the batch. */
-  private boolean isPermanent(SegmentBuilder.Gap gap) {
-    if (gapRounds++ == 0) {
-      gapSinceNanos = nanoTime.getAsLong();
-    }
-    return gapRounds > GAP_ROUNDS
-        && (gap.haveAllAnswered || nanoTime.getAsLong() - gapSinceNanos >= GAP_PATIENCE.toNanos());
-  }
-
-  /**
-   * Passes over all batches so far, to the groups that serve. A base that begins after it has them.
-   *
-   * @param cause of the hole, unless the index has one at its end
-   */
-  private Upload passOver(
-      Claim claim, Index before, String cause, long atLeast, ClockReading began) {
-    var layout = groups.grouping().layout();
-    groups.settle(layout, 0); // New groups keep no backlog before their opening.
-    var positions = Groups.positionsAt(groups.fences(layout), groups.survey(layout));
-    var segment = Segment.empty(groups.settle(layout, atLeast), positions);
-    var after = before;
-    if (!before.isAtBeginning()) {
-      after = before.withHole(cause);
-      LOG.warn("{}", after.inventory().lastLoss().orElseThrow().reason());
-    }
-    return upload(claim, after, layout, segment, Optional.of(began));
-  }
-
-  /**
-   * @param began empty unless the segment has all writes that were acknowledged before it
-   */
-  private Upload upload(
-      Claim claim,
-      Index before,
-      GroupLayout layout,
-      Segment segment,
-      Optional<ClockReading> began) {
-    var round =
-        new Timeline.Round(
-            began,
-            clock.baselineMicros() / 1000,
-            clock.observedSinceMillis(),
-            clock.revokedRange());
-    var times = before.timeline().after(before.end().segment() + 1, segment, round);
-    var content = Archive.compress(segment);
-    return new Upload(
-        before.after(
-            claim, groups.format(), layout, segment, content.length, times, elapsed.take()),
-        content,
-        began.isEmpty(),
-        segment.endsWithSeal());
   }
 }

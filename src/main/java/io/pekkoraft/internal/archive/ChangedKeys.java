@@ -1,9 +1,15 @@
 package io.pekkoraft.internal.archive;
 
 /**
- * The hashes of the keys that segments have changed, each with the hash of its last entry: a table
- * with linear probing, which needs a third of the memory of a map. It covers the buckets of a
- * {@link Fingerprint} from a given one on, as far as they fit. Not thread-safe.
+ * Remembers which keys the segments have changed since a base backup, so that the {@link Drill}
+ * counts only the last value of each. It maps the hash of a key to its <em>entry</em>: the hash of
+ * that key with its value. A table with linear probing needs a third of the memory of a {@code
+ * HashMap}.
+ *
+ * <p>The keys may still not fit. So the table covers only a range of the buckets of a {@link
+ * Fingerprint}, and drops the last quarter of that range whenever it is full. Example: with room
+ * for 800 of 1000 keys, it ends with buckets 0 to 191, and the drill's next pass begins at 192. Not
+ * thread-safe.
  */
 final class ChangedKeys {
   /** The entry of a key that does not exist. No hash has this value. */
@@ -15,10 +21,15 @@ final class ChangedKeys {
   private final int firstBucket;
   private final int maxKeys;
 
-  /** Pairs of key and entry. */
+  /**
+   * Pairs of key and entry. The length is a power of two, and at most half of the pairs are used.
+   */
   private long[] table = new long[32];
 
+  /** The number of keys in the table; at most {@code maxKeys}. */
   private int size;
+
+  /** The end of the covered buckets, exclusive. It only falls. */
   private int endBucket = Fingerprint.BUCKETS;
 
   ChangedKeys(int firstBucket, int maxKeys) {
@@ -26,7 +37,6 @@ final class ChangedKeys {
     this.maxKeys = maxKeys;
   }
 
-  /** The first bucket that it has given up. */
   int endBucket() {
     return endBucket;
   }

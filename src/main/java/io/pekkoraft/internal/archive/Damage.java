@@ -1,20 +1,22 @@
 package io.pekkoraft.internal.archive;
 
 /**
- * An object of the archive that an operator's read has found damaged or missing. The archiver reads
- * it again before it withdraws anything, because the fault may be that of the reading node.
+ * Reports an object that an operator's read, such as {@code ctl archive --verify}, has found
+ * damaged or missing. The archiver reads it again before it changes the catalog, because the fault
+ * may be that of the reading node.
  *
- * @param segment the number of the segment, or for a base its {@link Base#startSegment}
- * @param reason as sentences
+ * @param isBase whether the object belongs to a base backup, or is a segment
+ * @param segment the number of the segment, or the {@link BaseBackup#startSegment} of the backup
+ * @param reason the message for the operator
  */
 record Damage(boolean isBase, long segment, String reason) {
-  /** Whether the restores of a reach depend on the object. */
-  boolean affects(Reach reach) {
-    var start = reach.base().startSegment();
-    return isBase ? segment == start : start <= segment && segment <= reach.last().segment();
+  /** Whether the object is part of a chain. */
+  boolean affects(BackupChain chain) {
+    var start = chain.base().startSegment();
+    return isBase ? segment == start : start <= segment && segment <= chain.last().segment();
   }
 
-  boolean isOfferedBy(Index index) {
-    return index.reaches().stream().anyMatch(this::affects);
+  boolean affectsAnyChainOf(Catalog catalog) {
+    return catalog.chains().stream().anyMatch(this::affects);
   }
 }

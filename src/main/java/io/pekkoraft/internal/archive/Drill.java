@@ -16,9 +16,23 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The restore drill. It takes a {@link Fingerprint} of the running store, waits until the archive
- * has reached the same batches, and computes the fingerprint of a restore to them from the newest
- * base. Both sides have the same deletions, so the comparison is exact. Not thread-safe.
+ * The restore drill: after each base backup, it tests that a restore gives the data of the running
+ * store. Checksums can't show that, because a key that a bug has left out of the backup fails no
+ * checksum.
+ *
+ * <p>A real restore would need the disk space for a second store. So the drill compares {@link
+ * Fingerprint}s:
+ *
+ * <ol>
+ *   <li>It reads the running store at one instant, say after batch 930, and computes its
+ *       fingerprint.
+ *   <li>It waits until the archive has batch 930.
+ *   <li>It reads the newest base backup and the segments up to that batch with the code of a
+ *       restore, and computes their fingerprint.
+ * </ol>
+ *
+ * <p>Both sides are at the same batch, so any difference is a fault. The result goes into the
+ * catalog. Not thread-safe.
  */
 final class Drill {
   private static final Logger LOG = LoggerFactory.getLogger(Drill.class);
@@ -26,18 +40,24 @@ final class Drill {
   private static final int MAX_PASSES = 4;
 
   private final Archive archive;
-  private final Groups groups;
+  private final ArchivedCluster cluster;
   private final Archiver archiver;
-  private final Patrol patrol;
+  private final DamageCheck damageCheck;
   private final ClusterClock clock;
   private final IntConsumer throttle;
   private final int maxKeys;
+
+  /** The result of step 1, kept until step 3 has ended. */
   private Optional<Expected> expected = Optional.empty();
 
+  /** The result of step 3, with the share of the keys that were compared, from 0 to 1. */
   private record Comparison(List<String> differences, double share) {}
 
   private record Expected(
-      Base base, GroupLayout layout, List<BatchPosition> positions, Fingerprint fingerprint) {}
+      BaseBackup base,
+      GroupLayout layout,
+      List<BatchPosition> positions,
+      Fingerprint fingerprint) {}
 
   /**
    * @param maxKeys how many changed keys it holds in memory. With more, it reads in several passes,
@@ -45,69 +65,78 @@ final class Drill {
    */
   Drill(
       Archive archive,
-      Groups groups,
+      ArchivedCluster cluster,
       Archiver archiver,
-      Patrol patrol,
+      DamageCheck damageCheck,
       ClusterClock clock,
       IntConsumer throttle,
       int maxKeys) {
     this.archive = archive;
-    this.groups = groups;
+    this.cluster = cluster;
     this.archiver = archiver;
-    this.patrol = patrol;
+    this.damageCheck = damageCheck;
     this.clock = clock;
     this.throttle = throttle;
     this.maxKeys = maxKeys;
   }
 
-  void advance(Index index) {
-    var due = index.current().map(Reach::base).filter(it -> it.drill() == Base.Drilled.NOT_YET);
+  /** Takes the steps that are possible now, if the newest base backup has had no drill. */
+  void advance(Catalog catalog) {
+    var due =
+        catalog
+            .currentChain()
+            .map(BackupChain::base)
+            .filter(it -> it.drill() == BaseBackup.DrillResult.NOT_YET);
     if (due.isEmpty()) {
       return;
     }
     // After a regrouping, a restore writes other groups than those that were read.
-    expected = expected.filter(it -> it.layout().first() >= index.groups().first());
+    expected = expected.filter(it -> it.layout().first() >= catalog.groups().first());
     if (!expected.map(Expected::base).equals(due)) {
       expected = Optional.of(readStore(due.get()));
     }
     var store = expected.orElseThrow();
-    archiver.written().filter(it -> hasReached(it, store)).ifPresent(it -> compare(it, store));
+    archiver
+        .catalogIfWriting()
+        .filter(it -> hasReached(it, store))
+        .ifPresent(it -> compare(it, store));
   }
 
-  private Expected readStore(Base base) {
-    try (var cut = groups.openCut()) {
-      var positions = Groups.positionsAt(cut.fences(), groups.survey(cut.layout()));
-      // Each base has other hashes, so that partial drills compare other keys.
+  private Expected readStore(BaseBackup base) {
+    try (var cut = cluster.openCut()) {
+      var positions = ArchivedCluster.positionsAt(cut.fences(), cluster.survey(cut.layout()));
+      // The seed differs for each base backup, so that partial drills compare different keys.
       var fingerprint = new Fingerprint(cut.layout(), base.offset());
       for (var group = 0; group < positions.size(); group++) {
         for (var page = cut.nextPage(group); page.size() > 0; page = cut.nextPage(group)) {
           fingerprint.add(group, page, key -> true);
-          pace(page.size());
+          throttleOrCancel(page.size());
         }
       }
       return new Expected(base, cut.layout(), positions, fingerprint);
     }
   }
 
-  private void pace(long bytes) {
-    if (!groups.isArchiver()) {
+  private void throttleOrCancel(long bytes) {
+    if (!cluster.isArchiver()) {
       throw new CancellationException("The restore drill is no longer needed from this node.");
     }
     throttle.accept((int) bytes);
   }
 
-  private static boolean hasReached(Index index, Expected store) {
-    return index.current().filter(it -> it.base().equals(store.base())).isPresent()
-        && index.groups().equals(store.layout())
+  private static boolean hasReached(Catalog catalog, Expected store) {
+    return catalog.currentChain().filter(it -> it.base().equals(store.base())).isPresent()
+        && catalog.groups().equals(store.layout())
         && IntStream.range(0, store.positions().size())
-            .allMatch(it -> index.positions().get(it).batch() >= store.positions().get(it).batch());
+            .allMatch(
+                it -> catalog.positions().get(it).batch() >= store.positions().get(it).batch());
   }
 
-  private void compare(Index index, Expected store) {
+  private void compare(Catalog catalog, Expected store) {
     var comparison = new AtomicReference<>(new Comparison(List.of(), 0));
-    var damage = Archive.damageOf(() -> comparison.set(comparisonWith(store, index)));
-    if (damage.isPresent() && !withdrawsDamage(index, store.base())) {
-      throw damage.get(); // It was gone at the second look, so the drill is repeated.
+    var damage = Archive.damageOf(() -> comparison.set(comparisonWith(store, catalog)));
+    if (damage.isPresent() && !confirmsDamage(catalog, store.base())) {
+      throw damage.get(); // The second read found no damage, so the next run repeats the drill.
     }
     var failure =
         damage
@@ -119,7 +148,7 @@ final class Drill {
     failure.ifPresentOrElse(
         reason -> LOG.error("The restore drill has failed. {}", reason),
         () -> LOG.info("The restore drill has passed: the archive restores the running store."));
-    archiver.update(index.mark().claim(), inventory -> inventory.with(store.base(), result));
+    archiver.update(catalog.generation(), inventory -> inventory.with(store.base(), result));
     expected = Optional.empty();
   }
 
@@ -132,30 +161,33 @@ final class Drill {
         + " scrub's result.";
   }
 
-  private boolean withdrawsDamage(Index index, Base base) {
-    if (!patrol.checkBase(index, base, () -> stepsOf(index, base).verifyBase(this::pace))) {
+  /** Looks for the object that has failed the drill, and returns whether it is recorded as lost. */
+  private boolean confirmsDamage(Catalog catalog, BaseBackup base) {
+    if (!damageCheck.checkBase(
+        catalog,
+        base,
+        () ->
+            RollForward.of(archive, catalog, base, catalog.end())
+                .verifyBase(this::throttleOrCancel))) {
       return true;
     }
-    var steps = stepsOf(index, base);
+    var rollForward = RollForward.of(archive, catalog, base, catalog.end());
     Runnable rest =
         () -> {
-          while (steps.applyNext((group, changes) -> {}, this::pace)) {}
+          while (rollForward.verifyNext(this::throttleOrCancel)) {}
         };
     return Archive.damageOf(rest).isPresent()
-        && !patrol.checkStep(index, steps.nextSegment(), rest);
+        && !damageCheck.checkSegment(catalog, rollForward.nextSegment(), rest);
   }
 
-  private RollForward stepsOf(Index index, Base base) {
-    return new RollForward(new Catalog(archive, index), base, index.end());
-  }
-
-  private Comparison comparisonWith(Expected store, Index index) {
+  /** Each pass compares as many buckets of keys as fit into memory. */
+  private Comparison comparisonWith(Expected store, Catalog catalog) {
     var compared = 0;
     for (var pass = 0; pass < MAX_PASSES && compared < Fingerprint.BUCKETS; pass++) {
       var changed = new ChangedKeys(compared, maxKeys);
       var restored = store.fingerprint().emptyCopy();
       var differences =
-          restore(index, store, changed, restored).equals(store.positions())
+          restore(catalog, store, changed, restored).equals(store.positions())
               ? restored.differencesFrom(store.fingerprint(), compared, changed.endBucket())
               : List.of("it has other batches");
       compared = changed.endBucket();
@@ -167,17 +199,22 @@ final class Drill {
   }
 
   /**
-   * Adds one part of the keys: those that the segments have changed, and the rest from the base.
+   * Computes the fingerprint of a restore, for the buckets that {@code changed} covers. It reads
+   * the segments first, so that it knows which keys of the base backup they have replaced. Returns
+   * the positions that the restore has reached.
    */
   private List<BatchPosition> restore(
-      Index index, Expected store, ChangedKeys changed, Fingerprint restored) {
-    var steps = stepsOf(index, store.base()).endingAt(store.positions());
-    while (steps.applyNext(
-        (group, changes) -> restored.apply(group, changes, changed), this::pace)) {}
-    for (var part = 0; part < steps.base().info().eventGroups(); part++) {
-      steps.readPages(
-          part, (group, page) -> restored.add(group, page, changed::isUnchanged), this::pace);
+      Catalog catalog, Expected store, ChangedKeys changed, Fingerprint restored) {
+    var rollForward =
+        RollForward.of(archive, catalog, store.base(), catalog.end()).endingAt(store.positions());
+    while (rollForward.applyNext(
+        (group, changes) -> restored.apply(group, changes, changed), this::throttleOrCancel)) {}
+    for (var part = 0; part < rollForward.base().info().eventGroups(); part++) {
+      rollForward.readPages(
+          part,
+          (group, page) -> restored.add(group, page, changed::isUnchanged),
+          this::throttleOrCancel);
     }
-    return steps.positions();
+    return rollForward.positions();
   }
 }

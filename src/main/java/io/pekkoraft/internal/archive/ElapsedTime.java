@@ -4,15 +4,23 @@ import java.time.Duration;
 import java.util.function.LongSupplier;
 
 /**
- * Counts the time that has really passed. It needs two pieces of evidence: the monotonic clock has
- * advanced, and rounds have run meanwhile. So it is never ahead. Not thread-safe.
+ * Measures the time that counts for the retention ({@link Catalog#elapsedMillis}). It may be slow,
+ * but must not be fast, or backups would be deleted early.
+ *
+ * <p>A wall clock can jump, and so can the monotonic clock of a virtual machine. So this class
+ * reads the monotonic clock, and counts at most the interval plus 2 minutes between two rounds.
+ * With the default interval, a leap of a year counts as 125 s. Not thread-safe.
  */
 final class ElapsedTime {
   private static final Duration MAX_ROUND = Duration.ofMinutes(2);
 
   private final LongSupplier nanoTime;
   private final long maxTickNanos;
+
+  /** The monotonic time of the last tick. */
   private long tickedNanos;
+
+  /** The time that is counted, and not taken yet. */
   private long nanos;
 
   ElapsedTime(LongSupplier nanoTime, Duration interval) {
@@ -28,7 +36,7 @@ final class ElapsedTime {
     tickedNanos = now;
   }
 
-  /** Returns the milliseconds since the last call. */
+  /** Returns the milliseconds that were counted since the last call, and starts again. */
   long take() {
     tick();
     var millis = nanos / 1_000_000;

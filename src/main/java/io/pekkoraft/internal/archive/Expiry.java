@@ -12,28 +12,37 @@ import java.util.function.LongPredicate;
 import java.util.stream.IntStream;
 
 /**
- * Deletes what the retention no longer needs. It goes by {@link Index#elapsedMillis}, so no wall
- * clock can make it early. It first stops offering the old generations, and deletes them after a
- * grace time, in which a restore that has begun can end. Not thread-safe.
+ * Enforces {@code archive.retention}: deletes the generations that no restore within that time
+ * needs.
+ *
+ * <p>Deleting each object by its age would be wrong, because a restore needs the base backup before
+ * its time, and all segments since. So older data expires only when a later base backup is as old
+ * as the retention, has not failed its drill, and is still intact. Example: with a retention of 7
+ * days and base backups on days 0 and 7, the first backup and the segments of the first week expire
+ * on day 14.
+ *
+ * <p>Expired generations first leave the catalog. They are deleted after a grace time of up to an
+ * hour, in which a running restore can end. Ages are measured in {@link ElapsedTime}, so a wall
+ * clock that jumps ahead deletes nothing. Not thread-safe.
  */
 final class Expiry {
   private static final Duration MAX_GRACE = Duration.ofHours(1);
 
   private final Archive archive;
   private final Archiver archiver;
-  private final Patrol patrol;
+  private final DamageCheck damageCheck;
   private final ArchiveSettings settings;
   private final IntConsumer throttle;
 
   Expiry(
       Archive archive,
       Archiver archiver,
-      Patrol patrol,
+      DamageCheck damageCheck,
       ArchiveSettings settings,
       IntConsumer throttle) {
     this.archive = archive;
     this.archiver = archiver;
-    this.patrol = patrol;
+    this.damageCheck = damageCheck;
     this.settings = settings;
     this.throttle = throttle;
   }
@@ -42,11 +51,9 @@ final class Expiry {
     return Collections.min(List.of(MAX_GRACE, settings.baseInterval().dividedBy(4)));
   }
 
-  /**
-   * How long the wall clock has demanded an expiry that has not happened; zero within the grace.
-   */
-  static Duration delay(Index index, ArchiveSettings settings, Instant now) {
-    return index.inventory().bases().stream()
+  /** How late the next expiry is by the wall clock, for a warning; zero up to an hour. */
+  static Duration delay(Catalog catalog, ArchiveSettings settings, Instant now) {
+    return catalog.inventory().bases().stream()
         .skip(1)
         .findFirst()
         .map(next -> Duration.between(next.time().plus(settings.retention()), now))
@@ -54,68 +61,78 @@ final class Expiry {
         .orElse(Duration.ZERO);
   }
 
-  void runIfDue(Index index) {
-    var claim = index.mark().claim();
-    var expired = index.inventory().expired();
+  void runIfDue(Catalog catalog) {
+    var generation = catalog.generation();
+    var expired = catalog.inventory().expired();
     if (expired.deletedBelow() < expired.below()) {
-      if (index.elapsedMillis() - expired.elapsedMillis() >= grace(settings).toMillis()) {
-        IntStream.range(expired.deletedBelow(), expired.below()).forEach(it -> delete(it, claim));
-        archiver.update(claim, inventory -> inventory.deletedBelow(expired.below()));
+      if (catalog.elapsedMillis() - expired.elapsedMillis() >= grace(settings).toMillis()) {
+        IntStream.range(expired.deletedBelow(), expired.below())
+            .forEach(it -> delete(it, generation));
+        archiver.update(generation, inventory -> inventory.deletedBelow(expired.below()));
       }
       return;
     }
-    oldestNeeded(index)
-        .filter(base -> isSound(index, base))
-        .ifPresent(base -> retireBefore(base, claim));
-  }
-
-  /** The grace begins now, which may be hours after the check of the base began. */
-  private void retireBefore(Base base, Claim claim) {
-    archiver
-        .written()
-        .ifPresent(
-            now -> archiver.update(claim, inventory -> inventory.from(base, now.elapsedMillis())));
-  }
-
-  /** The newest base that has been restorable for the whole retention, if anything precedes it. */
-  private Optional<Base> oldestNeeded(Index index) {
-    return index.reaches().stream()
-        .map(Reach::base)
-        .filter(it -> index.elapsedMillis() - it.elapsedMillis() >= settings.retention().toMillis())
-        .filter(it -> it.drill() != Base.Drilled.FAILED)
-        .reduce((older, newer) -> newer)
-        .filter(
-            it ->
-                !it.equals(index.inventory().bases().get(0))
-                    || it.claim().generation() > index.inventory().expired().below());
-  }
-
-  private boolean isSound(Index index, Base base) {
-    return patrol.checkBase(
-        index, base, () -> archive.verifyBase(base, size -> throttle.accept((int) size)));
+    oldestNeeded(catalog)
+        .filter(base -> isStillIntact(catalog, base))
+        .ifPresent(base -> expireBefore(base, generation));
   }
 
   /**
-   * Deletes from the end, so that the search finds the rest after an interruption. The claim stays,
-   * because later generations are found by it.
+   * Reads the elapsed time anew for the grace time, because the check before may have taken hours.
    */
-  private void delete(int generation, Claim own) {
+  private void expireBefore(BaseBackup base, Generation generation) {
+    archiver
+        .catalogIfWriting()
+        .ifPresent(
+            now ->
+                archiver.update(
+                    generation, inventory -> inventory.expiredBefore(base, now.elapsedMillis())));
+  }
+
+  /**
+   * The newest base backup that has been restorable for the whole retention, if anything precedes
+   * it.
+   */
+  private Optional<BaseBackup> oldestNeeded(Catalog catalog) {
+    return catalog.chains().stream()
+        .map(BackupChain::base)
+        .filter(
+            it -> catalog.elapsedMillis() - it.elapsedMillis() >= settings.retention().toMillis())
+        .filter(it -> it.drill() != BaseBackup.DrillResult.FAILED)
+        .reduce((older, newer) -> newer)
+        .filter(
+            it ->
+                !it.equals(catalog.inventory().bases().get(0))
+                    || it.generation().number() > catalog.inventory().expired().below());
+  }
+
+  private boolean isStillIntact(Catalog catalog, BaseBackup base) {
+    return damageCheck.verifyBase(catalog, base, throttle);
+  }
+
+  /**
+   * Deletes the objects of a generation from the last to the first, so that the rest can be found
+   * after an interruption. Its marker stays, because the search for the newest generation counts
+   * the markers from 1.
+   */
+  private void delete(int number, Generation own) {
     var store = archive.store();
     archive
-        .claimOf(generation)
+        .generation(number)
         .ifPresent(
-            claim -> {
-              LongPredicate isBegun = it -> archive.has(claim.base(it) + BackupDirectory.MANIFEST);
-              for (var base = EndSearch.last(isBegun, 0); base > 0; base--) {
-                BackupDirectory.delete(store, claim.base(base), List.of(Archive.POSITIONS));
+            generation -> {
+              LongPredicate isBegun =
+                  it -> archive.has(generation.base(it) + BackupDirectory.MANIFEST);
+              for (var base = NewestSegment.lastExisting(isBegun, 0); base > 0; base--) {
+                BackupDirectory.delete(store, generation.base(base), List.of(Archive.POSITIONS));
               }
-              LongPredicate isWritten = it -> archive.has(claim.segment(it));
-              for (var segment = EndSearch.last(isWritten, 0); segment > 0; segment--) {
-                store.delete(claim.segment(segment));
+              LongPredicate isWritten = it -> archive.has(generation.segment(it));
+              for (var segment = NewestSegment.lastExisting(isWritten, 0); segment > 0; segment--) {
+                store.delete(generation.segment(segment));
               }
             });
-    store.list(Claim.folderOf(generation)).keySet().forEach(store::delete);
-    if (!archive.has(own)) { // Under a missing mount, all seems deleted.
+    store.list(Generation.folderOf(number)).keySet().forEach(store::delete);
+    if (!archive.has(own)) { // Without the mount, the objects only seem to be deleted.
       throw new CancellationException("The archive has vanished.");
     }
   }

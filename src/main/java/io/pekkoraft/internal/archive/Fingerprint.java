@@ -12,17 +12,28 @@ import java.util.zip.CRC32;
 import java.util.zip.CRC32C;
 
 /**
- * For each group and bucket of keys, their number and the sum of a hash of each key with its value.
- * A sum does not depend on the order, so a store can be compared without being built. It leaves out
- * the {@link RegroupingKeys}, as a restore does. Not thread-safe.
+ * A small summary of all keys and values of a store, which the {@link Drill} compares.
+ *
+ * <p>An ordinary hash would need the keys in their order, but segments change them in any order. So
+ * this class adds up a hash of each key with its value: to overwrite a key, it subtracts the old
+ * hash and adds the new one. The keys of each group are divided into 256 buckets by their hash, so
+ * that a part of them can be compared alone. It leaves out the {@link RegroupingKeys}, as a restore
+ * does. Not thread-safe.
  */
 final class Fingerprint {
   static final int BUCKETS = 256;
 
   private final GroupLayout layout;
+
+  /** Only fingerprints with the same seed can be compared. */
   private final long seed;
+
+  /** The number of keys, by group and bucket. */
   private final long[][] keys;
+
+  /** The sum of their hashes, by group and bucket. */
   private final long[][] sums;
+
   private final CRC32 low = new CRC32();
   private final CRC32C high = new CRC32C();
 
@@ -82,8 +93,9 @@ final class Fingerprint {
   }
 
   /**
-   * Never 0. The processor computes both checksums, and their polynomials have no common factor but
-   * one. The finalizer of SplitMix64 then removes their linearity.
+   * A fast hash of 64 bits that is never 0. It joins two different CRCs, which the processor
+   * computes in hardware. CRCs are linear, so errors could cancel out in a sum; the finalizer of
+   * SplitMix64 prevents that.
    */
   private long hash(long salt, byte[] bytes) {
     low.reset();
@@ -101,7 +113,7 @@ final class Fingerprint {
   }
 
   /**
-   * @param to exclusive
+   * Describes each group that differs in the buckets from {@code from} to {@code to}, exclusive.
    */
   List<String> differencesFrom(Fingerprint store, int from, int to) {
     var differences = new ArrayList<String>();

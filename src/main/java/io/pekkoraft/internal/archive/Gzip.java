@@ -8,9 +8,10 @@ import java.util.zip.Deflater;
 import java.util.zip.GZIPOutputStream;
 
 /**
- * Compresses the archive's objects. All writes of a cluster pass it on one thread, and Deflate is
- * slowest where it gains nothing: on encrypted or compressed payloads. So it only frames a large
- * content whose samples do not shrink, which is about 15 times as fast.
+ * Compresses the archive's objects. All writes of a cluster pass through it on one thread, and
+ * Deflate is slowest where it gains nothing: on encrypted or compressed payloads. So it first
+ * compresses a few samples of a large content. If they do not shrink, it writes the gzip format
+ * without compression, which is about 15 times as fast.
  */
 final class Gzip extends GZIPOutputStream {
   private static final int SAMPLES = 8;

@@ -1,23 +1,30 @@
 package io.pekkoraft.internal.archive;
 
+import com.fasterxml.jackson.annotation.JsonProperty;
 import io.pekkoraft.admin.backup.RestoreDrill;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 
 /**
- * The part of the {@link Index} that {@link Maintenance} changes.
+ * The part of the {@link Catalog} that says which base backups exist, and what is lost or expired.
+ * The {@link BackgroundTasks} keep their state here, so that the next archiver can continue their
+ * work.
  *
- * @param bases the oldest first
- * @param lastLoss the newest loss of something that could be restored
- * @param scrub empty before its first pass
- * @param baseRequestedIn the generation in which an operator last asked for a base, or 0. Only a
- *     base of a later one fulfills the request
+ * @param bases the base backups that have not expired, the oldest first
+ * @param gaps the places at which the sequence of segments is broken, in any order
+ * @param expired how far the {@link Expiry} has come
+ * @param lastLoss the newest gap or damage. It causes a warning and a new base backup
+ * @param lastDrill the result of the last {@link Drill}
+ * @param scrub how far the {@link ArchiveScrub} has come; empty before its first pass
+ * @param baseRequestedIn the generation in which an operator last asked for a base backup, or 0.
+ *     Only a backup in a later generation is sure to have begun after the request
  */
 record Inventory(
-    List<Base> bases,
-    List<Hole> holes,
+    List<BaseBackup> bases,
+    @JsonProperty("holes") List<Gap> gaps,
     Expired expired,
     Optional<Loss> lastLoss,
     Optional<RestoreDrill> lastDrill,
@@ -34,109 +41,124 @@ record Inventory(
           0);
 
   /**
-   * No earlier base leads beyond a hole.
+   * A place at which writes are missing. It ends the chains of all earlier base backups.
    *
-   * @param before the end of the last segment that they lead to
-   * @param isMissingSegment whether it closes when that segment can be read again
+   * @param before the end of the last segment before the gap
+   * @param isMissingSegment whether the next segment can't be read, so that the gap closes if an
+   *     operator puts it back. Otherwise the gap is permanent
    */
-  record Hole(Point before, boolean isMissingSegment) {
+  record Gap(ArchivePosition before, boolean isMissingSegment) {
+    static Gap permanentAfter(ArchivePosition before) {
+      return new Gap(before, /* isMissingSegment= */ false);
+    }
+
+    /** The first segment that the earlier chains can't use. */
     long segment() {
       return before.segment() + 1;
     }
   }
 
   /**
-   * @param below the generations below this one are no longer offered
-   * @param deletedBelow those below this one are also deleted
-   * @param elapsedMillis {@link Index#elapsedMillis} when {@code below} was raised
+   * The generations that have expired. Always {@code deletedBelow <= below}; those in between are
+   * in their grace time.
+   *
+   * @param below the generations below this number have left the catalog
+   * @param deletedBelow those below this number are also deleted
+   * @param elapsedMillis {@link Catalog#elapsedMillis} when {@code below} was last raised
    */
   record Expired(int below, int deletedBelow, long elapsedMillis) {}
 
-  /**
-   * @param elapsedMillis {@link Index#elapsedMillis} when it was found
-   */
+  /** A message for the operator, and {@link Catalog#elapsedMillis} when the loss was found. */
   record Loss(String reason, long elapsedMillis) {}
 
-  Optional<Reach> reachOf(Base base, Point end) {
-    var last = holeAfter(base).map(Hole::before).orElse(end);
+  /**
+   * The chain from a base backup to the next gap, or else to {@code end}; empty if it restores
+   * nothing.
+   */
+  Optional<BackupChain> chainOf(BaseBackup base, ArchivePosition end) {
+    var last = gapAfter(base).map(Gap::before).orElse(end);
     return base.first()
         .filter(it -> !base.isMissing() && !last.isBefore(it))
-        .map(it -> new Reach(base, it, last));
+        .map(it -> new BackupChain(base, it, last));
   }
 
-  Optional<Hole> holeAfter(Base base) {
-    return holes.stream()
-        .filter(hole -> hole.segment() >= base.startSegment())
-        .min(Comparator.comparingLong(Hole::segment));
+  Optional<Gap> gapAfter(BaseBackup base) {
+    return gaps.stream()
+        .filter(gap -> gap.segment() >= base.startSegment())
+        .min(Comparator.comparingLong(Gap::segment));
   }
 
-  Inventory reaching(Point end, long elapsedMillis) {
-    return withBases(bases.stream().map(it -> it.reaching(end, elapsedMillis)).toList());
+  Inventory afterSegment(ArchivePosition end, long elapsedMillis) {
+    return withBases(bases.stream().map(it -> it.afterSegment(end, elapsedMillis)).toList());
   }
 
-  Inventory with(Base added) {
+  /** Adds a base backup, unless an earlier attempt has added it. */
+  Inventory with(BaseBackup added) {
     return has(added) ? this : withBases(Stream.concat(bases.stream(), Stream.of(added)).toList());
   }
 
-  boolean has(Base base) {
+  private boolean has(BaseBackup base) {
     return bases.stream().anyMatch(it -> it.folder().equals(base.folder()));
   }
 
-  Inventory with(Base drilled, RestoreDrill result) {
-    var outcome = result.failure().isEmpty() ? Base.Drilled.PASSED : Base.Drilled.FAILED;
-    var changed =
-        bases.stream().map(it -> it.folder().equals(drilled.folder()) ? it.with(outcome) : it);
+  Inventory with(BaseBackup drilled, RestoreDrill result) {
+    var outcome =
+        result.failure().isEmpty() ? BaseBackup.DrillResult.PASSED : BaseBackup.DrillResult.FAILED;
+    var changed = basesWith(drilled, it -> it.with(outcome));
     return new Inventory(
-        changed.toList(), holes, expired, lastLoss, Optional.of(result), scrub, baseRequestedIn);
+        changed, gaps, expired, lastLoss, Optional.of(result), scrub, baseRequestedIn);
   }
 
-  Inventory withMissing(Base base, boolean isMissing) {
-    return withBases(
-        bases.stream()
-            .map(it -> it.folder().equals(base.folder()) ? it.withMissing(isMissing) : it)
-            .toList());
+  Inventory withMissing(BaseBackup base, boolean isMissing) {
+    return withBases(basesWith(base, it -> it.withMissing(isMissing)));
   }
 
-  /** Its files stay until its generation expires. */
-  Inventory withDamaged(Base base) {
-    return withBases(
-        bases.stream().map(it -> it.folder().equals(base.folder()) ? it.asDamaged() : it).toList());
+  /** Marks a base backup as damaged. Its files stay until its generation expires. */
+  Inventory withDamaged(BaseBackup base) {
+    return withBases(basesWith(base, BaseBackup::asDamaged));
+  }
+
+  private List<BaseBackup> basesWith(BaseBackup base, UnaryOperator<BaseBackup> change) {
+    return bases.stream()
+        .map(it -> it.folder().equals(base.folder()) ? change.apply(it) : it)
+        .toList();
   }
 
   Inventory with(ArchiveScrub.Progress progress) {
     return new Inventory(
-        bases, holes, expired, lastLoss, lastDrill, Optional.of(progress), baseRequestedIn);
+        bases, gaps, expired, lastLoss, lastDrill, Optional.of(progress), baseRequestedIn);
   }
 
   Inventory withBaseRequestedIn(int generation) {
-    return new Inventory(bases, holes, expired, lastLoss, lastDrill, scrub, generation);
+    return new Inventory(bases, gaps, expired, lastLoss, lastDrill, scrub, generation);
   }
 
-  boolean followsBaseRequest(Claim claim) {
-    return claim.generation() > baseRequestedIn;
+  /** Whether a base backup in this generation fulfills the last request of an operator. */
+  boolean followsBaseRequest(Generation generation) {
+    return generation.number() > baseRequestedIn;
   }
 
-  Inventory with(Hole added) {
-    var all = Stream.concat(holes.stream(), Stream.of(added)).distinct().toList();
+  Inventory with(Gap added) {
+    var all = Stream.concat(gaps.stream(), Stream.of(added)).distinct().toList();
     return new Inventory(bases, all, expired, lastLoss, lastDrill, scrub, baseRequestedIn);
   }
 
-  Inventory without(Hole filled) {
-    var rest = holes.stream().filter(it -> !it.equals(filled)).toList();
+  Inventory without(Gap filled) {
+    var rest = gaps.stream().filter(it -> !it.equals(filled)).toList();
     return new Inventory(bases, rest, expired, lastLoss, lastDrill, scrub, baseRequestedIn);
   }
 
   Inventory with(Loss loss) {
     return new Inventory(
-        bases, holes, expired, Optional.of(loss), lastDrill, scrub, baseRequestedIn);
+        bases, gaps, expired, Optional.of(loss), lastDrill, scrub, baseRequestedIn);
   }
 
-  /** Stops offering all that precedes a base. */
-  Inventory from(Base oldest, long elapsedMillis) {
+  /** Removes all that precedes a base backup, and starts the grace time. */
+  Inventory expiredBefore(BaseBackup oldest, long elapsedMillis) {
     return new Inventory(
         bases.stream().dropWhile(it -> !it.folder().equals(oldest.folder())).toList(),
-        holes.stream().filter(it -> it.segment() >= oldest.startSegment()).toList(),
-        new Expired(oldest.claim().generation(), expired.deletedBelow(), elapsedMillis),
+        gaps.stream().filter(it -> it.segment() >= oldest.startSegment()).toList(),
+        new Expired(oldest.generation().number(), expired.deletedBelow(), elapsedMillis),
         lastLoss,
         lastDrill,
         scrub,
@@ -146,7 +168,7 @@ record Inventory(
   Inventory deletedBelow(int generation) {
     return new Inventory(
         bases,
-        holes,
+        gaps,
         new Expired(expired.below(), generation, expired.elapsedMillis()),
         lastLoss,
         lastDrill,
@@ -154,7 +176,7 @@ record Inventory(
         baseRequestedIn);
   }
 
-  private Inventory withBases(List<Base> changed) {
-    return new Inventory(changed, holes, expired, lastLoss, lastDrill, scrub, baseRequestedIn);
+  private Inventory withBases(List<BaseBackup> changed) {
+    return new Inventory(changed, gaps, expired, lastLoss, lastDrill, scrub, baseRequestedIn);
   }
 }

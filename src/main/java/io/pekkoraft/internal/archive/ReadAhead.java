@@ -15,42 +15,45 @@ final class ReadAhead {
   /** Larger segments are read in their turn, which bounds the memory. */
   private static final int MAX_BYTES = 1 << 20;
 
-  private final Catalog catalog;
+  private final RestorePlanner planner;
   private final long lastSegment;
+
+  /** The downloads under way, by segment number. A result is empty if the segment is too large. */
   private final Map<Long, CompletableFuture<Optional<byte[]>>> downloads = new HashMap<>();
 
-  ReadAhead(Catalog catalog, long lastSegment) {
-    this.catalog = catalog;
+  ReadAhead(RestorePlanner planner, long lastSegment) {
+    this.planner = planner;
     this.lastSegment = lastSegment;
   }
 
-  /** Like {@link Catalog#read}, which repeats a failed download, and explains its error. */
-  Archive.Stored read(long segment) {
-    var stored = downloaded(segment).orElseGet(() -> catalog.read(segment));
-    var count = stored.size() < MAX_BYTES / 2 ? catalog.archive().store().readAhead() : 0;
+  /**
+   * Returns a segment, and requests the next ones. If its download has failed, {@link
+   * RestorePlanner#read} tries again, and explains the error.
+   */
+  Archive.StoredSegment read(long segment) {
+    var stored = downloaded(segment).orElseGet(() -> planner.read(segment));
+    var count = stored.size() < MAX_BYTES / 2 ? planner.archive().store().readAhead() : 0;
     for (var next = segment + 1; next <= Math.min(segment + count, lastSegment); next++) {
       downloads.computeIfAbsent(next, this::download);
     }
     return stored;
   }
 
-  private Optional<Archive.Stored> downloaded(long segment) {
-    var object = catalog.index().objectOf(segment);
+  private Optional<Archive.StoredSegment> downloaded(long segment) {
+    var object = planner.catalog().objectOf(segment);
     try {
       return Optional.ofNullable(downloads.remove(segment))
           .flatMap(CompletableFuture::join)
-          .map(content -> catalog.archive().segment(object, content));
+          .map(content -> planner.archive().segment(object, content));
     } catch (CompletionException | BackupException e) {
       return Optional.empty();
     }
   }
 
-  /**
-   * A restore has no actor system, and may be abandoned at any step. So there is no pool to close.
-   */
+  /** Uses a thread for each download, because a restore may be abandoned without closing a pool. */
   private CompletableFuture<Optional<byte[]>> download(long segment) {
     return CompletableFuture.supplyAsync(
-        () -> catalog.archive().contentBelow(MAX_BYTES, catalog.index().objectOf(segment)),
+        () -> planner.archive().contentBelow(MAX_BYTES, planner.catalog().objectOf(segment)),
         task -> {
           var thread = new Thread(task, "pekko-raft.archive-read-ahead");
           thread.setDaemon(true);

@@ -2,7 +2,11 @@ package io.pekkoraft.internal.archive;
 
 import java.time.Instant;
 
-/** How far the restore of an archive goes. It never divides an atomic write. */
+/**
+ * The point to which an operator wants to restore: a time, an offset, or the newest write.
+ * PostgreSQL calls it the recovery target. The {@link RestorePlanner} finds its position in the
+ * archive.
+ */
 public sealed interface RestorePoint {
   record Newest() implements RestorePoint {}
 

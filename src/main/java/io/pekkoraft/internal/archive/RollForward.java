@@ -23,55 +23,80 @@ import java.util.function.Consumer;
 import java.util.function.LongConsumer;
 
 /**
- * Applies the segments after a base, up to a place. The running hash of each group must link them
- * all, so that no two histories are mixed.
+ * Reads the data of a restore: a base backup, and then one segment after the other up to a
+ * position. Restores, verifications, the drill and the scrub all use this class, so the checks test
+ * the code that a restore runs.
  *
- * <p>It writes the layout of its last segment. The data of earlier layouts goes straight to the
- * group that has its slice there. Their keys without a slice are dropped, because the crossing into
- * the last layout has them merged.
+ * <p>A segment with the right name and checksum could still come from a clone of the cluster. So
+ * each segment must continue the running hash of each group's batches. Example: the base backup
+ * ends with batch 910, and the first segment has batches 901 to 930. The hash after its batch 910
+ * must equal that of the backup, and only 911 to 930 are applied.
+ *
+ * <p>If the cluster was regrouped since the base backup, the result has the groups of the last
+ * segment. Earlier data goes straight to the group that has its slice of persistence ids in the
+ * end. Earlier keys that belong to no slice are dropped, because the regrouping segment has their
+ * merged values. For one use, by one thread.
  */
 public final class RollForward implements Increments {
-  private final Catalog catalog;
+  private final RestorePlanner planner;
   private final ReadAhead segments;
-  private final Base listed;
+  private final BaseBackup baseEntry;
   private final BackupDirectory base;
-  private final Point end;
-  private final Index.Layout target;
+
+  /** Where the restore ends. An atomic write that has this offset is included as a whole. */
+  private final ArchivePosition end;
+
+  /** The groups at {@code end}, for which all data is passed on. */
+  private final Catalog.LayoutStart target;
+
+  /** The compressed size of the segments to read, for the progress. */
   private final long bytes;
+
   private final int format;
+
+  /** The last batches to apply. Only the drill sets them. */
   private Optional<List<BatchPosition>> limits = Optional.empty();
+
   private State state;
 
   /**
-   * @param segment the next one
-   * @param bytes of those before it
+   * How far the segments are applied. As JSON, it is the {@link #resumeToken}.
+   *
+   * @param segment the number of the next segment
+   * @param bytes the compressed size of the segments so far
+   * @param positions for each group, the last batch that is applied as a whole
    */
   private record State(long segment, long bytes, List<BatchPosition> positions) {}
 
-  RollForward(Catalog catalog, Base listed, Point end) {
-    this.catalog = catalog;
-    this.segments = new ReadAhead(catalog, end.segment());
-    this.listed = listed;
+  RollForward(RestorePlanner planner, BaseBackup baseEntry, ArchivePosition end) {
+    this.planner = planner;
+    this.segments = new ReadAhead(planner, end.segment());
+    this.baseEntry = baseEntry;
     this.end = end;
-    this.target = catalog.index().layoutOf(end.segment());
+    this.target = planner.catalog().layoutOf(end.segment());
     try {
-      this.base = catalog.archive().base(listed);
+      this.base = planner.archive().base(baseEntry);
       var positions = AdminJson.read(base.readAll(Archive.POSITIONS), BatchPosition[].class);
-      this.state = new State(listed.startSegment(), 0, List.of(positions));
-      if (Index.clusterOf(state.positions()) != layoutOfBase().cluster()) {
-        throw catalog.archive().damaged(listed.folder() + " belongs to another cluster");
+      this.state = new State(baseEntry.startSegment(), 0, List.of(positions));
+      if (Catalog.clusterIdOf(state.positions()) != layoutOfBase().clusterId()) {
+        throw planner.archive().damaged(baseEntry.folder() + " belongs to another cluster");
       }
     } catch (BackupException e) {
-      throw catalog.ofBase(e, listed);
+      throw planner.ofBase(e, baseEntry);
     }
-    // Damage is reported when its turn comes, with the last good instant.
-    var last = catalog.archive().indexIfSound(catalog.index().objectOf(end.segment()));
-    this.bytes = last.orElse(catalog.index()).bytes() - listed.bytesBefore();
-    this.format = last.orElse(catalog.index()).format();
+    // If the last segment is damaged, applyNext() reports that, with the last good instant.
+    var last = planner.archive().catalogIfIntact(planner.catalog().objectOf(end.segment()));
+    this.bytes = last.orElse(planner.catalog()).bytes() - baseEntry.bytesBefore();
+    this.format = last.orElse(planner.catalog()).format();
   }
 
-  private Index.Layout layoutOfBase() {
-    return catalog.index().layoutOf(listed.startSegment() - 1);
+  /** For a background task, which already has the catalog, and has chosen the base backup. */
+  static RollForward of(Archive archive, Catalog catalog, BaseBackup base, ArchivePosition end) {
+    return new RollForward(new RestorePlanner(archive, catalog), base, end);
+  }
+
+  private Catalog.LayoutStart layoutOfBase() {
+    return planner.catalog().layoutOf(baseEntry.startSegment() - 1);
   }
 
   /** Applies no batch of the last layout after these. */
@@ -101,7 +126,7 @@ public final class RollForward implements Increments {
 
   @Override
   public Instant time() {
-    return end.millis() == 0 ? listed.time() : Instant.ofEpochMilli(end.millis());
+    return end.millis() == 0 ? baseEntry.time() : Instant.ofEpochMilli(end.millis());
   }
 
   @Override
@@ -111,7 +136,7 @@ public final class RollForward implements Increments {
 
   @Override
   public long highestOffset() {
-    return catalog.index().end().offset();
+    return planner.catalog().end().offset();
   }
 
   @Override
@@ -121,7 +146,7 @@ public final class RollForward implements Increments {
 
   @Override
   public String id() {
-    return listed.folder() + " " + end.offset() + " " + target.groups().first();
+    return baseEntry.folder() + " " + end.offset() + " " + target.groups().first();
   }
 
   @Override
@@ -138,11 +163,15 @@ public final class RollForward implements Increments {
   public void readPages(int group, BiConsumer<Integer, Mutations> pages, LongConsumer progress) {
     readBase(
         backup ->
-            backup.readPages(group, page -> passOn(layoutOfBase(), group, page, pages), progress));
+            backup.readPages(group, page -> route(layoutOfBase(), group, page, pages), progress));
   }
 
-  private void passOn(
-      Index.Layout layout, int group, Mutations changes, BiConsumer<Integer, Mutations> receiver) {
+  /** Passes the changes of a group of any layout to the groups of the target layout. */
+  private void route(
+      Catalog.LayoutStart layout,
+      int group,
+      Mutations changes,
+      BiConsumer<Integer, Mutations> receiver) {
     if (layout.equals(target)) {
       receiver.accept(group, changes);
       return;
@@ -175,26 +204,26 @@ public final class RollForward implements Increments {
     try {
       reader.accept(base);
     } catch (BackupException e) {
-      throw catalog.ofBase(e, listed);
+      throw planner.ofBase(e, baseEntry);
     }
   }
 
   @Override
   public boolean applyNext(BiConsumer<Integer, Mutations> receiver, LongConsumer progress) {
-    var layout = catalog.index().layoutOf(state.segment());
+    var layout = planner.catalog().layoutOf(state.segment());
     var stored = segments.read(state.segment());
     var segment = linked(stored.segment(), layout);
     var isLast = state.segment() >= end.segment();
-    var cut = isLast ? segment.cutAtOrAfter(end.offset()) : segment.to();
-    for (var group = 0; group < segment.tails().size(); group++) {
-      var tail = segment.tails().get(group);
+    var boundary = isLast ? segment.boundaryAtOrAfter(end.offset()) : segment.to();
+    for (var group = 0; group < segment.perGroup().size(); group++) {
+      var batches = segment.perGroup().get(group);
       var changes = Mutations.builder();
-      tail.wholeThrough(cut).forEach(changes::addAll);
+      batches.wholeThrough(boundary).forEach(changes::addAll);
       if (isLast) {
-        tail.partThrough(cut).ifPresent(part -> endWith(part, changes));
+        batches.partThrough(boundary).ifPresent(part -> endWith(part, changes));
       }
       if (changes.size() > 0) {
-        passOn(layout, group, changes.build(), receiver);
+        route(layout, group, changes.build(), receiver);
       }
     }
     progress.accept(stored.size());
@@ -202,18 +231,28 @@ public final class RollForward implements Increments {
         new State(
             state.segment() + 1,
             state.bytes() + stored.size(),
-            segment.tails().stream().map(tail -> tail.positionAt(cut)).toList());
+            segment.perGroup().stream().map(batches -> batches.positionAt(boundary)).toList());
     return !isLast;
   }
 
-  /** Makes the first writes of a batch a batch of their own. */
+  /** Reads and checks the next segment, and discards its writes. Returns false after the last. */
+  boolean verifyNext(LongConsumer progress) {
+    return applyNext((group, changes) -> {}, progress);
+  }
+
+  /**
+   * Ends a restore within a batch: adds its first writes, and records their last offset as the
+   * group's, as a whole batch would.
+   */
   private static void endWith(Mutations part, Mutations.Builder changes) {
     var stamps = part.stamps();
     WriterHandover.putLastOffset(changes.addAll(part), stamps.get(stamps.size() - 1).last());
   }
 
-  /** Returns a segment without the batches that were applied before. */
-  private Segment linked(Segment stored, Index.Layout layout) {
+  /**
+   * Checks that a segment continues the batches so far, and drops those that are already applied.
+   */
+  private Segment linked(Segment stored, Catalog.LayoutStart layout) {
     return limits
         .filter(it -> layout.equals(target))
         .map(stored::upTo)
@@ -221,24 +260,24 @@ public final class RollForward implements Increments {
         .after(state.positions())
         .orElseThrow(
             () ->
-                catalog.ofSegment(
-                    catalog
+                planner.ofSegment(
+                    planner
                         .archive()
                         .damaged(
-                            catalog.index().objectOf(state.segment())
+                            planner.catalog().objectOf(state.segment())
                                 + " does not continue the writes before it"),
-                    listed.claim(),
+                    baseEntry.generation(),
                     state.segment()));
   }
 
   @Override
-  public String checkpoint() {
+  public String resumeToken() {
     return AdminJson.tree(state).toString();
   }
 
   @Override
-  public void resume(String checkpoint, LongConsumer progress) {
-    state = AdminJson.read(checkpoint.getBytes(UTF_8), State.class);
+  public void resume(String resumeToken, LongConsumer progress) {
+    state = AdminJson.read(resumeToken.getBytes(UTF_8), State.class);
     progress.accept(state.bytes());
   }
 }

@@ -1,5 +1,6 @@
 package io.pekkoraft.internal.archive;
 
+import com.fasterxml.jackson.annotation.JsonProperty;
 import io.pekkoraft.internal.eventstore.replica.BatchPosition;
 import io.pekkoraft.internal.eventstore.replica.Mutations.Stamp;
 import java.util.Comparator;
@@ -8,52 +9,69 @@ import java.util.Optional;
 import java.util.stream.IntStream;
 
 /**
- * The writes of all groups with offsets above {@code from}, up to {@code to}. No write has offsets
- * on both sides of {@code to}. A batch that also has later writes is repeated in the next segment.
+ * The writes that one round of the {@link Archiver} uploads: those of all groups with offsets above
+ * {@code from}, up to {@code to}. No atomic write has offsets on both sides of {@code to}.
  *
- * @param tails by the indexes of the groups
- * @param replaced empty unless the segment is a <em>crossing</em>: the first after a regrouping,
- *     which has no write, and the whole opening of each new group. Then the ends of the old groups
+ * <p>A segment stores whole batches, because the running hash of a group covers whole batches.
+ * Example: if {@code to} is 7000, and a batch has writes at 6990 and 7010, then this segment and
+ * the next both have that batch. A restore applies it once.
+ *
+ * <p>The first segment after a regrouping is a <em>regrouping segment</em>. It links the old groups
+ * to the new ones, so that no new base backup is needed. It has no write of the application, but
+ * the batches with which each new group has opened. These merge the bookkeeping of the old groups.
+ *
+ * @param perGroup the batches of each group, in the order of the layout
+ * @param oldGroupEnds in a regrouping segment, the last batch of each old group; otherwise empty
  */
-record Segment(long from, long to, List<Tail> tails, List<BatchPosition> replaced) {
+record Segment(
+    long from,
+    long to,
+    @JsonProperty("tails") List<GroupBatches> perGroup,
+    @JsonProperty("replaced") List<BatchPosition> oldGroupEnds) {
 
-  Segment(long from, long to, List<Tail> tails) {
-    this(from, to, tails, List.of());
+  Segment(long from, long to, List<GroupBatches> perGroup) {
+    this(from, to, perGroup, List.of());
   }
 
   /** A segment without batches. */
   static Segment empty(long offset, List<BatchPosition> positions) {
     return new Segment(
-        offset, offset, positions.stream().map(it -> new Tail(it, List.of())).toList());
+        offset, offset, positions.stream().map(it -> new GroupBatches(it, List.of())).toList());
   }
 
   /** For each group, the last batch that ends here as a whole. */
   List<BatchPosition> positions() {
-    return tails.stream().map(tail -> tail.positionAt(to)).toList();
+    return perGroup.stream().map(group -> group.positionAt(to)).toList();
   }
 
-  /** Whether the last batch of a group may have sealed it. */
+  /**
+   * Whether the last batch of a group has sealed it. A regrouping seals the old groups, which stops
+   * their writes, before it switches to the new ones.
+   */
   boolean endsWithSeal() {
-    return tails.stream().anyMatch(Tail::endsWithSeal);
+    return perGroup.stream().anyMatch(GroupBatches::endsWithSeal);
   }
 
-  /** Of the writes that belong to this segment, in their order. */
+  /** The offsets and the time of each write of this segment, in the order of the offsets. */
   List<Stamp> stamps() {
-    return tails.stream()
-        .flatMap(Tail::stamps)
+    return perGroup.stream()
+        .flatMap(GroupBatches::stamps)
         .filter(it -> it.last() > from && it.last() <= to)
         .sorted(Comparator.comparingLong(Stamp::last))
         .toList();
   }
 
-  /** The batches after these positions; empty if it leaves a gap, or is of another history. */
+  /**
+   * The part of this segment after these positions. Empty if it does not continue them, because
+   * batches are missing in between, or a hash differs.
+   */
   Optional<Segment> after(List<BatchPosition> positions) {
-    if (!replaced.isEmpty()) {
-      return Optional.of(this).filter(it -> replaced.equals(positions));
+    if (!oldGroupEnds.isEmpty()) {
+      return Optional.of(this).filter(it -> oldGroupEnds.equals(positions));
     }
     var rest =
-        IntStream.range(0, tails.size() == positions.size() ? tails.size() : 0)
-            .mapToObj(group -> tails.get(group).after(positions.get(group)))
+        IntStream.range(0, perGroup.size() == positions.size() ? perGroup.size() : 0)
+            .mapToObj(group -> perGroup.get(group).after(positions.get(group)))
             .flatMap(Optional::stream)
             .toList();
     return Optional.of(new Segment(from, to, rest)).filter(it -> rest.size() == positions.size());
@@ -64,37 +82,38 @@ record Segment(long from, long to, List<Tail> tails, List<BatchPosition> replace
     return new Segment(
         from,
         to,
-        IntStream.range(0, tails.size())
-            .mapToObj(group -> tails.get(group).upTo(positions.get(group)))
+        IntStream.range(0, perGroup.size())
+            .mapToObj(group -> perGroup.get(group).upTo(positions.get(group)))
             .toList(),
-        replaced);
+        oldGroupEnds);
   }
 
   /** The lowest offset from {@code offset} on that divides no atomic write. */
-  long cutAtOrAfter(long offset) {
-    var cut = offset;
-    for (var write : sorted(tails, Comparator.comparingLong(Stamp::first))) {
-      if (write.first() <= cut) {
-        cut = Math.max(cut, write.last());
+  long boundaryAtOrAfter(long offset) {
+    var boundary = offset;
+    for (var write : sorted(perGroup, Comparator.comparingLong(Stamp::first))) {
+      if (write.first() <= boundary) {
+        boundary = Math.max(boundary, write.last());
       }
     }
-    return cut;
+    return boundary;
   }
 
   /** The highest offset up to {@code offset} that divides no atomic write. */
-  static long cutAtOrBefore(long offset, List<Tail> tails) {
-    var cut = offset;
-    for (var write : sorted(tails, Comparator.comparingLong(Stamp::last).reversed())) {
-      if (write.last() > cut) {
-        cut = Math.min(cut, write.first() - 1);
+  static long boundaryAtOrBefore(long offset, List<GroupBatches> perGroup) {
+    var boundary = offset;
+    for (var write : sorted(perGroup, Comparator.comparingLong(Stamp::last).reversed())) {
+      if (write.last() > boundary) {
+        boundary = Math.min(boundary, write.first() - 1);
       }
     }
-    return cut;
+    return boundary;
   }
 
-  private static List<Stamp> sorted(List<Tail> tails, Comparator<Stamp> order) {
-    return tails.stream()
-        .flatMap(Tail::stamps)
+  /** The writes with more than one offset, which a boundary could divide. */
+  private static List<Stamp> sorted(List<GroupBatches> perGroup, Comparator<Stamp> order) {
+    return perGroup.stream()
+        .flatMap(GroupBatches::stamps)
         .filter(it -> it.first() < it.last())
         .sorted(order)
         .toList();

@@ -15,27 +15,38 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
- * Fetches the batches for the segment after an index from the backlogs of the replicas. For one
- * use.
+ * Builds one {@link Segment}: fetches the batches that the archive lacks from the backlogs of the
+ * replicas, and checks that they continue its running hashes.
+ *
+ * <p>After an outage, the backlogs can be far larger than a segment. Reading one group after the
+ * other would fill the segment with the first group, but a segment must have the writes of all
+ * groups up to one offset. So the builder always fetches from the group that is furthest behind.
+ * Example: the segment is full when group 0 is read up to offset 7000, and group 1 up to 6500. It
+ * then ends at 6500, and is <em>partial</em>. For one use.
  */
 final class SegmentBuilder {
   private static final int MAX_PAGE_BYTES = 256 << 10;
 
+  /** The offset up to which the writes are already archived. */
   private final long from;
+
+  /** The last archived batch of each group. */
   private final List<BatchPosition> starts;
+
   private final int maxBytes;
   private final List<Cursor> cursors;
+
+  /** The size of the batches that were fetched so far. */
   private long bytes;
-  private boolean isCutShort;
+
+  private boolean isPartial;
 
   /** No replica that answers has kept the next batch of a group. */
-  static final class Gap extends RuntimeException {
-    private static final long serialVersionUID = 1L;
-
+  static final class MissingBatch extends RuntimeException {
     /** Whether that holds for all replicas of the group. */
     final boolean haveAllAnswered;
 
-    Gap(int group, long batch, boolean haveAllAnswered) {
+    MissingBatch(int group, long batch, boolean haveAllAnswered) {
       super("No replica of " + Placement.groupName(group) + " has kept batch " + batch + ".");
       this.haveAllAnswered = haveAllAnswered;
     }
@@ -43,8 +54,6 @@ final class SegmentBuilder {
 
   /** The archive has batches that this cluster has not committed. */
   static final class Diverged extends RuntimeException {
-    private static final long serialVersionUID = 1L;
-
     Diverged() {
       super("The archive has writes that this cluster has not made.");
     }
@@ -53,15 +62,15 @@ final class SegmentBuilder {
   /**
    * @param maxBytes a segment ends at about this size before compression
    */
-  SegmentBuilder(Index index, List<Groups.Survey> surveys, int maxBytes) {
-    this(index.groups(), index.end().offset(), index.positions(), surveys, maxBytes);
+  SegmentBuilder(Catalog catalog, List<ArchivedCluster.Survey> surveys, int maxBytes) {
+    this(catalog.groups(), catalog.end().offset(), catalog.positions(), surveys, maxBytes);
   }
 
   private SegmentBuilder(
       GroupLayout layout,
       long from,
       List<BatchPosition> starts,
-      List<Groups.Survey> surveys,
+      List<ArchivedCluster.Survey> surveys,
       int maxBytes) {
     this.from = from;
     this.starts = starts;
@@ -73,22 +82,24 @@ final class SegmentBuilder {
   }
 
   /**
-   * The segment that follows the last batches of the old groups. Its size has no limit, so that no
-   * restore can end within an opening.
+   * Builds the segment that follows the last batches of the old groups. Its size has no limit,
+   * because a restore must get all of the batches that open a new group, or none.
    *
    * @param layout the new groups
    */
-  static Segment crossing(Index index, Groups groups, GroupLayout layout) {
-    var offset = index.end().offset();
-    var openings = ofNewGroups(offset, groups, layout).build(offset);
-    return new Segment(offset, offset, openings.tails(), index.positions());
+  static Segment regroupingSegment(Catalog catalog, ArchivedCluster cluster, GroupLayout layout) {
+    var offset = catalog.end().offset();
+    var openings = ofNewGroups(offset, cluster, layout).build(offset);
+    return new Segment(offset, offset, openings.perGroup(), catalog.positions());
   }
 
-  private static SegmentBuilder ofNewGroups(long offset, Groups groups, GroupLayout layout) {
-    groups.settle(layout, 0); // Waits until they have opened.
-    var states = groups.states(layout);
-    var fences = groups.fences(layout);
-    var surveys = groups.survey(layout);
+  /** Starts after the batches that copied the old data, which the archive already has. */
+  private static SegmentBuilder ofNewGroups(
+      long offset, ArchivedCluster cluster, GroupLayout layout) {
+    cluster.awaitWatermark(layout, 0); // Waits until they have opened.
+    var states = cluster.states(layout);
+    var fences = cluster.fences(layout);
+    var surveys = cluster.survey(layout);
     var filled = new ArrayList<BatchPosition>();
     for (var group = 0; group < layout.count(); group++) {
       var state = states.get(group);
@@ -107,17 +118,17 @@ final class SegmentBuilder {
   /**
    * The first write of each group that the archive lacks, also of the new groups of a regrouping.
    *
-   * @throws Gap if the backlogs can't tell
+   * @throws MissingBatch if the backlogs can't tell
    */
-  static List<Mutations.Stamp> firstWritesAfter(Index index, Groups groups) {
-    var layout = index.groups();
-    var fences = groups.fences(layout);
-    var archived = new SegmentBuilder(index, groups.survey(layout), MAX_PAGE_BYTES).upTo(fences);
+  static List<Mutations.Stamp> firstWritesAfter(Catalog catalog, ArchivedCluster cluster) {
+    var layout = catalog.groups();
+    var fences = cluster.fences(layout);
+    var archived = new SegmentBuilder(catalog, cluster.survey(layout), MAX_PAGE_BYTES).upTo(fences);
     var later =
-        groups
+        cluster
             .switched()
             .filter(it -> it.from().equals(layout))
-            .map(it -> ofNewGroups(index.end().offset(), groups, it.to()));
+            .map(it -> ofNewGroups(catalog.end().offset(), cluster, it.to()));
     return Stream.concat(Stream.of(archived), later.stream())
         .flatMap(builder -> builder.cursors.stream())
         .flatMap(cursor -> cursor.firstWrite().stream())
@@ -125,8 +136,8 @@ final class SegmentBuilder {
   }
 
   /**
-   * Whether no batch follows the index. One that ends no write counts too: it may have parts of an
-   * abandoned write, and leaves the backlogs only when it is archived.
+   * Whether the archive is known to have all batches. A batch that completes no write counts too:
+   * it may have parts of an abandoned write, and leaves the backlogs only when it is archived.
    */
   boolean isIdle() {
     return cursors.stream()
@@ -137,18 +148,18 @@ final class SegmentBuilder {
    * Checks that the archive ends in this cluster's history.
    *
    * @throws Diverged if it does not
-   * @throws Gap if the backlogs can't tell
+   * @throws MissingBatch if the backlogs can't tell
    */
   void requireOwnHistory(List<Fence> fences) {
     upTo(fences);
-    cursors.stream().filter(it -> it.horizon() < Long.MAX_VALUE).forEach(Cursor::fetch);
+    cursors.stream().filter(it -> it.completeUpTo() < Long.MAX_VALUE).forEach(Cursor::fetch);
   }
 
   /**
-   * Always reads on in the group that is furthest behind, so that a segment of limited size gets
-   * far.
+   * Builds the segment up to the offset {@code target}, or less if it is full.
    *
-   * @param fences read after all writes up to {@code target} were committed
+   * @param fences the last batch of each group, read after all writes up to {@code target} were
+   *     committed
    */
   Segment build(long target, List<Fence> fences) {
     return upTo(fences).build(target);
@@ -156,18 +167,18 @@ final class SegmentBuilder {
 
   private Segment build(long target) {
     while (true) {
-      var last = Collections.min(cursors, Comparator.comparingLong(Cursor::horizon));
-      if (last.horizon() > target) {
+      var last = Collections.min(cursors, Comparator.comparingLong(Cursor::completeUpTo));
+      if (last.completeUpTo() > target) {
         var segment = segment(target);
-        isCutShort =
+        isPartial =
             cursors.stream()
-                .flatMap(cursor -> cursor.tail.stamps())
+                .flatMap(cursor -> cursor.fetched.stamps())
                 .anyMatch(write -> write.last() > segment.to() && write.last() <= target);
         return segment;
       } else if (bytes >= maxBytes) {
-        var segment = segment(last.horizon());
+        var segment = segment(last.completeUpTo());
         if (!segment.positions().equals(starts)) {
-          isCutShort = true;
+          isPartial = true;
           return segment;
         }
       }
@@ -179,34 +190,48 @@ final class SegmentBuilder {
    * Whether the segment lacks a write that ends before its target. Either it was full, or it had to
    * end before an atomic write of another group that crosses the target.
    */
-  boolean isCutShort() {
-    return isCutShort;
+  boolean isPartial() {
+    return isPartial;
   }
 
   private Segment segment(long limit) {
-    var tails = cursors.stream().map(cursor -> cursor.tail).toList();
-    var to = Math.max(from, Segment.cutAtOrBefore(limit, tails));
-    return new Segment(from, to, tails.stream().map(tail -> tail.through(to)).toList());
+    var perGroup = cursors.stream().map(cursor -> cursor.fetched).toList();
+    var to = Math.max(from, Segment.boundaryAtOrBefore(limit, perGroup));
+    return new Segment(from, to, perGroup.stream().map(fetched -> fetched.through(to)).toList());
   }
 
+  /** Reads the batches of one group. */
   private final class Cursor {
+    /** The group's index in the layout. */
     private final int group;
+
+    /** The number in the group's name. */
     private final int number;
-    private final Groups.Survey survey;
-    private final Tail tail;
+
+    private final ArchivedCluster.Survey survey;
+    private final GroupBatches fetched;
+
+    /** The position after the fetched batches. */
     private BatchPosition end;
+
+    /** The highest offset in the fetched batches; at least {@code from}. */
     private long lastOffset = from;
+
+    /** The group's last committed batch, after which nothing more is fetched. */
     private long lastBatch;
 
-    Cursor(int group, int number, Groups.Survey survey) {
+    Cursor(int group, int number, ArchivedCluster.Survey survey) {
       this.group = group;
       this.number = number;
       this.survey = survey;
       this.end = starts.get(group);
-      this.tail = new Tail(end, new ArrayList<>());
+      this.fetched = new GroupBatches(end, new ArrayList<>());
     }
 
-    /** A copy of the cluster's disks has the same ids, but not the same history. */
+    /**
+     * Sets the last batch. If the archive is already there or beyond, it must match exactly;
+     * otherwise a clone of this cluster has written it.
+     */
     void readUpTo(Fence fence) {
       lastBatch = fence.lastBatch();
       if (lastBatch <= end.batch() && !BatchPosition.of(end.group(), fence).equals(end)) {
@@ -214,16 +239,18 @@ final class SegmentBuilder {
       }
     }
 
-    /** The tail has all of the group's writes that begin up to this offset, or up to the target. */
-    long horizon() {
+    /**
+     * The offset up to which all writes of the group are fetched; unlimited after its last batch.
+     */
+    long completeUpTo() {
       return end.batch() >= lastBatch ? Long.MAX_VALUE : lastOffset;
     }
 
     Optional<Mutations.Stamp> firstWrite() {
-      while (horizon() == from) {
+      while (completeUpTo() == from) {
         fetch();
       }
-      return tail.stamps().filter(it -> it.last() > from).findFirst();
+      return fetched.stamps().filter(it -> it.last() > from).findFirst();
     }
 
     void fetch() {
@@ -233,12 +260,13 @@ final class SegmentBuilder {
         throw new Diverged();
       }
       for (var batch : page.batches()) {
-        tail.batches().add(batch);
+        fetched.batches().add(batch);
         bytes += batch.size();
         batch.stamps().forEach(stamp -> lastOffset = Math.max(lastOffset, stamp.last()));
       }
     }
 
+    /** Asks one replica after the other, because each may have dropped its backlog. */
     private Backlog.Page nextPage() {
       for (var backlog : survey.backlogs()) {
         var page = backlog.read(end, Math.min(MAX_PAGE_BYTES, maxBytes / 4 / cursors.size()));
@@ -247,7 +275,7 @@ final class SegmentBuilder {
         }
       }
       throw survey.newest().batch() > end.batch()
-          ? new Gap(number, end.batch() + 1, survey.isComplete())
+          ? new MissingBatch(number, end.batch() + 1, survey.isComplete())
           : new IllegalStateException(
               "No replica of "
                   + Placement.groupName(number)

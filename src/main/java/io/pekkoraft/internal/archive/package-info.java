@@ -1,7 +1,29 @@
 /**
- * The continuous archive: base backups, and the batches between them. {@code Archiver} writes the
- * segments, after {@code Takeover} has let it. {@code Maintenance} takes the bases, checks and
- * expires. Each segment has an {@code Index} of the whole archive, from which {@code Catalog} plans
- * a restore, and {@code RollForward} reads it. docs/internals/decisions/archive.md has the design.
+ * Continuous archiving for point-in-time recovery, as in PostgreSQL or Litestream. One node, the
+ * <em>archiver</em>, uploads a full <em>base backup</em> about once a week, and a <em>segment</em>
+ * with the new writes every 5 s. A restore loads a base backup, and applies the segments after it
+ * up to the chosen time. docs/internals/decisions/archive.md has a worked example and the reasons.
+ *
+ * <p>The event store consists of one or more Raft groups. Each commits its writes in numbered
+ * <em>batches</em>, and each write has an <em>offset</em> in one order over all groups. A node
+ * keeps the committed batches in its <em>backlog</em> until the archive has them. A
+ * <em>regrouping</em> replaces one set of groups, a <em>layout</em>, by another.
+ *
+ * <p>Read the classes in this order:
+ *
+ * <ol>
+ *   <li>What is stored: {@code Archive}, {@code Generation}, {@code Segment}, {@code Catalog} and
+ *       {@code BackupChain}.
+ *   <li>How writes get there: {@code Archiver}, {@code UploadPlanner} and {@code SegmentBuilder}.
+ *   <li>How they are restored: {@code RestorePlanner} and {@code RollForward}.
+ *   <li>Protection from cloned disks, lost mounts and wrong clocks: {@code OwnershipCheck} and
+ *       {@code TrustedTimes}.
+ *   <li>Base backups, verification and retention: {@code BackgroundTasks}.
+ *   <li>Threads and network: {@code ArchiveNode} and {@code RunningCluster}. The tests replace
+ *       these two, and run the rest in virtual time.
+ * </ol>
+ *
+ * <p>The names of record components are stored or sent. Where the code uses another name than the
+ * format, {@code JsonProperty} gives that of the format.
  */
 package io.pekkoraft.internal.archive;

@@ -9,12 +9,16 @@ import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 
-/** All groups at one instant, as a backup that has yet to be read. The methods block. */
+/**
+ * The data of all groups at one instant, which the archive reads for a base backup or a restore
+ * drill. {@link BackupSource} implements it, and the archive's tests use a model. The methods
+ * block.
+ */
 public interface BackupContent extends AutoCloseable {
   /** The event groups that served at the cut. A backup knows them only by their indexes. */
   GroupLayout layout();
 
-  /** The fence of each event group at the cut, by its index. */
+  /** The fence of each event group, which names its last batch, in the order of the layout. */
   List<Fence> fences();
 
   /** The contents of the manifest and the data files, by their names. Read them in this order. */

@@ -31,7 +31,11 @@ import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.apache.pekko.actor.typed.ActorSystem;
 
-/** The snapshots and views that a backup reads. The methods block. Not thread-safe. */
+/**
+ * Provides the content of one backup: a snapshot of each plain group on this node, and a {@link
+ * ConsistentCut} of the event groups. The constructor takes them, and they stay readable until
+ * {@link #close}, while the cluster goes on writing. The methods block. Not thread-safe.
+ */
 public final class BackupSource implements BackupContent {
   private static final int CHUNK_BYTES = 256 << 10;
 
@@ -47,7 +51,11 @@ public final class BackupSource implements BackupContent {
   private final BooleanSupplier isCancelled;
   private final List<SnapshotExports.Export> snapshots = new ArrayList<>();
   private final BackupManifest manifest;
+
+  /** Empty if the node has no event store. */
   private Optional<ConsistentCut> cut = Optional.empty();
+
+  /** The number of bytes that were read of the current plain group's snapshot. */
   private long snapshotOffset;
 
   /**

@@ -31,10 +31,19 @@ final class BackupStream extends InputStream {
   private static final int MAX_RESTARTS = 2;
 
   private final Supplier<CompletableFuture<BackupSource>> opener;
+
+  /** The attempt to take the snapshots; null before the first read, and after a restart. */
   private @Nullable CompletableFuture<BackupSource> opening;
+
+  /** The result of {@code opening}; null until it is complete. */
   private @Nullable BackupSource source;
+
+  /** The part of the current frame that is not read yet. */
   private ByteBuffer frame = ByteBuffer.allocate(0);
+
+  /** The index of the current file in the manifest; at most {@code files}. */
   private int file;
+
   private int files;
   private int restarts;
   private boolean hasEnded;
@@ -119,7 +128,8 @@ final class BackupStream extends InputStream {
   }
 
   /**
-   * The lost view was of a replica that has died or is damaged, so its group gets another leader.
+   * Begins the backup again after a failed read. The replica has probably died or is damaged, so
+   * its group gets another leader, from which the next attempt reads.
    */
   private Frame restart() {
     source.close();

@@ -25,28 +25,34 @@ import java.util.function.Consumer;
 import java.util.function.IntFunction;
 
 /**
- * Views of all event groups that show one instant, held by the nodes of their leaders.
+ * Read-only views of all event groups that show one instant, for a backup or an export. The node of
+ * each group's leader holds its view.
  *
- * <p>The cut collects twice (Afek et al., "Atomic Snapshots of Shared Memory", 1993): first a view
- * of each group, then, when all views exist, each group's last batch with a linearizable read. A
- * view has only committed batches. So if each read finds the last batch of its view, all groups
- * were in these states between the two passes. The pause of the writers only makes that likely; no
- * clock, leader change or lost message can make a wrong cut pass.
+ * <p>Views that are taken one after the other would not do. If an order is written to group 0 just
+ * after its view, and the payment to group 1 just before its view, the backup has a payment without
+ * an order.
  *
- * <p>The views also show whether their groups served at that instant, so an outdated placement
- * table can't make a wrong cut pass either.
+ * <p>So the cut collects twice (Afek et al., "Atomic Snapshots of Shared Memory", 1993). First it
+ * pauses each writer and takes a view, say at batches 900 and 450. When all views exist, it reads
+ * each group's last batch linearizably. If these are still 900 and 450, both groups were in these
+ * states between the two passes. Otherwise the attempt fails. The pause only makes success likely,
+ * so no clock, leader change or lost message can make a wrong cut pass.
  *
- * <p>The methods block. Not thread-safe.
+ * <p>The views also show whether a regrouping had replaced their groups, so an outdated placement
+ * table can't make a wrong cut pass either. The methods block. Not thread-safe.
  */
 public final class ConsistentCut implements AutoCloseable {
   private static final Duration LOCATE_TIMEOUT = Duration.ofSeconds(10);
 
   private final GroupLayout layout;
 
-  /** By the numbers of the groups, as are the fences. */
+  /** The view of each group, by its number. */
   private final Map<Integer, CompletableFuture<RemoteView>> views = new ConcurrentHashMap<>();
 
+  /** What the second pass has read of each group, by its number. */
   private final Map<Integer, Fence> fences = new ConcurrentSkipListMap<>();
+
+  /** When the views were last renewed. Their nodes close them unless that happens regularly. */
   private long renewedNanos;
 
   private ConsistentCut(GroupLayout layout) {

@@ -7,8 +7,9 @@ import java.util.function.BiConsumer;
 import java.util.function.LongConsumer;
 
 /**
- * The writes that bring a base backup to a later instant. For one use. The methods block, and throw
- * a {@link BackupException}.
+ * What a point-in-time {@link Restore} reads: a base backup, and the later writes up to the chosen
+ * instant. They come in steps of one archive segment each. The archive implements this interface.
+ * For one use. The methods block, and throw a {@link BackupException}.
  */
 public interface Increments {
   BackupDirectory base();
@@ -19,12 +20,13 @@ public interface Increments {
   /** The format version at the instant. An upgrade may have raised it since the base. */
   int format();
 
+  /** The instant that is restored. */
   Instant time();
 
-  /** Of the last write. */
+  /** The offset of the last write that is restored. */
   long offset();
 
-  /** Of the last write in the archive, which the restore may discard. */
+  /** The offset at which the archive ends. The new cluster must assign only higher ones. */
   long highestOffset();
 
   /** The size of all steps. */
@@ -39,8 +41,8 @@ public interface Increments {
   void verifyBase(LongConsumer progress);
 
   /**
-   * Passes on the keys of one group of the base, like {@link #applyNext}. Its error says what is
-   * left.
+   * Passes on the keys of one group of the base backup, like {@link #applyNext}. If they are
+   * damaged, the error names the last instant that can still be restored.
    */
   void readPages(int group, BiConsumer<Integer, Mutations> target, LongConsumer progress);
 
@@ -52,7 +54,7 @@ public interface Increments {
   boolean applyNext(BiConsumer<Integer, Mutations> target, LongConsumer progress);
 
   /** Describes the steps so far, for {@link #resume}. */
-  String checkpoint();
+  String resumeToken();
 
-  void resume(String checkpoint, LongConsumer progress);
+  void resume(String resumeToken, LongConsumer progress);
 }

@@ -9,7 +9,10 @@ import java.util.Collection;
 import java.util.List;
 import java.util.stream.Stream;
 
-/** A directory that was new or empty, and that can be returned to that state. */
+/**
+ * The target of a backup or a restore. It must be new or empty, so that no data is overwritten, and
+ * {@link #undo} returns it to that state after a failure.
+ */
 final class NewDirectory {
   /** The only entry in the root of a new Linux file system. */
   private static final String LOST_AND_FOUND = "lost+found";

@@ -1,5 +1,6 @@
 package io.pekkoraft.internal.backup;
 
+import com.fasterxml.jackson.annotation.JsonProperty;
 import io.pekkoraft.admin.backup.BackupException;
 import io.pekkoraft.admin.backup.RestoreResult;
 import io.pekkoraft.internal.common.files.DataDirectory;
@@ -19,9 +20,12 @@ import java.util.Set;
 import java.util.UUID;
 
 /**
- * Notes how far the restore of an archive has come, in each of its directories, which it also
- * locks. Writes after the last note may or may not be stored. They are puts and deletes, so
- * repeating them in their order does no harm.
+ * Lets an interrupted restore from the archive resume, instead of downloading all again. Every 10 s
+ * it flushes the new stores, and notes in each directory how far they are. It also locks the
+ * directories.
+ *
+ * <p>After a crash, the writes since the last note may or may not be stored. They are puts and
+ * deletes, so repeating them in their order does no harm.
  */
 final class RestoreProgress implements AutoCloseable {
   static final String DIRECTORY = "progress";
@@ -36,12 +40,20 @@ final class RestoreProgress implements AutoCloseable {
   private long savedNanos = System.nanoTime();
 
   /**
-   * @param restore identifies the data and the target
+   * The content of the progress file.
+   *
+   * @param restore identifies the data and the target, so that only the same command resumes
    * @param run is random, and equal in all directories of one restore
-   * @param groups the number of complete groups of the base
-   * @param checkpoint see {@link Increments#checkpoint}
+   * @param offset where the restore ends
+   * @param groups the number of groups of the base backup that are completely loaded
+   * @param resumeToken see {@link Increments#resumeToken}
    */
-  record Note(String restore, String run, long offset, int groups, String checkpoint) {}
+  record Note(
+      String restore,
+      String run,
+      long offset,
+      int groups,
+      @JsonProperty("checkpoint") String resumeToken) {}
 
   /**
    * Changes nothing yet.
@@ -64,7 +76,7 @@ final class RestoreProgress implements AutoCloseable {
                 UUID.randomUUID().toString(),
                 increments.offset(),
                 0,
-                increments.checkpoint());
+                increments.resumeToken());
     RestorePlan.require(
         !isResumed
             || found.size() == staged.size()
@@ -123,8 +135,8 @@ final class RestoreProgress implements AutoCloseable {
   /**
    * @param flush makes the writes so far durable
    */
-  void advance(int groups, String checkpoint, Runnable flush) {
-    note = new Note(note.restore(), note.run(), note.offset(), groups, checkpoint);
+  void advance(int groups, String resumeToken, Runnable flush) {
+    note = new Note(note.restore(), note.run(), note.offset(), groups, resumeToken);
     if (System.nanoTime() - savedNanos > INTERVAL.toNanos()) {
       save(flush);
     }

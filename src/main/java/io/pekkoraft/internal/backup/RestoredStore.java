@@ -159,7 +159,7 @@ final class RestoredStore {
     var first = notes.note().groups();
     var inBase = increments.base().info().eventGroups();
     progress.accept(increments.base().bytesOfGroups(0, first));
-    increments.resume(notes.note().checkpoint(), progress);
+    increments.resume(notes.note().resumeToken(), progress);
     withStores(
         increments.highestOffset(),
         stores -> {
@@ -167,11 +167,11 @@ final class RestoredStore {
           try {
             for (var group : IntStream.range(first, inBase).toArray()) {
               load(stores, target -> increments.readPages(group, target, progress));
-              notes.advance(group + 1, increments.checkpoint(), flush);
+              notes.advance(group + 1, increments.resumeToken(), flush);
             }
             while (increments.applyNext(
                 (group, changes) -> write(stores, group, changes), progress)) {
-              notes.advance(inBase, increments.checkpoint(), flush);
+              notes.advance(inBase, increments.resumeToken(), flush);
             }
           } finally {
             notes.save(flush);
@@ -221,8 +221,9 @@ final class RestoredStore {
   }
 
   /**
-   * Offsets may be ahead of the clocks, and no group may write below that of a reader that resumes.
-   * That includes the offsets which the old cluster has assigned since the backup.
+   * Makes the new cluster assign higher offsets than the old one can have reached, also after the
+   * backup. Otherwise a projection that resumes from an old offset would skip new events. The clock
+   * alone does not ensure that, because offsets may be ahead of it.
    */
   private void raiseCeilings(List<NewStore> stores, long assigned) {
     var highest =

@@ -30,7 +30,7 @@ import org.apache.pekko.http.javadsl.server.Route;
  *   POST /raft/archive/ranges     {"verify"?}                            what can be restored
  *   POST /raft/archive/events     {"namespace"?, "id", "time", "from"?}  a page of events as of a time
  *   POST /raft/archive/undelete   {"namespace"?, "id", "time", "force"?} 409 if the entity exists
- *   POST /raft/archive/claim                                             409 if it needs no consent
+ *   POST /raft/archive/claim                                             409 unless it is refused
  *   POST /raft/archive/base                                              asks for a base backup
  * </pre>
  */

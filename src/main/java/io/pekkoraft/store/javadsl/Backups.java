@@ -103,20 +103,21 @@ public final class Backups {
   }
 
   /**
-   * Lets this cluster write its archive although {@link ArchiveStatus#problem} doubts it: the
-   * location was emptied or has gone back, the disks have other node names or paths, or a copy of
-   * them has written there. Call it only on the original cluster, after all copies have stopped.
-   * What such a copy has archived can't be restored afterwards.
+   * Lets this cluster write its archive although its ownership check has failed. {@link
+   * ArchiveStatus#problem} then says that the location was emptied or has gone back, the disks have
+   * other node names or paths, or a copy of them has written there. Call it only on the original
+   * cluster, after all copies have stopped. What such a copy has archived can't be restored
+   * afterwards.
    *
    * @return completes when the archive advances. Fails with a {@link BackupException} if it needs
-   *     no consent, belongs to another cluster, or does not advance within 15 s
+   *     no override, belongs to another cluster, or does not advance within 15 s
    */
   public CompletionStage<ArchiveStatus> claimArchive() {
     return ArchiveNode.get(system).claim();
   }
 
   /**
-   * Asks the archive for a new base backup, and notes that in the audit log. A base shortens later
+   * Asks the archive for a new base backup, and notes that in the audit log. It shortens later
    * restores. Data that was erased before this call expires when the base is as old as {@code
    * pekko-raft.archive.retention}.
    *
@@ -166,14 +167,15 @@ public final class Backups {
   }
 
   /**
-   * The certain instants that an archive can restore, in ascending order, by its index. Blocks.
+   * The times that an archive can restore, in ascending order. It does not verify the objects.
+   * Blocks.
    *
    * @param archive a value of {@code pekko-raft.archive.location}
    * @throws BackupException if the archive can't be read
    */
   public static List<RestorableRange> listArchive(String archive) {
     try (var opened = Archive.at(archive)) {
-      return opened.catalog().ranges();
+      return opened.planner().ranges();
     }
   }
 
@@ -185,7 +187,7 @@ public final class Backups {
   public static List<RestorableRange> verifyArchive(
       String archive, Consumer<BackupProgress> progress) {
     try (var opened = Archive.at(archive)) {
-      return opened.catalog().verify(progress);
+      return opened.planner().verify(progress);
     }
   }
 
@@ -199,8 +201,8 @@ public final class Backups {
    *     acknowledged before it, and none that began after it, within a skew of 1 s. An event is
    *     included at its own timestamp, and an atomic write as a whole
    * @param target must keep the number of groups
-   * @throws BackupException with the nearest certain instants, if the time is uncertain or not in
-   *     the archive. After the reason {@code FAILED}, the same call resumes the restore
+   * @throws BackupException with the nearest restorable instants, if the time is uncertain or not
+   *     in the archive. After the reason {@code FAILED}, the same call resumes the restore
    */
   public static RestoreResult restoreArchive(
       String archive,
@@ -228,7 +230,7 @@ public final class Backups {
     requireNonNull(target, "target must not be null");
     requireNonNull(progress, "progress must not be null");
     try (var opened = Archive.at(archive)) {
-      return new Restore(opened.catalog().to(point), target).run(progress);
+      return new Restore(opened.planner().to(point), target).run(progress);
     }
   }
 }

@@ -81,7 +81,7 @@ final class ArchiveCommands {
     if (ranges.isEmpty()) {
       throw new CommandException(
           ExitCode.FAILED,
-          "The archive has no certain instant to restore. Check the location, and the archive's"
+          "The archive has no restorable instant. Check the location, and the archive's"
               + " line in `pekko-raft ctl status`.");
     }
   }

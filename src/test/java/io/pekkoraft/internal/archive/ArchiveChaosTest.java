@@ -39,7 +39,7 @@ public class ArchiveChaosTest {
   private final Map<String, Instant> acknowledged = new TreeMap<>();
 
   private final Set<Instant> shown = new TreeSet<>();
-  private List<Reach> reaches;
+  private List<BackupChain> chains;
   private Random random;
   private int skewMillis;
   private int writes;
@@ -58,24 +58,24 @@ public class ArchiveChaosTest {
     random = new Random(seed);
     skewMillis = seed % 2 == 0 ? 0 : 3;
     cluster.catchUp();
-    cluster.members.get(1).isDeluded = true;
+    cluster.members.get(1).believesItLeads = true;
     store.hook = this::interfere;
     for (var step = 0; step < 500; step++) {
       step();
     }
     store.hook = () -> {};
-    cluster.members.forEach(it -> it.isDeluded = false);
+    cluster.members.forEach(it -> it.believesItLeads = false);
     cluster.members.forEach(it -> it.shift = Duration.ZERO);
     if (hasLostBacklog) {
       cluster.work();
-      consentIfNeeded(cluster.archiver());
+      overrideIfNeeded(cluster.archiver());
     }
     cluster.catchUp();
 
     assertThat(cluster.archiver().status().lastDrill().orElseThrow().failure()).isEmpty();
     var order = ModelCluster.orderOf(cluster.data());
-    reaches = cluster.archive.catalog().index().reaches();
-    var ranges = cluster.archive.catalog().verify(progress -> {});
+    chains = cluster.archive.planner().catalog().chains();
+    var ranges = cluster.archive.planner().verify(progress -> {});
     assertThat(restore(RestorePoint.newest())).isEqualTo(order).hasSizeGreaterThan(300);
     var events =
         random
@@ -94,7 +94,7 @@ public class ArchiveChaosTest {
   }
 
   private boolean isArchived(FeedPage.Entry event) {
-    return reaches.stream().anyMatch(it -> it.hasOffset(event.offset()));
+    return chains.stream().anyMatch(it -> it.hasOffset(event.offset()));
   }
 
   /** A base may have later writes than the first instant that it restores, within the skew. */
@@ -108,10 +108,10 @@ public class ArchiveChaosTest {
   }
 
   private void check(Instant time, List<FeedPage.Entry> order) {
-    var offset = cluster.archive.catalog().to(RestorePoint.at(time)).offset();
+    var offset = cluster.archive.planner().to(RestorePoint.at(time)).offset();
     // A write that began before the time may have been lost in the gap after it.
     var reachable =
-        reaches.stream()
+        chains.stream()
             .filter(it -> it.hasOffset(offset))
             .mapToLong(it -> it.last().offset())
             .max()
@@ -180,22 +180,22 @@ public class ArchiveChaosTest {
     if (random.nextInt(20) == 0) {
       member.restart();
       member.archiver.hurry();
-      member.isDeluded = true;
+      member.believesItLeads = true;
     }
     member.rounds();
-    consentIfNeeded(member);
+    overrideIfNeeded(member);
     member.status().newest().filter(shown::add).ifPresent(this::requireAcknowledged);
-    member.maintain();
+    member.runBackgroundTasks();
     busy.remove(number);
   }
 
   /**
    * Without a backlog, a generation that no node remembers could be that of a copy, so the cluster
-   * asks an operator. No other refusal gets a consent.
+   * asks an operator. No other refusal gets an override.
    */
-  private void consentIfNeeded(ModelCluster.Member member) {
+  private void overrideIfNeeded(ModelCluster.Member member) {
     if (hasLostBacklog && member.status().problem().orElse("").contains("can no longer compare")) {
-      member.archiver.consent();
+      member.archiver.overrideOwnershipCheck();
     }
   }
 

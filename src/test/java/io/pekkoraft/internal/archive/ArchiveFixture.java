@@ -44,15 +44,15 @@ abstract class ArchiveFixture {
   }
 
   List<RestorableRange> verify() {
-    return cluster.archive.catalog().verify(progress -> {});
+    return cluster.archive.planner().verify(progress -> {});
   }
 
   ArchiveStatus status() {
     return cluster.archiver().status();
   }
 
-  Index index() {
-    return cluster.archiver().archiver.confirmed().orElseThrow();
+  Catalog catalog() {
+    return cluster.archiver().archiver.status().confirmed().orElseThrow();
   }
 
   /** Runs a task once, at the first access to the store that a method makes. */

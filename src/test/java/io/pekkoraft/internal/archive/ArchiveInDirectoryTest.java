@@ -126,7 +126,7 @@ class ArchiveInDirectoryTest {
   }
 
   @Test
-  @DisplayName("a data directory under another path writes the archive only after a consent")
+  @DisplayName("a data directory under another path writes the archive only after an override")
   void moved() throws Exception {
     var first = systems.start("data", archiving());
     await(Notebook.write(first, ID, "a"));
@@ -144,7 +144,8 @@ class ArchiveInDirectoryTest {
   }
 
   @Test
-  @DisplayName("when no node remembers the archive's end, the backlog proves it without a consent")
+  @DisplayName(
+      "when no node remembers the archive's end, the backlog proves it without an override")
   void forgottenEnd() throws Exception {
     var first = systems.start("data", archiving());
     await(Notebook.write(first, ID, "a"));
@@ -153,7 +154,7 @@ class ArchiveInDirectoryTest {
     try (var files = Files.newDirectoryStream(directory.resolve("data"), "archive-mark*")) {
       Files.delete(files.iterator().next());
     }
-    // A file in its place delays the takeover until the store is ahead of the archive.
+    // A file in its place delays the ownership check until the store is ahead of the archive.
     var share = Files.move(archive, directory.resolve("share"));
     var obstacle = Files.createFile(directory.resolve("obstacle"));
     Files.createSymbolicLink(archive, obstacle);
@@ -260,10 +261,10 @@ class ArchiveInDirectoryTest {
       assertThat(await(Notebook.write(system, "Note|0", "b"))).matches("a+b");
       PersistenceSystems.stop(system);
     }
-    var catalog = Archive.at(archive.toString()).catalog();
-    assertThat(catalog.index().inventory().bases()).hasSize(1);
-    assertThat(catalog.to(RestorePoint.at(before)).groups()).isEqualTo(first.count());
-    assertThat(catalog.to(RestorePoint.newest()).groups()).isEqualTo(2);
+    var planner = Archive.at(archive.toString()).planner();
+    assertThat(planner.catalog().inventory().bases()).hasSize(1);
+    assertThat(planner.to(RestorePoint.at(before)).groups()).isEqualTo(first.count());
+    assertThat(planner.to(RestorePoint.newest()).groups()).isEqualTo(2);
   }
 
   @Test
@@ -349,7 +350,7 @@ class ArchiveInDirectoryTest {
     await(Notebook.write(nodes.get(0), ID, "a"));
     var job = systems.startNode("job", "store", archiving());
     var drill = awaitValue(() -> status(job).lastDrill(), Optional::isPresent);
-    var first = Archive.at(archive.toString()).catalog().index().inventory().bases().get(0);
+    var first = Archive.at(archive.toString()).planner().catalog().inventory().bases().get(0);
     BitFlips.flipMiddle(archive.resolve(first.folder() + Archive.POSITIONS));
 
     var reads = ArchiveNode.get(job).reads().orElseThrow();
@@ -360,7 +361,7 @@ class ArchiveInDirectoryTest {
       awaitValue(() -> status(node).warnings().toString(), it -> it.contains(first.folder()));
     }
     awaitValue(() -> status(job).lastDrill(), it -> !it.equals(drill));
-    assertThat(Archive.at(archive.toString()).catalog().verify(progress -> {})).hasSize(1);
+    assertThat(Archive.at(archive.toString()).planner().verify(progress -> {})).hasSize(1);
 
     var store = RaftStore.get(nodes.get(0));
     awaitUntil(() -> await(store.placement().status()).dataDirs().size() == 4);

@@ -92,16 +92,16 @@ class ArchiveLocationTest extends ArchiveFixture {
   }
 
   @Test
-  @DisplayName("a location that has gone back is a problem until an operator consents")
+  @DisplayName("a location that has gone back is a problem until an operator overrides the check")
   void goneBack() {
     var first = writeAndArchive();
     var snapshot = new TreeMap<>(store.objects);
-    cluster.restartAfter(Duration.ZERO); // So that no node knows the writer of the snapshot.
+    cluster.restartAfter(Duration.ZERO); // So that no node knows the archiver of the snapshot.
     writeAndArchive();
     store.objects = snapshot;
     assertRefusedOnAllNodes(cluster, "has gone back");
 
-    cluster.archiver().archiver.consent();
+    cluster.archiver().archiver.overrideOwnershipCheck();
     assertThat(eventsAt(cluster.catchUp())).isEqualTo(2);
     assertThat(eventsAt(first)).isOne();
     assertThat(verify()).hasSize(2);
@@ -110,7 +110,7 @@ class ArchiveLocationTest extends ArchiveFixture {
 
   @Test
   @DisplayName(
-      "a new location is rolled out without a consent, and a return to the old one keeps it")
+      "a new location is rolled out without an override, and a return to the old one keeps it")
   void otherLocation() {
     var first = writeAndArchive();
     var former = store.objects;
@@ -123,32 +123,32 @@ class ArchiveLocationTest extends ArchiveFixture {
     cluster.members.forEach(it -> it.location = "former");
     cluster.restartAfter(Duration.ZERO);
     assertRefusedOnAllNodes(cluster, "can no longer compare");
-    cluster.archiver().archiver.consent();
+    cluster.archiver().archiver.overrideOwnershipCheck();
     assertThat(eventsAt(cluster.catchUp())).isEqualTo(2);
     assertThat(eventsAt(first)).isOne();
   }
 
   @Test
-  @DisplayName("a deposed node that ends its maintenance does not depose its successor")
-  void deposedDuringMaintenance() {
+  @DisplayName("a deposed node that ends a background task does not depose its successor")
+  void deposedDuringBackgroundTask() {
     writeAndArchive();
     var former = cluster.archiver();
-    var claims = new ArrayList<String>();
+    var markers = new ArrayList<String>();
     during(
-        "isSound",
+        "isStillIntact",
         () -> {
           cluster.members.get(1).lead(0, 0);
           former.rounds();
           cluster.archiver().rounds();
-          claims.addAll(store.named("claims/"));
+          markers.addAll(store.named("claims/"));
         });
-    while (claims.isEmpty()) {
+    while (markers.isEmpty()) {
       cluster.pass(Duration.ofMinutes(1));
       former.rounds();
-      former.maintain();
+      former.runBackgroundTasks();
     }
 
-    assertThat(store.named("claims/")).isEqualTo(claims);
+    assertThat(store.named("claims/")).isEqualTo(markers);
   }
 
   @Test
@@ -169,13 +169,13 @@ class ArchiveLocationTest extends ArchiveFixture {
   }
 
   @Test
-  @DisplayName("a consent begins an emptied archive anew, and does not cover the next loss")
-  void consentIsUsedOnce() {
+  @DisplayName("an override begins an emptied archive anew, and does not cover the next loss")
+  void overrideIsUsedOnce() {
     writeAndArchive();
     store.objects.clear();
     cluster.work();
     assertThat(status().lastDrill()).isPresent();
-    cluster.archiver().archiver.consent();
+    cluster.archiver().archiver.overrideOwnershipCheck();
     assertThat(eventsAt(cluster.catchUp())).isOne();
     assertThat(cluster.members).allMatch(it -> it.status().newest().equals(status().newest()));
 
@@ -184,7 +184,7 @@ class ArchiveLocationTest extends ArchiveFixture {
   }
 
   @Test
-  @DisplayName("an upload that is not read back as it was written releases no backlog")
+  @DisplayName("an upload that is not read back as it was written trims no backlog")
   void readBack() {
     var before = writeAndArchive();
     write();
@@ -240,7 +240,7 @@ class ArchiveLocationTest extends ArchiveFixture {
     writeAndArchive();
     List.copyOf(store.objects.keySet()).forEach(store::delete);
     assertRefusedOnAllNodes(cluster, "is empty");
-    cluster.archiver().archiver.consent();
+    cluster.archiver().archiver.overrideOwnershipCheck();
     writeAndArchive();
 
     assertThat(eventsAt(RestorePoint.newest())).isEqualTo(3);
@@ -286,14 +286,14 @@ class ArchiveLocationTest extends ArchiveFixture {
   }
 
   @Test
-  @DisplayName("disks that have moved write the archive after a consent, without a gap")
+  @DisplayName("disks that have moved write the archive after an override, without a gap")
   void moved() {
     writeAndArchive();
     cluster.members.forEach(it -> it.path = "/new");
     cluster.restartAfter(Duration.ZERO);
     write();
     assertRefusedOnAllNodes(cluster, "claim-archive");
-    cluster.archiver().archiver.consent();
+    cluster.archiver().archiver.overrideOwnershipCheck();
     cluster.catchUp();
     cluster.restartAfter(Duration.ZERO);
 
@@ -302,7 +302,7 @@ class ArchiveLocationTest extends ArchiveFixture {
   }
 
   @Test
-  @DisplayName("nodes that restart or move one after the other need no consent")
+  @DisplayName("nodes that restart or move one after the other need no override")
   void rollingMove() {
     writeAndArchive();
     for (var member : cluster.members) {
@@ -314,17 +314,25 @@ class ArchiveLocationTest extends ArchiveFixture {
   }
 
   @Test
-  @DisplayName("a pod keeps its place with another address, and a container with another host name")
-  void homes() {
-    var home = new Bookmark.Home(List.of("10.0.0.1:7355", "shop-0"), "/data");
+  @DisplayName(
+      "a pod keeps its identity with another address, and a container with another host name")
+  void identities() {
+    var identity = new LastSeenSegment.Identity(List.of("10.0.0.1:7355", "shop-0"), "/data");
 
-    assertThat(home.isSameAs(new Bookmark.Home(List.of("10.0.0.2:7355", "shop-0"), "/data")))
+    assertThat(
+            identity.isSameAs(
+                new LastSeenSegment.Identity(List.of("10.0.0.2:7355", "shop-0"), "/data")))
         .isTrue();
-    assertThat(home.isSameAs(new Bookmark.Home(List.of("10.0.0.1:7355", "3fa9"), "/data")))
+    assertThat(
+            identity.isSameAs(
+                new LastSeenSegment.Identity(List.of("10.0.0.1:7355", "3fa9"), "/data")))
         .isTrue();
-    assertThat(home.isSameAs(new Bookmark.Home(List.of("10.0.0.2:7355", "test-0"), "/data")))
+    assertThat(
+            identity.isSameAs(
+                new LastSeenSegment.Identity(List.of("10.0.0.2:7355", "test-0"), "/data")))
         .isFalse();
-    assertThat(home.isSameAs(new Bookmark.Home(home.names(), "/copy"))).isFalse();
+    assertThat(identity.isSameAs(new LastSeenSegment.Identity(identity.names(), "/copy")))
+        .isFalse();
   }
 
   @Test
@@ -333,14 +341,14 @@ class ArchiveLocationTest extends ArchiveFixture {
   void identicalCopyBesideOriginal() {
     writeAndArchive();
     var copy = cluster.copyAt("/data");
-    var claims = store.named("claims/");
+    var markers = store.named("claims/");
     for (var round = 0; round < 6; round++) {
       cluster.step(Duration.ofMillis(500));
       copy.step(Duration.ofMillis(500));
     }
 
     assertThat(copy.archiver().status().problem().orElse("")).contains("is being written by");
-    assertThat(store.named("claims/")).isEqualTo(claims);
+    assertThat(store.named("claims/")).isEqualTo(markers);
   }
 
   @Test
@@ -357,7 +365,7 @@ class ArchiveLocationTest extends ArchiveFixture {
     assertThat(ModelCluster.orderOf(cluster.restore(RestorePoint.newest())))
         .isEqualTo(ModelCluster.orderOf(copy.data()));
 
-    cluster.archiver().archiver.consent();
+    cluster.archiver().archiver.overrideOwnershipCheck();
     cluster.catchUp();
     assertThat(eventsAt(time)).isEqualTo(2);
     assertThat(eventsAt(RestorePoint.newest())).isEqualTo(2);
@@ -379,7 +387,7 @@ class ArchiveLocationTest extends ArchiveFixture {
     copy.runFor(Duration.ofMinutes(3));
     assertRefusedOnAllNodes(cluster, "a copy of its disks has run");
 
-    cluster.archiver().archiver.consent();
+    cluster.archiver().archiver.overrideOwnershipCheck();
     cluster.catchUp();
     assertThat(eventsAt(time)).isEqualTo(2);
   }
@@ -416,31 +424,31 @@ class ArchiveLocationTest extends ArchiveFixture {
   }
 
   @Test
-  @DisplayName("without a backlog, a generation that no node remembers needs a consent")
+  @DisplayName("without a backlog, a generation that no node remembers needs an override")
   void forgottenGeneration() {
     var first = writeAndArchive();
-    var bookmarks = cluster.members.stream().map(it -> it.saved).toList().iterator();
+    var lastSeen = cluster.members.stream().map(it -> it.saved).toList().iterator();
     cluster.restartAfter(Duration.ZERO);
     cluster.catchUp();
     // As if the archiver had crashed before any node recorded its generation.
-    cluster.members.forEach(it -> it.saved = bookmarks.next());
+    cluster.members.forEach(it -> it.saved = lastSeen.next());
     cluster.restartAfter(Duration.ZERO);
     write();
     cluster.dropBacklog();
 
     assertRefusedOnAllNodes(cluster, "can no longer compare");
-    cluster.archiver().archiver.consent();
+    cluster.archiver().archiver.overrideOwnershipCheck();
     assertThat(eventsAt(cluster.catchUp())).isEqualTo(2);
     assertThat(eventsAt(first)).isOne();
   }
 
   @Test
-  @DisplayName("another cluster writes nothing here, even with a consent")
+  @DisplayName("another cluster writes nothing here, even with an override")
   void otherCluster() {
     writeAndArchive();
     var before = new TreeMap<>(store.objects);
     var intruder = new ModelCluster(200, store, 3);
-    intruder.archiver().archiver.consent();
+    intruder.archiver().archiver.overrideOwnershipCheck();
 
     assertRefusedOnAllNodes(intruder, "belongs to another cluster");
     assertThat(store.objects).isEqualTo(before);

@@ -207,7 +207,7 @@ class ArchiveOverNodesTest {
     awaitUntil(() -> status(nodes.get(0)).lastDrill().isPresent());
     assertThat(ctl("status").out())
         .contains("Archive: restorable to", "s3://archives/notes", "\nLast restore drill: passed");
-    assertThat(ctl("claim-archive").exits(1).err()).contains("needs no consent");
+    assertThat(ctl("claim-archive").exits(1).err()).contains("needs no override");
   }
 
   @Test

@@ -43,7 +43,7 @@ class ArchiveRegroupingTest extends ArchiveFixture {
     assertThat(status().lastDrill().orElseThrow().failure()).isEmpty();
   }
 
-  private void assertHasNoHole() {
+  private void assertHasNoGap() {
     assertRestoresAll();
     assertThat(verify()).hasSize(1);
     assertThat(status().warnings()).isEmpty();
@@ -85,7 +85,7 @@ class ArchiveRegroupingTest extends ArchiveFixture {
       cluster.catchUp();
     }
 
-    assertThat(index().inventory().bases()).hasSize(1);
+    assertThat(catalog().inventory().bases()).hasSize(1);
     assertThat(verify()).hasSize(1);
     expected.forEach(
         (time, content) -> assertThat(contentAt(RestorePoint.at(time))).isEqualTo(content));
@@ -102,7 +102,7 @@ class ArchiveRegroupingTest extends ArchiveFixture {
     times.add(writeAndArchive());
 
     assertThat(times)
-        .map(it -> cluster.archive.catalog().to(RestorePoint.at(it)))
+        .map(it -> cluster.archive.planner().to(RestorePoint.at(it)))
         .map(it -> it.entity(ID, 1 << 20, progress -> {}).events(1, 9).events().size())
         .containsExactly(1, 2, 3, 4);
   }
@@ -116,13 +116,14 @@ class ArchiveRegroupingTest extends ArchiveFixture {
     cluster.regroup(4);
     writeAndArchive();
 
-    var restored = ModelCluster.restoreBase(cluster.archive.catalog().to(RestorePoint.newest()));
-    var checkpoint = cluster.archive.catalog().to(RestorePoint.newest()).checkpoint();
+    var restored = ModelCluster.restoreBase(cluster.archive.planner().to(RestorePoint.newest()));
+    var resumeToken = cluster.archive.planner().to(RestorePoint.newest()).resumeToken();
     for (var hasMore = true; hasMore; ) {
-      var steps = cluster.archive.catalog().to(RestorePoint.newest());
-      steps.resume(checkpoint, size -> {});
-      hasMore = steps.applyNext((group, changes) -> restored.get(group).write(changes), size -> {});
-      checkpoint = steps.checkpoint();
+      var rollForward = cluster.archive.planner().to(RestorePoint.newest());
+      rollForward.resume(resumeToken, size -> {});
+      hasMore =
+          rollForward.applyNext((group, changes) -> restored.get(group).write(changes), size -> {});
+      resumeToken = rollForward.resumeToken();
     }
 
     assertThat(restored).map(ModelCluster::content).isEqualTo(content());
@@ -150,7 +151,7 @@ class ArchiveRegroupingTest extends ArchiveFixture {
         .allMatch(it -> it.status().problem().orElse("").contains("the regrouping can't end"));
 
     store.objects = share;
-    assertHasNoHole();
+    assertHasNoGap();
     assertThat(List.of(before, between, after)).map(this::eventsAt).containsExactly(2, 2, 3);
   }
 
@@ -195,7 +196,7 @@ class ArchiveRegroupingTest extends ArchiveFixture {
     cluster.archiver().archiver.round();
     cluster.finishIfReleasedBy(cluster.archiver());
 
-    assertHasNoHole();
+    assertHasNoGap();
   }
 
   @Test
@@ -209,7 +210,7 @@ class ArchiveRegroupingTest extends ArchiveFixture {
       cluster.archiver().archiver.round();
       status().newest().ifPresent(it -> assertThat(eventsAt(it)).isEqualTo(isRecent(it) ? 2 : 1));
     }
-    assertHasNoHole();
+    assertHasNoGap();
   }
 
   private boolean isRecent(Instant time) {
@@ -217,7 +218,9 @@ class ArchiveRegroupingTest extends ArchiveFixture {
   }
 
   @Test
-  @DisplayName("the crossing has the whole openings, also if they are larger than a segment")
+  @DisplayName(
+      "the regrouping segment has all batches that open the new groups, also if they are larger"
+          + " than a segment")
   void largeOpenings() {
     for (var writer = 0; writer < 60; writer++) { // Each leaves a gap in the offsets.
       cluster.members.get(0).lead(Slices.groupOf(ID, ModelCluster.GROUPS), 0);
@@ -225,7 +228,7 @@ class ArchiveRegroupingTest extends ArchiveFixture {
     }
     cluster.catchUp();
     cluster.regroup(16);
-    while (!index().groups().equals(cluster.grouping().layout())) {
+    while (!catalog().groups().equals(cluster.grouping().layout())) {
       cluster.archiver().archiver.round();
     }
 
@@ -256,7 +259,7 @@ class ArchiveRegroupingTest extends ArchiveFixture {
     assertThat(former.status().newest().orElseThrow()).isBefore(time);
 
     former.outdated = Optional.empty();
-    assertHasNoHole();
+    assertHasNoGap();
   }
 
   @Test
@@ -269,7 +272,7 @@ class ArchiveRegroupingTest extends ArchiveFixture {
     cluster.cancel();
     write();
 
-    assertHasNoHole();
+    assertHasNoGap();
   }
 
   @Test
@@ -287,7 +290,7 @@ class ArchiveRegroupingTest extends ArchiveFixture {
     archiver.rounds();
 
     assertThat(archiver.status().problem()).isEmpty();
-    assertHasNoHole();
+    assertHasNoGap();
   }
 
   @Test
@@ -303,7 +306,7 @@ class ArchiveRegroupingTest extends ArchiveFixture {
           cluster.archiver().rounds();
         });
 
-    assertHasNoHole();
+    assertHasNoGap();
     assertThat(store.named(".data")).hasSize(ModelCluster.GROUPS);
   }
 
@@ -320,10 +323,10 @@ class ArchiveRegroupingTest extends ArchiveFixture {
             write(); // So that the drill must wait for the archive.
           }
         };
-    cluster.archiver().maintain();
+    cluster.archiver().runBackgroundTasks();
     cluster.regroup(2);
 
-    assertHasNoHole();
+    assertHasNoGap();
     assertThat(cuts).hasValueGreaterThan(1);
   }
 
@@ -339,13 +342,13 @@ class ArchiveRegroupingTest extends ArchiveFixture {
     cluster.switchOver();
     write();
 
-    assertHasNoHole();
+    assertHasNoGap();
   }
 
   @ParameterizedTest
   @ValueSource(strings = {"backlog", "groups"})
-  @DisplayName("without the last batches of the old groups, a hole and a new base follow")
-  void hole(String lost) {
+  @DisplayName("without the last batches of the old groups, a gap and a new base follow")
+  void gap(String lost) {
     var before = writeAndArchive();
     write();
     cluster.regroup(2);
@@ -369,12 +372,12 @@ class ArchiveRegroupingTest extends ArchiveFixture {
     cluster.regroup(2);
     cluster.runFor(Duration.ofMinutes(270));
 
-    assertHasNoHole();
-    assertThat(index().layouts()).hasSize(1);
+    assertHasNoGap();
+    assertThat(catalog().layouts()).hasSize(1);
   }
 
   @Test
-  @DisplayName("another cluster is refused, whichever groups it has, even with a consent")
+  @DisplayName("another cluster is refused, whichever groups it has, even with an override")
   void otherCluster() {
     writeAndArchive();
     cluster.regroup(2);
@@ -383,7 +386,7 @@ class ArchiveRegroupingTest extends ArchiveFixture {
     var intruder = new ModelCluster(200, store, 3);
 
     for (var regroupings = 0; regroupings < 3; regroupings++) {
-      intruder.archiver().archiver.consent();
+      intruder.archiver().archiver.overrideOwnershipCheck();
       assertRefused(intruder, "belongs to another cluster");
       intruder.regroup(2);
       assertRefused(intruder, "belongs to another cluster");
@@ -403,21 +406,21 @@ class ArchiveRegroupingTest extends ArchiveFixture {
     write();
 
     assertRefused(cluster, "a copy of its disks has run");
-    cluster.archiver().archiver.consent();
-    assertHasNoHole();
+    cluster.archiver().archiver.overrideOwnershipCheck();
+    assertHasNoGap();
   }
 
   @Test
-  @DisplayName("a crossing continues only the old groups' own end")
-  void foreignCrossing() {
+  @DisplayName("a regrouping segment continues only the old groups' own end")
+  void foreignRegroupingSegment() {
     writeAndArchive();
-    var ends = index().positions();
+    var ends = catalog().positions();
     cluster.regroup(2);
     cluster.catchUp();
-    var segment = index().layouts().get(1).firstSegment();
-    var crossing = cluster.archive.segment(index().objectOf(segment)).segment();
+    var segment = catalog().layouts().get(1).firstSegment();
+    var regroupingSegment = cluster.archive.segment(catalog().objectOf(segment)).segment();
 
-    assertThat(crossing.after(crossing.replaced())).isPresent();
-    assertThat(crossing.after(ends)).isEmpty();
+    assertThat(regroupingSegment.after(regroupingSegment.oldGroupEnds())).isPresent();
+    assertThat(regroupingSegment.after(ends)).isEmpty();
   }
 }

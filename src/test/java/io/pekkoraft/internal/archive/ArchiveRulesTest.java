@@ -55,14 +55,14 @@ class ArchiveRulesTest extends ArchiveFixture {
   void idle() {
     writeAndArchive();
     var now = Offsets.at(EpochMicros.of(cluster.now()));
-    cluster.archiver().settle(cluster.grouping().layout(), now); // A reader's ceilings.
+    cluster.archiver().awaitWatermark(cluster.grouping().layout(), now); // A reader's ceilings.
     cluster.archiver().rounds();
     var wakings = cluster.wakings;
 
     assertThat(cluster.catchUp()).isEqualTo(cluster.now());
     assertThat(eventsAt(cluster.now())).isOne();
     assertThat(cluster.wakings).isEqualTo(wakings);
-    assertThat(cluster.released())
+    assertThat(cluster.trimmedTo())
         .isEqualTo(cluster.groups().stream().map(it -> (long) it.log().size()).toList());
     assertThatThrownBy(() -> eventsAt(cluster.now().plusMillis(1)))
         .hasMessageContaining("not archived yet");
@@ -80,7 +80,7 @@ class ArchiveRulesTest extends ArchiveFixture {
     var before = writeAndArchive();
     write();
     cluster.dropBacklog();
-    for (var round = 0; round < Archiver.GAP_ROUNDS + 2; round++) {
+    for (var round = 0; round < UploadPlanner.MISSING_BATCH_ROUNDS + 2; round++) {
       cluster.pass(Duration.ofSeconds(1));
       cluster.archiver().rounds();
       assertThat(status().newest()).contains(before);
@@ -137,9 +137,9 @@ class ArchiveRulesTest extends ArchiveFixture {
     cluster.dropBacklog();
     cluster.doAllAnswer = false;
     cluster.work();
-    assertThat(index().inventory().holes()).isEmpty();
+    assertThat(catalog().inventory().gaps()).isEmpty();
 
-    cluster.runFor(Archiver.GAP_PATIENCE);
+    cluster.runFor(UploadPlanner.SILENT_REPLICA_TIMEOUT);
     assertThat(eventsAt(cluster.catchUp())).isEqualTo(2);
   }
 
@@ -149,9 +149,9 @@ class ArchiveRulesTest extends ArchiveFixture {
   void shortened(int size) {
     writeAndArchive();
     writeAndArchive();
-    cluster.runFor(size == 0 ? Duration.ZERO : Patrol.INTERVAL);
+    cluster.runFor(size == 0 ? Duration.ZERO : MissingObjectCheck.INTERVAL);
     store.objects.compute(lastSegmentWithWrite(), (name, bytes) -> Arrays.copyOf(bytes, size));
-    cluster.runFor(Patrol.INTERVAL);
+    cluster.runFor(MissingObjectCheck.INTERVAL);
 
     assertThat(eventsAt(cluster.catchUp())).isEqualTo(2);
     assertThat(status().warnings()).hasSize(1);
@@ -163,14 +163,14 @@ class ArchiveRulesTest extends ArchiveFixture {
     var first = writeAndArchive();
     var name = store.named(".data").get(0);
     var content = store.objects.remove(name);
-    cluster.runFor(Patrol.INTERVAL);
+    cluster.runFor(MissingObjectCheck.INTERVAL);
     assertThat(eventsAt(cluster.catchUp())).isOne();
     assertThat(verify()).noneMatch(it -> it.contains(first));
 
     store.objects.put(name, content);
     assertThat(eventsAt(first)).isOne();
-    cluster.runFor(Patrol.INTERVAL.plusMinutes(1));
-    assertThat(index().ranges()).anyMatch(it -> it.contains(first));
+    cluster.runFor(MissingObjectCheck.INTERVAL.plusMinutes(1));
+    assertThat(catalog().ranges()).anyMatch(it -> it.contains(first));
   }
 
   @Test
@@ -180,7 +180,7 @@ class ArchiveRulesTest extends ArchiveFixture {
     nearExpiry();
     var old = store.named("generation-1/");
     during(
-        "isSound",
+        "isStillIntact",
         () -> {
           for (var minute = 0; minute < 16; minute++) {
             cluster.pass(Duration.ofMinutes(1));
@@ -189,7 +189,7 @@ class ArchiveRulesTest extends ArchiveFixture {
         });
     cluster.runFor(Duration.ofMinutes(12));
 
-    assertThat(index().inventory().expired().below()).isEqualTo(2);
+    assertThat(catalog().inventory().expired().below()).isEqualTo(2);
     assertThat(store.objects).containsKeys(old.toArray(String[]::new));
   }
 
@@ -228,8 +228,8 @@ class ArchiveRulesTest extends ArchiveFixture {
   }
 
   @Test
-  @DisplayName("a lost claim hides no segment")
-  void lostClaim() {
+  @DisplayName("a lost generation marker hides no segment")
+  void lostMarker() {
     writeAndArchive();
     cluster.restartAfter(Duration.ZERO);
     writeAndArchive();
@@ -247,7 +247,7 @@ class ArchiveRulesTest extends ArchiveFixture {
     var lost = writeAndArchive();
     var name = lastSegmentWithWrite();
     var content = store.objects.remove(name);
-    cluster.runFor(Patrol.INTERVAL);
+    cluster.runFor(MissingObjectCheck.INTERVAL);
 
     assertThat(eventsAt(writeAndArchive())).isEqualTo(3);
     assertThat(status().warnings()).singleElement().asString().contains(name + " is missing");
@@ -285,7 +285,7 @@ class ArchiveRulesTest extends ArchiveFixture {
     assertThat(
             Stream.of(
                 recovering, follower, newLeader, follower.withDataLoss(Optional.of("its log"))))
-        .filteredOn(ClusterGroups::hasAppliedItsLog)
+        .filteredOn(RunningCluster::hasAppliedItsLog)
         .containsExactly(follower);
   }
 
@@ -325,7 +325,7 @@ class ArchiveRulesTest extends ArchiveFixture {
     var ranges =
         cluster
             .archive
-            .catalog()
+            .planner()
             .verify(
                 progress -> {
                   if (!once.getAndSet(true)) {
@@ -340,8 +340,8 @@ class ArchiveRulesTest extends ArchiveFixture {
   @DisplayName("a restore that has begun gets a grace time, and after that names the retention")
   void restoreDuringExpiry() {
     var point = RestorePoint.at(nearExpiry());
-    var quick = cluster.archive.catalog().to(point);
-    var slow = cluster.archive.catalog().to(point);
+    var quick = cluster.archive.planner().to(point);
+    var slow = cluster.archive.planner().to(point);
     cluster.runFor(Duration.ofMinutes(15));
     assertThatThrownBy(() -> eventsAt(point)).hasMessageContaining("retention");
     assertThat(ModelCluster.orderOf(ModelCluster.restore(quick))).hasSize(1);
@@ -353,14 +353,14 @@ class ArchiveRulesTest extends ArchiveFixture {
   }
 
   @Test
-  @DisplayName("the search for the end passes holes, with few questions")
+  @DisplayName("the search for the end passes missing objects, with few requests")
   void search() {
     for (var last : List.of(0L, 1L, 2L, 7L, 1000L, 17_280L)) {
       var questions = new AtomicInteger();
       LongPredicate exists =
           it -> questions.incrementAndGet() > 0 && it <= last && (it == last || it % 1024 != 3);
 
-      assertThat(EndSearch.last(exists, 0)).isEqualTo(last);
+      assertThat(NewestSegment.lastExisting(exists, 0)).isEqualTo(last);
       assertThat(questions).hasValueLessThan(100);
     }
   }
@@ -410,7 +410,7 @@ class ArchiveRulesTest extends ArchiveFixture {
   }
 
   private EntityCopy copyAt(Instant time, long maxBytes) {
-    return cluster.archive.catalog().to(RestorePoint.at(time)).entity(ID, maxBytes, progress -> {});
+    return cluster.archive.planner().to(RestorePoint.at(time)).entity(ID, maxBytes, progress -> {});
   }
 
   @ParameterizedTest

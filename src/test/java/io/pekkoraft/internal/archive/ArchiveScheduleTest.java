@@ -58,11 +58,13 @@ class ArchiveScheduleTest extends ArchiveFixture {
     cluster.catchUp();
   }
 
-  private List<Base> bases() {
-    return index().inventory().bases();
+  private List<BaseBackup> bases() {
+    return catalog().inventory().bases();
   }
 
-  /** A store of 1 GB at a scale of 1 to 240, also in its rounds, each of which uploads an index. */
+  /**
+   * A store of 1 GB at a scale of 1 to 240, also in its rounds, each of which uploads a catalog.
+   */
   @Test
   @DisplayName(
       "a store that grows by 1 % a day uploads at most a quarter of daily bases in a week, and is"
@@ -127,7 +129,7 @@ class ArchiveScheduleTest extends ArchiveFixture {
     cluster
         .archiver()
         .archiver
-        .update(index().mark().claim(), it -> it.with(bases().get(0), failed));
+        .update(catalog().generation(), it -> it.with(bases().get(0), failed));
     runHours(25);
 
     assertThat(status().lastDrill().orElseThrow().failure()).isEmpty();
@@ -148,7 +150,7 @@ class ArchiveScheduleTest extends ArchiveFixture {
   void defaultBound() {
     start(HOURLY, 200_000);
     assertExpiresAfterDays(14);
-    assertThat(index().generations()).hasSizeGreaterThan(bases().size());
+    assertThat(catalog().generations()).hasSizeGreaterThan(bases().size());
   }
 
   @Test

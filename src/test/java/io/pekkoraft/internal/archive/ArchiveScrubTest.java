@@ -33,8 +33,8 @@ class ArchiveScrubTest extends ArchiveFixture {
   }
 
   private void failVerification() {
-    var catalog = cluster.archive.catalog().reportingTo(cluster.archiver().archiver::reportDamage);
-    assertThatThrownBy(() -> catalog.verify(progress -> {})).hasMessageContaining("checksum");
+    var planner = cluster.archive.planner().reportingTo(cluster.archiver().archiver::reportDamage);
+    assertThatThrownBy(() -> planner.verify(progress -> {})).hasMessageContaining("checksum");
   }
 
   private void assertWarns() {
@@ -46,7 +46,7 @@ class ArchiveScrubTest extends ArchiveFixture {
   void emptied() {
     var lost = writeAndArchive();
     store.objects.put(objectOf(".data"), new byte[0]);
-    cluster.runFor(Patrol.INTERVAL);
+    cluster.runFor(MissingObjectCheck.INTERVAL);
 
     assertWarns();
     assertThat(eventsAt(cluster.catchUp())).isOne();
@@ -66,7 +66,7 @@ class ArchiveScrubTest extends ArchiveFixture {
 
     assertWarns();
     assertThat(verify()).noneMatch(it -> it.contains(lost));
-    assertThat(index().inventory().bases())
+    assertThat(catalog().inventory().bases())
         .as("one for each hour, and one for the damage")
         .hasSize(4);
   }
@@ -84,7 +84,7 @@ class ArchiveScrubTest extends ArchiveFixture {
     failVerification();
     assertWarns();
     cluster.step(Duration.ofSeconds(1));
-    assertThat(index().inventory().bases()).hasSize(2);
+    assertThat(catalog().inventory().bases()).hasSize(2);
     assertThat(eventsAt(cluster.catchUp())).isEqualTo(2);
     assertThat(verify()).noneMatch(it -> it.contains(lost));
     assertWarns();
@@ -115,14 +115,14 @@ class ArchiveScrubTest extends ArchiveFixture {
     }
     writeAndArchive();
     flipBit(objectOf("segment"));
-    while (index().inventory().scrub().isEmpty() && index().elapsedMillis() < PASS.toMillis()) {
+    while (catalog().inventory().scrub().isEmpty() && catalog().elapsedMillis() < PASS.toMillis()) {
       cluster.step(Duration.ofMinutes(1));
     }
     assertThat(status().warnings()).isEmpty();
 
     for (var step = 0; step < 4; step++) {
       cluster.restartAfter(Duration.ZERO);
-      while (cluster.archiver().archiver.written().isEmpty()) {
+      while (cluster.archiver().archiver.catalogIfWriting().isEmpty()) {
         cluster.step(Duration.ofSeconds(1));
       }
     }
@@ -137,7 +137,8 @@ class ArchiveScrubTest extends ArchiveFixture {
     cluster
         .archiver()
         .archiver
-        .update(index().mark().claim(), it -> it.with(ArchiveScrub.Progress.beginningAt(index())));
+        .update(
+            catalog().generation(), it -> it.with(ArchiveScrub.Progress.beginningAt(catalog())));
     for (var minute = 0; minute < PASS.toMinutes(); minute++) {
       cluster.pass(Duration.ofMinutes(1));
       cluster.archiver().rounds();

@@ -31,7 +31,7 @@ import java.util.TreeSet;
  * jump, the object store fails in several ways, archivers crash or are deposed, and the store
  * regroups; then it is calm.
  *
- * <p>A jump of most clocks ends within the probation, and while it lasts the nodes do not all
+ * <p>A jump of most clocks ends within the settling time, and while it lasts the nodes do not all
  * restart. No evidence would tell that from a correction.
  */
 public final class ArchiveSimulation {
@@ -99,7 +99,7 @@ public final class ArchiveSimulation {
       endFaults();
       var calm = cluster.now();
       stepFor(CALM);
-      requireCertainSince(calm);
+      requireRestorableSince(calm);
       judge();
       if (random.nextInt(30) == 0) {
         loseForGood();
@@ -150,7 +150,7 @@ public final class ArchiveSimulation {
     }
     try {
       member.rounds();
-      member.maintain();
+      member.runBackgroundTasks();
       member.status().newest().ifPresent(this::offer);
       cluster.finishIfReleasedBy(member);
     } catch (Crash crash) {
@@ -215,7 +215,7 @@ public final class ArchiveSimulation {
         count("election");
         var group = random.nextInt(2) * random.nextInt(cluster.groups().size());
         cluster.members.forEach(
-            it -> it.isDeluded = it == cluster.archiver() && random.nextBoolean());
+            it -> it.believesItLeads = it == cluster.archiver() && random.nextBoolean());
         anyMember().lead(group, random.nextInt(3));
       }
       case 13 -> advanceRegrouping();
@@ -268,7 +268,7 @@ public final class ArchiveSimulation {
     endSeal();
     for (var member : cluster.members) {
       member.shift = Duration.ZERO;
-      member.isDeluded = false;
+      member.believesItLeads = false;
       member.outdated = Optional.empty();
     }
   }
@@ -296,23 +296,26 @@ public final class ArchiveSimulation {
     upload.run();
   }
 
-  /** The status must report it within the time of a patrol. Only then is the loss excused. */
+  /**
+   * The status must report it within the interval of the check for missing objects. Only then is
+   * the loss excused.
+   */
   private void loseForGood() {
     if (random.nextBoolean()) {
       count("archive lost");
       store.objects.clear();
       stepFor(Duration.ofSeconds(1));
       assertThat(cluster.archiver().status().problem().orElse("")).contains("is empty");
-      cluster.archiver().archiver.consent();
+      cluster.archiver().archiver.overrideOwnershipCheck();
       cluster.catchUp();
     } else {
 
-      var index = cluster.archiver().archiver.written().orElseThrow();
-      var name = index.objectOf(index.end().segment() - 1);
-      if (index.end().segment() % 2 == 0) {
+      var catalog = cluster.archiver().archiver.catalogIfWriting().orElseThrow();
+      var name = catalog.objectOf(catalog.end().segment() - 1);
+      if (catalog.end().segment() % 2 == 0) {
         count("segment lost");
         store.objects.remove(name);
-        stepFor(Patrol.INTERVAL.plusSeconds(30));
+        stepFor(MissingObjectCheck.INTERVAL.plusSeconds(30));
       } else {
         count("bit flipped");
         flipAndVerify(name);
@@ -326,21 +329,21 @@ public final class ArchiveSimulation {
   private void flipAndVerify(String segment) {
     var bytes = store.objects.get(segment);
     bytes[bytes.length - 6] ^= 1;
-    var catalog =
+    var planner =
         cluster
             .archive
-            .catalog()
+            .planner()
             .reportingTo(damage -> cluster.members.forEach(it -> it.archiver.reportDamage(damage)));
-    assertThat(Archive.damageOf(() -> catalog.verify(progress -> {}))).isPresent();
+    assertThat(Archive.damageOf(() -> planner.verify(progress -> {}))).isPresent();
   }
 
   // Rules.
 
-  private void requireCertainSince(Instant calm) {
+  private void requireRestorableSince(Instant calm) {
     var soon = calm.plusMillis(4L * MAX_STEP_MILLIS);
     cluster.catchUp();
-    assertThat(cluster.archive.catalog().ranges())
-        .as("the certain instants, after the faults have ended at %s", calm)
+    assertThat(cluster.archive.planner().ranges())
+        .as("the restorable instants, after the faults have ended at %s", calm)
         .anyMatch(it -> it.contains(soon) && it.contains(cluster.now().minusSeconds(1)));
     assertThat(cluster.members)
         .allSatisfy(it -> assertThat(it.status().age()).isLessThan(Duration.ofSeconds(2)));
@@ -349,8 +352,8 @@ public final class ArchiveSimulation {
   }
 
   private void judge() {
-    var catalog = cluster.archive.catalog();
-    var ranges = catalog.ranges();
+    var planner = cluster.archive.planner();
+    var ranges = planner.ranges();
     var order = ModelCluster.orderOf(cluster.data());
     offered.headSet(cluster.now().minus(ModelCluster.SETTINGS.retention())).clear();
     for (var time : offered) {
@@ -366,13 +369,15 @@ public final class ArchiveSimulation {
       times.addAll(List.of(range.first(), range.last(), within(range)));
     }
     times.add(within(ranges.get(random.nextInt(ranges.size()))));
-    times.forEach(time -> requireCut(time, catalog.to(RestorePoint.at(time)).offset(), order));
+    times.forEach(time -> requireCut(time, planner.to(RestorePoint.at(time)).offset(), order));
 
-    var steps = catalog.to(RestorePoint.at(times.get(random.nextInt(times.size()))));
-    var restored = ModelCluster.orderOf(ModelCluster.restore(steps));
+    var rollForward = planner.to(RestorePoint.at(times.get(random.nextInt(times.size()))));
+    var restored = ModelCluster.orderOf(ModelCluster.restore(rollForward));
     assertThat(restored.equals(order.subList(0, restored.size()))).as("a prefix").isTrue();
     requireCut(
-        steps.time(), restored.isEmpty() ? 0 : restored.get(restored.size() - 1).offset(), order);
+        rollForward.time(),
+        restored.isEmpty() ? 0 : restored.get(restored.size() - 1).offset(),
+        order);
     count("restore");
   }
 
@@ -402,7 +407,7 @@ public final class ArchiveSimulation {
     var settings = ModelCluster.SETTINGS;
     var oldest =
         cluster.now().minus(settings.retention()).minus(settings.baseInterval().multipliedBy(3));
-    assertThat(cluster.archive.catalog().verify(progress -> {}).get(0).first()).isAfter(oldest);
+    assertThat(cluster.archive.planner().verify(progress -> {}).get(0).first()).isAfter(oldest);
     assertThat(store.named("SHA256SUMS")).hasSizeLessThan(12);
   }
 }

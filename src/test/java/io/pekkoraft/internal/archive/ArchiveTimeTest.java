@@ -94,8 +94,8 @@ class ArchiveTimeTest extends ArchiveFixture {
   }
 
   @Test
-  @DisplayName("a long wrong stretch is no longer offered once the clock has returned")
-  void refuted() {
+  @DisplayName("a long range of wrong times is no longer offered once the clock has returned")
+  void revoked() {
     var first = writeAndArchive();
     setClock(Duration.ofHours(-2));
     write();
@@ -130,7 +130,7 @@ class ArchiveTimeTest extends ArchiveFixture {
   }
 
   @Test
-  @DisplayName("a clock that was wrong from the start is certain again after its correction")
+  @DisplayName("a clock that was wrong from the start is trusted again after its correction")
   void correction() {
     setClock(Duration.ofHours(2));
     cluster.restartAfter(Duration.ZERO);
@@ -203,21 +203,22 @@ class ArchiveTimeTest extends ArchiveFixture {
   }
 
   @Test
-  @DisplayName("a clock that keeps jumping does not let the index grow without a limit")
+  @DisplayName("a clock that keeps jumping does not let the catalog grow without a limit")
   void manyJumps() {
-    var timeline = Timeline.EMPTY;
-    for (var number = 1; number <= 4 * Timeline.MAX_STRETCHES; number++) {
+    var times = TrustedTimes.EMPTY;
+    for (var number = 1; number <= 4 * TrustedTimes.MAX_RANGES; number++) {
       var reading = new ClockReading(5000L * number, number <= 10 || number % 2 == 0);
-      var round = new Timeline.Round(Optional.of(reading), reading.millis(), 0, Optional.empty());
-      timeline = timeline.after(number, Segment.empty(0, List.of()), round);
+      var round =
+          new TrustedTimes.RoundTimes(Optional.of(reading), reading.millis(), 0, Optional.empty());
+      times = times.after(number, Segment.empty(0, List.of()), round);
     }
 
-    assertThat(timeline.stretches()).hasSize(Timeline.MAX_STRETCHES);
-    assertThat(timeline.stretches().get(0).millis()).isEqualTo(45_000);
+    assertThat(times.ranges()).hasSize(TrustedTimes.MAX_RANGES);
+    assertThat(times.ranges().get(0).lengthMillis()).isEqualTo(45_000);
   }
 
   @Test
-  @DisplayName("a write that commits slowly leaves the times certain, and is restored at its own")
+  @DisplayName("a write that commits slowly leaves the times trusted, and is restored at its own")
   void slowCommit() {
     cluster.catchUp();
     var began = cluster.now();
@@ -245,7 +246,7 @@ class ArchiveTimeTest extends ArchiveFixture {
     for (var event : ModelCluster.orderOf(cluster.data())) {
       assertThat(eventsAt(Instant.ofEpochMilli(event.timestamp()))).isEqualTo(event.number());
       assertThat(eventsAt(RestorePoint.atOffset(event.offset()))).isEqualTo(event.number());
-      assertThat(cluster.archive.catalog().to(RestorePoint.atOffset(event.offset())).time())
+      assertThat(cluster.archive.planner().to(RestorePoint.atOffset(event.offset())).time())
           .isEqualTo(Instant.ofEpochMilli(event.timestamp()));
     }
     assertThatThrownBy(() -> eventsAt(RestorePoint.atOffset(5)))

@@ -81,7 +81,7 @@ class ArchivedViewTest {
     for (var round = 0; round < ROUNDS; round++) {
       cluster.run(anyEvents());
       // Like a query by tag, it reads up to a watermark of all groups.
-      var watermark = cluster.archiver().settle(cluster.grouping().layout(), 0);
+      var watermark = cluster.archiver().awaitWatermark(cluster.grouping().layout(), 0);
       var commit = commitOf(eventsUpTo(watermark, cluster.data()));
       IntStream.range(0, 3).forEach(i -> cluster.submit(anyEvents()));
       var outcome = cluster.submit(commit);

@@ -56,7 +56,7 @@ final class MemoryStore implements ObjectStore {
         });
   }
 
-  /** Ignores the condition, so a late upload replaces the claim of another node. */
+  /** Ignores the condition, so a late upload replaces the generation marker of another node. */
   @Override
   public boolean create(String name, byte[] content) {
     if (size(name).isEmpty()) {

@@ -59,8 +59,8 @@ import java.util.stream.LongStream;
 import java.util.stream.Stream;
 
 /**
- * Nodes with the real clock, archiver and maintenance, and groups with real writers, on one thread
- * and in virtual time. Raft is left out: the test says what commits, and which node leads.
+ * Nodes with the real clock, archiver and background tasks, and groups with real writers, on one
+ * thread and in virtual time. Raft is left out: the test says what commits, and which node leads.
  */
 final class ModelCluster {
   static final int GROUPS = 3;
@@ -114,7 +114,7 @@ final class ModelCluster {
     Member leader;
 
     /** The backlog has the batches after this one. */
-    long released;
+    long trimmedTo;
 
     Group(int number, Function<HybridClock, LoggedGroup> start) {
       this.number = number;
@@ -174,7 +174,7 @@ final class ModelCluster {
       var after = (int) start.batch();
       var end = after;
       for (var size = 0;
-          after >= released && end < log.size() && (size == 0 || size < maxBytes);
+          after >= trimmedTo && end < log.size() && (size == 0 || size < maxBytes);
           end++) {
         size += log.get(end).size();
       }
@@ -186,7 +186,7 @@ final class ModelCluster {
   private static final class World {
     final List<ModelCluster> clusters = new ArrayList<>();
     long micros = TestEvents.START_MICROS;
-    int writers;
+    int archiverIds;
   }
 
   ModelCluster(long id, ObjectStore store, int nodes) {
@@ -254,7 +254,7 @@ final class ModelCluster {
               });
       floor = Math.max(floor, Math.max(source.stored().lastOffset(), source.stored().ceiling()));
     }
-    groupsOf(to).forEach(group -> group.released = group.logged.log().size());
+    groupsOf(to).forEach(group -> group.trimmedTo = group.logged.log().size());
     store(grouping.switched(floor));
   }
 
@@ -299,8 +299,8 @@ final class ModelCluster {
     return each(grouping.layout(), it -> it.logged);
   }
 
-  List<Long> released() {
-    return each(grouping.layout(), it -> it.released);
+  List<Long> trimmedTo() {
+    return each(grouping.layout(), it -> it.trimmedTo);
   }
 
   /** Gives the groups new ids while the nodes run, as {@code pekko-raft recover} does. */
@@ -320,23 +320,23 @@ final class ModelCluster {
     copy.exchangeClocks();
     for (var group : existing.values()) {
       var copied = copy.new Group(group.number, clock -> new LoggedGroup(group.logged, clock));
-      copied.released = group.released;
+      copied.trimmedTo = group.trimmedTo;
     }
     return copy;
   }
 
-  /** A node. Its bookmark outlasts its process. */
-  final class Member implements Groups {
+  /** A node. Its record of the last segment outlasts its process. */
+  final class Member implements ArchivedCluster {
     final String name;
     String path = "/data";
     String location = "";
-    Optional<Bookmark.Saved> saved = Optional.empty();
+    Optional<LastSeenSegment.Saved> saved = Optional.empty();
 
     /** By how much its wall clock is wrong. */
     Duration shift = Duration.ZERO;
 
     /** Whether it takes itself for the archiver although it was deposed. */
-    boolean isDeluded;
+    boolean believesItLeads;
 
     /** The table that it keeps although there are newer ones. */
     Optional<Grouping> outdated = Optional.empty();
@@ -345,7 +345,7 @@ final class ModelCluster {
     HybridClock offsets;
     Archiver archiver;
     private RegroupingHold hold;
-    private Maintenance maintenance;
+    private BackgroundTasks backgroundTasks;
     private long startMicros;
     private Optional<String> problem;
 
@@ -361,19 +361,20 @@ final class ModelCluster {
       clock.setSources(others().map(it -> it.name).collect(Collectors.toSet()), true);
       offsets = new HybridClock(new LogicalClock(), clock);
       var environment =
-          new Archiver.Environment(clock, nanoTime, () -> "w" + ++world.writers, SEGMENT_BYTES);
-      var bookmark =
-          new Bookmark(
+          new Archiver.Environment(clock, nanoTime, () -> "w" + ++world.archiverIds, SEGMENT_BYTES);
+      var lastSeen =
+          new LastSeenSegment(
               location,
-              new Bookmark.Home(List.of(name), path),
+              new LastSeenSegment.Identity(List.of(name), path),
               saved,
               it -> saved = Optional.of(it));
-      archiver = new Archiver(archive, this, bookmark, settings.interval(), environment);
+      archiver = new Archiver(archive, this, lastSeen, settings.interval(), environment);
       hold = new RegroupingHold(settings, nanoTime);
-      maintenance =
-          new Maintenance(archive, this, archiver, settings, environment, size -> {}, DRILL_KEYS);
+      backgroundTasks =
+          new BackgroundTasks(
+              archive, this, archiver, settings, environment, size -> {}, DRILL_KEYS);
       problem = Optional.empty();
-      isDeluded = false;
+      believesItLeads = false;
     }
 
     /** Its groups get new writers, without the proposals that were not committed. */
@@ -400,14 +401,14 @@ final class ModelCluster {
           });
     }
 
-    void maintain() {
-      attempt(maintenance::run);
+    void runBackgroundTasks() {
+      attempt(backgroundTasks::run);
     }
 
     private void attempt(Runnable task) {
       try {
         task.run();
-      } catch (BackupException | SegmentBuilder.Gap | SegmentBuilder.Diverged e) {
+      } catch (BackupException | SegmentBuilder.MissingBatch | SegmentBuilder.Diverged e) {
         problem = problem.or(() -> Optional.of(e.getMessage()));
       } catch (IllegalStateException e) {
         assertThat(e).hasMessageStartingWith("No replica of");
@@ -439,7 +440,7 @@ final class ModelCluster {
     @Override
     public boolean isArchiver() {
       var first = existing.get(grouping().layout().first());
-      return first != null && first.leader == this || isDeluded;
+      return first != null && first.leader == this || believesItLeads;
     }
 
     @Override
@@ -453,7 +454,7 @@ final class ModelCluster {
     }
 
     @Override
-    public long settle(GroupLayout layout, long atLeast) {
+    public long awaitWatermark(GroupLayout layout, long atLeast) {
       wakings++;
       requireServing(layout);
       long highest =
@@ -478,11 +479,11 @@ final class ModelCluster {
     }
 
     @Override
-    public void release(List<BatchPosition> archived) {
+    public void trimBacklog(List<BatchPosition> archived) {
       for (var group : existing.values()) {
         archived.stream()
             .filter(it -> it.group() == id + group.number)
-            .forEach(it -> group.released = Math.max(group.released, it.batch()));
+            .forEach(it -> group.trimmedTo = Math.max(group.trimmedTo, it.batch()));
       }
     }
 
@@ -496,7 +497,7 @@ final class ModelCluster {
       var layout = grouping().layout();
       requireServing(layout);
       if (grouping.isIn(Grouping.Phase.SWITCHED)) {
-        settle(layout, 0); // The real cut is repeated until the groups have opened.
+        awaitWatermark(layout, 0); // The real cut is repeated until the groups have opened.
       }
       return new ModelCut(
           layout, fences(layout), each(layout, it -> pages.apply(keysOf(it.logged.data(), ""))));
@@ -593,7 +594,7 @@ final class ModelCluster {
   void step(Duration time) {
     pass(time);
     archiver().rounds();
-    archiver().maintain();
+    archiver().runBackgroundTasks();
     archiver().others().forEach(Member::rounds);
     finishIfReleasedBy(members.get(0));
   }
@@ -605,7 +606,8 @@ final class ModelCluster {
 
   /** Takes as many steps as a new archiver, a gap and a base need together. */
   ArchiveStatus work() {
-    IntStream.range(0, Archiver.GAP_ROUNDS + 5).forEach(step -> step(SETTINGS.interval()));
+    IntStream.range(0, UploadPlanner.MISSING_BATCH_ROUNDS + 5)
+        .forEach(step -> step(SETTINGS.interval()));
     return archiver().status();
   }
 
@@ -635,7 +637,7 @@ final class ModelCluster {
   }
 
   List<InMemoryEventGroup> restore(RestorePoint point) {
-    return restore(archive.catalog().to(point));
+    return restore(archive.planner().to(point));
   }
 
   static List<InMemoryEventGroup> restore(RollForward steps) {
@@ -673,7 +675,7 @@ final class ModelCluster {
   }
 
   void dropBacklog() {
-    existing.values().forEach(group -> group.released = group.end().batch());
+    existing.values().forEach(group -> group.trimmedTo = group.end().batch());
   }
 
   /** All keys but the ceiling, which each round may raise, and those of a regrouping. */

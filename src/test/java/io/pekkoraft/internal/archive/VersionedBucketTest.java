@@ -40,14 +40,14 @@ class VersionedBucketTest {
         cluster.run(ModelCluster.append("A|1", number, number));
         cluster.step(Duration.ofSeconds(2));
       }
-      var last = cluster.archiver().archiver.written().orElseThrow().mark();
+      var last = cluster.archiver().archiver.catalogIfWriting().orElseThrow().segmentId();
       IntStream.range(0, 115).forEach(step -> cluster.step(Duration.ofMinutes(2)));
       var newest = cluster.catchUp();
 
       assertThat(last.ordinal()).isGreaterThan(SEGMENTS);
       assertThat(store.size(last.object())).isEmpty();
       assertThat(cluster.archiver().status().warnings()).isEmpty();
-      assertThat(cluster.archive.catalog().verify(progress -> {}))
+      assertThat(cluster.archive.planner().verify(progress -> {}))
           .singleElement()
           .matches(it -> it.contains(newest) && !it.contains(first));
       assertThat(ModelCluster.orderOf(cluster.restore(RestorePoint.at(newest))))

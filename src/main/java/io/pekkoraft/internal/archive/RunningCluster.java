@@ -1,5 +1,6 @@
 package io.pekkoraft.internal.archive;
 
+import com.fasterxml.jackson.annotation.JsonProperty;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.admin.RaftStatus;
 import io.pekkoraft.internal.backup.BackupContent;
@@ -46,12 +47,17 @@ import java.util.stream.Stream;
 import org.apache.pekko.actor.Address;
 import org.apache.pekko.actor.typed.ActorSystem;
 
-/** Reaches the groups of a running cluster, and serves this node's backlog to the archiver. */
-final class ClusterGroups implements Groups {
+/**
+ * The {@link ArchivedCluster} of a real node. It has both sides of the archive's requests between
+ * nodes: it asks the others for their reports, the positions of their replicas and their backlogs,
+ * and it answers the same requests from them. Thread-safe.
+ */
+final class RunningCluster implements ArchivedCluster {
 
   private static final Duration SURVEY_TIMEOUT = Duration.ofSeconds(2);
   private static final int MAX_IDLE_BYTES = 64 << 10;
   private static final Duration TIMEOUT = Duration.ofSeconds(10);
+  private static final Optional<Address> THIS_NODE = Optional.empty();
 
   private final ActorSystem<?> system;
   private final EventGroups data;
@@ -63,20 +69,21 @@ final class ClusterGroups implements Groups {
   private final TypedService<BacklogRead, Backlog.Page> backlogs;
   private final TypedService<Damage, Empty> damages;
   private final TypedService<Empty, Boolean> baseRequests;
+
+  /** Whether this node is shutting down, and waits for the upload of its last writes. */
   private volatile boolean isStopping;
 
-  /** Of a request for a node's report. */
+  /** What a request for a node's report asks for. */
   enum Kind {
     REPORT,
     /** Also asks the archiver for a round at once. */
     AWAITED_REPORT,
-    /** Also passes on an operator's consent. */
-    CONSENT
+    /** Also passes on an operator's override of the {@link OwnershipCheck}. */
+    @JsonProperty("CONSENT")
+    OVERRIDE
   }
 
-  /**
-   * @param report empty until the node has read its bookmark
-   */
+  /** The reply to that request; empty while the node starts. */
   private record Report(Optional<ArchiveReport> report) {}
 
   private record BacklogRead(BatchPosition after, int maxBytes) {}
@@ -91,9 +98,9 @@ final class ClusterGroups implements Groups {
   /**
    * @param node empty for this node
    */
-  private record Holder(Optional<Address> node, Replica report) {}
+  private record ReplicaOnNode(Optional<Address> node, Replica report) {}
 
-  ClusterGroups(
+  RunningCluster(
       ActorSystem<?> system,
       EventGroups data,
       EventClient client,
@@ -188,16 +195,16 @@ final class ClusterGroups implements Groups {
     var found = new ArrayList<Replica>();
     statuses.forEach(
         (own, status) -> {
-          var isApplied = status.join().filter(ClusterGroups::hasAppliedItsLog).isPresent();
+          var isApplied = status.join().filter(RunningCluster::hasAppliedItsLog).isPresent();
           positionOf(own).ifPresent(at -> found.add(new Replica(own.group(), at, isApplied)));
         });
     return found.toArray(Replica[]::new);
   }
 
   /**
-   * Each committed batch is in a log of any majority. A leader's position proves less: a new one
-   * may not have applied its predecessor's last batch, and a deposed one lacks those of its
-   * successor.
+   * If this holds for a majority of a group, one of them has applied each committed batch, because
+   * each is in a log of any majority. Asking only the leader would not do: a new leader may not
+   * have applied the last batch yet, and a deposed one lacks the latest.
    */
   static boolean hasAppliedItsLog(RaftStatus peer) {
     return (peer.role() == RaftStatus.Role.LEADER || peer.role() == RaftStatus.Role.FOLLOWER)
@@ -210,17 +217,17 @@ final class ClusterGroups implements Groups {
     return reports(isStopping ? Kind.AWAITED_REPORT : Kind.REPORT);
   }
 
-  /** Blocks. */
-  void passOnConsent() {
-    reports(Kind.CONSENT);
+  /** Passes an operator's override to the other nodes that may be the archiver. Blocks. */
+  void broadcastOverride() {
+    reports(Kind.OVERRIDE);
   }
 
   /**
-   * Tells this node, and each that may be the archiver. If none hears it, the scrub finds it.
-   * Blocks.
+   * Tells this node and each possible archiver of damage. If the message is lost, the scrub finds
+   * the damage later. Blocks.
    */
-  void passOn(Damage damage) {
-    Stream.concat(Stream.of(Optional.<Address>empty()), otherCandidates())
+  void broadcastDamage(Damage damage) {
+    allCandidates()
         .map(
             node -> damages.call(node, damage, SURVEY_TIMEOUT).exceptionally(silent -> new Empty()))
         .toList()
@@ -229,10 +236,14 @@ final class ClusterGroups implements Groups {
 
   /** Asks each node that may be the archiver, and tells whether one has recorded the request. */
   CompletionStage<Boolean> requestBase() {
-    return Stream.concat(Stream.of(Optional.<Address>empty()), otherCandidates())
+    return allCandidates()
         .map(node -> baseRequests.call(node, new Empty(), TIMEOUT).exceptionally(silent -> false))
         .reduce((one, other) -> one.thenCombine(other, Boolean::logicalOr))
         .orElseThrow();
+  }
+
+  private Stream<Optional<Address>> allCandidates() {
+    return Stream.concat(Stream.of(THIS_NODE), otherCandidates());
   }
 
   private List<ArchiveReport> reports(Kind kind) {
@@ -249,7 +260,8 @@ final class ClusterGroups implements Groups {
   }
 
   /**
-   * During a regrouping, a node with another table may take either first group for the right one.
+   * The other nodes that may be the archiver: those with a replica of the first group. During a
+   * regrouping, that is the first group of either layout.
    */
   private Stream<Optional<Address>> otherCandidates() {
     return grouping().layouts().stream()
@@ -266,12 +278,12 @@ final class ClusterGroups implements Groups {
             group -> data.writers().of(group).isLeading() && placement.peers(group).size() == 1);
   }
 
-  /** Asks the archiver for a round at once, now and in each round of this node. */
+  /** From now on, each round of this node asks the archiver for an immediate round. */
   void beginStopping() {
     isStopping = true;
   }
 
-  /** Of the replicas on this node that serve, or have served. Blocks. */
+  /** How far this node's replicas are, except those that a regrouping still fills. Blocks. */
   Map<GroupLayout, List<BatchPosition>> ownPositions() {
     var grouping = grouping();
     return grouping.layouts().stream()
@@ -283,8 +295,11 @@ final class ClusterGroups implements Groups {
                     ownPeers(layout.numbers()).flatMap(own -> positionOf(own).stream()).toList()));
   }
 
-  /** Whether the batches between an index and some positions are known to have no write. Blocks. */
-  boolean hasNoWrites(Index from, Map<GroupLayout, List<BatchPosition>> to) {
+  /**
+   * Whether this node's backlog shows that no write lies between a catalog and some positions.
+   * Blocks.
+   */
+  boolean hasNoWrites(Catalog from, Map<GroupLayout, List<BatchPosition>> to) {
     return to.keySet().stream()
         .filter(layout -> layout.first() >= from.groups().first())
         .flatMap(layout -> to.get(layout).stream())
@@ -311,28 +326,25 @@ final class ClusterGroups implements Groups {
             .map(placement::nodeOf)
             .filter(node -> !isThisNode(node));
     var replies =
-        Stream.concat(Stream.of(Optional.<Address>empty()), others)
-            .distinct()
-            .map(this::holdersOn)
-            .toList();
-    var holders =
+        Stream.concat(Stream.of(THIS_NODE), others).distinct().map(this::replicasOn).toList();
+    var answers =
         replies.stream()
             .flatMap(CompletableFuture::join)
-            .collect(Collectors.groupingBy(holder -> holder.report().group()));
+            .collect(Collectors.groupingBy(replica -> replica.report().group()));
     return layout.numbers().stream()
-        .map(group -> surveyOf(group, holders.getOrDefault(group, List.of())))
+        .map(group -> surveyOf(group, answers.getOrDefault(group, List.of())))
         .toList();
   }
 
-  private CompletableFuture<Stream<Holder>> holdersOn(Optional<Address> node) {
+  private CompletableFuture<Stream<ReplicaOnNode>> replicasOn(Optional<Address> node) {
     return replicas
         .call(node, new Empty(), SURVEY_TIMEOUT)
-        .thenApply(reply -> Stream.of(reply).map(it -> new Holder(node, it)))
+        .thenApply(reply -> Stream.of(reply).map(it -> new ReplicaOnNode(node, it)))
         .exceptionally(silent -> Stream.empty());
   }
 
-  private Survey surveyOf(int group, List<Holder> holders) {
-    var positions = holders.stream().map(holder -> holder.report().position()).toList();
+  private Survey surveyOf(int group, List<ReplicaOnNode> answers) {
+    var positions = answers.stream().map(replica -> replica.report().position()).toList();
     if (positions.stream().map(BatchPosition::group).distinct().count() != 1) {
       throw new IllegalStateException(
           "Group "
@@ -342,10 +354,10 @@ final class ClusterGroups implements Groups {
     }
     return new Survey(
         Collections.max(positions, Comparator.comparingLong(BatchPosition::batch)),
-        2 * holders.stream().filter(holder -> holder.report().isApplied()).count()
+        2 * answers.stream().filter(replica -> replica.report().isApplied()).count()
             > placement.peers(group).size(),
-        holders.size() >= placement.peers(group).size(),
-        holders.stream().map(holder -> backlogOn(holder.node())).toList());
+        answers.size() >= placement.peers(group).size(),
+        answers.stream().map(replica -> backlogOn(replica.node())).toList());
   }
 
   private BacklogReader backlogOn(Optional<Address> node) {
@@ -354,7 +366,7 @@ final class ClusterGroups implements Groups {
   }
 
   @Override
-  public long settle(GroupLayout layout, long atLeast) {
+  public long awaitWatermark(GroupLayout layout, long atLeast) {
     var highest =
         ofAll(layout, group -> client.ask(layout, Watch.end(layout.firstSliceOf(group)), TIMEOUT))
             .stream()
@@ -363,11 +375,14 @@ final class ClusterGroups implements Groups {
     var target = Offsets.at(Offsets.microsOf(highest));
     var deadline = System.nanoTime() + TIMEOUT.toNanos();
     ofAll(
-        layout, group -> reach(layout, Watch.until(layout.firstSliceOf(group), target), deadline));
+        layout,
+        group ->
+            watchUntilReached(layout, Watch.until(layout.firstSliceOf(group), target), deadline));
     return target;
   }
 
-  private CompletionStage<GroupProgress> reach(GroupLayout layout, Watch watch, long deadline) {
+  private CompletionStage<GroupProgress> watchUntilReached(
+      GroupLayout layout, Watch watch, long deadline) {
     return client
         .ask(layout, watch, TIMEOUT)
         .thenCompose(
@@ -376,7 +391,7 @@ final class ClusterGroups implements Groups {
                 return CompletableFuture.completedStage(progress);
               }
               return System.nanoTime() - deadline < 0
-                  ? reach(layout, watch, deadline)
+                  ? watchUntilReached(layout, watch, deadline)
                   : CompletableFuture.failedStage(new TimeoutException());
             });
   }
@@ -398,7 +413,7 @@ final class ClusterGroups implements Groups {
   }
 
   @Override
-  public void release(List<BatchPosition> archived) {
+  public void trimBacklog(List<BatchPosition> archived) {
     if (Placement.hasDataDir(system)) {
       NodeStore.get(system).release(archived);
     }

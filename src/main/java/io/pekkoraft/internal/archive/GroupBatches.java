@@ -11,8 +11,13 @@ import java.util.Optional;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.Stream;
 
-/** The batches of one group that follow a position. */
-record Tail(BatchPosition start, List<Mutations> batches) {
+/**
+ * The consecutive batches that a {@link Segment} has of one group.
+ *
+ * @param start the position before the first batch. If it is batch 900, the list begins with 901.
+ *     The running hash after each batch follows from its hash
+ */
+record GroupBatches(BatchPosition start, List<Mutations> batches) {
   Stream<Stamp> stamps() {
     return batches.stream().flatMap(batch -> batch.stamps().stream());
   }
@@ -40,6 +45,7 @@ record Tail(BatchPosition start, List<Mutations> batches) {
         .toList();
   }
 
+  /** The position after {@link #wholeThrough}. */
   BatchPosition positionAt(long offset) {
     return start.after(wholeThrough(offset));
   }
@@ -54,31 +60,31 @@ record Tail(BatchPosition start, List<Mutations> batches) {
   }
 
   /** The batches that a restore up to the offset needs. */
-  Tail through(long offset) {
-    return new Tail(
+  GroupBatches through(long offset) {
+    return new GroupBatches(
         start,
         batches.subList(
             0, wholeThrough(offset).size() + (partThrough(offset).isPresent() ? 1 : 0)));
   }
 
   /** The batches up to a position. */
-  Tail upTo(BatchPosition end) {
+  GroupBatches upTo(BatchPosition end) {
     var count = end.batch() - start.batch();
     return count < 0
-        ? new Tail(end, List.of())
-        : new Tail(start, batches.stream().limit(count).toList());
+        ? new GroupBatches(end, List.of())
+        : new GroupBatches(start, batches.stream().limit(count).toList());
   }
 
-  /** The batches after a position; empty if this tail leaves a gap, or is of another history. */
-  Optional<Tail> after(BatchPosition position) {
+  /** The batches after a position; empty if batches are missing in between, or the hash differs. */
+  Optional<GroupBatches> after(BatchPosition position) {
     var known = position.batch() - start.batch();
     if (known < 0 || position.group() != start.group()) {
       return Optional.empty();
     } else if (known > batches.size()) {
-      return Optional.of(new Tail(position, List.of()));
+      return Optional.of(new GroupBatches(position, List.of()));
     }
     return start.after(batches.subList(0, (int) known)).equals(position)
-        ? Optional.of(new Tail(position, batches.subList((int) known, batches.size())))
+        ? Optional.of(new GroupBatches(position, batches.subList((int) known, batches.size())))
         : Optional.empty();
   }
 }
