@@ -22,7 +22,8 @@ spec:
           image: registry.example.com/shop:1.0.0
           command:
             - java
-            - -XX:MaxRAMPercentage=60
+            # Beyond its heap, the JVM needs about 350 MiB of the limit.
+            - -XX:MaxRAMPercentage=50
             - -XX:+ExitOnOutOfMemoryError
             - -Dconfig.file=/config/application.conf
             - -Dsun.net.inetaddr.ttl=1
