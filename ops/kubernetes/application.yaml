@@ -179,7 +179,7 @@ spec:
           image: registry.example.com/shop:1.0.0
           command:
             - java
-            # Leaves room for RocksDB and the JVM: see docs/operations/disks.md.
+            # Leaves room for RocksDB and the JVM: see docs/operations/deployment.md.
             - -XX:MaxRAMPercentage=45
             - -XX:+ExitOnOutOfMemoryError
             - -Dconfig.file=/config/application.conf

@@ -156,6 +156,42 @@ tests:
         eval_time: 5m
         exp_samples: []
 
+  - name: a warning of the status lasts, such as a late scrub
+    interval: 1m
+    input_series:
+      - series: 'pekko_raft_cluster_problems{job="shop", instance="n1", severity="warning"}'
+        values: 0 1+0x64 0
+      - series: 'pekko_raft_cluster_problems{job="shop", instance="n1", severity="notice"}'
+        values: 1+0x66
+    promql_expr_test:
+      - expr: count by (alertname, instance, type, event) (ALERTS{alertstate="firing"})
+        eval_time: 60m
+        exp_samples: []
+      - expr: count by (alertname, instance, type, event) (ALERTS{alertstate="firing"})
+        eval_time: 62m
+        exp_samples:
+          - {labels: '{alertname="RaftStatusWarning"}', value: 1}
+      - expr: count by (alertname, instance, type, event) (ALERTS{alertstate="firing"})
+        eval_time: 66m
+        exp_samples: []
+
+  - name: a backup of three days ago is too old only without an archive
+    interval: 1m
+    input_series:
+      - series: 'pekko_raft_cluster_backup_time_seconds{job="archived", instance="n1"}'
+        values: -259200+0x6
+      - series: 'pekko_raft_archive_age_seconds{job="archived", instance="n1"}'
+        values: 5+0x6
+      - series: 'pekko_raft_cluster_backup_time_seconds{job="shop", instance="n1"}'
+        values: -259200+0x6
+      - series: 'pekko_raft_archive_age_seconds{job="shop", instance="n1"}'
+        values: NaN NaN NaN NaN NaN NaN NaN
+    promql_expr_test:
+      - expr: count by (alertname, job) (ALERTS{alertstate="firing"})
+        eval_time: 6m
+        exp_samples:
+          - {labels: '{alertname="RaftBackupOld", job="shop"}', value: 1}
+
   - name: restore drills stop
     interval: 1m
     input_series:

@@ -1,4 +1,5 @@
-# Alerting rules for Pekko Raft. docs/operations/failures.md has the cause and the remedy for each.
+# Alerting rules for Pekko Raft. The runbook_url of each alert leads to the section of
+# docs/operations that says what to do.
 #
 # The rules take one Prometheus job for one cluster. They hold for any number of groups, because
 # none of them uses a gauge that pekko-raft.metrics.max-groups limits. Each node reports the cluster
@@ -11,47 +12,55 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "The nodes are in more than one Pekko Cluster, so shards and singletons may run twice."
+          runbook_url: https://repository.invalid/pekko-raft/blob/main/docs/operations/failures.md#the-pekko-cluster-is-split
       - alert: RaftGroupsUnavailable
         expr: max by (job) (pekko_raft_cluster_groups{state="unavailable"}) > 0
         for: 30s
         labels: {severity: critical}
         annotations:
           summary: "{{ $value }} groups serve no requests, as seen from at least one node."
+          runbook_url: https://repository.invalid/pekko-raft/blob/main/docs/operations/failures.md#no-quorum
       - alert: RaftGroupsUnderReplicated
         expr: max by (job) (pekko_raft_cluster_groups{state="under_replicated"}) > 0
         for: 5m
         labels: {severity: warning}
         annotations:
           summary: "{{ $value }} groups have fewer healthy replicas than they should have."
+          runbook_url: https://repository.invalid/pekko-raft/blob/main/docs/operations/failures.md#a-node-is-down
       - alert: RaftNodeDown
         expr: max by (job) (pekko_raft_cluster_nodes{state="down"}) > 0
         for: 2m
         labels: {severity: warning}
         annotations:
           summary: "{{ $value }} nodes do not answer."
+          runbook_url: https://repository.invalid/pekko-raft/blob/main/docs/operations/failures.md#a-node-is-down
       - alert: RaftClusterSilent
         expr: count by (job) (last_over_time(pekko_raft_peers[1d])) unless count by (job) (pekko_raft_peers)
         for: 1m
         labels: {severity: critical}
         annotations:
           summary: "No node reports metrics any more."
+          runbook_url: https://repository.invalid/pekko-raft/blob/main/docs/operations/failures.md#no-node-reports-metrics
       - alert: RaftLeaderChangesOften
         expr: max by (job) (pekko_raft_leader_changes_max) > 5
         labels: {severity: warning}
         annotations:
           summary: "A group has had {{ $value }} new leaders in 15 minutes."
+          runbook_url: https://repository.invalid/pekko-raft/blob/main/docs/operations/failures.md#leaders-change-often
       - alert: RaftFollowerBehind
         expr: max by (job) (pekko_raft_follower_lag_max) > 100000
         for: 5m
         labels: {severity: warning}
         annotations:
           summary: "A follower is {{ $value }} entries behind its leader."
+          runbook_url: https://repository.invalid/pekko-raft/blob/main/docs/operations/disks.md#a-follower-is-behind
       - alert: RaftRegroupingStuck
         expr: max by (job) (pekko_raft_regrouping_stuck) > 0
         for: 5m
         labels: {severity: warning}
         annotations:
           summary: "A change of the number of groups keeps failing, has given up or lacks room. `ctl status` says why."
+          runbook_url: https://repository.invalid/pekko-raft/blob/main/docs/operations/regrouping.md#a-regrouping-is-stuck
       - alert: RaftArchiveBehind
         # The maximum also finds a node that does not reach the archive, and could not take it over.
         expr: max by (job) (pekko_raft_archive_age_seconds) > 60
@@ -59,17 +68,20 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "The newest restorable instant is {{ $value | humanizeDuration }} old. `ctl status` says why."
+          runbook_url: https://repository.invalid/pekko-raft/blob/main/docs/operations/archive-failures.md#the-archive-is-behind
       - alert: RaftArchiveWarning
         expr: max by (job) (pekko_raft_archive_warnings) > 0
         for: 2m
         labels: {severity: warning}
         annotations:
-          summary: "The archive has lost something, has uncertain times, or expires late. `ctl status` says which."
+          summary: "The archive has lost something, has uncertain times, or is late with its scrub or expiry. `ctl status` says which."
+          runbook_url: https://repository.invalid/pekko-raft/blob/main/docs/operations/archive-failures.md#the-archive-has-a-warning
       - alert: RaftRestoreDrillFailed
         expr: max by (job) (pekko_raft_archive_drill_failed) > 0
         labels: {severity: critical}
         annotations:
           summary: "The archive does not restore the running store. `ctl status` says what the drill has found."
+          runbook_url: https://repository.invalid/pekko-raft/blob/main/docs/operations/archive-failures.md#a-restore-drill-has-failed
       - alert: RaftRestoreDrillOld
         # Silent until the first drill. Adapt the age to pekko-raft.archive.base-interval plus a day.
         expr: time() - max by (job) (pekko_raft_archive_drill_time_seconds) > 8 * 86400
@@ -77,31 +89,49 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "The last restore drill is {{ $value | humanizeDuration }} old."
+          runbook_url: https://repository.invalid/pekko-raft/blob/main/docs/operations/archive-failures.md#the-last-drill-or-backup-is-old
       - alert: RaftErasureOverdue
         expr: pekko_raft_erasure_overdue_seconds > 0
         for: 15m
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} still has deleted data after its deadline. Its log and `ctl erase` say why."
+          runbook_url: https://repository.invalid/pekko-raft/blob/main/docs/operations/erasure.md#an-erasure-is-overdue
       - alert: RaftClockWrong
         expr: abs(pekko_raft_clock_skew_seconds) > 1
         for: 1m
         labels: {severity: warning}
         annotations:
           summary: "The clock of {{ $labels.instance }} is wrong, or has jumped, by {{ $value | humanizeDuration }}. Check its NTP."
+          runbook_url: https://repository.invalid/pekko-raft/blob/main/docs/operations/failures.md#a-clock-is-wrong
       - alert: RaftTimeUncertain
         expr: pekko_raft_clock_uncertain == 1
         for: 5m
         labels: {severity: warning}
         annotations:
           summary: "The time is uncertain on {{ $labels.instance }}. `ctl status` says why."
+          runbook_url: https://repository.invalid/pekko-raft/blob/main/docs/operations/failures.md#a-clock-is-wrong
       - alert: RaftBackupOld
-        # Silent until the first backup. Adapt the age to your schedule.
-        expr: time() - max by (job) (pekko_raft_cluster_backup_time_seconds) > 26 * 3600
+        # Silent until the first backup. Adapt the age to your schedule. It is also silent with an
+        # archive, whose base backups set this metric too, but may be a week apart. If you make daily
+        # backups beside the archive, remove the line with `unless`.
+        expr: >
+          time() - max by (job) (pekko_raft_cluster_backup_time_seconds) > 26 * 3600
+          unless on (job) pekko_raft_archive_age_seconds >= 0
         for: 5m
         labels: {severity: warning}
         annotations:
           summary: "The last complete backup is more than 26 hours old."
+          runbook_url: https://repository.invalid/pekko-raft/blob/main/docs/operations/archive-failures.md#the-last-drill-or-backup-is-old
+      - alert: RaftStatusWarning
+        # Finds the warnings that have no metric of their own, such as a late scrub of a node. If you
+        # accept one permanently, such as missing TLS in a private network, raise the 0 to 1.
+        expr: max by (job) (pekko_raft_cluster_problems{severity="warning"}) > 0
+        for: 1h
+        labels: {severity: warning}
+        annotations:
+          summary: "The cluster has had a warning for an hour. `ctl status` says which."
+          runbook_url: https://repository.invalid/pekko-raft/blob/main/docs/operations/failures.md#the-status-has-a-warning
 
   - name: pekko-raft-event-store
     rules:
@@ -113,12 +143,14 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "{{ $value | humanizePercentage }} of the commands to {{ $labels.type }} fail."
+          runbook_url: https://repository.invalid/pekko-raft/blob/main/docs/operations/failures.md#writes-are-slow-or-fail
       - alert: RaftCommandsSlow
         expr: histogram_quantile(0.99, sum by (job, type, le) (rate(pekko_raft_entity_commands_seconds_bucket[5m]))) > 1
         for: 10m
         labels: {severity: warning}
         annotations:
           summary: "More than 1% of the commands to {{ $labels.type }} take longer than 1 s."
+          runbook_url: https://repository.invalid/pekko-raft/blob/main/docs/operations/failures.md#writes-are-slow-or-fail
       - alert: RaftProjectionDown
         # An instance is also stopped while it moves to another node, but only for seconds.
         expr: max by (job, projection) (pekko_raft_projection_state{state=~"stopped|failing"}) > 0
@@ -126,6 +158,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "Projection {{ $labels.projection }} has stopped or keeps failing. `ctl projections {{ $labels.projection }}` says why."
+          runbook_url: https://repository.invalid/pekko-raft/blob/main/docs/operations/projections.md#a-projection-has-stopped-or-keeps-failing
       - alert: RaftProjectionBehind
         # Finds a handler that hangs. During a rebuild, the lag is high too, but falls.
         expr: >
@@ -136,6 +169,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "Projection {{ $labels.projection }} is {{ $value | humanizeDuration }} behind, and falls further behind."
+          runbook_url: https://repository.invalid/pekko-raft/blob/main/docs/operations/projections.md#a-projection-falls-behind
 
   - name: pekko-raft-nodes
     rules:
@@ -145,38 +179,45 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "More than 1% of the syncs on {{ $labels.instance }} take longer than 100 ms."
+          runbook_url: https://repository.invalid/pekko-raft/blob/main/docs/operations/disks.md#slow-disk
       - alert: RaftDiskAlmostFull
         expr: pekko_raft_journal_free_bytes < 5e9
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.instance }} has less than 5 GB of free disk space."
+          runbook_url: https://repository.invalid/pekko-raft/blob/main/docs/operations/disks.md#the-disk-is-nearly-full
       - alert: RaftJournalWriteFailed
         expr: increase(pekko_raft_journal_failures_total[5m]) > 0
         labels: {severity: critical}
         annotations:
           summary: "A write to the disk of {{ $labels.instance }} has failed."
+          runbook_url: https://repository.invalid/pekko-raft/blob/main/docs/operations/disks.md#a-write-to-the-disk-has-failed
       - alert: RaftCertificateExpiring
         # Shorten the week if your certificates are renewed later than that.
         expr: pekko_raft_certificate_expiry_seconds - time() < 7 * 86400
         labels: {severity: warning}
         annotations:
           summary: "A certificate of {{ $labels.instance }} expires in {{ $value | humanizeDuration }}."
+          runbook_url: https://repository.invalid/pekko-raft/blob/main/docs/operations/security.md#renewing-certificates
       - alert: RaftDataDamaged
         expr: pekko_raft_scrub_unrepaired > 0 or increase(pekko_raft_scrub_findings_total[1h]) > 0
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} has found damaged data, or replicas that differ. Its log says which; `ctl status` says whether it is repaired."
+          runbook_url: https://repository.invalid/pekko-raft/blob/main/docs/operations/disks.md#the-scrub
       - alert: RaftFilesOutvoted
         expr: pekko_raft_scrub_outvoted > 0
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} keeps outvoted files until the next erasure. Check the data, and then run `ctl release-outvoted`."
+          runbook_url: https://repository.invalid/pekko-raft/blob/main/docs/operations/disks.md#outvoted-files
       - alert: RaftPeerNotRepaired
         expr: pekko_raft_damaged > 0
         for: 5m
         labels: {severity: critical}
         annotations:
           summary: "{{ $value }} peers on {{ $labels.instance }} have lost data and wait for their repair."
+          runbook_url: https://repository.invalid/pekko-raft/blob/main/docs/operations/disks.md#a-peer-has-lost-data
       - alert: RaftPeerNeedsOperator
         # The second part catches the first event: its counter appears with the value 1, which increase() ignores.
         expr: >
@@ -187,3 +228,4 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "A peer on {{ $labels.instance }} has reported {{ $labels.event }}."
+          runbook_url: https://repository.invalid/pekko-raft/blob/main/docs/operations/failures.md#a-peer-reports-an-event

@@ -242,7 +242,7 @@ public sealed interface RaftEvent {
           + " instead of "
           + ownGroup
           + "). Check the node addresses on all nodes. If they are correct, the group was founded"
-          + " twice: see \"Two groups have the same name\" in docs/operations/failures.md";
+          + " twice: see \"Two groups have the same name\" in docs/operations/plain-groups.md";
     }
 
     @Override

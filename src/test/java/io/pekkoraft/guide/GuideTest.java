@@ -71,7 +71,7 @@ class GuideTest {
 
   static Stream<Path> pages() throws IOException {
     return Stream.concat(
-        Stream.of(Path.of("README.md"), Path.of("docs", "operations", "monitoring.md")),
+        Stream.of(Path.of("README.md"), Path.of("docs", "operations", "metrics.md")),
         files(Path.of("docs", "guide")).stream());
   }
 

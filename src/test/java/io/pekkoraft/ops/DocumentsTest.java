@@ -8,8 +8,10 @@ import io.pekkoraft.internal.metrics.RaftMeter;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Locale;
 import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
@@ -18,12 +20,12 @@ import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
 /**
- * Checks that the pages in docs/operations match the settings, files, metrics and events of the
- * code.
+ * Checks that the pages in docs/operations match the settings, files, metrics, alerts and events of
+ * the code.
  */
 class DocumentsTest {
   private static final Path PAGES = Path.of("docs/operations");
-  private static final Path MONITORING = PAGES.resolve("monitoring.md");
+  private static final Path METRICS = PAGES.resolve("metrics.md");
   private static final Pattern CODE_SPAN = Pattern.compile("`([^`\n]+)`");
   private static final Pattern SETTING =
       Pattern.compile("^(pekko(?:-raft)?\\.[a-z0-9.-]*[a-z0-9])(?: *=.*)?$");
@@ -69,11 +71,41 @@ class DocumentsTest {
   }
 
   @Test
-  @DisplayName("monitoring.md names every metric of the code and no others")
+  @DisplayName("metrics.md names every metric of the code and no others")
   void metrics() throws IOException {
     var meters = Arrays.stream(RaftMeter.values()).map(RaftMeter::meterName).toList();
-    assertThat(codeSpans(MONITORING).filter(name -> METER.matcher(name).matches()).distinct())
+    assertThat(codeSpans(METRICS).filter(name -> METER.matcher(name).matches()).distinct())
         .containsExactlyInAnyOrderElementsOf(meters);
+  }
+
+  private static Stream<String> captures(String regex, String text) {
+    return Pattern.compile(regex).matcher(text).results().map(found -> found.group(1));
+  }
+
+  /** The addresses of all sections, in the repository that pom.xml names. */
+  private static List<String> sectionUrls() throws IOException {
+    var pom = Files.readString(Path.of("pom.xml"));
+    var repository = captures("<url>(.+)</url>", pom).findFirst().orElseThrow();
+    var urls = new ArrayList<String>();
+    for (var page : pages()) {
+      var url = repository + "/blob/main/docs/operations/" + page.getFileName();
+      captures("(?m)^##+ (.+)$", Files.readString(page))
+          .map(heading -> heading.toLowerCase(Locale.ROOT).replaceAll("[^\\w -]", ""))
+          .forEach(heading -> urls.add(url + "#" + heading.replace(' ', '-')));
+    }
+    return urls;
+  }
+
+  @Test
+  @DisplayName("every alert links to a section of a page in docs/operations")
+  void runbooks() throws IOException {
+    var sections = sectionUrls();
+    var alerts = Stream.of(Files.readString(AlertsTest.RULES).split("- alert: ")).skip(1);
+    assertThat(alerts)
+        .isNotEmpty()
+        .allSatisfy(
+            alert ->
+                assertThat(captures("runbook_url: (\\S+)", alert)).singleElement().isIn(sections));
   }
 
   private static boolean mayNeedAction(Class<?> event) {
@@ -82,7 +114,7 @@ class DocumentsTest {
   }
 
   @Test
-  @DisplayName("monitoring.md and failures.md list every event that may need an operator's action")
+  @DisplayName("metrics.md and failures.md list every event that may need an operator's action")
   void events() throws IOException {
     var events =
         Arrays.stream(RaftEvent.class.getPermittedSubclasses())
@@ -90,7 +122,7 @@ class DocumentsTest {
             .map(Class::getSimpleName)
             .collect(Collectors.toSet());
     assertThat(events).hasSizeGreaterThan(5);
-    assertThat(codeSpans(MONITORING)).containsAll(events);
+    assertThat(codeSpans(METRICS)).containsAll(events);
     assertThat(codeSpans(PAGES.resolve("failures.md"))).containsAll(events);
   }
 }

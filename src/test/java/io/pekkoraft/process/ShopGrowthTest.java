@@ -69,7 +69,7 @@ class ShopGrowthTest {
   @BeforeAll
   void start() throws Exception {
     Jvm.archiveClasses();
-    // docs/operations/disks.md advises this variable.
+    // docs/operations/deployment.md advises this variable.
     var host = new Host(Host.LOOPBACK.ip(), List.of("env", "MALLOC_ARENA_MAX=2"));
     cluster = new ShopCluster("growth", BulkShop.class, 1, number -> host);
     archive = new Disaster(cluster);

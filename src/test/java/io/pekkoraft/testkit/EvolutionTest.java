@@ -23,8 +23,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Tests {@link Evolution} with the examples of docs/operations/upgrades.md, in which version 2 of
- * an order adds the field {@code notes}.
+ * Tests {@link Evolution} with the examples of docs/operations/schema-evolution.md, in which
+ * version 2 of an order adds the field {@code notes}.
  */
 class EvolutionTest {
   @TempDir private Path recorded;
@@ -239,12 +239,12 @@ class EvolutionTest {
   }
 
   @Test
-  @DisplayName("this test contains the Java examples of docs/operations/upgrades.md")
+  @DisplayName("this test contains the Java examples of docs/operations/schema-evolution.md")
   void document() throws Exception {
     var tests = Files.readString(Path.of("src/test/java/io/pekkoraft/testkit/EvolutionTest.java"));
     var examples =
         Pattern.compile("```java\n(.*?)```", Pattern.DOTALL)
-            .matcher(Files.readString(Path.of("docs/operations/upgrades.md")))
+            .matcher(Files.readString(Path.of("docs/operations/schema-evolution.md")))
             .results()
             .map(example -> normalizeWhitespace(example.group(1)).strip())
             .toList();

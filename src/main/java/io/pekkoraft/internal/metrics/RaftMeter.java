@@ -61,7 +61,7 @@ public enum RaftMeter {
       "archive.age", Unit.SECONDS, "Age of the newest instant that the archive can restore."),
   ARCHIVE_WARNINGS(
       "archive.warnings",
-      "Warnings of the archive: a recent loss, uncertain times, or a late expiry."),
+      "Warnings of the archive: a recent loss, uncertain times, or a late scrub or expiry."),
   ARCHIVE_DRILL_TIME(
       "archive.drill.time", Unit.SECONDS, "When the last restore drill ended, since 1970."),
   ARCHIVE_DRILL_FAILED(

@@ -123,6 +123,9 @@ class CommandLineDocTest {
       for (var file : files.filter(path -> path.toString().endsWith(".md")).toList()) {
         var text = Files.readString(file).replaceAll("\\\\\n *", "");
         text = text.replace("$before", "2027-01-31T14:05:00Z"); // The tutorial's shell variable.
+        if (file.startsWith("docs/operations")) {
+          text = text.replace(PROMPT, "pekko-raft "); // The guide's prompts may begin a pipeline.
+        }
         COMMAND.matcher(text).results().map(found -> found.group(1).strip()).forEach(commands::add);
       }
     }

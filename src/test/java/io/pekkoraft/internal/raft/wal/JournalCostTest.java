@@ -137,7 +137,6 @@ class JournalCostTest {
     assertThat(first).containsExactly(100_100L, 100_200L);
   }
 
-  /** The bound of docs/operations/deployment.md. */
   private void assertWithinBound(int liveSegments) throws IOException {
     assertThat(disk.usedBytes() - disk.file(Manifest.FILE).size())
         .isLessThanOrEqualTo((2L * liveSegments + 11) * SMALL_SEGMENT_BYTES);
