@@ -181,7 +181,7 @@
       <optional>true</optional>
     </dependency>
 
-    <!-- Dependencies of optional features. Applications add them: see docs/guide/getting-started.md. -->
+    <!-- Dependencies of optional features. Applications add them: see docs/guide/dependencies.md. -->
     <dependency>
       <groupId>io.netty</groupId>
       <artifactId>netty-transport-native-epoll</artifactId>

@@ -23,7 +23,7 @@ import org.apache.pekko.projection.ProjectionId;
 import org.apache.pekko.projection.eventsourced.javadsl.EventSourcedProvider;
 import org.apache.pekko.stream.javadsl.Source;
 
-/** The example of views.md: the balance of each {@link Account}. */
+/** A view with the balance of each {@link Account}. */
 final class Balances {
   record Balance(long cents, Instant changedAt) implements CborSerializable {}
 

@@ -7,9 +7,6 @@ import io.pekkoraft.PeerId;
 import io.pekkoraft.admin.RaftStatus;
 import io.pekkoraft.javadsl.Raft;
 import io.pekkoraft.protocol.ClientMessage;
-import java.io.IOException;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.time.Duration;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
 import org.apache.pekko.actor.testkit.typed.javadsl.TestProbe;
@@ -17,9 +14,8 @@ import org.apache.pekko.actor.typed.DispatcherSelector;
 import org.apache.pekko.pattern.StatusReply;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.RepeatedTest;
-import org.junit.jupiter.api.Test;
 
-/** The test with a probe that the README prints. */
+/** Drives one peer of the counter with probes. */
 class CounterProbeTest {
   @RepeatedTest(2)
   @DisplayName(
@@ -44,17 +40,5 @@ class CounterProbeTest {
     } finally {
       kit.shutdownTestKit();
     }
-  }
-
-  @Test
-  @DisplayName("the README and the guide print that test without leaving anything out")
-  void isPrintedInFull() throws IOException {
-    var source =
-        Files.readString(Path.of("src/test/java/io/pekkoraft/guide/CounterProbeTest.java"));
-    var body = source.substring(source.indexOf("var kit"), source.indexOf("\n  }"));
-
-    assertThat(Files.readString(Path.of("README.md"))).containsIgnoringWhitespaces(body);
-    assertThat(Files.readString(Path.of("docs/guide/testing.md")))
-        .containsIgnoringWhitespaces(body);
   }
 }

@@ -4,7 +4,6 @@ import com.typesafe.config.ConfigFactory;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.admin.RaftEvent;
 import io.pekkoraft.admin.VersionedConfiguration;
-import io.pekkoraft.javadsl.Raft;
 import io.pekkoraft.javadsl.RaftGroup;
 import io.pekkoraft.javadsl.RaftSettings;
 import java.util.Map;
@@ -12,9 +11,7 @@ import java.util.concurrent.CompletionStage;
 import org.apache.pekko.actor.Address;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.ActorSystem;
-import org.apache.pekko.actor.typed.DispatcherSelector;
 import org.apache.pekko.actor.typed.eventstream.EventStream;
-import org.apache.pekko.actor.typed.javadsl.ActorContext;
 
 /** Code for groups that the guide quotes. {@link GuideTest} checks that the quotations match. */
 final class GroupExamples {
@@ -31,19 +28,6 @@ final class GroupExamples {
     var counter = RaftGroup.spawn(system, "counter", peers, Counter::new, settings);
 
     return counter;
-  }
-
-  static void spawnPeersAsChildren(ActorContext<?> context) {
-    var peers = PeerId.setOf("p1", "p2", "p3");
-    for (var id : peers) {
-      context.spawn(
-          Raft.create("counter", id, peers, Counter::new),
-          id.value(),
-          DispatcherSelector.fromConfig("pekko-raft.dispatcher"));
-    }
-    var counter = RaftGroup.of(context.getSystem(), "counter", peers);
-
-    counter.propose(new Counter.Add(1));
   }
 
   static CompletionStage<VersionedConfiguration> replacePeer(RaftGroup counter) {

@@ -41,6 +41,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
@@ -108,6 +109,21 @@ class GuideTest {
             block ->
                 assertThat(examples)
                     .containsSubsequence(withoutWhitespace(block).split("//\\.{3}")));
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "getting-started.md, Counter.java",
+    "several-nodes.md, CounterNode.java",
+    "state-machines.md, Accounts.java",
+    "testing.md, CounterProbeTest.java",
+    "views.md, Balances.java"
+  })
+  @DisplayName("a file that the reader is to copy is printed in full, with its imports")
+  void wholeFiles(String page, String file) throws IOException {
+    var source = Files.readString(SOURCES.resolve(file));
+    assertThat(String.join("", codeBlocks(Path.of("docs", "guide", page), "java")))
+        .containsIgnoringWhitespaces(source.substring(source.indexOf("import ")));
   }
 
   @Test
@@ -233,7 +249,7 @@ class GuideTest {
   @DisplayName("the settings of a node in persistence.md are those that the sample runs with")
   void nodeSettings() throws IOException {
     var node = ConfigFactory.parseMap(Map.of("NODE", 1));
-    var documented = codeBlocks(Path.of("docs", "guide", "persistence.md"), "hocon").get(1);
+    var documented = codeBlocks(Path.of("docs", "guide", "persistence.md"), "hocon").get(0);
     var sample = Path.of("samples", "src", "main", "resources", "application.conf");
     assertThat(
             ConfigFactory.parseString(Files.readString(sample))

@@ -7,14 +7,10 @@ import io.pekkoraft.guide.Counter.Add;
 import io.pekkoraft.guide.Counter.Get;
 import io.pekkoraft.javadsl.RaftClient;
 import io.pekkoraft.javadsl.RaftGroup;
-import io.pekkoraft.protocol.ClientMessage;
 import java.time.Duration;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
-import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.ActorSystem;
-import org.apache.pekko.actor.typed.javadsl.ActorContext;
-import org.apache.pekko.pattern.StatusReply;
 
 /** The examples of consistency-and-errors.md and clients-and-sessions.md. */
 final class RequestExamples {
@@ -56,14 +52,5 @@ final class RequestExamples {
     sum.whenComplete((value, failure) -> client.close());
 
     return sum;
-  }
-
-  static void proposeToPeer(ActorContext<String> context, ActorRef<ClientMessage> peer) {
-    context.askWithStatus(
-        Long.class,
-        peer,
-        Duration.ofSeconds(5),
-        (ActorRef<StatusReply<Long>> replyTo) -> new ClientMessage.Propose<>(new Add(1), replyTo),
-        (sum, failure) -> failure == null ? "The sum is " + sum : failure.getMessage());
   }
 }

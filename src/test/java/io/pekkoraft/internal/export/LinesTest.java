@@ -127,7 +127,7 @@ class LinesTest {
     assertThat(lines)
         .map(JsonNode::toString)
         .isEqualTo(Files.readAllLines(Path.of("src/test/resources/export.jsonl")));
-    var guide = Files.readString(Path.of("docs/guide/export.md"));
+    var guide = Files.readString(Path.of("docs/guide/export-format.md"));
     for (var line : lines) {
       var row = "| `" + line.get("type").asText() + "` |";
       line.fieldNames().forEachRemaining(name -> assertThat(guide).contains(row, "`" + name + "`"));
