@@ -4,6 +4,7 @@ import static io.pekkoraft.Futures.await;
 import static io.pekkoraft.Futures.awaitValue;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;
+import static java.util.stream.Collectors.toMap;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -16,13 +17,19 @@ import io.pekkoraft.NumberedView;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.PersistenceSystems;
 import io.pekkoraft.SumMachine;
+import io.pekkoraft.admin.ProjectionStatus;
+import io.pekkoraft.admin.StoredEvent;
+import io.pekkoraft.admin.backup.RestoreDrill;
 import io.pekkoraft.admin.backup.RestoreTarget;
 import io.pekkoraft.internal.common.files.FormatMarker;
 import io.pekkoraft.internal.common.util.FormatVersions;
 import io.pekkoraft.internal.common.util.Sha256;
 import io.pekkoraft.javadsl.RaftGroup;
 import io.pekkoraft.persistence.javadsl.RaftReadJournal;
+import io.pekkoraft.projection.View;
+import io.pekkoraft.projection.ViewIndex;
 import io.pekkoraft.projection.ViewRow;
+import io.pekkoraft.projection.javadsl.RaftProjection;
 import io.pekkoraft.projection.javadsl.ViewReader;
 import io.pekkoraft.store.javadsl.Backups;
 import io.pekkoraft.store.javadsl.RaftStore;
@@ -47,12 +54,18 @@ import java.util.zip.ZipInputStream;
 import java.util.zip.ZipOutputStream;
 import org.apache.pekko.actor.testkit.typed.javadsl.LoggingTestKit;
 import org.apache.pekko.actor.typed.ActorSystem;
+import org.apache.pekko.actor.typed.Props;
+import org.apache.pekko.persistence.query.DurableStateChange;
 import org.apache.pekko.persistence.query.EventEnvelope;
 import org.apache.pekko.persistence.query.Offset;
 import org.apache.pekko.persistence.query.PersistenceQuery;
 import org.apache.pekko.persistence.query.Sequence;
+import org.apache.pekko.persistence.query.javadsl.DurableStateStoreQuery;
 import org.apache.pekko.persistence.state.DurableStateStoreRegistry;
 import org.apache.pekko.persistence.state.javadsl.DurableStateUpdateStore;
+import org.apache.pekko.projection.ProjectionBehavior;
+import org.apache.pekko.projection.ProjectionId;
+import org.apache.pekko.projection.eventsourced.javadsl.EventSourcedProvider;
 import org.apache.pekko.serialization.jackson.JacksonMigration;
 import org.apache.pekko.stream.javadsl.Sink;
 import org.junit.jupiter.api.DisplayName;
@@ -68,11 +81,20 @@ import org.junit.jupiter.params.provider.MethodSource;
  */
 class StoredFormatsTest {
   private static final Path RELEASES = Path.of("src/test/resources/releases");
+  private static final String FIRST_RELEASE = "0.1.0.zip";
   private static final Duration TIMEOUT = Duration.ofSeconds(60);
   private static final PeerId PEER = PeerId.of("p1");
 
   /** Above the size at which a state is stored in pieces. */
   private static final String LARGE = "0123456789".repeat(4000);
+
+  private static final String STATES = "pekko-raft.persistence.state";
+  private static final String TENANT_STATES = "tenant-states";
+  private static final String TENANT_SETTINGS =
+      "%s = ${%s} { namespace = tenant }\n".formatted(TENANT_STATES, STATES);
+
+  private static final ViewIndex<Long, Number> AMOUNT = ViewIndex.number("amount", row -> row);
+  private static final View<Long> BALANCES = View.of("balances", Long.class).withIndex(AMOUNT);
 
   @TempDir Path directory;
 
@@ -109,13 +131,13 @@ class StoredFormatsTest {
     final RaftGroup sum;
 
     Application(Path directory, String name, Object archive) throws Exception {
-
       systems = new PersistenceSystems(directory, 3);
       system =
           systems.start(
               name,
               clusterSettings()
                   + MovedAccount.SETTINGS
+                  + TENANT_SETTINGS
                   + "pekko-raft.archive { interval = 100ms, location = \""
                   + archive
                   + "\" }");
@@ -129,6 +151,50 @@ class StoredFormatsTest {
       awaitValue(
           () -> RaftStore.get(system).backups().archive().orElseThrow(),
           it -> it.newest().filter(now::isBefore).isPresent());
+    }
+
+    /** A drill follows each base backup, so a new drill shows that the base is complete. */
+    void takeBaseBackup() throws Exception {
+      var previous = awaitValue(this::lastDrill, Optional::isPresent);
+      await(RaftStore.get(system).backups().requestBase());
+      awaitValue(this::lastDrill, drill -> drill.isPresent() && !drill.equals(previous));
+    }
+
+    private Optional<Instant> lastDrill() {
+      return RaftStore.get(system)
+          .backups()
+          .archive()
+          .orElseThrow()
+          .lastDrill()
+          .map(RestoreDrill::time);
+    }
+
+    void projectBalances() {
+      var projection =
+          RaftProjection.exactlyOnce(
+              ProjectionId.of(BALANCES.name(), Account.TAG),
+              EventSourcedProvider.<Account.Changed>eventsByTag(
+                  system, RaftReadJournal.Identifier(), Account.TAG),
+              BALANCES,
+              (rows, envelope) ->
+                  rows.update(
+                      envelope.persistenceId(), 0L, amount -> amount + envelope.event().delta()));
+      system.systemActorOf(ProjectionBehavior.create(projection), BALANCES.name(), Props.empty());
+    }
+
+    /** In the order of the index. */
+    List<Long> balances() throws Exception {
+      return await(
+          ViewReader.of(system, BALANCES).stream(BALANCES.by(AMOUNT))
+              .map(ViewRow::value)
+              .runWith(Sink.seq(), system));
+    }
+
+    /** Each event as its sequence number and its payload. */
+    Map<Long, Object> events(String persistenceId) throws Exception {
+      var stored = RaftStore.get(system).storedEntities();
+      return await(stored.events(persistenceId, 1, 10)).stream()
+          .collect(toMap(StoredEvent::sequenceNr, stored::deserialize));
     }
 
     Optional<String> row() throws Exception {
@@ -148,9 +214,15 @@ class StoredFormatsTest {
     }
 
     @SuppressWarnings("unchecked")
-    DurableStateUpdateStore<String> states() {
+    DurableStateUpdateStore<String> states(String pluginId) {
       return DurableStateStoreRegistry.get(system)
-          .getDurableStateStoreFor(DurableStateUpdateStore.class, "pekko-raft.persistence.state");
+          .getDurableStateStoreFor(DurableStateUpdateStore.class, pluginId);
+    }
+
+    @SuppressWarnings("unchecked")
+    List<DurableStateChange<String>> taggedStates() throws Exception {
+      var query = (DurableStateStoreQuery<String>) states(STATES);
+      return await(query.currentChanges("states", Offset.noOffset()).runWith(Sink.seq(), system));
     }
 
     List<EventEnvelope> notesAfter(Offset offset) throws Exception {
@@ -201,7 +273,7 @@ class StoredFormatsTest {
   @Test
   @DisplayName("nodes and offline commands refuse a newer directory or backup, and change nothing")
   void newerFormat() throws Exception {
-    unzip(RELEASES.resolve("0.1.0.zip"));
+    unzip(RELEASES.resolve(FIRST_RELEASE));
     FormatMarker.raise(directory.resolve("data"), 99);
     var manifest = "{\"format\": 99}".getBytes(UTF_8);
     Files.write(directory.resolve("backup/manifest.json"), manifest);
@@ -261,26 +333,45 @@ class StoredFormatsTest {
       Files.writeString(
           directory.resolve("offset"),
           Long.toString(((Sequence) app.notesAfter(Offset.noOffset()).get(2).offset()).value()));
-      await(app.states().upsertObject("State|1", 1, LARGE, "states"));
-      NumberedView.fill(app.system, () -> 1);
-      awaitValue(app::row, Optional::isPresent);
+      await(app.states(STATES).upsertObject("State|1", 1, LARGE, "states"));
       app.deposit("kept", 5);
       app.deposit("deleted", 9);
+      writeAdditionsOfSecondRelease(app);
       await(RaftStore.get(app.system).storedEntities().delete("Account|deleted"));
       await(app.sum.propose(new SumMachine.Add(40)));
       for (var group : Node.get(app.system).groups()) {
         await(group.admin().takeSnapshot(group.admin().peers().first(), TIMEOUT));
       }
       await(app.sum.admin().takeSnapshot(PEER, TIMEOUT));
+      app.takeBaseBackup();
 
-      // These writes come after the checkpoints, so a start replays them from the log.
+      // A start replays these writes from the log, and a restore from the archive's segments.
       await(Notebook.write(app.system, "Note|700", "c"));
       app.deposit("kept", 2);
+      awaitValue(app::balances, List.of(4L, 7L, 9L)::equals);
       await(app.sum.propose(new SumMachine.Add(2)));
       await(RaftStore.get(app.system).backups().create(directory.resolve("backup")));
       await(app.sum.propose(new SumMachine.Add(100)));
       app.awaitArchived();
     }
+  }
+
+  /**
+   * A namespace, a replaced event, and two views with indexes and offsets, of which one is paused.
+   */
+  private static void writeAdditionsOfSecondRelease(Application app) throws Exception {
+    await(app.states(TENANT_STATES).upsertObject("State|1", 1, "of the tenant", "states"));
+
+    var stored = RaftStore.get(app.system).storedEntities();
+    app.deposit("repaired", 3);
+    var wrong = await(stored.events("Account|repaired", 1, 1)).get(0);
+    await(stored.replaceEvent(wrong, new Account.Changed(4, 0)));
+
+    NumberedView.fill(app.system, () -> 1);
+    app.projectBalances();
+    awaitValue(app::row, Optional::isPresent);
+    awaitValue(app::balances, List.of(4L, 5L, 9L)::equals);
+    await(RaftStore.get(app.system).projections().pause(NumberedView.VIEW.name()));
   }
 
   private static String clusterSettings() {
@@ -306,7 +397,7 @@ class StoredFormatsTest {
   void dataDirectory(String release) throws Exception {
     unzip(RELEASES.resolve(release));
     Shell.run("journal", "verify", directory.resolve("data").toString()).exits(0);
-    assertContent("data", 142);
+    assertContent(release, "data", 142);
   }
 
   @ParameterizedTest(name = "{0}")
@@ -316,7 +407,7 @@ class StoredFormatsTest {
     unzip(RELEASES.resolve(release));
     Backups.restore(
         directory.resolve("backup"), RestoreTarget.of(List.of(directory.resolve("new"))));
-    assertContent("new", 42);
+    assertContent(release, "new", 42);
   }
 
   @ParameterizedTest(name = "{0}")
@@ -331,14 +422,15 @@ class StoredFormatsTest {
             directory.resolve("new").toString())
         .exits(0);
 
-    assertContent("new", 0); // The plain group is that of the base, which precedes all writes.
+    // A plain group is restored from the base backup. That of 0.1.0 precedes all writes.
+    assertContent(release, "new", release.equals(FIRST_RELEASE) ? 0 : 40);
   }
 
   @Test
   @DisplayName(
       "on data of 0.1.0, a projection waits for the upgrade, whose version an archive restores")
   void upgrade() throws Exception {
-    unzip(RELEASES.resolve("0.1.0.zip"));
+    unzip(RELEASES.resolve(FIRST_RELEASE));
     var archive = directory.resolve("next-archive");
     try (var app = new Application(directory, "data", archive)) {
       app.awaitArchived(); // The base has the old version.
@@ -397,20 +489,78 @@ class StoredFormatsTest {
     }
   }
 
-  private void assertContent(String name, long sum) throws Exception {
+  private void assertContent(String release, String name, long sum) throws Exception {
     try (var app = new Application(directory, name, "off")) {
-      assertThat(await(Notebook.write(app.system, "Note|1", "d"))).isEqualTo("a.bd");
-      assertThat(
-              app.notesAfter(
-                  Offset.sequence(Long.parseLong(Files.readString(directory.resolve("offset"))))))
-          .extracting(EventEnvelope::event)
-          .containsExactly("C", "D");
-      assertThat(await(app.states().getObject("State|1")).value()).contains(LARGE);
-      assertThat(app.deposit("kept", 1)).isEqualTo(8);
-      assertThat(app.deposit("deleted", 1)).isEqualTo(1);
+      assertStoredEntities(app);
+      assertEntitiesContinue(app);
       assertThat(await(app.sum.read(new SumMachine.Get()))).isEqualTo(sum);
-      assertThat(app.row().isPresent()).isEqualTo(versionOf(name) >= FormatVersions.PROJECTIONS);
+      if (release.equals(FIRST_RELEASE)) {
+        assertThat(versionOf(name)).isEqualTo(6);
+        assertThat(app.row()).isEmpty();
+      } else {
+        assertAdditionsOfSecondRelease(app);
+      }
     }
+  }
+
+  /** A recovery alone would miss the loss of a snapshot, or of the events before it. */
+  private static void assertStoredEntities(Application app) throws Exception {
+    var stored = RaftStore.get(app.system).storedEntities();
+    assertThat(await(stored.ids("", Optional.empty(), 10)))
+        .contains("Note|1", "Note|700", "State|1", "Account|kept")
+        .doesNotContain("Account|deleted");
+
+    assertThat(app.events("Note|1")).isEqualTo(Map.of(1L, "A", 2L, ".", 3L, "B"));
+    assertThat(app.events("Note|700")).isEqualTo(Map.of(1L, "C"));
+    assertThat(app.events("Account|kept"))
+        .isEqualTo(Map.of(1L, new Account.Changed(5, 0), 2L, new Account.Changed(2, 1)));
+    assertThat(app.events("Account|deleted")).isEmpty();
+    assertThat(app.notesAfter(Offset.noOffset()))
+        .extracting(EventEnvelope::event)
+        .containsExactly("A", ".", "B", "C");
+
+    var snapshot = await(stored.snapshot("Note|1", Long.MAX_VALUE)).orElseThrow();
+    assertThat(snapshot.sequenceNr()).isEqualTo(3);
+    assertThat(stored.deserialize(snapshot)).isEqualTo("a.b");
+
+    var state = await(app.states(STATES).getObject("State|1"));
+    assertThat(state.value()).contains(LARGE);
+    assertThat(state.revision()).isEqualTo(1);
+    assertThat(app.taggedStates())
+        .extracting(DurableStateChange::persistenceId)
+        .containsExactly("State|1");
+  }
+
+  private void assertEntitiesContinue(Application app) throws Exception {
+    assertThat(await(Notebook.write(app.system, "Note|1", "d"))).isEqualTo("a.bd");
+    assertThat(await(Notebook.write(app.system, "Note|700", "e"))).isEqualTo("ce");
+    var offset = Offset.sequence(Long.parseLong(Files.readString(directory.resolve("offset"))));
+    assertThat(app.notesAfter(offset))
+        .extracting(EventEnvelope::event)
+        .containsExactly("C", "D", "E");
+    assertThat(app.deposit("kept", 1)).isEqualTo(8);
+    assertThat(app.deposit("deleted", 1)).isEqualTo(1);
+    assertThat(app.events("Account|deleted"))
+        .as("the deletion has used number 2")
+        .containsOnlyKeys(3L);
+  }
+
+  private static void assertAdditionsOfSecondRelease(Application app) throws Exception {
+    assertThat(await(app.states(TENANT_STATES).getObject("State|1")).value())
+        .contains("of the tenant");
+    assertThat(app.events("Account|repaired")).isEqualTo(Map.of(1L, new Account.Changed(4, 0)));
+
+    var projections = RaftStore.get(app.system).projections();
+    assertThat(app.row()).contains("1");
+    assertThat(await(projections.status(NumberedView.VIEW.name())).state())
+        .isEqualTo(ProjectionStatus.State.PAUSED);
+    assertThatThrownBy(() -> await(projections.rebuild(BALANCES.name(), /* force= */ false)))
+        .hasMessageContaining("events of its source were deleted");
+
+    // The projection continues at its offset, so it adds only the two deposits since the start.
+    assertThat(app.balances()).containsExactly(4L, 7L, 9L);
+    app.projectBalances();
+    awaitValue(app::balances, List.of(4L, 8L, 10L)::equals);
   }
 
   private void zip(Path target) throws IOException {
