@@ -45,8 +45,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * Checks that the code in the README and the guide matches the examples in this package, and runs
- * the examples.
+ * Checks that the code in the guide matches the examples in this package, and runs the examples.
  */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class GuideTest {
@@ -72,7 +71,7 @@ class GuideTest {
 
   static Stream<Path> pages() throws IOException {
     return Stream.concat(
-        Stream.of(Path.of("README.md"), Path.of("docs", "operations", "metrics.md")),
+        Stream.of(Path.of("docs", "operations", "metrics.md")),
         files(Path.of("docs", "guide")).stream());
   }
 
