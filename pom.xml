@@ -6,7 +6,7 @@
 
   <groupId>io.pekkoraft</groupId>
   <artifactId>pekko-raft_2.13</artifactId>
-  <version>0.1.0</version>
+  <version>0.2.0</version>
   <name>Pekko Raft</name>
   <description>Strong consistency for Apache Pekko applications without an external database.</description>
   <!-- A placeholder: the project has no public repository yet. The other addresses follow from this one. -->
@@ -35,7 +35,7 @@
     <maven.compiler.release>17</maven.compiler.release>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
     <!-- The time of all entries in the jars, so that two builds of a commit give the same bytes. -->
-    <project.build.outputTimestamp>2026-12-31T00:00:00Z</project.build.outputTimestamp>
+    <project.build.outputTimestamp>2027-01-01T00:00:00Z</project.build.outputTimestamp>
     <!-- The main class for `mvn exec:java`; override it with -Dexec.mainClass=... -->
     <exec.mainClass>io.pekkoraft.tool.cli.Main</exec.mainClass>
     <scala.binary.version>2.13</scala.binary.version>
@@ -324,7 +324,7 @@
       <version>${pekko-persistence-cassandra.version}</version>
       <scope>test</scope>
       <exclusions>
-        <!-- It stays where the bill of materials has it: below Cluster Sharding. -->
+        <!-- Cluster Sharding brings it, also for the executable jar. -->
         <exclusion>
           <groupId>org.apache.pekko</groupId>
           <artifactId>pekko-cluster-tools_${scala.binary.version}</artifactId>
@@ -495,6 +495,9 @@
     <profile>
       <!-- mvn -Prelease package adds the jars with the sources and the Javadoc, and the bill of materials. verify signs them. -->
       <id>release</id>
+      <properties>
+        <cyclonedx.skip>false</cyclonedx.skip>
+      </properties>
       <build>
         <plugins>
           <plugin>
@@ -534,7 +537,26 @@
               <includeProvidedScope>false</includeProvidedScope>
             </configuration>
             <executions>
-              <execution><goals><goal>makeBom</goal></goals></execution>
+              <execution>
+                <phase>prepare-package</phase>
+                <goals><goal>makeBom</goal></goals>
+              </execution>
+            </executions>
+          </plugin>
+          <plugin>
+            <groupId>org.codehaus.mojo</groupId>
+            <artifactId>exec-maven-plugin</artifactId>
+            <executions>
+              <execution>
+                <id>prune-sbom</id>
+                <phase>package</phase>
+                <goals><goal>exec</goal></goals>
+                <configuration>
+                  <skip>${cyclonedx.skip}</skip>
+                  <executable>${project.basedir}/tools/prune-sbom</executable>
+                  <arguments><argument>${project.build.directory}/${project.build.finalName}-cyclonedx.json</argument></arguments>
+                </configuration>
+              </execution>
             </executions>
           </plugin>
           <plugin>
@@ -549,7 +571,7 @@
       </build>
     </profile>
     <profile>
-      <!-- mvn verify -Dapi.baseline=VERSION compares the public API with that release. docs/operations/upgrades.md has the rules. -->
+      <!-- mvn verify -Dapi.baseline=JAR compares the public API with that jar. docs/operations/upgrades.md has the rules. -->
       <id>compatibility</id>
       <activation><property><name>api.baseline</name></property></activation>
       <build>
@@ -560,11 +582,7 @@
             <version>0.27.0</version>
             <configuration>
               <oldVersion>
-                <dependency>
-                  <groupId>${project.groupId}</groupId>
-                  <artifactId>${project.artifactId}</artifactId>
-                  <version>${api.baseline}</version>
-                </dependency>
+                <file><path>${api.baseline}</path></file>
               </oldVersion>
               <parameter>
                 <onlyModified>true</onlyModified>
