@@ -49,7 +49,7 @@ final class DeterministicJdk {
     callUnsafe("putObjectVolatile", base, offset, routed);
   }
 
-  private static Field field(Class<?> type, String name) {
+  static Field field(Class<?> type, String name) {
     try {
       return type.getDeclaredField(name);
     } catch (NoSuchFieldException e) {
@@ -74,7 +74,7 @@ final class DeterministicJdk {
     }
   }
 
-  private static Object callUnsafe(String name, Object... arguments) {
+  static Object callUnsafe(String name, Object... arguments) {
     for (var method : UNSAFE.getClass().getMethods()) {
       if (method.getName().equals(name) && acceptsArguments(method, arguments)) {
         try {

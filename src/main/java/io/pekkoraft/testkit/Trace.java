@@ -108,7 +108,7 @@ final class Trace {
     }
   }
 
-  private void mix(long value) {
+  void mix(long value) {
     var mixed = hash;
     for (var shift = 0; shift < Long.SIZE; shift += Byte.SIZE) {
       mixed = (mixed ^ (value >>> shift & 0xff)) * FNV_PRIME;

@@ -54,6 +54,7 @@ final class CommitOracle {
     }
 
     void commit(Mutations changes) {
+      hosts.committed(changes);
       require(
           kind == Kind.FILLING || number >= serving.first(),
           "has committed a batch after a new group has opened");

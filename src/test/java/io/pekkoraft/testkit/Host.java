@@ -193,7 +193,7 @@ final class Host {
 
   private Behavior<RaftEvent> onEvent(RaftEvent event) {
     var text = event.group() + "/" + event.peer() + " " + event.description();
-    hosts.note(process, () -> text); // Checksums cover the random uuids of Pekko's writers.
+    hosts.note(process, () -> text);
 
     if (event instanceof RaftEvent.RoleChanged change && change.role() == RaftStatus.Role.LEADER) {
       hosts.elected(event.group(), change.term(), this);

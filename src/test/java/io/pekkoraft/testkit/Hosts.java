@@ -7,6 +7,7 @@ import com.typesafe.config.ConfigFactory;
 import io.pekkoraft.Term;
 import io.pekkoraft.admin.PlacementStatus;
 import io.pekkoraft.admin.health.HealthReport;
+import io.pekkoraft.internal.eventstore.replica.Mutations;
 import io.pekkoraft.internal.placement.PlacementOperations;
 import io.pekkoraft.internal.placement.plan.PlacementTable;
 import java.time.Duration;
@@ -75,6 +76,7 @@ final class Hosts {
     var hosts = new Hosts(seed, groups);
     IntStream.range(0, count).forEach(i -> hosts.add());
     var log = LoggedErrors.watch(hosts);
+    var uuids = SeededUuids.install(seed);
     try {
       story.accept(hosts);
       return hosts;
@@ -91,6 +93,7 @@ final class Hosts {
               + String.join("\n", hosts.events()),
           e);
     } finally {
+      uuids.uninstall();
       log.stop();
     }
   }
@@ -235,6 +238,11 @@ final class Hosts {
 
   void record(String event) {
     trace.record(world.now(), "", event);
+  }
+
+  /** The content of a batch belongs to the run, because it affects later sizes and times. */
+  void committed(Mutations changes) {
+    trace.mix(changes.bytes().buffer().hashCode());
   }
 
   /** Keeps a line for the message of a failure. Unlike an event, it may differ between two runs. */

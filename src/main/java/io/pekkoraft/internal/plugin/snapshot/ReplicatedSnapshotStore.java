@@ -29,7 +29,7 @@ import scala.jdk.javaapi.OptionConverters;
 import scala.runtime.BoxedUnit;
 
 /** The snapshot store plugin {@code pekko-raft.persistence.snapshot-store}. */
-final class ReplicatedSnapshotStore extends SnapshotStore {
+class ReplicatedSnapshotStore extends SnapshotStore {
   private final PluginStore store;
 
   /** A load must see the saves and deletions of its id that began before it. */
