@@ -1,7 +1,7 @@
 // Renders the Mermaid blocks of a page in the site's colors, and again when the colors change.
 
 // A drawing shrinks to this share of its size. On a narrower screen it scrolls, and stays legible.
-const MIN_SCALE = 0.7;
+const MIN_SCALE = 0.55;
 
 const drawings = [...document.querySelectorAll('.drawing')].map(element => ({ element, source: element.textContent }));
 let nextId = 0;

@@ -5,7 +5,8 @@ import java.util.Optional;
 
 /**
  * What the store has of one projection, apart from its rows. A projection is known by its name, and
- * has an instance for each key of its {@code ProjectionId}s.
+ * has an instance for each key of its {@code ProjectionId}s. Each rebuild clears its rows and
+ * offsets, and begins its next <em>generation</em>.
  *
  * @param view empty if the projection stores only offsets, or has not started in this generation
  */

@@ -28,9 +28,10 @@ import org.apache.pekko.pattern.StatusReply;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Sends the requests of a node to the writer of one group, in lists. {@link RequestRetrier} takes
- * each list to the leader, as it does with the commands of a plain group (thesis §6.2). The
- * requests that a list leaves unserved join a later one, until they time out.
+ * Sends the requests of a node to the writer of one group. The requests that travel together are a
+ * <em>list</em>. {@link RequestRetrier} takes each list to the leader, as it does with the commands
+ * of a plain group (thesis §6.2). The requests that a list leaves unserved join a later one, until
+ * they time out.
  */
 public final class WriterClient extends AbstractBehavior<WriterClient.Message> {
   private static final Duration ATTEMPT_TIMEOUT = Duration.ofSeconds(5);

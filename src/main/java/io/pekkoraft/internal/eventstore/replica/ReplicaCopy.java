@@ -15,10 +15,11 @@ import org.slf4j.LoggerFactory;
 /**
  * Reads the steps of one part of a copy from a view of a replica.
  *
- * <p>A partial copy has exactly the keys before some key, as they were after some batch. A part
- * first brings these keys to the batch of the view, with the batches in the {@link CopyBacklog}.
- * That is possible because batches are blind puts and deletes. It then adds the next keys of the
- * view. So each part can come from another view, and from another replica.
+ * <p>A copy is sent in parts. Until the last one, the follower has a <em>partial copy</em>, which
+ * has exactly the keys before some key, as they were after some batch. A part first brings these
+ * keys to the batch of the view, with the batches in the {@link CopyBacklog}. That is possible
+ * because batches are blind puts and deletes. It then adds the next keys of the view. So each part
+ * can come from another view, and from another replica.
  */
 final class ReplicaCopy {
   private static final Logger LOG = LoggerFactory.getLogger(NodeStore.class);

@@ -18,7 +18,8 @@ import java.util.function.ToLongFunction;
 
 /**
  * Holds the {@link Watch}es of the reading nodes, and remembers the topics of the latest writes for
- * them. Their number does not depend on the number of queries.
+ * them. A watch is a request that waits at the writer for the next write, or for a watermark. The
+ * number of watches does not depend on the number of queries.
  */
 final class Watches {
   /** An answer after this time shows the reader that the leader is still there. */

@@ -53,8 +53,8 @@ import org.slf4j.LoggerFactory;
 import scala.concurrent.ExecutionContextExecutor;
 
 /**
- * One run of an instance: it registers, starts the handler, streams from the stored offset, and
- * ends when the handler has stopped.
+ * One run of a projection instance, from a start until it stops or restarts. It registers, starts
+ * the handler, streams from the stored offset, and ends when the handler has stopped.
  *
  * <p>The failure of a stream overtakes the elements that later stages hold, such as an open group.
  * So a stage that fails only completes the stream, which then drains, and the run fails afterwards.
