@@ -251,6 +251,26 @@ tests:
           - {labels: '{alertname="RaftClockWrong", instance="n1"}', value: 1}
           - {labels: '{alertname="RaftTimeUncertain", instance="n2"}', value: 1}
 
+  - name: no backup is set up
+    interval: 4m
+    input_series:
+      - series: 'pekko_raft_cluster_backup_time_seconds{job="shop", instance="n1"}'
+        values: NaN+0x20
+      - series: 'pekko_raft_cluster_backup_time_seconds{job="saved", instance="n1"}'
+        values: 0+240x20
+      - series: 'pekko_raft_cluster_backup_time_seconds{job="archived", instance="n1"}'
+        values: NaN+0x20
+      - series: 'pekko_raft_archive_age_seconds{job="archived", instance="n1"}'
+        values: 5+0x20
+    promql_expr_test:
+      - expr: count by (alertname, job) (ALERTS{alertstate="firing"})
+        eval_time: 55m
+        exp_samples: []
+      - expr: count by (alertname, job) (ALERTS{alertstate="firing"})
+        eval_time: 70m
+        exp_samples:
+          - {labels: '{alertname="RaftNoBackup", job="shop"}', value: 1}
+
   - name: backups stop
     interval: 1m
     input_series:

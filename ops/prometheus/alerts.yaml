@@ -123,6 +123,17 @@ groups:
         annotations:
           summary: "The last complete backup is more than 26 hours old."
           runbook_url: https://repository.invalid/pekko-raft/blob/main/docs/operations/archive-failures.md#the-last-drill-or-backup-is-old
+      - alert: RaftNoBackup
+        # Both metrics are NaN until there is a backup or an archive.
+        expr: >
+          count by (job) (pekko_raft_cluster_backup_time_seconds)
+          unless on (job) pekko_raft_cluster_backup_time_seconds > -Inf
+          unless on (job) pekko_raft_archive_age_seconds >= 0
+        for: 1h
+        labels: {severity: warning}
+        annotations:
+          summary: "The cluster has neither a backup nor an archive."
+          runbook_url: https://repository.invalid/pekko-raft/blob/main/docs/operations/backup.md#turn-the-archive-on
       - alert: RaftStatusWarning
         # Finds the warnings that have no metric of their own, such as a late scrub of a node. If you
         # accept one permanently, such as missing TLS in a private network, raise the 0 to 1.
