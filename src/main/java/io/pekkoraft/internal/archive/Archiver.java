@@ -24,6 +24,12 @@ import java.util.stream.Stream;
  * archiver</em>: it uploads a segment with the new writes. The other nodes only check that they can
  * read the catalog of that segment.
  *
+ * <p>A <em>segment</em> is one uploaded object. It begins with a {@link Catalog}, the table of
+ * contents of the whole archive, whose {@link Inventory} lists the base backups and the gaps. A
+ * {@link Generation} is a period in which one node writes to a folder of its own. Like a term in
+ * Raft, a newer one shuts out a deposed archiver. A <em>refusal</em> is an error which says that
+ * the cluster must not write to this location.
+ *
  * <p>A successful upload does not prove that a restore will find the writes. The object may be
  * damaged, or another node may have become the archiver, and continued from the segment before. So
  * a round of the archiver has five steps:
@@ -72,6 +78,8 @@ final class Archiver {
 
   private final OwnershipCheck ownershipCheck;
   private final UploadPlanner uploads;
+
+  /** Measures the time by which backups age. Counting it twice would expire them early. */
   private final ElapsedTime elapsed;
 
   /** Present from a passed ownership check until this node finds that it may no longer write. */

@@ -70,7 +70,8 @@ record TrustedTimes(
    * What the archiver's own clock has shown in the round that built a segment.
    *
    * @param began the reading before it asked the groups. The archive has all writes that were
-   *     acknowledged by then. Empty if the segment is partial, and so can't promise that
+   *     acknowledged by then. Empty if the segment is partial, which means that it leaves some of
+   *     those writes to the next one
    * @param endedMillis the {@link ClusterClock#baselineMicros baseline time}, which ignores jumps,
    *     after it fetched the writes. No correct timestamp of theirs is later, apart from the skew
    * @param observedSinceMillis since when some node has been running, and would have seen a jump

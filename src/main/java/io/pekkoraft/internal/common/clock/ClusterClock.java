@@ -142,8 +142,9 @@ public final class ClusterClock implements Extension {
   /**
    * The reply of a time source.
    *
-   * @param baselines their origins are relative to the origin of the sender's wall clock, because
-   *     its monotonic clock means nothing to the receiver
+   * @param baselines the sender's current baseline, its previous one, and the candidate after a
+   *     jump. Their origins are relative to the origin of the sender's wall clock, because its
+   *     monotonic clock means nothing to the receiver
    */
   public record Report(long wallMicros, @JsonProperty("lines") ClockBaseline.State baselines) {}
 

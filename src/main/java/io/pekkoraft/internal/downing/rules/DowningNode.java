@@ -37,7 +37,8 @@ import java.util.stream.Collectors;
  *
  * <ol>
  *   <li>A member stays only while it has a {@link MemberLease} from a quorum of these voters.
- *       Without one, it downs itself.
+ *       Without one, it downs itself. Until its first lease, it is enough that it reaches all
+ *       members, because a new cluster has no voters yet.
  *   <li>A member that has failed is <em>evicted</em> by an entry in the placement table. A voter
  *       ({@link Grantor}) that knows the eviction never renews its lease again.
  *   <li>The others down it when a quorum knows the eviction, and has seen its last grants expire.
@@ -45,7 +46,8 @@ import java.util.stream.Collectors;
  *
  * <p>For example, with a lease of 5 s, node C is cut off from A and B at 0 s. At about 5 s, C downs
  * itself, and A proposes its eviction. A and B then wait for the stop margin of 1 s and an
- * allowance for clock drift before they down C.
+ * allowance for clock drift before they down C. The stop margin is the time that C gets to stop its
+ * entities. After a start or slow renewals, a lease is up to three times as long as configured.
  *
  * <p>Any two quorums share a voter, so the member has stopped before it is downed, even if the
  * eviction was a misjudgment. There are two exceptions: a paused process can't stop, and refused
@@ -84,7 +86,7 @@ public final class DowningNode {
    */
   private final Set<NodeIncarnation> downedWithoutEviction = new TreeSet<>();
 
-  /** This node's own lease. Once it is held, it is never replaced. */
+  /** This node's own lease. Once a quorum has granted it, it is never replaced. */
   private MemberLease lease;
 
   private final Grantor grantor;
@@ -156,7 +158,8 @@ public final class DowningNode {
     var latest = environment.table();
     var members = environment.members();
     var now = clock.getAsLong();
-    // A lease outlasts a shorter pause.
+    // After a long pause of this process, its lease is extended once, and as a voter it gives the
+    // members time to renew theirs. A shorter pause needs neither, because a lease outlasts it.
     if (now - lastTickAt > settings.lease().toNanos() / 2) {
       lease.onResumed(now);
       grantor.onResumed(now);
@@ -250,7 +253,10 @@ public final class DowningNode {
     return evicted.containsKey(member.node());
   }
 
-  /** Whether the recent grants of a quorum all list the subject under this finding. */
+  /**
+   * Whether the recent grants of a quorum all list the subject under this finding. Each grant
+   * carries the {@link Findings} of its voter, which say what it knows about the members.
+   */
   private <T> boolean quorumFinds(Function<Findings, List<T>> finding, T subject, long now) {
     return lease
         .quorum()

@@ -44,6 +44,10 @@ import org.slf4j.LoggerFactory;
  *       nothing needs it any more.
  * </ol>
  *
+ * <p>If the copy can't keep up with the application, {@link CopyThrottle} slows the writes. If an
+ * old group no longer has the writes that the copy needs next, the copy is <em>lost</em>, and the
+ * regrouping begins again with other new groups.
+ *
  * <p>The phase is part of the replicated placement table ({@link Grouping}). {@code
  * RegroupingPlanner} begins a regrouping there, and this class copies the data and advances the
  * phase. It never tells a group to seal or to open: each group's writer reads that from the table
@@ -282,6 +286,7 @@ public final class Regrouper {
               .toList();
       var timeoutMillis = SEAL_TIMEOUT.toMillis() << Math.min(failedSeals, MAX_DOUBLINGS);
       if (finalRounds.size() == copies.size()) {
+        // The new groups assign only offsets above all that the old ones have assigned or promised.
         var floor = finalRounds.stream().mapToLong(Round::floor).max().orElseThrow();
         changeTable(grouping, it -> it.switched(floor));
       } else if (host.currentTimeMillis() - sealedAt > timeoutMillis) {

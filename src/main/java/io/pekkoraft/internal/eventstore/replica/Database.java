@@ -22,9 +22,11 @@ import java.util.function.Supplier;
  * Its parts decide what is written:
  *
  * <ul>
- *   <li>{@link BatchWriter} stores the batches of puts and deletes that Raft has committed.
+ *   <li>{@link BatchWriter} stores the batches of puts and deletes that Raft has committed. It
+ *       queues them first, so that a peer never waits for the disk.
  *   <li>{@link ReplicaCatalog} records which key range holds a replica, and up to which batch.
- *   <li>{@link KeyRanges} hands out key ranges, deletes them, and frees their disk space.
+ *   <li>{@link KeyRanges} hands out key ranges, deletes them, and frees their disk space. A key
+ *       range is a numbered key prefix.
  *   <li>{@link PartialCopies} receives the data of replicas from other nodes.
  *   <li>{@link BatchRetention} keeps recent batches for the archive and for outgoing copies.
  * </ul>

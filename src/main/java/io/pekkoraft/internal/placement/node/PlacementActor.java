@@ -69,7 +69,8 @@ import org.slf4j.event.Level;
  * <p>The table is replicated by a Raft group of its own, the placement group. But a starting node
  * can't simply ask that group: only the table says where it runs, and after a stop of all nodes it
  * does not run at all. So each node saves the table, starts from its saved one, and learns newer
- * versions by gossip.
+ * versions by gossip. The gossip also carries each node's description of itself, its {@link
+ * NodeReport}.
  *
  * <p>Like a Kubernetes controller, the actor does not act on single changes. Every 250 ms, and when
  * it has news, {@link #reconcile} takes whichever of these steps is possible:
@@ -84,8 +85,8 @@ import org.slf4j.event.Level;
  * </ol>
  *
  * <p>For example, version 8 of the table moves a replica of {@code events-0} from node C to node D.
- * D hears of version 8, saves it, and starts an empty peer, which the group's leader fills. A later
- * version ends the move, and C deletes its replica.
+ * D hears of version 8, saves it, and starts an empty peer (the Raft actor of a replica), which the
+ * group's leader fills. A later version ends the move, and C deletes its replica.
  *
  * <p>This actor only follows such decisions. The {@link PlacementDriver} makes them, and runs as
  * its child while this node leads the placement group.
@@ -173,7 +174,10 @@ public final class PlacementActor extends AbstractBehavior<PlacementActor.Messag
 
   public sealed interface Message {}
 
-  /** A table from the placement group. The reply follows when the view shows it. */
+  /**
+   * A table from the placement group. The reply follows when the actor has handled it. The view
+   * then shows it, unless this node has a better table, can't save this one, or is refused.
+   */
   public record TableStored(PlacementTable table, ActorRef<Done> replyTo) implements Message {}
 
   private record Tick() implements Message {}
@@ -374,6 +378,7 @@ public final class PlacementActor extends AbstractBehavior<PlacementActor.Messag
                     settings.nodeName(), Release.VERSION, setup.cluster().appVersion()),
                 isDataDirOpen ? Optional.of(storeReporter.report()) : Optional.empty()),
             gossip.reached(nanoTime()));
+    // This completes the report above, which holds this map and not a copy of it.
     nodes.present().forEach((id, report) -> presentDataDirs.put(id, report.address()));
   }
 
