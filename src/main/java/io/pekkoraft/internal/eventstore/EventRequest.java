@@ -1,5 +1,6 @@
 package io.pekkoraft.internal.eventstore;
 
+import com.fasterxml.jackson.annotation.JsonProperty;
 import io.pekkoraft.internal.common.clock.ClusterClock;
 import io.pekkoraft.internal.common.util.Slices;
 import io.pekkoraft.internal.eventstore.ProjectionRequests.Backfill;
@@ -418,7 +419,8 @@ public sealed interface EventRequest<R> {
    * @param presentMicros the latest time that it may be now
    * @param baselineStart see {@link ClusterClock.Moment#baselineStart}
    */
-  record FindTime(int slice, long micros, long presentMicros, long baselineStart)
+  record FindTime(
+      int slice, long micros, long presentMicros, @JsonProperty("lineStart") long baselineStart)
       implements EventRequest<TimeRanges> {}
 
   /**
