@@ -28,7 +28,8 @@ import java.util.stream.Stream;
  * contents of the whole archive, whose {@link Inventory} lists the base backups and the gaps. A
  * {@link Generation} is a period in which one node writes to a folder of its own. Like a term in
  * Raft, a newer one shuts out a deposed archiver. A <em>refusal</em> is an error which says that
- * the cluster must not write to this location.
+ * the cluster must not write to this location. A {@link BackupChain} is a base backup with the
+ * segments that continue it.
  *
  * <p>A successful upload does not prove that a restore will find the writes. The object may be
  * damaged, or another node may have become the archiver, and continued from the segment before. So

@@ -48,11 +48,11 @@ import org.slf4j.LoggerFactory;
  * <em>in doubt</em>. After the next claim, the fence shows that epoch 7 has ended with batch 41. So
  * the writes in batch 41 are acknowledged, and those in batch 42 can safely be tried again.
  *
- * <p>A <em>step</em> is a set of puts and deletes that is never divided between batches. An
- * <em>offset</em> is a write's position in the order in which queries deliver. The {@link
- * Watermark} promises them that no further write commits up to a certain offset. {@link
- * NodeFencing} is not the fence: it shuts out the requests of evicted nodes, whereas the fence
- * shuts out deposed writers.
+ * <p>The <em>head</em> of a persistence id holds its sequence numbers. A <em>step</em> is a set of
+ * puts and deletes that is never divided between batches. An <em>offset</em> is a write's position
+ * in the order in which queries deliver. The {@link Watermark} promises them that no further write
+ * commits up to a certain offset. {@link NodeFencing} is not the fence: it shuts out the requests
+ * of evicted nodes, whereas the fence shuts out deposed writers.
  *
  * <p>A <em>job</em> is a request with its callback. Each job that the session has taken from the
  * queue is in exactly one of these fields, where {@link #end} or {@link #settle} finds it:

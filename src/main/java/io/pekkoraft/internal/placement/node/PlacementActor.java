@@ -542,8 +542,10 @@ public final class PlacementActor extends AbstractBehavior<PlacementActor.Messag
   }
 
   /**
-   * Whether a table should replace this node's. Normally it must be a newer version. It may also be
-   * the winner of two rival first tables, or replace one that no storing node has any more.
+   * Whether a table should replace this node's. Normally it must be a newer version. There are two
+   * exceptions. If two nodes of a new cluster have each made a first table, and that blocks the
+   * start, the table with the higher rank wins. And a table is replaced if no storing node has it
+   * any more.
    */
   private boolean shouldAdopt(TableSummary next) {
     return next.supersedes(tableSummary())
