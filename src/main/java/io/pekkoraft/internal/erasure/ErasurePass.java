@@ -56,8 +56,8 @@ record ErasurePass(
     emptyQuarantine(store);
     if (store.pendingErasure().isPresent()) {
       var erasure = store.beginErasure();
-      awaitRegroupingCopy(); // Again, because this pass also covers the deletions since the first
-                             // call.
+      // Again, because this pass also covers the deletions since the first call.
+      awaitRegroupingCopy();
       discardLogs();
       WalExtension.eraseDeleted(system);
       erasure.rewrite(waiter);
