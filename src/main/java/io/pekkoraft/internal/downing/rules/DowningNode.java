@@ -255,7 +255,9 @@ public final class DowningNode {
 
   /**
    * Whether the recent grants of a quorum all list the subject under this finding. Each grant
-   * carries the {@link Findings} of its voter, which say what it knows about the members.
+   * carries the {@link Findings} of its voter, which say what it knows about the members. A member
+   * is <em>overdue</em> if it has not renewed its lease in time, <em>expired</em> if it is also
+   * evicted and has had the time to stop, and <em>ended</em> if its process is gone.
    */
   private <T> boolean quorumFinds(Function<Findings, List<T>> finding, T subject, long now) {
     return lease
@@ -265,8 +267,9 @@ public final class DowningNode {
 
   /**
    * Downs the members that have surely stopped (step 3). Pekko removes a member that is
-   * unavailable, and either down or exiting. So a member becomes unavailable as soon as it has
-   * stopped, and an exiting one not before.
+   * unavailable, and either down or exiting. So a member becomes unavailable when it is {@link
+   * #removable}, and an exiting one not before. An exiting member that only falls silent is evicted
+   * like any other.
    */
   private void downStopped(List<MemberState> members, long now) {
     var removable = removable(members, now);
