@@ -12,8 +12,11 @@ import org.jspecify.annotations.Nullable;
  * rows may have the same value, and a row whose value is null is left out. Immutable.
  *
  * <p>The store knows an index by its name and type. When you change how the value is computed, also
- * change the name, so that the index is filled again. A name has 1 to 64 ASCII letters, digits,
- * dots, hyphens or underscores.
+ * change the name, so that the index is filled again. Otherwise the projection refuses to start, if
+ * the change affects one of the first or last rows of the view (about 128 KiB of each). The
+ * function gets the row as its serializer reads it back, and must depend on nothing else.
+ *
+ * <p>A name has 1 to 64 ASCII letters, digits, dots, hyphens or underscores.
  *
  * @param <R> the type of the rows
  * @param <V> the type of the values

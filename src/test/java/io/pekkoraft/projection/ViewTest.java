@@ -1,11 +1,12 @@
 package io.pekkoraft.projection;
 
 import static io.pekkoraft.Futures.await;
-import static io.pekkoraft.Futures.awaitUntil;
 import static io.pekkoraft.Futures.awaitValue;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import com.fasterxml.jackson.annotation.JsonFormat;
+import com.fasterxml.jackson.annotation.JsonIgnore;
 import io.pekkoraft.CborSerializable;
 import io.pekkoraft.internal.eventstore.EventRecord;
 import io.pekkoraft.internal.eventstore.EventRequest.Append;
@@ -354,19 +355,92 @@ class ViewTest extends ProjectionFixture {
           .hasMessageContaining("does not have all rows yet");
 
       fill(indexed, last + 10, handler);
-      awaitUntil(
-          () ->
-              await(stored.state(Optional.empty()))
-                  .view()
-                  .orElseThrow()
-                  .indexes()
-                  .backfillFrom()
-                  .isEmpty());
+      awaitBackfill();
 
       assertThat(read(indexed, indexed.by(VALUE)).stream().map(ViewRow::value))
           .isEqualTo(LongStream.range(-last - 10, -last + 990).boxed().toList());
       stopAll();
     }
+  }
+
+  private void awaitBackfill() throws Exception {
+    awaitValue(
+        () -> await(stored.state(Optional.empty())).view().orElseThrow().indexes(),
+        indexes -> indexes.backfillFrom().isEmpty());
+  }
+
+  @Test
+  @DisplayName("an index that computes other values is refused until it has a new name")
+  void changedIndex() throws Exception {
+    ViewHandler<Long, Long> handler = (rows, number) -> rows.put("%04d".formatted(number), number);
+    Function<Long, Number> original = row -> row == 5 ? null : row;
+    fill(sums().withIndex(ViewIndex.number("value", original)), 3000, handler);
+    List<Function<Long, Number>> changes =
+        List.of(
+            row -> row,
+            row -> row == 7 ? null : original.apply(row),
+            row -> original.apply(Math.min(row, 2990)));
+
+    for (var changed : changes) {
+      stopAll();
+      var view = sums().withIndex(ViewIndex.number("value", changed));
+      spawn(RaftProjection.exactlyOnce(id, new Numbers(3001), view, handler));
+
+      assertThat(awaitFailure()).contains("Index value:number", "a new name");
+      assertThat(offsets()).isEqualTo(Map.of("1", 3000L));
+    }
+
+    stopAll();
+    var renamed = ViewIndex.<Long>number("value-2", row -> row);
+    var view = sums().withIndex(renamed);
+    fill(view, 3001, handler);
+    awaitBackfill();
+    assertThat(read(view, view.by(renamed))).hasSize(3001);
+  }
+
+  record Visit(@JsonFormat(pattern = "yyyy-MM-dd HH:mm", timezone = "UTC") Instant time)
+      implements CborSerializable {}
+
+  @Test
+  @DisplayName("an index has a value as the serializer has rounded it, which counts as no change")
+  void roundedValue() throws Exception {
+    var time = ViewIndex.instant("time", Visit::time);
+    var view = View.of(name, Visit.class).withIndex(time);
+    for (var last = 1; last <= 2; last++) {
+      fill(
+          view,
+          last,
+          (rows, number) -> rows.put("" + number, new Visit(Instant.ofEpochSecond(number))));
+      stopAll();
+
+      assertThat(read(view, view.by(time).equalTo(Instant.EPOCH))).hasSize(last);
+    }
+  }
+
+  record Draft(long number, @JsonIgnore String author) implements CborSerializable {}
+
+  @Test
+  @DisplayName("a row is refused if its serializer leaves an indexed field out")
+  void ignoredField() throws Exception {
+    var view = View.of(name, Draft.class).withIndex(ViewIndex.text("author", Draft::author));
+
+    spawn(
+        RaftProjection.exactlyOnce(
+            id, new Numbers(1), view, (rows, number) -> rows.put("a", new Draft(number, "ann"))));
+
+    assertThat(awaitFailure()).contains("loses its value for index author:text");
+  }
+
+  @Test
+  @DisplayName("a row that can't be read does not keep a handler from replacing it")
+  void unreadableRow() throws Exception {
+    var length = ViewIndex.number("value", String::length);
+    fill(View.of(name, String.class).withIndex(length), 1, (rows, number) -> rows.put("a", "text"));
+    stopAll();
+
+    fill(sums().withIndex(VALUE), 2, (rows, number) -> rows.put("a", number));
+
+    assertThat(rowsOf(sums())).isEqualTo(Map.of("a", 2L));
   }
 
   @Test

@@ -11,6 +11,7 @@ import io.pekkoraft.internal.eventstore.ProjectionRequests.ListProjections;
 import io.pekkoraft.internal.eventstore.ProjectionRequests.ReadProjection;
 import io.pekkoraft.internal.eventstore.ProjectionRequests.ReadRows;
 import io.pekkoraft.internal.eventstore.ProjectionRequests.Register;
+import io.pekkoraft.internal.eventstore.ProjectionRequests.SampleRows;
 import io.pekkoraft.internal.eventstore.ProjectionRequests.ScanRows;
 import io.pekkoraft.internal.eventstore.ProjectionRequests.SetPaused;
 import java.util.List;
@@ -96,7 +97,7 @@ public sealed interface EventRequest<R> {
 
   /** A read of one projection. It is no {@link IdRequest}, so it waits for no other request. */
   sealed interface ProjectionRead<R> extends EventRequest<R>
-      permits ReadProjection, ReadRows, ScanRows {
+      permits ReadProjection, ReadRows, ScanRows, SampleRows {
     String name();
 
     @Override

@@ -225,4 +225,12 @@ public final class ProjectionRequests {
    * @param next the position of the first row that the page has no room for
    */
   public record RowPage(long generation, List<Row> rows, Optional<Bytes> next) {}
+
+  /** Reads a page of the first or the last rows, with the index keys that are stored for them. */
+  public record SampleRows(String name, boolean isFromEnd) implements ProjectionRead<RowSample> {}
+
+  /**
+   * @param completeIndexes the ids of the indexes for which all rows have their keys
+   */
+  public record RowSample(List<String> completeIndexes, List<RowChange> rows) {}
 }

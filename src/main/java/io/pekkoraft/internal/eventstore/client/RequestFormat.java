@@ -58,6 +58,7 @@ import io.pekkoraft.internal.eventstore.ProjectionRequests.ListProjections;
 import io.pekkoraft.internal.eventstore.ProjectionRequests.ReadProjection;
 import io.pekkoraft.internal.eventstore.ProjectionRequests.ReadRows;
 import io.pekkoraft.internal.eventstore.ProjectionRequests.Register;
+import io.pekkoraft.internal.eventstore.ProjectionRequests.SampleRows;
 import io.pekkoraft.internal.eventstore.ProjectionRequests.ScanRows;
 import io.pekkoraft.internal.eventstore.ProjectionRequests.SetPaused;
 import io.pekkoraft.internal.eventstore.ProjectionRequests.Transaction;
@@ -174,6 +175,7 @@ public final class RequestFormat {
               ReadRows.class,
               new Format<>(RowFormat::writeRows, RowFormat::readRows)),
           new Kind<>("scan-rows/1", ScanRows.class),
+          new Kind<>("sample-rows/1", SampleRows.class),
           new Kind<>("import-slice/1", ImportSlice.class, DONE),
           new Kind<>("import-head/1", ImportHead.class, DONE),
           new Kind<>("import-projection/1", ImportProjection.class, DONE),

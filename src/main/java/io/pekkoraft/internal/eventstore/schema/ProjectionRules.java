@@ -22,6 +22,8 @@ import io.pekkoraft.internal.eventstore.ProjectionRequests.ReadProjection;
 import io.pekkoraft.internal.eventstore.ProjectionRequests.ReadRows;
 import io.pekkoraft.internal.eventstore.ProjectionRequests.Register;
 import io.pekkoraft.internal.eventstore.ProjectionRequests.Registration;
+import io.pekkoraft.internal.eventstore.ProjectionRequests.RowSample;
+import io.pekkoraft.internal.eventstore.ProjectionRequests.SampleRows;
 import io.pekkoraft.internal.eventstore.ProjectionRequests.ScanRows;
 import io.pekkoraft.internal.eventstore.ProjectionRequests.SetPaused;
 import io.pekkoraft.internal.eventstore.ProjectionRequests.Transaction;
@@ -116,6 +118,9 @@ final class ProjectionRules {
     } else if (read instanceof ScanRows scan) {
       scan.index().ifPresent(this::requireComplete);
       return new Rows(keys, store).scan(scan, header.generation());
+    } else if (read instanceof SampleRows sample) {
+      var complete = view().orElse(ViewState.EMPTY).indexes().complete();
+      return new RowSample(complete, new Rows(keys, store).sample(sample.isFromEnd()));
     }
     return state(((ReadProjection) read).key());
   }

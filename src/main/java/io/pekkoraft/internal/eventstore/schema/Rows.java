@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.pekkoraft.internal.common.util.Bytes;
 import io.pekkoraft.internal.eventstore.Payload;
 import io.pekkoraft.internal.eventstore.ProjectionRequests.Row;
+import io.pekkoraft.internal.eventstore.ProjectionRequests.RowChange;
 import io.pekkoraft.internal.eventstore.ProjectionRequests.RowPage;
 import io.pekkoraft.internal.eventstore.ProjectionRequests.RowRead;
 import io.pekkoraft.internal.eventstore.ProjectionRequests.ScanRows;
@@ -15,6 +16,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.BiPredicate;
 import java.util.function.Predicate;
 
 /** Reads the rows of a view for one request. */
@@ -99,13 +101,35 @@ final class Rows {
     var from = keys.at(request.from(), request.index().isPresent());
     var to = keys.at(request.to(), request.index().isPresent());
     if (Arrays.compareUnsigned(from, to) < 0) {
-      if (request.isDescending()) {
-        store.scanBackward(from, to, (key, value) -> visit(request, key, value));
-      } else {
-        store.scan(from, to, (key, value) -> visit(request, key, value));
-      }
+      scan(from, to, request.isDescending(), (key, value) -> visit(request, key, value));
     }
     return new RowPage(generation, page, next);
+  }
+
+  List<RowChange> sample(boolean isFromEnd) {
+    var sample = new ArrayList<RowChange>();
+    scan(
+        keys.at(Bytes.EMPTY, false),
+        keys.at(END, false),
+        isFromEnd,
+        (key, value) -> {
+          var stored = Stored.decode(value);
+          var rowKey = new String(keys.positionOf(key), UTF_8);
+          var row = new RowChange(rowKey, Optional.of(stored.value()), stored.indexKeys());
+          sample.add(row);
+          bytes += row.bytes();
+          return bytes < PAGE_BYTES;
+        });
+    return sample;
+  }
+
+  private void scan(
+      byte[] from, byte[] to, boolean isDescending, BiPredicate<byte[], byte[]> visitor) {
+    if (isDescending) {
+      store.scanBackward(from, to, visitor);
+    } else {
+      store.scan(from, to, visitor);
+    }
   }
 
   private boolean visit(ScanRows request, byte[] key, byte[] value) {

@@ -80,7 +80,10 @@ public final class ViewProcessing<E, R> extends Processing<E> {
     final boolean isStepwise;
     final ViewWriter<R> writer;
     final Recovery<E> recovery;
-    final AtomicBoolean isBackfilling = new AtomicBoolean();
+
+    /** False during a backfill, and until the indexes are checked: it rewrites the keys of all. */
+    final AtomicBoolean mayBeginBackfill = new AtomicBoolean();
+
     Indivisible open = new Indivisible();
 
     Transactions(Run<?, E> run, boolean isStepwise) {
@@ -88,6 +91,13 @@ public final class ViewProcessing<E, R> extends Processing<E> {
       this.isStepwise = isStepwise;
       this.writer = new ViewWriter<>(run.system, run.instance(), view);
       this.recovery = new Recovery<>(run, true);
+    }
+
+    @Override
+    public CompletionStage<Done> start() {
+      return writer
+          .checkIndexes()
+          .whenComplete((done, failure) -> mayBeginBackfill.set(failure == null));
     }
 
     @Override
@@ -162,7 +172,7 @@ public final class ViewProcessing<E, R> extends Processing<E> {
     @Override
     public void observe(ProjectionState state) {
       if (state.view().filter(writer::needsBackfill).isPresent()
-          && !isBackfilling.getAndSet(true)) {
+          && mayBeginBackfill.getAndSet(false)) {
         backfill();
       }
     }
@@ -174,7 +184,7 @@ public final class ViewProcessing<E, R> extends Processing<E> {
                 if (goesOn && !run.isStopping()) {
                   backfill();
                 } else {
-                  isBackfilling.set(false);
+                  mayBeginBackfill.set(true);
                 }
               });
     }

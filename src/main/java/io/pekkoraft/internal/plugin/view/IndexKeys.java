@@ -1,11 +1,14 @@
 package io.pekkoraft.internal.plugin.view;
 
+import io.pekkoraft.internal.common.util.Bytes;
 import io.pekkoraft.internal.eventstore.RecordOutput;
 import java.io.ByteArrayOutputStream;
 import java.math.BigDecimal;
 import java.nio.ByteBuffer;
 import java.time.Instant;
 import java.util.Arrays;
+import java.util.List;
+import java.util.Optional;
 
 /**
  * Turns indexed values into bytes that sort as the values do. This is part of the format on disk.
@@ -22,6 +25,14 @@ final class IndexKeys {
   /** The common beginning of an index's entries. */
   static byte[] start(String index) {
     return RecordOutput.utf8(index + "\0");
+  }
+
+  /** Among the index keys of one row, that of an index. */
+  static Optional<Bytes> find(String index, List<Bytes> keys) {
+    var start = start(index);
+    return keys.stream()
+        .filter(key -> Arrays.equals(start, Arrays.copyOf(key.toArray(), start.length)))
+        .findFirst();
   }
 
   /**

@@ -10,6 +10,7 @@ import io.pekkoraft.internal.eventstore.ProjectionRequests.Outcome;
 import io.pekkoraft.internal.eventstore.ProjectionRequests.ReadRows;
 import io.pekkoraft.internal.eventstore.ProjectionRequests.Register;
 import io.pekkoraft.internal.eventstore.ProjectionRequests.Row;
+import io.pekkoraft.internal.eventstore.ProjectionRequests.SampleRows;
 import io.pekkoraft.internal.eventstore.ProjectionRequests.ScanRows;
 import io.pekkoraft.internal.eventstore.ProjectionState.StoredOffset;
 import io.pekkoraft.internal.eventstore.ViewState;
@@ -24,6 +25,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.IntFunction;
+import org.apache.pekko.Done;
 import org.apache.pekko.actor.typed.ActorSystem;
 import scala.concurrent.ExecutionContextExecutor;
 
@@ -65,6 +67,30 @@ public final class ViewWriter<R> {
 
   public static List<String> indexIdsOf(View<?> view) {
     return view.indexes().stream().map(ViewIndex::id).sorted().toList();
+  }
+
+  /**
+   * Fails if an index has kept its name, but computes other values than those that are stored. Call
+   * it before the first commit. Functions can't be compared, and a view may be too large to read at
+   * each start, so it tries them on the first and the last rows.
+   */
+  public CompletionStage<Done> checkIndexes() {
+    return codec.indexIds.isEmpty()
+        ? CompletableFuture.completedStage(Done.done())
+        : checkSample(false).thenCompose(done -> checkSample(true));
+  }
+
+  private CompletionStage<Done> checkSample(boolean isFromEnd) {
+    return run.stored()
+        .read(new SampleRows(run.stored().name(), isFromEnd))
+        .thenApplyAsync(
+            sample -> {
+              sample
+                  .rows()
+                  .forEach(row -> codec.requireSameIndexKeys(row, sample.completeIndexes()));
+              return Done.done();
+            },
+            handlers);
   }
 
   /**
@@ -208,7 +234,7 @@ public final class ViewWriter<R> {
   }
 
   private IndexedRow indexed(Row row) {
-    var value = codec.decode(row.key(), row.value().orElseThrow());
+    var value = row.value().orElseThrow();
     return new IndexedRow(row.key(), row.revision(), codec.indexKeys(row.key(), value));
   }
 }

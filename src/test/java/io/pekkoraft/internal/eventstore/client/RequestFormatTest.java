@@ -39,6 +39,7 @@ import io.pekkoraft.internal.eventstore.ProjectionRequests.ListProjections;
 import io.pekkoraft.internal.eventstore.ProjectionRequests.ReadProjection;
 import io.pekkoraft.internal.eventstore.ProjectionRequests.ReadRows;
 import io.pekkoraft.internal.eventstore.ProjectionRequests.RowRead;
+import io.pekkoraft.internal.eventstore.ProjectionRequests.SampleRows;
 import io.pekkoraft.internal.eventstore.ProjectionRequests.ScanRows;
 import io.pekkoraft.internal.eventstore.ProjectionRequests.SetPaused;
 import io.pekkoraft.internal.eventstore.ProjectionRequests.Transaction;
@@ -131,6 +132,7 @@ class RequestFormatTest {
             new Commit("v", 0, List.of(offset), Optional.of(transaction)),
             new ReadRows("v", List.of("a", "c")),
             new ScanRows("v", Optional.of("i"), Bytes.EMPTY, TestRows.utf8("z"), true, 1),
+            new SampleRows("v", true),
             new Backfill("v", 0, 7, List.of(indexed), Optional.of(TestRows.utf8("b"))),
             new SetPaused("v", Optional.of("k"), true, 0),
             new ReadProjection("v", Optional.of("k"), true),
