@@ -2,6 +2,7 @@ package shop;
 
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.pekkoraft.admin.RaftEvent.ReceivingSnapshot;
+import io.pekkoraft.internal.eventstore.replica.StoreCache;
 import io.pekkoraft.internal.node.Node;
 import io.pekkoraft.persistence.javadsl.RaftReadJournal;
 import io.pekkoraft.projection.View;
@@ -147,6 +148,7 @@ public final class BulkShop extends AllDirectives {
                 path("handled", () -> json(handled.get())),
                 path("scrub", () -> json(scrub())),
                 path("copied-percent", () -> json(copiedPercent)),
+                path("used-cache", () -> json(StoreCache.usedBytes(system))),
                 path("live-heap", () -> json(liveHeap()))));
   }
 

@@ -13,12 +13,18 @@ import java.util.stream.Stream;
  * What a node of a {@code BulkShop} uses at one time, according to Linux.
  *
  * @param heapMib after a collection
+ * @param cacheMib the part of the resident memory that is in RocksDB's cache and write buffers
  * @param tables the open files of RocksDB's data, whose number grows with the store
  * @param otherFiles all other open files and sockets
  * @param threads by their ids
  */
 record Footprint(
-    long heapMib, long residentMib, long tables, long otherFiles, Map<String, Task> threads) {
+    long heapMib,
+    long residentMib,
+    long cacheMib,
+    long tables,
+    long otherFiles,
+    Map<String, Task> threads) {
 
   /**
    * @param name the first 15 characters
@@ -29,6 +35,8 @@ record Footprint(
   static Footprint of(ShopCluster cluster, ShopNode node) throws Exception {
     var heap =
         Long.parseLong(cluster.poll(() -> node.get("/live-heap"), ShopNode.Response::isOk).body());
+    var cache =
+        Long.parseLong(cluster.poll(() -> node.get("/used-cache"), ShopNode.Response::isOk).body());
     var process = Path.of("/proc", "" + node.pid());
     var residentKib =
         Files.readAllLines(process.resolve("status")).stream()
@@ -56,7 +64,8 @@ record Footprint(
     }
     // A table that is deleted but open has a suffix, and so counts as another file.
     var tables = files.stream().filter(file -> file.endsWith(".sst")).count();
-    return new Footprint(heap >> 20, residentKib >> 10, tables, files.size() - tables, threads);
+    return new Footprint(
+        heap >> 20, residentKib >> 10, cache >> 20, tables, files.size() - tables, threads);
   }
 
   /** The bytes in a file or directory. A file that is deleted meanwhile counts as empty. */

@@ -16,6 +16,7 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.IntToLongFunction;
 import java.util.function.ToLongFunction;
 import java.util.regex.Pattern;
 import java.util.stream.IntStream;
@@ -49,6 +50,9 @@ class ShopGrowthTest {
 
   /** Of memory and restart time, from a fifth of the size to the full size. */
   private static final double MAX_GROWTH = 1.5;
+
+  /** The default for the heap of a large run, which is 1 GiB. */
+  private static final long CACHE_LIMIT_MIB = 256;
 
   private static final String GROUP = "--group=" + RaftStore.groupName(0);
 
@@ -189,11 +193,21 @@ class ShopGrowthTest {
   @Order(2)
   @DisplayName("heap, resident memory and open files level off while the store grows")
   void levelOff() {
-    requireLevel("live heap, MiB", Footprint::heapMib, 16);
-    requireLevel("open files except tables", Footprint::otherFiles, 16);
-    if (SIZE.fillsCacheEarly()) {
-      requireLevel("resident memory, MiB", Footprint::residentMib, 64);
+    requireLevel("live heap, MiB", Footprint::heapMib, node -> 16);
+    requireLevel("open files except tables", Footprint::otherFiles, node -> 16);
+    if (SIZE.warmsUpEarly()) {
+      requireLevel(
+          "resident memory, MiB", Footprint::residentMib, node -> 64 + lateCacheGrowthMib(node));
     }
+  }
+
+  /**
+   * What a node's cache has gained in the second half, within its limit. The leader's cache is full
+   * by then, but a follower reads little, so its cache may still be filling.
+   */
+  private long lateCacheGrowthMib(int node) {
+    var used = series(node, footprint -> Math.min(footprint.cacheMib(), CACHE_LIMIT_MIB));
+    return Collections.max(used) - Collections.max(firstHalf(used));
   }
 
   @Test
@@ -456,10 +470,11 @@ class ShopGrowthTest {
   private record Sample(long nanoTime, long events, List<Footprint> nodes) {
     @Override
     public String toString() {
-      return "heap %s MiB, resident %s MiB, open tables %s, other files %s"
+      return "heap %s MiB, resident %s MiB, cache %s MiB, open tables %s, other files %s"
           .formatted(
               each(Footprint::heapMib),
               each(Footprint::residentMib),
+              each(Footprint::cacheMib),
               each(Footprint::tables),
               each(Footprint::otherFiles));
     }
@@ -545,14 +560,21 @@ class ShopGrowthTest {
   /**
    * On each node, the lowest of the last quarter may exceed the first half's highest by a slack.
    */
-  private void requireLevel(String name, ToLongFunction<Footprint> value, long slack) {
+  private void requireLevel(
+      String name, ToLongFunction<Footprint> value, IntToLongFunction slackOfNode) {
     for (var node = 0; node < 3; node++) {
-      var index = node;
-      var series =
-          samples.stream().map(sample -> value.applyAsLong(sample.nodes().get(index))).toList();
+      var series = series(node, value);
       assertThat(Collections.min(series.subList(STEPS - STEPS / 4 + 1, STEPS + 1)))
           .as("%s of n%d: %s", name, node + 1, series)
-          .isLessThanOrEqualTo(Collections.max(series.subList(0, STEPS / 2 + 1)) + slack);
+          .isLessThanOrEqualTo(Collections.max(firstHalf(series)) + slackOfNode.applyAsLong(node));
     }
+  }
+
+  private List<Long> series(int node, ToLongFunction<Footprint> value) {
+    return samples.stream().map(sample -> value.applyAsLong(sample.nodes().get(node))).toList();
+  }
+
+  private static List<Long> firstHalf(List<Long> series) {
+    return series.subList(0, STEPS / 2 + 1);
   }
 }

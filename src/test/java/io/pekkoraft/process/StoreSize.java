@@ -40,8 +40,8 @@ record StoreSize(long events, int noteBytes) {
     return Duration.ofMillis(isLarge() ? 1000 : 200);
   }
 
-  /** Whether RocksDB's cache is full at a fifth of the size. Until then, resident memory grows. */
-  boolean fillsCacheEarly() {
+  /** Whether the nodes have warmed up at half of the size. Until then, resident memory grows. */
+  boolean warmsUpEarly() {
     return bytes() >= 1_000_000_000;
   }
 
