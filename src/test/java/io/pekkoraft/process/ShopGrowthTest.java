@@ -16,7 +16,6 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
-import java.util.function.IntToLongFunction;
 import java.util.function.ToLongFunction;
 import java.util.regex.Pattern;
 import java.util.stream.IntStream;
@@ -50,9 +49,6 @@ class ShopGrowthTest {
 
   /** Of memory and restart time, from a fifth of the size to the full size. */
   private static final double MAX_GROWTH = 1.5;
-
-  /** The default for the heap of a large run, which is 1 GiB. */
-  private static final long CACHE_LIMIT_MIB = 256;
 
   private static final String GROUP = "--group=" + RaftStore.groupName(0);
 
@@ -193,21 +189,11 @@ class ShopGrowthTest {
   @Order(2)
   @DisplayName("heap, resident memory and open files level off while the store grows")
   void levelOff() {
-    requireLevel("live heap, MiB", Footprint::heapMib, node -> 16);
-    requireLevel("open files except tables", Footprint::otherFiles, node -> 16);
-    if (SIZE.warmsUpEarly()) {
-      requireLevel(
-          "resident memory, MiB", Footprint::residentMib, node -> 64 + lateCacheGrowthMib(node));
+    requireLevel("live heap, MiB", Footprint::heapMib, 16);
+    requireLevel("open files except tables", Footprint::otherFiles, 16);
+    if (SIZE.fillsCacheEarly()) {
+      requireLevel("resident memory, MiB", Footprint::residentMib, 64);
     }
-  }
-
-  /**
-   * What a node's cache has gained in the second half, within its limit. The leader's cache is full
-   * by then, but a follower reads little, so its cache may still be filling.
-   */
-  private long lateCacheGrowthMib(int node) {
-    var used = series(node, footprint -> Math.min(footprint.cacheMib(), CACHE_LIMIT_MIB));
-    return Collections.max(used) - Collections.max(firstHalf(used));
   }
 
   @Test
@@ -560,21 +546,14 @@ class ShopGrowthTest {
   /**
    * On each node, the lowest of the last quarter may exceed the first half's highest by a slack.
    */
-  private void requireLevel(
-      String name, ToLongFunction<Footprint> value, IntToLongFunction slackOfNode) {
+  private void requireLevel(String name, ToLongFunction<Footprint> value, long slack) {
     for (var node = 0; node < 3; node++) {
-      var series = series(node, value);
+      var index = node;
+      var series =
+          samples.stream().map(sample -> value.applyAsLong(sample.nodes().get(index))).toList();
       assertThat(Collections.min(series.subList(STEPS - STEPS / 4 + 1, STEPS + 1)))
           .as("%s of n%d: %s", name, node + 1, series)
-          .isLessThanOrEqualTo(Collections.max(firstHalf(series)) + slackOfNode.applyAsLong(node));
+          .isLessThanOrEqualTo(Collections.max(series.subList(0, STEPS / 2 + 1)) + slack);
     }
-  }
-
-  private List<Long> series(int node, ToLongFunction<Footprint> value) {
-    return samples.stream().map(sample -> value.applyAsLong(sample.nodes().get(node))).toList();
-  }
-
-  private static List<Long> firstHalf(List<Long> series) {
-    return series.subList(0, STEPS / 2 + 1);
   }
 }

@@ -40,8 +40,11 @@ record StoreSize(long events, int noteBytes) {
     return Duration.ofMillis(isLarge() ? 1000 : 200);
   }
 
-  /** Whether the nodes have warmed up at half of the size. Until then, resident memory grows. */
-  boolean warmsUpEarly() {
+  /**
+   * Whether the leader's cache in RocksDB is full at a fifth of the size. Until then, resident
+   * memory grows. A follower reads little, so with small events its cache fills later.
+   */
+  boolean fillsCacheEarly() {
     return bytes() >= 1_000_000_000;
   }
 
