@@ -1,46 +1,160 @@
 package io.pekkoraft;
 
-import java.util.Objects;
+import static java.util.Objects.requireNonNull;
+
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Locale;
 import java.util.Optional;
+import org.apache.pekko.annotation.InternalApi;
+import org.jspecify.annotations.Nullable;
 
 /**
- * The outcome of a command: its result, and the new state if the command changes the state.
+ * The outcome of a command: its result, and what it changes. An effect can replace the state, start
+ * and cancel timers, and publish values. Either all of that takes place, or none of it. Immutable.
  *
- * @param newState empty if the command does not change the state
- * @param result the result that the caller receives; not null
+ * <pre>{@code
+ * Effect().persist(seats.reserve(seat))
+ *     .thenStartTimer("seat-" + seat, Duration.ofMinutes(10), new Release(seat))
+ *     .thenPublish(new Reserved(seat))
+ *     .thenReply(true);
+ * }</pre>
+ *
+ * <p>An effect only describes these changes, so a test can call a handler and inspect them.
+ *
+ * @param <Result> the type of the command's result
+ * @param <State> the type of the replicated state
  */
-public record Effect<Result, State>(Optional<State> newState, Result result) {
-  public Effect {
-    Objects.requireNonNull(
-        result, "result must not be null; reply with Done.done() if the command has no result");
+public final class Effect<Result, State> {
+  private final Builder<State> changes;
+  private final Result result;
+
+  private Effect(Builder<State> changes, Result result) {
+    this.changes = changes;
+    this.result =
+        requireNonNull(
+            result, "result must not be null; reply with Done.done() if the command has no result");
+  }
+
+  /** The new state; empty if the command does not change the state. */
+  public Optional<State> newState() {
+    return Optional.ofNullable(changes.state);
+  }
+
+  /** The result that the caller receives; not null. */
+  public Result result() {
+    return result;
+  }
+
+  /** The starts and cancellations of timers, in the order in which they take place. */
+  public List<TimerChange> timers() {
+    return Link.toList(changes.timers);
+  }
+
+  /** The values that the command publishes, in their order. */
+  public List<Object> published() {
+    return Link.toList(changes.published);
+  }
+
+  /** The same effect with another new state, for a state machine that wraps another one. */
+  @InternalApi
+  public <Outer> Effect<Result, Outer> withState(Outer state) {
+    return new Effect<>(new Builder<>(state, changes.timers, changes.published), result);
+  }
+
+  @Override
+  public String toString() {
+    return String.format(
+        Locale.ROOT,
+        "Effect[newState=%s, result=%s, timers=%s, published=%s]",
+        newState(),
+        result,
+        timers(),
+        published());
   }
 
   /** Creates effects; see {@link StateMachine#Effect()}. */
   public static final class Factory<State> {
     Factory() {}
 
-    /** Replies with {@code result}, which must not be null, and does not change the state. */
+    /** Replies with {@code result}, which must not be null, and changes nothing. */
     public <Result> Effect<Result, State> reply(Result result) {
-      return new Effect<>(Optional.empty(), result);
+      return none().thenReply(result);
     }
 
-    /** Replaces the state. To complete the effect, call {@link Change#thenReply} next. */
-    public Change<State> persist(State state) {
-      return new Change<>(state);
+    /** Begins an effect that replaces the state. {@link Builder#thenReply} completes it. */
+    public Builder<State> persist(State state) {
+      return new Builder<>(requireNonNull(state, "state must not be null"), null, null);
+    }
+
+    /** Begins an effect that keeps the state. {@link Builder#thenReply} completes it. */
+    public Builder<State> none() {
+      return new Builder<>(null, null, null);
     }
   }
 
-  /** An incomplete effect: it has a new state, but no result yet. */
-  public static final class Change<State> {
-    private final State state;
+  /** An effect that has no result yet. Immutable: each method returns a new builder. */
+  public static final class Builder<State> {
+    private final @Nullable State state;
+    private final @Nullable Link<TimerChange> timers;
+    private final @Nullable Link<Object> published;
 
-    private Change(State state) {
-      this.state = Objects.requireNonNull(state, "state must not be null");
+    private Builder(
+        @Nullable State state,
+        @Nullable Link<TimerChange> timers,
+        @Nullable Link<Object> published) {
+      this.state = state;
+      this.timers = timers;
+      this.published = published;
+    }
+
+    /**
+     * Starts a timer that applies {@code command} once, when {@code delay} has elapsed. It replaces
+     * a pending timer of the same name. The timer is replicated, so it survives elections and
+     * restarts. It may be late, and is never early. No caller receives the command's result.
+     *
+     * @throws IllegalArgumentException see {@link TimerChange.Start}
+     */
+    public Builder<State> thenStartTimer(String name, Duration delay, Command<?> command) {
+      var start = new TimerChange.Start(name, delay, command);
+      return new Builder<>(state, new Link<>(timers, start), published);
+    }
+
+    /** Cancels the timer of this name, if it is pending. Its command is then never applied. */
+    public Builder<State> thenCancelTimer(String name) {
+      return new Builder<>(state, new Link<>(timers, new TimerChange.Cancel(name)), published);
+    }
+
+    /**
+     * Publishes a value to the subscribers of the group.
+     *
+     * @param value an immutable value that Pekko Serialization supports; not null
+     */
+    public Builder<State> thenPublish(Object value) {
+      requireNonNull(value, "value must not be null");
+      return new Builder<>(state, timers, new Link<>(published, value));
     }
 
     /** Completes the effect: replies with {@code result}, which must not be null. */
     public <Result> Effect<Result, State> thenReply(Result result) {
-      return new Effect<>(Optional.of(state), result);
+      return new Effect<>(this, result);
+    }
+  }
+
+  /** A list that grows at its end without a copy. The empty list is null. */
+  private record Link<T>(@Nullable Link<T> earlier, T last) {
+    static <T> List<T> toList(@Nullable Link<T> end) {
+      if (end == null) {
+        return List.of();
+      }
+      var list = new ArrayList<T>();
+      for (var link = end; link != null; link = link.earlier) {
+        list.add(link.last);
+      }
+      Collections.reverse(list);
+      return Collections.unmodifiableList(list);
     }
   }
 }

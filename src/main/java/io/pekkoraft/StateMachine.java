@@ -63,6 +63,15 @@ public abstract class StateMachine<State> {
     return newQueryHandlerBuilder().build();
   }
 
+  /**
+   * The version of this machine's rules, from 1. Raise it when a release changes what a command
+   * does, and let the handler follow the old rules while {@link CommandContext#version()} is lower.
+   * Called once.
+   */
+  public int version() {
+    return 1;
+  }
+
   /** Creates the effects that a command handler returns. */
   protected final Effect.Factory<State> Effect() {
     return new Effect.Factory<>();

@@ -115,7 +115,7 @@ final class ObservedStateMachine<S> extends StateMachine<ObservedStateMachine.Ob
               observed.commandHistory().append(context.index(), command));
       reportApplied(context, command, current);
       requireSerializable(command, effect.result());
-      return new Effect<>(Optional.of(current), effect.result());
+      return effect.withState(current);
     };
   }
 

@@ -1,6 +1,5 @@
 package io.pekkoraft.testkit.linearizability;
 
-import io.pekkoraft.Effect;
 import java.util.StringJoiner;
 
 /** Explains in text why a {@link Prefix} of a linearization can't be extended. */
@@ -37,7 +36,7 @@ final class Explanation<S> {
     return operation
         + model
             .effect(prefix.state(), operation.request())
-            .map(Effect::result)
+            .map(Model.Step::result)
             .map(
                 result ->
                     operation.result().get().equals(result)

@@ -3,12 +3,12 @@ package io.pekkoraft.testkit.linearizability;
 import io.pekkoraft.Command;
 import io.pekkoraft.CommandContext;
 import io.pekkoraft.CommandHandler;
-import io.pekkoraft.Effect;
 import io.pekkoraft.LogIndex;
 import io.pekkoraft.Query;
 import io.pekkoraft.QueryHandler;
 import io.pekkoraft.StateMachine;
 import io.pekkoraft.Term;
+import java.util.Objects;
 import java.util.Optional;
 
 /**
@@ -31,13 +31,17 @@ final class Model<S> {
     return emptyState;
   }
 
+  /** The result of a request, and the state after it. */
+  record Step<S>(Object result, S state) {}
+
   /** The result and the next state; empty if the handler fails. */
-  Optional<Effect<?, S>> effect(S state, Object request) {
+  Optional<Step<S>> effect(S state, Object request) {
     try {
-      return Optional.of(
-          request instanceof Query<?> query
-              ? new Effect<>(Optional.empty(), queries.answer(state, query))
-              : commands.handle(CONTEXT, state, (Command<?>) request));
+      if (request instanceof Query<?> query) {
+        return Optional.of(new Step<>(Objects.requireNonNull(queries.answer(state, query)), state));
+      }
+      var effect = commands.handle(CONTEXT, state, (Command<?>) request);
+      return Optional.of(new Step<>(effect.result(), effect.newState().orElse(state)));
     } catch (Exception | AssertionError e) {
       return Optional.empty();
     }
@@ -50,6 +54,6 @@ final class Model<S> {
   Optional<S> stateAfter(S state, Operation operation) {
     return effect(state, operation.request())
         .filter(effect -> operation.result().map(effect.result()::equals).orElse(true))
-        .map(effect -> effect.newState().orElse(state));
+        .map(Step::state);
   }
 }

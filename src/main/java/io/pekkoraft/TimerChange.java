@@ -1,0 +1,57 @@
+package io.pekkoraft;
+
+import static java.util.Objects.requireNonNull;
+
+import java.time.Duration;
+import java.util.Locale;
+import org.apache.pekko.annotation.ApiMayChange;
+
+/** The start or the cancellation of a timer, as {@link Effect#timers()} shows it to a test. */
+@ApiMayChange
+public sealed interface TimerChange {
+  /** The name of the timer, which is unique among the pending timers of a group. */
+  String name();
+
+  /**
+   * Starts a timer, in place of a pending timer of the same name.
+   *
+   * @param name from 1 to 1024 characters
+   * @param delay from 0 to 36500 days. It is rounded up to whole milliseconds
+   * @param command the command that the timer applies. Pekko Serialization must support it
+   */
+  @ApiMayChange
+  record Start(String name, Duration delay, Command<?> command) implements TimerChange {
+    private static final int MAX_NAME_LENGTH = 1024;
+    private static final Duration MAX_DELAY = Duration.ofDays(36_500);
+
+    public Start {
+      requireNonNull(name, "name must not be null");
+      requireNonNull(delay, "delay must not be null");
+      requireNonNull(command, "command must not be null");
+      if (name.isEmpty() || name.length() > MAX_NAME_LENGTH) {
+        throw new IllegalArgumentException(
+            String.format(
+                Locale.ROOT,
+                "The name of a timer must have from 1 to %d characters, but has %d.",
+                MAX_NAME_LENGTH,
+                name.length()));
+      }
+      if (delay.isNegative() || delay.compareTo(MAX_DELAY) > 0) {
+        throw new IllegalArgumentException(
+            String.format(
+                Locale.ROOT,
+                "The delay of a timer must be from 0 to %d days, but was %s.",
+                MAX_DELAY.toDays(),
+                delay));
+      }
+    }
+  }
+
+  /** Cancels a timer, if it is pending. */
+  @ApiMayChange
+  record Cancel(String name) implements TimerChange {
+    public Cancel {
+      requireNonNull(name, "name must not be null");
+    }
+  }
+}
