@@ -91,6 +91,14 @@ public final class RaftAdmin {
     return peers.group();
   }
 
+  GroupPeers groupPeers() {
+    return peers;
+  }
+
+  PeerSettings settings() {
+    return settings;
+  }
+
   // Members.
 
   /**

@@ -1,21 +1,18 @@
 package io.pekkoraft.javadsl;
 
 import io.pekkoraft.Command;
-import io.pekkoraft.PeerId;
 import io.pekkoraft.Query;
 import io.pekkoraft.RaftException;
 import io.pekkoraft.ReadConsistency;
-import io.pekkoraft.admin.Configuration;
 import io.pekkoraft.internal.common.settings.PeerSettings;
 import io.pekkoraft.internal.common.util.Ask;
 import io.pekkoraft.internal.common.util.RaftDispatchers;
-import io.pekkoraft.internal.group.GroupPeers;
+import io.pekkoraft.internal.group.PeerRegistry;
 import io.pekkoraft.internal.group.client.ClientSetup;
 import io.pekkoraft.internal.group.client.RaftClientActor;
 import io.pekkoraft.protocol.RaftClientRequest;
 import java.time.Duration;
 import java.util.Objects;
-import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -38,7 +35,7 @@ import org.jspecify.annotations.Nullable;
  * command, keeps the session alive, and opens a new session if the old one has expired.
  *
  * <pre>{@code
- * var client = RaftClient.start(system, "counter", PeerId.setOf("p1", "p2", "p3"));
+ * var client = RaftClient.start(counter);
  * client.propose(new Add(1)).whenComplete((sum, failure) -> client.close());
  * }</pre>
  *
@@ -75,61 +72,38 @@ public final class RaftClient {
   }
 
   /**
-   * Starts a client in {@code system}. It runs until it is closed. Peers on other nodes are found
-   * only if this actor system has a {@link RaftGroup} that was created with node addresses.
-   *
-   * @param group the name of the group
-   * @param peers the ids of the group's peers; the client discovers peers that are added later
-   * @throws IllegalArgumentException if {@code peers} is empty or has more than {@link
-   *     Configuration#MAX_PEERS} ids
+   * Starts a client of {@code group}, wherever its peers run. The client has the actor system and
+   * the settings of {@code group}, and runs until it is closed.
    */
-  public static RaftClient start(ActorSystem<?> system, String group, Set<PeerId> peers) {
-    return start(system, group, peers, RaftSettings.create(system));
-  }
-
-  /** Like {@link #start(ActorSystem, String, Set)}, with the given settings. */
-  public static RaftClient start(
-      ActorSystem<?> system, String group, Set<PeerId> peers, RaftSettings settings) {
-    Objects.requireNonNull(system, "system must not be null");
+  public static RaftClient start(RaftGroup group) {
+    var behavior = create(group);
+    var system = group.admin().groupPeers().system();
+    var name = group.admin().name();
     var client =
         system.systemActorOf(
-            RaftClient.create(group, peers, settings),
-            "raft-client-" + group + "-" + ACTOR_COUNTER.incrementAndGet(),
+            behavior,
+            "raft-client-" + name + "-" + ACTOR_COUNTER.incrementAndGet(),
             RaftDispatchers.PEERS);
-    return new RaftClient(system, group, client, settings.values().client());
+    return new RaftClient(system, name, client, group.admin().settings().client());
   }
 
   /**
    * Creates the client as an actor that accepts {@link RaftClientRequest}s. When the actor is
    * stopped, each pending request gets an error as its reply.
    */
-  public static Behavior<RaftClientRequest> create(String group, Set<PeerId> peers) {
-    return behavior(group, peers, PeerSettings::create);
-  }
-
-  /** Like {@link #create(String, Set)}, with the given settings. */
-  public static Behavior<RaftClientRequest> create(
-      String group, Set<PeerId> peers, RaftSettings settings) {
-    Objects.requireNonNull(settings, "settings must not be null");
-    return behavior(group, peers, system -> settings.values());
-  }
-
-  private static Behavior<RaftClientRequest> behavior(
-      String group, Set<PeerId> peers, Function<ActorSystem<?>, PeerSettings> settings) {
+  public static Behavior<RaftClientRequest> create(RaftGroup group) {
     Objects.requireNonNull(group, "group must not be null");
-    var ids = Configuration.of(peers).peers();
+    var peers = group.admin().groupPeers();
     return Behaviors.setup(
-        context -> {
-          var groupPeers = new GroupPeers(context.getSystem(), group, ids);
-          return RaftClientActor.create(
-              new ClientSetup(
-                  group,
-                  groupPeers::all,
-                  settings.apply(context.getSystem()),
-                  groupPeers,
-                  System::nanoTime,
-                  new SplittableRandom()));
-        });
+        context ->
+            RaftClientActor.create(
+                new ClientSetup(
+                    peers.group(),
+                    peers::all,
+                    group.admin().settings(),
+                    peers,
+                    PeerRegistry.get(peers.system())::nanoTime,
+                    new SplittableRandom())));
   }
 
   /**

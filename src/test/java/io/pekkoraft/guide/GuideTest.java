@@ -218,7 +218,7 @@ class GuideTest {
 
     assertThat(await(RequestExamples.proposeAndRead(counter))).isEqualTo(42);
     assertThat(await(RequestExamples.proposeAndHandleErrors(counter))).isEqualTo("The sum is 84");
-    assertThat(await(RequestExamples.proposeAndReadInSession(kit.system()))).isEqualTo(85);
+    assertThat(await(RequestExamples.proposeAndReadInSession(counter))).isEqualTo(85);
     GroupExamples.subscribe(kit.system(), events.ref());
     assertThat(Transfers.untilSuccess(() -> GroupExamples.transferLeadership(counter)))
         .isEqualTo(PeerId.of("p2"));

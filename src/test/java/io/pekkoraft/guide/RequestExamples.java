@@ -1,6 +1,5 @@
 package io.pekkoraft.guide;
 
-import io.pekkoraft.PeerId;
 import io.pekkoraft.RaftException;
 import io.pekkoraft.ReadConsistency;
 import io.pekkoraft.guide.Counter.Add;
@@ -10,7 +9,6 @@ import io.pekkoraft.javadsl.RaftGroup;
 import java.time.Duration;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
-import org.apache.pekko.actor.typed.ActorSystem;
 
 /** The examples of consistency-and-errors.md and clients-and-sessions.md. */
 final class RequestExamples {
@@ -43,8 +41,8 @@ final class RequestExamples {
             });
   }
 
-  static CompletionStage<Long> proposeAndReadInSession(ActorSystem<?> system) {
-    var client = RaftClient.start(system, "counter", PeerId.setOf("p1", "p2", "p3"));
+  static CompletionStage<Long> proposeAndReadInSession(RaftGroup counter) {
+    var client = RaftClient.start(counter);
     var sum =
         client
             .propose(new Add(1)) // takes effect once, however often it is sent

@@ -116,8 +116,7 @@ class BusyApplicationTest {
     }
     assertThat(await(group.propose(new Add(4)))).isEqualTo(10);
     assertThat(await(Health.get(kit.system()).alive())).matches(HealthReport::isHealthy);
-    assertThat(await(RaftClient.start(kit.system(), "busy", peers).propose(new Add(5))))
-        .isEqualTo(15);
+    assertThat(await(RaftClient.start(group).propose(new Add(5)))).isEqualTo(15);
 
     assertThat(events.poll(30, TimeUnit.SECONDS)).as("event within 30 s").isNotNull();
 

@@ -60,7 +60,8 @@ class NullArgumentsTest {
               new MembershipChange(PeerId.setOf(), PeerId.setOf(), PeerId.setOf(), LogIndex.ZERO)),
           Map.entry(RaftGroup.class, RaftGroup.of(kit.system(), "group", PEERS)),
           Map.entry(RaftAdmin.class, RaftGroup.of(kit.system(), "group", PEERS).admin()),
-          Map.entry(RaftClient.class, RaftClient.start(kit.system(), "group", PEERS)));
+          Map.entry(
+              RaftClient.class, RaftClient.start(RaftGroup.of(kit.system(), "group", PEERS))));
 
   static Stream<Arguments> parameters() {
     return Stream.of(

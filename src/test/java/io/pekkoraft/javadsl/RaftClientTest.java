@@ -47,7 +47,7 @@ class RaftClientTest {
   @DisplayName("a client reads its own writes with session, linearizable and follower consistency")
   void readsOwnWrites() throws Exception {
     var group = spawnGroup("client");
-    var client = RaftClient.start(kit.system(), "client", PEERS);
+    var client = RaftClient.start(group);
     for (var sum = 1L; sum <= 20; sum++) {
       assertThat(await(client.propose(new Add(1)))).isEqualTo(sum);
       assertThat(await(client.read(new Get(), ReadConsistency.session()))).isEqualTo(sum);
@@ -64,7 +64,7 @@ class RaftClientTest {
   @DisplayName("each command takes effect once while leaders change")
   void onceAcrossLeaders() throws Exception {
     var group = spawnGroup("leaders");
-    var client = RaftClient.start(kit.system(), "leaders", PEERS);
+    var client = RaftClient.start(group);
     await(client.propose(new Add(1)));
 
     var replies = new ArrayList<CompletionStage<Long>>();
@@ -89,8 +89,8 @@ class RaftClientTest {
   void reopensEvictedSession() throws Exception {
     var settings = settings("sessions.max-sessions = 1");
     var group = RaftGroup.spawn(kit.system(), "eviction", PEERS, SumMachine::new, settings);
-    var firstClient = RaftClient.start(kit.system(), "eviction", PEERS, settings);
-    var secondClient = RaftClient.start(kit.system(), "eviction", PEERS, settings);
+    var firstClient = RaftClient.start(group);
+    var secondClient = RaftClient.start(group);
 
     // The group keeps only one session, so each client evicts the session of the other client.
     for (var i = 0; i < 5; i++) {
@@ -105,7 +105,7 @@ class RaftClientTest {
   @DisplayName("closing the client completes its pending requests and refuses new ones")
   void closeCompletesPendingRequests() throws Exception {
     var group = spawnGroup("closing");
-    var client = RaftClient.start(kit.system(), "closing", PEERS);
+    var client = RaftClient.start(group);
     var pending = client.propose(new Add(1));
 
     var closed = client.close();
@@ -123,7 +123,8 @@ class RaftClientTest {
   @DisplayName("without a reachable peer, a request fails with NotLeader, so it has no effect")
   void noPeerReachable() {
     var client =
-        RaftClient.start(kit.system(), "nowhere", PEERS, settings("client.timeout = 100ms"));
+        RaftClient.start(
+            RaftGroup.of(kit.system(), "nowhere", PEERS, settings("client.timeout = 100ms")));
     assertThatThrownBy(() -> await(client.propose(new Add(1))))
         .hasCauseInstanceOf(RaftException.NotLeader.class)
         .hasMessageContaining("The request had no effect");
@@ -136,7 +137,7 @@ class RaftClientTest {
   @DisplayName("an actor can send requests to the client's actor")
   void asActor() {
     var group = spawnGroup("actors");
-    var client = kit.spawn(RaftClient.create("actors", PEERS));
+    var client = kit.spawn(RaftClient.create(group));
     var replies = kit.<StatusReply<Long>>createTestProbe();
     client.tell(new RaftClientRequest.Propose<>(new Add(4), replies.getRef()));
     assertThat(replies.receiveMessage(Duration.ofSeconds(20)).getValue()).isEqualTo(4);

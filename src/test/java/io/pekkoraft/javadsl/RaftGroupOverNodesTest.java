@@ -130,12 +130,11 @@ class RaftGroupOverNodesTest {
       assertThat(await(group.admin().members()).configuration().peers()).hasSize(3);
       assertThatThrownBy(() -> await(group.read(new Unhandled())))
           .hasCauseInstanceOf(RaftException.CommandFailed.class);
+      assertThat(await(RaftClient.start(group).propose(new Add(0)))).isEqualTo(300);
       transferLeadership(group.admin());
       await(group.admin().takeSnapshot(P1, Duration.ofSeconds(30)));
     }
     for (var id : List.of("p1", "p2", "p3")) {
-      var client = RaftClient.start(nodes.system(id), "sum", nodes.addresses().keySet());
-      assertThat(await(client.propose(new Add(0)))).isEqualTo(300);
       assertThat(RaftNode.get(nodes.system(id)).counters().unknownSenders()).isZero();
     }
   }

@@ -276,7 +276,7 @@ class RaftGroupTest {
   void callbacksRunOnClientDispatcher() throws Exception {
     var group = spawn("callbacks");
     var admin = group.admin();
-    var client = RaftClient.start(kit.system(), "callbacks", PEERS);
+    var client = RaftClient.start(group);
     var requests =
         Map.<String, Supplier<CompletionStage<?>>>of(
             "propose",

@@ -77,8 +77,8 @@ class SharedBudgetTest {
     var clients = new ArrayList<RaftClient>();
     for (var i = 0; i < GROUPS; i++) {
       var peers = PeerId.setOf("p1");
-      RaftGroup.spawn(kit.system(), "g" + i, peers, TotalLengthMachine::new);
-      clients.add(RaftClient.start(kit.system(), "g" + i, peers));
+      var group = RaftGroup.spawn(kit.system(), "g" + i, peers, TotalLengthMachine::new);
+      clients.add(RaftClient.start(group));
     }
     return clients;
   }
