@@ -63,7 +63,10 @@
     <pekko-management.version>1.1.1</pekko-management.version>
 
     <maven.test.skip>false</maven.test.skip>
-    <!-- The quick tier runs all its tests in one execution, because each new fork has to warm up. The profiles add the others. -->
+    <!-- mvn test leaves out the tests with this tag, and mvn verify runs them afterwards. -->
+    <tests.later>slow</tests.later>
+    <slow.skip>${maven.test.skip}</slow.skip>
+    <!-- Tags with executions of their own, which the profiles add. There are few, because each new fork has to warm up. -->
     <tests.apart>processes,packaged</tests.apart>
     <sim.skip>true</sim.skip>
     <processes.skip>true</processes.skip>
@@ -448,6 +451,8 @@
       <properties>
         <tests.full>true</tests.full>
         <tests.excluded>nothing</tests.excluded>
+        <tests.later>nothing</tests.later>
+        <slow.skip>true</slow.skip>
         <tests.apart>simulated,processes,packaged</tests.apart>
         <sim.skip>${maven.test.skip}</sim.skip>
         <processes.skip>${maven.test.skip}</processes.skip>
@@ -462,6 +467,8 @@
         <tests.full>true</tests.full>
         <tests.short>true</tests.short>
         <tests.excluded>long</tests.excluded>
+        <tests.later>nothing</tests.later>
+        <slow.skip>true</slow.skip>
         <tests.apart>simulated,processes,packaged</tests.apart>
         <!-- .ci/run sets it, because it runs the simulations beside the other tests. -->
         <sim.skip>${maven.test.skip}</sim.skip>
@@ -477,7 +484,18 @@
       <properties>
         <tests.quiet>false</tests.quiet>
         <tests.excluded>nothing</tests.excluded>
+        <tests.later>nothing</tests.later>
+        <slow.skip>true</slow.skip>
         <processes.skip>${maven.test.skip}</processes.skip>
+      </properties>
+    </profile>
+    <profile>
+      <!-- mvn -Pdev test -Dtest=X compiles only the changed files, and not their callers. -->
+      <id>dev</id>
+      <properties>
+        <!-- Despite its name, the plugin's default compiles all files after any change. -->
+        <maven.compiler.useIncrementalCompilation>false</maven.compiler.useIncrementalCompilation>
+        <enforcer.skip>true</enforcer.skip>
       </properties>
     </profile>
     <profile>
@@ -718,6 +736,21 @@
           <execution>
             <id>default-test</id>
             <configuration>
+              <excludedGroups>${tests.later},${tests.apart},${tests.excluded}</excludedGroups>
+              <forkCount>${tests.forks}</forkCount>
+              <systemPropertyVariables>
+                <tests.later>${tests.later}</tests.later>
+              </systemPropertyVariables>
+            </configuration>
+          </execution>
+          <execution>
+            <!-- The full tier and -Dtest skip this execution, and run these tests with the others. -->
+            <id>slow</id>
+            <phase>integration-test</phase>
+            <goals><goal>test</goal></goals>
+            <configuration>
+              <groups>slow</groups>
+              <skip>${slow.skip}</skip>
               <excludedGroups>${tests.apart},${tests.excluded}</excludedGroups>
               <forkCount>${tests.forks}</forkCount>
             </configuration>

@@ -7,8 +7,8 @@ import java.lang.annotation.Target;
 import org.junit.jupiter.api.Tag;
 
 /**
- * Marks slow tests, and those that need other programs. They run with {@code -Pfull}, with {@code
- * -Pshort} as in CI, or when {@code -Dtest} names them.
+ * Marks tests that take too long for {@code mvn verify}, and those that need other programs. They
+ * run with {@code -Pfull}, with {@code -Pshort} as in CI, or when {@code -Dtest} names them.
  */
 @Tag("full")
 @Retention(RetentionPolicy.RUNTIME)

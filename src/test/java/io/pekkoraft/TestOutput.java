@@ -17,6 +17,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.regex.Pattern;
 import org.junit.platform.engine.TestExecutionResult;
 import org.junit.platform.engine.support.descriptor.ClassSource;
 import org.junit.platform.launcher.TestExecutionListener;
@@ -24,13 +25,19 @@ import org.junit.platform.launcher.TestIdentifier;
 
 /**
  * Writes what each test class prints to a file in {@code target/test-logs}. The console gets only
- * the failures, each with its part of that file, and the times of slow classes. JUnit finds this
- * listener as a service. It does nothing without {@code -Dtests.quiet=true}.
+ * the failures, each with its part of that file, and the times of slow classes, with a note on
+ * those that lack {@link Slow}. JUnit finds this listener as a service. It does nothing without
+ * {@code -Dtests.quiet=true}.
  */
 public final class TestOutput implements TestExecutionListener {
   private static final boolean IS_QUIET = Boolean.getBoolean("tests.quiet");
+  private static final boolean RUNS_FAST_TESTS = Slow.TAG.equals(System.getProperty("tests.later"));
   private static final Path DIRECTORY = Path.of("target", "test-logs");
-  private static final Duration SLOW = Duration.ofSeconds(2);
+  private static final Duration SLOW = Duration.ofSeconds(3);
+
+  /** These show what the project is for, so {@code mvn test} runs them however long they take. */
+  private static final Pattern ALWAYS_RUN = Pattern.compile("Lab[A-Z]\\w+|KilledLeaderTest");
+
   private static final int MAX_SHOWN_LINES = 200;
 
   /** Maven shows the standard error of a fork. Surefire itself uses the standard output. */
@@ -64,9 +71,14 @@ public final class TestOutput implements TestExecutionListener {
     }
     var took = Duration.ofNanos(System.nanoTime() - start.nanos());
     if (took.compareTo(SLOW) >= 0) {
-      outermostClass(test)
-          .ifPresent(type -> CONSOLE.printf("%4d s  %s%n", took.toSeconds(), type.getName()));
+      outermostClass(test).ifPresent(type -> showTime(type, took));
     }
+  }
+
+  private static void showTime(Class<?> testClass, Duration took) {
+    var lacksMark = RUNS_FAST_TESTS && !ALWAYS_RUN.matcher(testClass.getSimpleName()).matches();
+    CONSOLE.printf(
+        "%4d s  %s%s%n", took.toSeconds(), testClass.getName(), lacksMark ? " lacks @Slow" : "");
   }
 
   private static Optional<Class<?>> outermostClass(TestIdentifier test) {
