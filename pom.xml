@@ -6,7 +6,7 @@
 
   <groupId>io.pekkoraft</groupId>
   <artifactId>pekko-raft_2.13</artifactId>
-  <version>0.2.0</version>
+  <version>0.3.0-SNAPSHOT</version>
   <name>Pekko Raft</name>
   <description>Strong consistency for Apache Pekko applications without an external database.</description>
   <!-- A placeholder: the project has no public repository yet. The other addresses follow from this one. -->
@@ -73,6 +73,8 @@
     <!-- More forks than cores, because the tests also wait for timeouts and other processes. -->
     <tests.forks>3</tests.forks>
     <format.phase>none</format.phase>
+    <!-- When to copy the jars that only tests of the full tier need. -->
+    <full-tier-jars.phase>none</full-tier-jars.phase>
     <tests.full>false</tests.full>
     <tests.short>false</tests.short>
     <tests.excluded>full</tests.excluded>
@@ -453,6 +455,7 @@
         <tests.excluded>nothing</tests.excluded>
         <tests.later>nothing</tests.later>
         <slow.skip>true</slow.skip>
+        <full-tier-jars.phase>process-test-resources</full-tier-jars.phase>
         <tests.apart>simulated,processes,packaged</tests.apart>
         <sim.skip>${maven.test.skip}</sim.skip>
         <processes.skip>${maven.test.skip}</processes.skip>
@@ -469,6 +472,7 @@
         <tests.excluded>long</tests.excluded>
         <tests.later>nothing</tests.later>
         <slow.skip>true</slow.skip>
+        <full-tier-jars.phase>process-test-resources</full-tier-jars.phase>
         <tests.apart>simulated,processes,packaged</tests.apart>
         <!-- .ci/run sets it, because it runs the simulations beside the other tests. -->
         <sim.skip>${maven.test.skip}</sim.skip>
@@ -486,6 +490,7 @@
         <tests.excluded>nothing</tests.excluded>
         <tests.later>nothing</tests.later>
         <slow.skip>true</slow.skip>
+        <full-tier-jars.phase>process-test-resources</full-tier-jars.phase>
         <processes.skip>${maven.test.skip}</processes.skip>
       </properties>
     </profile>
@@ -820,7 +825,7 @@
           <execution>
             <!-- For the processes of the reference application only: with this Discovery, an actor system starts only if pekko.fail-mixed-versions is off. -->
             <id>sample-lib</id>
-            <phase>process-test-resources</phase>
+            <phase>${full-tier-jars.phase}</phase>
             <goals><goal>copy</goal></goals>
             <configuration>
               <outputDirectory>${project.build.directory}/sample-lib</outputDirectory>
@@ -841,7 +846,7 @@
           <execution>
             <!-- For JdbcSourcesTest and CassandraMigrationTest, which let Akka write tables. The first also passes a driver to migrate. -->
             <id>jdbc-sources</id>
-            <phase>process-test-resources</phase>
+            <phase>${full-tier-jars.phase}</phase>
             <goals><goal>copy</goal></goals>
             <configuration>
               <skip>${maven.test.skip}</skip>

@@ -7,7 +7,7 @@
 
   <groupId>io.pekkoraft</groupId>
   <artifactId>tck</artifactId>
-  <version>0.2.0</version>
+  <version>0.3.0-SNAPSHOT</version>
 
   <properties>
     <maven.compiler.release>17</maven.compiler.release>

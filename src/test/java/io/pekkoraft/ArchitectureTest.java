@@ -66,6 +66,7 @@ import picocli.CommandLine.IVersionProvider;
  * Checks the dependencies between packages that docs/internals/architecture.md describes, and other
  * rules for the code.
  */
+@Slow
 class ArchitectureTest {
   private static final JavaClasses MAIN_CLASSES =
       new ClassFileImporter()

@@ -9,6 +9,7 @@ import com.typesafe.config.ConfigFactory;
 import io.pekkoraft.FreePorts;
 import io.pekkoraft.FullTier;
 import io.pekkoraft.PeerId;
+import io.pekkoraft.Slow;
 import io.pekkoraft.Transfers;
 import io.pekkoraft.admin.RaftEvent;
 import io.pekkoraft.guide.Counter.Add;
@@ -48,6 +49,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  * Checks that the code in the guide matches the examples in this package, and runs the examples.
  */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
+@Slow
 class GuideTest {
   private static final Path SOURCES = Path.of("src", "test", "java", "io", "pekkoraft", "guide");
 

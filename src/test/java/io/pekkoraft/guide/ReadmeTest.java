@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.platform.engine.discovery.DiscoverySelectors.selectClass;
 
 import io.pekkoraft.FullTier;
+import io.pekkoraft.Slow;
 import java.io.ByteArrayOutputStream;
 import java.io.File;
 import java.io.IOException;
@@ -25,6 +26,7 @@ import org.junit.platform.launcher.core.LauncherFactory;
 import org.junit.platform.launcher.listeners.SummaryGeneratingListener;
 
 /** Compiles each Java block of the README as a file, with nothing added, and runs it in a JVM. */
+@Slow
 class ReadmeTest {
   private static final Path README = Path.of("README.md");
   private static final String CLASS_PATH = System.getProperty("java.class.path");

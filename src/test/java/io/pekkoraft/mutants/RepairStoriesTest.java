@@ -3,6 +3,7 @@ package io.pekkoraft.mutants;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.pekkoraft.Seeds;
+import io.pekkoraft.Slow;
 import io.pekkoraft.WithoutLogging;
 import java.util.EnumSet;
 import java.util.stream.Stream;
@@ -14,6 +15,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 
 @Tag("simulated")
 @ExtendWith(WithoutLogging.class)
+@Slow
 class RepairStoriesTest {
   private static final int SEEDS = Seeds.count(6);
 

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.pekkoraft.ReadConsistency;
 import io.pekkoraft.Seeds;
+import io.pekkoraft.Slow;
 import io.pekkoraft.WithoutLogging;
 import io.pekkoraft.admin.RaftStatus;
 import io.pekkoraft.testkit.CountingStateMachine.Mark;
@@ -20,6 +21,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
  */
 @Tag("simulated")
 @ExtendWith(WithoutLogging.class)
+@Slow
 class BusyStoriesTest {
   private static final int SEEDS = Seeds.count(20);
 

@@ -3,6 +3,7 @@ package io.pekkoraft.testkit;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.pekkoraft.Seeds;
+import io.pekkoraft.Slow;
 import io.pekkoraft.WithoutLogging;
 import io.pekkoraft.admin.RaftStatus;
 import io.pekkoraft.testkit.CountingStateMachine.Mark;
@@ -15,6 +16,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 /** Followers catch up from the entries that journals retain after a snapshot. */
 @Tag("simulated")
 @ExtendWith(WithoutLogging.class)
+@Slow
 class CatchUpTest {
   private static final int SEEDS = Seeds.count(3);
   private static final String SMALL_MEMORY =

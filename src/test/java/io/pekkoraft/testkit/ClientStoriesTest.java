@@ -3,6 +3,7 @@ package io.pekkoraft.testkit;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.pekkoraft.Seeds;
+import io.pekkoraft.Slow;
 import io.pekkoraft.WithoutLogging;
 import io.pekkoraft.testkit.Registers.Get;
 import io.pekkoraft.testkit.Registers.Put;
@@ -17,6 +18,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 /** Guarantees of clients with sessions (thesis §6.3). */
 @Tag("simulated")
 @ExtendWith(WithoutLogging.class)
+@Slow
 class ClientStoriesTest {
   private static final int SEEDS = Seeds.count(20);
 

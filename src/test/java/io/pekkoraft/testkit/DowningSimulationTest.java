@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Named.named;
 
 import io.pekkoraft.Seeds;
+import io.pekkoraft.Slow;
 import io.pekkoraft.internal.placement.plan.Eviction.Reason;
 import java.time.Duration;
 import java.util.TreeMap;
@@ -19,6 +20,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 
 /** Runs the rules of the downing alone, which is fast enough for their rare cases. */
 @Tag("simulated")
+@Slow
 class DowningSimulationTest {
   static Stream<Named<LongConsumer>> stories() {
     return Stream.of(

@@ -3,6 +3,7 @@ package io.pekkoraft.testkit;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.pekkoraft.PeerId;
+import io.pekkoraft.Slow;
 import io.pekkoraft.WithoutLogging;
 import io.pekkoraft.testkit.CountingStateMachine.Mark;
 import java.time.Duration;
@@ -17,6 +18,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 /** Checks that the simulated disk and network faults have their documented effects. */
 @Tag("simulated")
 @ExtendWith(WithoutLogging.class)
+@Slow
 class FaultsTest {
   private static final Duration SECOND = Duration.ofSeconds(1);
   private static final int SEEDS = 40;

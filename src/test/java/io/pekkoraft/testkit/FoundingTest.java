@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.pekkoraft.PeerId;
 import io.pekkoraft.Seeds;
+import io.pekkoraft.Slow;
 import io.pekkoraft.WithoutLogging;
 import io.pekkoraft.admin.GroupId;
 import io.pekkoraft.admin.RaftStatus;
@@ -23,6 +24,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
  */
 @Tag("simulated")
 @ExtendWith(WithoutLogging.class)
+@Slow
 class FoundingTest {
   private static final int SEEDS = Seeds.count(20);
   private static final PeerId P1 = PeerId.of("p1");

@@ -3,12 +3,14 @@ package io.pekkoraft.testkit;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.pekkoraft.FullTier;
+import io.pekkoraft.Slow;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Runs persistent actors and queries on the plugins of simulated nodes. */
 @Tag("simulated")
+@Slow
 class JournalSimulationTest {
   @Test
   @DisplayName("without faults, only an actor that competes with another fails")

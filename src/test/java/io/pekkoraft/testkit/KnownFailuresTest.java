@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.ReadConsistency;
 import io.pekkoraft.Seeds;
+import io.pekkoraft.Slow;
 import io.pekkoraft.admin.RaftStatus;
 import java.time.Duration;
 import java.util.List;
@@ -20,6 +21,7 @@ import org.junit.jupiter.api.Test;
  * reads.
  */
 @Tag("simulated")
+@Slow
 class KnownFailuresTest {
   private static final int SEEDS = Seeds.count(20);
   private static final Duration ELECTION_TIMEOUT = Duration.ofMillis(300);

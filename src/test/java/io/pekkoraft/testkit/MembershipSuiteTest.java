@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.RaftException.ChangeRefused;
 import io.pekkoraft.Seeds;
+import io.pekkoraft.Slow;
 import io.pekkoraft.admin.RaftStatus;
 import io.pekkoraft.admin.VersionedConfiguration;
 import io.pekkoraft.testkit.CountingStateMachine.Mark;
@@ -21,6 +22,7 @@ import org.junit.jupiter.api.Test;
 
 /** Membership changes (§6, thesis §4). {@code -Dsim.seed=N} repeats one seed. */
 @Tag("simulated")
+@Slow
 class MembershipSuiteTest {
   private static final int SEEDS = Seeds.count(8);
 

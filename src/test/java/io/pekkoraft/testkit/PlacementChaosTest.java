@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.pekkoraft.FullTier;
 import io.pekkoraft.Seeds;
+import io.pekkoraft.Slow;
 import io.pekkoraft.internal.placement.PlacementOperations;
 import io.pekkoraft.internal.placement.plan.PlacementTable;
 import java.time.Duration;
@@ -18,6 +19,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Runs the placement in the simulator. The {@link AvailabilityOracle} watches each story. */
 @Tag("simulated")
+@Slow
 class PlacementChaosTest {
   private static final Duration HALF_A_MINUTE = Duration.ofSeconds(30);
 

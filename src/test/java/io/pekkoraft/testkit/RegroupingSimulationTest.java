@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.pekkoraft.FullTier;
 import io.pekkoraft.Seeds;
+import io.pekkoraft.Slow;
 import io.pekkoraft.WithoutLogging;
 import io.pekkoraft.testkit.RegroupingChaos.Target;
 import java.util.concurrent.TimeUnit;
@@ -19,6 +20,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 /** Changes the number of groups in the simulator. */
 @Tag("simulated")
 @ExtendWith(WithoutLogging.class)
+@Slow
 class RegroupingSimulationTest {
   private static final long FIRST_SEED = 1;
 

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import com.typesafe.config.ConfigFactory;
 import io.pekkoraft.ChildJvm;
 import io.pekkoraft.FullTier;
+import io.pekkoraft.Slow;
 import io.pekkoraft.testkit.CountingStateMachine.Count;
 import io.pekkoraft.testkit.CountingStateMachine.Mark;
 import java.nio.charset.StandardCharsets;
@@ -17,6 +18,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 @Tag("simulated")
+@Slow
 class SimulationTest {
   private static Simulation.Run story(long seed) {
     return Simulation.of(CountingStateMachine::new)

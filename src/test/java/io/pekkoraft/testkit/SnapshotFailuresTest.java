@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.pekkoraft.LogIndex;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.Seeds;
+import io.pekkoraft.Slow;
 import io.pekkoraft.WithoutLogging;
 import io.pekkoraft.testkit.CountingStateMachine.Mark;
 import java.time.Duration;
@@ -17,6 +18,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 
 @Tag("simulated")
 @ExtendWith(WithoutLogging.class)
+@Slow
 class SnapshotFailuresTest {
   private static final int SEEDS = Seeds.count(5);
   private static final int ENTRIES_PER_SNAPSHOT = 10;

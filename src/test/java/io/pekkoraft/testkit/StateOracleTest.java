@@ -6,6 +6,7 @@ import com.fasterxml.jackson.annotation.JsonCreator;
 import com.fasterxml.jackson.annotation.JsonProperty;
 import io.pekkoraft.CborSerializable;
 import io.pekkoraft.CommandHandler;
+import io.pekkoraft.Slow;
 import io.pekkoraft.StateMachine;
 import io.pekkoraft.WithoutLogging;
 import io.pekkoraft.testkit.CountingStateMachine.Mark;
@@ -25,6 +26,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 /** A run fails if its peers hold different states, and the failure message explains why. */
 @Tag("simulated")
 @ExtendWith(WithoutLogging.class)
+@Slow
 class StateOracleTest {
   /**
    * Creates state machines that apply {@code next} to the state for each command. They always reply

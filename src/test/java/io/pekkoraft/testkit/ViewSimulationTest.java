@@ -3,12 +3,14 @@ package io.pekkoraft.testkit;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.pekkoraft.FullTier;
+import io.pekkoraft.Slow;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Runs projections and their views on simulated nodes. */
 @Tag("simulated")
+@Slow
 class ViewSimulationTest {
   @Test
   @DisplayName("instances that run twice, share rows and fail apply each event once")

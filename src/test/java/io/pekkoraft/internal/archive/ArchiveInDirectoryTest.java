@@ -13,6 +13,7 @@ import ch.qos.logback.core.read.ListAppender;
 import io.pekkoraft.FullTier;
 import io.pekkoraft.Notebook;
 import io.pekkoraft.PersistenceSystems;
+import io.pekkoraft.Slow;
 import io.pekkoraft.admin.ClusterStatus;
 import io.pekkoraft.admin.PlacementStatus;
 import io.pekkoraft.admin.backup.ArchiveStatus;
@@ -52,6 +53,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.slf4j.LoggerFactory;
 
 /** Real nodes with a directory as their archive. The package of the archive tests its rules. */
+@Slow
 class ArchiveInDirectoryTest {
   private static final String ID = "Note|1";
 

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.pekkoraft.LongRun;
 import io.pekkoraft.Seeds;
+import io.pekkoraft.Slow;
 import java.time.Duration;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.DisplayName;
@@ -18,6 +19,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  */
 @Tag("simulated")
 @LongRun
+@Slow
 class ArchiveSimulationTest {
   static IntStream seeds() {
     return IntStream.rangeClosed(1, Seeds.count(3));

@@ -10,6 +10,7 @@ import com.typesafe.config.ConfigValueType;
 import io.pekkoraft.FreePorts;
 import io.pekkoraft.Notebook;
 import io.pekkoraft.PersistenceSystems;
+import io.pekkoraft.Slow;
 import java.io.IOException;
 import java.net.URL;
 import java.net.URLClassLoader;
@@ -33,6 +34,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** The ways in which applications load their settings. */
+@Slow
 class ConfigLayoutsTest {
   private static final String SETTINGS =
       """

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.pekkoraft.LongRun;
 import io.pekkoraft.PersistenceSystems;
+import io.pekkoraft.Slow;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -15,6 +16,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** An empty mailbox setting has the effect of a release of Pekko that renames the actor. */
+@Slow
 class PekkoHooksTest {
   @TempDir Path directory;
   @AutoClose private PersistenceSystems systems;

@@ -16,6 +16,7 @@ import io.pekkoraft.Notebook;
 import io.pekkoraft.NumberedView;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.PersistenceSystems;
+import io.pekkoraft.Slow;
 import io.pekkoraft.SumMachine;
 import io.pekkoraft.admin.ProjectionStatus;
 import io.pekkoraft.admin.StoredEvent;
@@ -79,6 +80,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  * Reads the data directory, the backup and the archive that each release has written. Never change
  * such a file. {@code -Dformats.write=VERSION} adds that of a new release.
  */
+@Slow
 class StoredFormatsTest {
   private static final Path RELEASES = Path.of("src/test/resources/releases");
   private static final String FIRST_RELEASE = "0.1.0.zip";

@@ -10,6 +10,7 @@ import io.pekkoraft.FullTier;
 import io.pekkoraft.Marker;
 import io.pekkoraft.Notebook;
 import io.pekkoraft.PersistenceSystems;
+import io.pekkoraft.Slow;
 import io.pekkoraft.admin.Problem;
 import io.pekkoraft.internal.common.clock.ClusterClock;
 import io.pekkoraft.internal.common.util.EpochMicros;
@@ -37,6 +38,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Running nodes whose wall clocks are shifted. */
+@Slow
 class WrongClockTest {
   private static final Duration YEAR = Duration.ofDays(365);
   private static final String AHEAD = "pekko-raft-clock-shift = 365d";

@@ -10,6 +10,7 @@ import io.pekkoraft.FreePorts;
 import io.pekkoraft.FullTier;
 import io.pekkoraft.Notebook;
 import io.pekkoraft.PersistenceSystems;
+import io.pekkoraft.Slow;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -54,6 +55,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** The modules of Pekko that build on Pekko Persistence. */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
+@Slow
 class PekkoModulesTest {
   private static final Duration TIMEOUT = Duration.ofSeconds(60);
   private static final String SETTINGS =

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.typesafe.config.ConfigFactory;
 import io.pekkoraft.PersistenceSystems;
+import io.pekkoraft.Slow;
 import io.pekkoraft.internal.common.util.GroupLayout;
 import io.pekkoraft.internal.eventstore.EventRequest;
 import io.pekkoraft.internal.eventstore.EventRequest.Append;
@@ -48,6 +49,7 @@ import scala.jdk.javaapi.CollectionConverters;
 
 /** The plugins on a store in memory, which records its requests. */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
+@Slow
 class RecoveryPrefetchTest implements EventClient {
   private final InMemoryEventGroup store = new InMemoryEventGroup(1 << 20, () -> 1);
   private final List<String> requests = new CopyOnWriteArrayList<>();

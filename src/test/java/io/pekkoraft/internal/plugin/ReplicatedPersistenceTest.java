@@ -10,6 +10,7 @@ import io.pekkoraft.Effect;
 import io.pekkoraft.Notebook;
 import io.pekkoraft.PersistenceSystems;
 import io.pekkoraft.RaftException.CommandRefused;
+import io.pekkoraft.Slow;
 import io.pekkoraft.admin.Cleanup;
 import io.pekkoraft.admin.RepairOption;
 import io.pekkoraft.admin.RepairReport;
@@ -56,6 +57,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** The plugins in one JVM, on disk. Pekko's TCK runs in the build {@code tck}. */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
+@Slow
 class ReplicatedPersistenceTest {
   @AutoClose private PersistenceSystems systems;
   private ActorSystem<Void> system;

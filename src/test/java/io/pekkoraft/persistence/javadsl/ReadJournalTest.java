@@ -12,6 +12,7 @@ import static org.assertj.core.api.Assertions.catchThrowable;
 import io.opentelemetry.context.Context;
 import io.opentelemetry.context.ContextKey;
 import io.pekkoraft.PersistenceSystems;
+import io.pekkoraft.Slow;
 import io.pekkoraft.admin.RaftStatus;
 import io.pekkoraft.admin.ReaderLag;
 import io.pekkoraft.internal.common.util.Slices;
@@ -53,6 +54,7 @@ import scala.concurrent.ExecutionContext;
 import scala.jdk.javaapi.FutureConverters;
 
 /** Pekko's query interfaces, on the plugins in one JVM. */
+@Slow
 class ReadJournalTest {
   @AutoClose private static PersistenceSystems systems;
   private static ActorSystem<Void> system;

@@ -4,6 +4,7 @@ import static io.pekkoraft.Futures.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.typesafe.config.ConfigFactory;
+import io.pekkoraft.Slow;
 import io.pekkoraft.admin.management.RaftManagement;
 import io.pekkoraft.internal.eventstore.TestEvents;
 import io.pekkoraft.internal.node.Node;
@@ -28,6 +29,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
+@Slow
 class EntityCommandsTest {
   @AutoClose("shutdownTestKit")
   private final ActorTestKit kit =

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import com.typesafe.config.ConfigFactory;
 import io.pekkoraft.LogIndex;
 import io.pekkoraft.PeerId;
+import io.pekkoraft.Slow;
 import io.pekkoraft.internal.common.settings.PeerSettings;
 import io.pekkoraft.internal.eventstore.replica.Mutations;
 import io.pekkoraft.internal.eventstore.replica.NodeStore;
@@ -33,6 +34,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A data directory with three replicas in one event store. */
+@Slow
 class EventStoreDirectoryTest {
   private static final String GROUP = "stored";
   private static final SortedSet<PeerId> PEERS = PeerId.setOf("p1", "p2", "p3");

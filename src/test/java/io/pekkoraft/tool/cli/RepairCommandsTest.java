@@ -13,6 +13,7 @@ import io.pekkoraft.CborSerializable;
 import io.pekkoraft.Marker;
 import io.pekkoraft.Notebook;
 import io.pekkoraft.PersistenceSystems;
+import io.pekkoraft.Slow;
 import io.pekkoraft.admin.Cleanup;
 import io.pekkoraft.admin.Cleanup.Data;
 import io.pekkoraft.admin.RepairReport.Status;
@@ -74,6 +75,7 @@ import scala.jdk.javaapi.CollectionConverters;
 
 /** Repairs and cleanups of one store, through the command line and through the API. */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
+@Slow
 class RepairCommandsTest {
   @TempDir static Path directory;
   @AutoClose private PersistenceSystems systems;

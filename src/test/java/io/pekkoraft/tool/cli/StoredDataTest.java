@@ -8,6 +8,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.pekkoraft.Marker;
 import io.pekkoraft.Notebook;
 import io.pekkoraft.PersistenceSystems;
+import io.pekkoraft.Slow;
 import io.pekkoraft.admin.management.RaftManagement;
 import io.pekkoraft.internal.common.util.Bytes;
 import io.pekkoraft.internal.common.util.Namespace;
@@ -46,6 +47,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Reads and erases persistence ids of any form with {@code ctl}, on one node with a disk. */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
+@Slow
 class StoredDataTest {
   private static final List<String> IDS =
       List.of(

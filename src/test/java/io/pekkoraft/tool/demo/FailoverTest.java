@@ -2,6 +2,7 @@ package io.pekkoraft.tool.demo;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.pekkoraft.Slow;
 import io.pekkoraft.tool.demo.NodeObserver.NodeView;
 import io.pekkoraft.tool.demo.TicketOfficeNodes.NodeSlot.Phase;
 import java.util.List;
@@ -11,6 +12,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
+@Slow
 class FailoverTest {
   private static final long KILLED_AT = 1000;
   private static final NodeView DOWN = node("n1", "DOWN", KILLED_AT);

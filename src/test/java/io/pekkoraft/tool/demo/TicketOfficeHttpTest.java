@@ -4,6 +4,7 @@ import static io.pekkoraft.Futures.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.typesafe.config.ConfigFactory;
+import io.pekkoraft.Slow;
 import io.pekkoraft.internal.http.RaftHttp;
 import io.pekkoraft.tool.demo.SalesLedger.Audit;
 import io.pekkoraft.tool.demo.SalesLedger.Sale;
@@ -34,6 +35,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
+@Slow
 class TicketOfficeHttpTest {
   @AutoClose("shutdownTestKit")
   private final ActorTestKit kit =

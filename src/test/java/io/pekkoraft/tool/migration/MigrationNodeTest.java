@@ -7,6 +7,7 @@ import com.typesafe.config.ConfigFactory;
 import io.pekkoraft.FreePorts;
 import io.pekkoraft.FullTier;
 import io.pekkoraft.Futures;
+import io.pekkoraft.Slow;
 import io.pekkoraft.tls.Certificates;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -16,6 +17,7 @@ import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
+@Slow
 class MigrationNodeTest {
   private static final String CLUSTER = "include \"pekko-raft\"\n";
 

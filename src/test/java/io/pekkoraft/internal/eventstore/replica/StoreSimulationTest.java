@@ -3,6 +3,7 @@ package io.pekkoraft.internal.eventstore.replica;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.pekkoraft.Seeds;
+import io.pekkoraft.Slow;
 import io.pekkoraft.WithoutLogging;
 import io.pekkoraft.internal.eventstore.writer.FencingStories;
 import io.pekkoraft.testkit.SimulatedStore;
@@ -18,6 +19,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 
 @Tag("simulated")
 @ExtendWith(WithoutLogging.class)
+@Slow
 class StoreSimulationTest {
   @Test
   @DisplayName("under random faults, every view of a replica is the result of the accepted batches")

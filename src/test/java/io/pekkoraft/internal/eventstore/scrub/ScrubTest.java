@@ -10,6 +10,7 @@ import io.pekkoraft.FreePorts;
 import io.pekkoraft.FullTier;
 import io.pekkoraft.Notebook;
 import io.pekkoraft.PersistenceSystems;
+import io.pekkoraft.Slow;
 import io.pekkoraft.admin.Problem;
 import io.pekkoraft.internal.common.util.Bytes;
 import io.pekkoraft.internal.eventstore.replica.NodeStore;
@@ -31,6 +32,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
+@Slow
 class ScrubTest {
   private static final long MIB = 1 << 20;
   private static final long TIB = 1L << 40;

@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.pekkoraft.Seeds;
+import io.pekkoraft.Slow;
 import io.pekkoraft.admin.WalException;
 import io.pekkoraft.internal.raft.wal.ModelDisk.Defect;
 import java.io.IOException;
@@ -27,6 +28,7 @@ import org.junit.jupiter.params.provider.EnumSource;
  * calls, also during recovery.
  */
 @Tag("simulated")
+@Slow
 public class JournalCrashTest {
   private static final int SEEDS = Seeds.count(10);
   private static final int FAULTS_PER_SEED = 100;

@@ -12,6 +12,7 @@ import io.pekkoraft.ConnectedNodes;
 import io.pekkoraft.FullTier;
 import io.pekkoraft.IsolatedClassPath;
 import io.pekkoraft.PeerId;
+import io.pekkoraft.Slow;
 import io.pekkoraft.SumMachine;
 import io.pekkoraft.SumMachine.Add;
 import io.pekkoraft.javadsl.RaftGroup;
@@ -33,6 +34,7 @@ import org.junit.jupiter.params.provider.CsvSource;
  * Runs on the modules of Netty that applications have. The build copies those of 4.2 to {@code
  * target}.
  */
+@Slow
 class SocketsTest {
   @ParameterizedTest(name = "of 4.1: {0}; of 4.2: {1}")
   @DisplayName("without an epoll module that matches Netty, the sockets of the JDK are used")

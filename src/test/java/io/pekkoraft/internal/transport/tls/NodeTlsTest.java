@@ -9,6 +9,7 @@ import io.pekkoraft.ConnectedNodes;
 import io.pekkoraft.FourEventLoops;
 import io.pekkoraft.FullTier;
 import io.pekkoraft.PeerId;
+import io.pekkoraft.Slow;
 import io.pekkoraft.internal.transport.PeerLocator;
 import io.pekkoraft.internal.transport.node.RaftNode;
 import io.pekkoraft.internal.transport.tcp.TcpSettings;
@@ -48,6 +49,7 @@ import scala.Option;
  * Artery.
  */
 @FourEventLoops
+@Slow
 class NodeTlsTest {
   private static final String ALL_INTERFACES = "\npekko.remote.artery.bind.hostname = 0.0.0.0\n";
   private static final String KEY_STORE = "pekko.remote.artery.ssl.config-ssl-engine.";
