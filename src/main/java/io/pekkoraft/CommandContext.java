@@ -3,6 +3,7 @@ package io.pekkoraft;
 import static java.util.Objects.requireNonNull;
 
 import java.time.Instant;
+import org.apache.pekko.annotation.InternalApi;
 
 /**
  * What the log says about a command: its position, its time, and the version of the state machine
@@ -31,6 +32,13 @@ public final class CommandContext {
    */
   public static CommandContext of(LogIndex index, Term term) {
     return new CommandContext(index, term, Instant.EPOCH, 1, LogIndex.ZERO);
+  }
+
+  /** Creates the context of a committed command. */
+  @InternalApi
+  public static CommandContext of(
+      LogIndex index, Term term, Instant timestamp, int version, LogIndex restoredAt) {
+    return new CommandContext(index, term, timestamp, version, restoredAt);
   }
 
   /**

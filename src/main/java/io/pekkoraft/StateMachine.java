@@ -66,7 +66,7 @@ public abstract class StateMachine<State> {
   /**
    * The version of this machine's rules, from 1. Raise it when a release changes what a command
    * does, and let the handler follow the old rules while {@link CommandContext#version()} is lower.
-   * Called once.
+   * The result must be a constant.
    */
   public int version() {
     return 1;

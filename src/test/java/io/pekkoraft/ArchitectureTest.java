@@ -244,19 +244,29 @@ class ArchitectureTest {
             ((JavaCodeUnit) member).getParameterTypes().stream());
   }
 
+  /** The JDK has no sorted map that can be changed without a copy and stays immutable. */
+  private static final DescribedPredicate<JavaClass> IMMUTABLE_COLLECTIONS =
+      DescribedPredicate.describe(
+          "Scala's immutable collections",
+          type ->
+              type.getName()
+                  .matches(
+                      "scala\\.(collection\\.(immutable\\..*|Iterator)|math\\.Ordering.*|Option|jdk\\.javaapi\\.CollectionConverters)"));
+
   static final ArchRule PURE_PACKAGES_USE_NO_ACTORS_IO_OR_THREADS =
       noClasses()
           .that()
           .resideInAnyPackage(PURE_PACKAGES)
           .should()
-          .dependOnClassesThat()
-          .resideInAnyPackage(
-              "org.apache.pekko..",
-              "scala..",
-              "org.slf4j..",
-              "java.io..",
-              "java.nio.file..",
-              "java.util.concurrent..")
+          .dependOnClassesThat(
+              JavaClass.Predicates.resideInAnyPackage(
+                      "org.apache.pekko..",
+                      "scala..",
+                      "org.slf4j..",
+                      "java.io..",
+                      "java.nio.file..",
+                      "java.util.concurrent..")
+                  .and(DescribedPredicate.not(IMMUTABLE_COLLECTIONS)))
           .because("rules are tested without actors, loggers, I/O and threads");
 
   static final ArchRule PURE_PACKAGES_DEPEND_ONLY_ON_PURE_PACKAGES =

@@ -2,6 +2,7 @@ package io.pekkoraft.admin;
 
 import io.pekkoraft.LogIndex;
 import io.pekkoraft.PeerId;
+import io.pekkoraft.StateMachine;
 import io.pekkoraft.Term;
 import java.util.Optional;
 import java.util.SortedMap;
@@ -106,6 +107,18 @@ public interface RaftStatus {
    * 0 if there is none. For a copy, this is an estimate.
    */
   double snapshotProgress();
+
+  /** The number of timers that the state machine has started, and that have not ended yet. */
+  int pendingTimers();
+
+  /** The {@linkplain StateMachine#version() version} that is in effect at {@link #lastApplied}. */
+  int machineVersion();
+
+  /**
+   * The {@linkplain StateMachine#version() version} of this peer's own state machine. It comes into
+   * effect when all members have it. While the peer recovers or joins, this is 1.
+   */
+  int supportedMachineVersion();
 
   /** Whether this peer votes in its own {@link #configuration}. */
   default boolean isVoter() {

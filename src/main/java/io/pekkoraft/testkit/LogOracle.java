@@ -13,11 +13,14 @@ import io.pekkoraft.internal.raft.protocol.PeerMessage.AppendEntries;
 import io.pekkoraft.internal.raft.protocol.PeerMessage.InstallSnapshot;
 import io.pekkoraft.internal.raft.protocol.PeerMessage.InstallSnapshotReply;
 import io.pekkoraft.internal.raft.rules.log.LogEntry;
+import io.pekkoraft.internal.raft.rules.log.Stamp;
 import io.pekkoraft.internal.raft.rules.snapshot.SnapshotAck.Decision;
 import io.pekkoraft.internal.raft.rules.snapshot.SnapshotTransfer;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
 
 /**
@@ -34,6 +37,7 @@ final class LogOracle {
   private final Map<LogPosition, Written> written = new HashMap<>();
   private final Map<Term, LogIndex> commitIndexes = new TreeMap<>();
   private final Map<SnapshotTransfer, LogPosition> transfers = new HashMap<>();
+  private final Set<LogEntry> entriesForMachine = new HashSet<>();
 
   /**
    * The terms of a committed entry and of its commit.
@@ -61,6 +65,11 @@ final class LogOracle {
   /** The entry at this position, if any peer has ever written it to its disk. */
   Optional<LogEntry> entryAt(LogPosition position) {
     return Optional.ofNullable(written.get(position)).map(Written::entry);
+  }
+
+  /** The number of entries that leaders have written for the timers and the version. */
+  long entriesForMachine() {
+    return entriesForMachine.size();
   }
 
   // Messages.
@@ -214,8 +223,18 @@ final class LogOracle {
           position,
           onThisDisk,
           firstWritten);
+      countIfForMachine(entry);
       previousTerm = entry.term();
       index = index.next();
+    }
+  }
+
+  /** A leader needs one entry for each timer and version, and one stamp in each second. */
+  private void countIfForMachine(LogEntry entry) {
+    if (entry.kind() == LogEntry.Kind.TIMER || entry.kind() == LogEntry.Kind.VERSION) {
+      entriesForMachine.add(entry.withStamp(null));
+    } else if (entry.kind() == LogEntry.Kind.CLOCK) {
+      entriesForMachine.add(entry.withStamp(new Stamp(entry.stamp().elapsedMillis() / 1000, 0)));
     }
   }
 

@@ -126,7 +126,8 @@ final class Oracles {
                 + elections.termsWithLeader()
                 + allowedNoOps.getAsLong()
                 + 2 * changes
-                + incarnations,
+                + incarnations
+                + logs.entriesForMachine(),
         "a log has only requested entries, one no-op for each leader, and one entry for each"
             + " incarnation: the log of %s ends at %s after %s requests, %s leaders, at most"
             + " %s no-ops to compare states, %s configuration changes and %s incarnations",

@@ -30,7 +30,7 @@ record OtherGroupMessages(RandomGenerator random, List<PeerId> senders) {
     var entries = EntryBatch.of(LogEntry.noOp(term), LogEntry.noOp(term));
     return List.<PeerMessage>of(
             new PeerMessage.AppendAccepted(
-                from, term, LogIndex.of(1 + random.nextInt(100)), Long.MAX_VALUE, INCARNATION),
+                from, term, LogIndex.of(1 + random.nextInt(100)), Long.MAX_VALUE, INCARNATION, 1),
             new PeerMessage.VoteReply(from, term, true, INCARNATION),
             new PeerMessage.RequestVote(
                 from, term, new LogPosition(Term.of(term.value()), LogIndex.of(100_000)), true),

@@ -165,6 +165,7 @@ final class Processes {
         new PeerEnvironment(
             network.of(node),
             node::nanoTime,
+            () -> node.wallMicros() / 1000,
             peerRandom,
             node.disk()::snapshots,
             event -> published(node, observedStateMachine, event),

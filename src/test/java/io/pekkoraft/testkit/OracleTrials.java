@@ -102,7 +102,9 @@ final class OracleTrials {
             oracles -> {
               oracles.sent(P1, P2, heartbeat(P1, 2, LogPosition.ORIGIN));
               oracles.sent(
-                  P1, P2, new AppendAccepted(P1, Term.of(1), LogIndex.ZERO, 0, Incarnation.of(1)));
+                  P1,
+                  P2,
+                  new AppendAccepted(P1, Term.of(1), LogIndex.ZERO, 0, Incarnation.of(1), 1));
             }));
     return trials;
   }
@@ -116,7 +118,7 @@ final class OracleTrials {
                 oracles.sent(
                     P1,
                     P2,
-                    new AppendAccepted(P1, Term.of(1), LogIndex.of(1), 0, Incarnation.of(1)))));
+                    new AppendAccepted(P1, Term.of(1), LogIndex.of(1), 0, Incarnation.of(1), 1))));
     trials.put(
         "an installed snapshot is durable",
         trial(
@@ -248,7 +250,7 @@ final class OracleTrials {
         trial(
             oracles -> {
               var number = new SerialNumber(SessionId.of(1), 1, 1);
-              var command = new SessionEntry.Command(number, 0, Bytes.EMPTY).toLogEntry(Term.of(1));
+              var command = new SessionEntry.Command(number, Bytes.EMPTY).toLogEntry(Term.of(1));
               oracles.synced(P1, appended(1, command));
               oracles.synced(P1, appended(2, command));
               oracles.applied(P1, LogIndex.of(1), Term.of(1), new Mark("x"));

@@ -11,6 +11,7 @@ import io.pekkoraft.admin.VersionedConfiguration;
 import io.pekkoraft.internal.raft.persistence.PeerEvent;
 import io.pekkoraft.internal.raft.persistence.SnapshotContent;
 import io.pekkoraft.internal.raft.rules.apply.Applier.CapturedState;
+import io.pekkoraft.internal.raft.rules.apply.RuntimeState;
 import io.pekkoraft.internal.raft.rules.membership.ConfigurationFormat;
 import io.pekkoraft.internal.raft.rules.membership.PeerIdentity;
 import io.pekkoraft.internal.raft.rules.session.SessionTable;
@@ -63,7 +64,9 @@ public record NewGroup(String name, GroupId id, Configuration founders, GroupId 
   public static <S> Content contentOf(ActorSystem<?> system, StateMachine<S> machine, S state) {
     var format =
         (SnapshotFormat<Object>) machine.snapshotFormat(SerializationExtension.get(system));
-    var captured = new CapturedState(LogPosition.ORIGIN, state, new SessionTable().encode());
+    var captured =
+        new CapturedState(
+            LogPosition.ORIGIN, state, new SessionTable().encode(), RuntimeState.INITIAL);
     return out -> SnapshotContent.write(captured, format, out);
   }
 

@@ -10,6 +10,7 @@ import io.pekkoraft.internal.common.util.Ask;
 import io.pekkoraft.internal.common.util.GroupLayout;
 import io.pekkoraft.internal.common.util.NameRule;
 import io.pekkoraft.internal.common.util.RaftDispatchers;
+import io.pekkoraft.internal.common.util.SystemClock;
 import io.pekkoraft.internal.raft.peer.PeerSetup;
 import io.pekkoraft.internal.raft.peer.PeerSetup.PeerEnvironment;
 import io.pekkoraft.internal.raft.persistence.MemoryBudget;
@@ -102,10 +103,12 @@ public final class PeerFactory {
     var network = PeerRegistry.get(system).networkOf(group, id);
     SnapshotExports.get(system).register(group, id, settings);
     var simulated = SimulatedRuntime.of(system);
+    var clock = SystemClock.of(system);
     var environment =
         new PeerEnvironment(
             MessageListeners.get(system).observeNetwork(group, id, network),
             Ask.in(system)::nanoTime,
+            () -> clock.wallMicros() / 1000,
             new SplittableRandom(
                 simulated.map(SimulatedRuntime::nextSeed).orElseGet(SEEDS::nextLong)),
             simulated

@@ -10,12 +10,14 @@ import io.pekkoraft.admin.Configuration;
 import io.pekkoraft.admin.Incarnation;
 import io.pekkoraft.internal.adminapi.AdminJson;
 import io.pekkoraft.internal.common.util.Bytes;
+import io.pekkoraft.internal.common.util.PrintableText;
 import io.pekkoraft.internal.eventstore.replica.ReplicaSerializer;
 import io.pekkoraft.internal.raft.persistence.PeerEvent;
 import io.pekkoraft.internal.raft.rules.log.LogEntry;
 import io.pekkoraft.internal.raft.rules.membership.ConfigurationFormat;
 import io.pekkoraft.internal.raft.rules.session.SessionEntry;
 import io.pekkoraft.internal.raft.rules.snapshot.SnapshotMeta;
+import io.pekkoraft.internal.raft.rules.time.TimerEntry;
 import io.pekkoraft.internal.raft.serialization.PekkoCommandCodec;
 import io.pekkoraft.tool.cli.DataVerifier.PeerName;
 import java.io.IOException;
@@ -165,6 +167,8 @@ final class DumpCommand extends CliCommand implements Callable<Integer> {
       return switch (entry.kind()) {
         case CONFIGURATION -> ConfigurationFormat.decode(entry.payload()).toString();
         case COMMAND -> commandAsText(entry.payload());
+        case TIMER -> PrintableText.line(TimerEntry.of(entry).toString());
+        case VERSION -> "version " + entry.version();
         case SESSION_COMMAND ->
             commandAsText(((SessionEntry.Command) SessionEntry.of(entry)).command());
         default -> "";

@@ -74,7 +74,7 @@ final class EventStoreVerifier {
     }
     try (var snapshot = SnapshotDirectory.open(snapshots, journal.snapshot().get().id())) {
       var in = new SnapshotInputStream(snapshot);
-      SnapshotContent.readSessions(in);
+      SnapshotContent.skipHeader(in);
       return CheckpointFormat.parse(in);
     }
   }

@@ -100,7 +100,7 @@ class NodeMessageSerializerTest {
   /** An acknowledgement with {@code number} as its term, match index, round and incarnation. */
   private static PeerMessage acknowledgement(PeerId from, long number) {
     return new AppendAccepted(
-        from, Term.of(number), LogIndex.of(number), number, Incarnation.of(number));
+        from, Term.of(number), LogIndex.of(number), number, Incarnation.of(number), 1);
   }
 
   @Test

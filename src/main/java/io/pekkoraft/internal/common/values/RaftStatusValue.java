@@ -36,7 +36,10 @@ public record RaftStatusValue(
     Term lastTerm,
     boolean incomplete,
     boolean diskFull,
-    double snapshotProgress)
+    double snapshotProgress,
+    int pendingTimers,
+    int machineVersion,
+    int supportedMachineVersion)
     implements RaftStatus {
 
   public record FollowerValue(LogIndex matchIndex, LogIndex nextIndex, FollowerStatus.State state)
@@ -67,7 +70,10 @@ public record RaftStatusValue(
         Term.ZERO,
         false,
         false,
-        0);
+        0,
+        0,
+        1,
+        1);
   }
 
   public RaftStatusValue withRole(Role role) {

@@ -18,7 +18,6 @@ import io.pekkoraft.internal.raft.persistence.PeerEvent.Compacted;
 import io.pekkoraft.internal.raft.persistence.SnapshotContent;
 import io.pekkoraft.internal.raft.protocol.SelfMessage.Recovered;
 import io.pekkoraft.internal.raft.rules.apply.Applier;
-import io.pekkoraft.internal.raft.rules.apply.Applier.CapturedState;
 import io.pekkoraft.internal.raft.rules.log.RaftLog;
 import io.pekkoraft.internal.raft.rules.membership.PeerIdentity;
 import io.pekkoraft.internal.raft.rules.snapshot.SnapshotException;
@@ -72,9 +71,10 @@ record ReplicaRebuild(
     if (journal.snapshot().isPresent()) {
       var checkpoint = journal.snapshot().get();
       try (var file = snapshots.read(checkpoint.id())) {
-        var state = SnapshotContent.read(formatOf(machine), new SnapshotInputStream(file));
-        applier.restore(
-            new CapturedState(checkpoint.position(), state.machineState(), state.sessions()));
+        var state =
+            SnapshotContent.read(
+                formatOf(machine), applier.supportedVersion(), new SnapshotInputStream(file));
+        applier.restore(state.at(checkpoint.position()));
       } catch (IOException | SnapshotException e) {
         LOG.warn(
             "{}/{} continues with the data in its event store, but without its log, because its"

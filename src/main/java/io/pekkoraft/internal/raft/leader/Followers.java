@@ -9,6 +9,7 @@ import io.pekkoraft.internal.raft.peer.PeerContext;
 import io.pekkoraft.internal.raft.peer.PeerState;
 import io.pekkoraft.internal.raft.protocol.PeerMessage.AppendAccepted;
 import io.pekkoraft.internal.raft.rules.replication.HeartbeatRounds;
+import io.pekkoraft.internal.raft.rules.replication.MachineVersions;
 import io.pekkoraft.internal.raft.rules.replication.Progress;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -34,6 +35,7 @@ public final class Followers {
   private final PeerState state;
   private final LeaderContact leaderContact;
   private final HeartbeatRounds rounds;
+  private final MachineVersions versions;
   private final SortedMap<PeerId, Progress> progress = new TreeMap<>();
 
   /** When each follower last answered a new round, or else when it was added. */
@@ -56,6 +58,7 @@ public final class Followers {
     this.state = state;
     this.leaderContact = leaderContact;
     this.rounds = new HeartbeatRounds(state.id(), context.nanoTime());
+    this.versions = new MachineVersions(rounds);
     state
         .configuration()
         .peersExcept(state.id())
@@ -79,6 +82,7 @@ public final class Followers {
     lastHeardAt.remove(follower);
     startedInRound.remove(follower);
     rounds.forget(follower);
+    versions.forget(follower);
   }
 
   public boolean contains(PeerId id) {
@@ -126,6 +130,10 @@ public final class Followers {
 
   HeartbeatRounds rounds() {
     return rounds;
+  }
+
+  MachineVersions versions() {
+    return versions;
   }
 
   /** Returns the number of a new round, which all later messages carry. */

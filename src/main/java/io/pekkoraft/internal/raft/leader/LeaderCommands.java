@@ -189,7 +189,9 @@ public final class LeaderCommands {
           "The entry at index " + index + " is already being skipped.");
     }
     var kind = state.log().entry(index).kind();
-    if (kind != LogEntry.Kind.COMMAND && kind != LogEntry.Kind.SESSION_COMMAND) {
+    if (kind != LogEntry.Kind.COMMAND
+        && kind != LogEntry.Kind.SESSION_COMMAND
+        && kind != LogEntry.Kind.TIMER) {
       throw new ChangeRefused(
           ChangeRefused.Reason.MALFORMED,
           "The entry at index "
@@ -222,6 +224,17 @@ public final class LeaderCommands {
               + "; the limit is "
               + max
               + ". Try again later.");
+    }
+  }
+
+  /** Whether the disk and the memory have room for an entry that no client has requested. */
+  boolean hasCapacityInLog() {
+    try {
+      requireCapacityForStagedBytes();
+      requireCapacityInLog();
+      return true;
+    } catch (Overloaded e) {
+      return false;
     }
   }
 

@@ -53,6 +53,7 @@ public final class LeaderMembership {
   private final Heartbeats heartbeats;
   private final LeadershipTransfer transfer;
   private final LeaderQuiescence quiescence;
+  private final LeaderVersion version;
 
   private Optional<ChangeMembership> currentChange = Optional.empty();
 
@@ -82,7 +83,8 @@ public final class LeaderMembership {
       Replicator replicator,
       Heartbeats heartbeats,
       LeadershipTransfer transfer,
-      LeaderQuiescence quiescence) {
+      LeaderQuiescence quiescence,
+      LeaderVersion version) {
     this.context = context;
     this.state = state;
     this.leaderContact = leaderContact;
@@ -92,6 +94,7 @@ public final class LeaderMembership {
     this.heartbeats = heartbeats;
     this.transfer = transfer;
     this.quiescence = quiescence;
+    this.version = version;
     knownIncarnations.put(state.id(), state.incarnation());
     // The previous leader may not have notified these peers. A replica that was moved away is
     // deleted by its node, so it would not answer, and its notices would keep the group awake.
@@ -239,6 +242,7 @@ public final class LeaderMembership {
     try {
       var next = nextConfiguration(currentChange.orElseThrow());
       requireQuorum(next, PeerId.setOf());
+      catchingUp.keySet().forEach(version::requireUpToDate);
       append(next);
     } catch (ChangeRefused refusal) {
       giveUp(refusal);

@@ -5,9 +5,7 @@ import io.pekkoraft.LogIndex;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.internal.raft.peer.PeerContext;
 import io.pekkoraft.internal.raft.peer.PeerState;
-import io.pekkoraft.internal.raft.rules.apply.Applier;
 import io.pekkoraft.internal.raft.rules.apply.Applier.Outcome;
-import io.pekkoraft.internal.raft.rules.session.LeaderClock;
 import io.pekkoraft.internal.raft.rules.session.SessionEntry;
 import io.pekkoraft.protocol.ClientMessage.CloseSession;
 import io.pekkoraft.protocol.ClientMessage.KeepAlive;
@@ -17,49 +15,16 @@ import io.pekkoraft.protocol.SessionId;
 import java.util.Optional;
 import org.apache.pekko.pattern.StatusReply;
 
-/**
- * Appends the session requests of a leader's clients to the log, with the leader's timestamp
- * (thesis §6.3).
- */
+/** Appends the session requests of a leader's clients to the log (thesis §6.3). */
 public final class LeaderSessions {
-  private static final long NANOS_PER_MILLI = 1_000_000;
-
   private final PeerContext context;
   private final PeerState state;
-  private final Applier<?> applier;
-  private final Replicator replicator;
   private final LeaderCommands commands;
-  private Optional<LeaderClock> clock = Optional.empty();
 
-  public LeaderSessions(
-      PeerContext context,
-      PeerState state,
-      Applier<?> applier,
-      Replicator replicator,
-      LeaderCommands commands) {
+  public LeaderSessions(PeerContext context, PeerState state, LeaderCommands commands) {
     this.context = context;
     this.state = state;
-    this.applier = applier;
-    this.replicator = replicator;
     this.commands = commands;
-  }
-
-  /**
-   * Starts the clock for session timestamps once all entries of earlier leaders are applied,
-   * because the clock continues from the latest timestamp in those entries.
-   */
-  public void applied(LogIndex index) {
-    if (clock.isEmpty() && index.isAtLeast(replicator.firstOwnIndex())) {
-      clock = Optional.of(new LeaderClock(applier.sessions(), nowMillis()));
-    }
-  }
-
-  private long nowMillis() {
-    return context.nanoTime() / NANOS_PER_MILLI;
-  }
-
-  private long timestamp() {
-    return clock.map(it -> it.timestampAt(nowMillis())).orElseGet(applier.sessions()::clock);
   }
 
   /**
@@ -76,17 +41,15 @@ public final class LeaderSessions {
 
   private SessionEntry entry(SessionRequest<?> request) {
     if (request instanceof ProposeOnce<?> once) {
-      return new SessionEntry.Command(once.number(), timestamp(), commands.encode(once.command()));
+      return new SessionEntry.Command(once.number(), commands.encode(once.command()));
     }
     if (request instanceof KeepAlive keepAlive) {
-      return new SessionEntry.KeepAlive(
-          keepAlive.session(), keepAlive.lowestUnanswered(), timestamp());
+      return new SessionEntry.KeepAlive(keepAlive.session(), keepAlive.lowestUnanswered());
     }
     if (request instanceof CloseSession close) {
-      return new SessionEntry.Close(close.session(), timestamp());
+      return new SessionEntry.Close(close.session());
     }
-    return new SessionEntry.Open(
-        SessionId.of(context.nextNumber()), context.settings().sessions(), timestamp());
+    return new SessionEntry.Open(SessionId.of(context.nextNumber()), context.settings().sessions());
   }
 
   private static StatusReply<Object> replyWithIndex(LogIndex index, Outcome outcome) {

@@ -109,6 +109,10 @@ public final class LeadershipTransfer {
         throw new ChangeRefused(
             ChangeRefused.Reason.NOT_READY,
             to + " has a full disk, so it cannot lead. Enlarge that disk first.");
+      } else if (!successors.isUpToDate(to)) {
+        throw new ChangeRefused(
+            ChangeRefused.Reason.NOT_READY,
+            to + " has an outdated state machine, so it cannot lead. Upgrade its node first.");
       } else if (replicator.catchUp().isRefilling(to)) {
         throw new ChangeRefused(
             ChangeRefused.Reason.NOT_READY,

@@ -18,6 +18,7 @@ import io.pekkoraft.internal.raft.protocol.SelfMessage.JournalRead;
 import io.pekkoraft.internal.raft.rules.log.EntryBatch;
 import io.pekkoraft.internal.raft.rules.log.LogEntry;
 import io.pekkoraft.internal.raft.rules.log.RaftLog;
+import io.pekkoraft.internal.raft.rules.log.Stamp;
 import io.pekkoraft.internal.raft.rules.replication.Progress;
 import io.pekkoraft.internal.raft.rules.replication.QuorumFirst;
 import java.util.Set;
@@ -44,6 +45,9 @@ public final class Replicator {
   private LogIndex lastBatchedIndex;
 
   private int unbatchedBytes;
+
+  /** The elapsed time in the last stamp of this leader; -1 before its first entry. */
+  private long lastStampMillis = -1;
 
   public Replicator(
       PeerContext context,
@@ -122,7 +126,7 @@ public final class Replicator {
    * as soon as it is full.
    */
   public LogIndex append(LogEntry entry) {
-    var index = state.append(entry);
+    var index = state.append(stamped(entry));
     context.requestFlush();
     // Under load, the Flush waits behind many messages in the mailbox, so a full batch must not
     // wait for it.
@@ -131,6 +135,20 @@ public final class Replicator {
       endBatch();
     }
     return index;
+  }
+
+  /** A busy leader appends hundreds of entries in a millisecond, and stamps only the first. */
+  private LogEntry stamped(LogEntry entry) {
+    var nowMillis = state.clock().nowMillis();
+    if (nowMillis == lastStampMillis) {
+      return entry;
+    }
+    lastStampMillis = nowMillis;
+    return entry.withStamp(new Stamp(nowMillis, context.wallMillis()));
+  }
+
+  long lastStampMillis() {
+    return lastStampMillis;
   }
 
   /** Passes the new entries to the persistence actor and sends them to all followers. */
@@ -259,6 +277,7 @@ public final class Replicator {
   public void accepted(AppendAccepted reply) {
     var progress = followers.all().get(reply.from());
     followers.answered(reply.from(), reply.round());
+    followers.versions().record(reply.from(), reply.machineVersion(), reply.round());
     progress.accepted(reply.matchIndex(), reply.round());
     catchUp.endSnapshotTransferIfDone(reply.from(), progress);
     continueWith(reply.from(), progress);

@@ -18,6 +18,7 @@ public final class Successors {
   private final Followers followers;
   private final LeaderSnapshots snapshots;
   private final Heartbeats heartbeats;
+  private final LeaderVersion version;
   private final PreferredLeaderPolicy policy = new PreferredLeaderPolicy();
 
   public Successors(
@@ -25,13 +26,15 @@ public final class Successors {
       PeerState state,
       LeaderContact leaderContact,
       Replicator replicator,
-      Heartbeats heartbeats) {
+      Heartbeats heartbeats,
+      LeaderVersion version) {
     this.state = state;
     this.leaderContact = leaderContact;
     this.settings = context.settings().leadership();
     this.followers = replicator.followers();
     this.snapshots = replicator.catchUp().snapshots();
     this.heartbeats = heartbeats;
+    this.version = version;
   }
 
   /**
@@ -42,12 +45,18 @@ public final class Successors {
     return followers.all().keySet().stream()
         .filter(state.configuration()::isVoter)
         .filter(eligible)
+        .filter(this::isUpToDate)
         .max(
             Comparator.<PeerId, Boolean>comparing(followers.recentlyHeard()::contains)
                 .thenComparing(follower -> !followers.isPaused(follower))
                 .thenComparing(follower -> !snapshots.isSendingTo(follower))
                 .thenComparing(followers::match)
                 .thenComparingLong(followers.rounds()::answeredBy));
+  }
+
+  /** Whether the voter's state machine is new enough to lead, as far as the leader knows. */
+  boolean isUpToDate(PeerId voter) {
+    return !version.isOutdated(voter);
   }
 
   /** Each other voter in turn, for a leader that can't tell which of them is able to lead. */
@@ -63,7 +72,7 @@ public final class Successors {
         .flatMap(
             firstWait ->
                 policy.onHeartbeat(
-                    preferred().filter(heartbeats::keepsUp),
+                    preferred().filter(heartbeats::keepsUp).filter(this::isUpToDate),
                     firstWait,
                     leaderContact.clock().now()));
   }

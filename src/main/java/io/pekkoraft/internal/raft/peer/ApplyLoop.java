@@ -1,7 +1,6 @@
 package io.pekkoraft.internal.raft.peer;
 
 import io.pekkoraft.LogIndex;
-import io.pekkoraft.SnapshotFormat;
 import io.pekkoraft.internal.raft.protocol.SelfMessage;
 import io.pekkoraft.internal.raft.rules.SafetyViolation;
 import io.pekkoraft.internal.raft.rules.apply.Applier;
@@ -21,7 +20,7 @@ public final class ApplyLoop {
   private final ApplyRetry applyRetry;
   private final PeerSnapshots snapshots;
   private final ConsistencyCheck consistencyCheck;
-  private final SnapshotFormat<Object> format;
+
   private final CatchUpTarget catchUpTarget;
   private boolean continueRequested;
 
@@ -38,7 +37,7 @@ public final class ApplyLoop {
     this.applyRetry = applyRetry;
     this.snapshots = snapshots;
     this.consistencyCheck = consistencyCheck;
-    this.format = context.format();
+
     this.catchUpTarget = new CatchUpTarget(context.settings().monitoring().lagThreshold());
   }
 
@@ -138,13 +137,11 @@ public final class ApplyLoop {
   }
 
   /**
-   * Checks that a failed entry has left no change in the state. A state that needs a copy to be
-   * frozen is changed in place, so the next attempt would apply the command a second time.
+   * Checks that a failed entry has left no change in the state. If the state is changed in place,
+   * the next attempt would apply the command a second time.
    */
   private void requireUndone(FailedEntry failed) {
-    var frozen = format.freeze(applier.machineState());
-    format.release(frozen);
-    if (frozen != applier.machineState()) {
+    if (context.isChangedInPlace(applier.machineState())) {
       throw new IllegalStateException(
           state.id()
               + " can't undo the command at index "

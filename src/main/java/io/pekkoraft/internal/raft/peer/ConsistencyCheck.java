@@ -4,6 +4,7 @@ import io.pekkoraft.LogIndex;
 import io.pekkoraft.internal.raft.persistence.SnapshotWriter;
 import io.pekkoraft.internal.raft.rules.apply.Applier;
 import io.pekkoraft.internal.raft.rules.log.LogEntry;
+import java.util.OptionalLong;
 import org.slf4j.event.Level;
 
 /**
@@ -17,6 +18,9 @@ public final class ConsistencyCheck {
   private final Applier<?> applier;
   private final SnapshotWorkers workers;
   private boolean digesting;
+
+  /** The digest of the timers at the index whose state is being digested. */
+  private long timersDigest;
 
   /** Whether an entry that may change the state has been applied since the last no-op. */
   private boolean stateChanged;
@@ -38,7 +42,8 @@ public final class ConsistencyCheck {
   /** Records an applied entry. After a no-op, starts to compute a digest if checks are on. */
   void applied(LogIndex index, LogEntry entry) {
     if (entry.kind() != LogEntry.Kind.NO_OP) {
-      stateChanged |= entry.kind() != LogEntry.Kind.CONFIGURATION;
+      stateChanged |=
+          entry.kind() != LogEntry.Kind.CONFIGURATION && entry.kind() != LogEntry.Kind.CLOCK;
       return;
     }
     stateChanged = false;
@@ -55,6 +60,7 @@ public final class ConsistencyCheck {
       var frozenState = context.format().freeze(applier.machineState());
       workers.writer().tell(new SnapshotWriter.Digest(index, frozenState, maxBytes));
       digesting = true;
+      timersDigest = applier.runtime().timers().digest();
     } catch (RuntimeException e) {
       context
           .peerEventLog()
@@ -76,8 +82,10 @@ public final class ConsistencyCheck {
         <= context.settings().limits().maxApplyBatch();
   }
 
-  public void digestComputed() {
+  /** Returns the digest of state and timers; empty if the state has none. */
+  public OptionalLong digestComputed(OptionalLong ofState) {
     digesting = false;
+    return ofState.isPresent() ? OptionalLong.of(ofState.getAsLong() + timersDigest) : ofState;
   }
 
   /**

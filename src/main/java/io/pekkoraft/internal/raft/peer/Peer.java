@@ -11,7 +11,6 @@ import io.pekkoraft.internal.raft.protocol.SelfMessage;
 import io.pekkoraft.internal.raft.protocol.SelfMessage.Recovered;
 import io.pekkoraft.internal.raft.protocol.SnapshotProgress.State;
 import io.pekkoraft.internal.raft.rules.apply.Applier;
-import io.pekkoraft.internal.raft.rules.apply.Applier.CapturedState;
 import io.pekkoraft.protocol.RaftMessage;
 import java.util.Optional;
 import org.apache.pekko.actor.typed.ActorRef;
@@ -88,7 +87,7 @@ public final class Peer {
                     .priorities()
                     .rank(state.id(), state.configuration().voters()));
     this.otherGroupDetector = new OtherGroupDetector(context, state, outbox);
-    this.applier = new Applier<>(setup.machine(), setup.codec());
+    this.applier = new Applier<>(setup.machine(), setup.codec(), context::isChangedInPlace);
     this.readReplies = new ReadReplies(context, state, applier);
     this.applyRetry = new ApplyRetry(context, state, applier);
     this.snapshots =
@@ -100,10 +99,10 @@ public final class Peer {
     restored.ifPresent(
         loaded -> {
           var snapshot = recovered.snapshot().orElseThrow();
-          applier.restore(
-              new CapturedState(snapshot.position(), loaded.machineState(), loaded.sessions()));
+          applier.restore(loaded.at(snapshot.position()));
           snapshots.publishInstalled(snapshot);
         });
+    state.continueClock(applier.runtime().stamp());
     context
         .diskState()
         .ifPresent(disk -> disk.start(state.groupId(), new DiskListener(actor.getSelf())));
@@ -179,12 +178,17 @@ public final class Peer {
 
   /** Whether this peer may become a pre-candidate or candidate. */
   public boolean mayCampaign() {
-    return !state.dataLoss().exists() && isEligible();
+    return !state.dataLoss().exists() && !applier.isOutdated() && isEligible();
   }
 
-  /** Whether only the loss of its snapshot keeps this peer from campaigning. */
+  /** Whether this peer has lost its snapshot, or has an outdated state machine. */
+  public boolean cannotServe() {
+    return state.dataLoss().isSnapshotLost() || applier.isOutdated();
+  }
+
+  /** Whether this peer would campaign, except that it {@link #cannotServe}. */
   public boolean mayBeInterimLeader() {
-    return state.dataLoss().isSnapshotLost() && !state.dataLoss().isIncomplete() && isEligible();
+    return cannotServe() && !state.dataLoss().isIncomplete() && isEligible();
   }
 
   private boolean isEligible() {

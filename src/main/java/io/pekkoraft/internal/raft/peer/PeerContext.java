@@ -84,6 +84,18 @@ public final class PeerContext {
     return (SnapshotFormat<Object>) setup.format();
   }
 
+  /** Whether commands change this state in place, so that it needs a copy to be frozen. */
+  boolean isChangedInPlace(Object machineState) {
+    var frozen = format().freeze(machineState);
+    format().release(frozen);
+    return frozen != machineState;
+  }
+
+  /** The wall clock, in milliseconds since 1970. It may jump, so it only dates entries. */
+  public long wallMillis() {
+    return setup.environment().wallMillis().getAsLong();
+  }
+
   public long nanoTime() {
     return setup.environment().nanoTime().getAsLong();
   }

@@ -58,6 +58,7 @@ public record PeerSetup(
    * The parts of a peer's environment that a simulation replaces.
    *
    * @param nanoTime a monotonic clock, in nanoseconds
+   * @param wallMillis the wall clock, in milliseconds since 1970
    * @param snapshots opens the storage of this peer's snapshots; returns the same one each time
    * @param events receives each event that the peer publishes
    * @param memory the memory budget that all peers of the actor system share
@@ -65,6 +66,7 @@ public record PeerSetup(
   public record PeerEnvironment(
       PeerNetwork network,
       LongSupplier nanoTime,
+      LongSupplier wallMillis,
       RandomGenerator random,
       Supplier<SnapshotStorage> snapshots,
       Consumer<RaftEvent> events,

@@ -326,8 +326,9 @@ public final class PeerSnapshots {
    * @param meta the snapshot, which ends after this peer's commit index, or replaces a lost one
    */
   public void install(SnapshotMeta meta, State loaded) {
-    applier.restore(new CapturedState(meta.position(), loaded.machineState(), loaded.sessions()));
+    applier.restore(loaded.at(meta.position()));
     state.install(meta);
+    state.continueClock(loaded.runtime().stamp());
     putInEffect(meta);
     bytesSinceSnapshot = 0;
     bytesBeforeSnapshot = 0;

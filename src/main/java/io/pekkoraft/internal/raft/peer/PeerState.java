@@ -24,10 +24,12 @@ import io.pekkoraft.internal.raft.rules.election.TermAndVote;
 import io.pekkoraft.internal.raft.rules.log.EntryBatch;
 import io.pekkoraft.internal.raft.rules.log.LogEntry;
 import io.pekkoraft.internal.raft.rules.log.RaftLog;
+import io.pekkoraft.internal.raft.rules.log.Stamp;
 import io.pekkoraft.internal.raft.rules.membership.ConfigurationFormat;
 import io.pekkoraft.internal.raft.rules.membership.Membership;
 import io.pekkoraft.internal.raft.rules.membership.PeerIdentity;
 import io.pekkoraft.internal.raft.rules.snapshot.SnapshotMeta;
+import io.pekkoraft.internal.raft.rules.time.ElapsedClock;
 import java.util.SortedSet;
 import java.util.TreeSet;
 
@@ -45,6 +47,7 @@ public final class PeerState {
   private final RaftLog log;
   private final Membership membership;
   private final DataLoss dataLoss;
+  private final ElapsedClock clock;
   private final IncarnationCheck incarnationCheck = new IncarnationCheck(this);
   private TermAndVote termAndVote;
   private long promisedLease;
@@ -69,6 +72,7 @@ public final class PeerState {
     this.termAndVote = new TermAndVote(recovered.term(), recovered.votedFor());
     this.promisedLease = recovered.leaseNanos();
     this.dataLoss = new DataLoss(recovered, this::stage, peerEventLog);
+    this.clock = new ElapsedClock(setup.environment().nanoTime());
     this.log = new RaftLog(recovered.base(), recovered.entries());
     recovered.snapshot().ifPresent(meta -> log.commitThrough(meta.position().index()));
     this.membership =
@@ -230,6 +234,17 @@ public final class PeerState {
     return log;
   }
 
+  /** The group's elapsed time, as far as this peer can vouch for it. */
+  public ElapsedClock clock() {
+    return clock;
+  }
+
+  /** Continues the clock from the last stamp that the log or its snapshot has. */
+  void continueClock(Stamp ofSnapshot) {
+    var ofLog = log.lastStamp().orElse(Stamp.ZERO);
+    clock.continueFrom(Math.max(ofLog.elapsedMillis(), ofSnapshot.elapsedMillis()));
+  }
+
   /** Appends a leader's entries. The log must contain {@code previous}. */
   public void append(LogPosition previous, EntryBatch entries) {
     var appended = log.append(previous, entries);
@@ -240,6 +255,7 @@ public final class PeerState {
     }
     if (!appended.added().isEmpty()) {
       write(appended.first(), appended.added());
+      appended.added().lastStamp().ifPresent(last -> clock.continueFrom(last.elapsedMillis()));
       appended
           .added()
           .forEach(

@@ -5,6 +5,7 @@ import io.pekkoraft.internal.common.util.RaftDispatchers;
 import io.pekkoraft.internal.raft.persistence.CancellationFlag;
 import io.pekkoraft.internal.raft.persistence.SnapshotReader;
 import io.pekkoraft.internal.raft.persistence.SnapshotWriter;
+import io.pekkoraft.internal.raft.rules.apply.Applier;
 import io.pekkoraft.protocol.RaftMessage;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.javadsl.ActorContext;
@@ -30,7 +31,13 @@ public record SnapshotWorkers(
     var writer =
         context.spawn(
             SnapshotWriter.create(
-                peerName, storage, format, setup.diskState(), cancellationFlag, self.narrow()),
+                peerName,
+                storage,
+                format,
+                Applier.versionOf(setup.machine()),
+                setup.diskState(),
+                cancellationFlag,
+                self.narrow()),
             "snapshot-writer",
             dispatcher);
     var reader =

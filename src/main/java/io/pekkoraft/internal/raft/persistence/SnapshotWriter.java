@@ -52,6 +52,7 @@ public final class SnapshotWriter extends AbstractBehavior<SnapshotWriter.Comman
   private final String peerName;
   private final Supplier<SnapshotStorage> storageSupplier;
   private final SnapshotFormat<Object> format;
+  private final int supportedVersion;
   private final Optional<DiskState> diskState;
   private final CancellationFlag cancellationFlag;
   private final ActorRef<SelfMessage> peer;
@@ -118,6 +119,7 @@ public final class SnapshotWriter extends AbstractBehavior<SnapshotWriter.Comman
       String peerName,
       Supplier<SnapshotStorage> storageSupplier,
       SnapshotFormat<Object> format,
+      int supportedVersion,
       Optional<DiskState> diskState,
       CancellationFlag cancellationFlag,
       ActorRef<SelfMessage> peer) {
@@ -125,6 +127,7 @@ public final class SnapshotWriter extends AbstractBehavior<SnapshotWriter.Comman
     this.peerName = peerName;
     this.storageSupplier = storageSupplier;
     this.format = format;
+    this.supportedVersion = supportedVersion;
     this.diskState = diskState;
     this.cancellationFlag = cancellationFlag;
     this.peer = peer;
@@ -133,6 +136,7 @@ public final class SnapshotWriter extends AbstractBehavior<SnapshotWriter.Comman
   /**
    * @param peerName names the peer in log lines, as {@code group/peer}
    * @param storageSupplier opens the snapshot directory; called when it is first needed
+   * @param supportedVersion the version of the peer's state machine
    * @param cancellationFlag aborts the reading or writing of a snapshot when the peer stops
    * @param peer receives the results
    */
@@ -140,13 +144,21 @@ public final class SnapshotWriter extends AbstractBehavior<SnapshotWriter.Comman
       String peerName,
       Supplier<SnapshotStorage> storageSupplier,
       SnapshotFormat<Object> format,
+      int supportedVersion,
       Optional<DiskState> diskState,
       CancellationFlag cancellationFlag,
       ActorRef<SelfMessage> peer) {
     return Behaviors.setup(
         context ->
             new SnapshotWriter(
-                context, peerName, storageSupplier, format, diskState, cancellationFlag, peer));
+                context,
+                peerName,
+                storageSupplier,
+                format,
+                supportedVersion,
+                diskState,
+                cancellationFlag,
+                peer));
   }
 
   @Override
@@ -194,7 +206,8 @@ public final class SnapshotWriter extends AbstractBehavior<SnapshotWriter.Comman
 
   private State read(SnapshotId id) throws IOException {
     try (var reading = storage().read(id)) {
-      return SnapshotContent.read(format, cancellationFlag.wrap(new SnapshotInputStream(reading)));
+      return SnapshotContent.read(
+          format, supportedVersion, cancellationFlag.wrap(new SnapshotInputStream(reading)));
     }
   }
 

@@ -283,9 +283,15 @@ public sealed interface PeerMessage extends RaftMessage {
    * @param matchIndex at most the index of the last entry that the {@link AppendEntries} covers;
    *     the sender's log may be longer
    * @param round the round of the message that is answered
+   * @param machineVersion the version of the sender's state machine
    */
   record AppendAccepted(
-      PeerId from, Term term, LogIndex matchIndex, long round, Incarnation incarnation)
+      PeerId from,
+      Term term,
+      LogIndex matchIndex,
+      long round,
+      Incarnation incarnation,
+      int machineVersion)
       implements Reply {}
 
   /**

@@ -15,6 +15,7 @@ import org.apache.pekko.actor.typed.ActorRef;
 public sealed interface SelfMessage extends RaftMessage
     permits SelfMessage.ElectionTimeout,
         SelfMessage.HeartbeatTick,
+        SelfMessage.CheckTimers,
         SelfMessage.Flush,
         SelfMessage.CheckDisk,
         SelfMessage.ContinueApplying,
@@ -41,6 +42,9 @@ public sealed interface SelfMessage extends RaftMessage
 
   /** The next heartbeat of a leader is due (§5.2). */
   record HeartbeatTick() implements SelfMessage {}
+
+  /** Tells a leader to check whether a timer of the state machine is due. */
+  record CheckTimers() implements SelfMessage {}
 
   /**
    * Tells the peer to write the changes that it has collected since the last flush, as one batch.

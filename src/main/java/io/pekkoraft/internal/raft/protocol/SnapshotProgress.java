@@ -3,6 +3,8 @@ package io.pekkoraft.internal.raft.protocol;
 import io.pekkoraft.LogIndex;
 import io.pekkoraft.admin.LogPosition;
 import io.pekkoraft.internal.common.util.Bytes;
+import io.pekkoraft.internal.raft.rules.apply.Applier.CapturedState;
+import io.pekkoraft.internal.raft.rules.apply.RuntimeState;
 import io.pekkoraft.internal.raft.rules.snapshot.CopyCursor;
 import io.pekkoraft.internal.raft.rules.snapshot.SnapshotMeta;
 import io.pekkoraft.internal.raft.rules.snapshot.SnapshotReceiver.Attempt;
@@ -15,9 +17,15 @@ import java.util.OptionalLong;
  */
 public sealed interface SnapshotProgress extends SelfMessage {
   /**
-   * The content of a snapshot: the state of the state machine, and the serialized client sessions.
+   * The content of a snapshot: the state of the state machine, the serialized client sessions, and
+   * the time, timers and version.
    */
-  record State(Object machineState, Bytes sessions) {}
+  record State(Object machineState, Bytes sessions, RuntimeState runtime) {
+    /** This content as the state after the entry at {@code position}. */
+    public CapturedState at(LogPosition position) {
+      return new CapturedState(position, machineState, sessions, runtime);
+    }
+  }
 
   /** During recovery, the snapshot that the journal refers to has been loaded. */
   record Loaded(SnapshotMeta meta, State state) implements SnapshotProgress {}

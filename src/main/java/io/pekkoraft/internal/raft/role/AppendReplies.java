@@ -18,14 +18,16 @@ final class AppendReplies {
   private final PeerState state;
   private final Outbox outbox;
   private final PeerEventWriter persistence;
+  private final int machineVersion;
 
   /** The last heartbeat round that was answered at once. */
   private long answeredRound;
 
-  AppendReplies(PeerState state, Outbox outbox, PeerEventWriter persistence) {
+  AppendReplies(PeerState state, Outbox outbox, PeerEventWriter persistence, int machineVersion) {
     this.state = state;
     this.outbox = outbox;
     this.persistence = persistence;
+    this.machineVersion = machineVersion;
   }
 
   /** Acknowledges the entries of a request, which the log contains now. */
@@ -56,7 +58,7 @@ final class AppendReplies {
 
   private AppendAccepted acceptance(AppendEntries request, LogIndex matched) {
     return new AppendAccepted(
-        state.id(), state.term(), matched, request.round(), state.incarnation());
+        state.id(), state.term(), matched, request.round(), state.incarnation(), machineVersion);
   }
 
   /** Rejects a request whose previous position the log does not contain. */

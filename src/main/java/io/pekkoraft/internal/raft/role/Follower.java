@@ -50,7 +50,9 @@ final class Follower extends Role {
   Follower(Peer peer, RoleTransitions become, Optional<PeerId> leader) {
     super(peer, become);
     this.leader = leader;
-    this.replies = new AppendReplies(state, peer.outbox(), peer.persistence());
+    this.replies =
+        new AppendReplies(
+            state, peer.outbox(), peer.persistence(), peer.applier().supportedVersion());
     this.reads =
         new FollowerReads(context, state, peer.outbox(), peer.applier(), peer.readReplies());
     this.installer = new SnapshotInstaller(context, state, peer.outbox(), peer.snapshots());

@@ -17,9 +17,10 @@ import java.util.SortedMap;
 import org.apache.pekko.actor.typed.javadsl.Receive;
 
 /**
- * An elected peer that has lost its snapshot. Its log is newer than that of the peers with a state,
- * so it could not vote for them (§5.4.1). It replicates that log, and transfers leadership (thesis
- * §3.10) or steps down after an election timeout. It appends, commits and serves nothing.
+ * An elected peer that has lost its snapshot, or whose state machine is outdated. Its log is newer
+ * than that of the peers that can serve, so it could not vote for them (§5.4.1). It replicates that
+ * log, and transfers leadership (thesis §3.10) or steps down after an election timeout. It appends,
+ * commits and serves nothing.
  */
 final class InterimLeader extends Role {
   private final Replicator replicator;

@@ -16,6 +16,8 @@ import io.pekkoraft.internal.raft.leader.LeaderQuiescence;
 import io.pekkoraft.internal.raft.leader.LeaderReads;
 import io.pekkoraft.internal.raft.leader.LeaderRepairs;
 import io.pekkoraft.internal.raft.leader.LeaderSessions;
+import io.pekkoraft.internal.raft.leader.LeaderTimers;
+import io.pekkoraft.internal.raft.leader.LeaderVersion;
 import io.pekkoraft.internal.raft.leader.LeadershipTransfer;
 import io.pekkoraft.internal.raft.leader.Replicator;
 import io.pekkoraft.internal.raft.leader.Successors;
@@ -33,6 +35,7 @@ import io.pekkoraft.internal.raft.protocol.PeerMessage.RepairRequest;
 import io.pekkoraft.internal.raft.protocol.PeerMessage.Reply;
 import io.pekkoraft.internal.raft.protocol.PeerMessage.SnapshotRequest;
 import io.pekkoraft.internal.raft.protocol.PeerMessage.StateDigestReply;
+import io.pekkoraft.internal.raft.protocol.SelfMessage.CheckTimers;
 import io.pekkoraft.internal.raft.protocol.SelfMessage.HeartbeatTick;
 import io.pekkoraft.internal.raft.protocol.SelfMessage.JournalRead;
 import io.pekkoraft.internal.raft.protocol.SelfMessage.PeerDown;
@@ -74,6 +77,8 @@ final class Leader extends Role {
   private final Heartbeats heartbeats;
   private final LeaderCommands commands;
   private final LeaderSessions sessions;
+  private final LeaderTimers timers;
+  private final LeaderVersion version;
   private final LeaderReads reads;
   private final Successors successors;
   private final LeadershipTransfer transfer;
@@ -95,11 +100,12 @@ final class Leader extends Role {
     this.commands =
         new LeaderCommands(
             context, state, peer.persistence(), peer.applyRetry(), peer.snapshots(), replicator);
-    this.sessions = new LeaderSessions(context, state, peer.applier(), replicator, commands);
+    this.sessions = new LeaderSessions(context, state, commands);
+    this.version = new LeaderVersion(state, peer.applier(), contact, replicator);
     this.reads =
         new LeaderReads(
             context, state, outbox, peer.applier(), peer.readReplies(), replicator, heartbeats);
-    this.successors = new Successors(context, state, contact, replicator, heartbeats);
+    this.successors = new Successors(context, state, contact, replicator, heartbeats, version);
     this.transfer =
         new LeadershipTransfer(
             context,
@@ -113,7 +119,11 @@ final class Leader extends Role {
             successors);
     this.quiescence = new LeaderQuiescence(context, contact, followers, heartbeats);
     this.membership =
-        new LeaderMembership(context, state, contact, replicator, heartbeats, transfer, quiescence);
+        new LeaderMembership(
+            context, state, contact, replicator, heartbeats, transfer, quiescence, version);
+    this.timers =
+        new LeaderTimers(
+            context, state, peer.applier(), replicator, commands, transfer, quiescence);
     this.repairs = new LeaderRepairs(state, outbox, peer.snapshots(), replicator);
     this.digests = new StateDigestComparison(state.id());
     this.fullDisks = new FullDisks(context, state, replicator, successors);
@@ -127,6 +137,7 @@ final class Leader extends Role {
             // Append the commands of clients.
             .onMessage(Propose.class, awake(this::onPropose))
             .onMessage(SessionRequest.class, awake(this::onSessionRequest))
+            .onMessage(CheckTimers.class, stay(check -> timers.onCheckTimers()))
             // Replicate them, and commit what a quorum has stored.
             .onMessage(AppendAccepted.class, this::onAppendAccepted)
             .onMessage(AppendRejected.class, stay(this::onAppendRejected))
@@ -167,6 +178,7 @@ final class Leader extends Role {
   Role begin() {
     quiescence.scheduleHeartbeat();
     replicator.append(LogEntry.noOp(term));
+    raiseVersionIfDue();
     replicator.endBatch();
     return this;
   }
@@ -193,11 +205,13 @@ final class Leader extends Role {
     transfer.giveUpIfTimedOut();
     membership.onHeartbeat();
     transfer.start(fullDisks.onHeartbeat(), Cause.DISK_FULL);
-    if (peer.diskStallDetector().isStalled() && !transfer.isUnderWay()) {
+    var cannotLead = peer.diskStallDetector().isStalled() || peer.applier().isOutdated();
+    if (cannotLead && !transfer.isUnderWay()) {
       return become.toFollowerByStepDown();
     }
     transfer.start(successors.preferredIfDue(), Cause.PREFERRED_LEADER);
     beginStateCheckIfDue();
+    raiseVersionIfDue();
     quiescence.tick(isIdle()); // Sends the heartbeats, or the request for quiescence.
     return this;
   }
@@ -206,17 +220,25 @@ final class Leader extends Role {
 
   private void onPropose(Propose<?> request) {
     quiescence.heartbeatIfDue();
-    commands.propose(request, transfer.successor());
+    if (version.awaitsFounders()) {
+      refuse(request);
+    } else {
+      commands.propose(request, transfer.successor());
+    }
   }
 
   private void onSessionRequest(SessionRequest<?> request) {
     quiescence.heartbeatIfDue();
-    sessions.append(request, transfer.successor());
+    if (version.awaitsFounders()) {
+      refuse(request);
+    } else {
+      sessions.append(request, transfer.successor());
+    }
   }
 
   @Override
   void onApplied(LogIndex index, LogEntry entry, Outcome outcome) {
-    sessions.applied(index);
+    timers.applied(index, entry, outcome);
     commands.applied(index, outcome);
   }
 
@@ -257,6 +279,7 @@ final class Leader extends Role {
     }
     commitThrough(index);
     reads.answer();
+    raiseVersionIfDue();
     membership.continueChange();
     transfer.transferIfReady();
     return membership.mustStepDown() ? stepDown() : this;
@@ -279,7 +302,20 @@ final class Leader extends Role {
   void onEntriesApplied() {
     replicator.commandLatency().applied(peer.applier().lastApplied());
     reads.answer();
+    timers.check();
     transfer.transferIfReady();
+  }
+
+  private void raiseVersionIfDue() {
+    if (!transfer.isUnderWay()) {
+      version
+          .raiseIfAllHaveIt()
+          .ifPresent(
+              entry -> {
+                quiescence.wake();
+                replicator.append(entry);
+              });
+    }
   }
 
   // Reads (thesis §6.4).
@@ -358,6 +394,7 @@ final class Leader extends Role {
   void leave() {
     commands.refusalReporter().publishAll();
     quiescence.leave();
+    timers.leave();
     fullDisks.leave();
     replicator.catchUp().leave();
     peer.snapshots().keepOnly(List.of());

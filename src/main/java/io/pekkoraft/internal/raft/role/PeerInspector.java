@@ -46,7 +46,10 @@ record PeerInspector(Peer peer, PeerState state, RoleTransitions transitions, Ro
         log.last().term(),
         state.dataLoss().isIncomplete(),
         peer.context().isDiskFull(),
-        role.incomingSnapshotProgress());
+        role.incomingSnapshotProgress(),
+        peer.applier().runtime().timers().size(),
+        peer.applier().runtime().version(),
+        peer.applier().supportedVersion());
   }
 
   /** The peer's details, with at most {@code maxEntries} entries from the end of its log. */

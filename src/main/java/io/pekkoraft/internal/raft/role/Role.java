@@ -157,6 +157,7 @@ public abstract class Role extends AbstractBehavior<RaftMessage> {
         || message instanceof TimeoutNow
         || message instanceof ElectionTimeout
         || message instanceof HeartbeatTick
+        || message instanceof SelfMessage.CheckTimers
         || message instanceof RetryDiscovery
         || message instanceof PeerDown
         || message instanceof JournalRead
@@ -432,11 +433,10 @@ public abstract class Role extends AbstractBehavior<RaftMessage> {
   }
 
   private void onDigested(SnapshotProgress.Digested result) {
-    peer.consistencyCheck().digestComputed();
-    if (result.digest().isPresent()) {
+    var digest = peer.consistencyCheck().digestComputed(result.digest());
+    if (digest.isPresent()) {
       reportDigest(
-          new StateDigestReply(
-              state.id(), state.term(), result.index(), result.digest().getAsLong()));
+          new StateDigestReply(state.id(), state.term(), result.index(), digest.getAsLong()));
     }
   }
 

@@ -138,7 +138,7 @@ final class RoleTransitions {
     context.metrics().electionWon(electionNanos);
     // The duration of the election shows how fast the other voters answer.
     peer.leaderContact().recordDelay(electionNanos);
-    if (state.dataLoss().isSnapshotLost()) {
+    if (peer.cannotServe()) {
       return enter(new InterimLeader(peer, this), EnumSet.of(RaftStatus.Role.CANDIDATE)).begin();
     }
     return enter(new Leader(peer, this), EnumSet.of(RaftStatus.Role.CANDIDATE)).begin();

@@ -77,6 +77,7 @@ final class ReplicationFrames {
       out.writeLong(accepted.matchIndex().value());
       out.writeLong(accepted.round());
       out.writeLong(accepted.incarnation().value());
+      out.writeInt(accepted.machineVersion());
     }
   }
 
@@ -111,7 +112,12 @@ final class ReplicationFrames {
 
   private static PeerMessage readAppendAccepted(PeerId sender, Term term, ByteBuf in) {
     return new AppendAccepted(
-        sender, term, LogIndex.of(in.readLong()), in.readLong(), Incarnation.of(in.readLong()));
+        sender,
+        term,
+        LogIndex.of(in.readLong()),
+        in.readLong(),
+        Incarnation.of(in.readLong()),
+        in.readInt());
   }
 
   private static void writeName(String name, ByteBuf out) {

@@ -77,7 +77,10 @@ class RaftStatusValueTest {
                 Term.of(8),
                 true,
                 true,
-                0.5))
+                0.5,
+                0,
+                1,
+                1))
         .satisfies(status -> assertThat(status.withQuiescent(true).quiescent()).isTrue());
   }
 }

@@ -20,10 +20,10 @@ import io.pekkoraft.RaftException.SessionExpired;
 import io.pekkoraft.ReadConsistency;
 import io.pekkoraft.Term;
 import io.pekkoraft.admin.RaftEvent.ApplyFailed;
-import io.pekkoraft.internal.raft.persistence.PeerEvent.EntriesAppended;
+import io.pekkoraft.internal.common.settings.SessionLimits;
 import io.pekkoraft.internal.raft.role.PeerUnderTest;
 import io.pekkoraft.internal.raft.rules.apply.TextCodec.Text;
-import io.pekkoraft.internal.raft.rules.log.LogEntry;
+import io.pekkoraft.internal.raft.rules.log.Stamp;
 import io.pekkoraft.internal.raft.rules.session.SessionEntry;
 import io.pekkoraft.protocol.ClientMessage.KeepAlive;
 import io.pekkoraft.protocol.ClientMessage.OpenSession;
@@ -151,27 +151,22 @@ class LeaderSessionsTest {
   }
 
   @Test
-  @DisplayName("a new leader's clock continues from the latest applied timestamp")
-  void clockContinuesAfterAnElection() {
-    var timestampMillis = 5_000;
-    var oldEntry = new SessionEntry.Close(SessionId.of(1), timestampMillis).toLogEntry(Term.of(1));
-    var leader = given().inTerm(1).withEntries(oldEntry).leader();
-    leader.advanceTime(Duration.ofMillis(10));
-    receivesOpenSession(leader);
-    assertThat(openSessionTimestamps(leader)).as("before the old entry is applied").endsWith(0L);
-    leader.receives(accepted(P2, Term.of(2), 3));
-    leader.advanceTime(Duration.ofMillis(10));
-    leader.clearOutput();
-    receivesOpenSession(leader);
-    assertThat(openSessionTimestamps(leader)).endsWith(timestampMillis + 10L);
-  }
+  @DisplayName("the time without a leader does not count towards the expiry of a session")
+  void noExpiryWithoutLeader() {
+    var id = SessionId.of(1);
+    var open =
+        new SessionEntry.Open(id, new SessionLimits(1000, 10, 1000, 10)).toLogEntry(Term.of(1));
+    var peer = given().inTerm(1).withEntries(open.withStamp(new Stamp(5000, 0))).preCandidate();
+    peer.advanceTime(Duration.ofHours(1));
 
-  private static List<Long> openSessionTimestamps(PeerUnderTest leader) {
-    return leader.written(EntriesAppended.class).stream()
-        .flatMap(event -> event.entries().entries().stream())
-        .filter(entry -> entry.kind() == LogEntry.Kind.OPEN_SESSION)
-        .map(entry -> SessionEntry.of(entry).timestampMillis())
-        .toList();
+    peer.winsPreVote();
+    peer.winsElection();
+
+    peer.advanceTime(Duration.ofMillis(999));
+    var alive = receivesKeepAlive(peer, id);
+    peer.receives(accepted(P2, Term.of(2), 3));
+
+    assertThat(alive.receiveMessage().isSuccess()).isTrue();
   }
 
   @Test

@@ -22,6 +22,7 @@ import io.pekkoraft.internal.raft.protocol.PeerMessage.AppendRejected;
 import io.pekkoraft.internal.raft.protocol.SnapshotProgress.State;
 import io.pekkoraft.internal.raft.protocol.SnapshotProgress.Taken;
 import io.pekkoraft.internal.raft.role.PeerUnderTest;
+import io.pekkoraft.internal.raft.rules.apply.RuntimeState;
 import java.time.Duration;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
@@ -133,7 +134,7 @@ class SharedMemoryTest {
   @Test
   @DisplayName("a peer that can't use its snapshot holds no memory after it has failed")
   void failsToStart() {
-    var unusable = new State("state", Bytes.EMPTY);
+    var unusable = new State("state", Bytes.EMPTY, RuntimeState.INITIAL);
     var givenPeer =
         given()
             .inTerm(1)

@@ -9,6 +9,7 @@ import io.pekkoraft.Term;
 import io.pekkoraft.admin.LogPosition;
 import io.pekkoraft.internal.common.util.Bytes;
 import io.pekkoraft.internal.raft.rules.apply.Applier.CapturedState;
+import io.pekkoraft.internal.raft.rules.apply.RuntimeState;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.DataInputStream;
@@ -44,7 +45,11 @@ class SnapshotContentTest {
   private static byte[] validContent() throws IOException {
     var out = new ByteArrayOutputStream();
     SnapshotContent.write(
-        new CapturedState(new LogPosition(Term.of(1), LogIndex.of(5)), "the state", SESSIONS),
+        new CapturedState(
+            new LogPosition(Term.of(1), LogIndex.of(5)),
+            "the state",
+            SESSIONS,
+            RuntimeState.INITIAL),
         FORMAT,
         out);
     return out.toByteArray();
@@ -53,7 +58,7 @@ class SnapshotContentTest {
   @Test
   @DisplayName("sessions and state can be read back")
   void roundTrip() throws IOException {
-    var state = SnapshotContent.read(FORMAT, new ByteArrayInputStream(validContent()));
+    var state = SnapshotContent.read(FORMAT, 1, new ByteArrayInputStream(validContent()));
     assertThat(state.machineState()).isEqualTo("the state");
     assertThat(state.sessions()).isEqualTo(SESSIONS);
   }
@@ -65,7 +70,7 @@ class SnapshotContentTest {
     for (var length = 0; length < whole.length; length++) {
       var truncated = new ByteArrayInputStream(Arrays.copyOf(whole, length));
       assertThatThrownBy(
-              () -> SnapshotContent.read(FORMAT, truncated), "the first %d bytes", length)
+              () -> SnapshotContent.read(FORMAT, 1, truncated), "the first %d bytes", length)
           .isInstanceOf(IOException.class);
     }
   }
@@ -74,10 +79,10 @@ class SnapshotContentTest {
   @DisplayName("the error for an unknown format version names that version")
   void unknownVersion() throws IOException {
     var newer = validContent();
-    newer[VERSION_OFFSET] = 2;
-    assertThatThrownBy(() -> SnapshotContent.read(FORMAT, new ByteArrayInputStream(newer)))
+    newer[VERSION_OFFSET] = 3;
+    assertThatThrownBy(() -> SnapshotContent.read(FORMAT, 1, new ByteArrayInputStream(newer)))
         .isInstanceOf(IOException.class)
-        .hasMessageContaining("version 2");
+        .hasMessageContaining("version 3");
   }
 
   @Test
@@ -86,7 +91,7 @@ class SnapshotContentTest {
     for (var highestByte : new byte[] {(byte) 0x7f, (byte) 0xff}) {
       var invalid = validContent();
       invalid[SESSIONS_SIZE_OFFSET] = highestByte;
-      assertThatThrownBy(() -> SnapshotContent.read(FORMAT, new ByteArrayInputStream(invalid)))
+      assertThatThrownBy(() -> SnapshotContent.read(FORMAT, 1, new ByteArrayInputStream(invalid)))
           .isInstanceOf(IOException.class);
     }
   }

@@ -18,6 +18,7 @@ import io.pekkoraft.internal.raft.protocol.SnapshotProgress.Opened;
 import io.pekkoraft.internal.raft.protocol.SnapshotProgress.Received;
 import io.pekkoraft.internal.raft.protocol.SnapshotProgress.Taken;
 import io.pekkoraft.internal.raft.rules.apply.Applier.CapturedState;
+import io.pekkoraft.internal.raft.rules.apply.RuntimeState;
 import io.pekkoraft.internal.raft.rules.session.SessionTable;
 import io.pekkoraft.internal.raft.rules.snapshot.Checksum;
 import io.pekkoraft.internal.raft.rules.snapshot.SnapshotMeta;
@@ -93,7 +94,13 @@ class SnapshotWriterTest {
     writer =
         BehaviorTestKit.create(
             SnapshotWriter.create(
-                "kv/p1", () -> storage, format, Optional.empty(), cancellationFlag, peer.getRef()));
+                "kv/p1",
+                () -> storage,
+                format,
+                1,
+                Optional.empty(),
+                cancellationFlag,
+                peer.getRef()));
   }
 
   @AfterEach
@@ -104,7 +111,10 @@ class SnapshotWriterTest {
   private static SnapshotWriter.Take takeRequest(long index, String state) {
     return new SnapshotWriter.Take(
         new CapturedState(
-            new LogPosition(Term.of(1), LogIndex.of(index)), state, new SessionTable().encode()),
+            new LogPosition(Term.of(1), LogIndex.of(index)),
+            state,
+            new SessionTable().encode(),
+            RuntimeState.INITIAL),
         Bytes.EMPTY);
   }
 
@@ -338,6 +348,7 @@ class SnapshotWriterTest {
                   return storage;
                 },
                 new TextFormat(),
+                1,
                 Optional.empty(),
                 cancellationFlag,
                 peer.getRef()));

@@ -30,6 +30,7 @@ import io.pekkoraft.internal.raft.protocol.PeerDetails;
 import io.pekkoraft.internal.raft.protocol.PeerMessage;
 import io.pekkoraft.internal.raft.protocol.SelfMessage;
 import io.pekkoraft.internal.raft.protocol.SnapshotProgress;
+import io.pekkoraft.internal.raft.rules.apply.RuntimeState;
 import io.pekkoraft.internal.raft.rules.apply.TextCodec.Text;
 import io.pekkoraft.internal.raft.rules.log.EntryList;
 import io.pekkoraft.internal.raft.rules.snapshot.CopyCursor;
@@ -100,7 +101,7 @@ class EveryMessageTest {
             TestInbox.<StatusReply<VersionedConfiguration>>create().getRef()),
         new ClientMessage.GetMembers(
             TestInbox.<StatusReply<VersionedConfiguration>>create().getRef()),
-        new PeerMessage.AppendAccepted(P2, TERM, LogIndex.ZERO, 0, incarnationOf(P2)),
+        new PeerMessage.AppendAccepted(P2, TERM, LogIndex.ZERO, 0, incarnationOf(P2), 1),
         new PeerMessage.AppendRejected(
             P2, TERM, LogIndex.ZERO, at(term(0), index(0)), 0, incarnationOf(P2)),
         new ClientMessage.Propose<>(
@@ -134,7 +135,8 @@ class EveryMessageTest {
         new SnapshotProgress.Opened(ATTEMPT, 0),
         new SnapshotProgress.Appended(ATTEMPT, 0),
         new SnapshotProgress.NotReceived(ATTEMPT, "on purpose"),
-        new SnapshotProgress.Received(ATTEMPT, META, new SnapshotProgress.State("", Bytes.EMPTY)),
+        new SnapshotProgress.Received(
+            ATTEMPT, META, new SnapshotProgress.State("", Bytes.EMPTY, RuntimeState.INITIAL)),
         new SnapshotProgress.PartRead(CHUNK_RANGE, META, Bytes.EMPTY),
         new SnapshotProgress.PartStored(ATTEMPT, new CopyCursor(Bytes.EMPTY, 0, 0, 0)),
         new PeerMessage.ContinueCopy(
@@ -147,6 +149,7 @@ class EveryMessageTest {
         new ClientMessage.GetStatus(TestInbox.<RaftStatus>create().getRef()),
         new SelfMessage.ElectionTimeout(),
         new SelfMessage.HeartbeatTick(),
+        new SelfMessage.CheckTimers(),
         new SelfMessage.Flush(),
         new SelfMessage.CheckDisk(),
         new SelfMessage.ContinueApplying(),

@@ -256,6 +256,7 @@ public final class GivenPeer {
         new PeerEnvironment(
             network,
             nanoTime,
+            () -> 0,
             new Random(1),
             GivenPeer::noSnapshotPersistence,
             events,

@@ -34,6 +34,7 @@ import io.pekkoraft.internal.raft.rules.SafetyViolation;
 import io.pekkoraft.internal.raft.rules.apply.TextCodec.Text;
 import io.pekkoraft.internal.raft.rules.log.EntryBatch;
 import io.pekkoraft.internal.raft.rules.log.LogEntry;
+import io.pekkoraft.internal.raft.rules.log.Stamp;
 import io.pekkoraft.protocol.ClientMessage.Propose;
 import java.io.IOException;
 import java.time.Duration;
@@ -59,9 +60,10 @@ class LeaderTest {
       var first = append(4, P1, at(term(2), index(1)), LogEntry.noOp(Term.of(4)));
       peer.sends(P2, first);
       peer.sends(P3, first);
+      var afterElectionTimeout = LogEntry.noOp(Term.of(4)).withStamp(new Stamp(301, 0));
       assertThat(peer.written())
           .containsExactly(
-              new EntriesAppended(LogIndex.of(2), EntryBatch.of(LogEntry.noOp(Term.of(4)))));
+              new EntriesAppended(LogIndex.of(2), EntryBatch.of(afterElectionTimeout)));
     }
 
     @Test

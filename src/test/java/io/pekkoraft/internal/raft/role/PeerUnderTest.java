@@ -32,6 +32,7 @@ import io.pekkoraft.internal.raft.protocol.SelfMessage.HeartbeatTick;
 import io.pekkoraft.internal.raft.protocol.SelfMessage.PeerDown;
 import io.pekkoraft.internal.raft.protocol.SelfMessage.Stored;
 import io.pekkoraft.internal.raft.rules.apply.TextCodec.Text;
+import io.pekkoraft.internal.raft.rules.log.EntryBatch;
 import io.pekkoraft.protocol.ClientMessage.GetStatus;
 import io.pekkoraft.protocol.ClientMessage.Propose;
 import io.pekkoraft.protocol.ClientMessage.Read;
@@ -260,7 +261,7 @@ public final class PeerUnderTest {
     }
   }
 
-  void winsPreVote() {
+  public void winsPreVote() {
     for (var voter : List.of(P2, P3, P4, P5)) {
       if (role() == RaftStatus.Role.PRE_CANDIDATE) {
         receives(preVoteReply(voter, term()).granting(term()));
@@ -353,7 +354,7 @@ public final class PeerUnderTest {
 
   /**
    * Asserts that exactly these messages were sent to {@code to}, and then forgets them. Heartbeat
-   * round numbers are not compared.
+   * round numbers and the stamps of entries are not compared.
    */
   public void sends(PeerId to, PeerMessage... messages) {
     assertThat(
@@ -368,13 +369,25 @@ public final class PeerUnderTest {
 
   private static PeerMessage withoutRound(PeerMessage message) {
     if (message instanceof AppendEntries append) {
-      return inRound(0, append);
+      return inRound(0, withoutStamps(append));
     } else if (message instanceof AppendAccepted accepted) {
       return inRound(0, accepted);
     } else if (message instanceof AppendRejected rejected) {
       return inRound(0, rejected);
     }
     return message;
+  }
+
+  private static AppendEntries withoutStamps(AppendEntries request) {
+    var entries = request.entries().entries().stream().map(entry -> entry.withStamp(null)).toList();
+    return new AppendEntries(
+        request.from(),
+        request.term(),
+        request.previous(),
+        EntryBatch.pack(entries),
+        request.commitIndex(),
+        request.round(),
+        request.leaseNanos());
   }
 
   public void sendsNothing() {

@@ -141,17 +141,23 @@ public final class SampleGroup {
 
   public static AppendAccepted accepted(PeerId from, Term term, long matchIndex) {
     return new AppendAccepted(
-        from, term, LogIndex.of(matchIndex), LATEST_ROUND, incarnationOf(from));
+        from, term, LogIndex.of(matchIndex), LATEST_ROUND, incarnationOf(from), 1);
   }
 
   /** A reply in term 1. */
   public static AppendAccepted accepted(PeerId from, long matchIndex, Incarnation incarnation) {
-    return new AppendAccepted(from, Term.of(1), LogIndex.of(matchIndex), LATEST_ROUND, incarnation);
+    return new AppendAccepted(
+        from, Term.of(1), LogIndex.of(matchIndex), LATEST_ROUND, incarnation, 1);
   }
 
   public static AppendAccepted inRound(long round, AppendAccepted reply) {
     return new AppendAccepted(
-        reply.from(), reply.term(), reply.matchIndex(), round, reply.incarnation());
+        reply.from(),
+        reply.term(),
+        reply.matchIndex(),
+        round,
+        reply.incarnation(),
+        reply.machineVersion());
   }
 
   /** A reply in term 1. */

@@ -13,6 +13,7 @@ import io.pekkoraft.admin.VersionedConfiguration;
 import io.pekkoraft.internal.common.util.Bytes;
 import io.pekkoraft.internal.raft.protocol.PeerMessage.InstallSnapshot;
 import io.pekkoraft.internal.raft.protocol.SnapshotProgress.State;
+import io.pekkoraft.internal.raft.rules.apply.RuntimeState;
 import io.pekkoraft.internal.raft.rules.membership.ConfigurationFormat;
 import io.pekkoraft.internal.raft.rules.session.SessionTable;
 import io.pekkoraft.internal.raft.rules.snapshot.Checksum;
@@ -54,7 +55,7 @@ public final class SnapshotDsl {
   }
 
   public static State state(String machineState) {
-    return new State(machineState, new SessionTable().encode());
+    return new State(machineState, new SessionTable().encode(), RuntimeState.INITIAL);
   }
 
   public static Bytes bytes(String text) {

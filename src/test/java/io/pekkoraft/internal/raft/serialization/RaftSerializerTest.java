@@ -135,7 +135,7 @@ class RaftSerializerTest {
         new PeerMessage.ReadIndexRequest(P1, TERM, 300),
         new PeerMessage.ReadIndexReply(P1, TERM, 300, LogIndex.of(70_002)),
         new PeerMessage.AppendEntries(P1, TERM, LAST, BATCH, LogIndex.of(69_999), 300, LEASE_NANOS),
-        new PeerMessage.AppendAccepted(P1, TERM, LogIndex.of(70_002), 300, INCARNATION),
+        new PeerMessage.AppendAccepted(P1, TERM, LogIndex.of(70_002), 300, INCARNATION, 1),
         new PeerMessage.AppendRejected(
             P1,
             TERM,

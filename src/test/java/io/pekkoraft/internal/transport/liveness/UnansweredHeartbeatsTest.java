@@ -49,7 +49,7 @@ class UnansweredHeartbeatsTest {
 
   private static PeerDelivery reply(
       String group, PeerId to, Term term, long round, LogIndex matched) {
-    var reply = new AppendAccepted(P2, term, matched, round, Incarnation.of(P2.hashCode()));
+    var reply = new AppendAccepted(P2, term, matched, round, Incarnation.of(P2.hashCode()), 1);
     return delivery(group, P2, to, reply);
   }
 

@@ -47,7 +47,7 @@ class FrameVersionsTest {
     for (var message :
         List.<PeerMessage>of(
             new AppendEntries(P1, Term.of(3), previous, EntryBatch.EMPTY, LogIndex.of(4), 5, 6),
-            new AppendAccepted(P1, Term.of(3), LogIndex.of(300), 5, Incarnation.of(7)))) {
+            new AppendAccepted(P1, Term.of(3), LogIndex.of(300), 5, Incarnation.of(7), 1))) {
       var delivery =
           new PeerDelivery("a", "kv", P1, PeerId.of("p2"), new Envelope(GroupId.of(9), message));
       var type = ReplicationFrames.type(delivery);

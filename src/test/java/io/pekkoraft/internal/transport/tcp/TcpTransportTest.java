@@ -184,7 +184,7 @@ class TcpTransportTest {
             LogIndex.of(8),
             round,
             leaseNanos);
-    var accepted = new AppendAccepted(P1, Term.of(5), LogIndex.of(9), round, Incarnation.of(12));
+    var accepted = new AppendAccepted(P1, Term.of(5), LogIndex.of(9), round, Incarnation.of(12), 1);
     var all =
         List.of(
             delivery(n1, append),

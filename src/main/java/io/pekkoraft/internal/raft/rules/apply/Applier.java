@@ -1,7 +1,6 @@
 package io.pekkoraft.internal.raft.rules.apply;
 
 import io.pekkoraft.Command;
-import io.pekkoraft.CommandContext;
 import io.pekkoraft.CommandHandler;
 import io.pekkoraft.Effect;
 import io.pekkoraft.LogIndex;
@@ -17,9 +16,11 @@ import io.pekkoraft.internal.common.util.Bytes;
 import io.pekkoraft.internal.raft.rules.log.LogEntry;
 import io.pekkoraft.internal.raft.rules.log.RaftLog;
 import io.pekkoraft.internal.raft.rules.session.SessionTable;
+import io.pekkoraft.internal.raft.rules.time.TimerEntry;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.function.IntPredicate;
+import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
 
 /** Applies committed entries to the state machine, in the order of the log. */
@@ -28,7 +29,11 @@ public final class Applier<State> {
   private final QueryHandler<State> queryHandler;
   private final CommandCodec codec;
   private final SessionApplier sessions;
+  private final TimerChanges timerChanges;
+  private final int supportedVersion;
   private State state;
+  private RuntimeState runtime = RuntimeState.INITIAL;
+  private boolean isOutdated;
   private LogIndex lastApplied = LogIndex.ZERO;
   private Term lastAppliedTerm = Term.ZERO;
   private Optional<FailedEntry> failedEntry = Optional.empty();
@@ -36,15 +41,39 @@ public final class Applier<State> {
   /** Whether the command handler may have changed the state for the entry that is being applied. */
   private boolean mayHaveChanged;
 
+  /** For a state machine whose state is immutable. */
   public Applier(StateMachine<State> machine, CommandCodec codec) {
+    this(machine, codec, state -> false);
+  }
+
+  /**
+   * @param isChangedInPlace whether commands change this state object instead of replacing it
+   */
+  public Applier(
+      StateMachine<State> machine, CommandCodec codec, Predicate<Object> isChangedInPlace) {
     this.commandHandler = ApplicationCode.call(machine::commandHandler);
     this.queryHandler = ApplicationCode.call(machine::queryHandler);
     this.codec = codec;
     this.sessions = new SessionApplier(codec);
+    this.timerChanges =
+        new TimerChanges(codec, () -> !mayHaveChanged || !isChangedInPlace.test(state));
+    this.supportedVersion = versionOf(machine);
     this.state =
         Objects.requireNonNull(
             ApplicationCode.call(machine::emptyState),
             machine.getClass().getName() + ".emptyState() must not return null.");
+  }
+
+  /**
+   * @throws IllegalArgumentException if the machine's version is not valid
+   */
+  public static int versionOf(StateMachine<?> machine) {
+    int version = ApplicationCode.call(machine::version);
+    if (version < 1) {
+      throw new IllegalArgumentException(
+          machine.getClass().getName() + ".version() must be at least 1, but is " + version + ".");
+    }
+    return version;
   }
 
   /** Receives each applied entry and its outcome. */
@@ -67,6 +96,20 @@ public final class Applier<State> {
     return lastApplied;
   }
 
+  public RuntimeState runtime() {
+    return runtime;
+  }
+
+  /** The version of this peer's state machine, which may differ from the one in effect. */
+  public int supportedVersion() {
+    return supportedVersion;
+  }
+
+  /** Whether applying has stopped, because the group needs a newer state machine. */
+  public boolean isOutdated() {
+    return isOutdated;
+  }
+
   public SessionTable sessions() {
     return sessions.sessions();
   }
@@ -77,7 +120,8 @@ public final class Applier<State> {
    * @param position the position of the last applied entry
    * @param sessions the encoded session table
    */
-  public record CapturedState(LogPosition position, Object machineState, Bytes sessions) {}
+  public record CapturedState(
+      LogPosition position, Object machineState, Bytes sessions, RuntimeState runtime) {}
 
   /**
    * Captures the current state, so that another thread can write it.
@@ -86,7 +130,10 @@ public final class Applier<State> {
    */
   public CapturedState captureState(UnaryOperator<Object> freeze) {
     return new CapturedState(
-        new LogPosition(lastAppliedTerm, lastApplied), freeze.apply(state), sessions().encode());
+        new LogPosition(lastAppliedTerm, lastApplied),
+        freeze.apply(state),
+        sessions().encode(),
+        runtime);
   }
 
   /** The state machine's current state. Later commands may change it in place. */
@@ -103,6 +150,7 @@ public final class Applier<State> {
                 snapshot.machineState(),
                 "SnapshotFormat.read() returned null instead of the state of a snapshot.");
     sessions.restore(SessionTable.decode(snapshot.sessions()));
+    runtime = snapshot.runtime();
     lastApplied = snapshot.position().index();
     lastAppliedTerm = snapshot.position().term();
     failedEntry = Optional.empty();
@@ -145,12 +193,14 @@ public final class Applier<State> {
         return false;
       }
       var stateBefore = state;
+      var runtimeBefore = runtime;
       mayHaveChanged = false;
       Outcome outcome;
       try {
         outcome = apply(index, entry, skipIndex.isPresent());
       } catch (CannotApplyException e) {
         state = stateBefore;
+        runtime = runtimeBefore;
         failedEntry = Optional.of(new FailedEntry(index, e.getMessage(), mayHaveChanged));
         return false;
       }
@@ -162,16 +212,52 @@ public final class Applier<State> {
   }
 
   private Outcome apply(LogIndex index, LogEntry entry, boolean skipped) {
+    if (entry.stamp() != null) {
+      runtime = runtime.at(entry.stamp(), entry.term().equals(lastAppliedTerm));
+    }
     return switch (entry.kind()) {
-      case NO_OP, CONFIGURATION, SKIP -> Outcome.NOTHING;
+      case NO_OP, CONFIGURATION, SKIP, CLOCK -> Outcome.NOTHING;
+      case VERSION -> raiseVersion(entry.version());
+      case TIMER -> fire(index, entry, skipped);
       case COMMAND ->
           skipped ? skippedOutcome(index) : applyCommand(index, entry.term(), entry.payload());
       case OPEN_SESSION, SESSION_COMMAND, KEEP_ALIVE, CLOSE_SESSION ->
           sessions.apply(
               entry,
+              runtime.sessionMillis(),
               command ->
                   skipped ? skippedOutcome(index) : applyCommand(index, entry.term(), command));
     };
+  }
+
+  private Outcome raiseVersion(int version) {
+    if (version > supportedVersion) {
+      isOutdated = true;
+      throw new CannotApplyException(outdatedReason(version, supportedVersion), null);
+    }
+    runtime = runtime.withVersion(Math.max(runtime.version(), version));
+    return Outcome.NOTHING;
+  }
+
+  /** Why a peer neither applies an entry nor loads a snapshot of a newer version. */
+  public static String outdatedReason(int inEffect, int supported) {
+    return "The group uses version "
+        + inEffect
+        + " of its state machine, but this peer has only version "
+        + supported
+        + ". Deploy a release with version "
+        + inEffect
+        + " or later on this node.";
+  }
+
+  /** The timer ends even if its command fails or is skipped, because it would fail again. */
+  private Outcome fire(LogIndex index, LogEntry entry, boolean skipped) {
+    var timer = runtime.timers().firedBy(TimerEntry.of(entry)).orElse(null);
+    if (timer == null) {
+      return Outcome.NOTHING;
+    }
+    runtime = runtime.withTimers(runtime.timers().without(timer.name()));
+    return skipped ? skippedOutcome(index) : applyCommand(index, entry.term(), timer.command());
   }
 
   private static Outcome skippedOutcome(LogIndex index) {
@@ -190,7 +276,7 @@ public final class Applier<State> {
           ApplicationCode.call(
               () ->
                   Objects.requireNonNull(
-                      commandHandler.handle(CommandContext.of(index, term), state, command),
+                      commandHandler.handle(runtime.contextOf(index, term), state, command),
                       "The command handler must not return null."));
     } catch (ApplicationFailure e) {
       if (!e.isDeterministic()) {
@@ -200,6 +286,14 @@ public final class Applier<State> {
       return new Outcome(null, handlerFailed("command", e));
     }
     mayHaveChanged = effect.newState().isPresent();
+    var changes = effect.timers();
+    if (!changes.isEmpty()) {
+      try {
+        runtime = runtime.withTimers(timerChanges.apply(changes, index, runtime));
+      } catch (CommandFailed refusal) {
+        return new Outcome(null, refusal);
+      }
+    }
     state = effect.newState().orElse(state);
     return new Outcome(effect.result(), null);
   }

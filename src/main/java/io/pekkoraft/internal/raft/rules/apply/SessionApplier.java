@@ -36,24 +36,25 @@ final class SessionApplier {
   /**
    * Applies a session entry: a command, or the opening, keep-alive or closing of a session.
    *
+   * @param nowMillis the time of the entry; see {@link RuntimeState#sessionMillis}
    * @param applyCommand applies a serialized command to the state machine
    */
-  Outcome apply(LogEntry entry, Function<Bytes, Outcome> applyCommand) {
+  Outcome apply(LogEntry entry, long nowMillis, Function<Bytes, Outcome> applyCommand) {
     var sessionEntry = decode(entry);
     if (sessionEntry instanceof SessionEntry.Command command) {
-      return apply(command, applyCommand);
+      return apply(command, nowMillis, applyCommand);
     }
     if (sessionEntry instanceof SessionEntry.Open open) {
-      sessions.open(open.session(), open.limits(), open.timestampMillis());
+      sessions.open(open.session(), open.limits(), nowMillis);
       return succeeded(open.session());
     }
     if (sessionEntry instanceof SessionEntry.KeepAlive keepAlive) {
-      return sessions.keepAlive(keepAlive)
+      return sessions.keepAlive(keepAlive, nowMillis)
           ? succeeded(keepAlive.session())
           : failed(expired(keepAlive.session()));
     }
     var close = (SessionEntry.Close) sessionEntry;
-    sessions.close(close.session(), close.timestampMillis());
+    sessions.close(close.session(), nowMillis);
     return succeeded(close.session());
   }
 
@@ -69,9 +70,10 @@ final class SessionApplier {
     }
   }
 
-  private Outcome apply(SessionEntry.Command command, Function<Bytes, Outcome> applyCommand) {
+  private Outcome apply(
+      SessionEntry.Command command, long nowMillis, Function<Bytes, Outcome> applyCommand) {
     var number = command.number();
-    var decision = sessions.decide(number, command.timestampMillis());
+    var decision = sessions.decide(number, nowMillis);
     return switch (decision.kind()) {
       case APPLY -> {
         Outcome outcome;

@@ -12,8 +12,10 @@ import java.util.Arrays;
 import java.util.Collection;
 import java.util.Iterator;
 import java.util.List;
+import java.util.Optional;
 import java.util.function.ObjIntConsumer;
 import java.util.function.UnaryOperator;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Consecutive log entries, serialized into one array. {@link LogEntry} objects are created only
@@ -21,7 +23,8 @@ import java.util.function.UnaryOperator;
  * an entry in the batch, counted from 0.
  *
  * <pre>
- *   entry   := term (8 bytes) kind (1) size (4) payload (size)     all big endian
+ *   entry   := term (8 bytes) kind (1) size (4) stamp? payload (size)     all big endian
+ *   stamp   := elapsed (8) wall clock (8)       if the highest bit of the kind is set
  *   batch   := entry*
  * </pre>
  */
@@ -37,6 +40,9 @@ public final class EntryBatch implements Iterable<LogEntry> {
   private static final int KIND_OFFSET = Long.BYTES;
 
   private static final int SIZE_OFFSET = KIND_OFFSET + 1;
+
+  /** The bit of the kind's byte that is set if the entry has a stamp. */
+  private static final int STAMPED = 0x80;
 
   /**
    * The {@code starts} array that all batches with one entry share, because a log may hold millions
@@ -76,10 +82,21 @@ public final class EntryBatch implements Iterable<LogEntry> {
     }
     var buffer = ByteBuffer.allocate(size);
     for (var entry : entries) {
-      buffer.putLong(entry.term().value()).put(entry.kind().code()).putInt(entry.payload().size());
-      entry.payload().copyTo(buffer);
+      write(entry, buffer);
     }
     return new EntryBatch(Bytes.wrap(buffer.array()), starts, kinds);
+  }
+
+  private static void write(LogEntry entry, ByteBuffer buffer) {
+    var stamp = entry.stamp();
+    buffer
+        .putLong(entry.term().value())
+        .put((byte) (entry.kind().code() | (stamp == null ? 0 : STAMPED)))
+        .putInt(entry.payload().size());
+    if (stamp != null) {
+      buffer.putLong(stamp.elapsedMillis()).putLong(stamp.wallMillis());
+    }
+    entry.payload().copyTo(buffer);
   }
 
   public static EntryBatch of(LogEntry... entries) {
@@ -110,8 +127,9 @@ public final class EntryBatch implements Iterable<LogEntry> {
       }
       starts[count++] = buffer.position() - packed.offset();
       lastTerm = requireNotDecreasing(lastTerm, buffer.getLong());
-      kinds |= bit(Kind.ofCode(buffer.get()));
-      skipPayload(buffer);
+      var kindByte = buffer.get();
+      kinds |= bit(kindOf(kindByte));
+      skipPayload(buffer, stampBytes(kindByte));
     }
     return new EntryBatch(packed, Arrays.copyOf(starts, count), kinds);
   }
@@ -124,17 +142,26 @@ public final class EntryBatch implements Iterable<LogEntry> {
     return term;
   }
 
-  private static void skipPayload(ByteBuffer buffer) {
+  private static Kind kindOf(byte kindByte) {
+    return Kind.ofCode((byte) (kindByte & (STAMPED - 1)));
+  }
+
+  private static int stampBytes(byte kindByte) {
+    return (kindByte & STAMPED) == 0 ? 0 : Stamp.BYTES;
+  }
+
+  private static void skipPayload(ByteBuffer buffer, int stampBytes) {
     var size = buffer.getInt();
-    if (size < 0 || size > buffer.remaining()) {
+    var left = buffer.remaining() - stampBytes;
+    if (size < 0 || size > left) {
       throw new IllegalArgumentException(
           "An entry has a payload size of "
               + size
               + " bytes, but only "
-              + buffer.remaining()
+              + Math.max(0, left)
               + " bytes are left.");
     }
-    buffer.position(buffer.position() + size);
+    buffer.position(buffer.position() + stampBytes + size);
   }
 
   private static int bit(Kind kind) {
@@ -213,8 +240,29 @@ public final class EntryBatch implements Iterable<LogEntry> {
   /** The entry at {@code slot}. */
   LogEntry entry(int slot) {
     var size = (int) INT.get(packed.array(), arrayOffset(slot) + SIZE_OFFSET);
-    var payload = new Bytes(packed.array(), arrayOffset(slot) + LogEntry.HEADER_BYTES, size);
-    return new LogEntry(term(slot), kind(slot), payload);
+    var payload = new Bytes(packed.array(), packed.offset() + end(slot) - size, size);
+    return new LogEntry(term(slot), kind(slot), payload, stamp(slot));
+  }
+
+  private @Nullable Stamp stamp(int slot) {
+    if (stampBytes(packed.array()[arrayOffset(slot) + KIND_OFFSET]) == 0) {
+      return null;
+    }
+    var offset = arrayOffset(slot) + LogEntry.HEADER_BYTES;
+    return new Stamp(
+        (long) LONG.get(packed.array(), offset),
+        (long) LONG.get(packed.array(), offset + Long.BYTES));
+  }
+
+  /** The stamp of the last entry that has one. */
+  public Optional<Stamp> lastStamp() {
+    for (var slot = size() - 1; slot >= 0; slot--) {
+      var stamp = stamp(slot);
+      if (stamp != null) {
+        return Optional.of(stamp);
+      }
+    }
+    return Optional.empty();
   }
 
   /** The term of the entry at {@code slot}, counted from 0. */
@@ -223,7 +271,7 @@ public final class EntryBatch implements Iterable<LogEntry> {
   }
 
   private Kind kind(int slot) {
-    return Kind.ofCode(packed.array()[arrayOffset(slot) + KIND_OFFSET]);
+    return kindOf(packed.array()[arrayOffset(slot) + KIND_OFFSET]);
   }
 
   private int arrayOffset(int slot) {

@@ -4,6 +4,7 @@ import io.pekkoraft.LogIndex;
 import io.pekkoraft.Term;
 import io.pekkoraft.internal.common.util.Bytes;
 import java.nio.ByteBuffer;
+import org.jspecify.annotations.Nullable;
 
 /**
  * One entry of the replicated log (§5.3). Its index follows from its place in the log or in a
@@ -11,9 +12,10 @@ import java.nio.ByteBuffer;
  *
  * @param term the term of the leader that created the entry
  * @param payload the content, whose format depends on {@code kind}
+ * @param stamp null if the entry has the time of the entry before it
  */
-public record LogEntry(Term term, Kind kind, Bytes payload) {
-  /** The size in bytes of an entry without its payload: the term, the kind and the payload size. */
+public record LogEntry(Term term, Kind kind, Bytes payload, @Nullable Stamp stamp) {
+  /** The size in bytes of an entry without its stamp and payload. */
   public static final int HEADER_BYTES = Long.BYTES + 1 + Integer.BYTES;
 
   /**
@@ -47,7 +49,13 @@ public record LogEntry(Term term, Kind kind, Bytes payload) {
      * request ({@code pekko-raft ctl skip-entry}) when the command cannot be applied and blocks all
      * later entries. The payload is the index of the command. This kind is an extension of Raft.
      */
-    SKIP(7);
+    SKIP(7),
+    /** Fires a timer, unless an earlier entry has cancelled or restarted it. */
+    TIMER(8),
+    /** Only carries a stamp, so that a restart loses little of the time that a timer has waited. */
+    CLOCK(9),
+    /** Raises the version of the state machine that is in effect. The payload is that version. */
+    VERSION(10);
 
     private final byte code;
 
@@ -69,6 +77,9 @@ public record LogEntry(Term term, Kind kind, Bytes payload) {
         case 5 -> KEEP_ALIVE;
         case 6 -> CLOSE_SESSION;
         case 7 -> SKIP;
+        case 8 -> TIMER;
+        case 9 -> CLOCK;
+        case 10 -> VERSION;
         default ->
             throw new IllegalArgumentException(
                 "A log entry has the unknown kind "
@@ -77,6 +88,15 @@ public record LogEntry(Term term, Kind kind, Bytes payload) {
                     + " version.");
       };
     }
+  }
+
+  /** An entry without a stamp. */
+  public LogEntry(Term term, Kind kind, Bytes payload) {
+    this(term, kind, payload, null);
+  }
+
+  public LogEntry withStamp(@Nullable Stamp other) {
+    return new LogEntry(term, kind, payload, other);
   }
 
   public static LogEntry noOp(Term term) {
@@ -107,9 +127,23 @@ public record LogEntry(Term term, Kind kind, Bytes payload) {
     return LogIndex.of(payload.buffer().getLong());
   }
 
+  public static LogEntry clock(Term term) {
+    return new LogEntry(term, Kind.CLOCK, Bytes.EMPTY);
+  }
+
+  public static LogEntry version(Term term, int version) {
+    return new LogEntry(
+        term, Kind.VERSION, Bytes.wrap(ByteBuffer.allocate(Integer.BYTES).putInt(version).array()));
+  }
+
+  /** The version of the state machine. Only for entries of the kind {@link Kind#VERSION}. */
+  public int version() {
+    return payload.buffer().getInt();
+  }
+
   /** The size of this entry in a batch, in bytes. */
   public int packedSize() {
-    return HEADER_BYTES + payload.size();
+    return HEADER_BYTES + (stamp == null ? 0 : Stamp.BYTES) + payload.size();
   }
 
   @Override

@@ -98,6 +98,17 @@ public final class RaftLog {
     return entries.get(slot(index));
   }
 
+  /** The stamp of the last entry in memory that has one. */
+  public Optional<Stamp> lastStamp() {
+    for (var slot = entries.size() - 1; slot >= 0; slot--) {
+      var stamp = entries.get(slot).stamp();
+      if (stamp != null) {
+        return Optional.of(stamp);
+      }
+    }
+    return Optional.empty();
+  }
+
   /** The number of entries in memory before {@code index}. */
   private int slot(LogIndex index) {
     return Math.toIntExact(index.value() - base.index().value() - 1);

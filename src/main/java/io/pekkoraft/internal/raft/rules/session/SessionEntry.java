@@ -8,23 +8,14 @@ import io.pekkoraft.protocol.SerialNumber;
 import io.pekkoraft.protocol.SessionId;
 import java.util.Objects;
 
-/**
- * A log entry about a client session. Each entry carries the leader's timestamp, so that all peers
- * expire the same sessions at the same index.
- */
+/** A log entry about a client session. */
 public sealed interface SessionEntry {
-  /**
-   * The time at which the leader appended the entry, by its {@link LeaderClock}, in milliseconds.
-   */
-  long timestampMillis();
-
   /**
    * Opens a session and sets the limits for all sessions.
    *
    * @param limits the limits from the leader's settings
    */
-  record Open(SessionId session, SessionLimits limits, long timestampMillis)
-      implements SessionEntry {
+  record Open(SessionId session, SessionLimits limits) implements SessionEntry {
     public Open {
       Objects.requireNonNull(session, "session must not be null");
       Objects.requireNonNull(limits, "limits must not be null");
@@ -36,7 +27,7 @@ public sealed interface SessionEntry {
    *
    * @param command the command as serialized by the application's serializer
    */
-  record Command(SerialNumber number, long timestampMillis, Bytes command) implements SessionEntry {
+  record Command(SerialNumber number, Bytes command) implements SessionEntry {
     public Command {
       Objects.requireNonNull(number, "number must not be null");
       Objects.requireNonNull(command, "command must not be null");
@@ -48,8 +39,7 @@ public sealed interface SessionEntry {
    *
    * @param lowestUnanswered the lowest sequence number whose reply the client still needs
    */
-  record KeepAlive(SessionId session, long lowestUnanswered, long timestampMillis)
-      implements SessionEntry {
+  record KeepAlive(SessionId session, long lowestUnanswered) implements SessionEntry {
     public KeepAlive {
       Objects.requireNonNull(session, "session must not be null");
       SerialNumber.requireValidSequence(lowestUnanswered);
@@ -57,7 +47,7 @@ public sealed interface SessionEntry {
   }
 
   /** Closes a session. */
-  record Close(SessionId session, long timestampMillis) implements SessionEntry {
+  record Close(SessionId session) implements SessionEntry {
     public Close {
       Objects.requireNonNull(session, "session must not be null");
     }

@@ -13,16 +13,16 @@ import java.nio.ByteBuffer;
  * Times are in milliseconds.
  *
  * <pre>
- *   OPEN_SESSION     version:1 timestamp:8 session:8 limits
- *   SESSION_COMMAND  version:1 timestamp:8 session:8 sequence:8 lowest-unanswered:8 command
- *   KEEP_ALIVE       version:1 timestamp:8 session:8 lowest-unanswered:8
- *   CLOSE_SESSION    version:1 timestamp:8 session:8
+ *   OPEN_SESSION     version:1 session:8 limits
+ *   SESSION_COMMAND  version:1 session:8 sequence:8 lowest-unanswered:8 command
+ *   KEEP_ALIVE       version:1 session:8 lowest-unanswered:8
+ *   CLOSE_SESSION    version:1 session:8
  *   limits           expire-after:8 max-sessions:4 max-total-reply-size:8 max-in-flight:4
  * </pre>
  */
 final class SessionEntryFormat {
-  private static final byte VERSION = 1;
-  private static final int HEADER_BYTES = 1 + 8;
+  private static final byte VERSION = 2;
+  private static final int HEADER_BYTES = 1;
   private static final int LIMITS_BYTES = 8 + 4 + 8 + 4;
 
   private SessionEntryFormat() {}
@@ -43,7 +43,7 @@ final class SessionEntryFormat {
     if (entry instanceof SessionEntry.Open open) {
       var limits = open.limits();
       return Bytes.wrap(
-          allocateWithHeader(entry, Long.BYTES + LIMITS_BYTES)
+          allocateWithHeader(Long.BYTES + LIMITS_BYTES)
               .putLong(open.session().value())
               .putLong(limits.expireAfterMillis())
               .putInt(limits.maxSessions())
@@ -54,7 +54,7 @@ final class SessionEntryFormat {
     if (entry instanceof SessionEntry.Command command) {
       var number = command.number();
       return Bytes.wrap(
-          allocateWithHeader(entry, 3 * Long.BYTES + command.command().size())
+          allocateWithHeader(3 * Long.BYTES + command.command().size())
               .putLong(number.session().value())
               .putLong(number.sequence())
               .putLong(number.lowestUnanswered())
@@ -63,20 +63,17 @@ final class SessionEntryFormat {
     }
     if (entry instanceof SessionEntry.KeepAlive keepAlive) {
       return Bytes.wrap(
-          allocateWithHeader(entry, 2 * Long.BYTES)
+          allocateWithHeader(2 * Long.BYTES)
               .putLong(keepAlive.session().value())
               .putLong(keepAlive.lowestUnanswered())
               .array());
     }
     var close = (SessionEntry.Close) entry;
-    return Bytes.wrap(
-        allocateWithHeader(entry, Long.BYTES).putLong(close.session().value()).array());
+    return Bytes.wrap(allocateWithHeader(Long.BYTES).putLong(close.session().value()).array());
   }
 
-  private static ByteBuffer allocateWithHeader(SessionEntry entry, int bodyBytes) {
-    return ByteBuffer.allocate(HEADER_BYTES + bodyBytes)
-        .put(VERSION)
-        .putLong(entry.timestampMillis());
+  private static ByteBuffer allocateWithHeader(int bodyBytes) {
+    return ByteBuffer.allocate(HEADER_BYTES + bodyBytes).put(VERSION);
   }
 
   static SessionEntry decode(LogEntry.Kind kind, Bytes payload) {
@@ -103,22 +100,19 @@ final class SessionEntryFormat {
   }
 
   private static SessionEntry read(LogEntry.Kind kind, Bytes payload, ByteBuffer in) {
-    var timestampMillis = in.getLong();
     return switch (kind) {
       case OPEN_SESSION ->
           new SessionEntry.Open(
               SessionId.of(in.getLong()),
               new StoredLimits(in.getLong(), in.getInt(), in.getLong(), in.getInt())
-                  .validated(problem -> malformed(kind, problem)),
-              timestampMillis);
+                  .validated(problem -> malformed(kind, problem)));
       case SESSION_COMMAND -> {
         var session = SessionId.of(in.getLong());
         var number = new SerialNumber(session, in.getLong(), in.getLong());
-        yield new SessionEntry.Command(number, timestampMillis, remainingBytes(payload, in));
+        yield new SessionEntry.Command(number, remainingBytes(payload, in));
       }
-      case KEEP_ALIVE ->
-          new SessionEntry.KeepAlive(SessionId.of(in.getLong()), in.getLong(), timestampMillis);
-      case CLOSE_SESSION -> new SessionEntry.Close(SessionId.of(in.getLong()), timestampMillis);
+      case KEEP_ALIVE -> new SessionEntry.KeepAlive(SessionId.of(in.getLong()), in.getLong());
+      case CLOSE_SESSION -> new SessionEntry.Close(SessionId.of(in.getLong()));
       default -> throw malformed(kind, "is not about a session");
     };
   }

@@ -14,8 +14,8 @@ import java.util.Map;
  * machine's state (thesis §6.3). All peers make the same changes in the same order, so they expire
  * the same sessions at the same index. Not thread-safe.
  *
- * <p><b>Time.</b> The clock is the latest timestamp in the log. It never decreases, even if the
- * clock of a new leader is behind.
+ * <p><b>Time.</b> The timestamps are the elapsed time in which the group had a leader, which
+ * follows from the stamps in the log. The clock is the latest of them, and never decreases.
  *
  * <p><b>Expiry.</b> A session expires when its client has sent nothing for {@link
  * SessionLimits#expireAfter}. If there are too many sessions or cached replies, the least recently
@@ -47,7 +47,7 @@ public final class SessionTable {
     this.limits = limits;
   }
 
-  /** The latest timestamp in the log, in milliseconds. */
+  /** The time of the latest session entry, in milliseconds. */
   public long clock() {
     return clock;
   }
@@ -70,7 +70,7 @@ public final class SessionTable {
    * opened; the unused one expires.
    *
    * @param limits the leader's limits, which apply to all sessions from now on
-   * @param timestampMillis the leader's timestamp
+   * @param timestampMillis the time of the entry
    */
   public void open(SessionId id, SessionLimits limits, long timestampMillis) {
     this.limits = limits;
@@ -83,7 +83,7 @@ public final class SessionTable {
    * Decides whether a committed command is applied. If the decision is {@link
    * SessionDecision.Kind#APPLY}, the next call must be {@link #applied} or {@link #notApplied}.
    *
-   * @param timestampMillis the leader's timestamp
+   * @param timestampMillis the time of the entry
    */
   public SessionDecision decide(SerialNumber number, long timestampMillis) {
     var session = touch(number.session(), number.lowestUnanswered(), timestampMillis);
@@ -145,8 +145,8 @@ public final class SessionTable {
    *
    * @return whether the session is open
    */
-  public boolean keepAlive(SessionEntry.KeepAlive entry) {
-    return touch(entry.session(), entry.lowestUnanswered(), entry.timestampMillis()) != null;
+  public boolean keepAlive(SessionEntry.KeepAlive entry, long timestampMillis) {
+    return touch(entry.session(), entry.lowestUnanswered(), timestampMillis) != null;
   }
 
   /** Closes a session. Closing it again has no effect. */

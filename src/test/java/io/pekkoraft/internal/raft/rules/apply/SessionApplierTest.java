@@ -24,6 +24,7 @@ import io.pekkoraft.internal.raft.rules.apply.TextCodec.Text;
 import io.pekkoraft.internal.raft.rules.log.EntryList;
 import io.pekkoraft.internal.raft.rules.log.LogEntry;
 import io.pekkoraft.internal.raft.rules.log.RaftLog;
+import io.pekkoraft.internal.raft.rules.log.Stamp;
 import io.pekkoraft.internal.raft.rules.session.SessionEntry;
 import io.pekkoraft.protocol.SerialNumber;
 import io.pekkoraft.protocol.SessionId;
@@ -87,17 +88,21 @@ class SessionApplierTest {
   }
 
   private LogEntry open(long timestampMillis) {
-    return new SessionEntry.Open(SESSION, LIMITS, timestampMillis).toLogEntry(TERM);
+    return new SessionEntry.Open(SESSION, LIMITS)
+        .toLogEntry(TERM)
+        .withStamp(new Stamp(timestampMillis, 0));
   }
 
   private LogEntry command(SerialNumber number, Duration timestamp, String command) {
-    return new SessionEntry.Command(number, timestamp.toMillis(), codec.encode(new Text(command)))
-        .toLogEntry(TERM);
+    return new SessionEntry.Command(number, codec.encode(new Text(command)))
+        .toLogEntry(TERM)
+        .withStamp(new Stamp(timestamp.toMillis(), 0));
   }
 
   private static LogEntry keepAlive(long lowestUnanswered, Duration timestamp) {
-    return new SessionEntry.KeepAlive(SESSION, lowestUnanswered, timestamp.toMillis())
-        .toLogEntry(TERM);
+    return new SessionEntry.KeepAlive(SESSION, lowestUnanswered)
+        .toLogEntry(TERM)
+        .withStamp(new Stamp(timestamp.toMillis(), 0));
   }
 
   private static void assertFailure(Outcome outcome, Class<? extends RaftException> type) {
@@ -180,7 +185,7 @@ class SessionApplierTest {
   @DisplayName("closing a session twice succeeds, and a closed session applies no commands")
   void close() {
     peer.apply(open(0));
-    var close = new SessionEntry.Close(SESSION, 1).toLogEntry(TERM);
+    var close = new SessionEntry.Close(SESSION).toLogEntry(TERM);
 
     assertThat(peer.apply(close).result()).isEqualTo(SESSION);
     assertThat(peer.apply(close).result()).isEqualTo(SESSION);

@@ -35,20 +35,19 @@ class SessionEntryFormatTest {
   static Stream<Golden> golden() {
     return Stream.of(
         new Golden(
-            new SessionEntry.Open(SESSION, new SessionLimits(600_000, 10_000, 1 << 26, 1024), 40),
-            "0000000000000007 03 00000029 01 0000000000000028 0000000000000003"
+            new SessionEntry.Open(SESSION, new SessionLimits(600_000, 10_000, 1 << 26, 1024)),
+            "0000000000000007 03 00000021 02 0000000000000003"
                 + " 00000000000927c0 00002710 0000000004000000 00000400"),
         new Golden(
             new SessionEntry.Command(
-                new SerialNumber(SESSION, 9, 5), 41, Bytes.wrap(new byte[] {1, 2})),
-            "0000000000000007 04 00000023 01 0000000000000029"
+                new SerialNumber(SESSION, 9, 5), Bytes.wrap(new byte[] {1, 2})),
+            "0000000000000007 04 0000001b 02"
                 + " 0000000000000003 0000000000000009 0000000000000005 0102"),
         new Golden(
-            new SessionEntry.KeepAlive(SESSION, 5, 42),
-            "0000000000000007 05 00000019 01 000000000000002a 0000000000000003 0000000000000005"),
+            new SessionEntry.KeepAlive(SESSION, 5),
+            "0000000000000007 05 00000011 02 0000000000000003 0000000000000005"),
         new Golden(
-            new SessionEntry.Close(SESSION, 43),
-            "0000000000000007 06 00000011 01 000000000000002b 0000000000000003"));
+            new SessionEntry.Close(SESSION), "0000000000000007 06 00000009 02 0000000000000003"));
   }
 
   @ParameterizedTest
@@ -84,32 +83,30 @@ class SessionEntryFormatTest {
   void unknownVersion(Golden golden) {
     var entry = golden.entry().toLogEntry(TERM);
     var bytes = entry.payload().array();
-    bytes[0] = 2;
+    bytes[0] = 3;
 
-    assertRejected(entry.kind(), bytes, "format version 2, but this peer supports only 1");
+    assertRejected(entry.kind(), bytes, "format version 3, but this peer supports only 2");
   }
 
   @Test
   @DisplayName("an entry with an invalid session id or sequence number is rejected")
   void invalidValues() {
     assertRejected(
-        LogEntry.Kind.CLOSE_SESSION,
-        payload("01 0000000000000001 0000000000000000"),
-        "must be at least 1");
+        LogEntry.Kind.CLOSE_SESSION, payload("02 0000000000000000"), "must be at least 1");
     assertRejected(
         LogEntry.Kind.KEEP_ALIVE,
-        payload("01 0000000000000001 0000000000000003 7fffffffffffffff"),
+        payload("02 0000000000000003 7fffffffffffffff"),
         "must be from 1");
     assertRejected(
         LogEntry.Kind.SESSION_COMMAND,
-        payload("01 0000000000000001 0000000000000003 0000000000000002 0000000000000003"),
+        payload("02 0000000000000003 0000000000000002 0000000000000003"),
         "lowestUnanswered");
   }
 
   @Test
   @DisplayName("a log entry of another kind can't be decoded as a session entry")
   void otherKind() {
-    assertRejected(LogEntry.Kind.COMMAND, payload("01 0000000000000001"), "not about a session");
+    assertRejected(LogEntry.Kind.COMMAND, payload("02"), "not about a session");
   }
 
   @Test
@@ -117,9 +114,7 @@ class SessionEntryFormatTest {
   void invalidLimits() {
     assertRejected(
         LogEntry.Kind.OPEN_SESSION,
-        payload(
-            "01 0000000000000001 0000000000000003"
-                + " 0000000000000001 00000000 0000000000000002 00000003"),
+        payload("02 0000000000000003" + " 0000000000000001 00000000 0000000000000002 00000003"),
         "An entry of kind OPEN_SESSION has invalid limits: expiry after 1 ms, 0 sessions, 2 bytes"
             + " of replies, 3 commands in flight.");
   }

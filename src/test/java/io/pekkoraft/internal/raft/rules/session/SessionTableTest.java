@@ -79,7 +79,7 @@ class SessionTableTest {
   @DisplayName("a command that its client has cancelled can't take effect any more")
   void cancelledCommand() {
     var a = open(1, ofMillis(0));
-    sessions.keepAlive(new KeepAlive(a, 6, 0));
+    sessions.keepAlive(new KeepAlive(a, 6), 0);
 
     assertThat(send(serial(a, 5).lowestUnanswered(1), ofMillis(0)).kind())
         .isEqualTo(REPLY_DISCARDED);
@@ -144,10 +144,10 @@ class SessionTableTest {
     var a = open(1, ofMillis(0));
     var b = open(2, ofMillis(0));
 
-    assertThat(sessions.keepAlive(new KeepAlive(a, 1, 900))).isTrue();
-    assertThat(sessions.keepAlive(new KeepAlive(b, 1, 1000))).isFalse();
+    assertThat(sessions.keepAlive(new KeepAlive(a, 1), 900)).isTrue();
+    assertThat(sessions.keepAlive(new KeepAlive(b, 1), 1000)).isFalse();
     assertThat(send(serial(a, 1).lowestUnanswered(1), ofMillis(1899)).kind()).isEqualTo(APPLY);
-    assertThat(sessions.keepAlive(new KeepAlive(a, 1, 2898))).isTrue();
+    assertThat(sessions.keepAlive(new KeepAlive(a, 1), 2898)).isTrue();
   }
 
   @Test
@@ -177,7 +177,7 @@ class SessionTableTest {
     send(serial(b, 1).lowestUnanswered(1), ofMillis(0));
     send(serial(b, 2).lowestUnanswered(1), ofMillis(0));
 
-    assertThat(sessions.keepAlive(new KeepAlive(a, 1, 0))).isFalse();
+    assertThat(sessions.keepAlive(new KeepAlive(a, 1), 0)).isFalse();
     assertThat(sessions.replyBytes()).isEqualTo(2 * REPLY_BYTES);
   }
 
@@ -191,8 +191,8 @@ class SessionTableTest {
     send(serial(b, 2).lowestUnanswered(1), ofMillis(0));
 
     assertThat(send(serial(b, 3).lowestUnanswered(1), ofMillis(0)).kind()).isEqualTo(APPLY);
-    assertThat(sessions.keepAlive(new KeepAlive(a, 1, 0))).isTrue();
-    assertThat(sessions.keepAlive(new KeepAlive(b, 1, 0))).isFalse();
+    assertThat(sessions.keepAlive(new KeepAlive(a, 1), 0)).isTrue();
+    assertThat(sessions.keepAlive(new KeepAlive(b, 1), 0)).isFalse();
     assertThat(sessions.replyBytes()).isZero();
   }
 
