@@ -39,13 +39,17 @@ import org.jspecify.annotations.Nullable;
  * client.propose(new Add(1)).whenComplete((sum, failure) -> client.close());
  * }</pre>
  *
+ * <p>Commands take effect in the order of the calls of {@link #propose}, also if the caller does
+ * not wait for the replies. A command that fails does not stop later ones. If its outcome is
+ * unknown, it takes effect before all later commands of this client, or never.
+ *
  * <p>A request fails if it has no result within {@code pekko-raft.client.timeout}. The error tells
  * whether the command had no effect ({@link RaftException.NotLeader}, {@link
  * RaftException.Overloaded}) or may have taken effect ({@link RaftException.OutcomeUnknown}). The
  * client does not send the command again after such an error.
  *
- * <p>The at-most-once guarantee holds only within one client: a new client does not know which
- * commands the previous one has sent.
+ * <p>These guarantees hold only within one client: a new client does not know which commands the
+ * previous one has sent.
  *
  * <p>The methods return futures and are thread-safe. {@link #create} provides the same client as an
  * actor.
@@ -107,7 +111,8 @@ public final class RaftClient {
   }
 
   /**
-   * Replicates a command. It takes effect at most once, even if it has to be sent several times.
+   * Replicates a command. It takes effect at most once, even if it has to be sent several times,
+   * and never after a later command of this client.
    *
    * @return the result of the state machine, when the command is applied. Fails like {@link
    *     RaftGroup#propose}, or with an {@link IllegalStateException} if the client is closed

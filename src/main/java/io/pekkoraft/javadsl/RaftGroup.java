@@ -358,7 +358,9 @@ public final class RaftGroup {
   }
 
   /**
-   * Replicates a command.
+   * Replicates a command. It takes effect after all commands that had succeeded before this call.
+   * Commands that are in flight at the same time may take effect in any order, for example after a
+   * change of leader; a {@link RaftClient} keeps their order.
    *
    * @return the result of the state machine, when the leader has applied the command. Fails without
    *     effect with {@link RaftException.NotLeader} if no leader is found within {@code

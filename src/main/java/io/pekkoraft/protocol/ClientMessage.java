@@ -130,7 +130,9 @@ public sealed interface ClientMessage extends RaftMessage {
    * Replicates a command that takes effect at most once, however often it is sent with the same
    * serial number. {@link RaftException.SessionExpired} means that this attempt had no effect; an
    * earlier attempt may have taken effect. {@link RaftException.Overloaded} may also mean that the
-   * session has too many commands without a reply.
+   * session has too many commands without a reply, or that the command has overtaken its
+   * predecessor: a session's commands are applied in the order of their sequence numbers, and only
+   * numbers below {@code lowestUnanswered} are skipped.
    *
    * @param number the serial number. Its session and sequence number are the same in each attempt
    *     to send the command; its {@code lowestUnanswered} may change

@@ -19,8 +19,8 @@ import org.apache.pekko.pattern.StatusReply;
 public sealed interface RaftClientRequest {
   /**
    * Replicates a command. If the reply is a result, the command took effect exactly once. If the
-   * reply is an error, the command took effect at most once. Commands that are in flight at the
-   * same time may take effect in any order.
+   * reply is an error, the command took effect at most once. Commands take effect in the order in
+   * which they reach the client's actor.
    */
   record Propose<R>(Command<R> command, ActorRef<StatusReply<R>> replyTo)
       implements RaftClientRequest {

@@ -7,6 +7,7 @@ import io.pekkoraft.Term;
 import io.pekkoraft.admin.LogPosition;
 import io.pekkoraft.internal.raft.rules.log.LogEntry;
 import io.pekkoraft.internal.raft.rules.session.SessionEntry;
+import io.pekkoraft.protocol.SerialNumber;
 import io.pekkoraft.protocol.SessionId;
 import java.util.HashMap;
 import java.util.Map;
@@ -28,6 +29,11 @@ final class AppliedOracle {
   /** The index at which each command of a session took effect. */
   private final Map<SessionCommandId, LogIndex> sessionCommandIndexes = new HashMap<>();
 
+  private final Map<SessionCommandId, Submission> submissions = new HashMap<>();
+
+  /** For each client, its command that took effect last. */
+  private final Map<PeerId, Submission> lastOfClient = new HashMap<>();
+
   private Listener listener = (index, term, command) -> {};
 
   /** The command at an index, and the peer that applied it first. */
@@ -35,6 +41,13 @@ final class AppliedOracle {
 
   /** Identifies a command of a session, also when it is retried. */
   private record SessionCommandId(SessionId session, long sequence) {}
+
+  /**
+   * A command that was proposed to a session's client.
+   *
+   * @param position counts the commands of the client, in the order in which they were proposed
+   */
+  record Submission(PeerId client, long position, Command<?> command) {}
 
   /** Receives each command when the first peer applies it, in the order of the log. */
   @FunctionalInterface
@@ -49,6 +62,11 @@ final class AppliedOracle {
 
   void onFirstApplied(Listener listener) {
     this.listener = listener;
+  }
+
+  /** Records under which serial number a client has sent a command. */
+  void sent(SerialNumber number, Submission submission) {
+    submissions.put(new SessionCommandId(number.session(), number.sequence()), submission);
   }
 
   void booted(PeerId peer) {
@@ -101,15 +119,27 @@ final class AppliedOracle {
 
   private void requireOneEffect(LogIndex index, SessionEntry.Command command) {
     var number = command.number();
-    var before =
-        sessionCommandIndexes.putIfAbsent(
-            new SessionCommandId(number.session(), number.sequence()), index);
+    var id = new SessionCommandId(number.session(), number.sequence());
+    var before = sessionCommandIndexes.putIfAbsent(id, index);
     violations.require(
         before == null || before.equals(index),
         "a command of a session takes effect once (thesis §6.3): %s was applied at %s and at %s",
         number,
         before,
         index);
+    requireClientOrder(index, submissions.get(id));
+  }
+
+  private void requireClientOrder(LogIndex index, Submission submission) {
+    if (submission != null) {
+      var last = lastOfClient.put(submission.client(), submission);
+      violations.require(
+          last == null || last.position() <= submission.position(),
+          "the commands of a client take effect in order: %s was applied at %s, after %s",
+          submission,
+          index,
+          last);
+    }
   }
 
   // Snapshots (§7).

@@ -11,11 +11,15 @@ import io.pekkoraft.internal.group.client.RaftClientActor;
 import io.pekkoraft.protocol.ClientMessage;
 import io.pekkoraft.protocol.RaftClientRequest;
 import io.pekkoraft.protocol.SerialNumber;
+import io.pekkoraft.testkit.AppliedOracle.Submission;
 import io.pekkoraft.testkit.linearizability.History;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashSet;
+import java.util.IdentityHashMap;
 import java.util.List;
+import java.util.Map;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -34,6 +38,13 @@ public final class SimulatedClient {
 
   private final List<Request<?>> requests = new ArrayList<>();
   private final Set<SerialNumber> sent = new HashSet<>();
+
+  /**
+   * The position of each command among those of this client; empty if the same object was proposed
+   * twice, so that a message does not show which of the two it carries.
+   */
+  private final Map<Command<?>, OptionalLong> positions = new IdentityHashMap<>();
+
   private final Node node;
   private final ActorSystem<RaftClientRequest> client;
 
@@ -108,6 +119,14 @@ public final class SimulatedClient {
       // lowestUnanswered may change when a command is sent again, so it is replaced by a constant.
       var isNew = sent.add(new SerialNumber(number.session(), number.sequence(), 1));
       count(isNew ? "sent" : "sent again");
+      positions
+          .get(once.command())
+          .ifPresent(
+              position ->
+                  shared
+                      .oracles()
+                      .applied()
+                      .sent(number, new Submission(node.peer(), position, once.command())));
     }
     shared.oracles().countRequest();
     shared.record(to, node.peer() + " asks for " + describe(message));
@@ -147,6 +166,8 @@ public final class SimulatedClient {
 
   /** Sends a command and does not wait for the reply. */
   public <R> Request<R> propose(Command<R> command) {
+    positions.merge(
+        command, OptionalLong.of(positions.size() + 1), (first, second) -> OptionalLong.empty());
     var request = new Request<R>(command, node, shared.history().called(node.peer(), command));
     return ask(
         request,

@@ -19,6 +19,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.SortedSet;
 import java.util.concurrent.CompletionStage;
+import java.util.stream.Stream;
 import org.apache.pekko.Done;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
 import org.apache.pekko.pattern.StatusReply;
@@ -61,7 +62,7 @@ class RaftClientTest {
   }
 
   @Test
-  @DisplayName("each command takes effect once while leaders change")
+  @DisplayName("each command takes effect once and in order while leaders change")
   void onceAcrossLeaders() throws Exception {
     var group = spawnGroup("leaders");
     var client = RaftClient.start(group);
@@ -69,16 +70,33 @@ class RaftClientTest {
 
     var replies = new ArrayList<CompletionStage<Long>>();
     for (var round = 0; round < 5; round++) {
-      for (var i = 0; i < 40; i++) {
+      for (var i = 0; i < 400; i++) {
         replies.add(client.propose(new Add(1)));
       }
       transferLeadership(group.admin());
     }
 
+    var sum = 1L;
     for (var reply : replies) {
-      await(reply);
+      assertThat(await(reply)).isEqualTo(++sum);
     }
     assertThat(await(client.read(new Get()))).isEqualTo(1 + replies.size());
+    group.stop();
+  }
+
+  @Test
+  @DisplayName("commands keep their order while the leader refuses most of them as overloaded")
+  void inOrderUnderOverload() throws Exception {
+    var settings = settings("proposals.max-pending = 4");
+    var group = RaftGroup.spawn(kit.system(), "overload", PEERS, SumMachine::new, settings);
+    var client = RaftClient.start(group);
+
+    var replies = Stream.generate(() -> client.propose(new Add(1))).limit(200).toList();
+
+    var sum = 0L;
+    for (var reply : replies) {
+      assertThat(await(reply)).isEqualTo(++sum);
+    }
     group.stop();
   }
 

@@ -68,6 +68,32 @@ final class ClientStories {
             });
   }
 
+  /**
+   * A client sends commands without waiting, over a network that reorders them, while another
+   * client evicts its session. The commands must take effect in order.
+   */
+  static void pipelinedCommands(long seed) {
+    PaperStories.registers(seed)
+        .settings(elections(Duration.ofMillis(50), 500, 1000))
+        .settings("sessions.max-sessions = 1")
+        .run(
+            cluster -> {
+              cluster.awaitLeader();
+              var client = cluster.newClient();
+              var rival = cluster.newClient();
+              cluster.network().delayReplies(Duration.ofMillis(100));
+              cluster.network().varyLatency(Duration.ofMillis(10));
+              for (var round = 0; round < 6; round++) {
+                for (var i = 0; i < 5; i++) {
+                  client.propose(new Registers.Put("k" + i, "v" + round));
+                }
+                cluster.await("the commands end", () -> client.pending() == 0);
+                rival.propose(new Registers.Put("other", "v" + round));
+                cluster.await("the rival's command ends", () -> rival.pending() == 0);
+              }
+            });
+  }
+
   /** A client's read must not return an older state than the client's previous read. */
   static void monotonicReads(long seed) {
     PaperStories.registers(seed)

@@ -9,6 +9,7 @@ import java.util.stream.Stream;
 /** Mutants that break the rules of client sessions and retries (§8, thesis §6.3). */
 final class SessionMutants {
   private static final String AT_MOST_ONCE_RULE = "thesis §6.3";
+  private static final String ORDER_RULE = "the order of a client's commands";
   private static final String SESSION_READS_RULE = "thesis §6.4";
 
   private SessionMutants() {}
@@ -25,7 +26,7 @@ final class SessionMutants {
             Story.LATE_DUPLICATES,
             edit(
                 "internal/raft/rules/session/SessionTable.java",
-                "applyingSession.replies().put(number.sequence(), reply);",
+                "applyingSession.replies().add(reply);",
                 "")),
         mutant(
             "a duplicate is not recognized by its serial number",
@@ -43,6 +44,14 @@ final class SessionMutants {
                 "internal/raft/rules/session/SessionTable.java",
                 "if (number.sequence() < replies.lowest()) {",
                 "if (number.sequence() < 0) {")),
+        mutant(
+            "a command is applied before its predecessor",
+            ORDER_RULE,
+            Story.PIPELINED_COMMANDS,
+            edit(
+                "internal/raft/rules/session/SessionTable.java",
+                "return SessionDecision.OUT_OF_ORDER;",
+                "")),
         mutant(
                 "a command of an expired session creates the session again",
                 AT_MOST_ONCE_RULE,
@@ -97,7 +106,12 @@ final class SessionMutants {
                 edit(
                     "internal/group/client/ClientCommands.java",
                     "commandSequence.serialNumber(sequence)",
-                    "commandSequence.serialNumber(commandSequence.nextSequence())"))
+                    "commandSequence.serialNumberOfAttempt()"),
+                edit(
+                    "internal/group/client/CommandSequence.java",
+                    "SessionId session() {",
+                    "long attempts; SerialNumber serialNumberOfAttempt() { attempts++; return new"
+                        + " SerialNumber(session, attempts, attempts); } SessionId session() {"))
             .withFirstSeed(3),
         mutant(
                 "a command that may have taken effect is sent again in a new session",
@@ -107,7 +121,12 @@ final class SessionMutants {
                     "internal/group/client/ClientCommands.java",
                     "if (hadNoEffect) {",
                     "if (true) {"))
-            .withFirstSeed(39),
+            .withFirstSeed(46),
+        mutant(
+            "a new session begins before the commands of the expired one have ended",
+            ORDER_RULE,
+            Story.PIPELINED_COMMANDS,
+            edit("internal/group/client/ClientCommands.java", "&& !lastUsed.isIdle()", "&& false")),
         mutant(
                 "a command that timed out is reported as never sent",
                 "§8",

@@ -42,6 +42,7 @@ enum Story implements LongFunction<String> {
   READS(60, Stories::reads),
   EXPIRING_SESSIONS(100, ClientStories::expiringSessions),
   LATE_DUPLICATES(10, ClientStories::lateDuplicates),
+  PIPELINED_COMMANDS(20, ClientStories::pipelinedCommands),
   MONOTONIC_READS(10, ClientStories::monotonicReads),
   READS_OWN_WRITES(10, ClientStories::readsOwnWrites),
   EVICTED_SESSION(20, ClientStories::evictedSession),

@@ -9,10 +9,12 @@ import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import org.apache.pekko.pattern.StatusReply;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The commands of a client, each with a serial number of the session (thesis §6.3). If the session
- * expires, a command that has certainly not taken effect is sent again in the next session.
+ * expires, a command that has certainly not taken effect is sent again in the next session. The
+ * commands take effect in the order of their arrival, also across sessions.
  */
 final class ClientCommands {
   private final ClientSetup setup;
@@ -23,8 +25,10 @@ final class ClientCommands {
   /** The commands that wait for a session or for earlier replies, in the order of their arrival. */
   private final SortedMap<Long, Submission<?>> waiting = new TreeMap<>();
 
+  /** The sequence of the session that has got the latest command; null before the first one. */
+  private @Nullable CommandSequence lastUsed;
+
   private long arrivals;
-  private boolean isStopped;
 
   /**
    * A command that a caller has submitted.
@@ -49,47 +53,56 @@ final class ClientCommands {
 
   void propose(Propose<?> request, long deadline) {
     waiting.put(++arrivals, new Submission<>(arrivals, request, deadline));
-    sendWaiting();
+    sendDue();
   }
 
-  private void sendWaiting() {
-    if (isStopped || waiting.isEmpty()) {
+  /** Sends the commands whose turn has come. Called after each reply and each tick. */
+  void sendDue() {
+    numberWaiting();
+    if (lastUsed != null) {
+      lastUsed.sendDue();
+    }
+  }
+
+  private void numberWaiting() {
+    if (waiting.isEmpty()) {
       return;
     }
     if (session.current().isEmpty()) {
-      session.open(this::sendWaiting, this::failWaiting);
+      session.open(this::failWaiting);
       return;
     }
     var commandSequence = session.current().get();
-    while (!waiting.isEmpty()
-        && commandSequence.hasCapacity(setup.settings().limits().clientMaxInFlight())) {
-      send(commandSequence, waiting.remove(waiting.firstKey()));
+    // A command of the expired session may still return to the queue, ahead of those that wait.
+    if (lastUsed != null && lastUsed != commandSequence && !lastUsed.isIdle()) {
+      return;
+    }
+    lastUsed = commandSequence;
+    while (!waiting.isEmpty() && commandSequence.hasCapacity()) {
+      var submission = waiting.remove(waiting.firstKey());
+      commandSequence.add(sequence -> request(commandSequence, sequence, submission));
     }
   }
 
-  private <R> void send(CommandSequence commandSequence, Submission<R> submission) {
-    var sequence = commandSequence.nextSequence();
-    requests.add(
-        new PendingRequest<IndexedResult<R>>(
-            replyTo ->
-                new ProposeOnce<>(
-                    commandSequence.serialNumber(sequence),
-                    submission.request().command(),
-                    replyTo),
-            PendingRequest.Target.LEADER,
-            PendingRequest.Retry.UNTIL_DEADLINE,
-            submission.deadline(),
-            new CommandCallback<>(commandSequence, sequence, submission)));
+  private <R> PendingRequest<IndexedResult<R>> request(
+      CommandSequence commandSequence, long sequence, Submission<R> submission) {
+    return new PendingRequest<>(
+        replyTo ->
+            new ProposeOnce<>(
+                commandSequence.serialNumber(sequence), submission.request().command(), replyTo),
+        PendingRequest.Target.LEADER,
+        PendingRequest.Retry.UNTIL_DEADLINE,
+        submission.deadline(),
+        new CommandCallback<>(commandSequence, sequence, submission));
   }
 
-  /** Fails the commands that have timed out while they waited, and sends those that can be sent. */
+  /** Fails the commands that have timed out while they waited. */
   void tick() {
     var now = setup.nanoTime().getAsLong();
     // All commands have the same timeout, so the oldest one times out first.
     while (!waiting.isEmpty() && now - waiting.get(waiting.firstKey()).deadline() >= 0) {
       failWithoutEffect(waiting.remove(waiting.firstKey()));
     }
-    sendWaiting();
   }
 
   private void failWithoutEffect(Submission<?> submission) {
@@ -104,7 +117,6 @@ final class ClientCommands {
   }
 
   void stop() {
-    isStopped = true;
     waiting.values().forEach(this::failWithoutEffect);
     waiting.clear();
   }
@@ -126,6 +138,11 @@ final class ClientCommands {
     }
 
     @Override
+    public void sent() {
+      commandSequence.markSent(sequence);
+    }
+
+    @Override
     public void succeeded(IndexedResult<R> reply) {
       session.commandAnswered(commandSequence);
       reads.recordSeen(reply.index());
@@ -143,7 +160,6 @@ final class ClientCommands {
       if (hadNoEffect) {
         commandSequence.markEnded(sequence);
         waiting.put(submission.arrival(), submission);
-        sendWaiting();
       } else {
         complete(StatusReply.error(requests.outcomeUnknownError()));
       }
@@ -163,7 +179,6 @@ final class ClientCommands {
     private void complete(StatusReply<R> reply) {
       commandSequence.markEnded(sequence);
       reply(submission, reply);
-      sendWaiting();
     }
   }
 }

@@ -34,35 +34,30 @@ final class ClientSession {
   /**
    * Opens a session, unless a request for one is in flight.
    *
-   * @param whenDone called when the session is open, or when the request has timed out
    * @param whenRefused called when the request was refused permanently
    */
-  void open(Runnable whenDone, Consumer<Throwable> whenRefused) {
+  void open(Consumer<Throwable> whenRefused) {
     if (opening.isPresent()) {
       return;
     }
     var request =
         newRequest(
             OpenSession::new,
-            new SessionCallback(whenDone) {
+            new SessionCallback(() -> opening = Optional.empty()) {
               @Override
               public void succeeded(SessionId session) {
                 opening = Optional.empty();
-                current = Optional.of(new CommandSequence(session));
+                current =
+                    Optional.of(
+                        new CommandSequence(
+                            session, requests, setup.settings().limits().clientMaxInFlight()));
                 answeredSinceKeepAlive = true;
-                whenDone.run();
               }
 
               @Override
               public void failed(Throwable failure) {
                 opening = Optional.empty();
                 whenRefused.accept(failure);
-              }
-
-              @Override
-              public void timedOut(boolean hadNoEffect, Optional<RaftException> refusal) {
-                opening = Optional.empty();
-                whenDone.run();
               }
             });
     opening = Optional.of(request);

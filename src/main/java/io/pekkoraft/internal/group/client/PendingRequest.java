@@ -34,6 +34,9 @@ public final class PendingRequest<A> {
 
   private int failedAttempts;
 
+  /** Whether the request is never due, because its owner decides when it is sent. */
+  private boolean isHeld;
+
   /** The time of the next attempt. */
   private long due;
 
@@ -65,8 +68,11 @@ public final class PendingRequest<A> {
     boolean send(PeerId to, Duration timeout, Consumer<StatusReply<A>> onReply);
   }
 
-  /** Receives the outcome of the request. One method is called, once. */
+  /** Receives the outcome of the request. One method is called, once, apart from {@link #sent}. */
   public interface Callback<A> {
+    /** An attempt was sent. */
+    default void sent() {}
+
     void succeeded(A reply);
 
     void failed(Throwable failure);
@@ -154,7 +160,21 @@ public final class PendingRequest<A> {
   }
 
   boolean isDue(long now) {
-    return now - due >= 0;
+    return !isHeld && now - due >= 0;
+  }
+
+  boolean isHeld() {
+    return isHeld;
+  }
+
+  void hold() {
+    isHeld = true;
+  }
+
+  /** Ends {@link #hold}. The backoff begins anew, because earlier requests caused the refusals. */
+  void release() {
+    isHeld = false;
+    failedAttempts = 0;
   }
 
   boolean isPastDeadline(long now) {
@@ -193,6 +213,7 @@ public final class PendingRequest<A> {
     attempts++;
     unresolvedAttempts++;
     due = retry == Retry.UNTIL_DEADLINE ? retryAt : deadline;
+    callback.sent();
   }
 
   void schedule(long time) {

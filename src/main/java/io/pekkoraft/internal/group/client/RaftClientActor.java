@@ -147,6 +147,7 @@ public final class RaftClientActor extends AbstractBehavior<Object> {
 
   private Behavior<Object> onReply(PeerReply peerReply) {
     requests.answered(peerReply);
+    commands.sendDue();
     return closeWhenIdle();
   }
 
@@ -155,6 +156,7 @@ public final class RaftClientActor extends AbstractBehavior<Object> {
     // opened, and requests.tick() may discard that reason.
     commands.tick();
     requests.tick();
+    commands.sendDue();
     if (pendingCount() == 0) {
       timers.cancel(TimerKey.TICK);
     }

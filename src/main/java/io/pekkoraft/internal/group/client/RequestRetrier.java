@@ -80,6 +80,42 @@ public final class RequestRetrier {
     answered(new PeerReply(lastRequestNumber, attempt, asked, reply));
   }
 
+  /** Adds a request that only {@link #sendBehind} sends until its release. Returns its number. */
+  long addHeld(PendingRequest<?> request) {
+    pending.put(++lastRequestNumber, request);
+    request.hold();
+    return lastRequestNumber;
+  }
+
+  /**
+   * Sends a held request to the leader, if {@code earlier} is on its way there.
+   *
+   * @return whether the request was sent
+   */
+  boolean sendBehind(PendingRequest<?> earlier, long number) {
+    var now = now();
+    var request = pending.get(number);
+    var to = earlier.asked();
+    return to.isPresent()
+        && to.equals(leader())
+        && !request.isPastDeadline(now)
+        && trySend(number, request, to.get(), now);
+  }
+
+  /**
+   * Retries a held request from now on, like any other.
+   *
+   * @param sendNow whether to send it at once even if an attempt is in flight
+   */
+  void release(long number, boolean sendNow) {
+    var request = pending.get(number);
+    request.release();
+    if (sendNow || request.asked().isEmpty()) {
+      request.schedule(now());
+    }
+    advance(number);
+  }
+
   /** The leader; empty while it is unknown. */
   public Optional<PeerId> leader() {
     return leaderCache.known();

@@ -202,6 +202,92 @@ class RaftClientActorTest {
   }
 
   @Nested
+  @DisplayName("The order of commands")
+  class Order {
+    private List<Long> sequences(List<Sent> sent) {
+      return sent.stream().map(attempt -> serial(attempt).sequence()).toList();
+    }
+
+    private List<Sent> propose(ClientUnderTest client, String... commands) {
+      List.of(commands).forEach(client::proposes);
+      return client.drainSent();
+    }
+
+    @Test
+    @DisplayName("a refused command is sent when its predecessor has ended, with all later ones")
+    void goesBack() {
+      var client = ClientUnderTest.withSession("");
+      var sent = propose(client, "a", "b", "c", "d");
+      client.getsError(sent.get(2), new Overloaded("too early"));
+      client.getsError(sent.get(1), new Overloaded("full"));
+      client.advanceMillis(100);
+      client.sendsNothing();
+
+      client.getsReply(sent.get(0), resultAt("a", 4));
+
+      assertThat(sequences(client.drainSent())).containsExactly(3L, 4L, 5L);
+      client.getsError(sent.get(3), new Overloaded("too early"));
+      client.advanceMillis(100);
+      client.sendsNothing();
+    }
+
+    @Test
+    @DisplayName("a new command does not overtake one that waits for its retry")
+    void newCommandWaits() {
+      var client = ClientUnderTest.withSession("");
+      client.getsError(propose(client, "a").get(0), new Overloaded("full"));
+      assertThat(propose(client, "b")).isEmpty();
+
+      client.advanceMillis(RETRY_BACKOFF_MILLIS);
+
+      assertThat(sequences(client.drainSent())).containsExactly(2L, 3L);
+    }
+
+    @Test
+    @DisplayName("the client sends half as far ahead after a refusal, and further after each reply")
+    void window() {
+      var client = ClientUnderTest.withSession("client.max-in-flight = 4");
+      client.getsError(propose(client, "a", "b", "c", "d").get(0), new Overloaded("full"));
+      client.advanceMillis(RETRY_BACKOFF_MILLIS);
+      var again = client.drainSent();
+      assertThat(sequences(again)).containsExactly(2L, 3L);
+
+      client.getsReply(again.get(0), resultAt("a", 4));
+
+      assertThat(sequences(client.drainSent())).containsExactly(4L, 5L);
+    }
+
+    @Test
+    @DisplayName("a command that is refused for good does not hold up later ones")
+    void refusedForGood() {
+      var client = ClientUnderTest.withSession("");
+      var sent = propose(client, "a", "b", "c");
+      client.getsError(sent.get(1), new CommandRefused(CommandRefused.Reason.TOO_LARGE, "large"));
+      client.getsError(sent.get(2), new Overloaded("too early"));
+      client.getsReply(sent.get(0), resultAt("a", 4));
+
+      assertThat(serial(client.sends(ProposeOnce.class)))
+          .isEqualTo(new SerialNumber(SESSION, 4, 4));
+    }
+
+    @Test
+    @DisplayName("a new session gets no command before those of the expired one have ended")
+    void newSessionWaits() {
+      var client = ClientUnderTest.withSession("");
+      var sent = propose(client, "a", "b");
+      client.getsError(sent.get(1), new SessionExpired("gone"));
+      client.getsReply(OpenSession.class, SessionId.of(9));
+      client.sendsNothing();
+
+      client.getsError(sent.get(0), new SessionExpired("gone"));
+
+      assertThat(client.drainSent())
+          .extracting(again -> ((ProposeOnce<?>) again.message()).command().toString())
+          .containsExactly("a", "b");
+    }
+  }
+
+  @Nested
   @DisplayName("Results")
   class Results {
     @Test

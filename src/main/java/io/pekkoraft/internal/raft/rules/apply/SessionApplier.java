@@ -109,6 +109,13 @@ final class SessionApplier {
                       + sessions.limits().maxInFlight()
                       + "). Send the command again when the session has fewer commands in"
                       + " flight."));
+      case OUT_OF_ORDER ->
+          failed(
+              new Overloaded(
+                  "Command "
+                      + number
+                      + " was not applied, because an earlier command of its session was lost or"
+                      + " refused. Send it again after that command."));
       case EXPIRED -> failed(expired(number.session()));
     };
   }

@@ -5,13 +5,7 @@ import io.pekkoraft.internal.common.util.Bytes;
 /**
  * The cached replies of one session, in a ring buffer that is indexed by sequence number (thesis
  * §6.3). The buffer begins at the lowest sequence number whose reply the client may not have
- * received yet. It can have gaps, because after a change of leader the commands in flight may be
- * applied in any order.
- *
- * <pre>
- *   sequence    5   6   7   8   9
- *   reply       x       x   x           5 is the lowest, 8 the highest, 6 is not applied yet
- * </pre>
+ * received yet.
  */
 final class CachedReplies {
   /**
@@ -27,7 +21,6 @@ final class CachedReplies {
 
   private long lowest;
   private long highest;
-  private int count;
   private long bytes;
 
   CachedReplies(long lowest) {
@@ -55,29 +48,20 @@ final class CachedReplies {
     return sequence < lowest || sequence > highest ? null : ring[slot(sequence)];
   }
 
-  /**
-   * Stores the reply to a command that has no reply yet and whose sequence number is at least
-   * {@link #lowest()}.
-   */
-  void put(long sequence, Bytes reply) {
-    if (sequence - lowest >= ring.length) {
-      grow(sequence);
+  /** Stores the reply to the command that follows {@link #highest()}. */
+  void add(Bytes reply) {
+    if (highest + 1 - lowest == ring.length) {
+      grow();
     }
-    ring[slot(sequence)] = reply;
-    highest = Math.max(highest, sequence);
-    count++;
+    ring[slot(++highest)] = reply;
     bytes += OVERHEAD_BYTES + reply.size();
   }
 
   void discardBelow(long newLowest) {
     while (lowest < newLowest && lowest <= highest) {
-      var slot = slot(lowest);
-      if (ring[slot] != null) {
-        bytes -= OVERHEAD_BYTES + ring[slot].size();
-        count--;
-        ring[slot] = null;
-      }
-      lowest++;
+      var slot = slot(lowest++);
+      bytes -= OVERHEAD_BYTES + ring[slot].size();
+      ring[slot] = null;
     }
     if (lowest < newLowest) {
       lowest = newLowest;
@@ -85,8 +69,8 @@ final class CachedReplies {
     }
   }
 
-  private void grow(long sequence) {
-    var larger = new Bytes[Integer.highestOneBit(Math.toIntExact(sequence - lowest)) * 2];
+  private void grow() {
+    var larger = new Bytes[ring.length * 2];
     for (var cached = lowest; cached <= highest; cached++) {
       larger[(int) (cached & (larger.length - 1))] = ring[slot(cached)];
     }

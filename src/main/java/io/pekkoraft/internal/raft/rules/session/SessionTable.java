@@ -17,6 +17,10 @@ import java.util.Map;
  * <p><b>Time.</b> The timestamps are the elapsed time in which the group had a leader, which
  * follows from the stamps in the log. The clock is the latest of them, and never decreases.
  *
+ * <p><b>Order.</b> The commands of a session are applied in the order of their sequence numbers. A
+ * number is skipped only when the client has given its command up, by a higher {@link
+ * SerialNumber#lowestUnanswered}. That command is then never applied.
+ *
  * <p><b>Expiry.</b> A session expires when its client has sent nothing for {@link
  * SessionLimits#expireAfter}. If there are too many sessions or cached replies, the least recently
  * used sessions expire. Session ids are never reused, so later commands of an expired session are
@@ -101,6 +105,9 @@ public final class SessionTable {
     if (number.sequence() - replies.lowest() >= limits.maxInFlight()) {
       return SessionDecision.TOO_FAR_AHEAD;
     }
+    if (number.sequence() > replies.highest() + 1) {
+      return SessionDecision.OUT_OF_ORDER;
+    }
     applyingNumber = number;
     applyingSession = session;
     return SessionDecision.APPLY;
@@ -119,7 +126,7 @@ public final class SessionTable {
           "Can't store the reply to command " + number + ", because it is not being applied.");
     }
     replyBytes -= applyingSession.replies().bytes();
-    applyingSession.replies().put(number.sequence(), reply);
+    applyingSession.replies().add(reply);
     replyBytes += applyingSession.replies().bytes();
     if (applyingSession.replies().bytes() > limits.maxTotalReplyBytes()) {
       // This session alone exceeds the limit. Remove it now: expireExcess() would first expire all
@@ -256,6 +263,7 @@ public final class SessionTable {
         new SessionDecision(Kind.REPLY_DISCARDED, Bytes.EMPTY);
     static final SessionDecision TOO_FAR_AHEAD =
         new SessionDecision(Kind.TOO_FAR_AHEAD, Bytes.EMPTY);
+    static final SessionDecision OUT_OF_ORDER = new SessionDecision(Kind.OUT_OF_ORDER, Bytes.EMPTY);
     static final SessionDecision EXPIRED = new SessionDecision(Kind.EXPIRED, Bytes.EMPTY);
 
     static SessionDecision alreadyApplied(Bytes reply) {
@@ -275,6 +283,11 @@ public final class SessionTable {
        * may send the command again when earlier commands have been answered.
        */
       TOO_FAR_AHEAD,
+      /**
+       * The command is not applied, because its predecessor is not applied yet, and the client has
+       * not given the predecessor up. The client may send both again.
+       */
+      OUT_OF_ORDER,
       /**
        * The session has expired or never existed. The command is not applied now; whether an
        * earlier copy was applied is no longer known.

@@ -17,19 +17,15 @@ import java.util.Locale;
  * milliseconds. Records have no field names, so that the largest table fits into one byte array.
  */
 final class SessionTableFormat {
-  private static final CborFormat<Table> FORMAT = new CborFormat<>("session table", 2, Table.class);
+  private static final CborFormat<Table> FORMAT = new CborFormat<>("session table", 3, Table.class);
 
   /** The least recently used session comes first. */
   @JsonFormat(shape = Shape.ARRAY)
   private record Table(long clock, StoredLimits limits, List<Row> sessions) {}
 
-  /** A session, with its replies in the order of their sequence numbers. */
+  /** A session, with its replies from the sequence number {@code lowestUnanswered} on. */
   @JsonFormat(shape = Shape.ARRAY)
-  private record Row(long id, long lastUsed, long lowestUnanswered, List<Reply> replies) {}
-
-  /** The offset is the reply's sequence number minus {@code lowestUnanswered}. */
-  @JsonFormat(shape = Shape.ARRAY)
-  private record Reply(int offset, ByteBuffer content) {}
+  private record Row(long id, long lastUsed, long lowestUnanswered, List<ByteBuffer> replies) {}
 
   private SessionTableFormat() {}
 
@@ -42,12 +38,9 @@ final class SessionTableFormat {
 
   private static Row row(Session session) {
     var cached = session.replies();
-    var replies = new ArrayList<Reply>();
+    var replies = new ArrayList<ByteBuffer>();
     for (var sequence = cached.lowest(); sequence <= cached.highest(); sequence++) {
-      var reply = cached.reply(sequence);
-      if (reply != null) {
-        replies.add(new Reply((int) (sequence - cached.lowest()), reply.buffer()));
-      }
+      replies.add(cached.reply(sequence).buffer());
     }
     return new Row(session.id().value(), session.lastUsed(), cached.lowest(), replies);
   }
@@ -93,21 +86,14 @@ final class SessionTableFormat {
         lowest >= 1 && lowest < Long.MAX_VALUE,
         "has an invalid lowest unanswered sequence number: %s",
         lowest);
+    var count = row.replies().size();
+    check(
+        count <= SessionLimits.MAX_IN_FLIGHT && count <= Long.MAX_VALUE - lowest,
+        "has too many replies from sequence number %s on: %s",
+        lowest,
+        count);
     var replies = new CachedReplies(lowest);
-    var minOffset = 0;
-    for (var reply : row.replies()) {
-      var offset = reply.offset();
-      check(
-          offset >= minOffset && offset < SessionLimits.MAX_IN_FLIGHT,
-          "has a reply at an invalid offset: %s",
-          offset);
-      check(
-          lowest < Long.MAX_VALUE - offset,
-          "has a reply whose sequence number overflows at offset %s",
-          offset);
-      replies.put(lowest + offset, Bytes.wrap(reply.content().array()));
-      minOffset = offset + 1;
-    }
+    row.replies().forEach(reply -> replies.add(Bytes.wrap(reply.array())));
     return new Session(SessionId.of(row.id()), row.lastUsed(), replies);
   }
 

@@ -19,11 +19,11 @@ class SessionTableFormatTest {
 
   /** The result of {@link #encoded}. In CBOR, 9f begins a record and ff ends it. */
   private static final String GOLDEN =
-      "02 9f 1828" // format version, clock
+      "03 9f 1828" // format version, clock
           + " 9f 1903e8 05 19012c 10 ff" // limits
           + " 82 9f 04 14 01 80 ff" // two sessions; id, last use, lowest unanswered, no replies
           + " 9f 03 1828 02 82" // id, last use, lowest unanswered, two replies
-          + " 9f 00 420708 ff 9f 03 40 ff ff ff"; // offset and content of each reply
+          + " 420708 40 ff ff"; // the content of each reply
 
   @Test
   @DisplayName("the binary format is unchanged")
@@ -67,7 +67,7 @@ class SessionTableFormatTest {
   @Test
   @DisplayName("a table with an invalid value in a field is rejected")
   void invalidValues() {
-    assertRejected(with("02 9f", "01 9f"), "format version 1, but this peer supports only 2");
+    assertRejected(with("03 9f", "02 9f"), "format version 2, but this peer supports only 3");
     assertRejected(with("9f 1828", "9f 20"), "has a negative clock: -1.");
     assertRejected(with("9f 1828", "9f 1827"), "out of order");
     assertRejected(with(" 05 ", " 01 "), "number of sessions: 2");
@@ -77,11 +77,9 @@ class SessionTableFormatTest {
     assertRejected(with("04 14", "04 1829"), "out of order");
     assertRejected(with("03 1828", "03 13"), "out of order");
     assertRejected(with("14 01", "14 00"), "lowest unanswered sequence number: 0");
-    assertRejected(with("02 82", "1b7ffffffffffffffd 82"), "overflows");
+    assertRejected(with("02 82", "1b7ffffffffffffffe 82"), "too many replies");
     assertRejected(with("01 80", "01 f6"), "truncated or damaged");
     assertRejected(with("01 80", "01 81f6"), "truncated or damaged");
-    assertRejected(with("9f 00", "9f 04"), "invalid offset: 3");
-    assertRejected(with("9f 00", "9f 1a00010000"), "invalid offset: 65536");
     assertRejected(with("420708", "5a7fffffff"), "truncated or damaged");
     assertRejected(with("420708", "5affffffff"), "truncated or damaged");
   }
@@ -101,15 +99,15 @@ class SessionTableFormatTest {
 
   /**
    * A table with two sessions. Session 4 was last used at 20 ms and has no replies. Session 3 was
-   * last used at 40 ms and has replies for the sequence numbers 2 and 5.
+   * last used at 40 ms and has replies for the sequence numbers 2 and 3.
    */
   private static byte[] encoded() {
     var sessions = new SessionTable();
     var session3 = SessionId.of(3);
     sessions.open(session3, LIMITS, 10);
     sessions.open(SessionId.of(4), LIMITS, 20);
-    apply(sessions, new SerialNumber(session3, 5, 2), new byte[0]);
-    apply(sessions, new SerialNumber(session3, 2, 1), new byte[] {7, 8});
+    apply(sessions, new SerialNumber(session3, 2, 2), new byte[] {7, 8});
+    apply(sessions, new SerialNumber(session3, 3, 2), new byte[0]);
     return sessions.encode().array();
   }
 

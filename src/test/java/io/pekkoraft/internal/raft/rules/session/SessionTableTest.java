@@ -4,6 +4,7 @@ import static io.pekkoraft.internal.raft.rules.session.SerialNumberBuilder.seria
 import static io.pekkoraft.internal.raft.rules.session.SessionTable.SessionDecision.Kind.ALREADY_APPLIED;
 import static io.pekkoraft.internal.raft.rules.session.SessionTable.SessionDecision.Kind.APPLY;
 import static io.pekkoraft.internal.raft.rules.session.SessionTable.SessionDecision.Kind.EXPIRED;
+import static io.pekkoraft.internal.raft.rules.session.SessionTable.SessionDecision.Kind.OUT_OF_ORDER;
 import static io.pekkoraft.internal.raft.rules.session.SessionTable.SessionDecision.Kind.REPLY_DISCARDED;
 import static io.pekkoraft.internal.raft.rules.session.SessionTable.SessionDecision.Kind.TOO_FAR_AHEAD;
 import static java.time.Duration.ofMillis;
@@ -43,19 +44,25 @@ class SessionTableTest {
   }
 
   @Test
-  @DisplayName("thesis §6.3 commands in flight are applied in any order, each once")
-  void anyOrder() {
+  @DisplayName("a command is applied only after its predecessor")
+  void inOrder() {
     var a = open(1, ofMillis(0));
-    for (var sequence : new long[] {3, 1, 16, 2, 9}) {
-      assertThat(send(serial(a, sequence).lowestUnanswered(1), ofMillis(0)).kind())
-          .isEqualTo(APPLY);
-    }
-    for (var sequence : new long[] {1, 2, 3, 9, 16}) {
-      assertThat(send(serial(a, sequence).lowestUnanswered(1), ofMillis(0)).reply())
-          .isEqualTo(bytes("1/" + sequence));
-    }
 
-    assertThat(send(serial(a, 4).lowestUnanswered(1), ofMillis(0)).kind()).isEqualTo(APPLY);
+    assertThat(send(serial(a, 2).lowestUnanswered(1), ofMillis(0)).kind()).isEqualTo(OUT_OF_ORDER);
+    assertThat(send(serial(a, 1).lowestUnanswered(1), ofMillis(0)).kind()).isEqualTo(APPLY);
+    assertThat(send(serial(a, 3).lowestUnanswered(1), ofMillis(0)).kind()).isEqualTo(OUT_OF_ORDER);
+    assertThat(send(serial(a, 2).lowestUnanswered(1), ofMillis(0)).kind()).isEqualTo(APPLY);
+    assertThat(send(serial(a, 3).lowestUnanswered(1), ofMillis(0)).kind()).isEqualTo(APPLY);
+  }
+
+  @Test
+  @DisplayName("a command that its client has given up is skipped, and is never applied afterwards")
+  void givenUp() {
+    var a = open(1, ofMillis(0));
+
+    assertThat(send(serial(a, 2).lowestUnanswered(2), ofMillis(0)).kind()).isEqualTo(APPLY);
+    assertThat(send(serial(a, 1).lowestUnanswered(1), ofMillis(0)).kind())
+        .isEqualTo(REPLY_DISCARDED);
   }
 
   @Test
@@ -91,9 +98,12 @@ class SessionTableTest {
   void tooFarAhead() {
     var a = open(1, ofMillis(0));
 
+    for (var sequence = 1; sequence <= 16; sequence++) {
+      assertThat(send(serial(a, sequence).lowestUnanswered(1), ofMillis(0)).kind())
+          .isEqualTo(APPLY);
+    }
     assertThat(send(serial(a, 17).lowestUnanswered(1), ofMillis(0)).kind())
         .isEqualTo(TOO_FAR_AHEAD);
-    assertThat(send(serial(a, 16).lowestUnanswered(1), ofMillis(0)).kind()).isEqualTo(APPLY);
     assertThat(send(serial(a, 17).lowestUnanswered(2), ofMillis(0)).kind()).isEqualTo(APPLY);
   }
 
