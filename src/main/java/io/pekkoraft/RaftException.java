@@ -152,9 +152,7 @@ public abstract sealed class RaftException extends RuntimeException {
        */
       EVICTED,
       /** The read requires an index that the group has not reached. */
-      NO_SUCH_INDEX,
-      /** The write needs a newer format version: run {@code pekko-raft ctl upgrade finalize}. */
-      UPGRADE_NOT_FINALIZED
+      NO_SUCH_INDEX
     }
 
     /** Creates the error without a cause. */

@@ -43,9 +43,6 @@ public record Archive(ObjectStore store) implements AutoCloseable {
 
   static final String MARKERS = "claims/";
 
-  /** Only the format before the first release had this object. */
-  private static final String FORMER_HEAD = "head.json.gz";
-
   private static final int MAX_CATALOG_BYTES = 64 << 20;
 
   /** See {@link ObjectStore#at}. */
@@ -57,7 +54,7 @@ public record Archive(ObjectStore store) implements AutoCloseable {
   public static boolean isAt(String location) {
     try (var store = ObjectStore.at(location)) {
       return !(store instanceof DirectoryStore directory)
-          || directory.hasEntry(name -> name.matches("claims|generation-\\d+|" + FORMER_HEAD));
+          || directory.hasEntry(name -> name.matches("claims|generation-\\d+"));
     }
   }
 
@@ -80,14 +77,6 @@ public record Archive(ObjectStore store) implements AutoCloseable {
     return new BackupException(
         BackupException.Reason.DAMAGED,
         "The archive in [" + store + "] is damaged: " + problem + ".");
-  }
-
-  void requireNoFormerFormat() {
-    if (has(FORMER_HEAD)) {
-      throw refused(
-          "has a format from before the first release. Restore it with the build that has written"
-              + " it, and give this one a new location.");
-    }
   }
 
   boolean has(String object) {

@@ -95,9 +95,6 @@ record NewestSegment(
   /** Goes back from generation {@code highest} until one has an intact segment. */
   private static NewestSegment searchBackwards(
       Archive archive, int last, int highest, IntFunction<Map<Generation, Long>> hints) {
-    if (last == 0) {
-      archive.requireNoFormerFormat();
-    }
     var damage = new ArrayList<BackupException>();
     var found = new ArrayList<Catalog>();
     for (var number = highest; number > 0 && found.isEmpty(); number--) {

@@ -9,6 +9,7 @@ import io.pekkoraft.admin.backup.BackupProgress;
 import io.pekkoraft.internal.common.util.Bytes;
 import io.pekkoraft.internal.common.util.Sha256;
 import io.pekkoraft.internal.common.values.BackupProgressValue;
+import io.pekkoraft.internal.eventstore.replica.CompressedPage;
 import io.pekkoraft.internal.eventstore.replica.Mutations;
 import io.pekkoraft.internal.objectstore.DirectoryStore;
 import io.pekkoraft.internal.objectstore.ObjectStore;
@@ -252,7 +253,7 @@ public final class BackupDirectory {
         page -> {
           Mutations puts;
           try {
-            puts = manifest.decodePage(Bytes.wrap(page));
+            puts = new CompressedPage(Bytes.wrap(page)).decompress();
             nextKey.set(puts.requireSortedPuts(nextKey.get()));
           } catch (IllegalArgumentException e) {
             throw mismatch(file);

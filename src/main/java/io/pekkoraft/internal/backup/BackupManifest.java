@@ -13,7 +13,6 @@ import io.pekkoraft.internal.common.util.NameRule;
 import io.pekkoraft.internal.common.util.Slices;
 import io.pekkoraft.internal.common.values.BackupInfoValue;
 import io.pekkoraft.internal.eventstore.replica.CompressedPage;
-import io.pekkoraft.internal.eventstore.replica.Mutations;
 import io.pekkoraft.internal.placement.Placement;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
@@ -75,31 +74,20 @@ record BackupManifest(
     plainGroups = List.copyOf(plainGroups);
   }
 
-  /** The file of an event group: pages of keys and values, each after its length (4 bytes). */
+  /**
+   * The file of an event group: compressed pages of keys and values, each after its length (4
+   * bytes).
+   */
   static String eventGroupFile(int group) {
     return Placement.groupName(group) + ".data";
   }
 
-  /** A page with its length. Until an upgrade is finalized, the former release must read it. */
-  Bytes encodePage(CompressedPage page) {
-    var content = hasCompressedPages() ? page.bytes() : page.decompress().bytes();
+  /** A page with its length. */
+  static Bytes encodePage(CompressedPage page) {
+    var content = page.bytes();
     var buffer = ByteBuffer.allocate(Integer.BYTES + content.size()).putInt(content.size());
     content.copyTo(buffer);
     return Bytes.wrap(buffer.array());
-  }
-
-  /**
-   * @param content what follows the length
-   * @throws IllegalArgumentException if it is malformed
-   */
-  Mutations decodePage(Bytes content) {
-    return hasCompressedPages()
-        ? new CompressedPage(content).decompress()
-        : Mutations.parse(content);
-  }
-
-  private boolean hasCompressedPages() {
-    return format >= FormatVersions.COMPRESSED_BACKUPS;
   }
 
   /** The names of the data files, in the order of the stream. */

@@ -169,7 +169,11 @@ public final class BackupSource implements BackupContent {
    */
   Bytes next(int file) {
     if (file < manifest.eventGroups()) {
-      return cut.orElseThrow().view(file).nextPage().map(manifest::encodePage).orElse(Bytes.EMPTY);
+      return cut.orElseThrow()
+          .view(file)
+          .nextPage()
+          .map(BackupManifest::encodePage)
+          .orElse(Bytes.EMPTY);
     }
     var chunk =
         snapshots.get(file - manifest.eventGroups()).content().read(snapshotOffset, CHUNK_BYTES);

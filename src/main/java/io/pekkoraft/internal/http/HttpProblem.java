@@ -99,7 +99,6 @@ public record HttpProblem(StatusCode status, String detail, List<HttpHeader> hea
       case DISK_FULL -> Optional.of(of(StatusCodes.INSUFFICIENT_STORAGE, refused.getMessage()));
       case EVICTED -> Optional.of(unavailable(refused.getMessage()));
       case NO_SUCH_INDEX -> Optional.of(of(UNPROCESSABLE_CONTENT, refused.getMessage()));
-      case UPGRADE_NOT_FINALIZED -> Optional.of(of(StatusCodes.CONFLICT, refused.getMessage()));
       case RECOVERY_FAILED ->
           Optional.of(
               unavailable("Stored data of the entity is missing. The request had no effect."));

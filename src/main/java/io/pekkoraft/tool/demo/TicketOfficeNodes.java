@@ -12,7 +12,6 @@ import java.io.UncheckedIOException;
 import java.net.BindException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
@@ -52,13 +51,6 @@ final class TicketOfficeNodes {
     this.config = sharedConfig(config);
     this.blockingExecutor = blockingExecutor;
     this.data = Path.of(config.getString("pekko-raft.data-dir"));
-    if (Stream.of("n4", "n5", "n6").map(data::resolve).anyMatch(Files::exists)) {
-      throw new IllegalStateException(
-          data
-              + " has nodes that were added in the demo of version 0.1.0, but this demo runs only "
-              + IDS
-              + ". Choose another directory with --data, or delete this one.");
-    }
     IDS.forEach(this::addSlot);
   }
 

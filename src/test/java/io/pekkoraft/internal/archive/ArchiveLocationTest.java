@@ -1,7 +1,6 @@
 package io.pekkoraft.internal.archive;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.pekkoraft.internal.eventstore.TestEvents;
 import java.io.IOException;
@@ -482,14 +481,5 @@ class ArchiveLocationTest extends ArchiveFixture {
 
       assertThat(rivals).filteredOn(it -> it.work().newest().isPresent()).hasSize(1);
     }
-  }
-
-  @Test
-  @DisplayName("an archive of the format before the first release is refused")
-  void formerFormat() {
-    store.put("head.json.gz", new byte[1]);
-
-    assertRefusedOnAllNodes(cluster, "a format from before the first release");
-    assertThatThrownBy(this::verify).hasMessageContaining("a format from before the first release");
   }
 }

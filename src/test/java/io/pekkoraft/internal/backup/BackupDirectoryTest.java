@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.pekkoraft.admin.backup.BackupException;
 import io.pekkoraft.internal.adminapi.AdminJson;
 import io.pekkoraft.internal.common.util.Bytes;
+import io.pekkoraft.internal.common.util.FormatVersions;
 import io.pekkoraft.internal.eventstore.replica.CompressedPage;
 import io.pekkoraft.internal.eventstore.replica.Mutations;
 import io.pekkoraft.internal.objectstore.DirectoryStore;
@@ -18,10 +19,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
-import org.junit.jupiter.params.provider.ValueSource;
 
 class BackupDirectoryTest {
   private static final String FILE = BackupManifest.eventGroupFile(0);
@@ -33,23 +32,23 @@ class BackupDirectoryTest {
     return Mutations.builder().put(new byte[] {(byte) key}, new byte[60]).build();
   }
 
-  private BackupDirectory write(int format) {
+  private BackupDirectory write() {
+    var format = FormatVersions.SUPPORTED.newest();
     var manifest = new BackupManifest(format, "", Instant.EPOCH.toString(), 1, 1, false, List.of());
     var files =
         Map.of(
             BackupManifest.FILE,
             List.of(Bytes.wrap(AdminJson.write(manifest))).iterator(),
             FILE,
-            PAGES.stream().map(CompressedPage::of).map(manifest::encodePage).iterator());
+            PAGES.stream().map(CompressedPage::of).map(BackupManifest::encodePage).iterator());
     BackupDirectory.write(new DirectoryStore(directory), "", files, size -> {});
     return BackupDirectory.open(directory);
   }
 
-  @ParameterizedTest
-  @CsvSource({"6,false", "7,true"})
-  @DisplayName("pages are compressed from format version 7 on, and progress counts stored bytes")
-  void formats(int format, boolean isCompressed) {
-    var backup = write(format);
+  @Test
+  @DisplayName("pages are compressed, and progress counts stored bytes")
+  void compressed() {
+    var backup = write();
     var pages = new ArrayList<Mutations>();
     var read = new AtomicLong();
 
@@ -57,14 +56,13 @@ class BackupDirectoryTest {
 
     assertThat(pages).isEqualTo(PAGES);
     assertThat(read).hasValue(backup.info().bytes());
-    assertThat(read.get() < 2 * PAGES.get(0).size()).isEqualTo(isCompressed);
+    assertThat(read).hasValueLessThan(2 * PAGES.get(0).size());
   }
 
-  @ParameterizedTest
-  @ValueSource(ints = {6, 7})
+  @Test
   @DisplayName("a reader that does not verify first sees any wrong byte as damage")
-  void damage(int format) throws IOException {
-    var backup = write(format);
+  void damage() throws IOException {
+    var backup = write();
     var sound = Files.readAllBytes(directory.resolve(FILE));
     for (var at = 0; at < sound.length; at++) {
       var bytes = sound.clone();

@@ -44,7 +44,6 @@ class HttpProblemTest {
         Arguments.of(new CommandRefused(Reason.RECOVERY_FAILED, "unreadable"), 503, true),
         Arguments.of(new CommandRefused(Reason.EVICTED, "evicted"), 503, true),
         Arguments.of(new CommandRefused(Reason.NO_SUCH_INDEX, "too high"), 422, false),
-        Arguments.of(new CommandRefused(Reason.UPGRADE_NOT_FINALIZED, "old"), 409, false),
         Arguments.of(new CommandRefused(Reason.TOO_LARGE, "too large"), 413, false));
   }
 

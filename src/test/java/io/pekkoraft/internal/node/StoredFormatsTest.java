@@ -8,7 +8,6 @@ import static java.util.stream.Collectors.toMap;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import io.pekkoraft.Account;
 import io.pekkoraft.BackupPages;
 import io.pekkoraft.FreePorts;
@@ -23,7 +22,6 @@ import io.pekkoraft.admin.StoredEvent;
 import io.pekkoraft.admin.backup.RestoreDrill;
 import io.pekkoraft.admin.backup.RestoreTarget;
 import io.pekkoraft.internal.common.files.FormatMarker;
-import io.pekkoraft.internal.common.util.FormatVersions;
 import io.pekkoraft.internal.common.util.Sha256;
 import io.pekkoraft.javadsl.RaftGroup;
 import io.pekkoraft.persistence.javadsl.RaftReadJournal;
@@ -53,7 +51,6 @@ import java.util.stream.Stream;
 import java.util.zip.ZipEntry;
 import java.util.zip.ZipInputStream;
 import java.util.zip.ZipOutputStream;
-import org.apache.pekko.actor.testkit.typed.javadsl.LoggingTestKit;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.actor.typed.Props;
 import org.apache.pekko.persistence.query.DurableStateChange;
@@ -67,23 +64,25 @@ import org.apache.pekko.persistence.state.javadsl.DurableStateUpdateStore;
 import org.apache.pekko.projection.ProjectionBehavior;
 import org.apache.pekko.projection.ProjectionId;
 import org.apache.pekko.projection.eventsourced.javadsl.EventSourcedProvider;
-import org.apache.pekko.serialization.jackson.JacksonMigration;
 import org.apache.pekko.stream.javadsl.Sink;
+import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Named;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * Reads the data directory, the backup and the archive that each release has written. Never change
- * such a file. {@code -Dformats.write=VERSION} adds that of a new release.
+ * Reads the data directory, the backup and the archive that each release and this build have
+ * written. Never change such a file. {@code -Dformats.write=VERSION} adds that of a new release.
  */
 @Slow
 class StoredFormatsTest {
   private static final Path RELEASES = Path.of("src/test/resources/releases");
-  private static final String FIRST_RELEASE = "0.1.0.zip";
+  private static final Path UNPUBLISHED = RELEASES.resolveSibling("unpublished");
   private static final Duration TIMEOUT = Duration.ofSeconds(60);
   private static final PeerId PEER = PeerId.of("p1");
 
@@ -98,33 +97,10 @@ class StoredFormatsTest {
   private static final ViewIndex<Long, Number> AMOUNT = ViewIndex.number("amount", row -> row);
   private static final View<Long> BALANCES = View.of("balances", Long.class).withIndex(AMOUNT);
 
+  /** Has the data that this build writes, as it would be kept for a release. */
+  private static Path ofThisBuild;
+
   @TempDir Path directory;
-
-  /** In 0.1.0, the account was a {@code RaftEntity} in another package. */
-  public static final class MovedAccount extends JacksonMigration {
-    static final String SETTINGS =
-        """
-        pekko.serialization.jackson.migrations {
-          "io.pekkoraft.internal.entity.region.Account$Changed" = "%s"
-        }
-        """
-            .formatted(MovedAccount.class.getName());
-
-    @Override
-    public int currentVersion() {
-      return 2;
-    }
-
-    @Override
-    public String transformClassName(int fromVersion, String className) {
-      return Account.Changed.class.getName();
-    }
-
-    @Override
-    public JsonNode transform(int fromVersion, JsonNode event) {
-      return event;
-    }
-  }
 
   /** One node of a Pekko Cluster, with all kinds of data. */
   private static final class Application implements AutoCloseable {
@@ -138,7 +114,6 @@ class StoredFormatsTest {
           systems.start(
               name,
               clusterSettings()
-                  + MovedAccount.SETTINGS
                   + TENANT_SETTINGS
                   + "pekko-raft.archive { interval = 100ms, location = \""
                   + archive
@@ -241,21 +216,29 @@ class StoredFormatsTest {
     }
   }
 
+  @BeforeAll
+  static void writeWithThisBuild(@TempDir Path temporary) throws Exception {
+    var written = Files.createDirectory(temporary.resolve("written"));
+    writeAllKindsOfData(written);
+    // They name the machine, and are not needed for a start.
+    Files.delete(written.resolve("data/archive-mark"));
+    Files.delete(written.resolve("data/last-backup"));
+    ofThisBuild = temporary.resolve("this-build.zip");
+    zip(written, ofThisBuild);
+  }
+
   @Test
   @EnabledIfSystemProperty(named = "formats.write", matches = ".+")
   @DisplayName("writes the test data of a new release")
   void write() throws Exception {
-    writeAllKindsOfData();
-    // They name the machine, and are not needed for a start.
-    Files.delete(directory.resolve("data/archive-mark"));
-    Files.delete(directory.resolve("data/last-backup"));
-    zip(RELEASES.resolve(System.getProperty("formats.write") + ".zip"));
+    Files.createDirectories(RELEASES);
+    Files.copy(ofThisBuild, RELEASES.resolve(System.getProperty("formats.write") + ".zip"));
   }
 
   @Test
   @DisplayName("the only class names in a data directory and a backup are the application's")
   void noClassNames() throws Exception {
-    writeAllKindsOfData();
+    unzip(ofThisBuild);
 
     // RocksDB compresses its tables. The backup has their keys and values.
     var files = contents();
@@ -265,28 +248,68 @@ class StoredFormatsTest {
         .containsOnly(Account.class.getName(), SumMachine.class.getName());
   }
 
+  @ParameterizedTest(name = "{0}")
+  @CsvSource({"0.1.0, 6", "0.2.0, 7"})
+  @DisplayName("the data of an unpublished version is refused with advice, and stays unchanged")
+  void unpublished(String version, int format) throws Exception {
+    unzip(UNPUBLISHED.resolve(version + ".zip"));
+    var reason = new String[] {"has format version " + format, "ctl export", "migrate from-export"};
+    var before = contents();
+
+    assertRefused(reason);
+    assertFails("backup verify @archive", reason);
+    assertFails("backup restore @archive @new", reason);
+
+    assertThat(contents()).isEqualTo(before);
+  }
+
   @Test
-  @DisplayName("nodes and offline commands refuse an older directory or backup, and change nothing")
-  void olderFormat() throws Exception {
-    unzip(RELEASES.resolveSibling("format-1.zip"));
-    assertRefused("has format version 1");
+  @DisplayName("a new cluster adds nothing to the archive of 0.2.0, and says why")
+  void unpublishedArchive() throws Exception {
+    unzip(UNPUBLISHED.resolve("0.2.0.zip"));
+    var archive = directory.resolve("archive");
+    var before = contents(archive);
+
+    try (var app = new Application(directory, "new", archive)) {
+      awaitValue(
+          () -> RaftStore.get(app.system).backups().archive().orElseThrow().problem().orElse(""),
+          problem -> problem.contains("has format version 7"));
+    }
+
+    assertThat(contents(archive)).isEqualTo(before);
+  }
+
+  /** The command line of 0.2.0 has exported the data directory in {@code 0.2.0.zip}. */
+  @Test
+  @DisplayName("an export of 0.2.0 is imported with its entities, views and offsets")
+  void unpublishedExport() throws Exception {
+    unzip(UNPUBLISHED.resolve("0.2.0.zip"));
+    Files.copy(UNPUBLISHED.resolve("0.2.0.jsonl"), directory.resolve("export.jsonl"));
+    Files.writeString(directory.resolve("node.conf"), clusterSettings());
+
+    run("migrate from-export @export.jsonl --config @node.conf --data @new").exits(0);
+
+    assertContent("new", 0); // An export has no plain groups.
   }
 
   @Test
   @DisplayName("nodes and offline commands refuse a newer directory or backup, and change nothing")
   void newerFormat() throws Exception {
-    unzip(RELEASES.resolve(FIRST_RELEASE));
+    unzip(ofThisBuild);
     FormatMarker.raise(directory.resolve("data"), 99);
     var manifest = "{\"format\": 99}".getBytes(UTF_8);
     Files.write(directory.resolve("backup/manifest.json"), manifest);
     Files.writeString(
         directory.resolve("backup/SHA256SUMS"),
         HexFormat.of().formatHex(Sha256.newDigest().digest(manifest)) + "  manifest.json");
+    var before = contents();
+
     assertRefused("has format version 99");
+
+    assertThat(contents()).isEqualTo(before);
   }
 
-  private void assertRefused(String reason) throws Exception {
-    var before = contents();
+  private void assertRefused(String... reason) {
     for (var command :
         List.of(
             "journal verify @data",
@@ -294,13 +317,7 @@ class StoredFormatsTest {
             "recover --actors --data @data",
             "backup verify @backup",
             "backup restore @backup @new")) {
-      var outcome =
-          Shell.run(
-              Stream.of(command.split(" "))
-                  .map(word -> word.replace("@", directory + "/"))
-                  .toArray(String[]::new));
-      assertThat(outcome.err()).as(command).contains(reason);
-      assertThat(outcome.exitCode()).isNotZero();
+      assertFails(command, reason);
     }
     var onlyPlainGroups = "pekko.actor.typed.library-extensions = []";
     for (var settings : List.of("", clusterSettings(), onlyPlainGroups)) {
@@ -310,13 +327,30 @@ class StoredFormatsTest {
                     RaftGroup.spawn(
                         systems.start("data", settings), "sum", Set.of(PEER), SumMachine::new))
             .hasMessageStartingWith("The data directory")
-            .hasMessageContaining(reason);
+            .hasMessageContainingAll(reason);
       }
     }
-    assertThat(contents()).isEqualTo(before);
+  }
+
+  private void assertFails(String command, String... reason) {
+    var outcome = run(command);
+    assertThat(outcome.err()).as(command).contains(reason);
+    assertThat(outcome.exitCode()).isNotZero();
+  }
+
+  /** In {@code command}, an at sign begins a path in the test's directory. */
+  private Shell.Outcome run(String command) {
+    return Shell.run(
+        Stream.of(command.split(" "))
+            .map(word -> word.replace("@", directory + "/"))
+            .toArray(String[]::new));
   }
 
   private Map<Path, String> contents() throws IOException {
+    return contents(directory);
+  }
+
+  private static Map<Path, String> contents(Path directory) throws IOException {
     var contents = new TreeMap<Path, String>();
     try (var paths = Files.walk(directory)) {
       for (var path : paths.toList()) {
@@ -328,7 +362,7 @@ class StoredFormatsTest {
     return contents;
   }
 
-  private void writeAllKindsOfData() throws Exception {
+  private static void writeAllKindsOfData(Path directory) throws Exception {
     try (var app = new Application(directory, "data", directory.resolve("archive"))) {
       app.awaitArchived();
       await(Notebook.write(app.system, "Note|1", "a", ".", "b"));
@@ -338,7 +372,7 @@ class StoredFormatsTest {
       await(app.states(STATES).upsertObject("State|1", 1, LARGE, "states"));
       app.deposit("kept", 5);
       app.deposit("deleted", 9);
-      writeAdditionsOfSecondRelease(app);
+      writeRepairsAndViews(app);
       await(RaftStore.get(app.system).storedEntities().delete("Account|deleted"));
       await(app.sum.propose(new SumMachine.Add(40)));
       for (var group : Node.get(app.system).groups()) {
@@ -361,7 +395,7 @@ class StoredFormatsTest {
   /**
    * A namespace, a replaced event, and two views with indexes and offsets, of which one is paused.
    */
-  private static void writeAdditionsOfSecondRelease(Application app) throws Exception {
+  private static void writeRepairsAndViews(Application app) throws Exception {
     await(app.states(TENANT_STATES).upsertObject("State|1", 1, "of the tenant", "states"));
 
     var stored = RaftStore.get(app.system).storedEntities();
@@ -389,34 +423,37 @@ class StoredFormatsTest {
         .formatted(port, port);
   }
 
-  static Stream<String> releases() {
-    return Stream.of(RELEASES.toFile().list()).sorted();
+  /** The directory of the releases does not exist before the first one. */
+  static Stream<Named<Path>> releases() {
+    var kept = Stream.ofNullable(RELEASES.toFile().list()).flatMap(Stream::of).sorted();
+    return Stream.concat(kept.map(RELEASES::resolve), Stream.of(ofThisBuild))
+        .map(zip -> Named.of(zip.getFileName().toString(), zip));
   }
 
   @ParameterizedTest(name = "{0}")
   @MethodSource("releases")
   @DisplayName("a node starts on the data directory of each release")
-  void dataDirectory(String release) throws Exception {
-    unzip(RELEASES.resolve(release));
+  void dataDirectory(Path release) throws Exception {
+    unzip(release);
     Shell.run("journal", "verify", directory.resolve("data").toString()).exits(0);
-    assertContent(release, "data", 142);
+    assertContent("data", 142);
   }
 
   @ParameterizedTest(name = "{0}")
   @MethodSource("releases")
   @DisplayName("the backup of each release can be restored")
-  void backup(String release) throws Exception {
-    unzip(RELEASES.resolve(release));
+  void backup(Path release) throws Exception {
+    unzip(release);
     Backups.restore(
         directory.resolve("backup"), RestoreTarget.of(List.of(directory.resolve("new"))));
-    assertContent(release, "new", 42);
+    assertContent("new", 42);
   }
 
   @ParameterizedTest(name = "{0}")
   @MethodSource("releases")
   @DisplayName("the archive of each release can be restored")
-  void archive(String release) throws Exception {
-    unzip(RELEASES.resolve(release));
+  void archive(Path release) throws Exception {
+    unzip(release);
     Shell.run(
             "backup",
             "restore",
@@ -424,84 +461,15 @@ class StoredFormatsTest {
             directory.resolve("new").toString())
         .exits(0);
 
-    // A plain group is restored from the base backup. That of 0.1.0 precedes all writes.
-    assertContent(release, "new", release.equals(FIRST_RELEASE) ? 0 : 40);
+    assertContent("new", 40); // A plain group is restored from the base backup.
   }
 
-  @Test
-  @DisplayName(
-      "on data of 0.1.0, a projection waits for the upgrade, whose version an archive restores")
-  void upgrade() throws Exception {
-    unzip(RELEASES.resolve(FIRST_RELEASE));
-    var archive = directory.resolve("next-archive");
-    try (var app = new Application(directory, "data", archive)) {
-      app.awaitArchived(); // The base has the old version.
-      LoggingTestKit.custom(event -> event.getThrowable().toString().contains("upgrade finalize"))
-          .withCheckExcess(false)
-          .expect(
-              app.system,
-              () -> {
-                NumberedView.fill(app.system, () -> 1);
-                return null;
-              });
-      assertThat(app.row()).isEmpty();
-      assertThat(versionOf("data")).isEqualTo(6);
-
-      await(Node.get(app.system).placement().upgrade().finalizeUpgrade());
-
-      awaitValue(app::row, Optional::isPresent);
-      app.awaitArchived();
-    }
-    Shell.run("backup", "restore", archive.toString(), directory + "/new").exits(0);
-    assertThat(List.of(versionOf("data"), versionOf("new")))
-        .containsOnly(FormatVersions.SUPPORTED.newest());
-    Shell.run("journal", "verify", directory + "/data").exits(0);
-    Shell.run("journal", "dump", directory + "/data").exits(0);
-  }
-
-  private int versionOf(String name) {
-    return FormatMarker.check(directory.resolve(name)).orElseThrow().version();
-  }
-
-  /**
-   * The backup is from release 0.1.0, where a {@code RaftEntity} had the handlers and the adapter
-   * of {@link Notebook}, saved a snapshot at every second event, and deleted older events. "kept"
-   * has stored a to e; "deleted" has stored a and b, and deleted itself; "reused" has done the
-   * same, and then stored c.
-   */
-  @Test
-  @DisplayName("an EventSourcedBehavior continues from the events and snapshots of a RaftEntity")
-  void raftEntity() throws Exception {
-    unzip(RELEASES.resolveSibling("raft-entity-0.1.0.zip"));
-    Backups.restore(
-        directory.resolve("backup"),
-        RestoreTarget.of(List.of(directory.resolve("new"))).withCluster(false).withReplicas(1));
-
-    try (var systems = new PersistenceSystems(directory)) {
-      var system = systems.start("new", "pekko-raft.client.timeout = 60s");
-      var stored = RaftStore.get(system).storedEntities();
-      assertThat(await(stored.events("Note|kept", 1, 10)))
-          .as("the events that retention has left")
-          .allMatch(event -> event.tags().contains("notes"))
-          .extracting(stored::deserialize)
-          .containsExactly("C", "D", "E");
-      assertThat(await(Notebook.write(system, "Note|kept", "z"))).isEqualTo("abcdez");
-      assertThat(await(Notebook.write(system, "Note|deleted", "z"))).isEqualTo("z");
-      assertThat(await(Notebook.write(system, "Note|reused", "z"))).isEqualTo("cz");
-    }
-  }
-
-  private void assertContent(String release, String name, long sum) throws Exception {
+  private void assertContent(String name, long sum) throws Exception {
     try (var app = new Application(directory, name, "off")) {
       assertStoredEntities(app);
       assertEntitiesContinue(app);
+      assertRepairsAndViews(app);
       assertThat(await(app.sum.read(new SumMachine.Get()))).isEqualTo(sum);
-      if (release.equals(FIRST_RELEASE)) {
-        assertThat(versionOf(name)).isEqualTo(6);
-        assertThat(app.row()).isEmpty();
-      } else {
-        assertAdditionsOfSecondRelease(app);
-      }
     }
   }
 
@@ -547,7 +515,7 @@ class StoredFormatsTest {
         .containsOnlyKeys(3L);
   }
 
-  private static void assertAdditionsOfSecondRelease(Application app) throws Exception {
+  private static void assertRepairsAndViews(Application app) throws Exception {
     assertThat(await(app.states(TENANT_STATES).getObject("State|1")).value())
         .contains("of the tenant");
     assertThat(app.events("Account|repaired")).isEqualTo(Map.of(1L, new Account.Changed(4, 0)));
@@ -565,8 +533,7 @@ class StoredFormatsTest {
     awaitValue(app::balances, List.of(4L, 8L, 10L)::equals);
   }
 
-  private void zip(Path target) throws IOException {
-    Files.createDirectories(RELEASES);
+  private static void zip(Path directory, Path target) throws IOException {
     try (var out =
             new ZipOutputStream(Files.newOutputStream(target, StandardOpenOption.CREATE_NEW));
         var files = Files.walk(directory)) {

@@ -85,10 +85,10 @@ class CannotStartTest {
   }
 
   @Test
-  @DisplayName("if the data directory has an earlier format, the error names the directory")
-  void reportsEarlierFormat() throws IOException {
+  @DisplayName("if the data directory lacks its format version, the error names the directory")
+  void reportsMissingFormat() throws IOException {
     Files.createFile(data.resolve("journal.manifest"));
-    assertThat(startupError()).contains(data.toString(), "has format version 1");
+    assertThat(startupError()).contains(data.toString(), "an incomplete copy");
   }
 
   @Test

@@ -12,7 +12,6 @@ import io.pekkoraft.FullTier;
 import io.pekkoraft.HttpTestClient;
 import io.pekkoraft.HttpTestClient.Response;
 import io.pekkoraft.tool.demo.TicketOffice.Buy;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -111,14 +110,6 @@ class TicketOfficeDemoTest {
     awaitValue(
         () -> restarted.get("/sales").text(),
         sales -> sales.contains("{\"show\":\"cats\",\"sold\":3,\"cancelled\":1}"));
-  }
-
-  @Test
-  @DisplayName("the demo refuses a data directory with more nodes than it runs")
-  void refusesAddedNodes() throws Exception {
-    Files.createDirectory(data.resolve("n4"));
-    assertThatThrownBy(this::start).hasMessageContaining("runs only [n1, n2, n3]");
-    assertThat(data.resolve("n1")).doesNotExist();
   }
 
   private TicketOfficeNodes startFirstNode() throws Exception {

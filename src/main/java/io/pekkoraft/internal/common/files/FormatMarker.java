@@ -66,9 +66,8 @@ public record FormatMarker(int version, @Nullable Mode mode) {
       } else if (hasData(directory)) {
         throw new IllegalStateException(
             name
-                + " has data, but no file `format`: it has format version 1, which this release of"
-                + " Pekko Raft can't read, or it is an incomplete copy. Nothing was changed. Use"
-                + " the release that wrote it, a complete copy, or an empty directory.");
+                + " has data, but no file `format`, so it is an incomplete copy. Nothing was"
+                + " changed. Use a complete copy, or an empty directory.");
       }
       return Optional.empty();
     } catch (ChecksummedFile.Damaged e) {
@@ -103,7 +102,7 @@ public record FormatMarker(int version, @Nullable Mode mode) {
   public static synchronized void claim(Path directory, Mode mode) {
     var found = check(directory);
     var recorded = found.map(FormatMarker::mode);
-    var actual = recorded.or(() -> modeOfFiles(directory)).orElse(mode);
+    var actual = recorded.orElse(mode);
     if (actual != mode) {
       throw new IllegalStateException("The data directory [" + directory + "] " + actual.refusal);
     }
@@ -115,22 +114,6 @@ public record FormatMarker(int version, @Nullable Mode mode) {
 
   public static void claim(String directory, Mode mode) {
     claim(Path.of(directory).toAbsolutePath(), mode);
-  }
-
-  /** For a marker that was written before markers had a mode. */
-  private static Optional<Mode> modeOfFiles(Path directory) {
-    if (Files.exists(directory.resolve("placement"))) {
-      return Optional.of(Mode.CLUSTER);
-    }
-    if (Files.exists(directory.resolve("state"))) {
-      throw new IllegalStateException(
-          "The data directory ["
-              + directory
-              + "] is of a release that kept three replicas in one JVM, which this release can't"
-              + " read. Nothing was changed. Make a backup with that release and restore it with"
-              + " this one, or use an empty directory.");
-    }
-    return Optional.empty();
   }
 
   /** Whether the directory is recorded as that of an event store without a cluster. */

@@ -42,13 +42,6 @@ public final class UnknownSettingsCheck {
    * @throws IllegalArgumentException that names all unknown keys
    */
   public static void refuseInSection(Config section) {
-    refuseRemovedIncludes(section);
-    if (section.hasPath("event-store.regrouping.split-size")) {
-      throw new IllegalArgumentException(
-          "Remove the setting split-size from pekko-raft.event-store.regrouping. The store now gets"
-              + " more groups when its fullest disk needs them: see split-at-percent in that"
-              + " section.");
-    }
     var unknown =
         keysOf(section).stream()
             .filter(key -> !isSetting(key))
@@ -67,17 +60,6 @@ public final class UnknownSettingsCheck {
   /** Like {@link #refuseInSection}, for a whole configuration. */
   public static void refuse(Config config) {
     refuseInSection(config.getConfig(ROOT));
-  }
-
-  /** All that is left of such a file is a key with its name, whose value is the remedy. */
-  private static void refuseRemovedIncludes(Config section) {
-    if (section.hasPath("removed-includes")) {
-      throw new IllegalArgumentException(
-          section.getObject("removed-includes").unwrapped().entrySet().stream()
-              .map(it -> "The include " + it.getKey() + " no longer exists. " + it.getValue())
-              .sorted()
-              .collect(Collectors.joining(" ")));
-    }
   }
 
   private static Set<String> keysOf(Config config) {

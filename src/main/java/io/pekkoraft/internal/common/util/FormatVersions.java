@@ -5,20 +5,16 @@ import java.util.Optional;
 
 /**
  * A range of format versions; both bounds are inclusive. One format version stands for all formats
- * that the library stores or sends. Versions 1 to 5 were never released.
+ * that the library stores or sends.
  */
 public record FormatVersions(int oldest, int newest) {
   /** The versions that this build reads and writes. */
-  public static final FormatVersions SUPPORTED = new FormatVersions(6, 7);
+  public static final FormatVersions SUPPORTED = new FormatVersions(8, 8);
 
-  /** The first version with the keys of projections, and with the marks of deleted events. */
-  public static final int PROJECTIONS = 7;
-
-  /** The first version whose backups and bases have compressed pages. */
-  public static final int COMPRESSED_BACKUPS = 7;
-
-  /** The first version whose erasures know that the position of the scrub has keys. */
-  public static final int SCRUB_KEYS = 7;
+  /**
+   * The version of release 0.3.0. No upgrade leads from an older one, which was never published.
+   */
+  private static final int FIRST_PUBLISHED = 8;
 
   /**
    * Why a build with this range must not use data, and the remedy; empty if it may.
@@ -29,7 +25,6 @@ public record FormatVersions(int oldest, int newest) {
     if (oldest <= version && version <= newest) {
       return Optional.empty();
     }
-    var remedy = version > newest ? "Use a newer release." : "Use the release that wrote it.";
     return Optional.of(
         String.format(
             Locale.ROOT,
@@ -38,7 +33,18 @@ public record FormatVersions(int oldest, int newest) {
             data,
             version,
             this,
-            remedy));
+            remedy(version)));
+  }
+
+  private String remedy(int version) {
+    if (version > newest) {
+      return "Use a newer release.";
+    } else if (version >= FIRST_PUBLISHED) {
+      return "Use the release that wrote it.";
+    }
+    return "Start or restore it with version 0.2.0, and run its `pekko-raft ctl export`. Then fill"
+        + " empty data directories with `pekko-raft migrate from-export` of this release. An export"
+        + " lacks your own state machines: see docs/operations/upgrades.md.";
   }
 
   /**

@@ -13,8 +13,8 @@ import org.rocksdb.SstFileWriter;
 /** The file of a {@link StorageEngine.Table}, until RocksDB owns it. For one thread at a time. */
 final class TableFile {
   /**
-   * RocksDB deletes files with this suffix when it opens, also after a rollback to 0.1.0. No
-   * erasure would reach what a crash has left under another name.
+   * RocksDB deletes files with this suffix when it opens. No erasure would reach what a crash has
+   * left under another name.
    */
   private static final String SUFFIX = ".trash";
 

@@ -69,7 +69,7 @@ final class Deletion {
       return deletion;
     }
     requireUnchanged(Snapshots.newestSequenceNr(keys, view) <= criteria.maxSequenceNr());
-    return ProjectionRules.requiringFormat("repairs", asRepair(deletion));
+    return asRepair(deletion);
   }
 
   /** Raises the fence in the last batch, since it would refuse the request's further batches. */

@@ -2,7 +2,6 @@ package io.pekkoraft.internal.eventstore.schema;
 
 import static io.pekkoraft.internal.eventstore.schema.Topic.ANY_TAG;
 
-import io.pekkoraft.internal.common.util.FormatVersions;
 import io.pekkoraft.internal.common.util.Slices;
 import io.pekkoraft.internal.eventstore.EventRecord;
 import io.pekkoraft.internal.eventstore.Feed;
@@ -39,11 +38,8 @@ final class DeletionMarks {
         .forEach(tag -> tags.add(new Topic(Kind.EVENTS_BY_TAG, Index.name(id, tag)).hash()));
   }
 
-  /** An older format has no marks, but also no view that has seen the deleted events. */
   void putIn(MutationBuilder change) {
-    if (change.format() >= FormatVersions.PROJECTIONS) {
-      keys().forEach(key -> change.put(key, new byte[0]));
-    }
+    keys().forEach(key -> change.put(key, new byte[0]));
   }
 
   List<byte[]> keys() {

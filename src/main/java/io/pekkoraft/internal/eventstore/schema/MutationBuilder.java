@@ -90,6 +90,7 @@ public final class MutationBuilder {
     return followUp;
   }
 
+  /** A rule that writes a newer form than the oldest supported one must ask this first. */
   int format() {
     return format;
   }

@@ -2,8 +2,6 @@ package io.pekkoraft.internal.eventstore.schema;
 
 import static io.pekkoraft.internal.eventstore.schema.RequestRules.result;
 
-import io.pekkoraft.RaftException.CommandRefused;
-import io.pekkoraft.internal.common.util.FormatVersions;
 import io.pekkoraft.internal.common.util.Namespace;
 import io.pekkoraft.internal.eventstore.EventRequest;
 import io.pekkoraft.internal.eventstore.EventRequest.ProjectionRead;
@@ -61,7 +59,7 @@ final class ProjectionRules {
   /** Empty if the request does not concern projections. */
   static Optional<Decision<?>> decide(EventRequest<?> request, StoreView store) {
     if (request instanceof ProjectionWrite<?> write) {
-      return Optional.of(requiringFormat(new ProjectionRules(write.name(), store).decide(write)));
+      return Optional.of(new ProjectionRules(write.name(), store).decide(write));
     } else if (request instanceof ProjectionRead<?> read) {
       return Optional.of(result(new ProjectionRules(read.name(), store).answer(read)));
     } else if (request instanceof ListProjections) {
@@ -73,24 +71,6 @@ final class ProjectionRules {
           .map(it -> new ProjectionRules(it, store).sweep());
     }
     return Optional.empty();
-  }
-
-  static Decision<?> requiringFormat(Decision<?> write) {
-    return requiringFormat("projections", write);
-  }
-
-  static Decision<?> requiringFormat(String data, Decision<?> write) {
-    return change -> {
-      if (change.format() < FormatVersions.PROJECTIONS) {
-        throw new CommandRefused(
-            CommandRefused.Reason.UPGRADE_NOT_FINALIZED,
-            "The event store still has the format of release 0.1.0, which can't store "
-                + data
-                + ". Run `pekko-raft ctl upgrade finalize`; after it, you can't roll back to"
-                + " 0.1.0.");
-      }
-      return write.applyTo(change);
-    };
   }
 
   private Decision<?> decide(ProjectionWrite<?> write) {

@@ -1,6 +1,5 @@
 package io.pekkoraft.internal.eventstore.schema;
 
-import io.pekkoraft.internal.common.util.FormatVersions;
 import io.pekkoraft.internal.eventstore.EventRequest.Fenced;
 import io.pekkoraft.internal.eventstore.RecordInput;
 import io.pekkoraft.internal.eventstore.RecordOutput;
@@ -32,10 +31,7 @@ final class RepairFence {
     }
   }
 
-  /** Does nothing in the format of release 0.1.0, which does not know the key. */
   static void raise(Keys keys, MutationBuilder change) {
-    if (change.format() >= FormatVersions.PROJECTIONS) {
-      change.put(keys.repairMark(), new RecordOutput().number(change.nextOffset()).toArray());
-    }
+    change.put(keys.repairMark(), new RecordOutput().number(change.nextOffset()).toArray());
   }
 }

@@ -43,17 +43,15 @@ final class Replacement {
         && request.keptSnapshot().filter(it -> view.get(keys.snapshot(it)).isEmpty()).isPresent()) {
       throw conflict(request, "the snapshot before it was deleted meanwhile");
     }
-    return ProjectionRules.requiringFormat(
-        "replaced events",
-        change -> {
-          if (snapshots.isEmpty()) {
-            replace(keys, old, request.payload(), change);
-          } else {
-            snapshots.deleteIn(change);
-            change.followWith(MutationBuilder.FollowUp.REPEAT);
-          }
-          return Done.done();
-        });
+    return change -> {
+      if (snapshots.isEmpty()) {
+        replace(keys, old, request.payload(), change);
+      } else {
+        snapshots.deleteIn(change);
+        change.followWith(MutationBuilder.FollowUp.REPEAT);
+      }
+      return Done.done();
+    };
   }
 
   private static void replace(

@@ -255,7 +255,7 @@ public final class RequestRules {
     } else if (request instanceof Undelete undelete) {
       return Undeletion.decide(undelete, head, view);
     } else if (request instanceof ImportSlice slice) {
-      return ProjectionRules.requiringFormat(Imports.decide(slice));
+      return Imports.decide(slice);
     } else if (request instanceof ImportHead numbers) {
       return Imports.decide(numbers, head);
     } else if (request instanceof Purge) {

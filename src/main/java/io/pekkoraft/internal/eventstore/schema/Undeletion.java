@@ -1,6 +1,5 @@
 package io.pekkoraft.internal.eventstore.schema;
 
-import io.pekkoraft.internal.common.util.FormatVersions;
 import io.pekkoraft.internal.eventstore.EventRequest.Append;
 import io.pekkoraft.internal.eventstore.EventRequest.SaveSnapshot;
 import io.pekkoraft.internal.eventstore.EventRequest.SaveState;
@@ -78,11 +77,9 @@ final class Undeletion {
       change.putHead(new Keys(id), begun);
       var floor = change.lastOffset();
       parts.forEach(part -> part.applyTo(change));
-      if (change.format() >= FormatVersions.PROJECTIONS) {
-        change.put(
-            new Keys(id).undeletionMark(change.lastOffset()),
-            new RecordOutput().number(floor).toArray());
-      }
+      change.put(
+          new Keys(id).undeletionMark(change.lastOffset()),
+          new RecordOutput().number(floor).toArray());
       return Done.done();
     };
   }

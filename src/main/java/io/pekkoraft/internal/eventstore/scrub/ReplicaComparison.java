@@ -3,7 +3,6 @@ package io.pekkoraft.internal.eventstore.scrub;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.internal.common.clock.ClusterClock;
 import io.pekkoraft.internal.common.util.Bytes;
-import io.pekkoraft.internal.common.util.FormatVersions;
 import io.pekkoraft.internal.eventstore.replica.HeldViews;
 import io.pekkoraft.internal.eventstore.replica.NodeStore;
 import io.pekkoraft.internal.eventstore.replica.PinnedView;
@@ -134,13 +133,12 @@ final class ReplicaComparison {
     }
     // Names the copy that is compared. One that replaces it meanwhile must not be confirmed.
     var atStart = closedView(group, own.get());
-    var mayKeepKeys = placement.formatVersion() >= FormatVersions.SCRUB_KEYS;
     var verdict =
         compareFrom(
             atStart.soundBefore(),
             from -> compareSpan(group, own.get(), from, SPAN_BYTES),
             throttle,
-            key -> atStart.setSoundBefore(mayKeepKeys ? key : Bytes.EMPTY));
+            atStart::setSoundBefore);
     if (verdict == Verdict.SOUND) {
       atStart.confirmCopy();
     }

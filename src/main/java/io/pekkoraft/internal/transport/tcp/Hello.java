@@ -24,10 +24,9 @@ record Hello(String from, String to, FormatVersions formats) {
   static final int TYPE = 0;
 
   /**
-   * Names the layout of this frame and of the messages after it; release 0.1.0 has version 2. A
-   * later release may append fields.
+   * Names the layout of this frame and of the messages after it. A later release may append fields.
    */
-  private static final String PROTOCOL = "pekko-raft/3";
+  private static final String PROTOCOL = "pekko-raft/4";
 
   Hello(String from, String to) {
     this(from, to, FormatVersions.SUPPORTED);

@@ -1,7 +1,6 @@
 package io.pekkoraft.internal.common.files;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -19,17 +18,5 @@ class FormatMarkerTest {
     FormatMarker.raise(directory, 99);
 
     assertThat(Files.readString(directory.resolve(FormatMarker.FILE))).contains(":99", "CLUSTER");
-  }
-
-  @Test
-  @DisplayName("without a recorded mode, only a cluster may use its data")
-  void unrecorded() throws Exception {
-    FormatMarker.checkOrCreate(directory);
-    Files.createDirectory(directory.resolve("state"));
-    assertThatThrownBy(() -> FormatMarker.claim(directory, FormatMarker.Mode.ONE_JVM))
-        .hasMessageContaining("three replicas in one JVM");
-    Files.createDirectory(directory.resolve("placement"));
-    assertThatThrownBy(() -> FormatMarker.claim(directory, FormatMarker.Mode.ONE_JVM))
-        .hasMessageContaining("--no-cluster");
   }
 }

@@ -23,14 +23,6 @@ class UnknownSettingsCheckTest {
   }
 
   @Test
-  @DisplayName("the error for a replaced setting names its successor")
-  void replacedSetting() {
-    var section = section("event-store.regrouping.split-size = 1 GiB");
-    assertThatThrownBy(() -> UnknownSettingsCheck.refuseInSection(section))
-        .hasMessageContainingAll("split-size", "split-at-percent");
-  }
-
-  @Test
   @DisplayName("one error names all keys that are no settings")
   void namesAllUnknownKeys() {
     var section =
@@ -97,15 +89,5 @@ class UnknownSettingsCheckTest {
     var section = section("client.resend-after = 1s, journal.dir = data");
     assertThatThrownBy(() -> PeerSettings.create(InternalLimits.allowedIn(section)))
         .hasMessageContaining("[pekko-raft.journal.dir]");
-  }
-
-  @ParameterizedTest
-  @DisplayName("an include that was removed is refused instead of ignored")
-  @ValueSource(strings = {"pekko-raft-cluster", "pekko-raft-downing", "pekko-raft-many-groups"})
-  void refusesRemovedIncludes(String name) {
-    var config = ConfigFactory.load(ConfigFactory.parseString("include \"" + name + "\""));
-
-    assertThatThrownBy(() -> UnknownSettingsCheck.refuse(config))
-        .hasMessageContaining(name + " no longer exists");
   }
 }

@@ -80,10 +80,9 @@ class RepairRulesTest {
     assertThat(store.lastBatch()).isEqualTo(before);
   }
 
-  private List<Mutations> stepsOf(EventRequest<?> request, int format) {
+  private List<Mutations> stepsOf(EventRequest<?> request) {
     var change =
-        new MutationBuilder(
-            WriterHandover.lastOffset(store), request.slice(), 42, MAX_BATCH_BYTES, format);
+        new MutationBuilder(WriterHandover.lastOffset(store), request.slice(), 42, MAX_BATCH_BYTES);
     RequestRules.decide(request, store).decision().applyTo(change);
     return change.finish();
   }
@@ -112,13 +111,12 @@ class RepairRulesTest {
   }
 
   @Test
-  @DisplayName("a replacement needs the old hash, a stored event and the new format")
+  @DisplayName("a replacement needs the old hash and a stored event")
   void refusals() {
     store.execute(append(ID, 1, 3));
     store.execute(new SaveSnapshot(ID, snapshot(2, 1)));
     assertRefused(replace(2, 9, 3), "has changed");
     assertRefused(replace(4, 2, 3), "does not exist");
-    assertThatThrownBy(() -> stepsOf(replace(2, 2, 3), 6)).hasMessageContaining("upgrade finalize");
 
     store.execute(new DeleteEvents(ID, 1));
     assertRefused(replace(1, 2, 3), "does not exist");
@@ -130,7 +128,7 @@ class RepairRulesTest {
   void erasure() {
     store.execute(append(ID, 1, 1));
     var deleted = new ArrayList<byte[]>();
-    stepsOf(replace(1, 2, 3), 7).get(0).forEach((key, value) -> {}, deleted::add);
+    stepsOf(replace(1, 2, 3)).get(0).forEach((key, value) -> {}, deleted::add);
     assertThat(deleted).containsExactly(new Keys(ID).event(1));
   }
 
@@ -139,7 +137,7 @@ class RepairRulesTest {
   void interrupted() {
     store.execute(new Append(ID, 0, List.of(event(1, "w", 100_000))));
     var keys = keyKinds(store);
-    var steps = stepsOf(replace(1, 100_000, 200_000), 7);
+    var steps = stepsOf(replace(1, 100_000, 200_000));
     assertThat(steps).hasSizeGreaterThan(3);
 
     for (var count = 1; count < steps.size(); count++) {
@@ -234,9 +232,7 @@ class RepairRulesTest {
     assertThat(inventory().repairedAt()).isZero();
 
     assertRefused(dropSnapshots(1499, Optional.empty()), "written meanwhile");
-    var ofAll = dropSnapshots(1500, Optional.empty());
-    assertThatThrownBy(() -> stepsOf(ofAll, 6)).hasMessageContaining("upgrade finalize");
-    store.execute(ofAll);
+    store.execute(dropSnapshots(1500, Optional.empty()));
     assertThat(inventory().snapshots()).isEmpty();
     assertThat(inventory().repairedAt()).isPositive();
   }
@@ -300,7 +296,7 @@ class RepairRulesTest {
     store.execute(append(ID, 1, 1500));
     store.execute(new SaveState(ID, state(1, 5, 100_000)));
     store.execute(replace(1, 2, 3));
-    stepsOf(previewedDeletion(), 7).forEach(store::write);
+    stepsOf(previewedDeletion()).forEach(store::write);
     assertThat(keyKinds(store)).contains("e");
 
     store.execute(new ResetNumbers(ID, 1501, 2));

@@ -14,7 +14,6 @@ import io.pekkoraft.RaftException.NotLeader;
 import io.pekkoraft.RaftException.OutcomeUnknown;
 import io.pekkoraft.RaftException.Overloaded;
 import io.pekkoraft.internal.common.util.Bytes;
-import io.pekkoraft.internal.common.util.FormatVersions;
 import io.pekkoraft.internal.eventstore.EventRequest;
 import io.pekkoraft.internal.eventstore.EventRequest.Append;
 import io.pekkoraft.internal.eventstore.EventRequest.DeleteEntity;
@@ -365,44 +364,17 @@ class EventWriterTest {
     assertThat(group.fence.lastBatch()).isEqualTo(lastBatch);
   }
 
-  @Test
-  @DisplayName("until the upgrade is finalized, a group gets no key that release 0.1.0 lacks")
-  void olderFormat() {
-    one.activeFormat = 6;
-    one.run(append("A|1", 1, 2)).join();
-    one.run(new DeleteEvents("A|1", 1)).join();
-    var writes =
-        List.<EventRequest<?>>of(
-            TestRows.register("v", TestRows.INDEXES),
-            TestRows.commit("v", TestRows.put("a", "b")),
-            new SetPaused("v", Optional.empty(), true, 0),
-            new Clear("other", 0, true));
-    for (var write : writes) {
-      assertThat(failureOf(one.run(write)))
-          .isInstanceOf(CommandRefused.class)
-          .hasMessageContaining("ctl upgrade finalize");
-    }
-    assertThat(keyKinds(group.data)).doesNotContain("g", "j", "w", "x");
-
-    one.activeFormat = 7;
-    one.run(new DeleteEvents("A|1", 2)).join();
-    writes.forEach(write -> one.run(write).join());
-
-    assertThat(keyKinds(group.data)).contains("j", "w", "x");
-  }
-
   @ParameterizedTest
-  @ValueSource(ints = {6, 7})
+  @ValueSource(ints = 8)
   @DisplayName("the stored keys and values of each format version match their golden file")
   void goldenFile(int format) {
     one.activeFormat = format;
     one.run(append("A|1", 1, 2)).join();
     one.run(new SaveSnapshot("A|1", TestEvents.snapshot(2, 3))).join();
     one.run(new SaveState("B|1", TestEvents.state(1, 5, 3))).join();
-    if (format >= FormatVersions.PROJECTIONS) {
-      one.run(new DeleteEvents("A|1", 1)).join();
-      writeProjections();
-    }
+
+    one.run(new DeleteEvents("A|1", 1)).join();
+    writeProjections();
 
     var stored = new RecordOutput();
     group.data.scan(

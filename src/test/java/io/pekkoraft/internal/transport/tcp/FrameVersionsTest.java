@@ -19,11 +19,11 @@ import io.pekkoraft.internal.raft.protocol.PeerMessage.AppendAccepted;
 import io.pekkoraft.internal.raft.protocol.PeerMessage.AppendEntries;
 import io.pekkoraft.internal.raft.rules.log.EntryBatch;
 import io.pekkoraft.internal.transport.NodeMessage.PeerDelivery;
-import java.io.ByteArrayOutputStream;
-import java.io.DataOutputStream;
 import java.util.List;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class FrameVersionsTest {
   private static final PeerId P1 = PeerId.of("p1");
@@ -32,7 +32,7 @@ class FrameVersionsTest {
   @DisplayName("a hello is accepted only if the two nodes share a format version")
   void hello() throws Exception {
     var hello = new Hello("a", "b", new FormatVersions(2, 99));
-    assertThat(Hello.read(GoldenFile.matching("frame/hello/3", hello.toBytes()))).isEqualTo(hello);
+    assertThat(Hello.read(GoldenFile.matching("frame/hello/4", hello.toBytes()))).isEqualTo(hello);
 
     for (var other : List.of(new FormatVersions(1, 1), new FormatVersions(98, 99))) {
       assertThatThrownBy(() -> Hello.read(new Hello("a", "b", other).toBytes()))
@@ -59,23 +59,12 @@ class FrameVersionsTest {
     }
   }
 
-  @Test
-  @DisplayName("a node from before format versions is refused")
-  void firstProtocol() throws Exception {
-    var hello = new ByteArrayOutputStream();
-    for (var field : List.of("pekko-raft/1", "a", "b")) {
-      new DataOutputStream(hello).writeUTF(field);
-    }
-
-    assertThatThrownBy(() -> Hello.read(hello.toByteArray()))
-        .hasMessageContainingAll("pekko-raft/1", "Run compatible versions");
-  }
-
-  @Test
-  @DisplayName("a node of release 0.1.0 is refused")
-  void firstRelease() {
-    var hello = GoldenFile.of("frame/hello/2", new byte[0]);
+  @ParameterizedTest
+  @ValueSource(ints = {2, 3})
+  @DisplayName("nodes of the versions 0.1.0 and 0.2.0 are refused")
+  void formerProtocols(int protocol) {
+    var hello = GoldenFile.of("frame/hello/" + protocol, new byte[0]);
     assertThatThrownBy(() -> Hello.read(hello))
-        .hasMessageContainingAll("pekko-raft/2", "stop all of them");
+        .hasMessageContainingAll("pekko-raft/" + protocol, "stop all of them");
   }
 }
