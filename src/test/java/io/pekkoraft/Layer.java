@@ -10,7 +10,7 @@ enum Layer {
   TOOL(12, "tool"),
   TEST_KIT(12, "testkit"),
   HTTP(11, "internal.http", "admin.management"),
-  STORE(10, "store"),
+  STORE(10, "store", "cluster"),
   NODE(9, "internal.node"),
   OPERATIONS(
       8,

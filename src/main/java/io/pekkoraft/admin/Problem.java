@@ -179,6 +179,9 @@ public record Problem(
     /** A regrouping delays writes, because its copy can't keep up with them otherwise. */
     REGROUPING_SLOWS_WRITES(Severity.WARNING),
 
+    /** A machine group does not serve yet, or nodes have not initialized its machine. */
+    MACHINE_WAITING(Severity.WARNING),
+
     /** A kind that only a newer version knows, as during a rolling upgrade. */
     @JsonEnumDefaultValue
     UNKNOWN(Severity.WARNING);

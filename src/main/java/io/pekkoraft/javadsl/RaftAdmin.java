@@ -68,6 +68,10 @@ public final class RaftAdmin {
   private final PeerSettings settings;
   private final Optional<ActorRef<GroupGuardian.Message>> guardian;
   private final LeaderRouter router;
+
+  /** Whether the placement chooses the members. */
+  private final boolean isPlaced;
+
   private @Nullable CompletionStage<Done> stopped;
 
   /**
@@ -78,7 +82,9 @@ public final class RaftAdmin {
       SortedSet<PeerId> ownPeers,
       PeerSettings settings,
       Optional<ActorRef<GroupGuardian.Message>> guardian,
-      LeaderRouter router) {
+      LeaderRouter router,
+      boolean isPlaced) {
+    this.isPlaced = isPlaced;
     this.peers = peers;
     this.ownPeers = new ConcurrentSkipListSet<>(ownPeers);
     this.settings = settings;
@@ -119,9 +125,11 @@ public final class RaftAdmin {
    *     RaftException.ChangeRefused} tells why nothing has changed. After {@link
    *     RaftException.OutcomeUnknown} the change may have taken effect or may still do so; check
    *     {@link #members()}
+   * @throws IllegalStateException if this is a machine group, whose members the placement chooses
    */
   public CompletionStage<VersionedConfiguration> changeMembership(MembershipChange change) {
     requireNonNull(change, "change must not be null");
+    requireNotPlaced();
     return router.askWithTimeout(
         settings.client().changeTimeout(), replyTo -> new ChangeMembership(change, replyTo));
   }
@@ -354,7 +362,18 @@ public final class RaftAdmin {
     }
   }
 
+  private void requireNotPlaced() {
+    if (isPlaced) {
+      throw new IllegalStateException(
+          "The placement chooses and runs the peers of the machine group "
+              + name()
+              + ". Start a node to add a place for replicas, or use `pekko-raft ctl drain` to move"
+              + " them away.");
+    }
+  }
+
   private void requireSpawned() {
+    requireNotPlaced();
     if (guardian.isEmpty()) {
       throw new IllegalStateException(
           "This RaftGroup has spawned no peers of group "

@@ -13,6 +13,7 @@ import io.pekkoraft.admin.WalException;
 import io.pekkoraft.internal.common.util.Ask;
 import io.pekkoraft.internal.common.util.RaftDispatchers;
 import io.pekkoraft.internal.group.GroupGuardian;
+import io.pekkoraft.internal.group.GroupNames;
 import io.pekkoraft.internal.group.GroupPeers;
 import io.pekkoraft.internal.group.LeaderRouter;
 import io.pekkoraft.internal.group.PeerFactory;
@@ -73,11 +74,21 @@ public final class RaftGroup {
       SortedSet<PeerId> ownPeers,
       RaftSettings settings,
       Optional<ActorRef<GroupGuardian.Message>> guardian) {
+    this(peers, ownPeers, settings, guardian, /* isPlaced= */ false);
+  }
+
+  private RaftGroup(
+      GroupPeers peers,
+      SortedSet<PeerId> ownPeers,
+      RaftSettings settings,
+      Optional<ActorRef<GroupGuardian.Message>> guardian,
+      boolean isPlaced) {
     var values = settings.values();
+    var isStarting = isPlaced || !ownPeers.isEmpty();
     this.router =
         new LeaderRouter(
-            peers, values, ownPeers.isEmpty() ? Duration.ZERO : values.client().startTimeout());
-    this.admin = new RaftAdmin(peers, ownPeers, values, guardian, router);
+            peers, values, isStarting ? values.client().startTimeout() : Duration.ZERO);
+    this.admin = new RaftAdmin(peers, ownPeers, values, guardian, router, isPlaced);
     this.hasDirectCallbacks = false;
   }
 
@@ -254,6 +265,7 @@ public final class RaftGroup {
       Supplier<? extends StateMachine<?>> machine,
       RaftSettings settings) {
     PeerFactory.validateAndOpenJournal(system, name, machine.get(), settings.values());
+    GroupNames.get(system).takeForPlainGroup(name);
     ownPeers.forEach(id -> PeerRegistry.get(system).requireNotRunning(name, id));
   }
 
@@ -320,6 +332,7 @@ public final class RaftGroup {
       ActorSystem<?> system, String name, Map<PeerId, Address> nodes, RaftSettings settings) {
     requireNonNull(nodes, "nodes must not be null");
     var group = of(system, name, nodes.keySet(), settings);
+    GroupNames.get(system).takeForPlainGroup(name);
     PeerRegistry.get(system).useLocator(name, PeerLocator.of(nodes));
     return group;
   }
@@ -335,6 +348,21 @@ public final class RaftGroup {
     requireNonNull(settings, "settings must not be null");
     return new RaftGroup(
         groupPeers(system, name, Set.of()), PeerId.setOf(), settings, Optional.empty());
+  }
+
+  /**
+   * Provides the application's access to a machine group, whose members the placement chooses.
+   *
+   * @param whyClosed why the group must get no requests now; called for each request
+   */
+  @InternalApi
+  public static RaftGroup placed(
+      ActorSystem<?> system,
+      String name,
+      RaftSettings settings,
+      Supplier<Optional<String>> whyClosed) {
+    var peers = new GroupPeers(system, name, new ConcurrentSkipListSet<>(), whyClosed);
+    return new RaftGroup(peers, PeerId.setOf(), settings, Optional.empty(), /* isPlaced= */ true);
   }
 
   /**

@@ -23,6 +23,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.pattern.StatusReply;
@@ -32,11 +33,25 @@ import org.jspecify.annotations.Nullable;
  * Sends requests to individual peers of a group, on any node.
  *
  * @param named the peers that the application has named; the group may have other peers too
+ * @param whyClosed why the group must get no requests now, as sentences. It then seems to have no
+ *     peers, so requests wait as they do for an election
  */
-public record GroupPeers(ActorSystem<?> system, String group, SortedSet<PeerId> named)
+public record GroupPeers(
+    ActorSystem<?> system,
+    String group,
+    SortedSet<PeerId> named,
+    Supplier<Optional<String>> whyClosed)
     implements PeerTransport {
+  /** The peers of a group that is never closed. */
+  public GroupPeers(ActorSystem<?> system, String group, SortedSet<PeerId> named) {
+    this(system, group, named, Optional::empty);
+  }
+
   /** The named peers, and all other peers of the group that this actor system knows of. */
   public List<PeerId> all() {
+    if (whyClosed.get().isPresent()) {
+      return List.of();
+    }
     var all = new TreeSet<>(named);
     all.addAll(PeerRegistry.get(system).peersOf(group));
     return List.copyOf(all);

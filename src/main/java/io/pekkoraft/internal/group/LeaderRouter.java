@@ -227,6 +227,7 @@ public final class LeaderRouter {
     var knownLeader = leader;
     if (target == Target.ANY_PEER
         || knownLeader.isEmpty()
+        || peers.whyClosed().get().isPresent()
         || !call.trySend(knownLeader.get(), executor)) {
       update(() -> retrier.add(call.pending()));
     }
@@ -321,7 +322,7 @@ public final class LeaderRouter {
                   + " has terminated, so it can't reach group "
                   + peers.group()
                   + "."
-              : notServedReason();
+              : peers.whyClosed().get().orElseGet(this::notServedReason);
       failed(
           hadNoEffect || retry == Retry.IDEMPOTENT
               ? new NotLeader(reason, Optional.empty())

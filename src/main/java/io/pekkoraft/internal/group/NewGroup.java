@@ -1,5 +1,6 @@
 package io.pekkoraft.internal.group;
 
+import io.pekkoraft.LogIndex;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.SnapshotFormat;
 import io.pekkoraft.StateMachine;
@@ -8,10 +9,13 @@ import io.pekkoraft.admin.GroupId;
 import io.pekkoraft.admin.Incarnation;
 import io.pekkoraft.admin.LogPosition;
 import io.pekkoraft.admin.VersionedConfiguration;
+import io.pekkoraft.internal.common.clock.ClusterClock;
 import io.pekkoraft.internal.raft.persistence.PeerEvent;
 import io.pekkoraft.internal.raft.persistence.SnapshotContent;
+import io.pekkoraft.internal.raft.protocol.SelfMessage.Recovered;
 import io.pekkoraft.internal.raft.rules.apply.Applier.CapturedState;
 import io.pekkoraft.internal.raft.rules.apply.RuntimeState;
+import io.pekkoraft.internal.raft.rules.log.NewStart;
 import io.pekkoraft.internal.raft.rules.membership.ConfigurationFormat;
 import io.pekkoraft.internal.raft.rules.membership.PeerIdentity;
 import io.pekkoraft.internal.raft.rules.session.SessionTable;
@@ -20,6 +24,7 @@ import io.pekkoraft.internal.raft.snapshotfile.SnapshotOutputStream;
 import java.io.IOException;
 import java.security.SecureRandom;
 import java.util.Collection;
+import java.util.List;
 import java.util.Optional;
 import java.util.TreeMap;
 import org.apache.pekko.actor.typed.ActorSystem;
@@ -93,8 +98,22 @@ public record NewGroup(String name, GroupId id, Configuration founders, GroupId 
 
   /**
    * Keeps the survivor's snapshot and log, for a caller that lacks the state machine to apply them.
+   * The survivor applies them at its next start, and continues at {@code newStart}.
    */
-  public PeerEvent fromLog(PeerId survivor) {
-    return new PeerEvent.GroupForced(identityOf(survivor));
+  public List<PeerEvent> fromLog(PeerId survivor, LogIndex newStart) {
+    return List.of(
+        new PeerEvent.GroupForced(identityOf(survivor)), new PeerEvent.NewStartDue(newStart));
+  }
+
+  /**
+   * The events that make a peer the only voter of a new group, which continues with the state in
+   * the peer's journal. An empty journal gives the empty state.
+   */
+  public static List<PeerEvent> continuing(
+      ActorSystem<?> system, String name, GroupId id, PeerId peer, Recovered journal) {
+    var before = journal.identity().orElseGet(() -> PeerIdentity.of(Incarnation.of(id.value())));
+    var nowMillis = ClusterClock.get(system).read().millis();
+    return ofSurvivor(name, id, peer, before)
+        .fromLog(peer, NewStart.after(journal.highestNumber(), nowMillis));
   }
 }

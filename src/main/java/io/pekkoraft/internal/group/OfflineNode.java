@@ -5,6 +5,7 @@ import io.pekkoraft.PeerId;
 import io.pekkoraft.admin.LogPosition;
 import io.pekkoraft.internal.common.settings.PeerSettings;
 import io.pekkoraft.internal.raft.persistence.PeerEvent;
+import io.pekkoraft.internal.raft.protocol.SelfMessage.Recovered;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;
@@ -14,6 +15,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
 import org.slf4j.LoggerFactory;
@@ -67,7 +69,19 @@ public final class OfflineNode implements AutoCloseable {
    * @throws UncheckedIOException if the write fails, or is not confirmed in time
    */
   public void append(String group, PeerId peer, List<PeerEvent> events) {
-    var stored = PeerStorage.edit(system, group, peer, settings, recovered -> events);
+    edit(group, peer, journal -> events);
+  }
+
+  /** Makes a peer the only voter of a new group; see {@link NewGroup#continuing}. */
+  public void continueAlone(String group, PeerId peer) {
+    edit(
+        group,
+        peer,
+        journal -> NewGroup.continuing(system, group, NewGroup.randomId(), peer, journal));
+  }
+
+  private void edit(String group, PeerId peer, Function<Recovered, List<PeerEvent>> edit) {
+    var stored = PeerStorage.edit(system, group, peer, settings, edit);
     try {
       stored.toCompletableFuture().orTimeout(WRITE_TIMEOUT.toSeconds(), TimeUnit.SECONDS).join();
     } catch (CompletionException e) {

@@ -36,7 +36,7 @@ import org.apache.pekko.serialization.SerializationExtension;
 /** Creates peers, together with everything they need from the actor system. */
 public final class PeerFactory {
   private static final int MAX_GROUP_NAME_LENGTH = 128;
-  private static final NameRule GROUP_NAME = new NameRule("A group name", MAX_GROUP_NAME_LENGTH);
+  public static final NameRule GROUP_NAME = new NameRule("A group name", MAX_GROUP_NAME_LENGTH);
 
   /**
    * Creates the seeds for the peers' random number generators. The seeds differ even between nodes

@@ -155,6 +155,18 @@ public final class PeerStorage {
       PeerId peer,
       PeerSettings settings,
       MovableStateMachine<?> machine) {
+    return erase(system, group, peer, settings)
+        .thenApplyAsync(
+            done -> {
+              machine.erase(system, group, peer);
+              return done;
+            },
+            RaftDispatchers.blocking(system));
+  }
+
+  /** Deletes the journal and the snapshots of a stopped peer that has no other data. */
+  public static CompletionStage<Done> erase(
+      ActorSystem<?> system, String group, PeerId peer, PeerSettings settings) {
     var erased = new CompletableFuture<Done>();
     ((ExtendedActorSystem) system.classicSystem())
         .systemActorOf(
@@ -166,7 +178,6 @@ public final class PeerStorage {
             "raft-eraser-" + ERASER_COUNT.incrementAndGet());
     return erased.thenApplyAsync(
         done -> {
-          machine.erase(system, group, peer);
           SnapshotExports.get(system).unregister(group, peer);
           SimulatedRuntime.of(system)
               .ifPresentOrElse(

@@ -202,6 +202,7 @@ public final class Node implements Extension {
                         .or(regrouper::problem),
                 placement::replicas,
                 placement::roster,
+                placement.machines(),
                 () -> placement.operations().flatMap(PlacementOperations::statusIfKnown),
                 new ProjectionMonitor(system, placement, client)));
     observeStart();
@@ -282,6 +283,7 @@ public final class Node implements Extension {
                     .stream()
                     .toList());
     Health.get(system).require("wal", this::walProblems);
+    Health.get(system).require("machines", placement.machines()::readinessProblems);
     placement.refused().thenAccept(this::fail);
     placement
         .opened()

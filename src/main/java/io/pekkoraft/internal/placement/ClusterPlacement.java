@@ -54,6 +54,7 @@ public final class ClusterPlacement implements Placement {
   private final GroupClients groups;
   private final PekkoCluster cluster;
   private final OpeningCheck openingCheck;
+  private final MachineGroups machines;
 
   /** Empty on a node without a data directory. */
   private final Optional<OwnDataDir> ownDataDir;
@@ -95,6 +96,8 @@ public final class ClusterPlacement implements Placement {
     this.settings = PlacementSettings.create(configOf(system), node.address());
     this.groups = new GroupClients(system, placementView, placementView::grouping, setup.raft());
     this.openingCheck = new OpeningCheck(placementView, groups);
+    this.machines =
+        new ClusterMachineGroups(system, placementView, groups, () -> operations.orElseThrow());
     if (directory.isPresent()) {
       PeerFactory.validateAndOpenJournal(
           system, PlacementTable.GROUP, new PlacementStateMachine(), setup.raft());
@@ -159,6 +162,11 @@ public final class ClusterPlacement implements Placement {
   @Override
   public RaftGroup group(int number) {
     return groups.of(Placement.groupName(number));
+  }
+
+  @Override
+  public MachineGroups machines() {
+    return machines;
   }
 
   @Override
@@ -334,6 +342,9 @@ public final class ClusterPlacement implements Placement {
   private List<Problem> notStartedProblems() {
     var missing = new TreeSet<>(placementView.ownGroups());
     ownDataDir.map(OwnDataDir::runningGroups).ifPresent(missing::removeAll);
+    missing.removeIf(
+        group ->
+            machines.states().containsKey(group) && placementView.machines().find(group).isEmpty());
     return placementView.ownDataDir().map(PlacementTable::peerOn).stream()
         .flatMap(
             self ->

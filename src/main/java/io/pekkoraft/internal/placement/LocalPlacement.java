@@ -56,6 +56,7 @@ public final class LocalPlacement implements Placement {
   private final CompletableFuture<Throwable> refused = new CompletableFuture<>();
   private volatile int formatVersion = FormatVersions.SUPPORTED.oldest();
   private volatile PlacementGroup placementGroup;
+  private volatile LocalMachineGroups machines;
 
   public LocalPlacement(ActorSystem<?> system, Placement.Setup setup) {
     this.system = system;
@@ -86,9 +87,12 @@ public final class LocalPlacement implements Placement {
     placementGroup = new PlacementGroup(spawn(PlacementTable.GROUP, PlacementStateMachine::new));
     // Only the groups that certainly exist: one too many would stay in the WAL.
     spawnGroups(Math.max(1, groupsInJournal()));
-    StartupRequest.untilAnswered(system, this::readOrStoreTable)
-        .thenCompose(this::activate)
-        .thenAcceptAsync(this::follow, RaftDispatchers.blocking(system))
+    var stored =
+        StartupRequest.untilAnswered(system, this::readOrStoreTable).thenCompose(this::activate);
+    machines = new LocalMachineGroups(system, placementGroup, stored);
+    stored
+        .thenAcceptBothAsync(
+            machines.loaded(), (table, loaded) -> follow(table), RaftDispatchers.blocking(system))
         .whenComplete(
             (done, failure) -> {
               if (failure == null) {
@@ -105,6 +109,11 @@ public final class LocalPlacement implements Placement {
     return spawned != null
         ? spawned
         : RaftGroup.of(system, Placement.groupName(number), Set.copyOf(peers), settings());
+  }
+
+  @Override
+  public MachineGroups machines() {
+    return machines;
   }
 
   @Override

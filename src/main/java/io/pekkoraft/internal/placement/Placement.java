@@ -75,6 +75,9 @@ public interface Placement extends GroupingSource {
   /** The client of the event group with a number. Call it after {@link #start}. */
   RaftGroup group(int number);
 
+  /** The groups that run state machines of the application. Call it after {@link #start}. */
+  MachineGroups machines();
+
   /** The groups that serve, in the order of their slices. */
   default List<RaftGroup> groups() {
     return grouping().layout().numbers().stream().map(this::group).toList();

@@ -19,6 +19,7 @@ import io.pekkoraft.internal.placement.node.PlacementActor;
 import io.pekkoraft.internal.placement.node.PlacementView;
 import io.pekkoraft.internal.placement.plan.Eviction;
 import io.pekkoraft.internal.placement.plan.Grouping;
+import io.pekkoraft.internal.placement.plan.MachinePlanner;
 import io.pekkoraft.internal.placement.plan.PlacementRules;
 import io.pekkoraft.internal.placement.plan.PlacementTable;
 import io.pekkoraft.internal.placement.plan.PlacementTable.DataDir;
@@ -38,6 +39,7 @@ import java.util.SortedSet;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.UnaryOperator;
 import org.apache.pekko.Done;
 import org.apache.pekko.actor.typed.ActorRef;
@@ -193,6 +195,7 @@ public final class PlacementOperations {
             .thenComparing(PlacementStatus.DataDir::peer));
     var isBalanced =
         PlacementRules.isBalanced(table, leaderCounts.keySet(), leaders)
+            && MachinePlanner.of(table, observation).isBalanced()
             && PlacementRules.areLeadersBalanced(table, leaders);
     return new PlacementStatusValue(
         table.version(),
@@ -234,7 +237,9 @@ public final class PlacementOperations {
     return table.groups().keySet().stream()
         .filter(
             group ->
-                !observation.leaders().containsKey(group) && !table.hasQuorumOn(group, present))
+                !observation.leaders().containsKey(group)
+                    && !table.isForming(group)
+                    && !table.hasQuorumOn(group, present))
         .toList();
   }
 
@@ -367,6 +372,19 @@ public final class PlacementOperations {
                     replicas,
                     PlacementRules.dataDirNumbers(table, placementView.observation().dataDirs())))
         .thenCompose(this::applyLocally);
+  }
+
+  /** Removes a machine group from the table, and completes with whether the table had it. */
+  CompletionStage<Boolean> deleteMachineGroup(String name) {
+    var hasExisted = new AtomicBoolean();
+    return placementGroup
+        .change(
+            table -> {
+              hasExisted.compareAndSet(false, table.isMachineGroup(name));
+              return table.withoutMachine(name);
+            })
+        .thenCompose(this::applyLocally)
+        .thenApply(done -> hasExisted.get());
   }
 
   public RecoveryOperations recovery() {

@@ -11,10 +11,12 @@ import io.pekkoraft.internal.common.util.SystemClock;
 import io.pekkoraft.internal.eventstore.scrub.ScrubStatus;
 import io.pekkoraft.internal.group.EntityTraffic;
 import io.pekkoraft.internal.group.Explanations;
+import io.pekkoraft.internal.placement.MachineGroups;
 import io.pekkoraft.internal.placement.cluster.NodeRoster;
 import io.pekkoraft.internal.placement.plan.Grouping;
 import io.pekkoraft.internal.transport.node.RaftNode;
 import java.time.Duration;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -52,6 +54,7 @@ public final class ClusterMonitor implements Extension {
       Supplier<Optional<Problem>> regrouping,
       IntSupplier replicas,
       Supplier<Map<String, NodeRoster.Entry>> roster,
+      MachineGroups machines,
       Supplier<Optional<CompletionStage<PlacementStatus>>> placement,
       ProjectionMonitor projections) {}
 
@@ -99,8 +102,8 @@ public final class ClusterMonitor implements Extension {
   }
 
   /**
-   * The event groups that exist, and the placement group; empty until they have started on this
-   * node.
+   * The event groups that exist, the placement group and the machine groups that serve; empty until
+   * they have started on this node.
    */
   public List<String> placedGroups() {
     return placedNow().names();
@@ -112,7 +115,9 @@ public final class ClusterMonitor implements Extension {
   }
 
   private PlacedGroups placedNow() {
-    return new PlacedGroups(placed.map(it -> it.grouping().get()));
+    return new PlacedGroups(
+        placed.map(it -> it.grouping().get()),
+        placed.map(it -> it.machines().states()).orElse(Collections.emptySortedMap()));
   }
 
   /** Empty unless this node runs the event store. */

@@ -5,6 +5,7 @@ import io.pekkoraft.internal.placement.plan.PlacementTable;
 import java.util.Collection;
 import java.util.List;
 import java.util.Optional;
+import java.util.SortedMap;
 import java.util.stream.Stream;
 
 /**
@@ -12,17 +13,24 @@ import java.util.stream.Stream;
  *
  * @param grouping empty unless this node runs the event store
  */
-record PlacedGroups(Optional<Grouping> grouping) {
+record PlacedGroups(
+    Optional<Grouping> grouping, SortedMap<String, PlacementTable.MachineState> machines) {
 
-  /** The event groups that exist, and the placement group. */
+  /** The event groups that exist, the placement group, and the machine groups that serve. */
   List<String> names() {
+    var serving =
+        machines.keySet().stream()
+            .filter(name -> machines.get(name) == PlacementTable.MachineState.SERVING);
+    return Stream.concat(ofEventStore(), serving).toList();
+  }
+
+  private Stream<String> ofEventStore() {
     return grouping.stream()
         .flatMap(
             it ->
                 Stream.concat(
                     it.numbers().stream().map(PlacementTable::groupName),
-                    Stream.of(PlacementTable.GROUP)))
-        .toList();
+                    Stream.of(PlacementTable.GROUP)));
   }
 
   /**
@@ -34,6 +42,7 @@ record PlacedGroups(Optional<Grouping> grouping) {
   List<String> and(Collection<String> local) {
     var others =
         local.stream()
+            .filter(name -> !machines.containsKey(name))
             .filter(name -> grouping.isEmpty() || PlacementTable.numberOf(name).isEmpty());
     return Stream.concat(names().stream(), others).distinct().toList();
   }

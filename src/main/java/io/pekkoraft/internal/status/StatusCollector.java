@@ -190,6 +190,7 @@ final class StatusCollector {
     var differing = all.stream().filter(group -> disputed.contains(group.name())).toList();
     var problems =
         new ArrayList<>(ClusterDiagnosis.of(nodes, groups, differing, ofPeers, hasJustStarted));
+    placed.ifPresent(it -> problems.addAll(it.machines().problems()));
     warnings(ownName).forEach(problems::add);
     archive.stream().flatMap(ClusterDiagnosis::ofArchive).forEach(problems::add);
     return new ClusterStatus(

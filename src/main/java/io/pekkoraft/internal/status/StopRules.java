@@ -108,11 +108,17 @@ public final class StopRules {
         SameProblems.merge(problems).stream()
             .map(it -> " " + it.description())
             .collect(Collectors.joining());
+    var machines =
+        cluster.problems(Kind.MACHINE_WAITING).stream()
+            .filter(it -> groups.stream().anyMatch(group -> it.groups().contains(group.name())))
+            .map(it -> " " + it.description())
+            .collect(Collectors.joining());
     return groups.size()
         + " of "
         + counted(cluster).count()
         + " groups would have no quorum."
-        + causes;
+        + causes
+        + machines;
   }
 
   private static String remedy(ClusterStatus cluster) {

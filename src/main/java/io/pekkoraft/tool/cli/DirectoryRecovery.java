@@ -7,7 +7,6 @@ import io.pekkoraft.internal.common.values.RecoveryPlanValue;
 import io.pekkoraft.internal.common.values.RecoveryPlanValue.GroupValue;
 import io.pekkoraft.internal.eventstore.rocksdb.StorageEngine;
 import io.pekkoraft.internal.group.JournalEditor;
-import io.pekkoraft.internal.group.NewGroup;
 import io.pekkoraft.internal.group.OfflineNode;
 import io.pekkoraft.internal.raft.persistence.PeerEvent;
 import io.pekkoraft.internal.raft.rules.membership.PeerIdentity;
@@ -133,6 +132,8 @@ final class DirectoryRecovery {
         planOf(peers.stream().map(DirectoryRecovery::row)),
         List.of(
             "Do this only on as many nodes as a quorum needs: those whose logs end latest.",
+            "Log indexes may be used again. If they serve as fencing tokens, use --new-group"
+                + " instead.",
             COPY_FIRST),
         () -> edit(directory, node -> peers.forEach(peer -> skipTerms(node, peer))),
         "The loss is accepted. Start the node.");
@@ -169,9 +170,7 @@ final class DirectoryRecovery {
 
   private static void foundGroup(OfflineNode node, Peer peer) {
     var name = peer.name();
-    var before = identityOf(peer).orElseThrow();
-    var group = NewGroup.ofSurvivor(name.group(), NewGroup.randomId(), name.id(), before);
-    node.append(name.group(), name.id(), List.of(group.fromLog(name.id())));
+    node.continueAlone(name.group(), name.id());
   }
 
   private Recovery salvage(ReadOnlyDataDir data, Report report) {

@@ -6,6 +6,8 @@ import io.pekkoraft.admin.LogPosition;
 import io.pekkoraft.internal.common.files.DataDirectory;
 import io.pekkoraft.internal.group.NewGroup;
 import io.pekkoraft.internal.group.OfflineNode;
+import io.pekkoraft.internal.raft.persistence.PeerEvent;
+import io.pekkoraft.internal.raft.rules.log.NewStart;
 import io.pekkoraft.internal.raft.rules.membership.PeerIdentity;
 import io.pekkoraft.internal.raft.rules.snapshot.SnapshotException;
 import io.pekkoraft.internal.raft.rules.snapshot.SnapshotMeta;
@@ -94,7 +96,11 @@ record SalvagedPeer(PeerName name, Optional<Path> snapshotFile, SalvagedLog log)
     var id = NewGroup.randomId();
     var before = new PeerIdentity(Incarnation.of(id.value()), id, Configuration.NONE);
     var group = NewGroup.ofSurvivor(name.group(), id, name.id(), before);
-    node.append(name.group(), name.id(), log.toEvents(group.identityOf(name.id())));
+    var events = new ArrayList<>(log.toEvents(group.identityOf(name.id())));
+    var highest =
+        Math.max(log.last().term().value(), log.lastSeen().max(log.last().index()).value());
+    events.add(new PeerEvent.NewStartDue(NewStart.after(highest, System.currentTimeMillis())));
+    node.append(name.group(), name.id(), events);
   }
 
   private void copySnapshot(Path file, Path dataDir) {

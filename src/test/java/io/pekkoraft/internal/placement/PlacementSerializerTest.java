@@ -54,7 +54,8 @@ class PlacementSerializerTest {
               new TreeSet<>(Set.of("d3"))),
           Grouping.first(1).withEmptied(0).begun(2),
           List.of(),
-          List.of());
+          List.of(),
+          new TreeMap<>());
 
   private final Serialization serialization = SerializationExtension.get(KIT.system());
   private final PekkoCommandCodec codec = new PekkoCommandCodec(serialization);

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.pekkoraft.internal.placement.plan.Grouping;
 import java.util.List;
 import java.util.Optional;
+import java.util.TreeMap;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
@@ -14,7 +15,7 @@ class PlacedGroupsTest {
   private final Grouping switched = copying.sealing().switched(0);
 
   private static PlacedGroups of(Grouping grouping) {
-    return new PlacedGroups(Optional.of(grouping));
+    return new PlacedGroups(Optional.of(grouping), new TreeMap<>());
   }
 
   @Test

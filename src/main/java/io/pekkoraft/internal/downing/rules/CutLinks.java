@@ -47,7 +47,7 @@ record CutLinks(
   private long quorumsWithout(MemberState member) {
     var remaining = dataDirsWithout(member.uid());
     return table.groups().keySet().stream()
-        .filter(group -> table.hasQuorumOn(group, remaining))
+        .filter(group -> !table.isMachineGroup(group) && table.hasQuorumOn(group, remaining))
         .count();
   }
 

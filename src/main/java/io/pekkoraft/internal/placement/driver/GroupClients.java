@@ -7,6 +7,7 @@ import io.pekkoraft.internal.common.files.DataDirectory;
 import io.pekkoraft.internal.common.settings.LogSize;
 import io.pekkoraft.internal.common.settings.PeerSettings;
 import io.pekkoraft.internal.common.util.GroupLayout;
+import io.pekkoraft.internal.group.GroupNames;
 import io.pekkoraft.internal.group.GroupPeers;
 import io.pekkoraft.internal.group.PeerRegistry;
 import io.pekkoraft.internal.placement.plan.Grouping;
@@ -91,8 +92,18 @@ public final class GroupClients {
   }
 
   private RaftGroup newClient(String group, PeerSettings settings) {
+    var clientSettings = RaftSettings.create(settings.config());
+    if (!PlacementTable.isOfEventStore(group)
+        && !GroupNames.get(system).takeForMachineGroup(group)) {
+      // The placement must not mistake this node's plain group for the machine group.
+      return RaftGroup.placed(
+          system,
+          group,
+          clientSettings,
+          () -> Optional.of("A plain group has the name " + group + " on this node."));
+    }
     PeerRegistry.get(system).useLocator(group, locator);
-    return RaftGroup.located(system, group, RaftSettings.create(settings.config()));
+    return RaftGroup.located(system, group, clientSettings);
   }
 
   /**

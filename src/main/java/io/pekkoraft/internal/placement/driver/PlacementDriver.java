@@ -325,7 +325,7 @@ public final class PlacementDriver extends AbstractBehavior<PlacementDriver.Mess
   private void continueMove(Move move) {
     if (!endedMoves.contains(move) && runningMoves.add(move)) {
       var target = table.get().dataDirs().get(move.to());
-      var isTargetLost = target == null || target.state().isLost();
+      var isTargetLost = target == null || target.state().isLost() || lacksMachine(move);
       var version = table.get().version();
       var successors = leaderPlanner().successorsFor(move);
       getContext()
@@ -334,6 +334,12 @@ public final class PlacementDriver extends AbstractBehavior<PlacementDriver.Mess
                   .step(setup.groups().of(move.group()).admin(), this::storedMoves),
               (result, failure) -> new MoveStepEnded(move, version, result, failure));
     }
+  }
+
+  /** The target may have restarted with a release that does not know the group's machine. */
+  private boolean lacksMachine(Move move) {
+    return table.orElseThrow().isMachineGroup(move.group())
+        && !setup.observation().get().machines().of(move.group()).contains(move.to());
   }
 
   private CompletionStage<List<Move>> storedMoves() {

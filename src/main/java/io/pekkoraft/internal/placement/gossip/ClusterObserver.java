@@ -82,7 +82,8 @@ public final class ClusterObserver {
         directory.leaders(table),
         reports,
         storing,
-        stableFor(storing, table, nowNanos));
+        stableFor(storing, table, nowNanos),
+        directory.machineHosts(table));
   }
 
   private Duration stableFor(Set<Integer> storing, PlacementTable table, long nowNanos) {

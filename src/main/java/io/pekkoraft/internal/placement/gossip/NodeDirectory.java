@@ -1,5 +1,6 @@
 package io.pekkoraft.internal.placement.gossip;
 
+import io.pekkoraft.internal.placement.plan.MachineHosts;
 import io.pekkoraft.internal.placement.plan.PlacementTable;
 import java.util.List;
 import java.util.Optional;
@@ -78,5 +79,21 @@ public record NodeDirectory(NodeReport self, List<NodeReport> others) {
     leaders.remove(PlacementTable.GROUP);
     leaders.keySet().retainAll(table.groups().keySet());
     return leaders;
+  }
+
+  /** What the application has initialized on the present data directories. */
+  MachineHosts machineHosts(PlacementTable table) {
+    var reports = new TreeMap<Integer, MachineHosts.Report>();
+    present()
+        .forEach(
+            (id, node) ->
+                table
+                    .dataDirNumberOf(id)
+                    .ifPresent(
+                        dataDir ->
+                            reports.put(
+                                dataDir,
+                                new MachineHosts.Report(node.table().version(), node.machines()))));
+    return new MachineHosts(reports);
   }
 }

@@ -1,10 +1,12 @@
 package io.pekkoraft.internal.placement.gossip;
 
+import com.fasterxml.jackson.annotation.JsonInclude;
 import io.pekkoraft.internal.common.util.FormatVersions;
 import io.pekkoraft.internal.placement.plan.NodeIncarnation;
 import io.pekkoraft.internal.placement.plan.PlacementTable;
 import io.pekkoraft.internal.placement.plan.PlacementTable.DataDir;
 import io.pekkoraft.internal.placement.plan.StoreReport;
+import java.util.Collections;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.SortedSet;
@@ -23,6 +25,7 @@ import org.apache.pekko.actor.Address;
  *     own, by directory id
  * @param membership the node's place in a Pekko Cluster
  * @param store empty unless the node's data directory is open
+ * @param machines the machines that the application has initialized on the node
  */
 public record NodeReport(
     Address address,
@@ -35,7 +38,13 @@ public record NodeReport(
     SortedMap<String, Address> presentDataDirs,
     ClusterMembership membership,
     Label label,
-    Optional<StoreReport> store) {
+    Optional<StoreReport> store,
+    @JsonInclude(JsonInclude.Include.NON_EMPTY) SortedSet<String> machines) {
+  public NodeReport {
+    machines =
+        machines == null ? Collections.emptySortedSet() : machines; // JSON omits an empty set.
+  }
+
   /**
    * Identifies a placement table.
    *

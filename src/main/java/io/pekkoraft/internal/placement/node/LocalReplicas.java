@@ -20,7 +20,7 @@ import org.apache.pekko.actor.typed.javadsl.Behaviors;
  * Starts and stops the replicas on this node's data directory, at most one for each group.
  * Thread-safe.
  */
-final class LocalReplicas {
+public final class LocalReplicas {
   private final ActorSystem<?> system;
   private final Map<String, Running> running = new TreeMap<>();
 
@@ -31,7 +31,7 @@ final class LocalReplicas {
 
   private record Stop() {}
 
-  LocalReplicas(ActorSystem<?> system) {
+  public LocalReplicas(ActorSystem<?> system) {
     this.system = system;
   }
 
@@ -41,7 +41,7 @@ final class LocalReplicas {
   }
 
   /** Starts the replica of a group, unless one is running. */
-  synchronized void start(int dataDir, String group, Supplier<Behavior<Void>> peer) {
+  public synchronized void start(int dataDir, String group, Supplier<Behavior<Void>> peer) {
     if (!running.containsKey(group) || running.get(group).stopped().isDone()) {
       var stopped = new CompletableFuture<Done>();
       var host =
@@ -63,7 +63,7 @@ final class LocalReplicas {
   }
 
   /** Stops the replica of a group, if it runs under this data directory number. */
-  synchronized CompletionStage<Done> stop(int dataDir, String group) {
+  public synchronized CompletionStage<Done> stop(int dataDir, String group) {
     var replica = running.get(group);
     if (replica == null || replica.dataDir() != dataDir || replica.stopped().isDone()) {
       return CompletableFuture.completedStage(Done.done());

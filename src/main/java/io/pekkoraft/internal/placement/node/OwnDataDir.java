@@ -6,6 +6,7 @@ import io.pekkoraft.admin.RaftStatus;
 import io.pekkoraft.internal.common.util.Causes;
 import io.pekkoraft.internal.common.util.GroupLayout;
 import io.pekkoraft.internal.common.util.Stages;
+import io.pekkoraft.internal.group.GroupNames;
 import io.pekkoraft.internal.group.MovableStateMachine;
 import io.pekkoraft.internal.group.PeerFactory;
 import io.pekkoraft.internal.group.PeerStorage;
@@ -85,6 +86,9 @@ public final class OwnDataDir {
     this.machine = machine;
     this.replicas = new LocalReplicas(system);
     this.recoveredGroupCheck = new RecoveredGroupCheck(system, groups, replicas, machine);
+    saved.groupsWithData().stream()
+        .filter(group -> !PlacementTable.isOfEventStore(group))
+        .forEach(GroupNames.get(system)::takeWithData);
   }
 
   String id() {
@@ -127,9 +131,15 @@ public final class OwnDataDir {
     }
   }
 
-  /** A table of version 0 may still be replaced, so it starts only the placement group. */
+  /**
+   * A table of version 0 may still be replaced, so it starts only the placement group. A machine
+   * group waits for its machine.
+   */
   private boolean mayStart(String group) {
-    return group.equals(PlacementTable.GROUP) || placementView.table().orElseThrow().version() > 0;
+    var table = placementView.table().orElseThrow();
+    return table.isMachineGroup(group)
+        ? placementView.machines().find(group).isPresent()
+        : group.equals(PlacementTable.GROUP) || table.version() > 0;
   }
 
   /** The groups whose peers run on this node. Called on any thread. */
@@ -152,12 +162,17 @@ public final class OwnDataDir {
             ? Configuration.NONE
             : Configuration.of(
                 table.groups().get(group).stream().map(PlacementTable::peerOn).toList());
+    var own =
+        placementView
+            .machines()
+            .find(group)
+            .orElseGet(
+                () ->
+                    new InitializedMachines.Machine(
+                        group.equals(PlacementTable.GROUP) ? PlacementStateMachine::new : machine,
+                        groups.settingsOf(group)));
     return PeerFactory.createHost(
-        group,
-        PlacementTable.peerOn(dataDir),
-        founders,
-        group.equals(PlacementTable.GROUP) ? PlacementStateMachine::new : machine,
-        groups.settingsOf(group));
+        group, PlacementTable.peerOn(dataDir), founders, own.factory(), own.settings());
   }
 
   // Removed peers.
@@ -254,6 +269,12 @@ public final class OwnDataDir {
   }
 
   private CompletionStage<Boolean> deleteWithGroup(RemovedPeer removed, PlacementTable table) {
+    if (!PlacementTable.isOfEventStore(removed.group())) {
+      // An operator has deleted this machine group, or it has never served.
+      return replicas
+          .stop(removed.dataDir(), removed.group())
+          .thenCompose(done -> erase(removed.group(), PlacementTable.peerOn(removed.dataDir())));
+    }
     if (layoutCheck.isDone()) {
       var configurations =
           table.grouping().layout().numbers().stream()

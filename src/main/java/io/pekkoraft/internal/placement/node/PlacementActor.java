@@ -376,7 +376,8 @@ public final class PlacementActor extends AbstractBehavior<PlacementActor.Messag
                 membership,
                 new NodeReport.Label(
                     settings.nodeName(), Release.VERSION, setup.cluster().appVersion()),
-                isDataDirOpen ? Optional.of(storeReporter.report()) : Optional.empty()),
+                isDataDirOpen ? Optional.of(storeReporter.report()) : Optional.empty(),
+                view.machines().names()),
             gossip.reached(nanoTime()));
     // This completes the report above, which holds this map and not a copy of it.
     nodes.present().forEach((id, report) -> presentDataDirs.put(id, report.address()));
@@ -512,6 +513,10 @@ public final class PlacementActor extends AbstractBehavior<PlacementActor.Messag
     if (table.filter(known -> known.replicas() == next.replicas()).isEmpty()) {
       warnIfReplicaCountDiffers(next);
     }
+    table.filter(before -> before.id().equals(next.id())).stream()
+        .flatMap(before -> before.machines().keySet().stream())
+        .filter(name -> !next.isMachineGroup(name))
+        .forEach(view.machines()::remove); // Otherwise the deleted group would be founded again.
     table = Optional.of(next);
     ledGroups.retainAll(next.groups().keySet()); // A leader that is stopped reports no new role.
     return true;
@@ -567,6 +572,10 @@ public final class PlacementActor extends AbstractBehavior<PlacementActor.Messag
 
   /** Starts the assigned replicas, and tells the waiting parts of the node how far the start is. */
   private void applyTable(PlacementTable current) {
+    current
+        .machines()
+        .keySet()
+        .forEach(setup.groups()::of); // Tells the transport where their peers are.
     var isStored = current.version() > 0;
     if (isStored) {
       view.placed().complete(Done.done());

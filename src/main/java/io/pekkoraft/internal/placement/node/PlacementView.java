@@ -24,8 +24,8 @@ import org.apache.pekko.Done;
 import org.apache.pekko.actor.Address;
 
 /**
- * The placement as this node knows it. Only the {@link PlacementActor} changes the view; any thread
- * may read it.
+ * The placement as this node knows it. Only the {@link PlacementActor} changes the view, apart from
+ * its {@link #machines}; any thread may read it.
  */
 public final class PlacementView implements PeerLocator {
   private volatile State state = new State(Optional.empty(), Map.of(), Set.of(), Set.of());
@@ -43,6 +43,7 @@ public final class PlacementView implements PeerLocator {
   private final CompletableFuture<Throwable> refused = new CompletableFuture<>();
 
   private final CurrentGrouping grouping;
+  private final InitializedMachines machines = new InitializedMachines();
   private volatile boolean leadsPlacement;
 
   /**
@@ -84,6 +85,10 @@ public final class PlacementView implements PeerLocator {
                 .collect(Collectors.toSet()),
             contacts);
     table.map(PlacementTable::grouping).ifPresent(grouping::set);
+  }
+
+  public InitializedMachines machines() {
+    return machines;
   }
 
   public Grouping grouping() {
@@ -241,7 +246,18 @@ public final class PlacementView implements PeerLocator {
 
   @Override
   public boolean isInactive(String group) {
-    return PlacementTable.isInactive(group, grouping());
+    return PlacementTable.isInactive(group, grouping())
+        || table().filter(it -> waitsForOtherNodes(it, group)).isPresent();
+  }
+
+  /**
+   * Whether a machine group is not formed, or too few nodes have its machine. A rollout that adds
+   * or removes the machine could not go on if that kept a node from being ready.
+   */
+  private boolean waitsForOtherNodes(PlacementTable table, String group) {
+    return table.isForming(group)
+        || table.isServingMachine(group)
+            && !table.hasQuorumOn(group, observation.machines().of(group));
   }
 
   @Override

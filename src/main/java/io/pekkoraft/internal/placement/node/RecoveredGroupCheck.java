@@ -4,6 +4,7 @@ import io.pekkoraft.PeerId;
 import io.pekkoraft.admin.GroupId;
 import io.pekkoraft.internal.common.util.Causes;
 import io.pekkoraft.internal.group.MovableStateMachine;
+import io.pekkoraft.internal.group.NewGroup;
 import io.pekkoraft.internal.group.PeerStorage;
 import io.pekkoraft.internal.placement.driver.GroupClients;
 import io.pekkoraft.internal.placement.plan.PlacementTable;
@@ -17,6 +18,7 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.slf4j.Logger;
@@ -29,7 +31,8 @@ import org.slf4j.LoggerFactory;
  *
  * <p>The data directory with that replica {@linkplain ReplicaRebuild rebuilds} it. The others
  * delete theirs, but only when the new group has a leader. The group id in the journal shows
- * whether that has happened, so a crash only repeats the step. Not thread-safe.
+ * whether that has happened, so a crash only repeats the step. A machine group is also founded in
+ * this way. Not thread-safe.
  */
 final class RecoveredGroupCheck {
   private static final Logger LOG = LoggerFactory.getLogger(RecoveredGroupCheck.class);
@@ -97,6 +100,9 @@ final class RecoveredGroupCheck {
     var settings = groups.settingsOf(group);
     var id = GroupId.of(generation.groupId());
     var isFounder = generation.founder() == dataDir;
+    if (isFounder && table.isMachineGroup(group)) {
+      return foundMachineGroup(group, peer, id, table.isForming(group));
+    }
     var rebuild = new ReplicaRebuild(system, group, peer, settings, id);
     return PeerStorage.edit(
             system,
@@ -112,6 +118,31 @@ final class RecoveredGroupCheck {
                 isFounder || belongsTo(journal, id)
                     ? CompletableFuture.completedStage(true)
                     : eraseIfLed(group, peer, id));
+  }
+
+  /**
+   * A new group first erases a replica that a deleted group of its name has left. The next attempt
+   * founds it.
+   */
+  private CompletionStage<Boolean> foundMachineGroup(
+      String group, PeerId peer, GroupId id, boolean isNew) {
+    var settings = groups.settingsOf(group);
+    Predicate<Recovered> isLeftover =
+        journal -> isNew && journal.identity().isPresent() && !belongsTo(journal, id);
+    return PeerStorage.edit(
+            system,
+            group,
+            peer,
+            settings,
+            journal ->
+                belongsTo(journal, id) || isLeftover.test(journal)
+                    ? List.of()
+                    : NewGroup.continuing(system, group, id, peer, journal))
+        .thenCompose(
+            journal ->
+                isLeftover.test(journal)
+                    ? PeerStorage.erase(system, group, peer, settings).thenApply(done -> false)
+                    : CompletableFuture.completedStage(true));
   }
 
   private static boolean belongsTo(Recovered journal, GroupId id) {

@@ -63,6 +63,13 @@ final class SavedPlacement {
     return removedNames().stream().map(RemovedPeer::parse).toList();
   }
 
+  /** The groups that have a peer on this data directory, or whose peer is not deleted yet. */
+  List<String> groupsWithData() {
+    var names = removedNames();
+    table().map(this::peersIn).ifPresent(names::addAll);
+    return names.stream().map(name -> RemovedPeer.parse(name).group()).toList();
+  }
+
   private SortedSet<String> removedNames() {
     return new TreeSet<>(saved.map(Saved::removed).orElseGet(TreeSet::new));
   }

@@ -19,6 +19,9 @@ import java.util.stream.Stream;
  * Plans leadership transfers, so that the data directories lead groups in proportion to their
  * capacity. Leadership may move along a chain of directories, each of which shares a group with the
  * next.
+ *
+ * <p>The leaders of the event groups are spread as if there were no machine groups. Those of the
+ * machine groups then fill the gaps.
  */
 public final class LeaderPlanner {
   /**
@@ -88,6 +91,14 @@ public final class LeaderPlanner {
    * @param max the maximum number of transfers, unless the first chain of transfers is longer
    */
   public List<Transfer> next(int max) {
+    var ofEventGroups = new TreeMap<>(leaders);
+    ofEventGroups.keySet().removeIf(table::isMachineGroup);
+    var transfers = new LeaderPlanner(table, readyDataDirs, ofEventGroups).transfers(max);
+    excludedGroups.addAll(ofEventGroups.keySet());
+    return transfers.isEmpty() && !table.machines().isEmpty() ? transfers(max) : transfers;
+  }
+
+  private List<Transfer> transfers(int max) {
     if (table.grouping().isIn(Grouping.Phase.SEALING)) {
       return List.of(); // All requests would wait for the transfer.
     }

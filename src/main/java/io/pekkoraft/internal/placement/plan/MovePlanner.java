@@ -16,6 +16,7 @@ import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.BiPredicate;
 import java.util.function.Function;
 import java.util.function.Predicate;
 
@@ -43,6 +44,10 @@ final class MovePlanner {
   private final boolean hasOneGroup;
 
   private final int movesPerNode;
+
+  /** Whether a data directory can run a replica of a group. */
+  private final BiPredicate<String, Integer> canRun;
+
   private final List<Move> movesInProgress;
   private final List<String> groupsToResize;
   private final SortedMap<Integer, DataDirLoad> dataDirs = new TreeMap<>();
@@ -69,26 +74,55 @@ final class MovePlanner {
   private Map<String, Integer> leaders = Map.of();
 
   /**
+   * Plans the event groups and the placement group.
+   *
    * @param present the numbers of the data directories that are present
    * @param movesPerNode the maximum number of concurrent moves from or to one directory
    */
   MovePlanner(PlacementTable table, Set<Integer> present, int movesPerNode) {
+    this(
+        table,
+        present,
+        movesPerNode,
+        group -> !table.isMachineGroup(group),
+        (group, dataDir) -> true);
+  }
+
+  /** Plans the machine groups, as if the data directories had no other replicas. */
+  static MovePlanner ofMachineGroups(
+      PlacementTable table, Set<Integer> present, int movesPerNode, MachineHosts hosts) {
+    return new MovePlanner(
+        table,
+        present,
+        movesPerNode,
+        table::isMachineGroup,
+        (group, dataDir) -> hosts.of(group).contains(dataDir));
+  }
+
+  private MovePlanner(
+      PlacementTable table,
+      Set<Integer> present,
+      int movesPerNode,
+      Predicate<String> isPlanned,
+      BiPredicate<String, Integer> canRun) {
     this.table = table;
+    this.canRun = canRun;
     table
         .dataDirs()
         .forEach(
             (number, dataDir) ->
                 dataDirs.put(number, new DataDirLoad(number, dataDir, present.contains(number))));
-    table
-        .groups()
-        .forEach((group, numbers) -> numbers.forEach(number -> add(group, dataDirs.get(number))));
+    table.groups().keySet().stream()
+        .filter(isPlanned)
+        .forEach(
+            group -> table.groups().get(group).forEach(number -> add(group, dataDirs.get(number))));
     this.movesPerNode = movesPerNode;
     firstGroup = PlacementTable.groupName(table.grouping().layout().first());
     hasOneGroup =
         table.eventGroupCount() == 1
             && members.containsKey(firstGroup)
             && members.containsKey(PlacementTable.GROUP);
-    movesInProgress = table.moves();
+    movesInProgress = table.moves().stream().filter(move -> isPlanned.test(move.group())).toList();
     movesInProgress.forEach(this::apply);
     groupsToResize = members.keySet().stream().filter(group -> surplus(group) != 0).toList();
   }
@@ -390,6 +424,7 @@ final class MovePlanner {
   private Optional<String> groupToMove(DataDirLoad from, DataDirLoad to) {
     return from.groups.stream()
         .filter(group -> !group.equals(PlacementTable.GROUP) && !to.groups.contains(group))
+        .filter(group -> canRun.test(group, to.number))
         .filter(
             group ->
                 to.countInZone(otherDataDirs(group, from)) <= from.countInZone(members.get(group)))
@@ -414,6 +449,7 @@ final class MovePlanner {
 
   private boolean canTake(String group, DataDirLoad dataDir) {
     return dataDir.canReceive()
+        && canRun.test(group, dataDir.number)
         && dataDir.hasRoom()
         && !dataDir.groups.contains(group)
         && !removals.contains(Move.removing(group, dataDir.number));

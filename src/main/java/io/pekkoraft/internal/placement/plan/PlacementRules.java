@@ -9,6 +9,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -38,6 +39,7 @@ public record PlacementRules(Duration lostAfter, int movesPerNode) {
    * @param reports of the present directories, by their ids
    * @param storing the present directories that may have replicas, by the observer's table
    * @param stableFor for how long {@code storing} has not changed
+   * @param machines what the application has initialized on the present directories
    */
   public record Observation(
       Collection<DataDir> dataDirs,
@@ -46,7 +48,8 @@ public record PlacementRules(Duration lostAfter, int movesPerNode) {
       Map<String, Integer> leaders,
       Map<String, StoreReport> reports,
       Set<Integer> storing,
-      Duration stableFor) {
+      Duration stableFor,
+      MachineHosts machines) {
 
     /** Without the facts that only a {@link RegroupingPlanner} needs. */
     public Observation(
@@ -54,7 +57,7 @@ public record PlacementRules(Duration lostAfter, int movesPerNode) {
         Map<Integer, Duration> away,
         Set<Integer> departed,
         Map<String, Integer> leaders) {
-      this(dataDirs, away, departed, leaders, Map.of(), Set.of(), Duration.ZERO);
+      this(dataDirs, away, departed, leaders, Map.of(), Set.of(), Duration.ZERO, MachineHosts.NONE);
     }
   }
 
@@ -145,10 +148,26 @@ public record PlacementRules(Duration lostAfter, int movesPerNode) {
     next = withoutDeparted(next, observation.departed());
     var present = dataDirNumbers(next, usable);
 
+    next =
+        new MachinePlanner(next, present, observation.machines(), observation.leaders())
+            .next(movesPerNode);
     return next.paused()
         ? next
         : next.withMoves(
             new MovePlanner(next, present, movesPerNode).withLeaders(observation.leaders()).next());
+  }
+
+  /** Adds a machine group that a restore founds on all its replicas at once. */
+  public static PlacementTable withRestoredMachine(PlacementTable table, String name) {
+    var reports = new TreeMap<Integer, MachineHosts.Report>();
+    table
+        .dataDirs()
+        .keySet()
+        .forEach(dataDir -> reports.put(dataDir, new MachineHosts.Report(0, Set.of(name))));
+    var founders =
+        MovePlanner.ofMachineGroups(table, reports.keySet(), 1, new MachineHosts(reports))
+            .foundersOf(name, table.replicas());
+    return table.withMachine(name, PlacementTable.MachineState.SERVING).withGroup(name, founders);
   }
 
   /**

@@ -4,6 +4,7 @@ import com.fasterxml.jackson.annotation.JsonInclude;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.internal.common.util.FormatVersions;
 import io.pekkoraft.internal.common.util.GroupLayout;
+import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -14,6 +15,7 @@ import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.UUID;
 import java.util.function.Consumer;
 import java.util.function.UnaryOperator;
 import org.apache.pekko.actor.Address;
@@ -45,6 +47,8 @@ import org.apache.pekko.actor.AddressFromURIString;
  * @param evictions the last {@link Eviction#MAX_KEPT} evictions, the oldest first
  * @param members the members of the one Pekko Cluster, or the node that may found it; recorded only
  *     with the library's downing provider
+ * @param machines the groups that run state machines of the application, by name. In a cluster,
+ *     they are also in {@code groups} once they have a founder
  */
 public record PlacementTable(
     String id,
@@ -59,7 +63,8 @@ public record PlacementTable(
     Recoveries recoveries,
     Grouping grouping,
     @JsonInclude(JsonInclude.Include.NON_EMPTY) List<Eviction> evictions,
-    @JsonInclude(JsonInclude.Include.NON_EMPTY) List<NodeIncarnation> members)
+    @JsonInclude(JsonInclude.Include.NON_EMPTY) List<NodeIncarnation> members,
+    @JsonInclude(JsonInclude.Include.NON_EMPTY) SortedMap<String, MachineState> machines)
     implements PlacementSerializable {
   /** The name of the placement group, which stores the table. */
   public static final String GROUP = "raft-placement";
@@ -76,6 +81,15 @@ public record PlacementTable(
     moves = List.copyOf(moves);
     evictions = evictions == null ? List.of() : List.copyOf(evictions); // JSON omits an empty list.
     members = members == null ? List.of() : members.stream().distinct().sorted().toList();
+    machines =
+        Collections.unmodifiableSortedMap(new TreeMap<>(machines == null ? Map.of() : machines));
+  }
+
+  /** The state of a machine group; see {@link MachinePlanner}. */
+  public enum MachineState {
+    /** The group has not had all its replicas yet. It gets no requests, so it has no data. */
+    FORMING,
+    SERVING
   }
 
   /** The state of a data directory, which determines whether the directory may have replicas. */
@@ -176,7 +190,8 @@ public record PlacementTable(
         Recoveries.NONE,
         Grouping.first(1),
         List.of(),
-        List.of());
+        List.of(),
+        new TreeMap<>());
   }
 
   /** The id of the peers on a data directory, which is the same in all groups. */
@@ -213,6 +228,11 @@ public record PlacementTable(
     return GroupLayout.numberIn(group, EVENT_GROUP_PREFIX);
   }
 
+  /** Whether this is the name of the placement group, or of any event group. */
+  public static boolean isOfEventStore(String group) {
+    return group.equals(GROUP) || numberOf(group).isPresent();
+  }
+
   /** Whether this is the name of an event group that does not serve yet, or no longer. */
   public static boolean isInactive(String group, Grouping grouping) {
     return numberOf(group).filter(number -> !grouping.layout().contains(number)).isPresent();
@@ -221,6 +241,25 @@ public record PlacementTable(
   /** Whether this is an old group of a regrouping. */
   boolean isBeingReplaced(String group) {
     return grouping.change().flatMap(it -> numberOf(group).filter(it.from()::contains)).isPresent();
+  }
+
+  public boolean isMachineGroup(String group) {
+    return machines.containsKey(group);
+  }
+
+  /** Whether this is a machine group that has not served yet. */
+  public boolean isForming(String group) {
+    return machines.get(group) == MachineState.FORMING;
+  }
+
+  /** Whether this is a machine group that may get requests. */
+  public boolean isServingMachine(String group) {
+    return machines.get(group) == MachineState.SERVING;
+  }
+
+  /** Whether a group of this table stores events. */
+  boolean isEventGroup(String group) {
+    return !group.equals(GROUP) && !isMachineGroup(group);
   }
 
   /** The number of the data directory with this id. */
@@ -349,6 +388,7 @@ public record PlacementTable(
     Grouping grouping;
     final List<Eviction> evictions;
     List<NodeIncarnation> members;
+    final SortedMap<String, MachineState> machines;
 
     Draft(PlacementTable table) {
       version = table.version;
@@ -363,6 +403,7 @@ public record PlacementTable(
       grouping = table.grouping;
       evictions = new ArrayList<>(table.evictions);
       members = table.members;
+      machines = new TreeMap<>(table.machines);
     }
   }
 
@@ -382,7 +423,8 @@ public record PlacementTable(
         it.recoveries,
         it.grouping,
         it.evictions,
-        it.members);
+        it.members,
+        it.machines);
   }
 
   public PlacementTable withVersion(long next) {
@@ -421,6 +463,35 @@ public record PlacementTable(
 
   public PlacementTable withGroup(String name, SortedSet<Integer> members) {
     return with(it -> it.groups.put(name, members));
+  }
+
+  public PlacementTable withMachine(String name, MachineState state) {
+    return with(it -> it.machines.put(name, state));
+  }
+
+  /** Removes a machine group. The nodes then delete its replicas. */
+  public PlacementTable withoutMachine(String name) {
+    if (!isMachineGroup(name)) {
+      return this;
+    }
+    return with(
+        it -> {
+          it.machines.remove(name);
+          it.groups.remove(name);
+          it.moves.removeIf(move -> move.group().equals(name));
+          it.recoveries = recoveries.of(it.groups.keySet());
+        });
+  }
+
+  /** Gives up the replicas of a machine group, so that it is founded anew. */
+  PlacementTable withMachineReset(String name) {
+    return withoutMachine(name).withMachine(name, MachineState.FORMING);
+  }
+
+  /** The id of a group that this version of the table founds. It is the same on every node. */
+  long newGroupId(String group, int founder) {
+    var name = id + "/" + version + "/" + group + "/" + founder;
+    return UUID.nameUUIDFromBytes(name.getBytes(StandardCharsets.UTF_8)).getMostSignificantBits();
   }
 
   /** Adds moves to the moves in progress. */

@@ -6,7 +6,6 @@ import io.pekkoraft.admin.LogPosition;
 import io.pekkoraft.admin.RaftStatus;
 import io.pekkoraft.internal.placement.plan.PlacementTable.DataDir;
 import io.pekkoraft.internal.placement.plan.PlacementTable.DataDirState;
-import java.nio.charset.StandardCharsets;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
@@ -15,7 +14,6 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.SortedSet;
 import java.util.TreeSet;
-import java.util.UUID;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
@@ -47,10 +45,21 @@ public record QuorumRecovery(
    *     answer
    */
   public List<Choice> choices() {
-    return table.groups().keySet().stream()
-        .filter(group -> !isFilling(group) && !mayElect(group))
-        .map(this::choose)
-        .toList();
+    var withoutQuorum =
+        table.groups().keySet().stream()
+            .filter(group -> !isFilling(group) && !table.isForming(group) && !mayElect(group))
+            .toList();
+    var urgent = withoutQuorum.stream().filter(group -> !mayWait(group)).toList();
+    return (urgent.isEmpty() ? withoutQuorum : urgent).stream().map(this::choose).toList();
+  }
+
+  /**
+   * A replica of a machine group runs only while the application has initialized its machine. One
+   * that is silent must not block the other groups, so its group is left to a later recovery.
+   */
+  private boolean mayWait(String group) {
+    return table.isMachineGroup(group)
+        && remaining(group).stream().anyMatch(dataDir -> status(group, dataDir).isEmpty());
   }
 
   /** A new group has nothing to recover before the switch. */
@@ -170,7 +179,10 @@ public record QuorumRecovery(
     }
     for (var choice : choices()) {
       requireUnchanged(current, choice.group());
-      next = withRecoveryGeneration(next, choice);
+      next =
+          current.isMachineGroup(choice.group()) && choice.survivor().isEmpty()
+              ? next.withMachineReset(choice.group())
+              : withRecoveryGeneration(next, choice);
     }
     return next.withGrouping(recovered(current.grouping()));
   }
@@ -232,9 +244,7 @@ public record QuorumRecovery(
       members.add(next.dataDirNumberOf(placeholder.id()).orElseThrow());
     }
     // Two nodes that apply the same plan create the same group.
-    var name = current.id() + "/" + current.version() + "/" + group + "/" + choice.founder();
-    var groupId =
-        UUID.nameUUIDFromBytes(name.getBytes(StandardCharsets.UTF_8)).getMostSignificantBits();
+    var groupId = current.newGroupId(group, choice.founder());
     return next.withGroup(group, members)
         .withRecoveries(
             next.recoveries()

@@ -268,8 +268,7 @@ public final class RegroupingPlanner {
   private Optional<String> whyUnsettled() {
     if (table.paused()) {
       return Optional.of("The placement is paused. Run `pekko-raft ctl placement resume`.");
-    } else if (table.moves().stream()
-        .anyMatch(move -> !move.group().equals(PlacementTable.GROUP))) {
+    } else if (table.moves().stream().anyMatch(move -> table.isEventGroup(move.group()))) {
       return Optional.of(
           "Replicas are being moved. `pekko-raft ctl placement` shows the progress.");
     }
@@ -392,9 +391,7 @@ public final class RegroupingPlanner {
       return whyNotFinished();
     }
     return table.groups().keySet().stream()
-        .filter(
-            group ->
-                !group.equals(PlacementTable.GROUP) && !observation.leaders().containsKey(group))
+        .filter(group -> table.isEventGroup(group) && !observation.leaders().containsKey(group))
         .filter(group -> !present.containsAll(table.groups().get(group)))
         .findFirst()
         .map(

@@ -40,6 +40,12 @@ public sealed interface PeerEvent {
    */
   record GroupForced(PeerIdentity identity) implements PeerEvent {}
 
+  /**
+   * The only peer of a forced group has to continue at this index, and in the term with the same
+   * number. Before it serves, it replaces its whole log by a snapshot at that position.
+   */
+  record NewStartDue(LogIndex index) implements PeerEvent {}
+
   /** The peer has entered a newer term, and has not voted in it yet (§5.1). */
   record TermStarted(Term term) implements PeerEvent {}
 

@@ -40,6 +40,7 @@ public final class RecoveredState {
   private long leaseNanos;
   private Completeness completeness = Completeness.INITIAL;
   private Optional<SnapshotMeta> snapshot = Optional.empty();
+  private Optional<LogIndex> newStart = Optional.empty();
 
   /** The position before the first entry of the log. */
   private LogPosition base = LogPosition.ORIGIN;
@@ -74,6 +75,8 @@ public final class RecoveredState {
                   identity.get().incarnation(), joined.group(), joined.initialConfiguration()));
     } else if (event instanceof GroupForced forced) {
       applyGroupForced(forced.identity());
+    } else if (event instanceof PeerEvent.NewStartDue due) {
+      newStart = Optional.of(due.index());
     } else if (event instanceof TermStarted started) {
       check(started.term().isNewerThan(term), event);
       term = started.term();
@@ -231,7 +234,8 @@ public final class RecoveredState {
             replayedEntries,
             identity,
             completeness.equals(complete),
-            journalLoss);
+            journalLoss,
+            newStart.filter(it -> it.isAfter(base.index())));
     replayedEntries = null;
     return recovered;
   }

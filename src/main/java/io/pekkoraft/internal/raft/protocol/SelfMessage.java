@@ -97,6 +97,7 @@ public sealed interface SelfMessage extends RaftMessage
    * @param identity the identity of the peer; empty if the journal is empty
    * @param isComplete false if the journal may lack something that the peer has acknowledged
    * @param journalLoss identifies the last loss of writes that the journal has detected; 0 if none
+   * @param newStart the index at which the group has to begin anew before this peer serves
    */
   record Recovered(
       Term term,
@@ -107,8 +108,39 @@ public sealed interface SelfMessage extends RaftMessage
       EntryList entries,
       Optional<PeerIdentity> identity,
       boolean isComplete,
-      long journalLoss)
+      long journalLoss,
+      Optional<LogIndex> newStart)
       implements SelfMessage {
+    /** The state of a peer whose group simply continues. */
+    public Recovered(
+        Term term,
+        Optional<PeerId> votedFor,
+        long leaseNanos,
+        Optional<SnapshotMeta> snapshot,
+        LogPosition base,
+        EntryList entries,
+        Optional<PeerIdentity> identity,
+        boolean isComplete,
+        long journalLoss) {
+      this(
+          term,
+          votedFor,
+          leaseNanos,
+          snapshot,
+          base,
+          entries,
+          identity,
+          isComplete,
+          journalLoss,
+          Optional.empty());
+    }
+
+    /** The higher one of the peer's term and its last index, or the index of a new start. */
+    public long highestNumber() {
+      var lastIndex = base.index().plus(entries.size());
+      return Math.max(term.value(), newStart.orElse(lastIndex).value());
+    }
+
     /** The same state after the peer has joined a group. */
     public Recovered with(PeerIdentity joined) {
       return new Recovered(

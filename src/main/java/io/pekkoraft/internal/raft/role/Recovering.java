@@ -21,7 +21,9 @@ import io.pekkoraft.internal.raft.protocol.SelfMessage;
 import io.pekkoraft.internal.raft.protocol.SelfMessage.Recovered;
 import io.pekkoraft.internal.raft.protocol.SnapshotProgress.Loaded;
 import io.pekkoraft.internal.raft.protocol.SnapshotProgress.NotLoaded;
+import io.pekkoraft.internal.raft.protocol.SnapshotProgress.NotTaken;
 import io.pekkoraft.internal.raft.protocol.SnapshotProgress.State;
+import io.pekkoraft.internal.raft.protocol.SnapshotProgress.Taken;
 import io.pekkoraft.internal.raft.rules.diagnosis.Diagnosis;
 import io.pekkoraft.internal.raft.rules.membership.PeerIdentity;
 import io.pekkoraft.internal.raft.rules.snapshot.SnapshotException;
@@ -59,6 +61,7 @@ public final class Recovering extends AbstractBehavior<RaftMessage> {
   private final RaftEventLog peerEventLog;
   private Optional<Recovered> recovered = Optional.empty();
   private Optional<GroupFormation> formation = Optional.empty();
+  private Optional<LogRenewal> renewal = Optional.empty();
   private Optional<String> snapshotFailure = Optional.empty();
 
   private Recovering(
@@ -92,6 +95,11 @@ public final class Recovering extends AbstractBehavior<RaftMessage> {
         .onMessage(Recovered.class, this::onRecovered)
         .onMessage(Loaded.class, this::onLoaded)
         .onMessage(NotLoaded.class, this::onNotLoaded)
+        .onMessage(SelfMessage.ContinueApplying.class, next -> continueRenewal())
+        .onMessage(Taken.class, this::onTaken)
+        .onMessage(
+            NotTaken.class,
+            failure -> onFailed("new start", new SnapshotException(failure.reason())))
         .onMessage(Envelope.class, this::onEnvelope)
         .onMessage(SelfMessage.Stored.class, this::onStored)
         .onMessage(
@@ -123,17 +131,50 @@ public final class Recovering extends AbstractBehavior<RaftMessage> {
       return this;
     }
     if (journal.snapshot().isEmpty()) {
-      return becomeFollower(journal, Optional.empty());
+      return startWith(Optional.empty());
     }
     workers.writer().tell(new SnapshotWriter.Load(journal.snapshot().get(), journal.isComplete()));
     return this;
   }
 
   private Behavior<RaftMessage> onLoaded(Loaded loaded) {
-    return becomeFollower(recovered.orElseThrow(), Optional.of(loaded.state()));
+    return startWith(Optional.of(loaded.state()));
+  }
+
+  private Behavior<RaftMessage> startWith(Optional<State> state) {
+    var journal = recovered.orElseThrow();
+    if (journal.newStart().isEmpty()) {
+      return becomeFollower(journal, state);
+    }
+    renewal = Optional.of(new LogRenewal(setup, journal, state));
+    return continueRenewal();
+  }
+
+  private Behavior<RaftMessage> continueRenewal() {
+    try {
+      renewal
+          .orElseThrow()
+          .advance()
+          .ifPresentOrElse(
+              workers.writer()::tell,
+              () -> getContext().getSelf().tell(new SelfMessage.ContinueApplying()));
+      return this;
+    } catch (IllegalStateException e) {
+      return onFailed("new start", e);
+    }
+  }
+
+  private Behavior<RaftMessage> onTaken(Taken taken) {
+    var event = renewal.orElseThrow().eventFor(taken.meta());
+    recovered = Optional.of(renewal.get().journalWith(taken.meta()));
+    persistence.tell(new PeerPersistence.Write(1, List.of(event)));
+    return this;
   }
 
   private Behavior<RaftMessage> onNotLoaded(NotLoaded failure) {
+    if (recovered.orElseThrow().newStart().isPresent()) {
+      return onFailed("new start", new SnapshotException(failure.reason()));
+    }
     snapshotFailure = Optional.of(failure.reason());
     return becomeFollower(recovered.orElseThrow(), Optional.empty());
   }
@@ -149,6 +190,10 @@ public final class Recovering extends AbstractBehavior<RaftMessage> {
   }
 
   private Behavior<RaftMessage> onStored(SelfMessage.Stored stored) {
+    if (renewal.isPresent()) {
+      renewal = Optional.empty();
+      return onRecovered(recovered.orElseThrow());
+    }
     return formation
         .orElseThrow()
         .stored(stored)

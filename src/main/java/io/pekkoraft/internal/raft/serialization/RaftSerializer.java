@@ -34,6 +34,7 @@ public final class RaftSerializer extends ManifestSerializer {
           Map.entry("event/incarnation-mismatch/1", PeerEvent.IncarnationMismatch.class),
           Map.entry("event/group-joined/1", PeerEvent.GroupJoined.class),
           Map.entry("event/group-forced/1", PeerEvent.GroupForced.class),
+          Map.entry("event/new-start-due/1", PeerEvent.NewStartDue.class),
           Map.entry("event/term-started/1", PeerEvent.TermStarted.class),
           Map.entry("event/vote-cast/1", PeerEvent.VoteCast.class),
           Map.entry("event/lease-promised/1", PeerEvent.LeasePromised.class),

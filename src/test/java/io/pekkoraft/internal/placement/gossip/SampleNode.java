@@ -110,7 +110,8 @@ public final class SampleNode {
         new NodeReport.Label("n" + number, Optional.of("1.0.0"), Optional.empty()),
         Optional.of(
             new StoreReport(
-                new GroupCountRule(true, 1, 30), Optional.of(1L << 20), 1L << 32, false, false)));
+                new GroupCountRule(true, 1, 30), Optional.of(1L << 20), 1L << 32, false, false)),
+        new TreeSet<>());
   }
 
   /** The directory of this node. */

@@ -70,7 +70,8 @@ class RegroupingPlannerTest {
         SamplePlacement.leadersOf(table),
         reports,
         PlacementRules.storing(table, present.keySet()),
-        stableFor);
+        stableFor,
+        MachineHosts.NONE);
   }
 
   private long bytesOn(int dataDir) {

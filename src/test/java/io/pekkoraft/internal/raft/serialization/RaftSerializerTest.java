@@ -79,6 +79,7 @@ class RaftSerializerTest {
         new PeerEvent.IncarnationMismatch(IDENTITY.group()),
         new PeerEvent.GroupJoined(IDENTITY.group(), IDENTITY.initialConfiguration()),
         new PeerEvent.GroupForced(PeerIdentity.forced(P1, IDENTITY, GroupId.of(301))),
+        new PeerEvent.NewStartDue(LogIndex.of(630_000_000_000_000L)),
         new PeerEvent.TermStarted(TERM),
         new PeerEvent.VoteCast(TERM, P1),
         new PeerEvent.LeasePromised(LEASE_NANOS),

@@ -1,0 +1,137 @@
+package io.pekkoraft.cluster.javadsl;
+
+import static io.pekkoraft.Futures.await;
+import static io.pekkoraft.Futures.awaitValue;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.pekkoraft.ClusterNodes;
+import io.pekkoraft.PeerId;
+import io.pekkoraft.Slow;
+import io.pekkoraft.SumMachine;
+import io.pekkoraft.SumMachine.Add;
+import io.pekkoraft.SumMachine.Get;
+import io.pekkoraft.admin.ClusterStatus;
+import io.pekkoraft.admin.ClusterStatus.GroupState;
+import io.pekkoraft.admin.Problem;
+import io.pekkoraft.admin.Problem.Kind;
+import io.pekkoraft.admin.health.Health;
+import io.pekkoraft.internal.raft.wal.WalExtension;
+import io.pekkoraft.internal.status.ClusterMonitor;
+import io.pekkoraft.internal.status.StopRules;
+import io.pekkoraft.javadsl.RaftGroup;
+import java.nio.file.Path;
+import java.util.List;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** A machine group on real nodes. */
+@Slow
+class ClusterRaftTest {
+  private static final String NAME = "sum";
+
+  @TempDir private Path directory;
+  private ClusterNodes nodes;
+
+  @BeforeEach
+  void startNodes() {
+    nodes = new ClusterNodes(directory, ClusterNodes.LONG_LEASE);
+    nodes.startThree();
+  }
+
+  @AfterEach
+  void stopNodes() {
+    nodes.close();
+  }
+
+  private RaftGroup init(String node) {
+    return ClusterRaft.get(nodes.system(node)).init(NAME, SumMachine::new);
+  }
+
+  private ClusterStatus status(String node) throws Exception {
+    return await(ClusterMonitor.get(nodes.system(node)).freshStatus());
+  }
+
+  private void awaitWaitingFor(String node, String... lacking) throws Exception {
+    awaitValue(
+        () -> status(node).problems(Kind.MACHINE_WAITING).stream().map(Problem::nodes).toList(),
+        List.of(List.of(lacking))::equals);
+  }
+
+  private void awaitHealthyOn(String node, String... holders) throws Exception {
+    awaitValue(
+        () ->
+            status(node).groups().stream()
+                .filter(
+                    it -> it.name().equals(NAME) && it.state() == GroupState.HEALTHY && it.placed())
+                .flatMap(it -> it.replicas().stream().map(ClusterStatus.Replica::node))
+                .sorted()
+                .toList(),
+        List.of(holders)::equals);
+  }
+
+  private List<Problem> readiness(String node) throws Exception {
+    return await(Health.get(nodes.system(node)).ready()).problems();
+  }
+
+  @Test
+  @DisplayName(
+      "a group forms in a rollout, serves all nodes, replaces a lost replica, and is deleted")
+  void life() throws Exception {
+    // Two nodes have the machine before the cluster has formed. The third has an older release.
+    var onFirst = init("n1");
+    init("n2");
+    nodes.initAll();
+    awaitWaitingFor("n3", "n3");
+
+    init("n3");
+    nodes.startWithoutDisk("client");
+    var onClient = init("client");
+    awaitHealthyOn("n1", "n1", "n2", "n3");
+    assertThat(await(onFirst.propose(new Add(1)))).isEqualTo(1);
+    assertThat(await(onClient.propose(new Add(2)))).isEqualTo(3);
+    assertThatThrownBy(() -> init("n1")).hasMessageContaining("already initialized");
+    var members = await(onFirst.admin().members());
+    assertThatThrownBy(() -> onFirst.admin().changeMembership(members.change().remove("s1")))
+        .hasMessageContaining("The placement chooses");
+
+    // After a restart, the replica starts with the call, and a rollout waits for it.
+    nodes.stop("n3");
+    nodes.start("n3");
+    awaitWaitingFor("n1", "n3");
+    awaitValue(() -> readiness("n3").toString(), it -> it.contains("waits for ClusterRaft.init"));
+    assertThat(StopRules.whyNotStop(status("n1"), "n2").orElseThrow())
+        .contains("ctl delete-group sum");
+    init("n3");
+    awaitValue(() -> readiness("n3"), List::isEmpty);
+
+    // A node returns without its disk.
+    nodes.stop("n2");
+    nodes.start("n2", directory.resolve("new disk"));
+    var onSecond = init("n2");
+    awaitValue(
+        () -> await(onFirst.admin().members()).configuration().voters(),
+        PeerId.setOf("s1", "s3", "s4")::equals);
+    awaitHealthyOn("n1", "n1", "n2", "n3");
+    assertThat(await(onSecond.read(new Get()))).isEqualTo(3);
+
+    var lastTerm = await(onFirst.admin().leader()).orElseThrow().term();
+    var raft = ClusterRaft.get(nodes.system("n1"));
+    assertThatThrownBy(() -> await(raft.delete(NAME)))
+        .hasMessageContaining("is in use on client, n1, n2, n3");
+    assertThat(await(raft.deleteInUse(NAME))).isTrue();
+    for (var node : List.of("n1", "n2", "n3")) {
+      awaitValue(
+          () -> WalExtension.stored(nodes.system(node)).keySet().toString(),
+          it -> !it.contains(NAME));
+    }
+
+    var anew = List.of(init("n1"), init("n2"), init("n3")).get(0);
+    awaitHealthyOn("n1", "n1", "n2", "n3");
+    assertThat(await(anew.read(new Get()))).isZero();
+    assertThat(await(anew.admin().leader()).orElseThrow().term()).isGreaterThan(lastTerm);
+  }
+}
