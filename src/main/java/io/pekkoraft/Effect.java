@@ -128,7 +128,11 @@ public final class Effect<Result, State> {
     }
 
     /**
-     * Publishes a value to the subscribers of the group.
+     * Publishes a value to the subscribers of the group: see {@code RaftGroup.subscribe}. The
+     * command fails with {@link RaftException.CommandFailed} and has no effect if the value can't
+     * be serialized, or if all its values exceed 512 KiB. Each counts as its serialized size plus
+     * 64 bytes. If the handler has changed its state in place, the command takes effect, and the
+     * subscribers fail instead.
      *
      * @param value an immutable value that Pekko Serialization supports; not null
      */

@@ -14,6 +14,7 @@ import org.jspecify.annotations.Nullable;
  *   <li>{@link ResultLost}: it was executed, but the result is not available.
  *   <li>{@link SessionExpired}: this attempt had no effect, but an earlier attempt to send the same
  *       command may have taken effect.
+ *   <li>{@link SubscriptionFailed}: a stream of notifications can't go on.
  * </ul>
  *
  * <p>New versions may add types and reasons: code that distinguishes them needs a default branch.
@@ -218,6 +219,46 @@ public abstract sealed class RaftException extends RuntimeException {
     /** Creates the error. The message says why the result is missing. */
     public ResultLost(String message) {
       super(message, null);
+    }
+  }
+
+  /**
+   * A subscription can't go on without missing values. The notifications that it has delivered so
+   * far have no gap.
+   */
+  public static final class SubscriptionFailed extends RaftException {
+    private static final long serialVersionUID = 1L;
+    private final Reason reason;
+
+    /**
+     * Why the subscription has failed. After any reason, a subscriber can read the state with
+     * {@code readWithIndex}, and subscribe after that index.
+     */
+    public enum Reason {
+      /** The subscriber was too slow or too late: the peers no longer have its next values. */
+      VALUES_DISCARDED,
+      /** The group was restored from a backup, or was deleted and created again. */
+      OTHER_GROUP,
+      /** The group has not reached the index after which the subscription should begin. */
+      NO_SUCH_INDEX,
+      /**
+       * No peer has served the subscription for {@code pekko-raft.notifications.timeout}. It may be
+       * resumed after the index of its last notification.
+       */
+      UNAVAILABLE,
+      /** The subscriber's node can't deserialize a published value. */
+      NOT_DESERIALIZABLE
+    }
+
+    /** Creates the error. The message says how the subscriber can go on. */
+    public SubscriptionFailed(Reason reason, String message) {
+      super(message, null);
+      this.reason = reason;
+    }
+
+    /** Tells whether the subscription can be resumed, or the state has to be read anew. */
+    public Reason reason() {
+      return reason;
     }
   }
 }

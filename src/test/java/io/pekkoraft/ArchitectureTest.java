@@ -192,7 +192,7 @@ class ArchitectureTest {
 
   /** The public records that are complete by their meaning, and never gain a component. */
   private static final String FIXED_VALUES =
-      ".*[.](LogIndex|Term|LogPosition|PeerId|GroupId|Incarnation|Effect|IndexedResult|ReadConsistency[$].*"
+      ".*[.](LogIndex|Term|LogPosition|PeerId|GroupId|Incarnation|Effect|IndexedResult|Notification|ReadConsistency[$].*"
           + "|Configuration|VersionedConfiguration|MembershipChange|RestorableRange|ViewRow|ViewPage)";
 
   static final ArchRule PUBLIC_RECORDS_ARE_FIXED_OR_MARKED =

@@ -47,7 +47,14 @@ public sealed interface RaftEvent {
 
   // Leadership.
 
-  /** The role, the term or the known leader of the peer has changed. */
+  /**
+   * The role, the term or the known leader of the peer has changed. A peer that stops or fails
+   * reports itself as a follower without a leader, which is how it starts again.
+   *
+   * <p>This event is for monitoring. A new leader may not have applied its log yet, and a late
+   * subscriber gets no event. To run an actor on the leader, use {@code
+   * RaftGroup.spawnWhileLeader}.
+   */
   record RoleChanged(
       String group, PeerId peer, RaftStatus.Role role, Term term, Optional<PeerId> leader)
       implements RaftEvent {
@@ -62,6 +69,22 @@ public sealed interface RaftEvent {
     @Override
     public boolean isRoutine() {
       return role != RaftStatus.Role.LEADER && leader.isEmpty();
+    }
+  }
+
+  /**
+   * The leader has applied the first entry of its term, so its state includes all that earlier
+   * leaders have committed (§8). Published again if it recovers from {@link ApplyFailed}.
+   */
+  record LeaderReady(String group, PeerId peer, Term term) implements RaftEvent {
+    @Override
+    public String description() {
+      return "has applied all entries of earlier leaders, and is ready in term " + term;
+    }
+
+    @Override
+    public boolean isRoutine() {
+      return true;
     }
   }
 

@@ -89,6 +89,12 @@ public interface RaftMetrics {
   /** This peer has answered a read. */
   default void read(ReadConsistency consistency) {}
 
+  /** This peer has answered a subscriber's poll with {@code count} notifications, 0 or more. */
+  default void notified(int count) {}
+
+  /** This peer no longer has the values that a subscriber has asked for. Another peer may. */
+  default void subscriberTooLate() {}
+
   /** This peer has become a candidate. */
   default void electionStarted() {}
 

@@ -8,6 +8,7 @@ import io.pekkoraft.internal.common.settings.PeerSettings;
 import io.pekkoraft.internal.common.util.Ask;
 import io.pekkoraft.internal.common.util.RaftDispatchers;
 import io.pekkoraft.internal.group.PeerRegistry;
+import io.pekkoraft.internal.group.Subscriptions;
 import io.pekkoraft.internal.group.client.ClientSetup;
 import io.pekkoraft.internal.group.client.RaftClientActor;
 import io.pekkoraft.protocol.RaftClientRequest;
@@ -60,6 +61,7 @@ public final class RaftClient {
   private final ActorSystem<?> system;
   private final String group;
   private final ActorRef<RaftClientRequest> client;
+  private final Subscriptions subscriptions;
   private final Duration timeout;
   private final AtomicReference<CompletableFuture<Done>> closeResult = new AtomicReference<>();
 
@@ -71,6 +73,7 @@ public final class RaftClient {
     this.system = system;
     this.group = group;
     this.client = client;
+    this.subscriptions = Subscriptions.get(system);
     // Longer than the timeout of the client's actor, so that the actor's reply arrives first.
     this.timeout = settings.timeout().plus(settings.resendAfter());
   }
@@ -119,7 +122,11 @@ public final class RaftClient {
    */
   public <Result> CompletionStage<Result> propose(Command<Result> command) {
     Objects.requireNonNull(command, "command must not be null");
-    return ask(replyTo -> new RaftClientRequest.Propose<>(command, replyTo));
+    if (isClosed()) {
+      return CompletableFuture.failedFuture(RaftClientActor.clientClosedError(group));
+    }
+    return subscriptions.whenOpen(
+        group, () -> send(replyTo -> new RaftClientRequest.Propose<>(command, replyTo)));
   }
 
   /**
@@ -142,11 +149,18 @@ public final class RaftClient {
 
   private <Result> CompletionStage<Result> ask(
       Function<ActorRef<StatusReply<Result>>, RaftClientRequest> request) {
+    return isClosed()
+        ? CompletableFuture.failedFuture(RaftClientActor.clientClosedError(group))
+        : send(request);
+  }
+
+  private boolean isClosed() {
+    return closeResult.get() != null || system.whenTerminated().isCompleted();
+  }
+
+  private <Result> CompletionStage<Result> send(
+      Function<ActorRef<StatusReply<Result>>, RaftClientRequest> request) {
     var result = new CompletableFuture<Result>();
-    if (closeResult.get() != null || system.whenTerminated().isCompleted()) {
-      result.completeExceptionally(RaftClientActor.clientClosedError(group));
-      return result;
-    }
     Ask.<RaftClientRequest, StatusReply<Result>>ask(system, client, request, timeout)
         .whenComplete((reply, failure) -> complete(result, reply, failure));
     return result;
@@ -182,8 +196,13 @@ public final class RaftClient {
   public CompletionStage<Done> close() {
     var newCloseResult = new CompletableFuture<Done>();
     if (closeResult.compareAndSet(null, newCloseResult)) {
-      Ask.<RaftClientRequest, Done>ask(
-              system, client, RaftClientRequest.Close::new, timeout.multipliedBy(2))
+      // The request follows the commands that wait for a subscription.
+      subscriptions
+          .whenOpen(
+              group,
+              () ->
+                  Ask.<RaftClientRequest, Done>ask(
+                      system, client, RaftClientRequest.Close::new, timeout.multipliedBy(2)))
           .whenComplete((done, ignoredFailure) -> newCloseResult.complete(Done.done()));
     }
     return closeResult.get();

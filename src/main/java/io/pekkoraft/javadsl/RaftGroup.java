@@ -3,27 +3,36 @@ package io.pekkoraft.javadsl;
 import static java.util.Objects.requireNonNull;
 
 import io.pekkoraft.Command;
+import io.pekkoraft.IndexedResult;
+import io.pekkoraft.LogIndex;
+import io.pekkoraft.Notification;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.Query;
 import io.pekkoraft.RaftException;
 import io.pekkoraft.ReadConsistency;
 import io.pekkoraft.StateMachine;
+import io.pekkoraft.Term;
 import io.pekkoraft.admin.Configuration;
 import io.pekkoraft.admin.WalException;
 import io.pekkoraft.internal.common.util.Ask;
 import io.pekkoraft.internal.common.util.RaftDispatchers;
+import io.pekkoraft.internal.common.util.Stages;
 import io.pekkoraft.internal.group.GroupGuardian;
 import io.pekkoraft.internal.group.GroupNames;
 import io.pekkoraft.internal.group.GroupPeers;
 import io.pekkoraft.internal.group.LeaderRouter;
+import io.pekkoraft.internal.group.NotificationSource;
 import io.pekkoraft.internal.group.PeerFactory;
 import io.pekkoraft.internal.group.PeerRegistry;
 import io.pekkoraft.internal.group.PeerStorage;
+import io.pekkoraft.internal.group.Subscriptions;
 import io.pekkoraft.internal.group.client.PendingRequest.Retry;
+import io.pekkoraft.internal.group.client.SubscriberActor.Start;
 import io.pekkoraft.internal.transport.PeerLocator;
 import io.pekkoraft.internal.transport.node.RaftNode;
 import io.pekkoraft.protocol.ClientMessage.Propose;
 import io.pekkoraft.protocol.ClientMessage.Read;
+import io.pekkoraft.protocol.ClientMessage.ReadWithIndex;
 import io.pekkoraft.protocol.ClientMessage.Request;
 import java.time.Duration;
 import java.util.Map;
@@ -32,16 +41,20 @@ import java.util.Set;
 import java.util.SortedSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentSkipListSet;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import org.apache.pekko.Done;
+import org.apache.pekko.NotUsed;
 import org.apache.pekko.actor.Address;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.ActorSystem;
+import org.apache.pekko.actor.typed.Behavior;
 import org.apache.pekko.annotation.InternalApi;
 import org.apache.pekko.pattern.StatusReply;
+import org.apache.pekko.stream.javadsl.Source;
 
 /**
  * A Raft group whose peers run in this actor system or on other nodes. Commands and queries are
@@ -63,6 +76,10 @@ public final class RaftGroup {
   private final LeaderRouter router;
   private final RaftAdmin admin;
   private final boolean hasDirectCallbacks;
+  private final Subscriptions subscriptions;
+
+  /** Those that {@link #spawnWhileLeader} has registered, until they are stopped. */
+  private final Set<LeaderActor> leaderActors;
 
   /**
    * @param peers the known peers of the group, on all nodes
@@ -90,12 +107,16 @@ public final class RaftGroup {
             peers, values, isStarting ? values.client().startTimeout() : Duration.ZERO);
     this.admin = new RaftAdmin(peers, ownPeers, values, guardian, router, isPlaced);
     this.hasDirectCallbacks = false;
+    this.subscriptions = Subscriptions.get(peers.system());
+    this.leaderActors = ConcurrentHashMap.newKeySet();
   }
 
-  private RaftGroup(LeaderRouter router, RaftAdmin admin, boolean hasDirectCallbacks) {
-    this.router = router;
-    this.admin = admin;
+  private RaftGroup(RaftGroup group, boolean hasDirectCallbacks) {
+    this.router = group.router;
+    this.admin = group.admin;
     this.hasDirectCallbacks = hasDirectCallbacks;
+    this.subscriptions = group.subscriptions;
+    this.leaderActors = group.leaderActors;
   }
 
   private static GroupPeers groupPeers(ActorSystem<?> system, String name, Set<PeerId> peers) {
@@ -372,7 +393,7 @@ public final class RaftGroup {
    * blocks could therefore stall peers.
    */
   public RaftGroup withDirectCallbacks() {
-    return new RaftGroup(router, admin, true);
+    return new RaftGroup(this, true);
   }
 
   private <R> CompletionStage<R> ask(
@@ -399,7 +420,8 @@ public final class RaftGroup {
    */
   public <Result> CompletionStage<Result> propose(Command<Result> command) {
     requireNonNull(command, "command must not be null");
-    return ask(Retry.AT_MOST_ONCE, replyTo -> new Propose<>(command, replyTo));
+    return subscriptions.whenOpen(
+        admin.name(), () -> ask(Retry.AT_MOST_ONCE, replyTo -> new Propose<>(command, replyTo)));
   }
 
   /**
@@ -429,20 +451,116 @@ public final class RaftGroup {
         : router.askAnyPeer(replyTo -> new Read<>(query, consistency, replyTo));
   }
 
+  /**
+   * Like {@link #read(Query)}, and also returns the log index of the state. A subscription after
+   * that index has exactly the values of the commands that the result does not include.
+   */
+  public <Result> CompletionStage<IndexedResult<Result>> readWithIndex(Query<Result> query) {
+    requireNonNull(query, "query must not be null");
+    return ask(
+        Retry.IDEMPOTENT,
+        replyTo -> new ReadWithIndex<>(query, ReadConsistency.linearizable(), replyTo));
+  }
+
+  /**
+   * The values that commands publish after the log index {@code after}, each once and in log order.
+   * Each run of the source is a subscription of its own. It goes on across elections, restarts and
+   * membership changes until it is cancelled, and fetches values only while it has demand.
+   *
+   * <pre>{@code
+   * Source.completionStage(group.readWithIndex(new GetPrices()))
+   *     .flatMapConcat(prices -> group.subscribe(PriceChanged.class, prices.index()));
+   * }</pre>
+   *
+   * <p>The stream never skips a value. It fails instead, with a {@link
+   * RaftException.SubscriptionFailed} whose reason tells how to go on, or at its start with {@link
+   * RaftException.Overloaded} if there are too many subscribers. The limits are the settings under
+   * {@code pekko-raft.notifications}.
+   *
+   * @param type selects the values that are instances of it; {@code Object.class} for all
+   * @param after the index of a {@link Notification}, or that of {@link #readWithIndex}
+   */
+  public <T> Source<Notification<T>, NotUsed> subscribe(Class<T> type, LogIndex after) {
+    requireNonNull(after, "after must not be null");
+    var timeout = admin.settings().notifications().timeout();
+    return notifications(type, Optional.of(after), timeout)
+        .mapMaterializedValue(opened -> NotUsed.getInstance());
+  }
+
+  /**
+   * Like {@link #subscribe(Class, LogIndex)}, from now on. When the stream is run, it reads the
+   * group's current index, within {@code pekko-raft.client.timeout}, and subscribes after it. So it
+   * gets no value of a command that was acknowledged before {@code run}, and all values of
+   *
+   * <ul>
+   *   <li>the commands that this actor system passes to {@link #propose} or {@link
+   *       RaftClient#propose} after {@code run} has returned, which wait for that read;
+   *   <li>any command of any node that is proposed after the materialized value has completed.
+   * </ul>
+   *
+   * @return a source whose materialized value is the index after which the subscription counts
+   */
+  public <T> Source<Notification<T>, CompletionStage<LogIndex>> subscribe(Class<T> type) {
+    return notifications(type, Optional.empty(), admin.settings().client().timeout());
+  }
+
+  private <T> Source<Notification<T>, CompletionStage<LogIndex>> notifications(
+      Class<T> type, Optional<LogIndex> after, Duration timeout) {
+    requireNonNull(type, "type must not be null");
+    return Source.fromGraph(
+        new NotificationSource<>(
+            admin.groupPeers(),
+            admin.settings(),
+            type,
+            () -> new Start(after, router.leader(), router.withStartTime(timeout))));
+  }
+
+  /**
+   * Runs an actor in this actor system whenever a peer of the group leads here. Call it on each
+   * node that may run a peer, at any time. The actor starts when the leader has applied all that
+   * earlier leaders have committed. It is stopped when the peer steps down, fails, stops or can't
+   * apply an entry. It runs on Pekko's default dispatcher.
+   *
+   * <p>An actor that fails is restarted after a backoff of 0.2 to 2 s. One that stops itself is
+   * started again when the peer is next elected. On one node, an actor starts only after the
+   * previous one has terminated. <b>On different nodes, two can overlap</b>: a leader that is cut
+   * off takes an election timeout to notice that, and a paused process takes as long as its pause.
+   * So pass the term along with each write to another system, which must refuse a lower term than
+   * it has seen.
+   *
+   * @param name the actor's name: 1 to 128 ASCII letters, digits, {@code .}, {@code -} or {@code _}
+   * @param behavior creates the actor's behavior for a term, which is its fencing token: a later
+   *     leader always has a higher term
+   * @return ends the registration, as {@link #stop} also does
+   * @throws IllegalArgumentException if the name is invalid
+   * @throws IllegalStateException if this actor system has registered the name for this group
+   */
+  public LeaderActor spawnWhileLeader(String name, Function<Term, Behavior<?>> behavior) {
+    requireNonNull(name, "name must not be null");
+    requireNonNull(behavior, "behavior must not be null");
+    var actor = new LeaderActor(admin.groupPeers(), admin.settings(), name, behavior);
+    leaderActors.add(actor);
+    actor.whenStopped().thenRun(() -> leaderActors.remove(actor));
+    return actor;
+  }
+
   /** The administration of this group: membership, leadership, status and snapshots. */
   public RaftAdmin admin() {
     return admin;
   }
 
   /**
-   * Stops all peers that this object has spawned. If the group has other peers, leaders first try
-   * to transfer leadership.
+   * Stops all peers and {@linkplain #spawnWhileLeader leader's actors} that this object has
+   * spawned. If the group has other peers, leaders first try to transfer leadership.
    *
-   * @return completes when all peers have stopped; fails with {@link RaftException.OutcomeUnknown}
-   *     if they do not stop within {@code pekko-raft.client.timeout}, in which case this method can
-   *     be called again
+   * @return completes when all of them have stopped; fails with {@link
+   *     RaftException.OutcomeUnknown} if the peers do not stop within {@code
+   *     pekko-raft.client.timeout}, in which case this method can be called again
    */
   public CompletionStage<Done> stop() {
-    return admin.stop();
+    var actorsStopped = leaderActors.stream().map(LeaderActor::stop).toList();
+    return actorsStopped.isEmpty()
+        ? admin.stop()
+        : admin.stop().thenCombine(Stages.all(actorsStopped), (done, all) -> done);
   }
 }

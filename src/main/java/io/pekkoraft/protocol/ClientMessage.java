@@ -8,6 +8,7 @@ import io.pekkoraft.Query;
 import io.pekkoraft.RaftException;
 import io.pekkoraft.ReadConsistency;
 import io.pekkoraft.admin.Explanation;
+import io.pekkoraft.admin.GroupId;
 import io.pekkoraft.admin.LogPosition;
 import io.pekkoraft.admin.MembershipChange;
 import io.pekkoraft.admin.RaftStatus;
@@ -109,6 +110,23 @@ public sealed interface ClientMessage extends RaftMessage {
     @Override
     public Object answer(Object result, LogIndex index) {
       return new IndexedResult<>(result, index);
+    }
+  }
+
+  /**
+   * Asks any peer for the next notifications, on behalf of {@code RaftGroup.subscribe}. If the peer
+   * has none, it waits for them for up to a second.
+   *
+   * @param groupId the group to whose log {@code after} refers
+   * @param replyTo receives a page of serialized notifications, whose type is internal
+   */
+  @InternalApi
+  record PollNotifications(GroupId groupId, LogIndex after, ActorRef<StatusReply<Object>> replyTo)
+      implements Request<Object> {
+    public PollNotifications {
+      Objects.requireNonNull(groupId, "groupId must not be null");
+      Objects.requireNonNull(after, "after must not be null");
+      Objects.requireNonNull(replyTo, "replyTo must not be null");
     }
   }
 

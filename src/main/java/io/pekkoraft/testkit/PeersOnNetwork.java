@@ -4,9 +4,12 @@ import io.pekkoraft.PeerId;
 import io.pekkoraft.internal.group.PeerRegistry;
 import io.pekkoraft.internal.raft.protocol.PeerNetwork;
 import io.pekkoraft.internal.raft.protocol.ReadBatch;
+import io.pekkoraft.internal.raft.protocol.SelfMessage.GetLeadership;
 import io.pekkoraft.protocol.ClientMessage.GetMembers;
+import io.pekkoraft.protocol.ClientMessage.PollNotifications;
 import io.pekkoraft.protocol.ClientMessage.Propose;
 import io.pekkoraft.protocol.ClientMessage.Read;
+import io.pekkoraft.protocol.ClientMessage.ReadWithIndex;
 import io.pekkoraft.protocol.RaftMessage;
 import java.util.Map;
 import java.util.TreeMap;
@@ -44,7 +47,7 @@ final class PeersOnNetwork {
   private void send(PeerId to, RaftMessage message) {
     if (message instanceof ReadBatch batch) { // A batch never leaves its process.
       batch.reads().take().forEach(read -> send(to, read));
-    } else {
+    } else if (!(message instanceof GetLeadership) || to.equals(node.peer())) { // It stays, too.
       carry(node.peer(), to, () -> deliver(to, message));
     }
   }
@@ -75,6 +78,16 @@ final class PeersOnNetwork {
     if (message instanceof GetMembers request) {
       return new GetMembers(replyOverNetwork(to, request.replyTo()));
     }
+    if (message instanceof PollNotifications poll) {
+      return new PollNotifications(
+          poll.groupId(), poll.after(), replyOverNetwork(to, poll.replyTo()));
+    }
+    if (message instanceof ReadWithIndex<?> read) {
+      return withReplyOverNetwork(to, read);
+    }
+    if (message instanceof GetLeadership) {
+      return message;
+    }
     return message instanceof Propose<?> propose
         ? withReplyOverNetwork(to, propose)
         : withReplyOverNetwork(to, (Read<?>) message);
@@ -86,6 +99,11 @@ final class PeersOnNetwork {
 
   private <R> Read<R> withReplyOverNetwork(PeerId to, Read<R> read) {
     return new Read<>(read.query(), read.consistency(), replyOverNetwork(to, read.replyTo()));
+  }
+
+  private <R> ReadWithIndex<R> withReplyOverNetwork(PeerId to, ReadWithIndex<R> read) {
+    return new ReadWithIndex<>(
+        read.query(), read.consistency(), replyOverNetwork(to, read.replyTo()));
   }
 
   private <A> ActorRef<A> replyOverNetwork(PeerId peer, ActorRef<A> replyTo) {

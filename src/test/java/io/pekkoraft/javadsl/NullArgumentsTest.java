@@ -17,6 +17,7 @@ import java.time.Duration;
 import java.util.Arrays;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -52,6 +53,8 @@ class NullArgumentsTest {
           Map.entry(Command.class, new SumMachine.Add(1)),
           Map.entry(Query.class, new SumMachine.Get()),
           Map.entry(ReadConsistency.class, ReadConsistency.linearizable()),
+          Map.entry(Class.class, Object.class),
+          Map.entry(Function.class, Function.identity()),
           Map.entry(LogIndex.class, LogIndex.ZERO),
           Map.entry(Duration.class, Duration.ZERO),
           Map.entry(int.class, 0),

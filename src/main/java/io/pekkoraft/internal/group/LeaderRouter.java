@@ -222,7 +222,7 @@ public final class LeaderRouter {
       Duration requestTimeout,
       Executor executor,
       BiConsumer<@Nullable R, @Nullable Throwable> callback) {
-    var timeout = hasKnownLeader ? requestTimeout : requestTimeout.plus(startTimeLeft());
+    var timeout = withStartTime(requestTimeout);
     var call = new Call<>(target, retry, request, registry.deadlineAfter(timeout), callback);
     var knownLeader = leader;
     if (target == Target.ANY_PEER
@@ -231,6 +231,16 @@ public final class LeaderRouter {
         || !call.trySend(knownLeader.get(), executor)) {
       update(() -> retrier.add(call.pending()));
     }
+  }
+
+  /** The leader; empty while it is unknown. */
+  public Optional<PeerId> leader() {
+    return leader;
+  }
+
+  /** A timeout, extended by the rest of the start timeout until the first leader is known. */
+  public Duration withStartTime(Duration timeout) {
+    return hasKnownLeader ? timeout : timeout.plus(startTimeLeft());
   }
 
   private ExecutionContextExecutor clientDispatcher() {

@@ -59,6 +59,8 @@ public final class MicrometerRaftMetrics implements RaftMetrics.Factory {
     private final Counter applied;
     private final Counter appended;
     private final Counter appendedBytes;
+    private final Counter notifications;
+    private final Counter notificationGaps;
     private final Counter candidacies;
     private final Timer commandLatency;
     private final Timer writeLatency;
@@ -72,6 +74,8 @@ public final class MicrometerRaftMetrics implements RaftMetrics.Factory {
       applied = RaftMeter.APPLIED.counter(registry, tags);
       appended = RaftMeter.APPENDED.counter(registry, tags);
       appendedBytes = RaftMeter.APPENDED_SIZE.counter(registry, tags);
+      notifications = RaftMeter.NOTIFICATIONS.counter(registry, tags);
+      notificationGaps = RaftMeter.NOTIFICATION_GAPS.counter(registry, tags);
       candidacies = RaftMeter.CANDIDACIES.counter(registry, tags);
       commandLatency = RaftMeter.COMMAND_LATENCY.timer(registry, tags);
       writeLatency = RaftMeter.WRITE.timer(registry, tags);
@@ -124,6 +128,16 @@ public final class MicrometerRaftMetrics implements RaftMetrics.Factory {
     @Override
     public void read(ReadConsistency consistency) {
       reads.get(consistency.getClass()).increment();
+    }
+
+    @Override
+    public void notified(int count) {
+      notifications.increment(count);
+    }
+
+    @Override
+    public void subscriberTooLate() {
+      notificationGaps.increment();
     }
 
     @Override

@@ -32,6 +32,9 @@ public enum RaftMeter {
       "appended.size", Unit.BYTES, "Bytes of the entries that were appended to the log of a peer."),
   WRITE("write", "Time until a write of a peer is durable, including its wait for other writes."),
   READS("reads", "Reads that a peer has answered."),
+  NOTIFICATIONS("notifications", "Notifications that a peer has sent to subscribers."),
+  NOTIFICATION_GAPS(
+      "notification.gaps", "Times that a subscriber has asked a peer for values that it lacks."),
   CANDIDACIES("candidacies", "Times that a peer has become a candidate."),
   ELECTION("election", "Time from becoming a candidate to being elected."),
   WARNINGS("warnings", "Events that may require action by an operator."),

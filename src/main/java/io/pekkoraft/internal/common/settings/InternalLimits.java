@@ -56,6 +56,9 @@ public record InternalLimits(
    */
   public static final Duration TRANSFER_TIMEOUT = Duration.ofSeconds(2);
 
+  /** The longest time for which a peer lets a subscriber's poll wait for new values. */
+  public static final Duration POLL_WAIT = Duration.ofSeconds(1);
+
   private static final int KIB = 1024;
   private static final int MIB = 1024 * KIB;
 

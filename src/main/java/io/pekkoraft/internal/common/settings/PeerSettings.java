@@ -25,6 +25,7 @@ import org.apache.pekko.actor.typed.ActorSystem;
  * @param proposals limits for pending commands at a leader
  * @param reads settings of reads
  * @param sessions limits of client sessions
+ * @param notifications limits of notifications and their subscribers
  * @param membership settings of membership changes
  * @param snapshots when a peer takes snapshots, and where it keeps them
  * @param wal the journal plugin for the term, the vote and the log
@@ -40,6 +41,7 @@ public record PeerSettings(
     Proposals proposals,
     Reads reads,
     SessionLimits sessions,
+    Notifications notifications,
     Membership membership,
     Snapshots snapshots,
     Wal wal,
@@ -108,6 +110,10 @@ public record PeerSettings(
             config.getInt("sessions.max-sessions"),
             config.getBytes("sessions.max-total-reply-size"),
             limits.sessionMaxInFlight()),
+        new Notifications(
+            config.getBytes("notifications.buffer-size"),
+            config.getInt("notifications.max-subscribers"),
+            config.getDuration("notifications.timeout")),
         read(Membership.class, config, "membership"),
         new Snapshots(
             snapshotDirectory(config),
@@ -198,6 +204,30 @@ public record PeerSettings(
      */
     public Duration leaseDuration(ElectionTimeout timeout) {
       return lease ? timeout.min() : Duration.ZERO;
+    }
+  }
+
+  /**
+   * Limits of notifications.
+   *
+   * @param bufferBytes the size of the latest published values that each peer keeps
+   * @param maxSubscribers the number of subscriptions of an actor system, and the number of waiting
+   *     subscribers at which a peer admits no more; at most 8192, so that polls take at most half
+   *     of the requests that a node may have in flight
+   * @param timeout how long a subscription goes on while no peer serves it
+   */
+  public record Notifications(long bufferBytes, int maxSubscribers, Duration timeout) {
+    private static final int MAX_SUBSCRIBERS = 8192;
+
+    public Notifications {
+      requirePositive("notifications.buffer-size", bufferBytes);
+      requirePositive("notifications.timeout", timeout);
+      if (maxSubscribers < 1 || maxSubscribers > MAX_SUBSCRIBERS) {
+        throw outOfRange(
+            "notifications.max-subscribers",
+            maxSubscribers,
+            "must be from 1 to " + MAX_SUBSCRIBERS);
+      }
     }
   }
 

@@ -20,6 +20,11 @@ public final class CallOrder {
     this.executor = executor;
   }
 
+  /** Whether the key has no call that has not ended. */
+  public boolean isIdle(String key) {
+    return !lastCalls.containsKey(key);
+  }
+
   /** Starts {@code call} when the key's earlier calls have succeeded or failed. */
   public <R> CompletionStage<R> run(String key, Supplier<CompletionStage<R>> call) {
     var ended = new CompletableFuture<Done>();

@@ -23,6 +23,10 @@ public final class RaftDispatchers {
   public static final DispatcherSelector SNAPSHOTS =
       DispatcherSelector.fromConfig("pekko-raft.snapshot-dispatcher");
 
+  /** For actors that serve the application's streams, and must not compete with peers. */
+  public static final DispatcherSelector CLIENTS =
+      DispatcherSelector.fromConfig("pekko-raft.client-dispatcher");
+
   private RaftDispatchers() {}
 
   public static ExecutionContextExecutor peers(ActorSystem<?> system) {

@@ -33,6 +33,7 @@ public final class Peer {
   private final ElectionTimer electionTimer;
   private final OtherGroupDetector otherGroupDetector;
   private final Applier<?> applier;
+  private final NotificationPolls polls;
   private final ReadReplies readReplies;
   private final ApplyRetry applyRetry;
   private final ApplyLoop applyLoop;
@@ -88,7 +89,8 @@ public final class Peer {
                     .rank(state.id(), state.configuration().voters()));
     this.otherGroupDetector = new OtherGroupDetector(context, state, outbox);
     this.applier = new Applier<>(setup.machine(), setup.codec(), context::isChangedInPlace);
-    this.readReplies = new ReadReplies(context, state, applier);
+    this.polls = new NotificationPolls(context, state, applier);
+    this.readReplies = new ReadReplies(context, state, applier, polls);
     this.applyRetry = new ApplyRetry(context, state, applier);
     this.snapshots =
         new PeerSnapshots(
@@ -140,6 +142,10 @@ public final class Peer {
 
   public ReadReplies readReplies() {
     return readReplies;
+  }
+
+  public NotificationPolls polls() {
+    return polls;
   }
 
   public ApplyRetry applyRetry() {
@@ -252,6 +258,7 @@ public final class Peer {
     context.diskState().ifPresent(DiskState::stop);
     context.failureDetector().unwatchAll();
     network.unregister();
+    polls.abandon();
     snapshots.workers().cancellationFlag().cancel();
   }
 }

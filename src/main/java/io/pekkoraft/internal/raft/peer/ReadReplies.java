@@ -4,20 +4,25 @@ import io.pekkoraft.RaftException;
 import io.pekkoraft.RaftException.CommandRefused;
 import io.pekkoraft.RaftException.Overloaded;
 import io.pekkoraft.ReadConsistency;
+import io.pekkoraft.internal.raft.protocol.OpenSubscription;
 import io.pekkoraft.internal.raft.rules.apply.Applier;
 import io.pekkoraft.protocol.ClientMessage.ReadRequest;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.pattern.StatusReply;
 
 /** Answers reads from this peer's state. The role decides when that state is new enough. */
-public record ReadReplies(PeerContext context, PeerState state, Applier<?> applier) {
+public record ReadReplies(
+    PeerContext context, PeerState state, Applier<?> applier, NotificationPolls polls) {
 
   public void answer(ReadRequest<?> read) {
     @SuppressWarnings("unchecked") // Only the state machine's results are sent to it.
     var replyTo = (ActorRef<StatusReply<Object>>) (ActorRef<?>) read.replyTo();
     try {
       requireExistingIndex(read.consistency());
-      var result = applier.answer(read.query());
+      var result =
+          read.query() instanceof OpenSubscription
+              ? polls.open().value()
+              : applier.answer(read.query());
       replyTo.tell(StatusReply.success(read.answer(result, applier.lastApplied())));
       context.metrics().read(read.consistency());
     } catch (RaftException failure) {

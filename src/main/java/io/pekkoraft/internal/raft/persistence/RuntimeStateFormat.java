@@ -15,7 +15,8 @@ import java.util.function.BiFunction;
  * in bytes. Times are in milliseconds.
  *
  * <pre>
- *   state := machine-version:4 restored-at:8 elapsed:8 wall-clock:8 session-time:8 count:4 timer*
+ *   state := machine-version:4 restored-at:8 last-published:8
+ *            elapsed:8 wall-clock:8 session-time:8 count:4 timer*
  *   timer := name (modified UTF-8) started-at:8 deadline:8 size:4 command
  * </pre>
  */
@@ -25,6 +26,7 @@ final class RuntimeStateFormat {
   static void write(RuntimeState state, DataOutputStream out) throws IOException {
     out.writeInt(state.version());
     out.writeLong(state.restoredAt().value());
+    out.writeLong(state.lastPublished().value());
     out.writeLong(state.stamp().elapsedMillis());
     out.writeLong(state.stamp().wallMillis());
     out.writeLong(state.sessionMillis());
@@ -50,6 +52,7 @@ final class RuntimeStateFormat {
       DataInputStream in, BiFunction<TimerTable, Timer, TimerTable> add) throws IOException {
     var version = in.readInt();
     var restoredAt = LogIndex.of(in.readLong());
+    var lastPublished = LogIndex.of(in.readLong());
     var stamp = new Stamp(in.readLong(), in.readLong());
     var sessionMillis = in.readLong();
     var timers = TimerTable.EMPTY;
@@ -62,6 +65,6 @@ final class RuntimeStateFormat {
               SnapshotContent.readSized(in, "timer"));
       timers = add.apply(timers, timer);
     }
-    return new RuntimeState(stamp, sessionMillis, timers, version, restoredAt);
+    return new RuntimeState(stamp, sessionMillis, timers, version, restoredAt, lastPublished);
   }
 }

@@ -23,6 +23,8 @@ public sealed interface SelfMessage extends RaftMessage
         SelfMessage.FileDamaged,
         SelfMessage.DiscardLog,
         SelfMessage.Inspect,
+        SelfMessage.GetLeadership,
+        SelfMessage.ExpirePolls,
         SelfMessage.RetryDiscovery,
         SelfMessage.PeerDown,
         SelfMessage.Recovered,
@@ -39,6 +41,12 @@ public sealed interface SelfMessage extends RaftMessage
    * @param entries the maximum number of log entries
    */
   record Inspect(int entries, ActorRef<PeerDetails> replyTo) implements SelfMessage {}
+
+  /** Asks for the peer's leadership. Only a leader that is ready replies. */
+  record GetLeadership(ActorRef<Leadership> replyTo) implements SelfMessage {}
+
+  /** Tells the peer to answer the subscribers that have waited for values in vain. */
+  record ExpirePolls() implements SelfMessage {}
 
   /** The next heartbeat of a leader is due (§5.2). */
   record HeartbeatTick() implements SelfMessage {}

@@ -277,6 +277,7 @@ final class Follower extends Role {
   private void onSnapshotReceiveResult(SnapshotProgress.ReceiveResult result) {
     if (installer.onReceiveResult(result, leader)) {
       onEntriesApplied();
+      peer.polls().onApplied();
     }
   }
 

@@ -13,6 +13,7 @@ import io.pekkoraft.internal.raft.leader.Heartbeats;
 import io.pekkoraft.internal.raft.leader.LeaderCommands;
 import io.pekkoraft.internal.raft.leader.LeaderMembership;
 import io.pekkoraft.internal.raft.leader.LeaderQuiescence;
+import io.pekkoraft.internal.raft.leader.LeaderReadiness;
 import io.pekkoraft.internal.raft.leader.LeaderReads;
 import io.pekkoraft.internal.raft.leader.LeaderRepairs;
 import io.pekkoraft.internal.raft.leader.LeaderSessions;
@@ -36,6 +37,7 @@ import io.pekkoraft.internal.raft.protocol.PeerMessage.Reply;
 import io.pekkoraft.internal.raft.protocol.PeerMessage.SnapshotRequest;
 import io.pekkoraft.internal.raft.protocol.PeerMessage.StateDigestReply;
 import io.pekkoraft.internal.raft.protocol.SelfMessage.CheckTimers;
+import io.pekkoraft.internal.raft.protocol.SelfMessage.GetLeadership;
 import io.pekkoraft.internal.raft.protocol.SelfMessage.HeartbeatTick;
 import io.pekkoraft.internal.raft.protocol.SelfMessage.JournalRead;
 import io.pekkoraft.internal.raft.protocol.SelfMessage.PeerDown;
@@ -87,6 +89,7 @@ final class Leader extends Role {
   private final LeaderRepairs repairs;
   private final StateDigestComparison digests;
   private final FullDisks fullDisks;
+  private final LeaderReadiness readiness;
 
   Leader(Peer peer, RoleTransitions become) {
     super(peer, become);
@@ -126,6 +129,8 @@ final class Leader extends Role {
             context, state, peer.applier(), replicator, commands, transfer, quiescence);
     this.repairs = new LeaderRepairs(state, outbox, peer.snapshots(), replicator);
     this.digests = new StateDigestComparison(state.id());
+    this.readiness =
+        new LeaderReadiness(context, state, peer.applier(), replicator.firstOwnIndex());
     this.fullDisks = new FullDisks(context, state, replicator, successors);
   }
 
@@ -160,6 +165,7 @@ final class Leader extends Role {
             .onMessage(ChangeMembership.class, awake(membership::request))
             .onMessage(TransferLeadership.class, awake(transfer::request))
             .onMessage(SkipEntry.class, awake(commands::skip))
+            .onMessage(GetLeadership.class, stay(readiness::onRequest))
             .onMessage(GetMembers.class, stay(this::onGetMembers)));
   }
 
@@ -301,6 +307,7 @@ final class Leader extends Role {
   @Override
   void onEntriesApplied() {
     replicator.commandLatency().applied(peer.applier().lastApplied());
+    readiness.onApplied();
     reads.answer();
     timers.check();
     transfer.transferIfReady();
@@ -393,6 +400,7 @@ final class Leader extends Role {
   @Override
   void leave() {
     commands.refusalReporter().publishAll();
+    readiness.end();
     quiescence.leave();
     timers.leave();
     fullDisks.leave();

@@ -44,6 +44,7 @@ import io.pekkoraft.internal.raft.rules.log.LogEntry;
 import io.pekkoraft.internal.raft.rules.snapshot.SnapshotMeta;
 import io.pekkoraft.protocol.ClientMessage.Explain;
 import io.pekkoraft.protocol.ClientMessage.GetStatus;
+import io.pekkoraft.protocol.ClientMessage.PollNotifications;
 import io.pekkoraft.protocol.ClientMessage.PrepareToStop;
 import io.pekkoraft.protocol.ClientMessage.ReadRequest;
 import io.pekkoraft.protocol.ClientMessage.Request;
@@ -107,6 +108,7 @@ public abstract class Role extends AbstractBehavior<RaftMessage> {
         // Clients.
         .onMessage(ReadBatch.class, stay(batch -> batch.reads().take().forEach(this::onRead)))
         .onMessage(ReadRequest.class, stay(this::onRead))
+        .onMessage(PollNotifications.class, stay(peer.polls()::onPoll))
         .onMessage(TakeSnapshot.class, stay(peer.snapshots()::request))
         .onMessage(Request.class, stay(this::refuse))
         .onMessage(PrepareToStop.class, this::onPrepareToStop)
@@ -122,6 +124,7 @@ public abstract class Role extends AbstractBehavior<RaftMessage> {
         // Timers and child actors.
         .onMessage(ContinueApplying.class, stay(next -> continueApplying()))
         .onMessage(RetryApply.class, stay(retry -> retryApplying()))
+        .onMessage(SelfMessage.ExpirePolls.class, stay(expire -> peer.polls().expire()))
         .onMessage(SelfMessage.FileDamaged.class, stay(damaged -> onFileDamaged()))
         .onMessage(SelfMessage.DiscardLog.class, stay(this::onDiscardLog))
         .onMessage(CheckDisk.class, stay(check -> onCheckDisk()))
@@ -159,6 +162,7 @@ public abstract class Role extends AbstractBehavior<RaftMessage> {
         || message instanceof HeartbeatTick
         || message instanceof SelfMessage.CheckTimers
         || message instanceof RetryDiscovery
+        || message instanceof SelfMessage.GetLeadership
         || message instanceof PeerDown
         || message instanceof JournalRead
         || message instanceof SnapshotProgress.ReceiveResult
@@ -189,6 +193,7 @@ public abstract class Role extends AbstractBehavior<RaftMessage> {
       peer.releaseResources();
       abandonRequests();
       peer.transferReply().abandon();
+      become.publishStopped();
     }
     return this;
   }
@@ -483,6 +488,7 @@ public abstract class Role extends AbstractBehavior<RaftMessage> {
       onApplyFailed();
     }
     onEntriesApplied();
+    peer.polls().onApplied();
   }
 
   /** Called when this peer cannot apply a committed entry. */

@@ -161,13 +161,22 @@ final class RoleTransitions {
   /** Publishes the role, the term and the leader if one of them has changed. */
   void publishRole() {
     var leader = current.leader();
-    var event =
-        new RaftEvent.RoleChanged(state.group(), state.id(), current.name(), state.term(), leader);
+    publish(current.name(), leader);
+    peer.polls().onLeader(leader);
+    leader.ifPresentOrElse(this::leaderFound, this::leaderLost);
+  }
+
+  /** Publishes that a peer which stops no longer leads, campaigns or follows a leader. */
+  void publishStopped() {
+    publish(RaftStatus.Role.FOLLOWER, Optional.empty());
+  }
+
+  private void publish(RaftStatus.Role role, Optional<PeerId> leader) {
+    var event = new RaftEvent.RoleChanged(state.group(), state.id(), role, state.term(), leader);
     if (!lastPublished.equals(Optional.of(event))) {
       lastPublished = Optional.of(event);
       context.publish(event);
     }
-    leader.ifPresentOrElse(this::leaderFound, this::leaderLost);
   }
 
   /** How long this peer has known no leader; empty if it knows one. */

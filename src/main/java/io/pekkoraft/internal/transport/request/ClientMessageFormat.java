@@ -27,6 +27,7 @@ import io.pekkoraft.admin.VersionedConfiguration;
 import io.pekkoraft.internal.common.util.Bytes;
 import io.pekkoraft.internal.common.util.PrintableText;
 import io.pekkoraft.internal.common.values.RaftStatusValue;
+import io.pekkoraft.internal.raft.protocol.NotificationPage;
 import io.pekkoraft.internal.raft.serialization.PekkoCommandCodec;
 import io.pekkoraft.internal.raft.serialization.RaftCbor;
 import io.pekkoraft.protocol.ClientMessage;
@@ -53,11 +54,14 @@ import org.apache.pekko.serialization.Serialization;
  * Serialization. Thread-safe.
  */
 public final class ClientMessageFormat {
+  private static final String POLL = "poll-notifications";
+
   private static final Map<String, Class<?>> REQUEST_TYPES =
       Map.ofEntries(
           Map.entry("propose", Propose.class),
           Map.entry("read", Read.class),
           Map.entry("read-with-index", ReadWithIndex.class),
+          Map.entry(POLL, ClientMessage.PollNotifications.class),
           Map.entry("open-session", ClientMessage.OpenSession.class),
           Map.entry("propose-once", ProposeOnce.class),
           Map.entry("keep-alive", ClientMessage.KeepAlive.class),
@@ -75,6 +79,7 @@ public final class ClientMessageFormat {
           Map.entry("result", Result.class),
           Map.entry("result-with-index", ResultWithIndex.class),
           Map.entry("bytes", byte[].class),
+          Map.entry("notification-page", NotificationPage.class),
           Map.entry("session-id", SessionId.class),
           Map.entry("peer-id", PeerId.class),
           Map.entry("log-position", LogPosition.class),
@@ -124,6 +129,17 @@ public final class ClientMessageFormat {
     return (ClientMessage) read(bytes, REQUEST_TYPES, replyTo);
   }
 
+  /** Whether the request is a subscriber's poll, without deserializing it. */
+  static boolean isPoll(byte[] request) {
+    try {
+      return request.length > 0
+          && request[0] == POLL.length()
+          && readTypeName(request).equals(POLL);
+    } catch (IOException e) {
+      return false;
+    }
+  }
+
   // Replies.
 
   /**
@@ -149,6 +165,7 @@ public final class ClientMessageFormat {
 
   private static boolean hasOwnFormat(Object value) {
     return value instanceof byte[]
+        || value instanceof NotificationPage
         || value instanceof SessionId
         || value instanceof PeerId
         || value instanceof LogPosition

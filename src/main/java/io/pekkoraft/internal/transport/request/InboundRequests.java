@@ -65,6 +65,10 @@ public final class InboundRequests {
   private final int maxRequests;
   private final DropCounters dropCounters;
   private final AtomicInteger inFlight = new AtomicInteger();
+
+  /** Counted apart, so that waiting subscribers neither keep commands out nor delay a shutdown. */
+  private final AtomicInteger pollsInFlight = new AtomicInteger();
+
   private final AtomicLong unsentBytes = new AtomicLong();
 
   /** The deduplicator of each node, the least recently used first. */
@@ -111,7 +115,7 @@ public final class InboundRequests {
   public void onRequest(Address from, NodeRequest nodeRequest) {
     if (!recordIfNew(from, nodeRequest)) {
       dropCounters.recordLate();
-    } else if (inFlight.get() >= maxRequests) {
+    } else if (counterOf(nodeRequest).get() >= maxRequests) {
       sendReply(
           from,
           nodeRequest,
@@ -125,6 +129,13 @@ public final class InboundRequests {
     } else {
       execute(from, nodeRequest);
     }
+  }
+
+  private AtomicInteger counterOf(NodeRequest nodeRequest) {
+    return nodeRequest instanceof ClientRequest client
+            && ClientMessageFormat.isPoll(client.request())
+        ? pollsInFlight
+        : inFlight;
   }
 
   private void execute(Address from, NodeRequest nodeRequest) {
@@ -153,10 +164,11 @@ public final class InboundRequests {
   }
 
   private void replyWhenDone(Address from, NodeRequest nodeRequest, CompletionStage<?> reply) {
-    inFlight.incrementAndGet();
+    var counter = counterOf(nodeRequest);
+    counter.incrementAndGet();
     reply.whenComplete(
         (result, failure) -> {
-          inFlight.decrementAndGet();
+          counter.decrementAndGet();
           if (failure == null) {
             sendReply(from, nodeRequest, serializeReply(result));
           } else if (!(failure instanceof TimeoutException)) {

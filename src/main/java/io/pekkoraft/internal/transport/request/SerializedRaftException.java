@@ -10,6 +10,7 @@ import io.pekkoraft.RaftException.OutcomeUnknown;
 import io.pekkoraft.RaftException.Overloaded;
 import io.pekkoraft.RaftException.ResultLost;
 import io.pekkoraft.RaftException.SessionExpired;
+import io.pekkoraft.RaftException.SubscriptionFailed;
 import java.util.Arrays;
 import java.util.Optional;
 
@@ -18,8 +19,7 @@ import java.util.Optional;
  * not sent.
  *
  * @param leader the leader that a {@link NotLeader} names; otherwise empty
- * @param reason the name of the {@code Reason} constant, for a {@link ChangeRefused} or a {@link
- *     CommandRefused}; otherwise empty
+ * @param reason the name of the {@code Reason} constant, for a type that has one; otherwise empty
  */
 public record SerializedRaftException(
     Type type, String message, Optional<PeerId> leader, Optional<String> reason) {
@@ -31,7 +31,8 @@ public record SerializedRaftException(
     OUTCOME_UNKNOWN(OutcomeUnknown.class),
     COMMAND_FAILED(CommandFailed.class),
     SESSION_EXPIRED(SessionExpired.class),
-    RESULT_LOST(ResultLost.class);
+    RESULT_LOST(ResultLost.class),
+    SUBSCRIPTION_FAILED(SubscriptionFailed.class);
 
     private final Class<?> exceptionClass;
 
@@ -60,6 +61,9 @@ public record SerializedRaftException(
     if (failure instanceof ChangeRefused refused) {
       return Optional.of(refused.reason());
     }
+    if (failure instanceof SubscriptionFailed failed) {
+      return Optional.of(failed.reason());
+    }
     return failure instanceof CommandRefused refused
         ? Optional.of(refused.reason())
         : Optional.empty();
@@ -79,6 +83,10 @@ public record SerializedRaftException(
       case COMMAND_REFUSED ->
           parseReason(CommandRefused.Reason.values())
               .<RaftException>map(parsedReason -> new CommandRefused(parsedReason, message))
+              .orElseGet(this::unknownReasonError);
+      case SUBSCRIPTION_FAILED ->
+          parseReason(SubscriptionFailed.Reason.values())
+              .<RaftException>map(parsedReason -> new SubscriptionFailed(parsedReason, message))
               .orElseGet(this::unknownReasonError);
       case OVERLOADED -> new Overloaded(message);
       case OUTCOME_UNKNOWN -> new OutcomeUnknown(message);

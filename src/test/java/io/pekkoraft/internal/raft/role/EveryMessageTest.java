@@ -26,6 +26,7 @@ import io.pekkoraft.admin.RaftStatus;
 import io.pekkoraft.admin.VersionedConfiguration;
 import io.pekkoraft.internal.common.util.Bytes;
 import io.pekkoraft.internal.raft.protocol.Envelope;
+import io.pekkoraft.internal.raft.protocol.Leadership;
 import io.pekkoraft.internal.raft.protocol.PeerDetails;
 import io.pekkoraft.internal.raft.protocol.PeerMessage;
 import io.pekkoraft.internal.raft.protocol.SelfMessage;
@@ -154,6 +155,10 @@ class EveryMessageTest {
         new SelfMessage.CheckDisk(),
         new SelfMessage.ContinueApplying(),
         new SelfMessage.RetryApply(),
+        new SelfMessage.ExpirePolls(),
+        new SelfMessage.GetLeadership(TestInbox.<Leadership>create().getRef()),
+        new ClientMessage.PollNotifications(
+            GroupId.of(7), LogIndex.ZERO, TestInbox.<StatusReply<Object>>create().getRef()),
         new SelfMessage.FileDamaged(),
         new SelfMessage.DiscardLog(LogIndex.ZERO),
         new ClientMessage.SkipEntry(

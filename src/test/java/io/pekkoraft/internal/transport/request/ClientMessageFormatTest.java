@@ -11,6 +11,7 @@ import io.pekkoraft.RaftException;
 import io.pekkoraft.RaftException.ChangeRefused;
 import io.pekkoraft.RaftException.CommandRefused;
 import io.pekkoraft.RaftException.NotLeader;
+import io.pekkoraft.RaftException.SubscriptionFailed;
 import io.pekkoraft.ReadConsistency;
 import io.pekkoraft.SumMachine.Add;
 import io.pekkoraft.SumMachine.Get;
@@ -24,8 +25,12 @@ import io.pekkoraft.admin.Problem;
 import io.pekkoraft.admin.RaftStatus;
 import io.pekkoraft.admin.RaftStatus.FollowerStatus;
 import io.pekkoraft.admin.VersionedConfiguration;
+import io.pekkoraft.internal.common.util.Bytes;
 import io.pekkoraft.internal.common.values.RaftStatusValue;
 import io.pekkoraft.internal.common.values.RaftStatusValue.FollowerValue;
+import io.pekkoraft.internal.raft.protocol.NotificationPage;
+import io.pekkoraft.internal.raft.protocol.OpenSubscription;
+import io.pekkoraft.internal.raft.rules.apply.Published;
 import io.pekkoraft.protocol.ClientMessage;
 import io.pekkoraft.protocol.ClientMessage.Request;
 import io.pekkoraft.protocol.SerialNumber;
@@ -79,6 +84,9 @@ class ClientMessageFormatTest {
         new ClientMessage.Read<>(new Get(), ReadConsistency.atLeast(LogIndex.of(7)), ignoreRef()),
         new ClientMessage.Read<>(new Get(), ReadConsistency.session(), ignoreRef()),
         new ClientMessage.ReadWithIndex<>(new Get(), ReadConsistency.linearizable(), ignoreRef()),
+        new ClientMessage.ReadWithIndex<>(
+            new OpenSubscription(), ReadConsistency.linearizable(), ignoreRef()),
+        new ClientMessage.PollNotifications(GroupId.of(300), LogIndex.of(7), ignoreRef()),
         new ClientMessage.OpenSession(ignoreRef()),
         new ClientMessage.ProposeOnce<>(new SerialNumber(session, 5, 3), new Add(1), ignoreRef()),
         new ClientMessage.KeepAlive(session, 3, ignoreRef()),
@@ -146,6 +154,11 @@ class ClientMessageFormatTest {
             "result",
             5L,
             new IndexedResult<>("result", LogIndex.of(3)),
+            new NotificationPage(
+                List.of(
+                    new Published(
+                        LogIndex.of(3), List.of(Bytes.wrap(new byte[] {1}), Bytes.EMPTY))),
+                Optional.of(P2)),
             SessionId.of(9),
             P2,
             new LogPosition(Term.of(3), LogIndex.of(8)),
@@ -207,6 +220,7 @@ class ClientMessageFormatTest {
             new RaftException.OutcomeUnknown("unknown outcome"),
             new RaftException.CommandFailed("command failed", new IllegalStateException("x")),
             new RaftException.SessionExpired("session expired"),
+            new SubscriptionFailed(SubscriptionFailed.Reason.OTHER_GROUP, "restored"),
             new RaftException.ResultLost("lost"));
     assertThat(errors.stream().map(Object::getClass).collect(Collectors.toSet()))
         .isEqualTo(allTypes);

@@ -19,6 +19,7 @@ import io.pekkoraft.internal.raft.rules.session.SessionTable;
 import io.pekkoraft.internal.raft.rules.time.TimerEntry;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.function.BooleanSupplier;
 import java.util.function.IntPredicate;
 import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
@@ -29,6 +30,7 @@ public final class Applier<State> {
   private final QueryHandler<State> queryHandler;
   private final CommandCodec codec;
   private final SessionApplier sessions;
+  private final BooleanSupplier canUndo;
   private final TimerChanges timerChanges;
   private final int supportedVersion;
   private State state;
@@ -37,6 +39,10 @@ public final class Applier<State> {
   private LogIndex lastApplied = LogIndex.ZERO;
   private Term lastAppliedTerm = Term.ZERO;
   private Optional<FailedEntry> failedEntry = Optional.empty();
+  private final NotificationBuffer notifications = new NotificationBuffer();
+
+  /** The values of the entry that is being applied. They count once that has succeeded. */
+  private Optional<Published> publishing = Optional.empty();
 
   /** Whether the command handler may have changed the state for the entry that is being applied. */
   private boolean mayHaveChanged;
@@ -55,8 +61,8 @@ public final class Applier<State> {
     this.queryHandler = ApplicationCode.call(machine::queryHandler);
     this.codec = codec;
     this.sessions = new SessionApplier(codec);
-    this.timerChanges =
-        new TimerChanges(codec, () -> !mayHaveChanged || !isChangedInPlace.test(state));
+    this.canUndo = () -> !mayHaveChanged || !isChangedInPlace.test(state);
+    this.timerChanges = new TimerChanges(codec, canUndo);
     this.supportedVersion = versionOf(machine);
     this.state =
         Objects.requireNonNull(
@@ -136,6 +142,10 @@ public final class Applier<State> {
         runtime);
   }
 
+  public NotificationBuffer notifications() {
+    return notifications;
+  }
+
   /** The state machine's current state. Later commands may change it in place. */
   public Object machineState() {
     return state;
@@ -153,6 +163,7 @@ public final class Applier<State> {
     runtime = snapshot.runtime();
     lastApplied = snapshot.position().index();
     lastAppliedTerm = snapshot.position().term();
+    notifications.restore(runtime.lastPublished());
     failedEntry = Optional.empty();
   }
 
@@ -195,6 +206,7 @@ public final class Applier<State> {
       var stateBefore = state;
       var runtimeBefore = runtime;
       mayHaveChanged = false;
+      publishing = Optional.empty();
       Outcome outcome;
       try {
         outcome = apply(index, entry, skipIndex.isPresent());
@@ -206,6 +218,7 @@ public final class Applier<State> {
       }
       lastApplied = index;
       lastAppliedTerm = entry.term();
+      publishing.ifPresent(notifications::add);
       listener.applied(index, entry, outcome);
     }
     return log.committed().isAfter(lastApplied);
@@ -286,13 +299,18 @@ public final class Applier<State> {
       return new Outcome(null, handlerFailed("command", e));
     }
     mayHaveChanged = effect.newState().isPresent();
-    var changes = effect.timers();
-    if (!changes.isEmpty()) {
-      try {
+    try {
+      var values = Published.of(index, effect.published(), codec, canUndo);
+      var changes = effect.timers();
+      if (!changes.isEmpty()) {
         runtime = runtime.withTimers(timerChanges.apply(changes, index, runtime));
-      } catch (CommandFailed refusal) {
-        return new Outcome(null, refusal);
       }
+      if (values.isPresent()) {
+        publishing = values;
+        runtime = runtime.withLastPublished(index);
+      }
+    } catch (CommandFailed refusal) {
+      return new Outcome(null, refusal);
     }
     state = effect.newState().orElse(state);
     return new Outcome(effect.result(), null);

@@ -15,11 +15,17 @@ import java.time.Instant;
  *     expire by it, because a client can't keep its session alive without a leader
  * @param version the version of the state machine that is in effect
  * @param restoredAt see {@link CommandContext#restoredAt()}
+ * @param lastPublished the index of the last command that has published values; 0 if none has
  */
 public record RuntimeState(
-    Stamp stamp, long sessionMillis, TimerTable timers, int version, LogIndex restoredAt) {
+    Stamp stamp,
+    long sessionMillis,
+    TimerTable timers,
+    int version,
+    LogIndex restoredAt,
+    LogIndex lastPublished) {
   public static final RuntimeState INITIAL =
-      new RuntimeState(Stamp.ZERO, 0, TimerTable.EMPTY, 1, LogIndex.ZERO);
+      new RuntimeState(Stamp.ZERO, 0, TimerTable.EMPTY, 1, LogIndex.ZERO, LogIndex.ZERO);
 
   /**
    * Advances the time to that of the next entry.
@@ -28,19 +34,24 @@ public record RuntimeState(
    */
   RuntimeState at(Stamp next, boolean isSameTerm) {
     var withLeader = isSameTerm ? next.elapsedMillis() - stamp.elapsedMillis() : 0;
-    return new RuntimeState(next, sessionMillis + withLeader, timers, version, restoredAt);
+    return new RuntimeState(
+        next, sessionMillis + withLeader, timers, version, restoredAt, lastPublished);
   }
 
   public RuntimeState withTimers(TimerTable changed) {
-    return new RuntimeState(stamp, sessionMillis, changed, version, restoredAt);
+    return new RuntimeState(stamp, sessionMillis, changed, version, restoredAt, lastPublished);
   }
 
   public RuntimeState withVersion(int raised) {
-    return new RuntimeState(stamp, sessionMillis, timers, raised, restoredAt);
+    return new RuntimeState(stamp, sessionMillis, timers, raised, restoredAt, lastPublished);
   }
 
   public RuntimeState withRestoredAt(LogIndex index) {
-    return new RuntimeState(stamp, sessionMillis, timers, version, index);
+    return new RuntimeState(stamp, sessionMillis, timers, version, index, lastPublished);
+  }
+
+  RuntimeState withLastPublished(LogIndex index) {
+    return new RuntimeState(stamp, sessionMillis, timers, version, restoredAt, index);
   }
 
   CommandContext contextOf(LogIndex index, Term term) {
