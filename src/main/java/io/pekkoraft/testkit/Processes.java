@@ -173,7 +173,8 @@ final class Processes {
             settings.quiescence().isOn()
                 ? simulatedFailureDetector.of(node)
                 : PeerFailureDetector.UNKNOWN,
-            MemoryBudget.unlimited());
+            MemoryBudget.unlimited(),
+            Optional.empty());
     return watching(
         node,
         PeerFactory.create(

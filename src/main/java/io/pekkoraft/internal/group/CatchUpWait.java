@@ -8,6 +8,7 @@ import io.pekkoraft.internal.common.settings.InternalLimits;
 import io.pekkoraft.internal.common.settings.PeerSettings;
 import io.pekkoraft.internal.common.util.RaftDispatchers;
 import io.pekkoraft.internal.common.util.SettingsReader;
+import io.pekkoraft.internal.common.util.SystemClock;
 import io.pekkoraft.internal.common.util.Timers;
 import java.util.Collection;
 import java.util.Optional;
@@ -39,7 +40,7 @@ public final class CatchUpWait {
     this.statuses = statuses;
     this.peer = peer;
     this.settings = settings;
-    this.deadlineNanos = System.nanoTime() + settings.timeout().toNanos();
+    this.deadlineNanos = SystemClock.of(system).nanoTime() + settings.timeout().toNanos();
   }
 
   /**
@@ -92,7 +93,7 @@ public final class CatchUpWait {
   }
 
   private void pollAgainOrTimeOut(Optional<LogIndex> target) {
-    if (System.nanoTime() - deadlineNanos > 0) {
+    if (SystemClock.of(system).nanoTime() - deadlineNanos > 0) {
       fail(
           "Peer "
               + peer

@@ -4,6 +4,7 @@ import io.pekkoraft.PeerId;
 import io.pekkoraft.StateMachine;
 import io.pekkoraft.admin.Configuration;
 import io.pekkoraft.admin.WalException;
+import io.pekkoraft.internal.common.pekko.JournalTimeouts;
 import io.pekkoraft.internal.common.settings.PeerSettings;
 import io.pekkoraft.internal.common.util.ApplicationCode;
 import io.pekkoraft.internal.common.util.Ask;
@@ -16,6 +17,7 @@ import io.pekkoraft.internal.raft.peer.PeerSetup.PeerEnvironment;
 import io.pekkoraft.internal.raft.persistence.MemoryBudget;
 import io.pekkoraft.internal.raft.persistence.OnDiskStateMachine;
 import io.pekkoraft.internal.raft.persistence.PeerPersistence;
+import io.pekkoraft.internal.raft.protocol.ManualTimePeers;
 import io.pekkoraft.internal.raft.role.Recovering;
 import io.pekkoraft.internal.raft.serialization.PekkoCommandCodec;
 import io.pekkoraft.internal.raft.wal.WalExtension;
@@ -104,6 +106,10 @@ public final class PeerFactory {
     SnapshotExports.get(system).register(group, id, settings);
     var simulated = SimulatedRuntime.of(system);
     var clock = SystemClock.of(system);
+    var manualTime = LocalManualTimePeers.of(system, group, id);
+    if (clock.isManual()) {
+      JournalTimeouts.startWithout(system, settings.wal().journalPluginId());
+    }
     var environment =
         new PeerEnvironment(
             MessageListeners.get(system).observeNetwork(group, id, network),
@@ -114,10 +120,14 @@ public final class PeerFactory {
             simulated
                 .map(runtime -> runtime.snapshotsOf(group, id))
                 .orElseGet(() -> PeerStorage.snapshotsOf(group, id, settings)),
-            event -> system.eventStream().tell(new EventStream.Publish<>(event)),
+            event -> {
+              manualTime.ifPresent(peers -> peers.onEvent(event));
+              system.eventStream().tell(new EventStream.Publish<>(event));
+            },
             MetricsExtension.createMetrics(system, group, id),
             PeerRegistry.get(system).deathWatch().failureDetectorOf(group),
-            MemoryBudget.get(system));
+            MemoryBudget.get(system),
+            manualTime.map(ManualTimePeers.class::cast));
     return createPeer(
         system,
         group,

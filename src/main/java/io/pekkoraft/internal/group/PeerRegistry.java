@@ -15,6 +15,7 @@ import io.pekkoraft.internal.common.util.MessageBatcher;
 import io.pekkoraft.internal.common.util.RaftDispatchers;
 import io.pekkoraft.internal.common.util.ShutdownPhases;
 import io.pekkoraft.internal.common.util.Stages;
+import io.pekkoraft.internal.common.util.SystemClock;
 import io.pekkoraft.internal.raft.protocol.Envelope;
 import io.pekkoraft.internal.raft.protocol.PeerNetwork;
 import io.pekkoraft.internal.raft.protocol.ReadBatch;
@@ -300,6 +301,10 @@ public final class PeerRegistry implements Extension, LocalPeers {
   }
 
   private CompletionStage<Done> prepareToStop() {
+    if (SystemClock.of(system).isManual()) {
+      // The test has ended, so no time passes in which a transfer could time out.
+      return CompletableFuture.completedFuture(Done.done());
+    }
     var timeout = InternalLimits.TRANSFER_TIMEOUT;
     var groups =
         peers.keySet().stream()

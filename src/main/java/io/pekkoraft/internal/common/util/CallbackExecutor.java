@@ -49,8 +49,8 @@ final class CallbackExecutor implements ExecutionContextExecutor, Extension {
     this.selector = DispatcherSelector.fromConfig(dispatcherId);
     this.system = system;
     // A simulation has only one thread.
-    this.afterTermination =
-        SystemClock.of(system) == SystemClock.JDK ? ForkJoinPool.commonPool() : Runnable::run;
+    var isSimulated = system.settings().setup().get(SystemClock.Provided.class).isPresent();
+    this.afterTermination = isSimulated ? Runnable::run : ForkJoinPool.commonPool();
     system.getWhenTerminated().thenRun(this::terminated);
   }
 

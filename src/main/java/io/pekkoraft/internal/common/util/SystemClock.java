@@ -8,7 +8,8 @@ import org.apache.pekko.actor.typed.ActorSystem;
 
 /**
  * The clocks and the timer of the machine on which an actor system runs. Code that the simulator
- * runs uses them in place of the JDK's, so that a seed determines a run. Thread-safe.
+ * runs uses them in place of the JDK's, so that a seed determines a run, and so that Pekko's {@code
+ * ManualTime} moves them. Thread-safe.
  */
 public interface SystemClock {
   SystemClock JDK = new SystemClock() {};
@@ -23,7 +24,18 @@ public interface SystemClock {
   }
 
   static SystemClock of(ActorSystem<?> system) {
-    return system.settings().setup().get(Provided.class).map(setup -> setup.clock).orElse(JDK);
+    return system
+        .settings()
+        .setup()
+        .get(Provided.class)
+        .map(setup -> setup.clock)
+        .or(() -> ManualClock.of(system))
+        .orElse(JDK);
+  }
+
+  /** Whether a test moves the clocks in jumps, with Pekko's {@code ManualTime}. */
+  default boolean isManual() {
+    return false;
   }
 
   /** The monotonic clock, in nanoseconds. */

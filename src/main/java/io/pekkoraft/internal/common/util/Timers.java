@@ -1,6 +1,7 @@
 package io.pekkoraft.internal.common.util;
 
 import java.time.Duration;
+import java.time.temporal.ChronoUnit;
 import org.apache.pekko.actor.Cancellable;
 import org.apache.pekko.actor.typed.Scheduler;
 import scala.concurrent.ExecutionContext;
@@ -16,9 +17,17 @@ public final class Timers {
   public static Cancellable once(
       Scheduler scheduler, Duration delay, Runnable task, ExecutionContext executor) {
     try {
-      return scheduler.scheduleOnce(delay, task, executor);
+      return scheduler.scheduleOnce(roundedUp(delay), task, executor);
     } catch (IllegalStateException e) {
       return Cancellable.alreadyCancelled();
     }
+  }
+
+  /**
+   * Pekko's {@code ManualTime} rounds down to milliseconds. A task that schedules itself for the
+   * rest of its wait would then run for ever, without time passing.
+   */
+  private static Duration roundedUp(Duration delay) {
+    return delay.plusNanos(999_999).truncatedTo(ChronoUnit.MILLIS);
   }
 }

@@ -176,6 +176,18 @@ public final class Followers {
 
   // Their silence.
 
+  /**
+   * The time by which silence is judged. A follower that would have answered during a jump of
+   * manual time counts as heard at this time.
+   */
+  private long silenceJudgedAt() {
+    var now = leaderContact.clock().now();
+    context
+        .manualTime()
+        .ifPresent(peers -> lastHeardAt.replaceAll((id, at) -> peers.isRunning(id) ? now : at));
+    return now;
+  }
+
   /** Call it when the group wakes up: quiescent followers had no reason to answer. */
   void countSilenceFromNow() {
     awakeSince = leaderContact.clock().now();
@@ -188,7 +200,7 @@ public final class Followers {
   }
 
   private long recentlyHeardSince() {
-    return leaderContact.clock().now() - leaderContact.electionTimeout().max().toNanos();
+    return silenceJudgedAt() - leaderContact.electionTimeout().max().toNanos();
   }
 
   /** The leader, and the followers that have not been silent for an election timeout. */
@@ -215,7 +227,7 @@ public final class Followers {
 
   /** How long each follower has been silent while the group was awake. */
   public SortedMap<PeerId, Duration> silence() {
-    var now = leaderContact.clock().now();
+    var now = silenceJudgedAt();
     var silence = new TreeMap<PeerId, Duration>();
     lastHeardAt.forEach(
         (follower, at) -> silence.put(follower, Duration.ofNanos(now - Math.max(at, awakeSince))));
@@ -224,12 +236,12 @@ public final class Followers {
 
   /** Unlike {@link #silence}, this counts the time in which the group was quiescent. */
   boolean isSilentLongerThan(PeerId follower, Duration limit) {
-    return leaderContact.clock().now() - lastHeardAt.get(follower) > limit.toNanos();
+    return silenceJudgedAt() - lastHeardAt.get(follower) > limit.toNanos();
   }
 
   /** The voters that have not answered for at least {@code silence}. */
   public SortedSet<PeerId> silentVoters(Duration silence) {
-    var before = leaderContact.clock().now() - silence.toNanos();
+    var before = silenceJudgedAt() - silence.toNanos();
     var silent = state.otherVoters();
     silent.removeIf(voter -> lastHeardAt.getOrDefault(voter, before) - before > 0);
     return silent;

@@ -6,6 +6,7 @@ import io.pekkoraft.internal.raft.protocol.SelfMessage;
 import io.pekkoraft.internal.raft.rules.election.MailboxClock;
 import io.pekkoraft.protocol.RaftMessage;
 import java.time.Duration;
+import java.time.temporal.ChronoUnit;
 import java.util.Optional;
 import java.util.function.IntSupplier;
 import java.util.function.Supplier;
@@ -17,7 +18,9 @@ import org.apache.pekko.actor.typed.javadsl.TimerScheduler;
  * Expires when the peer has not heard from a leader for an election timeout. Each message of the
  * leader restarts the election timer, so a restart must be cheap: it usually only moves the
  * deadline. If the underlying Pekko timer fires before the deadline, that timer is set again for
- * the remaining time.
+ * the remaining time. Only a deadline before the Pekko timer sets that timer at once. This takes a
+ * timeout that ends earlier than all others since the timer was set, so it happens a few times for
+ * each timeout, however many messages arrive.
  */
 public final class ElectionTimer {
   private static final SelfMessage TIMEOUT = new SelfMessage.ElectionTimeout();
@@ -28,12 +31,22 @@ public final class ElectionTimer {
   private final ActorRef<RaftMessage> self;
   private final TimerScheduler<RaftMessage> timers;
   private final MailboxClock clock;
+
+  /**
+   * Whether a test moves the time. The Pekko timer then always fires exactly at the deadline: the
+   * jump may be over before this peer could set that timer again for the remaining time.
+   */
+  private final boolean isTimeManual;
+
   private final RandomGenerator random;
   private final Supplier<ElectionTimeout> timeout;
   private final IntSupplier rank;
 
   /** When the current timeout ends, in nanoseconds of {@code clock}. */
   private long deadline;
+
+  /** When the Pekko timer is due, in nanoseconds of {@code clock}. */
+  private long timerDueAt;
 
   /** The duration of the current timeout. */
   private Duration currentTimeout = Duration.ZERO;
@@ -61,12 +74,14 @@ public final class ElectionTimer {
       ActorRef<RaftMessage> self,
       TimerScheduler<RaftMessage> timers,
       MailboxClock clock,
+      boolean isTimeManual,
       RandomGenerator random,
       Supplier<ElectionTimeout> timeout,
       IntSupplier rank) {
     this.self = self;
     this.timers = timers;
     this.clock = clock;
+    this.isTimeManual = isTimeManual;
     this.random = random;
     this.timeout = timeout;
     this.rank = rank;
@@ -80,7 +95,7 @@ public final class ElectionTimer {
     var range = timeout.get();
     var wait = range.draw(random).plus(range.priorityDelay(rank.getAsInt()));
     setDeadline(wait);
-    if (!running || quiescent) {
+    if (!running || quiescent || isTimeManual || deadline - timerDueAt < 0) {
       start(wait);
     }
   }
@@ -125,8 +140,9 @@ public final class ElectionTimer {
   }
 
   private void setDeadline(Duration wait) {
-    deadline = clock.now() + wait.toNanos();
-    currentTimeout = wait;
+    // The timers of ManualTime count whole milliseconds.
+    currentTimeout = isTimeManual ? wait.truncatedTo(ChronoUnit.MILLIS) : wait;
+    deadline = clock.now() + currentTimeout.toNanos();
     recheckingMailbox = false;
   }
 
@@ -139,6 +155,7 @@ public final class ElectionTimer {
   private void schedule(Duration delay) {
     timers.startSingleTimer(TIMEOUT, TIMEOUT, delay);
     clock.timerSet(delay);
+    timerDueAt = clock.now() + delay.toNanos();
   }
 
   /** Restarts the timer with the long timeout of a quiescent follower. */

@@ -4,11 +4,11 @@ import io.pekkoraft.PeerId;
 import io.pekkoraft.Term;
 import io.pekkoraft.internal.common.settings.ElectionTimeout;
 import io.pekkoraft.internal.common.settings.PeerSettings;
+import io.pekkoraft.internal.raft.protocol.ManualTimePeers;
 import io.pekkoraft.internal.raft.rules.election.MailboxClock;
 import io.pekkoraft.internal.raft.rules.election.RecentDelays;
 import java.time.Duration;
 import java.util.Optional;
-import java.util.function.LongSupplier;
 
 /**
  * Records when this peer last heard from a leader, and adapts the election timeout to the delays
@@ -17,6 +17,7 @@ import java.util.function.LongSupplier;
 public final class LeaderContact {
   private final PeerState state;
   private final PeerSettings settings;
+  private final Optional<ManualTimePeers> manualTime;
   private final MailboxClock clock;
   private final RecentDelays recentDelays = new RecentDelays();
 
@@ -37,13 +38,14 @@ public final class LeaderContact {
 
   private record Sender(Term term, PeerId leader) {}
 
-  /**
-   * @param grace the usual delay of a timer on an idle machine
-   */
-  LeaderContact(PeerState state, PeerSettings settings, LongSupplier nanoTime, Duration grace) {
+  LeaderContact(PeerContext context, PeerState state) {
     this.state = state;
-    this.settings = settings;
-    this.clock = new MailboxClock(nanoTime, grace, this::recordDelay);
+    this.settings = context.settings();
+    this.manualTime = context.manualTime();
+    this.clock =
+        manualTime.isPresent()
+            ? MailboxClock.neverStopping(context::nanoTime)
+            : new MailboxClock(context::nanoTime, context.usualTimerDelay(), this::recordDelay);
     resetSilence(); // The peer may have heard from a leader just before a crash.
   }
 
@@ -125,9 +127,19 @@ public final class LeaderContact {
         .isPresent();
   }
 
-  /** Adapts the election timeout to a delay of {@code nanos} nanoseconds. */
+  /** Whether {@code leader} is silent only because a test has moved the time in a jump. */
+  public boolean hasMissedHeartbeatsInJump(PeerId leader) {
+    return manualTime.isPresent() && manualTime.get().isLeading(leader);
+  }
+
+  /**
+   * Adapts the election timeout to a delay of {@code nanos} nanoseconds. A jump of manual time is
+   * no sign of a busy machine, so there the timeout stays as configured.
+   */
   public void recordDelay(long nanos) {
-    recentDelays.add(Duration.ofNanos(nanos), clock.now());
+    if (manualTime.isEmpty()) {
+      recentDelays.add(Duration.ofNanos(nanos), clock.now());
+    }
   }
 
   /**

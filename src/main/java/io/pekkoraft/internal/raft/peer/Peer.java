@@ -71,14 +71,14 @@ public final class Peer {
     network.setGroupId(state.groupId());
     this.outbox = new Outbox(state.groupId(), network, persistence);
     this.diskStallDetector = new DiskStallDetector(context, state, persistence);
-    this.leaderContact =
-        new LeaderContact(state, context.settings(), context::nanoTime, context.usualTimerDelay());
+    this.leaderContact = new LeaderContact(context, state);
     this.leasePromise = new LeasePromise(state, context::nanoTime);
     this.electionTimer =
         new ElectionTimer(
             actor.getSelf(),
             timers,
             leaderContact.clock(),
+            context.manualTime().isPresent(),
             context.random(),
             leaderContact::electionTimeout,
             () ->

@@ -8,6 +8,7 @@ import io.pekkoraft.admin.RaftMetrics;
 import io.pekkoraft.internal.common.settings.PeerSettings;
 import io.pekkoraft.internal.raft.persistence.DiskState;
 import io.pekkoraft.internal.raft.persistence.MemoryBudget;
+import io.pekkoraft.internal.raft.protocol.ManualTimePeers;
 import io.pekkoraft.internal.raft.protocol.PeerFailureDetector;
 import io.pekkoraft.internal.raft.protocol.SelfMessage;
 import io.pekkoraft.internal.raft.rules.apply.CommandCodec;
@@ -98,6 +99,11 @@ public final class PeerContext {
 
   public long nanoTime() {
     return setup.environment().nanoTime().getAsLong();
+  }
+
+  /** Present if a test moves the clock with Pekko's {@code ManualTime}. */
+  public Optional<ManualTimePeers> manualTime() {
+    return setup.environment().manualTime();
   }
 
   /** How late a timer may be on an idle machine. */

@@ -11,6 +11,7 @@ import io.pekkoraft.internal.raft.persistence.DiskState;
 import io.pekkoraft.internal.raft.persistence.MemoryBudget;
 import io.pekkoraft.internal.raft.persistence.OnDiskStateMachine;
 import io.pekkoraft.internal.raft.persistence.PeerPersistence;
+import io.pekkoraft.internal.raft.protocol.ManualTimePeers;
 import io.pekkoraft.internal.raft.protocol.PeerFailureDetector;
 import io.pekkoraft.internal.raft.protocol.PeerNetwork;
 import io.pekkoraft.internal.raft.rules.apply.CommandCodec;
@@ -62,6 +63,7 @@ public record PeerSetup(
    * @param snapshots opens the storage of this peer's snapshots; returns the same one each time
    * @param events receives each event that the peer publishes
    * @param memory the memory budget that all peers of the actor system share
+   * @param manualTime present if a test moves the clock with Pekko's {@code ManualTime}
    */
   public record PeerEnvironment(
       PeerNetwork network,
@@ -72,5 +74,6 @@ public record PeerSetup(
       Consumer<RaftEvent> events,
       RaftMetrics metrics,
       PeerFailureDetector failureDetector,
-      MemoryBudget memory) {}
+      MemoryBudget memory,
+      Optional<ManualTimePeers> manualTime) {}
 }

@@ -190,6 +190,10 @@ final class Follower extends Role {
       quiescence.wakeLeader();
       return this;
     }
+    if (leader.filter(peer.leaderContact()::hasMissedHeartbeatsInJump).isPresent()) {
+      peer.electionTimer().restart();
+      return this;
+    }
     if (peer.mayCampaign()) {
       return super.onElectionTimeout();
     }
@@ -211,6 +215,7 @@ final class Follower extends Role {
   boolean mayHaveActiveLeader() {
     return quiescence.assumesLeaderIsAlive()
         || leader.isPresent() && peer.leaderContact().isRecent()
+        || leader.filter(peer.leaderContact()::hasMissedHeartbeatsInJump).isPresent()
         || super.mayHaveActiveLeader();
   }
 

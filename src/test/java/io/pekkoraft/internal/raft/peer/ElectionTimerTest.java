@@ -18,9 +18,12 @@ import io.pekkoraft.internal.raft.protocol.SelfMessage.PeerDown;
 import io.pekkoraft.internal.raft.rules.election.MailboxClock;
 import io.pekkoraft.protocol.RaftMessage;
 import java.time.Duration;
+import java.util.List;
 import java.util.Random;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
 import org.apache.pekko.actor.testkit.typed.Effect.TimerScheduled;
 import org.apache.pekko.actor.testkit.typed.javadsl.BehaviorTestKit;
 import org.apache.pekko.actor.testkit.typed.javadsl.TestInbox;
@@ -175,29 +178,74 @@ class ElectionTimerTest {
   void extraWaitUsesTheCurrentTimeout() {
     var now = new AtomicLong();
     var timeout = new AtomicReference<>(timeoutOfMillis(900));
+    var delays =
+        delaysOfThePekkoTimer(
+            now,
+            timeout::get,
+            timer -> {
+              timer.restart();
+              timeout.set(timeoutOfMillis(150));
+              timer.restart();
+              now.addAndGet(Duration.ofSeconds(2).toNanos());
+              assertThat(timer.handleTimerMessage()).isFalse();
+            });
+    assertThat(delays).last().isEqualTo(Duration.ofMillis(150));
+  }
+
+  @Test
+  @DisplayName("a restart that draws a shorter timeout than the running one expires earlier")
+  void restartShortensTheTimeout() {
+    var timeout = new AtomicReference<>(timeoutOfMillis(290));
+    var delays =
+        delaysOfThePekkoTimer(
+            new AtomicLong(),
+            timeout::get,
+            timer -> {
+              timer.restart();
+              timeout.set(timeoutOfMillis(160));
+              timer.restart();
+            });
+    assertThat(delays).extracting(Duration::toMillis).containsExactly(290L, 160L);
+  }
+
+  @Test
+  @DisplayName("10 000 restarts within 100 ms set the Pekko timer only a few times")
+  void restartsAreCheap() {
+    var now = new AtomicLong();
+    var delays =
+        delaysOfThePekkoTimer(
+            now,
+            () -> new ElectionTimeout(Duration.ofMillis(150), Duration.ofMillis(300)),
+            timer -> {
+              for (var i = 0; i < 10_000; i++) {
+                timer.restart();
+                now.addAndGet(10_000);
+              }
+            });
+    assertThat(delays).hasSizeLessThan(20);
+  }
+
+  private static List<Duration> delaysOfThePekkoTimer(
+      AtomicLong now, Supplier<ElectionTimeout> timeout, Consumer<ElectionTimer> steps) {
     var kit =
         BehaviorTestKit.<RaftMessage>create(
             Behaviors.withTimers(
                 timers -> {
-                  var timer =
+                  steps.accept(
                       new ElectionTimer(
                           TestInbox.<RaftMessage>create().getRef(),
                           timers,
                           new MailboxClock(now::get, Duration.ZERO),
+                          /* isTimeManual= */ false,
                           new Random(1),
-                          timeout::get,
-                          () -> 0);
-                  timer.restart();
-                  timeout.set(timeoutOfMillis(150));
-                  timer.restart();
-                  now.addAndGet(Duration.ofSeconds(2).toNanos());
-                  assertThat(timer.handleTimerMessage()).isFalse();
+                          timeout,
+                          () -> 0));
                   return Behaviors.empty();
                 }));
-    assertThat(kit.getAllEffects())
-        .last()
-        .extracting(effect -> ((TimerScheduled<?>) effect).duration())
-        .isEqualTo(Duration.ofMillis(150));
+    return kit.getAllEffects().stream()
+        .filter(TimerScheduled.class::isInstance)
+        .map(effect -> ((TimerScheduled<?>) effect).duration())
+        .toList();
   }
 
   private static ElectionTimeout timeoutOfMillis(long millis) {

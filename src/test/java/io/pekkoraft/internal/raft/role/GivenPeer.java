@@ -262,7 +262,8 @@ public final class GivenPeer {
             events,
             RaftMetrics.NONE,
             failureDetector,
-            memory));
+            memory,
+            Optional.empty()));
   }
 
   private static SnapshotStorage noSnapshotPersistence() {

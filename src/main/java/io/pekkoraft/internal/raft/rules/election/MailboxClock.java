@@ -40,6 +40,11 @@ public final class MailboxClock {
     this.graceNanos = grace.toNanos();
   }
 
+  /** A clock for manual time, where a late timer shows a jump of the time, and no busy actor. */
+  public static MailboxClock neverStopping(LongSupplier nanoTime) {
+    return new MailboxClock(nanoTime, Duration.ofNanos(Long.MAX_VALUE / 2));
+  }
+
   /** The current time in nanoseconds. Only differences between two readings are meaningful. */
   public long now() {
     var now = nanoTime.getAsLong() - stoppedNanos;

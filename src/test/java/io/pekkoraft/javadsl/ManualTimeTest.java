@@ -1,0 +1,201 @@
+package io.pekkoraft.javadsl;
+
+import static java.util.concurrent.TimeUnit.SECONDS;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import com.typesafe.config.ConfigFactory;
+import io.pekkoraft.CborSerializable;
+import io.pekkoraft.Command;
+import io.pekkoraft.CommandHandler;
+import io.pekkoraft.PeerId;
+import io.pekkoraft.QueryHandler;
+import io.pekkoraft.RaftException;
+import io.pekkoraft.Slow;
+import io.pekkoraft.StateMachine;
+import io.pekkoraft.admin.RaftStatus;
+import io.pekkoraft.internal.common.util.Ask;
+import io.pekkoraft.protocol.ClientMessage;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.TimeoutException;
+import java.util.function.Supplier;
+import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
+import org.apache.pekko.actor.testkit.typed.javadsl.ManualTime;
+import org.apache.pekko.actor.typed.ActorRef;
+import org.apache.pekko.actor.typed.DispatcherSelector;
+import org.apache.pekko.pattern.StatusReply;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Pekko's {@code ManualTime} drives the timers of peers and clients. */
+@Slow
+class ManualTimeTest {
+  private static final Set<PeerId> THREE = PeerId.setOf("p1", "p2", "p3");
+  private static final Duration SECOND = Duration.ofSeconds(1);
+
+  private final ActorTestKit kit =
+      ActorTestKit.create(
+          ManualTime.config()
+              .withFallback(ConfigFactory.parseString("pekko-raft.temporary-data-dir = on")));
+  private final ManualTime time = ManualTime.get(kit.system());
+  private final Map<PeerId, ActorRef<ClientMessage>> peers = new TreeMap<>();
+
+  record Increment() implements Command<Long>, CborSerializable {}
+
+  record Count(long value) implements CborSerializable {}
+
+  static final class Counter extends StateMachine<Count> {
+    @Override
+    public Count emptyState() {
+      return new Count(0);
+    }
+
+    @Override
+    public CommandHandler<Count> commandHandler() {
+      return (context, count, command) ->
+          Effect().persist(new Count(count.value() + 1)).thenReply(count.value() + 1);
+    }
+
+    @Override
+    public QueryHandler<Count> queryHandler() {
+      return (count, query) -> count.value();
+    }
+  }
+
+  @AfterEach
+  void shutdown() {
+    kit.shutdownTestKit();
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {1, 3})
+  @DisplayName("a group with default settings elects a leader, and serves a command and a session")
+  void servesCommands(int size) {
+    var ids = size == 1 ? PeerId.setOf("p1") : THREE;
+    var group = RaftGroup.spawn(kit.system(), "counter", ids, Counter::new);
+    var step = Duration.ofMillis(100);
+    assertThat(whileTimePasses(step, group.propose(new Increment()))).isEqualTo(1);
+    assertThat(whileTimePasses(step, RaftClient.start(group).propose(new Increment())))
+        .isEqualTo(2);
+  }
+
+  @Test
+  @DisplayName("peers with an election timeout of minutes elect a leader in minutes of manual time")
+  void longTimeouts() {
+    spawnThree("election-timeout { min = 1 minute, max = 2 minutes }");
+    assertThat(awaitLeader(Duration.ofMinutes(2)).isLeader()).isTrue();
+  }
+
+  @Test
+  @DisplayName("a healthy group keeps its leader and its term in jumps of any length")
+  void keepsItsLeader() {
+    spawnThree("");
+    var before = awaitLeader(SECOND);
+    for (var millis : new long[] {160, 290, 310, 1_000, 60_000, 86_400_000, 200}) {
+      time.timePasses(Duration.ofMillis(millis));
+    }
+    var replies = kit.<StatusReply<Long>>createTestProbe();
+    peers.get(before.id()).tell(new ClientMessage.Propose<>(new Increment(), replies.ref()));
+    replies.expectMessage(StatusReply.success(1L));
+    assertThat(peers.keySet()).allMatch(id -> status(id).term().equals(before.term()));
+  }
+
+  @Test
+  @DisplayName("the other peers elect a new leader when the leader has stopped")
+  void replacesItsLeader() {
+    spawnThree("");
+    var before = awaitLeader(SECOND);
+    kit.stop(peers.remove(before.id()));
+    assertThat(awaitLeader(SECOND).term()).isGreaterThan(before.term());
+  }
+
+  @Test
+  @DisplayName("a leader whose followers have stopped steps down in one jump")
+  void checkQuorum() {
+    spawnThree("");
+    var leader = awaitLeader(SECOND).id();
+    THREE.stream().filter(id -> !id.equals(leader)).map(peers::remove).forEach(kit::stop);
+    time.timePasses(Duration.ofMillis(250));
+    assertThat(status(leader).isLeader()).isTrue();
+    time.timePasses(SECOND);
+    eventually(() -> assertThat(status(leader).isLeader()).isFalse());
+  }
+
+  @Test
+  @DisplayName("the requests of a RaftGroup and of a RaftClient time out by manual time")
+  void clientsTimeOut() {
+    var group = RaftGroup.of(kit.system(), "absent", THREE, settings("client.timeout = 1 hour"));
+    var direct = group.propose(new Increment()).toCompletableFuture();
+    var inSession = RaftClient.start(group).propose(new Increment()).toCompletableFuture();
+    time.timePasses(Duration.ofMinutes(1));
+    assertThat(direct).isNotDone();
+    assertThat(inSession).isNotDone();
+    for (var result : List.of(direct, inSession)) {
+      assertThatThrownBy(() -> whileTimePasses(Duration.ofMinutes(30), result))
+          .hasCauseInstanceOf(RaftException.class);
+    }
+  }
+
+  @Test
+  @DisplayName("a timeout with a fraction of a millisecond ends")
+  void fractionOfAMillisecond() {
+    var silent = kit.<ActorRef<String>>createTestProbe().ref();
+    var reply =
+        Ask.<ActorRef<String>, String>ask(
+            kit.system(), silent, replyTo -> replyTo, Duration.ofNanos(1_500_000));
+    time.timePasses(Duration.ofMillis(2));
+    assertThatThrownBy(() -> reply.get(15, SECONDS)).hasCauseInstanceOf(TimeoutException.class);
+  }
+
+  private RaftSettings settings(String overrides) {
+    return RaftSettings.create(kit.system(), ConfigFactory.parseString(overrides));
+  }
+
+  private void spawnThree(String overrides) {
+    for (var id : THREE) {
+      var behavior = Raft.create("counter", id, THREE, Counter::new, settings(overrides));
+      peers.put(id, kit.spawn(behavior, DispatcherSelector.fromConfig("pekko-raft.dispatcher")));
+    }
+  }
+
+  /** Lets time pass until all running peers know the same leader, and returns its status. */
+  private RaftStatus awaitLeader(Duration step) {
+    return eventually(
+        () -> {
+          time.timePasses(step);
+          var all = peers.keySet().stream().map(this::status).toList();
+          var leader = all.stream().filter(RaftStatus::isLeader).findAny().orElseThrow();
+          assertThat(all).allMatch(status -> status.leader().equals(leader.leader()));
+          return leader;
+        });
+  }
+
+  private RaftStatus status(PeerId id) {
+    var replies = kit.<RaftStatus>createTestProbe();
+    peers.get(id).tell(new ClientMessage.GetStatus(replies.ref()));
+    return replies.receiveMessage();
+  }
+
+  private <T> T whileTimePasses(Duration step, CompletionStage<T> stage) {
+    var result = stage.toCompletableFuture();
+    eventually(
+        () -> {
+          time.timePasses(step);
+          return assertThat(result).isDone();
+        });
+    return result.join();
+  }
+
+  private <T> T eventually(Supplier<T> assertion) {
+    return kit.createTestProbe()
+        .awaitAssert(Duration.ofSeconds(40), Duration.ofMillis(10), assertion::get);
+  }
+}
