@@ -34,7 +34,8 @@ public sealed interface ReadConsistency {
   /**
    * Sees every write that was acknowledged more than {@code maxStaleness} ago. Any peer can answer;
    * if its state may be older than {@code maxStaleness}, the peer first asks its leader for the
-   * commit index.
+   * commit index. Otherwise it needs neither a leader nor a quorum. A peer that has restarted does
+   * not know the age of its state until it has heard from a leader.
    *
    * @param maxStaleness from 0 to 36500 days
    */
@@ -62,8 +63,8 @@ public sealed interface ReadConsistency {
   }
 
   /**
-   * Sees at least all writes up to {@code index}. Any peer can answer. A client usually takes the
-   * index from an earlier {@link IndexedResult}.
+   * Sees at least all writes up to {@code index}. A peer that has applied the index answers also
+   * without a leader. A client usually takes the index from an earlier {@link IndexedResult}.
    */
   record AtLeast(LogIndex index) implements ReadConsistency {
     public AtLeast {

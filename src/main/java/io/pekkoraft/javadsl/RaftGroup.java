@@ -437,8 +437,8 @@ public final class RaftGroup {
   }
 
   /**
-   * Answers a query with the given consistency. Reads that any peer can answer are distributed over
-   * all peers.
+   * Answers a query with the given consistency. A read that any peer can answer goes to a peer in
+   * this actor system, and to the other peers if there is none or it can't answer.
    *
    * @return the result of the query. Fails like {@link #read(Query)}
    */

@@ -12,6 +12,7 @@ import io.pekkoraft.ConnectedNodes;
 import io.pekkoraft.FourEventLoops;
 import io.pekkoraft.FreePorts;
 import io.pekkoraft.FullTier;
+import io.pekkoraft.LogIndex;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.RaftException;
 import io.pekkoraft.ReadConsistency;
@@ -22,6 +23,7 @@ import io.pekkoraft.SumMachine.Unhandled;
 import io.pekkoraft.TestSettings;
 import io.pekkoraft.admin.RaftStatus;
 import io.pekkoraft.internal.raft.protocol.PeerMessage.AppendAccepted;
+import io.pekkoraft.internal.transport.NodeMessage.ClientRequest;
 import io.pekkoraft.internal.transport.NodeMessage.CoalescedMessages;
 import io.pekkoraft.internal.transport.NodeMessage.PeerDelivery;
 import io.pekkoraft.internal.transport.PeerLocator;
@@ -175,6 +177,30 @@ class RaftGroupOverNodesTest {
     var change = await(group.admin().members()).change().add(P4);
     assertThat(await(group.admin().changeMembership(change)).configuration().voters()).contains(P4);
     assertThat(await(newcomer.propose(new Add(1)))).isEqualTo(2);
+  }
+
+  @Test
+  @DisplayName(
+      "a node answers stale reads from its own peer, also when the other nodes have stopped")
+  void localReads() throws Exception {
+    var group = startGroup("").get(2);
+    var client = RaftClient.start(group);
+    await(client.propose(new Add(7)));
+    assertThat(await(group.read(new Get(), ReadConsistency.follower()))).isEqualTo(7);
+    var stale = ReadConsistency.stale(Duration.ofHours(1));
+
+    var requestsBefore = traffic.sent(ClientRequest.class);
+    for (var i = 0; i < 30; i++) {
+      assertThat(await(group.read(new Get(), stale))).isEqualTo(7);
+    }
+    assertThat(traffic.sent(ClientRequest.class)).isEqualTo(requestsBefore);
+
+    nodes.stop("p1");
+    nodes.stop("p2");
+    awaitUntil(() -> await(group.admin().status(PeerId.of("p3"))).orElseThrow().leader().isEmpty());
+    assertThat(await(group.read(new Get(), stale))).isEqualTo(7);
+    assertThat(await(group.read(new Get(), ReadConsistency.atLeast(LogIndex.ZERO)))).isEqualTo(7);
+    assertThat(await(client.read(new Get(), ReadConsistency.session()))).isEqualTo(7);
   }
 
   @Test

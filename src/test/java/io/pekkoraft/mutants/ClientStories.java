@@ -3,11 +3,15 @@ package io.pekkoraft.mutants;
 import static io.pekkoraft.mutants.StoryDsl.elections;
 import static io.pekkoraft.mutants.StoryDsl.others;
 import static io.pekkoraft.mutants.StoryDsl.runForMillis;
+import static org.assertj.core.api.Assertions.assertThat;
 
+import io.pekkoraft.ReadConsistency;
 import io.pekkoraft.testkit.Chaos;
 import io.pekkoraft.testkit.Cluster;
 import io.pekkoraft.testkit.Registers;
+import io.pekkoraft.testkit.Request.Outcome;
 import java.time.Duration;
+import java.util.List;
 import java.util.SplittableRandom;
 
 /**
@@ -110,6 +114,34 @@ final class ClientStories {
                 }
                 runForMillis(cluster, 20);
               }
+            });
+  }
+
+  /**
+   * A peer is cut off while the others go on writing. It must answer the reads that its state
+   * allows, whether it has led or followed, and no others.
+   */
+  static void readsWithoutLeader(long seed) {
+    PaperStories.registers(seed)
+        .run(
+            cluster -> {
+              var leader = cluster.awaitLeader();
+              var cutOff = seed % 2 == 0 ? leader : others(cluster, leader).get(0);
+              cluster.propose(leader, new Registers.Put("k", "before"));
+              runForMillis(cluster, 500);
+              var seen = cluster.status(cutOff).orElseThrow().lastApplied();
+              cluster.isolate(cutOff);
+              runForMillis(cluster, 3_000);
+              cluster.propose(cluster.awaitLeader(), new Registers.Put("k", "after"));
+              runForMillis(cluster, 3_000);
+
+              var get = new Registers.Get("k");
+              var recent = cluster.read(cutOff, get, ReadConsistency.stale(Duration.ofSeconds(1)));
+              var old = cluster.read(cutOff, get, ReadConsistency.stale(Duration.ofHours(1)));
+              var atIndex = cluster.read(cutOff, get, ReadConsistency.atLeast(seen));
+              runForMillis(cluster, 10);
+              assertThat(List.of(recent.outcome(), old.outcome(), atIndex.outcome()))
+                  .containsExactly(Outcome.REFUSED, Outcome.DONE, Outcome.DONE);
             });
   }
 

@@ -54,10 +54,19 @@ final class ReadMutants {
                 "thesis §6.4",
                 Story.READS,
                 edit(
-                    "internal/raft/role/Follower.java",
-                    "if (reads.isFreshEnough(consistency)) {",
-                    "if (consistency instanceof ReadConsistency.Follower) {"))
+                    "internal/raft/role/Role.java",
+                    "if (peer.readReplies().isFreshEnough(request.consistency())) {",
+                    "if (request.consistency() instanceof io.pekkoraft.ReadConsistency.Follower)"
+                        + " {"))
             .withFirstSeed(3),
+        mutant(
+            "a peer without a leader answers a stale read whatever the age of its state",
+            "thesis §6.4",
+            Story.READS_WITHOUT_LEADER,
+            edit(
+                "internal/raft/rules/read/Freshness.java",
+                "isWithin(reached, stale.maxStaleness(), now);",
+                "reached != null;")),
         mutant(
                 "a lease starts 50 ms after its heartbeat round begins",
                 "thesis §6.4.1",

@@ -43,6 +43,7 @@ enum Story implements LongFunction<String> {
   EXPIRING_SESSIONS(100, ClientStories::expiringSessions),
   LATE_DUPLICATES(10, ClientStories::lateDuplicates),
   PIPELINED_COMMANDS(20, ClientStories::pipelinedCommands),
+  READS_WITHOUT_LEADER(5, ClientStories::readsWithoutLeader),
   MONOTONIC_READS(10, ClientStories::monotonicReads),
   READS_OWN_WRITES(10, ClientStories::readsOwnWrites),
   EVICTED_SESSION(20, ClientStories::evictedSession),

@@ -62,6 +62,11 @@ public record GroupPeers(
   }
 
   @Override
+  public boolean isLocal(PeerId peer) {
+    return PeerRegistry.get(system).find(group, peer).isPresent();
+  }
+
+  @Override
   public <A> boolean ask(
       PeerId to,
       Function<ActorRef<StatusReply<A>>, Request<A>> request,

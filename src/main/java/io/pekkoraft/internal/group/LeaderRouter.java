@@ -194,9 +194,11 @@ public final class LeaderRouter {
     return ask(Target.LEADER, Retry.AT_MOST_ONCE, request, timeout);
   }
 
-  /** Sends a read-only request to one peer after another, until a peer can answer it. */
+  /**
+   * Sends a read-only request to one peer after another, a local one first, until one answers it.
+   */
   public <R> CompletionStage<R> askAnyPeer(Function<ActorRef<StatusReply<R>>, Request<R>> request) {
-    return ask(Target.ANY_PEER, Retry.IDEMPOTENT, request, settings.timeout());
+    return ask(Target.ANY_PEER, Retry.UNTIL_DEADLINE, request, settings.timeout());
   }
 
   private <R> CompletionStage<R> ask(
@@ -333,8 +335,13 @@ public final class LeaderRouter {
                   + peers.group()
                   + "."
               : peers.whyClosed().get().orElseGet(this::notServedReason);
+      if (target == Target.ANY_PEER
+          && refusal.filter(it -> !(it instanceof NotLeader)).isPresent()) {
+        failed(refusal.get());
+        return;
+      }
       failed(
-          hadNoEffect || retry == Retry.IDEMPOTENT
+          hadNoEffect || retry != Retry.AT_MOST_ONCE
               ? new NotLeader(reason, Optional.empty())
               : new OutcomeUnknown(reason + " The request may still take effect."));
     }
@@ -356,6 +363,11 @@ public final class LeaderRouter {
 
   /** Defers sending each request until the lock is released. */
   private final class DeferredTransport implements PeerTransport {
+    @Override
+    public boolean isLocal(PeerId peer) {
+      return peers.isLocal(peer);
+    }
+
     @Override
     public <A> boolean ask(
         PeerId to,

@@ -15,6 +15,8 @@ import java.util.List;
  * @param maxPendingBytes the total size of a leader's commands without a reply, unless one command
  *     may be larger
  * @param maxPendingReads the number of reads without a reply at each peer
+ * @param readIndexRefresh how often a follower asks for a read index although no read waits; zero
+ *     for never
  * @param maxWriteBytes the size of the entries in one write; a larger batch is written alone
  * @param snapshotMinEntries the least number of entries between two snapshots, unless {@code
  *     snapshots.max-entries} is lower
@@ -35,6 +37,7 @@ public record InternalLimits(
     Replication replication,
     long maxPendingBytes,
     int maxPendingReads,
+    Duration readIndexRefresh,
     long maxWriteBytes,
     long snapshotMinEntries,
     Duration snapshotRetryAfter,
@@ -98,6 +101,7 @@ public record InternalLimits(
             given.number("replication.max-in-flight-size", 4 * MIB)),
         given.number("proposals.max-pending-size", 64 * MIB),
         given.number("reads.max-pending", 16_384),
+        given.duration("reads.index-refresh", Duration.ofSeconds(10)),
         given.number("wal.max-write-size", 4 * MIB),
         given.number("snapshots.min-entries", 1000),
         given.duration("snapshots.retry-after", Duration.ofSeconds(5)),

@@ -28,4 +28,9 @@ public interface PeerTransport {
       Function<ActorRef<StatusReply<A>>, Request<A>> request,
       Duration timeout,
       Consumer<StatusReply<A>> onReply);
+
+  /** Whether the peer runs in the client's actor system. */
+  default boolean isLocal(PeerId peer) {
+    return false;
+  }
 }

@@ -5,6 +5,7 @@ import io.pekkoraft.RaftException;
 import io.pekkoraft.RaftException.CommandRefused;
 import io.pekkoraft.protocol.ClientMessage.Request;
 import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -25,6 +26,7 @@ public final class PendingRequest<A> {
   private final Callback<A> callback;
   private Optional<PeerId> asked = Optional.empty();
   private Optional<RaftException> refusal = Optional.empty();
+  private Optional<PeerId> rotatedTo = Optional.empty();
   private int attempts;
 
   /**
@@ -149,6 +151,12 @@ public final class PendingRequest<A> {
   /** Whether the request may only be sent to a peer that is known to lead. */
   boolean needsKnownLeader() {
     return isForLeader() && retry == Retry.AT_MOST_ONCE;
+  }
+
+  /** Chooses the peer for the next attempt of a request for {@link Target#ANY_PEER}. */
+  Optional<PeerId> rotate(ReadRotation rotation, List<PeerId> peers) {
+    rotatedTo = Optional.of(rotation.next(peers, rotatedTo));
+    return rotatedTo;
   }
 
   void redirectToLeader() {

@@ -35,6 +35,7 @@ public final class RequestRetrier {
   private final Consumer<PeerReply> onReply;
   private final Runnable scheduleTick;
   private final LeaderCache leaderCache;
+  private final ReadRotation readRotation;
   private final SortedMap<Long, PendingRequest<?>> pending = new TreeMap<>();
   private List<PeerId> peers;
 
@@ -42,7 +43,6 @@ public final class RequestRetrier {
   private Optional<PendingRequest<?>> search = Optional.empty();
 
   private long lastRequestNumber;
-  private int roundRobinIndex;
 
   /**
    * @param onReply called with each reply, on any thread; must pass the reply to {@link #answered}
@@ -53,6 +53,7 @@ public final class RequestRetrier {
     this.settings = setup.settings().client();
     this.onReply = onReply;
     this.scheduleTick = scheduleTick;
+    this.readRotation = new ReadRotation(setup.transport());
     this.peers = setup.peers().get();
     this.leaderCache = new LeaderCache(() -> peers, InternalLimits.RETRY_BACKOFF.toNanos());
   }
@@ -163,7 +164,7 @@ public final class RequestRetrier {
         return;
       }
       var to =
-          request.isForLeader() ? leaderCache.peerToAsk(now) : Optional.of(nextRoundRobinPeer());
+          request.isForLeader() ? leaderCache.peerToAsk(now) : request.rotate(readRotation, peers);
       if (to.isEmpty() || trySend(number, request, to.get(), now)) {
         return;
       }
@@ -235,11 +236,6 @@ public final class RequestRetrier {
       request.sent(to, now + settings.resendAfter().toNanos());
     }
     return isReachable;
-  }
-
-  private PeerId nextRoundRobinPeer() {
-    roundRobinIndex = (roundRobinIndex + 1) % peers.size();
-    return peers.get(roundRobinIndex);
   }
 
   // Replies.
@@ -330,8 +326,8 @@ public final class RequestRetrier {
    * transferring leadership.
    */
   private long delayAfterNotLeader(PendingRequest<?> request) {
-    if (!request.isForLeader()) {
-      return backoff(request);
+    if (!request.isForLeader()) { // Each peer is asked once without a delay.
+      return request.failedAttempts() < peers.size() - 1 ? 0 : backoff(request);
     }
     return request.needsKnownLeader() && request.failedAttempts() > 0
         ? InternalLimits.RETRY_BACKOFF.toNanos()

@@ -110,21 +110,28 @@ public final class LeaderReads {
    */
   public boolean isFreshEnough(ReadConsistency consistency, boolean successorMayTakeOver) {
     var applied = applier.lastApplied();
-    if (consistency instanceof ReadConsistency.AtLeast atLeast) {
-      return applied.isAtLeast(atLeast.index());
+    if (consistency instanceof ReadConsistency.AtLeast) {
+      return replies.isFreshEnough(consistency);
     }
     var hasAppliedAllCommitted =
         applied.isAtLeast(firstOwnIndex) && applied.isAtLeast(state.log().committed());
     var confirmedRoundStart = rounds.confirmedRoundStart();
-    if (consistency instanceof ReadConsistency.Stale stale) {
-      return hasAppliedAllCommitted
-          && context.nanoTime() - confirmedRoundStart <= stale.maxStaleness().toNanos();
+    if (consistency instanceof ReadConsistency.Stale) {
+      recordFreshness();
+      return replies.isFreshEnough(consistency);
     }
     return consistency instanceof ReadConsistency.Lease
         && hasAppliedAllCommitted
         && !successorMayTakeOver
         && context.settings().reads().lease()
         && lease.isValidAfter(context.nanoTime() - confirmedRoundStart);
+  }
+
+  /** The commit index is a read index for the confirmed round, once it is of this term (§8). */
+  private void recordFreshness() {
+    if (state.log().committed().isAtLeast(firstOwnIndex)) {
+      replies.confirmed(rounds.confirmedRoundStart(), state.log().committed());
+    }
   }
 
   /** Lets a client's read wait for the next round, or refuses it if too many reads wait. */
@@ -189,6 +196,7 @@ public final class LeaderReads {
 
   /** Refuses all reads, because this peer no longer leads. */
   public void abandon() {
+    recordFreshness();
     refuse(new NotLeader(Optional.empty()));
   }
 

@@ -11,6 +11,7 @@ import io.pekkoraft.internal.raft.protocol.SelfMessage;
 import io.pekkoraft.internal.raft.protocol.SelfMessage.Recovered;
 import io.pekkoraft.internal.raft.protocol.SnapshotProgress.State;
 import io.pekkoraft.internal.raft.rules.apply.Applier;
+import io.pekkoraft.internal.raft.rules.read.Freshness;
 import io.pekkoraft.protocol.RaftMessage;
 import java.util.Optional;
 import org.apache.pekko.actor.typed.ActorRef;
@@ -90,7 +91,7 @@ public final class Peer {
     this.otherGroupDetector = new OtherGroupDetector(context, state, outbox);
     this.applier = new Applier<>(setup.machine(), setup.codec(), context::isChangedInPlace);
     this.polls = new NotificationPolls(context, state, applier);
-    this.readReplies = new ReadReplies(context, state, applier, polls);
+    this.readReplies = new ReadReplies(context, state, applier, polls, new Freshness());
     this.applyRetry = new ApplyRetry(context, state, applier);
     this.snapshots =
         new PeerSnapshots(

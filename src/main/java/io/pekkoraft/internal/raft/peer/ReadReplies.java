@@ -1,18 +1,34 @@
 package io.pekkoraft.internal.raft.peer;
 
+import io.pekkoraft.LogIndex;
 import io.pekkoraft.RaftException;
 import io.pekkoraft.RaftException.CommandRefused;
 import io.pekkoraft.RaftException.Overloaded;
 import io.pekkoraft.ReadConsistency;
 import io.pekkoraft.internal.raft.protocol.OpenSubscription;
 import io.pekkoraft.internal.raft.rules.apply.Applier;
+import io.pekkoraft.internal.raft.rules.read.Freshness;
 import io.pekkoraft.protocol.ClientMessage.ReadRequest;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.pattern.StatusReply;
 
-/** Answers reads from this peer's state. The role decides when that state is new enough. */
+/** Answers reads from this peer's state. */
 public record ReadReplies(
-    PeerContext context, PeerState state, Applier<?> applier, NotificationPolls polls) {
+    PeerContext context,
+    PeerState state,
+    Applier<?> applier,
+    NotificationPolls polls,
+    Freshness freshness) {
+
+  /** Whether the current state satisfies {@code consistency}, in any role. */
+  public boolean isFreshEnough(ReadConsistency consistency) {
+    return freshness.allows(consistency, applier.lastApplied(), context.nanoTime());
+  }
+
+  /** Records that no write that was acknowledged before {@code nanos} lies beyond {@code index}. */
+  public void confirmed(long nanos, LogIndex index) {
+    freshness.confirmed(nanos, index, applier.lastApplied());
+  }
 
   public void answer(ReadRequest<?> read) {
     @SuppressWarnings("unchecked") // Only the state machine's results are sent to it.

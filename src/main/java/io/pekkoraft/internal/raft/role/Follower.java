@@ -157,6 +157,7 @@ final class Follower extends Role {
     peer.applyLoop().recordLeaderCommit(request.commitIndex());
     // These messages to the leader may be lost. The leader's heartbeats serve as their retry timer.
     reads.repeatRequest(request.from());
+    reads.refresh(request);
     if (context.isDiskFull()) {
       peer.outbox().sendNow(request.from(), new DiskNearlyFull(state.id(), state.term()));
     }
@@ -359,16 +360,11 @@ final class Follower extends Role {
   // Reads.
 
   @Override
-  void onRead(ReadRequest<?> request) {
+  void onReadThatNeedsLeader(ReadRequest<?> request) {
     var consistency = request.consistency();
     if (consistency instanceof ReadConsistency.Linearizable
         || consistency instanceof ReadConsistency.Lease
-        || state.dataLoss().exists()
-        || peer.otherGroupDetector().isExpectedByOtherGroup()) {
-      refuse(request);
-    } else if (reads.isFreshEnough(consistency)) {
-      peer.readReplies().answer(request);
-    } else if (leader.isEmpty()
+        || leader.isEmpty()
         || state.hasIncarnationMismatch()
         || peer.applyRetry().failedEntry().isPresent()) {
       refuse(request);

@@ -1,13 +1,12 @@
 package io.pekkoraft.internal.raft.role;
 
-import io.pekkoraft.LogIndex;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.RaftException.NotLeader;
-import io.pekkoraft.ReadConsistency;
 import io.pekkoraft.internal.raft.peer.Outbox;
 import io.pekkoraft.internal.raft.peer.PeerContext;
 import io.pekkoraft.internal.raft.peer.PeerState;
 import io.pekkoraft.internal.raft.peer.ReadReplies;
+import io.pekkoraft.internal.raft.protocol.PeerMessage.AppendEntries;
 import io.pekkoraft.internal.raft.protocol.PeerMessage.ReadIndexReply;
 import io.pekkoraft.internal.raft.protocol.PeerMessage.ReadIndexRequest;
 import io.pekkoraft.internal.raft.rules.apply.Applier;
@@ -34,16 +33,6 @@ final class FollowerReads {
   /** When the current request was last sent, in nanoseconds. */
   private long lastSentAt;
 
-  private ConfirmedIndex confirmed = new ConfirmedIndex(Optional.empty(), LogIndex.ZERO);
-
-  /**
-   * The last read index that the leader has confirmed.
-   *
-   * @param requestedAt when this follower first requested {@code index}, in nanoseconds; empty if
-   *     the leader has not confirmed any index
-   */
-  private record ConfirmedIndex(Optional<Long> requestedAt, LogIndex index) {}
-
   FollowerReads(
       PeerContext context,
       PeerState state,
@@ -66,20 +55,6 @@ final class FollowerReads {
     return reads.size() > 0;
   }
 
-  /** Whether the current state satisfies {@code consistency}. */
-  boolean isFreshEnough(ReadConsistency consistency) {
-    var applied = applier.lastApplied();
-    if (consistency instanceof ReadConsistency.AtLeast atLeast) {
-      return applied.isAtLeast(atLeast.index());
-    }
-    return consistency instanceof ReadConsistency.Stale stale
-        && applied.isAtLeast(confirmed.index())
-        && confirmed
-            .requestedAt()
-            .map(requested -> context.nanoTime() - requested <= stale.maxStaleness().toNanos())
-            .orElse(false);
-  }
-
   void add(ReadRequest<?> read) {
     reads.add(read);
     context.requestFlush();
@@ -88,10 +63,30 @@ final class FollowerReads {
   /** Asks the leader for a read index if reads wait for one. */
   void requestIndex(Optional<PeerId> leader) {
     if (leader.isPresent() && reads.needsRound()) {
-      reads.begin(context.nextNumber());
-      firstSentAt = context.nanoTime();
-      send(leader.get());
+      beginRound(leader.get());
     }
+  }
+
+  /**
+   * Asks for a read index now and then, although no read waits. The peer then knows the age of its
+   * state when it loses its leader. A group that may become quiescent does so only while it gets
+   * writes, because the request would keep it awake. The event store has no stale reads.
+   */
+  void refresh(AppendEntries message) {
+    var interval = context.settings().limits().readIndexRefresh();
+    if (!reads.isRoundInProgress()
+        && !interval.isZero()
+        && context.diskState().isEmpty()
+        && !(context.settings().quiescence().isOn() && message.entries().isEmpty())
+        && !replies.freshness().wasConfirmedWithin(interval, context.nanoTime())) {
+      beginRound(message.from());
+    }
+  }
+
+  private void beginRound(PeerId leader) {
+    reads.begin(context.nextNumber());
+    firstSentAt = context.nanoTime();
+    send(leader);
   }
 
   /** Repeats the request after a heartbeat interval, because it may have been lost. */
@@ -113,7 +108,7 @@ final class FollowerReads {
     }
     // The reply may answer the first of several copies of the request, so the age of the index
     // counts from when the first copy was sent.
-    confirmed = new ConfirmedIndex(Optional.of(firstSentAt), reply.index());
+    replies.confirmed(firstSentAt, reply.index());
     reads.confirmed(reply.number(), reply.index());
     requestIndex(leader);
     answerApplied();

@@ -334,8 +334,21 @@ public abstract class Role extends AbstractBehavior<RaftMessage> {
 
   // Client requests.
 
-  /** Handles a read, which never changes the role. */
+  /**
+   * Handles a read, which never changes the role. Any role answers if its state is recent enough.
+   */
   void onRead(ReadRequest<?> request) {
+    if (state.dataLoss().exists() || peer.otherGroupDetector().isExpectedByOtherGroup()) {
+      refuse(request);
+    } else if (peer.readReplies().isFreshEnough(request.consistency())) {
+      peer.readReplies().answer(request);
+    } else {
+      onReadThatNeedsLeader(request);
+    }
+  }
+
+  /** Handles a read that this peer can't answer without a leader. */
+  void onReadThatNeedsLeader(ReadRequest<?> request) {
     refuse(request);
   }
 

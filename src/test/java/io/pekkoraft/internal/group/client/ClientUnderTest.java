@@ -44,6 +44,7 @@ final class ClientUnderTest {
 
   private final List<Sent> sent = new ArrayList<>();
   private final Set<PeerId> unreachable = new TreeSet<>();
+  private final Set<PeerId> local = new TreeSet<>();
   private final BehaviorTestKit<Object> kit;
   private long now = 1_000_000_000L;
 
@@ -75,6 +76,11 @@ final class ClientUnderTest {
             sent.add(
                 new Sent(to, message, reply -> onReply.accept((StatusReply<A>) (Object) reply)));
             return true;
+          }
+
+          @Override
+          public boolean isLocal(PeerId peer) {
+            return local.contains(peer);
           }
         };
     Behavior<RaftClientRequest> behavior =
@@ -119,6 +125,10 @@ final class ClientUnderTest {
     var inbox = TestInbox.<Done>create();
     receives(new RaftClientRequest.Close(inbox.getRef()));
     return inbox;
+  }
+
+  void runsBeside(PeerId peer) {
+    local.add(peer);
   }
 
   void cannotReach(PeerId peer) {

@@ -498,6 +498,25 @@ class RaftClientActorTest {
     }
 
     @Test
+    @DisplayName("each session read goes to the local peer, and then to the others if they refuse")
+    void localPeerFirst() {
+      var client = ClientUnderTest.withSession("");
+      client.runsBeside(P3);
+      for (var i = 0; i < 3; i++) {
+        client.reads(ReadConsistency.session());
+      }
+      var reads = client.drainSent();
+      assertThat(reads).extracting(Sent::to).containsExactly(P3, P3, P3);
+
+      client.getsError(reads.get(0), notLeader());
+      var second = client.sends(ReadWithIndex.class);
+      client.getsError(second, notLeader());
+
+      assertThat(List.of(second.to(), client.sends(ReadWithIndex.class).to()))
+          .containsExactly(P1, P2);
+    }
+
+    @Test
     @DisplayName("a linearizable read follows a leader hint and is sent again if no reply arrives")
     void repeated() {
       var client = ClientUnderTest.withSession("");

@@ -133,6 +133,51 @@ class FollowerReadsTest {
   }
 
   @Test
+  @DisplayName("a peer that has lost its leader answers the reads that its state allows")
+  void withoutLeader() {
+    var peer = follower("reads.index-refresh = 10s");
+    peer.receives(append(1, P2, at(term(1), index(1)), 1));
+    peer.advanceTime(Duration.ofMillis(51));
+    peer.receives(append(1, P2, at(term(1), index(1)), 1));
+    peer.receives(reply(peer, 1));
+    peer.electionTimerExpires();
+    peer.advanceTime(Duration.ofMinutes(30));
+
+    assertThat(answers(peer, ReadConsistency.stale(Duration.ofHours(1)))).isTrue();
+    assertThat(answers(peer, ReadConsistency.atLeast(index(1)))).isTrue();
+    assertThat(answers(peer, ReadConsistency.stale(Duration.ofMinutes(29)))).isFalse();
+    assertThat(answers(peer, ReadConsistency.atLeast(index(2)))).isFalse();
+    assertThat(answers(peer, FOLLOWER_READ)).isFalse();
+  }
+
+  @Test
+  @DisplayName("a peer that has just started answers no stale read, because its state has no age")
+  void afterStart() {
+    var peer = given().follower();
+    assertThat(answers(peer, ReadConsistency.stale(Duration.ofDays(1)))).isFalse();
+    assertThat(answers(peer, ReadConsistency.atLeast(index(0)))).isTrue();
+  }
+
+  @Test
+  @DisplayName("a read index that is not applied yet does not replace the one before it")
+  void keepsAppliedReadIndex() {
+    var peer = follower("");
+    peer.receivesRead("?", FOLLOWER_READ);
+    peer.receives(reply(peer, 1));
+    peer.advanceTime(Duration.ofSeconds(2));
+    peer.receivesRead("?", FOLLOWER_READ);
+    peer.receives(reply(peer, 2));
+    peer.electionTimerExpires();
+
+    assertThat(answers(peer, ReadConsistency.stale(Duration.ofHours(1)))).isTrue();
+    assertThat(answers(peer, ReadConsistency.stale(Duration.ofSeconds(1)))).isFalse();
+  }
+
+  private static boolean answers(PeerUnderTest peer, ReadConsistency consistency) {
+    return peer.receivesRead("?", consistency).receiveMessage().isSuccess();
+  }
+
+  @Test
   @DisplayName("a follower that can't apply an entry refers its reads to the leader")
   void cannotApply() {
     var follower = follower("");

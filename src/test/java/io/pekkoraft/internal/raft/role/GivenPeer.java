@@ -248,6 +248,8 @@ public final class GivenPeer {
         PeerSettings.create(
             InternalLimits.allowedIn(
                 ConfigFactory.parseString(settings)
+                    // A follower sends only what the test causes.
+                    .withFallback(ConfigFactory.parseString("reads.index-refresh = 0s"))
                     .withFallback(ConfigFactory.load("in-memory.conf").getConfig("pekko-raft")))),
         new Concatenation(),
         new TextCodec(),
