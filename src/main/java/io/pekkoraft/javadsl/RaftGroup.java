@@ -28,7 +28,6 @@ import io.pekkoraft.internal.group.PeerStorage;
 import io.pekkoraft.internal.group.Subscriptions;
 import io.pekkoraft.internal.group.client.PendingRequest.Retry;
 import io.pekkoraft.internal.group.client.SubscriberActor.Start;
-import io.pekkoraft.internal.transport.PeerLocator;
 import io.pekkoraft.internal.transport.node.RaftNode;
 import io.pekkoraft.protocol.ClientMessage.Propose;
 import io.pekkoraft.protocol.ClientMessage.Read;
@@ -276,7 +275,7 @@ public final class RaftGroup {
     PeerStorage.requireOwnDirectory(
         system, name, self, PeerId.sorted(nodes.keySet()), settings.values());
     requireCanSpawn(system, name, Set.of(self), machine, settings);
-    PeerRegistry.get(system).useLocator(name, PeerLocator.of(nodes));
+    PeerRegistry.get(system).useNodes(name, nodes);
   }
 
   private static void requireCanSpawn(
@@ -346,7 +345,8 @@ public final class RaftGroup {
    * answer this node only if they know its address, or if their setting {@code
    * pekko-raft.node.accept-newcomers} is on.
    *
-   * @param nodes the node address of each peer of the group
+   * @param nodes the node address of each peer of the group. This node learns the addresses of
+   *     later members from those that it knows, as long as one of them answers
    * @throws IllegalArgumentException if {@code nodes} is empty
    */
   public static RaftGroup of(
@@ -354,7 +354,7 @@ public final class RaftGroup {
     requireNonNull(nodes, "nodes must not be null");
     var group = of(system, name, nodes.keySet(), settings);
     GroupNames.get(system).takeForPlainGroup(name);
-    PeerRegistry.get(system).useLocator(name, PeerLocator.of(nodes));
+    PeerRegistry.get(system).useNodes(name, nodes);
     return group;
   }
 

@@ -62,6 +62,29 @@ public record GroupPeers(
   }
 
   @Override
+  public Optional<String> whyUnreachable(PeerId peer) {
+    if (isReachable(peer)) {
+      return Optional.empty();
+    }
+    return PeerRegistry.get(system)
+        .remoteNodeOf(group, peer)
+        .map(
+            node ->
+                "The node of "
+                    + peer
+                    + ", "
+                    + node
+                    + ", does not answer this node. Check that it is running and can be reached. If"
+                    + " it does not know this node, it needs pekko-raft.node.accept-newcomers ="
+                    + " on.")
+        .or(
+            () ->
+                Optional.of(
+                    peer
+                        + " does not run in this actor system, which knows no other node for it."));
+  }
+
+  @Override
   public boolean isLocal(PeerId peer) {
     return PeerRegistry.get(system).find(group, peer).isPresent();
   }
@@ -130,8 +153,8 @@ public record GroupPeers(
                     + peer
                     + " of group "
                     + group
-                    + " cannot be reached from this actor system. Check that the peer and its node"
-                    + " are running."));
+                    + " cannot be reached from this actor system. "
+                    + whyUnreachable(peer).orElse("Try again.")));
   }
 
   /**

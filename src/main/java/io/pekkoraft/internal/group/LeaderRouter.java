@@ -347,22 +347,24 @@ public final class LeaderRouter {
     }
 
     private String notServedReason() {
-      var all = peers.all();
       return "No peer of group "
           + peers.group()
           + " "
-          + all
-          + (all.stream().anyMatch(peers::isReachable)
-              ? " has served the request within "
-                  + deadline.timeout().toMillis()
-                  + " ms. Check that a quorum of them is running."
-              : " runs in this actor system or on a reachable node. If this node runs no peer of"
-                  + " the group, the peers' nodes may need pekko-raft.node.accept-newcomers = on.");
+          + peers.all()
+          + " has served the request within "
+          + deadline.timeout().toMillis()
+          + " ms. "
+          + retrier.whyNotServed();
     }
   }
 
   /** Defers sending each request until the lock is released. */
   private final class DeferredTransport implements PeerTransport {
+    @Override
+    public Optional<String> whyUnreachable(PeerId peer) {
+      return peers.whyUnreachable(peer);
+    }
+
     @Override
     public boolean isLocal(PeerId peer) {
       return peers.isLocal(peer);

@@ -174,6 +174,12 @@ public final class PeerRegistry implements Extension, LocalPeers {
     connect(node);
   }
 
+  /** Finds the peers of {@code group} in {@code nodes}, and later members through these nodes. */
+  public void useNodes(String group, Map<PeerId, Address> nodes) {
+    useLocator(group, PeerLocator.of(nodes));
+    RaftNode.get(system).discoverMembersOf(group);
+  }
+
   private synchronized void connect(RaftNode node) {
     if (connectedNode == null) {
       node.serve(this);
@@ -183,7 +189,7 @@ public final class PeerRegistry implements Extension, LocalPeers {
   }
 
   /** The node of a peer that runs on another node; empty if it runs here or is unknown. */
-  private Optional<Address> remoteNodeOf(String group, PeerId peer) {
+  Optional<Address> remoteNodeOf(String group, PeerId peer) {
     return node()
         .flatMap(
             localNode ->

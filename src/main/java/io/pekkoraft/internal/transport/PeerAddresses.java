@@ -18,7 +18,9 @@ import org.apache.pekko.actor.Address;
 /**
  * Tells on which node each peer runs, and which nodes may send messages to this one. The address of
  * a peer comes from its group's {@link PeerLocator}. If the locator does not list the peer, the
- * address comes from an announcement of the peer's node.
+ * address comes from an announcement of the peer's node, or else from another node of the group
+ * that has named the peer as a member. The node of such a discovered member may send only messages
+ * that concern its group.
  */
 public final class PeerAddresses {
   private final ConcurrentMap<String, PeerLocator> locatorsByGroup = new ConcurrentHashMap<>();
@@ -28,6 +30,13 @@ public final class PeerAddresses {
    * The peers in {@link #announced} that were announced since the last {@link #forgetSilentPeers}.
    */
   private final Set<PeerKey> recentlyAnnounced = ConcurrentHashMap.newKeySet();
+
+  /** For each group, the discovered members that its locator does not list. */
+  private final ConcurrentMap<String, ConcurrentMap<PeerId, Address>> discovered =
+      new ConcurrentHashMap<>();
+
+  /** The nodes of discovered members, keyed by address string. */
+  private volatile Map<String, Address> discoveredNodes = Map.of();
 
   /** The locators of all groups, without duplicates: thousands of groups may share one. */
   private volatile Set<PeerLocator> locators = Set.of();
@@ -65,7 +74,65 @@ public final class PeerAddresses {
     var listedNode = locator.of(group, peer);
     return listedNode.isPresent()
         ? listedNode
-        : Optional.ofNullable(announced.get(new PeerKey(group, peer)));
+        : Optional.ofNullable(announced.get(new PeerKey(group, peer)))
+            .or(() -> Optional.ofNullable(discoveredIn(group).get(peer)));
+  }
+
+  private Map<PeerId, Address> discoveredIn(String group) {
+    var members = discovered.get(group);
+    return members == null ? Map.of() : members;
+  }
+
+  private boolean isUnlisted(String group, PeerId peer) {
+    var locator = locatorsByGroup.get(group);
+    return locator != null && locator.of(group, peer).isEmpty();
+  }
+
+  /** Whether the peer has no node yet, has this one, or has one that is unreachable. */
+  private boolean mayRunOn(
+      String group, PeerId peer, Address node, Predicate<Address> isReachable) {
+    return of(group, peer).filter(known -> !known.equals(node)).filter(isReachable).isEmpty();
+  }
+
+  /**
+   * Records the node of a member that another node of the group has named. The locator's address
+   * and a reachable one are never replaced.
+   *
+   * @return whether the node of the peer has changed
+   */
+  public boolean recordMember(
+      String group, PeerId peer, Address node, Predicate<Address> isReachable) {
+    if (!isUnlisted(group, peer)
+        || !mayRunOn(group, peer, node, isReachable)
+        || discoveredIn(group).size() >= 2 * Configuration.MAX_PEERS) {
+      return false;
+    }
+    var before = of(group, peer);
+    discovered.computeIfAbsent(group, absent -> new ConcurrentHashMap<>()).put(peer, node);
+    return !before.equals(of(group, peer));
+  }
+
+  /**
+   * Forgets the discovered peers that are neither members nor reachable. They do not expire with
+   * time, because this node must find the group again after an outage of any length.
+   */
+  public void forgetFormerMembers(
+      String group, Set<PeerId> members, Predicate<Address> isReachable) {
+    var known = discovered.get(group);
+    if (known != null) {
+      known
+          .entrySet()
+          .removeIf(peer -> !members.contains(peer.getKey()) && !isReachable.test(peer.getValue()));
+    }
+  }
+
+  /** The node with this address string, if it runs a discovered member of any group. */
+  public Optional<Address> discoveredNode(String address) {
+    return Optional.ofNullable(discoveredNodes.get(address));
+  }
+
+  public boolean runsDiscoveredMember(Address node, String group) {
+    return discoveredIn(group).containsValue(node);
   }
 
   /**
@@ -80,8 +147,8 @@ public final class PeerAddresses {
     var previous = announced.get(peerKey);
     var isAccepted =
         previous == null
-            ? hasLocator(group)
-                && of(group, peer).isEmpty()
+            ? isUnlisted(group, peer)
+                && mayRunOn(group, peer, node, isReachable)
                 && announced.size() < locatorsByGroup.size() * Configuration.MAX_PEERS
             : !previous.equals(node) && !isReachable.test(previous);
     if (isAccepted) {
@@ -115,9 +182,9 @@ public final class PeerAddresses {
     return locator != null && locator.isMoving(group, peer);
   }
 
-  /** The peers of a group that its locator lists or that were announced. */
+  /** The peers of a group that its locator lists, or that were announced or discovered. */
   public SortedSet<PeerId> peersOf(String group) {
-    var peers = new TreeSet<PeerId>();
+    var peers = new TreeSet<>(discoveredIn(group).keySet());
     announced.keySet().stream()
         .filter(peerKey -> peerKey.group().equals(group))
         .forEach(peerKey -> peers.add(peerKey.peer()));
@@ -126,17 +193,16 @@ public final class PeerAddresses {
     return peers;
   }
 
-  /**
-   * All nodes of listed and announced peers, and the active clients, as of the last {@link
-   * #refresh}.
-   */
+  /** All nodes of known peers, and the active clients, as of the last {@link #refresh}. */
   public Collection<Address> nodes() {
-    return nodes.values();
+    return Stream.concat(nodes.values().stream(), discoveredNodes.values().stream())
+        .distinct()
+        .toList();
   }
 
   /**
-   * The node with this address string; empty unless the node runs a known peer or is an allowed
-   * client.
+   * The node with this address string; empty unless the node runs a listed or announced peer, or is
+   * an allowed client.
    */
   public Optional<Address> node(String address) {
     return Optional.ofNullable(nodes.get(address)).or(() -> admitClient(address));
@@ -158,6 +224,8 @@ public final class PeerAddresses {
   public synchronized void refresh() {
     var clients = indexByString(locators.stream().flatMap(locator -> locator.clients().stream()));
     allowedClients = clients;
+    discoveredNodes =
+        indexByString(discovered.values().stream().flatMap(members -> members.values().stream()));
     activeClients.removeIf(client -> !clients.containsKey(client.toString()));
     nodes =
         indexByString(

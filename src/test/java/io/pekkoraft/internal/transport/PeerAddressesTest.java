@@ -80,6 +80,41 @@ class PeerAddressesTest {
   }
 
   @Test
+  @DisplayName("a discovered member is pinged, but only its own group vouches for its node")
+  void discoveredMember() {
+    var p1 = PeerId.of("p1");
+    var p9 = PeerId.of("p9");
+    peerAddresses.useLocator("kv", PeerLocator.of(Map.of(p1, PEER_NODE)));
+
+    assertThat(peerAddresses.recordMember("kv", p1, CLIENT_NODE, NONE_REACHABLE)).isFalse();
+    assertThat(peerAddresses.recordMember("kv", p9, CLIENT_NODE, ALL_REACHABLE)).isTrue();
+    assertThat(peerAddresses.recordMember("kv", p9, PEER_NODE, ALL_REACHABLE)).isFalse();
+    peerAddresses.refresh();
+
+    assertThat(peerAddresses.of("kv", p9)).contains(CLIENT_NODE);
+    assertThat(peerAddresses.nodes()).containsExactlyInAnyOrder(PEER_NODE, CLIENT_NODE);
+    assertThat(peerAddresses.node(CLIENT_NODE.toString())).isEmpty();
+    assertThat(peerAddresses.runsDiscoveredMember(CLIENT_NODE, "kv")).isTrue();
+    assertThat(peerAddresses.runsDiscoveredMember(CLIENT_NODE, "other")).isFalse();
+  }
+
+  @Test
+  @DisplayName("a discovered peer is forgotten only when it is neither a member nor reachable")
+  void forgetsFormerMember() {
+    var p9 = PeerId.of("p9");
+    peerAddresses.useLocator("kv", PeerLocator.of(Map.of()));
+    peerAddresses.recordMember("kv", p9, CLIENT_NODE, ALL_REACHABLE);
+
+    peerAddresses.forgetSilentPeers();
+    peerAddresses.forgetFormerMembers("kv", Set.of(p9), NONE_REACHABLE);
+    peerAddresses.forgetFormerMembers("kv", Set.of(), ALL_REACHABLE);
+    assertThat(peerAddresses.peersOf("kv")).containsExactly(p9);
+
+    peerAddresses.forgetFormerMembers("kv", Set.of(), NONE_REACHABLE);
+    assertThat(peerAddresses.peersOf("kv")).isEmpty();
+  }
+
+  @Test
   @DisplayName(
       "an announced peer can move to another node only when its previous node is unreachable")
   void announcedPeerCanMove() {

@@ -4,6 +4,7 @@ import io.pekkoraft.PeerId;
 import io.pekkoraft.RaftException.OutcomeUnknown;
 import io.pekkoraft.protocol.ClientMessage.Request;
 import java.time.Duration;
+import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import org.apache.pekko.actor.typed.ActorRef;
@@ -28,6 +29,11 @@ public interface PeerTransport {
       Function<ActorRef<StatusReply<A>>, Request<A>> request,
       Duration timeout,
       Consumer<StatusReply<A>> onReply);
+
+  /** Why requests can't be sent to the peer, as sentences; empty if they can, or it is unknown. */
+  default Optional<String> whyUnreachable(PeerId peer) {
+    return Optional.empty();
+  }
 
   /** Whether the peer runs in the client's actor system. */
   default boolean isLocal(PeerId peer) {

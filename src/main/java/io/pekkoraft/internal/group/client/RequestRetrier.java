@@ -35,6 +35,7 @@ public final class RequestRetrier {
   private final Consumer<PeerReply> onReply;
   private final Runnable scheduleTick;
   private final LeaderCache leaderCache;
+  private final LeaderHints hints;
   private final ReadRotation readRotation;
   private final SortedMap<Long, PendingRequest<?>> pending = new TreeMap<>();
   private List<PeerId> peers;
@@ -53,6 +54,7 @@ public final class RequestRetrier {
     this.settings = setup.settings().client();
     this.onReply = onReply;
     this.scheduleTick = scheduleTick;
+    this.hints = new LeaderHints(setup.transport());
     this.readRotation = new ReadRotation(setup.transport());
     this.peers = setup.peers().get();
     this.leaderCache = new LeaderCache(() -> peers, InternalLimits.RETRY_BACKOFF.toNanos());
@@ -243,6 +245,7 @@ public final class RequestRetrier {
   /** Records that {@code peer} is probably the leader, and sends the requests that wait for it. */
   void markLeader(PeerId peer) {
     if (leaderCache.markLeader(peer)) {
+      hints.clear();
       advanceAll();
     }
   }
@@ -286,6 +289,7 @@ public final class RequestRetrier {
 
   private void onNotLeader(PendingRequest<?> request, PeerReply peerReply, NotLeader notLeader) {
     var now = now();
+    hints.record(peerReply.from(), notLeader.leader());
     leaderCache.doesNotLead(peerReply.from(), notLeader.leader(), now);
     notLeader.leader().ifPresent(named -> request.redirectToLeader());
     request.refused(peerReply.attempt(), notLeader, now + delayAfterNotLeader(request));
@@ -378,8 +382,14 @@ public final class RequestRetrier {
                         + " served the request before the client gave up. The timeout is "
                         + SettingsReader.text(settings.timeout())
                         + " (pekko-raft.client.timeout). The request had no effect, so you can"
-                        + " repeat it.",
+                        + " repeat it. "
+                        + whyNotServed(),
                     Optional.empty()));
+  }
+
+  /** The probable reason why no peer has served a request, as sentences. */
+  public String whyNotServed() {
+    return hints.cause(peers);
   }
 
   /** The error for a command that may have taken effect. */

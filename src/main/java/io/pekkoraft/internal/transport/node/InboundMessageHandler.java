@@ -4,6 +4,7 @@ import io.pekkoraft.internal.common.util.PrintableText;
 import io.pekkoraft.internal.transport.LocalPeers;
 import io.pekkoraft.internal.transport.NodeCounters.DropCounters;
 import io.pekkoraft.internal.transport.NodeMessage;
+import io.pekkoraft.internal.transport.NodeMessage.ClientRequest;
 import io.pekkoraft.internal.transport.NodeMessage.CoalescedMessages;
 import io.pekkoraft.internal.transport.NodeMessage.NodeLeaving;
 import io.pekkoraft.internal.transport.NodeMessage.NodeRequest;
@@ -13,6 +14,7 @@ import io.pekkoraft.internal.transport.NodeMessage.Ping;
 import io.pekkoraft.internal.transport.NodeMessage.Pong;
 import io.pekkoraft.internal.transport.NodeMessage.Reply;
 import io.pekkoraft.internal.transport.NodeMessage.ServiceMessage;
+import io.pekkoraft.internal.transport.NodeMessage.ServiceRequest;
 import io.pekkoraft.internal.transport.PeerAddresses;
 import io.pekkoraft.internal.transport.liveness.HeartbeatCoalescer.UnansweredHeartbeats;
 import io.pekkoraft.internal.transport.liveness.NodeFailureDetector;
@@ -106,7 +108,7 @@ final class InboundMessageHandler {
       onAnnouncement(announcement);
       return;
     }
-    var sender = peerAddresses.node(message.from()).or(() -> newcomerAddress(message));
+    var sender = senderOf(message);
     if (sender.isEmpty()) {
       dropFromUnknownSender(message);
       return;
@@ -129,6 +131,32 @@ final class InboundMessageHandler {
     } else if (message instanceof NodeLeaving nodeLeaving) {
       nodeFailureDetector.onLeaving(from, nodeLeaving);
     }
+  }
+
+  /** The address of the sender; empty if it may not send this message. */
+  private Optional<Address> senderOf(NodeMessage message) {
+    var known = peerAddresses.node(message.from());
+    return known.isPresent()
+        ? known
+        : peerAddresses
+            .discoveredNode(message.from())
+            .filter(node -> concernsOwnGroup(node, message))
+            .or(() -> newcomerAddress(message));
+  }
+
+  /**
+   * Whether the node of a discovered member may send this message. Only its group vouches for it,
+   * so it gets no access to the other groups and services of this node. {@link #accepts} checks the
+   * messages between peers.
+   */
+  private boolean concernsOwnGroup(Address node, NodeMessage message) {
+    if (message instanceof ClientRequest request) {
+      return peerAddresses.runsDiscoveredMember(node, request.group());
+    }
+    return !(message instanceof ServiceRequest || message instanceof ServiceMessage)
+        || PeerDiscovery.groupOf(message)
+            .filter(group -> peerAddresses.runsDiscoveredMember(node, group))
+            .isPresent();
   }
 
   /**
@@ -163,7 +191,7 @@ final class InboundMessageHandler {
 
   private void onAnnouncement(PeerAnnouncement announcement) {
     if (!acceptNewcomers) { // Announcements are ignored; only the PeerLocator counts.
-      if (peerAddresses.node(announcement.from()).isEmpty()) {
+      if (senderOf(announcement).isEmpty()) {
         dropFromUnknownSender(announcement);
       }
       return;
@@ -193,7 +221,7 @@ final class InboundMessageHandler {
    * coalesced too.
    */
   private void deliverCoalesced(PeerDelivery delivery) {
-    var from = peerAddresses.node(delivery.from());
+    var from = senderOf(delivery);
     if (from.isEmpty()) {
       dropFromUnknownSender(delivery);
     } else if (accepts(from.get(), delivery)) {

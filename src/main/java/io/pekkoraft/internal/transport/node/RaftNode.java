@@ -95,6 +95,7 @@ public final class RaftNode implements Extension {
   private final InboundRequests inboundRequests;
   private final DropCounters dropCounters = new DropCounters();
   private final InboundMessageHandler inboundMessageHandler;
+  private final PeerDiscovery peerDiscovery;
   private volatile LocalPeers localPeers = LocalPeers.NONE;
 
   private RaftNode(ActorSystem<?> system) {
@@ -132,6 +133,8 @@ public final class RaftNode implements Extension {
             dropCounters,
             settings.acceptNewcomers());
     this.heartbeatCoalescer = settings.heartbeatWait().map(this::heartbeatCoalescer);
+    this.peerDiscovery = new PeerDiscovery(this, peerAddresses, () -> localPeers);
+    inboundRequests.serve(PeerDiscovery.SERVICE, peerDiscovery);
     nodeFailureDetector.subscribe(this::onNodeEvent);
     nodeTransport.start(new TransportListener());
     CoordinatedShutdown.get(system)
@@ -141,12 +144,17 @@ public final class RaftNode implements Extension {
             "pekko-raft-announce-leaving",
             this::leave);
     scheduler.scheduleWithFixedDelay(
-        Duration.ZERO, settings.pingInterval(), nodeFailureDetector::tick, dispatcher);
+        Duration.ZERO, settings.pingInterval(), this::tick, dispatcher);
     scheduler.scheduleWithFixedDelay(
         ANNOUNCEMENT_CLEANUP_INTERVAL,
         ANNOUNCEMENT_CLEANUP_INTERVAL,
         peerAddresses::forgetSilentPeers,
         dispatcher);
+  }
+
+  private void tick() {
+    nodeFailureDetector.tick();
+    peerDiscovery.tick();
   }
 
   /** Replaces the connections of a node, in a simulation or a test. */
@@ -339,6 +347,11 @@ public final class RaftNode implements Extension {
     peerAddresses.useLocator(group, locator);
   }
 
+  /** Keeps looking for members of the group that its locator does not list. */
+  public void discoverMembersOf(String group) {
+    peerDiscovery.add(group);
+  }
+
   /** Forgets a group whose locator other groups still use. */
   public void removeLocator(String group) {
     peerAddresses.removeLocator(group);
@@ -372,7 +385,7 @@ public final class RaftNode implements Extension {
     return peerAddresses.isInactive(group);
   }
 
-  /** The peers of a group that its locator lists, or that were announced to this node. */
+  /** The peers of a group that its locator lists, or that this node has learned of. */
   public SortedSet<PeerId> peersOf(String group) {
     return peerAddresses.peersOf(group);
   }
