@@ -3,6 +3,8 @@ package io.pekkoraft;
 import static java.util.Objects.requireNonNull;
 
 import java.time.Instant;
+import java.util.Locale;
+import java.util.Objects;
 import org.apache.pekko.annotation.InternalApi;
 
 /**
@@ -92,5 +94,32 @@ public final class CommandContext {
   /** A copy with this {@link #restoredAt()}, for a test. */
   public CommandContext withRestoredAt(LogIndex restoredAt) {
     return new CommandContext(index, term, timestamp, version, restoredAt);
+  }
+
+  @Override
+  public boolean equals(Object other) {
+    return other instanceof CommandContext that
+        && index.equals(that.index)
+        && term.equals(that.term)
+        && timestamp.equals(that.timestamp)
+        && version == that.version
+        && restoredAt.equals(that.restoredAt);
+  }
+
+  @Override
+  public int hashCode() {
+    return Objects.hash(index, term, timestamp, version, restoredAt);
+  }
+
+  @Override
+  public String toString() {
+    return String.format(
+        Locale.ROOT,
+        "CommandContext[index=%s, term=%s, timestamp=%s, version=%d, restoredAt=%s]",
+        index,
+        term,
+        timestamp,
+        version,
+        restoredAt);
   }
 }

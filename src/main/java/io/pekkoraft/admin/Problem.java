@@ -104,7 +104,7 @@ public record Problem(
     CATCHING_UP(Severity.WARNING, Check.STARTED),
     /** More than {@code pekko-raft.monitoring.lag-threshold} committed entries are not applied. */
     APPLY_BACKLOG(Severity.WARNING),
-    /** The last snapshot has failed, so the log grows. */
+    /** The last snapshot has failed, so the log grows, or the leader's could not be installed. */
     SNAPSHOT_FAILED(Severity.WARNING),
     /** The peer receives messages of another group, and ignores them. */
     OTHER_GROUP_DETECTED(Severity.WARNING),

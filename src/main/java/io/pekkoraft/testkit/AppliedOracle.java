@@ -34,8 +34,6 @@ final class AppliedOracle {
   /** For each client, its command that took effect last. */
   private final Map<PeerId, Submission> lastOfClient = new HashMap<>();
 
-  private Listener listener = (index, term, command) -> {};
-
   /** The command at an index, and the peer that applied it first. */
   private record Applied(PeerId peer, Command<?> command, Term term) {}
 
@@ -49,19 +47,9 @@ final class AppliedOracle {
    */
   record Submission(PeerId client, long position, Command<?> command) {}
 
-  /** Receives each command when the first peer applies it, in the order of the log. */
-  @FunctionalInterface
-  interface Listener {
-    void applied(LogIndex index, Term term, Command<?> command);
-  }
-
   AppliedOracle(Oracles.Violations violations, LogOracle logs) {
     this.violations = violations;
     this.logs = logs;
-  }
-
-  void onFirstApplied(Listener listener) {
-    this.listener = listener;
   }
 
   /** Records under which serial number a client has sent a command. */
@@ -114,7 +102,6 @@ final class AppliedOracle {
     logs.entryAt(new LogPosition(term, index))
         .filter(entry -> entry.kind() == LogEntry.Kind.SESSION_COMMAND)
         .ifPresent(entry -> requireOneEffect(index, (SessionEntry.Command) SessionEntry.of(entry)));
-    listener.applied(index, term, command);
   }
 
   private void requireOneEffect(LogIndex index, SessionEntry.Command command) {

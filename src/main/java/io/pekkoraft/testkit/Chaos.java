@@ -381,9 +381,19 @@ public final class Chaos {
         var to = random.nextBoolean() ? Optional.of(anotherPeer(victim)) : Optional.<PeerId>empty();
         cluster.admin().transfer(victim, to);
       }
-      case CLOCK_DRIFT -> cluster.drift(victim, 0.95 + random.nextDouble() * 0.1);
+      case CLOCK_DRIFT -> disturbClocks(victim, random.nextDouble());
       default -> throw new IllegalArgumentException("begin() has no case for the fault " + fault);
     }
+  }
+
+  /**
+   * Lets the monotonic clock drift by up to 5%, and the wall clock jump by up to an hour.
+   *
+   * @param direction from 0 (slow and behind) to 1 (fast and ahead)
+   */
+  private void disturbClocks(PeerId victim, double direction) {
+    cluster.drift(victim, 0.95 + direction * 0.1);
+    cluster.skewWallClock(victim, Duration.ofSeconds((long) ((direction - 0.5) * 7200)));
   }
 
   private void endLater(Runnable end) {

@@ -47,6 +47,7 @@ public final class Cluster {
   private final Network network;
   private final Processes processes;
   private final Clients clients;
+  private final ReplayedLog replayedLog;
   private final SimulatedClient.Shared shared;
   private final List<SimulatedClient> simulatedClients = new ArrayList<>();
   private final List<GroupClient> groupClients = new ArrayList<>();
@@ -81,6 +82,7 @@ public final class Cluster {
                 oracles.allowNoOps(() -> ids.size() * (1 + 2 * world.now() / interval.toNanos())));
     this.processes =
         new Processes(world, trace, oracles, network, founders, machine, config, setup);
+    this.replayedLog = new ReplayedLog(machine.get());
     this.shared =
         new SimulatedClient.Shared(
             world,
@@ -91,11 +93,15 @@ public final class Cluster {
             processes,
             List.copyOf(ids),
             settings,
-            new MonotonicReads(machine.get()),
+            new MonotonicReads(replayedLog),
             new History(),
             new ArrayList<>());
     this.clients = new Clients(shared);
-    oracles.applied().onFirstApplied(shared.monotonicReads()::applied);
+    oracles.onFirstApplied(
+        applied -> {
+          replayedLog.apply(applied, shared.history().position());
+          shared.monotonicReads().applied(applied);
+        });
     ids.forEach(processes::start);
     if (awaitsGroupFormation) {
       await("the group is founded", () -> oracles.joinedPeers().containsAll(ids));
@@ -216,6 +222,28 @@ public final class Cluster {
       throw new IllegalArgumentException("The rate of a clock must be positive, but it is " + rate);
     }
     processes.setClockRate(network.requirePeer(id), rate);
+  }
+
+  /**
+   * Lets the wall clock of a process jump. A restart corrects it.
+   *
+   * @param error how far the clock is ahead of the true time from now on; negative if it is behind
+   */
+  public void skewWallClock(PeerId id, Duration error) {
+    processes.setWallClockError(network.requirePeer(id), error);
+  }
+
+  /**
+   * Restarts a peer with another release of the state machine, as a rolling deployment or a
+   * rollback does. All releases of a simulation must have the same classes for their state and
+   * commands.
+   */
+  public void deploy(PeerId id, Supplier<? extends StateMachine<?>> machine) {
+    var release = machine.get();
+    processes.deploy(network.requirePeer(id), machine);
+    replayedLog.deployed(release);
+    shared.record(id, "gets version " + release.version() + " of the state machine");
+    restart(id);
   }
 
   /**
@@ -380,6 +408,11 @@ public final class Cluster {
     return shared.history();
   }
 
+  /** The results and states that the applied commands lead to. */
+  ReplayedLog replayedLog() {
+    return replayedLog;
+  }
+
   // The group.
 
   /** All peers, including those that are stopped or are not members of the group. */
@@ -524,12 +557,26 @@ public final class Cluster {
     }
   }
 
-  /** Waits until all running members have applied the same commands. */
+  /**
+   * Waits until all running members have applied the same commands. Timers may fire for ever, so
+   * while one is pending, it waits only for the commands that a peer had applied before this call.
+   */
   public void awaitAgreement() {
+    var last = oracles.lastCommandIndex();
     await(
         "all members have applied the same commands",
         () ->
-            runningMembers().stream().map(this::applied).map(List::copyOf).distinct().count() == 1);
+            oracles.timers().hasPending()
+                ? haveMembersApplied(last)
+                : runningMembers().stream().map(this::applied).map(List::copyOf).distinct().count()
+                    == 1);
+  }
+
+  private boolean haveMembersApplied(LogIndex index) {
+    var members = runningMembers();
+    return !members.isEmpty()
+        && members.stream()
+            .allMatch(id -> status(id).filter(it -> it.lastApplied().isAtLeast(index)).isPresent());
   }
 
   /** Whether so many disks are lost that the group can never commit anything again. */

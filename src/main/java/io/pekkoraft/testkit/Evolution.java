@@ -15,6 +15,7 @@ import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -39,7 +40,12 @@ import org.apache.pekko.serialization.SerializationExtension;
  * }</pre>
  *
  * <p>{@link #record} writes two files for each sample. One contains the command in the format of
- * the log. The other contains the state after that command in the format of a snapshot.
+ * the log. The other contains the state after that command in the format of a snapshot. A third
+ * lists the timers and published values of the command, if it has any.
+ *
+ * <p>The samples are recorded with the machine's {@linkplain StateMachine#version() version} in
+ * effect, and replayed with that same version. So a new release may change its rules only for a
+ * higher {@link CommandContext#version()}.
  *
  * @param <State> the state of the state machine
  */
@@ -53,6 +59,10 @@ public final class Evolution<State> {
   private static final String INPUT_SUFFIX = ".input";
   private static final String STATE_SUFFIX = ".state";
   private static final String MESSAGE_SUFFIX = ".message";
+  private static final String EFFECTS_SUFFIX = ".effects";
+
+  /** Has the version of the recordings, unless it is 1. */
+  private static final String VERSION_FILE = "version";
 
   private final Config config;
   private final StateMachine<State> machine;
@@ -67,9 +77,8 @@ public final class Evolution<State> {
     return new Evolution<>(ConfigFactory.load(), machine);
   }
 
-  private State stateAfter(State state, Command<?> command) {
-    Effect<?, State> effect = machine.commandHandler().handle(CONTEXT, state, command);
-    return effect.newState().orElse(state);
+  private Effect<?, State> effectOf(int version, State state, Command<?> command) {
+    return machine.commandHandler().handle(CONTEXT.withVersion(version), state, command);
   }
 
   /**
@@ -95,12 +104,20 @@ public final class Evolution<State> {
           var snapshotFormat = machine.snapshotFormat(serialization);
           var state = machine.emptyState();
           for (var i = 0; i < commands.length; i++) {
-            state = stateAfter(state, commands[i]);
+            var effect = effectOf(machine.version(), state, commands[i]);
+            state = effect.newState().orElse(state);
             var name = baseFileName(i, commands[i]);
             write(directory.resolve(name + INPUT_SUFFIX), codec.encode(commands[i]));
             write(
                 directory.resolve(name + STATE_SUFFIX),
                 Bytes.wrap(serialize(snapshotFormat, state)));
+            var effects = new RecordedEffects(codec).linesOf(effect);
+            if (!effects.isEmpty()) {
+              write(directory.resolve(name + EFFECTS_SUFFIX), String.join("\n", effects));
+            }
+          }
+          if (machine.version() > 1) {
+            write(directory.resolve(VERSION_FILE), String.valueOf(machine.version()));
           }
           return null;
         });
@@ -140,11 +157,26 @@ public final class Evolution<State> {
       throw new AssertionError(
           "Nothing was recorded in " + directory + ". Record samples with the last release first.");
     }
+    int version =
+        linesOf(directory.resolve(VERSION_FILE)).stream()
+            .findFirst()
+            .map(Integer::valueOf)
+            .orElse(1);
+    if (version > machine.version()) {
+      throw new AssertionError(
+          "The recordings in "
+              + directory
+              + " have version "
+              + version
+              + ", but the state machine has only version "
+              + machine.version()
+              + ". A version must never decrease.");
+    }
     var problems =
         withSerialization(
             serialization -> {
               var found = new ArrayList<String>();
-              new Replay(serialization, found).run(files);
+              new Replay(serialization, version, found).run(files);
               return found;
             });
     if (!problems.isEmpty()) {
@@ -159,9 +191,11 @@ public final class Evolution<State> {
   private final class Replay {
     private final PekkoCommandCodec codec;
     private final SnapshotFormat<State> snapshotFormat;
+    private final int version;
     private final List<String> problems;
 
-    private Replay(Serialization serialization, List<String> problems) {
+    private Replay(Serialization serialization, int version, List<String> problems) {
+      this.version = version;
       this.codec = new PekkoCommandCodec(serialization);
       this.snapshotFormat = machine.snapshotFormat(serialization);
       this.problems = problems;
@@ -183,8 +217,7 @@ public final class Evolution<State> {
      * state can't be read.
      */
     private State replayInput(Path file, State before) {
-      var stateFile =
-          Path.of(file.toString().replaceFirst("\\" + INPUT_SUFFIX + "$", STATE_SUFFIX));
+      var stateFile = sibling(file, STATE_SUFFIX);
       var input = read(file, () -> (Command<?>) codec.decode(Bytes.wrap(Files.readAllBytes(file))));
       var recorded =
           read(
@@ -198,7 +231,9 @@ public final class Evolution<State> {
 
     private void compare(Path file, State before, Command<?> command, State recorded) {
       try {
-        var computed = stateAfter(before, command);
+        var effect = effectOf(version, before, command);
+        compareEffects(sibling(file, EFFECTS_SUFFIX), effect);
+        var computed = effect.newState().orElse(before);
         if (!Objects.equals(computed, recorded)
             && !Arrays.equals(
                 serialize(snapshotFormat, computed), serialize(snapshotFormat, recorded))) {
@@ -216,6 +251,23 @@ public final class Evolution<State> {
       }
     }
 
+    private void compareEffects(Path file, Effect<?, State> effect) {
+      var effects = new RecordedEffects(codec);
+      var recordedLines = linesOf(file);
+      var recorded = read(file, () -> effects.read(recordedLines));
+      var computedLines = effects.linesOf(effect);
+      var computed = effects.read(computedLines);
+      if (recorded != null && !computedLines.equals(recordedLines) && !computed.equals(recorded)) {
+        problems.add(
+            file.getFileName()
+                + ": the command has other timers or published values, so peers of the old and the"
+                + " new version would diverge: "
+                + computed
+                + " instead of "
+                + recorded);
+      }
+    }
+
     private <T> T read(Path file, Reading<T> reading) {
       try {
         return reading.read();
@@ -230,6 +282,10 @@ public final class Evolution<State> {
     T read() throws IOException;
   }
 
+  private static Path sibling(Path input, String suffix) {
+    return Path.of(input.toString().replaceFirst("\\" + INPUT_SUFFIX + "$", suffix));
+  }
+
   private static String baseFileName(int index, Object sample) {
     return String.format(Locale.ROOT, "%03d-%s", index + 1, sample.getClass().getSimpleName());
   }
@@ -241,6 +297,19 @@ public final class Evolution<State> {
       format.write(frozen, out);
       format.release(frozen);
       return out.toByteArray();
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+
+  private static void write(Path file, String text) {
+    write(file, Bytes.wrap((text + "\n").getBytes(StandardCharsets.UTF_8)));
+  }
+
+  /** The lines of a file; none if it does not exist. */
+  private static List<String> linesOf(Path file) {
+    try {
+      return Files.exists(file) ? Files.readAllLines(file) : List.of();
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }

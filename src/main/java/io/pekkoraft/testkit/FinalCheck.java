@@ -4,10 +4,12 @@ import io.pekkoraft.PeerId;
 import io.pekkoraft.admin.RaftStatus;
 import io.pekkoraft.testkit.Coverage.Kind;
 import io.pekkoraft.testkit.Request.Outcome;
+import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 
 /**
  * Ends all faults after a simulated run, and checks that the peers converge and that the replies to
@@ -15,6 +17,9 @@ import java.util.Optional;
  * checks only that no peer becomes leader.
  */
 final class FinalCheck {
+  /** Timers with a longer delay are only counted, because each virtual second takes time. */
+  private static final Duration AWAITED_DELAY = Duration.ofSeconds(10);
+
   private final Cluster cluster;
 
   FinalCheck(Cluster cluster) {
@@ -31,12 +36,60 @@ final class FinalCheck {
     cluster.await(
         "every request has ended", () -> completedRequestCount() == cluster.requests().size());
     cluster.stopClients();
+    awaitTimers();
     cluster.await("all peers have committed and applied their whole log", this::isSettled);
+
     cluster.awaitAgreement();
     cluster.compareStates();
+    requireSamePendingTimers();
     cluster.requests().forEach(r -> cluster.coverage().count(Kind.REQUEST, r.outcome().name()));
     requireRepliesMatchState();
     cluster.running().forEach(this::checkIncarnationMismatch);
+  }
+
+  private void awaitTimers() {
+    var timers = cluster.oracles().timers();
+    var awaited =
+        unskippedTimers().stream()
+            .filter(timer -> timer.start().delay().compareTo(AWAITED_DELAY) <= 0)
+            .toList();
+    var deadline = cluster.time().plus(timers.onSlowestClock(AWAITED_DELAY.multipliedBy(2)));
+    for (var timer : awaited) {
+      cluster.await(
+          "each timer that is not cancelled fires, also " + timer.start(),
+          deadline.minus(cluster.time()),
+          () -> !timers.isPending(timer));
+    }
+  }
+
+  private List<TimerOracle.Pending> unskippedTimers() {
+    var pending = cluster.oracles().timers().pending();
+    var skipped = pending.isEmpty() ? Set.of() : cluster.oracles().logs().skippedTimers();
+    return pending.stream().filter(timer -> !skipped.contains(timer.id())).toList();
+  }
+
+  /** Checks that no peer has lost a timer that is still to fire, or keeps one that has ended. */
+  private void requireSamePendingTimers() {
+    for (var id : cluster.runningMembers()) {
+      var status =
+          cluster
+              .status(id)
+              .filter(it -> it.lastApplied().isAtLeast(cluster.oracles().lastCommandIndex()));
+      var pending = cluster.oracles().timers().pending();
+      if (status
+          .filter(
+              it ->
+                  it.pendingTimers() > pending.size()
+                      || it.pendingTimers() < unskippedTimers().size())
+          .isPresent()) {
+        throw new AssertionError(
+            id
+                + " has "
+                + status.get().pendingTimers()
+                + " pending timers instead of these: "
+                + pending);
+      }
+    }
   }
 
   /**
@@ -71,20 +124,24 @@ final class FinalCheck {
   /**
    * Whether all running members have the same last index, and have committed and applied their
    * whole log. Equal applied indexes are not enough: until a new leader commits an entry of its own
-   * term, it is possible that no member has applied the last acknowledged entry.
+   * term, it is possible that no member has applied the last acknowledged entry. While a timer is
+   * pending, the log may never stop growing.
    */
   private boolean isSettled() {
     var members = cluster.runningMembers();
     var statuses = members.stream().map(cluster::status).flatMap(Optional::stream).toList();
     return cluster.leader().isPresent()
         && statuses.size() == members.size()
-        && statuses.stream().map(RaftStatus::lastIndex).distinct().count() == 1
+        && statuses.stream().allMatch(status -> status.dataLoss().isEmpty())
+        && (cluster.oracles().timers().hasPending() || haveAppliedSameLog(statuses));
+  }
+
+  private static boolean haveAppliedSameLog(List<RaftStatus> statuses) {
+    return statuses.stream().map(RaftStatus::lastIndex).distinct().count() == 1
         && statuses.stream()
             .allMatch(
                 s ->
-                    s.dataLoss().isEmpty()
-                        && s.commitIndex().equals(s.lastIndex())
-                        && s.lastApplied().equals(s.lastIndex()));
+                    s.commitIndex().equals(s.lastIndex()) && s.lastApplied().equals(s.lastIndex()));
   }
 
   /**
@@ -99,7 +156,9 @@ final class FinalCheck {
       var times = applied.getOrDefault(proposal.message(), 0);
       var lost = proposal.outcome() == Outcome.DONE && times == 0;
       var refusedButApplied = proposal.outcome() == Outcome.REFUSED && times > 0;
-      var proposedOnce = proposed.get(proposal.message()) == 1;
+      var proposedOnce =
+          proposed.get(proposal.message()) == 1
+              && !cluster.oracles().timers().hasFired(proposal.message());
       if (lost || (proposedOnce && (refusedButApplied || times > 1))) {
         throw new AssertionError(proposal + ", but it was applied " + times + " times");
       }

@@ -16,6 +16,7 @@ import io.pekkoraft.internal.raft.rules.log.LogEntry;
 import io.pekkoraft.internal.raft.rules.log.Stamp;
 import io.pekkoraft.internal.raft.rules.snapshot.SnapshotAck.Decision;
 import io.pekkoraft.internal.raft.rules.snapshot.SnapshotTransfer;
+import io.pekkoraft.internal.raft.rules.time.TimerEntry;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.Map;
@@ -70,6 +71,22 @@ final class LogOracle {
   /** The number of entries that leaders have written for the timers and the version. */
   long entriesForMachine() {
     return entriesForMachine.size();
+  }
+
+  /** The timers whose entry an operator has asked to skip. */
+  Set<TimerEntry> skippedTimers() {
+    var skipped =
+        written.values().stream()
+            .map(Written::entry)
+            .filter(entry -> entry.kind() == LogEntry.Kind.SKIP)
+            .map(LogEntry::skipped)
+            .collect(toSet());
+    return written.entrySet().stream()
+        .filter(at -> skipped.contains(at.getKey().index()))
+        .map(at -> at.getValue().entry())
+        .filter(entry -> entry.kind() == LogEntry.Kind.TIMER)
+        .map(TimerEntry::of)
+        .collect(toSet());
   }
 
   // Messages.

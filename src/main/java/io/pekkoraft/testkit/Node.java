@@ -146,6 +146,11 @@ final class Node implements SystemClock {
     return taskNanos;
   }
 
+  /** The virtual time, including the time that the running task has taken. */
+  long virtualNanos() {
+    return world.now() + taskNanos;
+  }
+
   /** Called after each task. Keeps the actors busy for the time that the task has taken. */
   void taskEnded() {
     if (taskNanos > 0) {

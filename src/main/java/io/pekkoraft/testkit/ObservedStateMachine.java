@@ -7,6 +7,7 @@ import io.pekkoraft.Effect;
 import io.pekkoraft.LogIndex;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.QueryHandler;
+import io.pekkoraft.RaftException.CommandFailed;
 import io.pekkoraft.SnapshotFormat;
 import io.pekkoraft.StateMachine;
 import io.pekkoraft.internal.common.digest.DifferentStateException;
@@ -14,7 +15,11 @@ import io.pekkoraft.internal.common.util.ApplicationCode;
 import io.pekkoraft.internal.common.util.ApplicationCode.ApplicationFailure;
 import io.pekkoraft.internal.raft.persistence.DiskState;
 import io.pekkoraft.internal.raft.persistence.OnDiskStateMachine;
+import io.pekkoraft.internal.raft.rules.apply.Applier;
 import io.pekkoraft.internal.raft.rules.apply.CommandCodec;
+import io.pekkoraft.internal.raft.rules.apply.Published;
+import io.pekkoraft.internal.raft.rules.apply.RuntimeState;
+import io.pekkoraft.internal.raft.rules.apply.TimerChanges;
 import io.pekkoraft.internal.raft.serialization.PekkoCommandCodec;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
@@ -25,6 +30,8 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.function.BooleanSupplier;
+import java.util.function.LongSupplier;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.serialization.Serialization;
 
@@ -40,6 +47,7 @@ final class ObservedStateMachine<S> extends StateMachine<ObservedStateMachine.Ob
   private final StateMachine<S> machine;
   private final Oracles oracles;
   private final Runnable beforeCommand;
+  private final LongSupplier virtualNanos;
   private ObservedState<S> current;
   private ObservedState<S> lastReadFromSnapshot;
   private SnapshotFormat<S> format;
@@ -49,11 +57,16 @@ final class ObservedStateMachine<S> extends StateMachine<ObservedStateMachine.Ob
   record ObservedState<S>(S state, CommandHistory commandHistory) {}
 
   ObservedStateMachine(
-      PeerId peer, StateMachine<S> machine, Oracles oracles, Runnable beforeCommand) {
+      PeerId peer,
+      StateMachine<S> machine,
+      Oracles oracles,
+      Runnable beforeCommand,
+      LongSupplier virtualNanos) {
     this.peer = peer;
     this.machine = machine;
     this.oracles = oracles;
     this.beforeCommand = beforeCommand;
+    this.virtualNanos = virtualNanos;
   }
 
   /** The commands that led to the current state. */
@@ -94,10 +107,16 @@ final class ObservedStateMachine<S> extends StateMachine<ObservedStateMachine.Ob
   }
 
   @Override
+  public int version() {
+    return machine.version();
+  }
+
+  @Override
   public CommandHandler<ObservedState<S>> commandHandler() {
     var handler = machine.commandHandler();
     return (context, observed, command) -> {
       beforeCommand.run();
+      oracles.requireSupported(peer, machine.version(), context);
       Effect<?, S> effect;
       try {
         effect =
@@ -105,22 +124,48 @@ final class ObservedStateMachine<S> extends StateMachine<ObservedStateMachine.Ob
                 () -> Objects.requireNonNull(handler.handle(context, observed.state(), command)));
       } catch (ApplicationFailure failure) {
         if (failure.isDeterministic()) { // Otherwise the peer may apply the command later.
-          reportApplied(context, command, observed);
+          reportApplied(context, command, Optional.empty(), observed);
         }
         throw failure;
+      }
+      if (isRefused(context, command, observed.state(), effect)) {
+        reportApplied(context, command, Optional.empty(), observed);
+        return effect.withState(observed);
       }
       current =
           new ObservedState<>(
               effect.newState().orElse(observed.state()),
               observed.commandHistory().append(context.index(), command));
-      reportApplied(context, command, current);
+      reportApplied(context, command, Optional.of(effect), current);
       requireSerializable(command, effect.result());
       return effect.withState(current);
     };
   }
 
-  private void reportApplied(CommandContext context, Command<?> command, ObservedState<S> after) {
-    oracles.applied(peer, context.index(), context.term(), command);
+  /** Whether the peer will refuse the effect because of its timers or published values. */
+  private boolean isRefused(
+      CommandContext context, Command<?> command, S state, Effect<?, S> effect) {
+    BooleanSupplier canUndo =
+        () -> effect.newState().isEmpty() || !Applier.isChangedInPlace(format, state);
+    try {
+      Published.of(context.index(), effect.published(), codec, canUndo);
+      new TimerChanges(codec, canUndo)
+          .apply(effect.timers(), context.index(), RuntimeState.INITIAL);
+      return false;
+    } catch (CommandFailed refusal) {
+      if (refusal.getCause() != null) {
+        oracles.effectNotSerializable(command, refusal);
+      }
+      return true;
+    }
+  }
+
+  private void reportApplied(
+      CommandContext context,
+      Command<?> command,
+      Optional<Effect<?, ?>> effect,
+      ObservedState<S> after) {
+    oracles.applied(peer, context, command, effect, virtualNanos.getAsLong());
     oracles.states().applied(peer, context.index(), command, after, format);
   }
 

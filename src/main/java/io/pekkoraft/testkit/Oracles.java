@@ -1,10 +1,13 @@
 package io.pekkoraft.testkit;
 
 import io.pekkoraft.Command;
+import io.pekkoraft.CommandContext;
+import io.pekkoraft.Effect;
 import io.pekkoraft.LogIndex;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.Term;
 import io.pekkoraft.admin.Configuration;
+import io.pekkoraft.admin.LogPosition;
 import io.pekkoraft.admin.RaftEvent;
 import io.pekkoraft.admin.RaftStatus;
 import io.pekkoraft.internal.common.util.ApplicationCode.ApplicationFailure;
@@ -14,10 +17,14 @@ import io.pekkoraft.internal.raft.protocol.PeerMessage.AppendEntries;
 import io.pekkoraft.internal.raft.protocol.PeerMessage.InstallSnapshotReply;
 import io.pekkoraft.internal.raft.protocol.PeerMessage.QuiesceAck;
 import io.pekkoraft.internal.raft.protocol.PeerMessage.Wake;
+import io.pekkoraft.internal.raft.rules.log.LogEntry;
 import io.pekkoraft.internal.raft.rules.snapshot.SnapshotAck.Decision;
+import io.pekkoraft.internal.raft.rules.time.TimerEntry;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
+import java.util.NavigableMap;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
@@ -34,11 +41,14 @@ final class Oracles {
   private final LogOracle logs;
   private final AppliedOracle applied;
   private final StateOracle states;
+  private final TimerOracle timers;
+  private final NavigableMap<LogIndex, CommandContext> contexts = new TreeMap<>();
   private final Map<PeerId, RaftStatus> lastStatuses = new TreeMap<>();
   private final Map<PeerId, RaftStatus.Role> roles = new TreeMap<>();
   private final Map<PeerId, String> applyFailures = new TreeMap<>();
   private final Set<PeerId> joined = new TreeSet<>();
   private Consumer<PeerId> newLeaderListener = leader -> {};
+  private Consumer<AppliedCommand> firstAppliedListener = command -> {};
   private LongSupplier allowedNoOps = () -> 0;
   private long requests;
   private long changes;
@@ -75,6 +85,7 @@ final class Oracles {
     this.logs = new LogOracle(violations, disks, configurations, elections);
     this.applied = new AppliedOracle(violations, logs);
     this.states = new StateOracle(compareAfterEachCommand, onViolation);
+    this.timers = new TimerOracle(violations);
   }
 
   Disks disks() {
@@ -91,6 +102,14 @@ final class Oracles {
 
   AppliedOracle applied() {
     return applied;
+  }
+
+  TimerOracle timers() {
+    return timers;
+  }
+
+  LogOracle logs() {
+    return logs;
   }
 
   StateOracle states() {
@@ -274,6 +293,54 @@ final class Oracles {
   }
 
   /**
+   * @param effect see {@link AppliedCommand}
+   * @param nowNanos the virtual time
+   */
+  void applied(
+      PeerId peer,
+      CommandContext context,
+      Command<?> command,
+      Optional<Effect<?, ?>> effect,
+      long nowNanos) {
+    applied(peer, context.index(), context.term(), command);
+    var first = contexts.putIfAbsent(context.index(), context);
+    violations.require(
+        first == null || first.equals(context),
+        "a command has the same context on each peer: %s has %s, but the first peer had %s",
+        peer,
+        context,
+        first);
+    if (first == null) {
+      var timer =
+          logs.entryAt(new LogPosition(context.term(), context.index()))
+              .filter(entry -> entry.kind() == LogEntry.Kind.TIMER)
+              .map(TimerEntry::of);
+      var firstApplied = new AppliedCommand(context, command, timer, effect);
+      timers.applied(firstApplied, nowNanos);
+      firstAppliedListener.accept(firstApplied);
+    }
+  }
+
+  /** Sets who receives each command when the first peer applies it, in the order of the log. */
+  void onFirstApplied(Consumer<AppliedCommand> listener) {
+    firstAppliedListener = listener;
+  }
+
+  /** The index of the last command that any peer has applied. */
+  LogIndex lastCommandIndex() {
+    return contexts.isEmpty() ? LogIndex.ZERO : contexts.lastKey();
+  }
+
+  void requireSupported(PeerId peer, int supported, CommandContext context) {
+    violations.require(
+        context.version() <= supported,
+        "a peer applies no command of a newer version: %s has version %d, and applies %s",
+        peer,
+        supported,
+        context);
+  }
+
+  /**
    * Reports a request that would work only within one JVM.
    *
    * @param sent the query or the result that can't be serialized
@@ -292,5 +359,14 @@ final class Oracles {
                         reason.getMessage(),
                         request.getClass().getName()),
                 reason));
+  }
+
+  /** Fails the run, because the command could never succeed. */
+  void effectNotSerializable(Command<?> command, RuntimeException refusal) {
+    violations
+        .listener()
+        .accept(
+            new AssertionError(
+                command.getClass().getName() + ": " + refusal.getMessage(), refusal));
   }
 }

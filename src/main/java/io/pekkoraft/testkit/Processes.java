@@ -61,6 +61,7 @@ final class Processes {
   private final Config settings;
   private final Function<Node, ActorSystemSetup> setup;
   private final Map<PeerId, Config> changedSettings = new TreeMap<>();
+  private final Map<PeerId, Supplier<? extends StateMachine<?>>> deployed = new TreeMap<>();
   private final Map<PeerId, Long> handlerNanos = new TreeMap<>();
   private final SimulatedFailureDetector simulatedFailureDetector;
   private final Map<PeerId, Disk> disks = new TreeMap<>();
@@ -108,9 +109,10 @@ final class Processes {
     var observedStateMachine =
         new ObservedStateMachine<>(
             id,
-            machineFactory.get(),
+            deployed.getOrDefault(id, machineFactory).get(),
             oracles,
-            () -> node.addTaskTime(handlerNanos.getOrDefault(id, 0L)));
+            () -> node.addTaskTime(handlerNanos.getOrDefault(id, 0L)),
+            node::virtualNanos);
     machines.put(id, observedStateMachine);
     var peerRandom = random.split();
     boot(node, guardian(node, observedStateMachine, peerRandom));
@@ -149,6 +151,11 @@ final class Processes {
     changedSettings.put(id, changes);
   }
 
+  /** Changes the state machine of a peer from its next start on. */
+  void deploy(PeerId id, Supplier<? extends StateMachine<?>> machine) {
+    deployed.put(id, machine);
+  }
+
   private PeerSettings settingsWith(Config changes) {
     return PeerSettings.create(InternalLimits.allowedIn(changes.withFallback(settings)));
   }
@@ -165,7 +172,7 @@ final class Processes {
         new PeerEnvironment(
             network.of(node),
             node::nanoTime,
-            () -> node.wallMicros() / 1000,
+            () -> readWallClock(node),
             peerRandom,
             node.disk()::snapshots,
             event -> published(node, observedStateMachine, event),
@@ -185,6 +192,12 @@ final class Processes {
             settings,
             environment,
             node.disk()::detectedLosses));
+  }
+
+  private long readWallClock(Node node) {
+    var millis = Math.floorDiv(node.wallMicros(), 1000);
+    oracles.timers().wallClockRead(millis, node.virtualNanos());
+    return millis;
   }
 
   /** Runs a peer, and ends its process if the peer stops by itself. */
@@ -310,7 +323,15 @@ final class Processes {
   void setClockRate(PeerId id, double rate) {
     if (isRunning(id)) {
       nodes.get(id).clockRate(rate);
+      oracles.timers().clockRateChanged(rate);
       record(nodes.get(id), "has a clock that runs " + rate + " times as fast as virtual time");
+    }
+  }
+
+  void setWallClockError(PeerId id, Duration error) {
+    if (isRunning(id)) {
+      nodes.get(id).wallClockSkew(error);
+      record(nodes.get(id), "has a wall clock that is ahead by " + error);
     }
   }
 

@@ -5,7 +5,6 @@ import com.typesafe.config.ConfigFactory;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.StateMachine;
 import io.pekkoraft.testkit.linearizability.History;
-import io.pekkoraft.testkit.linearizability.Linearizability;
 import java.util.Collection;
 import java.util.List;
 import java.util.SortedSet;
@@ -37,7 +36,7 @@ public final class Simulation {
   private final Supplier<? extends StateMachine<?>> machine;
   private SortedSet<PeerId> peers = numbered(3);
   private Config config = ConfigFactory.empty();
-  private Consumer<History> historyCheck = history -> {};
+  private Consumer<Cluster> historyCheck = cluster -> {};
   private long seed = Long.getLong("sim.seed", 1);
   private boolean awaitsGroupFormation = true;
   private Function<Node, ActorSystemSetup> setup = node -> ActorSystemSetup.empty();
@@ -104,15 +103,29 @@ public final class Simulation {
   }
 
   /**
-   * Requires at the end that the history of each key is linearizable, with the state machine as the
-   * specification. The state machine's results must not depend on log positions.
+   * Requires at the end that the history of all clients is linearizable, with the state machine as
+   * the specification. The handler gets the context that each command had in the log, and also the
+   * commands of its timers. Commands and results are compared by {@code equals}.
+   */
+  public Simulation linearizable() {
+    return linearizable(Object.class, request -> "all");
+  }
+
+  /**
+   * Like {@link #linearizable()}, but the report of a failure lists only the commands of the key
+   * that it concerns, and those of timers.
    *
-   * @param type the common type of all commands and queries
-   * @param key returns the key of a command or query. A request must not read or change any key but
-   *     its own.
+   * @param type the common type of all commands and queries of clients
+   * @param key returns the key of a command or query
    */
   public <T> Simulation linearizable(Class<T> type, Function<T, ?> key) {
-    return checkHistory(Linearizability.of(machine.get()).perKey(type, key)::requireLinearizable);
+    return with(
+        copy ->
+            copy.historyCheck =
+                cluster ->
+                    new LogOrderCheck(
+                            cluster.replayedLog(), request -> key.apply(type.cast(request)))
+                        .requireLinearizable(cluster.history()));
   }
 
   /**
@@ -121,7 +134,7 @@ public final class Simulation {
    * @param check receives the history of all clients, and throws if it is invalid
    */
   Simulation checkHistory(Consumer<History> check) {
-    return with(copy -> copy.historyCheck = check);
+    return with(copy -> copy.historyCheck = cluster -> check.accept(cluster.history()));
   }
 
   /** Adds to the setup of each actor system. */
@@ -191,7 +204,7 @@ public final class Simulation {
     var cluster = new Cluster(seed, trace, peers, machine, config, setup, awaitsGroupFormation);
     test.accept(cluster);
     new FinalCheck(cluster).run();
-    historyCheck.accept(cluster.history());
+    historyCheck.accept(cluster);
     return new Run(
         trace.hash(),
         trace.steps(),

@@ -185,9 +185,8 @@ final class ElectionMutants {
                 Story.CHAOS,
                 edit(
                     "internal/raft/role/Leader.java",
-                    "quiescence.scheduleHeartbeat(); replicator.append(LogEntry.noOp(term)); "
-                        + "replicator.endBatch();",
-                    "quiescence.scheduleHeartbeat(); replicator.endBatch();"))
+                    "quiescence.scheduleHeartbeat(); replicator.append(LogEntry.noOp(term));",
+                    "quiescence.scheduleHeartbeat();"))
             .withFirstSeed(5));
   }
 }

@@ -29,9 +29,8 @@ final class LeadershipMutants {
             Story.STALLED_DISK,
             edit(
                 "internal/raft/role/Leader.java",
-                "if (peer.diskStallDetector().isStalled() && !transfer.isUnderWay()) { return"
-                    + " become.toFollowerByStepDown(); }",
-                ""),
+                "var cannotLead = peer.diskStallDetector().isStalled() ||",
+                "var cannotLead ="),
             edit(
                 "internal/raft/role/Leader.java",
                 "transfer.start(successors.best(voter -> true), Cause.DISK_STALLED);",

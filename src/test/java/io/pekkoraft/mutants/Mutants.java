@@ -36,6 +36,7 @@ final class Mutants {
             ReadMutants.all(),
             MembershipMutants.all(),
             SessionMutants.all(),
+            TimerMutants.all(),
             LeadershipMutants.all(),
             SnapshotMutants.all(),
             StoreMutants.all(),

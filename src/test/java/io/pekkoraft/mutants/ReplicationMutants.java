@@ -162,8 +162,8 @@ final class ReplicationMutants {
             Story.REPLICATING_AGAIN,
             edit(
                 "internal/raft/role/AppendReplies.java",
-                "state.term(), matched, request.round(), state.incarnation())",
-                "state.term(), matched, 0L, state.incarnation())")),
+                "state.term(), matched, request.round(), state.incarnation()",
+                "state.term(), matched, 0L, state.incarnation()")),
         mutant(
             "the in-flight window is not limited",
             "§5.3",

@@ -69,8 +69,8 @@ final class SessionMutants {
             Story.EXPIRING_SESSIONS,
             edit(
                 "internal/raft/peer/Peer.java",
-                "new Applier<>(setup.machine(), setup.codec());",
-                "new Applier<>(setup.machine(), setup.codec());"
+                "context::isChangedInPlace);",
+                "context::isChangedInPlace);"
                     + " this.applier.sessionTime(setup.environment().nanoTime());"),
             edit(
                 "internal/raft/rules/apply/Applier.java",
@@ -84,7 +84,7 @@ final class SessionMutants {
                     + "sessions = new SessionTable();"),
             edit(
                 "internal/raft/rules/apply/SessionApplier.java",
-                "sessions.decide(number, command.timestampMillis());",
+                "sessions.decide(number, nowMillis);",
                 "sessions.decide(number, own.getAsLong() / 1_000_000);")),
         mutant(
                 "the sessions in a snapshot are not restored",

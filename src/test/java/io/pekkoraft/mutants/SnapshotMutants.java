@@ -54,7 +54,7 @@ final class SnapshotMutants {
                     "capturedState = applier.captureState(context.format()::freeze);",
                     "var frozen = applier.captureState(context.format()::freeze); capturedState ="
                         + " new io.pekkoraft.internal.raft.rules.apply.Applier.CapturedState(state.log().last(),"
-                        + " frozen.machineState(), frozen.sessions());"))
+                        + " frozen.machineState(), frozen.sessions(), frozen.runtime());"))
             .withFirstSeed(10),
         mutant(
             "a snapshot does not contain the configuration",
@@ -109,8 +109,7 @@ final class SnapshotMutants {
                 Story.SNAPSHOTS,
                 edit(
                     "internal/raft/peer/PeerSnapshots.java",
-                    "applier.restore(new CapturedState(meta.position(),"
-                        + " loaded.machineState(), loaded.sessions()));",
+                    "applier.restore(loaded.at(meta.position()));",
                     ""))
             .withFirstSeed(3));
   }

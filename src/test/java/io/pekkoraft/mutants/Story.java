@@ -7,6 +7,9 @@ import io.pekkoraft.testkit.DowningStories;
 import io.pekkoraft.testkit.FoundingStories;
 import io.pekkoraft.testkit.JournalStories;
 import io.pekkoraft.testkit.RegroupingStories;
+import io.pekkoraft.testkit.TimerChaos;
+import io.pekkoraft.testkit.TimerStories;
+import io.pekkoraft.testkit.VersionStories;
 import io.pekkoraft.testkit.ViewStories;
 import java.time.Duration;
 import java.util.function.LongConsumer;
@@ -48,6 +51,22 @@ enum Story implements LongFunction<String> {
   READS_OWN_WRITES(10, ClientStories::readsOwnWrites),
   EVICTED_SESSION(20, ClientStories::evictedSession),
   COMMANDS_WITHOUT_SESSION(100, ClientStories::commandsWithoutSession),
+  TIMERS(20, TimerChaos::run),
+  TIMER_RULES(1, new UnitTests("raft.rules.apply.TimerApplierTest")),
+  QUIESCENT_TIMER(5, TimerStories::quiescentGroup),
+  JUMPING_WALL_CLOCKS(5, TimerStories::jumpingWallClocks),
+  FREQUENT_ELECTIONS(5, TimerStories::frequentElections),
+  FREQUENT_RESTARTS(5, TimerStories::frequentRestarts),
+  TIMER_IN_SNAPSHOTS(5, TimerStories::restartFromSnapshots),
+  SUCCESSOR_WITH_LATER_CLOCK(5, TimerStories::successorWithLaterClock),
+  TIMER_RESTARTED_UNDER_WAY(5, TimerStories::restartUnderWay),
+  MANY_TIMERS(5, TimerStories::manyAtOnce),
+  ROLLING_DEPLOYMENT(5, VersionStories::rollingDeployment),
+  EARLY_ROLLBACK(5, VersionStories::rollbackBeforeRaise),
+  LATE_ROLLBACK(5, VersionStories::rollbackAfterRaise),
+  NEWER_SNAPSHOT(5, VersionStories::rollbackWithNewerSnapshot),
+  OUTDATED_VOTER(5, VersionStories::outdatedNewVoter),
+  VERSION_OF_NEW_GROUP(5, VersionStories::newGroup),
   LEADER_WITHOUT_REPLIES(10, SteppingDownStories::leaderWithoutReplies),
   FAILED_TRANSFER(10, SteppingDownStories::failedTransfer),
   TRANSFER(10, SteppingDownStories::transfer),

@@ -13,9 +13,11 @@ import io.pekkoraft.CommandHandler;
 import io.pekkoraft.StateMachine;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.function.IntUnaryOperator;
 import java.util.regex.Pattern;
 import org.apache.pekko.serialization.jackson.JacksonMigration;
 import org.junit.jupiter.api.DisplayName;
@@ -263,5 +265,52 @@ class EvolutionTest {
     Evolution.of(new Orders()).withConfig(node).record(recorded, new Add(1));
 
     assertThat(data).isEmptyDirectory();
+  }
+
+  /** Reminds of an order after a delay that depends on the version. */
+  static final class Reminders extends StateMachine<Long> {
+    private final int version;
+    private final IntUnaryOperator hoursByVersion;
+
+    Reminders(int version, IntUnaryOperator hoursByVersion) {
+      this.version = version;
+      this.hoursByVersion = hoursByVersion;
+    }
+
+    @Override
+    public int version() {
+      return version;
+    }
+
+    @Override
+    public Long emptyState() {
+      return 0L;
+    }
+
+    @Override
+    public CommandHandler<Long> commandHandler() {
+      return (context, state, command) ->
+          Effect()
+              .none()
+              .thenCancelTimer("old one")
+              .thenStartTimer(
+                  "an order",
+                  Duration.ofHours(hoursByVersion.applyAsInt(context.version())),
+                  command)
+              .thenReply(0L);
+    }
+  }
+
+  @Test
+  @DisplayName(
+      "a release may change a timer's delay only for a higher version than the recorded one")
+  void versionsAndTimers() {
+    Evolution.of(new Reminders(2, version -> 24)).record(recorded, new Add(1));
+
+    Evolution.of(new Reminders(3, version -> version == 2 ? 24 : 12)).replay(recorded);
+    assertThatThrownBy(() -> Evolution.of(new Reminders(3, version -> 12)).replay(recorded))
+        .hasMessageContainingAll("other timers", "PT12H", "PT24H");
+    assertThatThrownBy(() -> Evolution.of(new Reminders(1, version -> 24)).replay(recorded))
+        .hasMessageContaining("must never decrease");
   }
 }

@@ -13,6 +13,8 @@ import org.junit.jupiter.api.function.ThrowingConsumer;
 enum RandomSimulation {
   /** A plain group with clients and sessions. */
   RAFT(2, ChaosTest::run),
+  /** A plain group with timers, and deployments of new versions. */
+  TIMERS(2, TimerChaos::run),
   WAL(1, JournalCrashTest::chaos),
   STORE(1, StoreStories::chaos),
   FENCING(1, FencingStories::chaos),

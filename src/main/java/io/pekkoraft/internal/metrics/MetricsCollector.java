@@ -200,12 +200,22 @@ final class MetricsCollector {
     private static final Map<RaftMeter, ToLongFunction<RaftStatus>> VALUES =
         new EnumMap<>(
             Map.of(
-                RaftMeter.LEADER, status -> status.isLeader() ? 1 : 0,
-                RaftMeter.TERM, status -> status.term().value(),
-                RaftMeter.COMMIT_INDEX, status -> status.commitIndex().value(),
-                RaftMeter.APPLIED_INDEX, status -> status.lastApplied().value(),
+                RaftMeter.LEADER,
+                status -> status.isLeader() ? 1 : 0,
+                RaftMeter.TERM,
+                status -> status.term().value(),
+                RaftMeter.COMMIT_INDEX,
+                status -> status.commitIndex().value(),
+                RaftMeter.APPLIED_INDEX,
+                status -> status.lastApplied().value(),
+                RaftMeter.TIMERS,
+                RaftStatus::pendingTimers,
+                RaftMeter.MACHINE_VERSION,
+                RaftStatus::machineVersion,
+                RaftMeter.SUPPORTED_MACHINE_VERSION,
+                RaftStatus::supportedMachineVersion,
                 RaftMeter.LOG_ENTRIES,
-                    status -> status.lastIndex().value() - status.firstIndex().value() + 1));
+                status -> status.lastIndex().value() - status.firstIndex().value() + 1));
 
     private final Predicate<String> isAdmitted;
     private final Gauges gauges;

@@ -29,7 +29,22 @@ final class Explanation<S> {
     prefix.pending().stream()
         .limit(MAX_LISTED_OPERATIONS)
         .forEach(operation -> lines.add("  " + withExpectedResult(operation)));
+    if (needsLog()) {
+      lines.add(
+          "The handler uses its context or timers, of which a history knows nothing, so this"
+              + " verdict may be wrong. Check such a machine with Simulation.linearizable.");
+    }
     return lines.toString();
+  }
+
+  private boolean needsLog() {
+    for (var step = prefix; step.before() != null; step = step.before()) {
+      if (model.needsLog(step.before().state(), step.last().request())) {
+        return true;
+      }
+    }
+    return prefix.pending().stream()
+        .anyMatch(next -> model.needsLog(prefix.state(), next.request()));
   }
 
   private String withExpectedResult(Operation operation) {

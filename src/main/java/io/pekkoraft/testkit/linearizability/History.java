@@ -43,6 +43,11 @@ public final class History {
     return calls.stream().filter(call -> !call.refused).map(call -> call.operation).toList();
   }
 
+  /** The position of the latest call or return; 0 if there is none. */
+  public synchronized long position() {
+    return lastPosition;
+  }
+
   /**
    * A pending call. At most one of {@link #returned}, {@link #unknown} and {@link #refused} may be
    * invoked, once; a second invocation throws {@link IllegalStateException}.

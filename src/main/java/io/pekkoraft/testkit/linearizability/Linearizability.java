@@ -25,7 +25,8 @@ import java.util.function.Function;
  *
  * <p>Results, states and commands are compared by {@code equals}. A history does not contain log
  * positions, so each handler is called with index 0 and term 0 in its context. Use a state machine
- * whose results depend on neither.
+ * that depends on no context and starts no timer. {@code Simulation.linearizable} knows the log,
+ * and has no such limit.
  */
 public final class Linearizability {
   private static final long DEFAULT_MAX_STEPS = 1_000_000;

@@ -8,6 +8,7 @@ import io.pekkoraft.Query;
 import io.pekkoraft.QueryHandler;
 import io.pekkoraft.StateMachine;
 import io.pekkoraft.Term;
+import java.time.Instant;
 import java.util.Objects;
 import java.util.Optional;
 
@@ -16,15 +17,19 @@ import java.util.Optional;
  */
 final class Model<S> {
   private static final CommandContext CONTEXT = CommandContext.of(LogIndex.ZERO, Term.ZERO);
+  private static final CommandContext OTHER_CONTEXT =
+      CommandContext.of(LogIndex.of(7), Term.of(3)).withTimestamp(Instant.ofEpochSecond(1 << 30));
 
   private final S emptyState;
   private final CommandHandler<S> commands;
   private final QueryHandler<S> queries;
+  private final int version;
 
   Model(StateMachine<S> machine) {
     this.emptyState = machine.emptyState();
     this.commands = machine.commandHandler();
     this.queries = machine.queryHandler();
+    this.version = machine.version();
   }
 
   S emptyState() {
@@ -40,7 +45,7 @@ final class Model<S> {
       if (request instanceof Query<?> query) {
         return Optional.of(new Step<>(Objects.requireNonNull(queries.answer(state, query)), state));
       }
-      var effect = commands.handle(CONTEXT, state, (Command<?>) request);
+      var effect = commands.handle(CONTEXT.withVersion(version), state, (Command<?>) request);
       return Optional.of(new Step<>(effect.result(), effect.newState().orElse(state)));
     } catch (Exception | AssertionError e) {
       return Optional.empty();
@@ -55,5 +60,23 @@ final class Model<S> {
     return effect(state, operation.request())
         .filter(effect -> operation.result().map(effect.result()::equals).orElse(true))
         .map(Step::state);
+  }
+
+  /**
+   * Whether the request starts a timer in this state, or has an effect that depends on its context.
+   */
+  boolean needsLog(S state, Object request) {
+    if (!(request instanceof Command<?> command)) {
+      return false;
+    }
+    try {
+      var one = commands.handle(CONTEXT.withVersion(version), state, command);
+      var other = commands.handle(OTHER_CONTEXT.withVersion(version), state, command);
+      return !one.timers().isEmpty()
+          || !one.result().equals(other.result())
+          || !one.newState().equals(other.newState());
+    } catch (Exception | AssertionError e) {
+      return false;
+    }
   }
 }

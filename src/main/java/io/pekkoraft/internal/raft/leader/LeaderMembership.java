@@ -207,7 +207,7 @@ public final class LeaderMembership {
 
   // New voters catch up.
 
-  private void checkCatchUp() {
+  public void checkCatchUp() {
     startDeferred();
     if (!catchingUp.isEmpty()) {
       appendIfCaughtUp();
@@ -228,7 +228,8 @@ public final class LeaderMembership {
                   + followers.match(tooSlow.get())
                   + " of "
                   + state.log().lastIndex()
-                  + ". The members are unchanged. Check that the peer is running, and try again."));
+                  + ". The members are unchanged. Check that the peer is running and reports no"
+                  + " problem, and try again."));
     } else if (verdicts.values().stream().allMatch(Verdict.CAUGHT_UP::equals)) {
       appendChange();
     }

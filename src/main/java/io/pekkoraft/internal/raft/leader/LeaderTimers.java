@@ -81,9 +81,13 @@ public final class LeaderTimers {
       checkAt(nextEntryAt, now);
     } else if (transfer.isUnderWay() || !commands.hasCapacityInLog()) {
       checkAt(now + context.settings().heartbeatInterval().toMillis(), now);
+    } else if (now < dueAt) {
+      quiescence.wake();
+      replicator.append(LogEntry.clock(state.term()));
+      checkAt(Math.min(dueAt, nextStampAt(dueAt)), now);
     } else {
       quiescence.wake();
-      awaited = now < dueAt ? replicator.append(LogEntry.clock(state.term())) : fire(timers, now);
+      awaited = fire(timers, now);
     }
   }
 

@@ -63,7 +63,7 @@ public final class LeaderVersion {
   }
 
   /** Whether a follower's state machine is known to be too old to apply the log. */
-  boolean isOutdated(PeerId follower) {
+  public boolean isOutdated(PeerId follower) {
     return followers.versions().isOlderThan(follower, required());
   }
 

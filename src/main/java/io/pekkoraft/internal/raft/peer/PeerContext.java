@@ -11,6 +11,7 @@ import io.pekkoraft.internal.raft.persistence.MemoryBudget;
 import io.pekkoraft.internal.raft.protocol.ManualTimePeers;
 import io.pekkoraft.internal.raft.protocol.PeerFailureDetector;
 import io.pekkoraft.internal.raft.protocol.SelfMessage;
+import io.pekkoraft.internal.raft.rules.apply.Applier;
 import io.pekkoraft.internal.raft.rules.apply.CommandCodec;
 import io.pekkoraft.protocol.RaftMessage;
 import java.time.Duration;
@@ -85,11 +86,8 @@ public final class PeerContext {
     return (SnapshotFormat<Object>) setup.format();
   }
 
-  /** Whether commands change this state in place, so that it needs a copy to be frozen. */
   boolean isChangedInPlace(Object machineState) {
-    var frozen = format().freeze(machineState);
-    format().release(frozen);
-    return frozen != machineState;
+    return Applier.isChangedInPlace(format(), machineState);
   }
 
   /** The wall clock, in milliseconds since 1970. It may jump, so it only dates entries. */

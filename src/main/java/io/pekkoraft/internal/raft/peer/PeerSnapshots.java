@@ -71,11 +71,16 @@ public final class PeerSnapshots {
   /** The failure of the last attempt; empty if it succeeded. */
   private Optional<Problem> failure = Optional.empty();
 
+  /** The last snapshot of a leader that could not be received or read. */
+  private Optional<NotInstalled> notInstalled = Optional.empty();
+
   /**
    * The number of the last peer event that changed the snapshot in effect; 0 if no superseded
    * snapshot file waits for an event to become durable.
    */
   private long supersedingEvent;
+
+  private record NotInstalled(LogPosition position, String reason) {}
 
   PeerSnapshots(
       PeerContext context,
@@ -103,7 +108,15 @@ public final class PeerSnapshots {
   }
 
   public Optional<Problem> failure() {
-    return failure;
+    return notInstalled
+        .filter(last -> last.position().index().isAfter(applier.lastApplied()))
+        .map(
+            last ->
+                Problem.of(
+                    Problem.Kind.SNAPSHOT_FAILED,
+                    "could not install its leader's snapshot, so it falls behind: "
+                        + last.reason()))
+        .or(() -> failure);
   }
 
   private LogIndex lastIncludedIndex() {
@@ -339,6 +352,11 @@ public final class PeerSnapshots {
   void publishInstalled(SnapshotMeta meta) {
     context.publish(
         new RaftEvent.SnapshotInstalled(state.group(), state.id(), meta.position(), meta.length()));
+  }
+
+  public void notInstalled(LogPosition position, String reason) {
+    notInstalled = Optional.of(new NotInstalled(position, reason));
+    publishFailure(position, reason);
   }
 
   public void publishFailure(LogPosition position, String reason) {

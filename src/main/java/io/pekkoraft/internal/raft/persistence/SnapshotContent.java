@@ -81,7 +81,7 @@ public final class SnapshotContent {
   }
 
   /** Checks that the content can be decoded, without keeping the result. */
-  static void verify(SnapshotFormat<Object> format, Object written, InputStream in)
+  public static void verify(SnapshotFormat<Object> format, Object written, InputStream in)
       throws IOException {
     skipHeader(in);
     format.verify(written, in);

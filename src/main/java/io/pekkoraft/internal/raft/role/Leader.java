@@ -147,7 +147,7 @@ final class Leader extends Role {
             .onMessage(AppendAccepted.class, this::onAppendAccepted)
             .onMessage(AppendRejected.class, stay(this::onAppendRejected))
             .onMessage(JournalRead.class, stay(replicator::onJournalRead))
-            .onMessage(InstallSnapshotReply.class, stay(replicator::onInstallSnapshotReply))
+            .onMessage(InstallSnapshotReply.class, stay(this::onInstallSnapshotReply))
             .onMessage(ContinueCopy.class, stay(snapshots::onContinueCopy))
             .onMessage(SnapshotProgress.ReadResult.class, stay(snapshots::onReadResult))
             // Keep in touch with the followers.
@@ -160,7 +160,7 @@ final class Leader extends Role {
             .onMessage(FromLeader.class, this::onOtherLeader)
             // Repair followers that have lost data.
             .onMessage(RepairRequest.class, awake(this::onRepairRequest))
-            .onMessage(SnapshotRequest.class, awake(repairs::onSnapshotRequest))
+            .onMessage(SnapshotRequest.class, awake(this::onSnapshotRequest))
             // Administer the group.
             .onMessage(ChangeMembership.class, awake(membership::request))
             .onMessage(TransferLeadership.class, awake(transfer::request))
@@ -455,7 +455,22 @@ final class Leader extends Role {
     }
   }
 
+  private void onSnapshotRequest(SnapshotRequest request) {
+    if (!version.isOutdated(request.from())) { // It could not load this snapshot either.
+      repairs.onSnapshotRequest(request);
+    }
+  }
+
   // Snapshots (§7) and the comparison of states.
+
+  /**
+   * A transfer may fail and begin again between two heartbeats, which a new voter's monitor must
+   * see.
+   */
+  private void onInstallSnapshotReply(InstallSnapshotReply reply) {
+    replicator.onInstallSnapshotReply(reply);
+    membership.checkCatchUp();
+  }
 
   /** Sends deferred entries before the snapshot discards them. */
   @Override

@@ -163,7 +163,7 @@ final class SnapshotInstaller {
     context.diskState().ifPresent(DiskState::copyEnded);
     receiver
         .failed(failed.attempt())
-        .ifPresent(meta -> snapshots.publishFailure(meta.position(), failed.reason()));
+        .ifPresent(meta -> snapshots.notInstalled(meta.position(), failed.reason()));
     // Deletes the received file, which is unusable even if it is complete.
     snapshots.keepOnly(List.of());
   }

@@ -10,6 +10,9 @@ import io.pekkoraft.admin.LogPosition;
 import io.pekkoraft.internal.common.util.Bytes;
 import io.pekkoraft.internal.raft.rules.apply.Applier.CapturedState;
 import io.pekkoraft.internal.raft.rules.apply.RuntimeState;
+import io.pekkoraft.internal.raft.rules.session.SessionTable;
+import io.pekkoraft.internal.raft.rules.time.Timer;
+import io.pekkoraft.internal.raft.rules.time.TimerTable;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.DataInputStream;
@@ -28,6 +31,10 @@ class SnapshotContentTest {
   private static final int SESSIONS_SIZE_OFFSET = 1;
 
   private static final Bytes SESSIONS = Bytes.wrap(new byte[] {7, 8, 9});
+  private static final Timer TIMER =
+      new Timer("t", LogIndex.of(4), 300, Bytes.wrap(new byte[] {1}));
+  private static final RuntimeState RUNTIME =
+      RuntimeState.INITIAL.withTimers(TimerTable.EMPTY.with(TIMER)).withVersion(2);
 
   private static final SnapshotFormat<Object> FORMAT =
       new SnapshotFormat<>() {
@@ -46,10 +53,7 @@ class SnapshotContentTest {
     var out = new ByteArrayOutputStream();
     SnapshotContent.write(
         new CapturedState(
-            new LogPosition(Term.of(1), LogIndex.of(5)),
-            "the state",
-            SESSIONS,
-            RuntimeState.INITIAL),
+            new LogPosition(Term.of(1), LogIndex.of(5)), "the state", SESSIONS, RUNTIME),
         FORMAT,
         out);
     return out.toByteArray();
@@ -58,9 +62,11 @@ class SnapshotContentTest {
   @Test
   @DisplayName("sessions and state can be read back")
   void roundTrip() throws IOException {
-    var state = SnapshotContent.read(FORMAT, 1, new ByteArrayInputStream(validContent()));
+    var state = SnapshotContent.read(FORMAT, 2, new ByteArrayInputStream(validContent()));
     assertThat(state.machineState()).isEqualTo("the state");
     assertThat(state.sessions()).isEqualTo(SESSIONS);
+    assertThat(state.runtime().timers()).containsExactly(TIMER);
+    assertThat(state.runtime().version()).isEqualTo(2);
   }
 
   @Test
@@ -70,7 +76,7 @@ class SnapshotContentTest {
     for (var length = 0; length < whole.length; length++) {
       var truncated = new ByteArrayInputStream(Arrays.copyOf(whole, length));
       assertThatThrownBy(
-              () -> SnapshotContent.read(FORMAT, 1, truncated), "the first %d bytes", length)
+              () -> SnapshotContent.read(FORMAT, 2, truncated), "the first %d bytes", length)
           .isInstanceOf(IOException.class);
     }
   }
@@ -80,7 +86,7 @@ class SnapshotContentTest {
   void unknownVersion() throws IOException {
     var newer = validContent();
     newer[VERSION_OFFSET] = 3;
-    assertThatThrownBy(() -> SnapshotContent.read(FORMAT, 1, new ByteArrayInputStream(newer)))
+    assertThatThrownBy(() -> SnapshotContent.read(FORMAT, 2, new ByteArrayInputStream(newer)))
         .isInstanceOf(IOException.class)
         .hasMessageContaining("version 3");
   }
@@ -91,8 +97,30 @@ class SnapshotContentTest {
     for (var highestByte : new byte[] {(byte) 0x7f, (byte) 0xff}) {
       var invalid = validContent();
       invalid[SESSIONS_SIZE_OFFSET] = highestByte;
-      assertThatThrownBy(() -> SnapshotContent.read(FORMAT, 1, new ByteArrayInputStream(invalid)))
+      assertThatThrownBy(() -> SnapshotContent.read(FORMAT, 2, new ByteArrayInputStream(invalid)))
           .isInstanceOf(IOException.class);
     }
+  }
+
+  @Test
+  @DisplayName("a peer does not read the state of a newer state machine")
+  void newerMachine() {
+    assertThatThrownBy(
+            () -> SnapshotContent.read(FORMAT, 1, new ByteArrayInputStream(validContent())))
+        .hasMessageContainingAll("uses version 2", "has only version 1");
+  }
+
+  @Test
+  @DisplayName("the copy for a restored group keeps state, timers and version, but no session")
+  void restoredCopy() throws IOException {
+    var copy = new ByteArrayOutputStream();
+    SnapshotContent.copyAsRestored(new ByteArrayInputStream(validContent()), LogIndex.of(99), copy);
+
+    var state = SnapshotContent.read(FORMAT, 2, new ByteArrayInputStream(copy.toByteArray()));
+    assertThat(state.machineState()).isEqualTo("the state");
+    assertThat(state.runtime().timers()).containsExactly(TIMER);
+    assertThat(state.runtime().version()).isEqualTo(2);
+    assertThat(state.runtime().restoredAt()).isEqualTo(LogIndex.of(99));
+    assertThat(SessionTable.decode(state.sessions()).size()).isZero();
   }
 }

@@ -380,4 +380,17 @@ class LeaderTest {
       assertThat(reply.hasMessages()).isFalse();
     }
   }
+
+  @Test
+  @DisplayName("a leader stamps only the first entry of each millisecond")
+  void stampsOncePerMillisecond() {
+    var leader = given().replicatingLeader();
+    for (var i = 0; i < 4; i++) {
+      leader.advanceTime(Duration.ofNanos(500_000));
+      leader.receivesProposal("c" + i);
+    }
+    assertThat(leader.written(EntriesAppended.class))
+        .extracting(appended -> appended.entries().lastStamp().isPresent())
+        .containsExactly(false, true, false, true);
+  }
 }

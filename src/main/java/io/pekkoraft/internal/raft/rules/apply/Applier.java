@@ -7,6 +7,7 @@ import io.pekkoraft.LogIndex;
 import io.pekkoraft.Query;
 import io.pekkoraft.QueryHandler;
 import io.pekkoraft.RaftException.CommandFailed;
+import io.pekkoraft.SnapshotFormat;
 import io.pekkoraft.StateMachine;
 import io.pekkoraft.Term;
 import io.pekkoraft.admin.LogPosition;
@@ -80,6 +81,13 @@ public final class Applier<State> {
           machine.getClass().getName() + ".version() must be at least 1, but is " + version + ".");
     }
     return version;
+  }
+
+  /** Whether commands change this state in place, so that it needs a copy to be frozen. */
+  public static <S> boolean isChangedInPlace(SnapshotFormat<S> format, S state) {
+    var frozen = format.freeze(state);
+    format.release(frozen);
+    return frozen != state;
   }
 
   /** Receives each applied entry and its outcome. */

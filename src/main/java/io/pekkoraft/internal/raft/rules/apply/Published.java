@@ -33,7 +33,7 @@ public record Published(LogIndex index, List<Bytes> values) {
    * @param canUndo whether the effect can still be refused. If not, invalid values are lost
    * @throws CommandFailed if a value can't be serialized, or the values are too large
    */
-  static Optional<Published> of(
+  public static Optional<Published> of(
       LogIndex index, List<Object> values, CommandCodec codec, BooleanSupplier canUndo) {
     if (values.isEmpty()) {
       return Optional.empty();

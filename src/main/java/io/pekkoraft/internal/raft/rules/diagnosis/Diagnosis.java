@@ -47,6 +47,8 @@ public final class Diagnosis {
     if (facts.status().isMember()) {
       diagnosis.checkResources();
       diagnosis.checkProgress();
+    } else {
+      diagnosis.problems.addAll(facts.failures()); // They may be why it can't be added.
     }
     facts.leader().ifPresent(diagnosis::checkLeader);
     return explanation(facts.status(), diagnosis.problems);

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.pekkoraft.Term;
 import io.pekkoraft.internal.common.util.Bytes;
 import java.nio.ByteBuffer;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.Set;
 import org.junit.jupiter.api.DisplayName;
@@ -99,5 +100,22 @@ class EntryBatchTest {
   void decreasingTerms() {
     var backwards = EntryBatch.pack(List.of(C, A)).packed();
     assertThatThrownBy(() -> EntryBatch.unpack(backwards)).hasMessageContaining("decrease");
+  }
+
+  @Test
+  @DisplayName("a stamp takes 16 bytes, and only in the entries that have one")
+  void stamps() {
+    var stamped = C.withStamp(new Stamp(5, -1));
+    var packed = EntryBatch.of(A, stamped, C).packed();
+
+    assertThat(HexFormat.of().formatHex(EntryBatch.of(stamped).packed().toArray()))
+        .isEqualTo(
+            "0000000000000002" + "81" + "00000001" + "0000000000000005ffffffffffffffff" + "04");
+    assertThat(EntryBatch.unpack(packed)).containsExactly(A, stamped, C);
+    assertThat(EntryBatch.unpack(packed).lastStamp()).contains(stamped.stamp());
+    assertThat(EntryBatch.unpack(packed).drop(2).lastStamp()).isEmpty();
+    var withinStamp = new Bytes(packed.array(), 0, A.packedSize() + LogEntry.HEADER_BYTES + 8);
+    assertThatThrownBy(() -> EntryBatch.unpack(withinStamp))
+        .isInstanceOf(IllegalArgumentException.class);
   }
 }

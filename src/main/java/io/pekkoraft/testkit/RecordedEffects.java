@@ -1,0 +1,50 @@
+package io.pekkoraft.testkit;
+
+import io.pekkoraft.Effect;
+import io.pekkoraft.TimerChange;
+import io.pekkoraft.internal.common.util.Bytes;
+import io.pekkoraft.internal.raft.rules.apply.CommandCodec;
+import java.net.URLEncoder;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.Base64;
+import java.util.List;
+
+/**
+ * The timers and published values of an effect as text, for {@link Evolution}. Each has one line:
+ * its kind, its arguments, and last its serialized command or value in Base64.
+ */
+record RecordedEffects(CommandCodec codec) {
+  private static final String CANCEL = "cancel ";
+
+  List<String> linesOf(Effect<?, ?> effect) {
+    var lines = new ArrayList<String>();
+    for (var change : effect.timers()) {
+      var name = URLEncoder.encode(change.name(), StandardCharsets.UTF_8);
+      lines.add(
+          change instanceof TimerChange.Start start
+              ? "start " + name + " " + start.delay() + " " + encode(start.command())
+              : CANCEL + name);
+    }
+    effect.published().forEach(value -> lines.add("publish " + encode(value)));
+    return lines;
+  }
+
+  private String encode(Object value) {
+    return Base64.getEncoder().encodeToString(codec.encode(value).toArray());
+  }
+
+  /** Each line with its command or value as this release reads it. */
+  List<List<Object>> read(List<String> lines) {
+    return lines.stream().map(this::read).toList();
+  }
+
+  private List<Object> read(String line) {
+    if (line.startsWith(CANCEL)) {
+      return List.of(line);
+    }
+    var last = line.lastIndexOf(' ');
+    var bytes = Base64.getDecoder().decode(line.substring(last + 1));
+    return List.of(line.substring(0, last), codec.decode(Bytes.wrap(bytes)));
+  }
+}

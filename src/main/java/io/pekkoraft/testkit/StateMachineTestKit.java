@@ -1,0 +1,271 @@
+package io.pekkoraft.testkit;
+
+import io.pekkoraft.Command;
+import io.pekkoraft.CommandHandler;
+import io.pekkoraft.Effect;
+import io.pekkoraft.Query;
+import io.pekkoraft.QueryHandler;
+import io.pekkoraft.RaftException.CommandFailed;
+import io.pekkoraft.SnapshotFormat;
+import io.pekkoraft.StateMachine;
+import io.pekkoraft.Term;
+import io.pekkoraft.admin.LogPosition;
+import io.pekkoraft.internal.common.util.ApplicationCode.ApplicationFailure;
+import io.pekkoraft.internal.raft.persistence.SnapshotContent;
+import io.pekkoraft.internal.raft.rules.apply.Applier;
+import io.pekkoraft.internal.raft.rules.apply.Applier.Outcome;
+import io.pekkoraft.internal.raft.rules.apply.CommandCodec;
+import io.pekkoraft.internal.raft.rules.log.EntryList;
+import io.pekkoraft.internal.raft.rules.log.LogEntry;
+import io.pekkoraft.internal.raft.rules.log.RaftLog;
+import io.pekkoraft.internal.raft.rules.log.Stamp;
+import io.pekkoraft.internal.raft.rules.time.TimerTable;
+import io.pekkoraft.internal.raft.serialization.PekkoCommandCodec;
+import java.io.ByteArrayInputStream;
+import java.io.ByteArrayOutputStream;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import org.apache.pekko.actor.typed.ActorSystem;
+import org.apache.pekko.serialization.SerializationExtension;
+
+/**
+ * Runs a state machine without a group, in the test's thread. It applies commands by the same rules
+ * as a peer, so it also serializes them, and refuses the same effects. Time passes only in {@link
+ * #advance}. Not thread-safe.
+ *
+ * <pre>{@code
+ * var kit = StateMachineTestKit.create(system, new Seats());
+ * assertTrue(kit.run(new Reserve("12A")).result());
+ * kit.advance(Duration.ofMinutes(10));
+ * assertTrue(kit.query(new IsFree("12A")));
+ * }</pre>
+ *
+ * @param <State> the state of the state machine
+ */
+public final class StateMachineTestKit<State> {
+  private static final Term TERM = Term.of(1);
+
+  private final CommandCodec codec;
+  private final SnapshotFormat<Object> format;
+  private final Applier<State> applier;
+  private final RaftLog log = new RaftLog(LogPosition.ORIGIN, new EntryList());
+  private Duration elapsed = Duration.ZERO;
+
+  /** What the wall clock showed at an elapsed time of 0. */
+  private Instant wallClockAtStart = Instant.EPOCH;
+
+  private Effect<?, State> lastEffect;
+
+  @SuppressWarnings("unchecked") // The format gets only states of its own machine.
+  private StateMachineTestKit(ActorSystem<?> system, StateMachine<State> machine) {
+    var serialization = SerializationExtension.get(system);
+    this.codec = new PekkoCommandCodec(serialization);
+    this.format = (SnapshotFormat<Object>) machine.snapshotFormat(serialization);
+    this.applier =
+        new Applier<>(
+            new Recording(machine), codec, state -> Applier.isChangedInPlace(format, state));
+  }
+
+  /**
+   * Creates a kit with the empty state, in which the machine's own version is in effect. Its wall
+   * clock begins at {@link Instant#EPOCH}.
+   *
+   * @param system provides the serializers
+   */
+  public static <State> StateMachineTestKit<State> create(
+      ActorSystem<?> system, StateMachine<State> machine) {
+    return create(system, machine, machine.version());
+  }
+
+  /**
+   * Creates a kit in which an older version is in effect, as during a rolling deployment.
+   *
+   * @param version from 1 to the machine's {@link StateMachine#version()}
+   */
+  public static <State> StateMachineTestKit<State> create(
+      ActorSystem<?> system, StateMachine<State> machine, int version) {
+    var kit = new StateMachineTestKit<>(system, machine);
+    kit.raiseVersion(version);
+    return kit;
+  }
+
+  /**
+   * Applies a command, and returns its effect.
+   *
+   * @throws CommandFailed if the handler fails, or its effect is refused. Nothing has changed then
+   * @throws AssertionError if the command can't be serialized, or would stop a peer
+   */
+  @SuppressWarnings("unchecked") // A handler replies with the command's type of result.
+  public <Result> Effect<Result, State> run(Command<Result> command) {
+    try {
+      apply(LogEntry.command(TERM, codec.encodeReadable(command)));
+    } catch (ApplicationFailure e) {
+      throw new AssertionError(
+          command.getClass().getName()
+              + " can't be serialized and deserialized ("
+              + e.getMessage()
+              + "). Make it a record that implements CborSerializable, or bind a serializer to its"
+              + " class.",
+          e);
+    }
+    return (Effect<Result, State>) lastEffect;
+  }
+
+  /**
+   * Answers a query from the current state.
+   *
+   * @throws CommandFailed if the handler fails
+   */
+  @SuppressWarnings("unchecked") // A handler answers with the query's type of result.
+  public <Result> Result query(Query<Result> query) {
+    return (Result) applier.answer(query);
+  }
+
+  /**
+   * Lets time pass. Each timer fires exactly at its deadline, also one that another timer starts
+   * meanwhile. So this call never returns if a timer restarts itself without a delay.
+   *
+   * @param duration not negative
+   * @return the effects of the timers' commands, in their order
+   * @throws CommandFailed if the command of a timer fails. The time then stays at its deadline
+   */
+  public List<Effect<?, State>> advance(Duration duration) {
+    if (duration.isNegative()) {
+      throw new IllegalArgumentException("A duration must not be negative: " + duration);
+    }
+    var end = elapsed.plus(duration);
+    var effects = new ArrayList<Effect<?, State>>();
+    while (!timerTable().isEmpty() && timerTable().first().deadlineMillis() <= end.toMillis()) {
+      var timer = timerTable().first();
+      elapsed = Duration.ofMillis(timer.deadlineMillis());
+      apply(timer.toLogEntry(TERM));
+      effects.add(lastEffect);
+    }
+    elapsed = end;
+    return effects;
+  }
+
+  /** Lets the wall clock jump to {@code now}. This changes the timestamps, but fires no timer. */
+  public void setWallClock(Instant now) {
+    wallClockAtStart = now.minus(elapsed);
+  }
+
+  /**
+   * Puts a version into effect, as the leader does when all members have it.
+   *
+   * @param version from the one in effect to the machine's {@link StateMachine#version()}
+   */
+  public void raiseVersion(int version) {
+    var inEffect = applier.runtime().version();
+    if (version < inEffect || version > applier.supportedVersion()) {
+      throw new IllegalArgumentException(
+          "The version must be from "
+              + inEffect
+              + " to "
+              + applier.supportedVersion()
+              + ", but was "
+              + version
+              + ".");
+    }
+    if (version > inEffect) {
+      apply(LogEntry.version(TERM, version));
+    }
+  }
+
+  /**
+   * Writes the state and the timers to a snapshot, and continues with what it reads from there.
+   *
+   * @throws AssertionError if the snapshot can't be written, or does not read back as the same
+   *     state
+   */
+  public void restart() {
+    var captured = applier.captureState(format::freeze);
+    try {
+      var out = new ByteArrayOutputStream();
+      SnapshotContent.write(captured, format, out);
+      SnapshotContent.verify(
+          format, captured.machineState(), new ByteArrayInputStream(out.toByteArray()));
+      var read =
+          SnapshotContent.read(
+              format, applier.supportedVersion(), new ByteArrayInputStream(out.toByteArray()));
+      applier.restore(read.at(captured.position()));
+    } catch (Exception e) {
+      throw new AssertionError("The state can't be written to a snapshot and read back: " + e, e);
+    } finally {
+      format.release(captured.machineState());
+    }
+  }
+
+  /** The current state. */
+  @SuppressWarnings("unchecked") // The applier has only states of this machine.
+  public State state() {
+    return (State) applier.machineState();
+  }
+
+  /** The pending timers by name, each with the time until it fires. */
+  public SortedMap<String, Duration> timers() {
+    var timers = new TreeMap<String, Duration>();
+    timerTable()
+        .forEach(
+            timer ->
+                timers.put(
+                    timer.name(), Duration.ofMillis(timer.deadlineMillis() - elapsed.toMillis())));
+    return timers;
+  }
+
+  private TimerTable timerTable() {
+    return applier.runtime().timers();
+  }
+
+  private void apply(LogEntry entry) {
+    var stamp = new Stamp(elapsed.toMillis(), wallClockAtStart.plus(elapsed).toEpochMilli());
+    log.commitThrough(log.append(entry.withStamp(stamp)));
+    var outcomes = new ArrayList<Outcome>();
+    applier.applyCommitted(
+        log, applied -> true, (index, applied, outcome) -> outcomes.add(outcome));
+    if (applier.failedEntry().isPresent()) {
+      throw new AssertionError(
+          "A peer would stop applying: " + applier.failedEntry().get().reason());
+    }
+    if (outcomes.get(0).failure() != null) {
+      throw outcomes.get(0).failure();
+    }
+  }
+
+  /** Keeps the last effect of the user's machine. */
+  private final class Recording extends StateMachine<State> {
+    private final StateMachine<State> machine;
+
+    Recording(StateMachine<State> machine) {
+      this.machine = machine;
+    }
+
+    @Override
+    public State emptyState() {
+      return machine.emptyState();
+    }
+
+    @Override
+    public int version() {
+      return machine.version();
+    }
+
+    @Override
+    public CommandHandler<State> commandHandler() {
+      var handler = machine.commandHandler();
+      return (context, state, command) -> {
+        lastEffect = handler.handle(context, state, command);
+        return lastEffect;
+      };
+    }
+
+    @Override
+    public QueryHandler<State> queryHandler() {
+      return machine.queryHandler();
+    }
+  }
+}

@@ -1,0 +1,109 @@
+package io.pekkoraft.testkit;
+
+import io.pekkoraft.Command;
+import io.pekkoraft.Effect;
+import io.pekkoraft.TimerChange;
+import io.pekkoraft.internal.raft.rules.time.TimerEntry;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+
+/**
+ * Checks that each timer that is not cancelled fires exactly once, and never early. It follows the
+ * effects of the handler, and measures virtual time, so it trusts no clock of a peer.
+ */
+final class TimerOracle {
+  private final Oracles.Violations violations;
+  private final Map<String, Pending> pending = new TreeMap<>();
+  private final Set<Command<?>> firedCommands = new HashSet<>();
+
+  /** For each timestamp, the virtual time at which a leader first read it from its wall clock. */
+  private final Map<Instant, Long> readAtNanos = new HashMap<>();
+
+  private double fastestRate = 1;
+  private double slowestRate = 1;
+
+  /**
+   * @param startNanos the virtual time at which the leader had received the starting command
+   */
+  record Pending(TimerEntry id, TimerChange.Start start, long startNanos) {}
+
+  TimerOracle(Oracles.Violations violations) {
+    this.violations = violations;
+  }
+
+  void wallClockRead(long millis, long nowNanos) {
+    readAtNanos.putIfAbsent(Instant.ofEpochMilli(millis), nowNanos);
+  }
+
+  /** A clock that runs 1% fast may fire a timer 1% early. */
+  void clockRateChanged(double rate) {
+    fastestRate = Math.max(fastestRate, rate);
+    slowestRate = Math.min(slowestRate, rate);
+  }
+
+  void applied(AppliedCommand applied, long nowNanos) {
+    applied.timer().ifPresent(timer -> fired(timer, applied, nowNanos));
+    var receivedAt = readAtNanos.get(applied.context().timestamp());
+    violations.require(
+        receivedAt != null,
+        "a timestamp comes from a leader's wall clock: none showed that of %s",
+        applied.context());
+    for (var change : applied.effect().map(Effect::timers).orElse(List.of())) {
+      pending.remove(change.name());
+      if (change instanceof TimerChange.Start start && receivedAt != null) {
+        var id = new TimerEntry(start.name(), applied.context().index());
+        pending.put(start.name(), new Pending(id, start, receivedAt));
+      }
+    }
+  }
+
+  private void fired(TimerEntry id, AppliedCommand applied, long nowNanos) {
+    firedCommands.add(applied.command());
+    var timer = pending.remove(id.name());
+    if (timer == null || !timer.id().equals(id)) {
+      violations.require(
+          false,
+          "a timer fires once, unless it is cancelled or restarted: %s has applied %s, but the"
+              + " pending timer of that name is %s",
+          id,
+          applied,
+          timer);
+      return;
+    }
+    var waited = Duration.ofNanos((long) Math.ceil((nowNanos - timer.startNanos()) * fastestRate));
+    violations.require(
+        waited.compareTo(timer.start().delay()) >= 0,
+        "a timer is never early: %s, which began at index %s, has fired after %s",
+        timer.start(),
+        id.startedAt(),
+        waited);
+  }
+
+  boolean hasPending() {
+    return !pending.isEmpty();
+  }
+
+  /** The timers that have neither fired nor been cancelled. */
+  List<Pending> pending() {
+    return List.copyOf(pending.values());
+  }
+
+  boolean isPending(Pending timer) {
+    return pending.get(timer.id().name()) == timer;
+  }
+
+  boolean hasFired(Object command) {
+    return firedCommands.contains(command);
+  }
+
+  /** The virtual time in which even the slowest clock advances by {@code delay}. */
+  Duration onSlowestClock(Duration delay) {
+    return Duration.ofNanos((long) (delay.toNanos() / slowestRate));
+  }
+}

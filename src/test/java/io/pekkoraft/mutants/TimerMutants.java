@@ -1,0 +1,183 @@
+package io.pekkoraft.mutants;
+
+import static io.pekkoraft.mutants.Mutant.edit;
+import static io.pekkoraft.mutants.Mutant.mutant;
+
+import java.util.stream.Stream;
+
+/** Mutants that break the rules of a state machine's timers and versions. */
+final class TimerMutants {
+  private static final String ONCE = "own: a timer that is not cancelled fires once";
+  private static final String NEVER_EARLY = "own: a timer is never early";
+  private static final String NOT_POSTPONED = "own: a timer is late by a bounded time";
+  private static final String VERSION = "own: all peers apply a command by the same version";
+
+  private TimerMutants() {}
+
+  static Stream<Mutant> all() {
+    return Stream.concat(timers(), versions());
+  }
+
+  private static Stream<Mutant> timers() {
+    return Stream.of(
+        mutant(
+            "a timer stays pending after it has fired",
+            ONCE,
+            Story.TIMERS,
+            edit(
+                "internal/raft/rules/apply/Applier.java",
+                "runtime = runtime.withTimers(runtime.timers().without(timer.name()));",
+                "")),
+        mutant(
+            "a timer fires although it was cancelled",
+            ONCE,
+            Story.TIMERS,
+            edit(
+                "internal/raft/rules/apply/TimerChanges.java",
+                "timers = timers.without(change.name());",
+                "")),
+        mutant(
+            "an entry fires a timer that was restarted meanwhile",
+            ONCE,
+            Story.TIMER_RESTARTED_UNDER_WAY,
+            edit(
+                "internal/raft/rules/time/TimerTable.java",
+                ".filter(timer -> timer.startedAt().equals(entry.startedAt()))",
+                "")),
+        mutant(
+            "the timers in a snapshot are not restored",
+            ONCE,
+            Story.TIMER_IN_SNAPSHOTS,
+            edit(
+                "internal/raft/persistence/RuntimeStateFormat.java",
+                "TimerTable::with",
+                "(timers, timer) -> timers")),
+        mutant(
+            "a leader does not wake for a timer",
+            ONCE,
+            Story.QUIESCENT_TIMER,
+            edit(
+                "internal/raft/leader/LeaderTimers.java",
+                "if (millis < checkAtMillis) {",
+                "if (millis < 0) {")),
+        mutant(
+            "timers count by the wall clock",
+            NEVER_EARLY,
+            Story.JUMPING_WALL_CLOCKS,
+            edit(
+                "internal/raft/peer/PeerState.java",
+                "new ElapsedClock(setup.environment().nanoTime())",
+                "new ElapsedClock(() -> setup.environment().wallMillis().getAsLong() *"
+                    + " 1_000_000)")),
+        mutant(
+            "a follower's clock for timers is never set back",
+            NEVER_EARLY,
+            Story.SUCCESSOR_WITH_LATER_CLOCK,
+            edit(
+                "internal/raft/rules/time/ElapsedClock.java",
+                "stampMillis = elapsedMillis;",
+                "stampMillis = Math.max(elapsedMillis, nowMillis());")),
+        mutant(
+            "a batch of timers includes those that are not due",
+            NEVER_EARLY,
+            Story.TIMERS,
+            edit("internal/raft/leader/LeaderTimers.java", "now < timer.dueAtMillis() || ", "")),
+        mutant(
+            "a timer ignores that its stamp was rounded down",
+            NEVER_EARLY,
+            Story.TIMER_RULES,
+            edit(
+                "internal/raft/rules/time/Timer.java",
+                "return deadlineMillis + 1;",
+                "return deadlineMillis;")),
+        mutant(
+            "an election loses the time of timers since the last stamp",
+            NOT_POSTPONED,
+            Story.FREQUENT_ELECTIONS,
+            edit(
+                "internal/raft/leader/Replicator.java",
+                "this.lastBatchedIndex = state.log().lastIndex();",
+                "this.lastBatchedIndex = state.log().lastIndex();"
+                    + " state.log().lastStamp().ifPresent(last ->"
+                    + " state.clock().continueFrom(last.elapsedMillis()));")),
+        mutant(
+            "a restart loses the time of timers since the last snapshot",
+            NOT_POSTPONED,
+            Story.FREQUENT_RESTARTS,
+            edit(
+                "internal/raft/peer/PeerState.java",
+                "log.lastStamp().orElse(Stamp.ZERO)",
+                "Stamp.ZERO")),
+        mutant(
+            "an idle leader appends no stamps for its timers",
+            NOT_POSTPONED,
+            Story.TIMER_IN_SNAPSHOTS,
+            edit(
+                "internal/raft/leader/LeaderTimers.java",
+                "var nextEntryAt = Math.min(dueAt, nextStampAt(dueAt));",
+                "var nextEntryAt = dueAt;")),
+        mutant(
+            "all timers that are due fire in one batch",
+            "own: timers do not hold clients up",
+            Story.MANY_TIMERS,
+            edit("internal/raft/leader/LeaderTimers.java", " || left-- == 0", "")));
+  }
+
+  private static Stream<Mutant> versions() {
+    return Stream.of(
+        mutant(
+            "a handler gets its peer's own machine version",
+            VERSION,
+            Story.ROLLING_DEPLOYMENT,
+            edit(
+                "internal/raft/rules/apply/Applier.java",
+                "runtime.contextOf(index, term)",
+                "runtime.contextOf(index, term).withVersion(supportedVersion)")),
+        mutant(
+            "the machine version is raised without the learners",
+            VERSION,
+            Story.ROLLING_DEPLOYMENT,
+            edit(
+                "internal/raft/leader/LeaderVersion.java",
+                "followers.all().keySet().stream()",
+                "state.otherVoters().stream()")),
+        mutant(
+            "the machine version of a member that is down counts",
+            VERSION,
+            Story.EARLY_ROLLBACK,
+            edit(
+                "internal/raft/leader/LeaderVersion.java", "answering.contains(follower)", "true")),
+        mutant(
+            "a peer goes on applying after its machine version is exceeded",
+            VERSION,
+            Story.LATE_ROLLBACK,
+            edit(
+                "internal/raft/rules/apply/Applier.java",
+                "if (version > supportedVersion) {",
+                "if (version < 0) {")),
+        mutant(
+            "a peer loads a snapshot of a newer machine version",
+            VERSION,
+            Story.NEWER_SNAPSHOT,
+            edit(
+                "internal/raft/persistence/SnapshotContent.java",
+                "runtime.version() > supportedVersion",
+                "runtime.version() < 0")),
+        mutant(
+            "a peer with an old machine version becomes a voter",
+            VERSION,
+            Story.OUTDATED_VOTER,
+            edit(
+                "internal/raft/leader/LeaderMembership.java",
+                "catchingUp.keySet().forEach(version::requireUpToDate);",
+                "")),
+        mutant(
+            "a new group begins with machine version 1",
+            VERSION,
+            Story.VERSION_OF_NEW_GROUP,
+            edit(
+                "internal/raft/leader/LeaderVersion.java",
+                "return isFounding &&",
+                "return false &&")));
+  }
+}

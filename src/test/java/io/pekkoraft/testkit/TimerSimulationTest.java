@@ -1,0 +1,98 @@
+package io.pekkoraft.testkit;
+
+import io.pekkoraft.Seeds;
+import io.pekkoraft.Slow;
+import io.pekkoraft.WithoutLogging;
+import java.util.function.LongConsumer;
+import java.util.stream.LongStream;
+import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
+
+/** Timers in a simulated group. */
+@Tag("simulated")
+@ExtendWith(WithoutLogging.class)
+@Slow
+class TimerSimulationTest {
+  private static void overSeeds(LongConsumer story) {
+    LongStream.rangeClosed(1, Seeds.count(8)).forEach(story);
+  }
+
+  @Test
+  @DisplayName("a quiescent group wakes for a timer, and stamps rarely until then")
+  void quiescentGroup() {
+    overSeeds(TimerStories::quiescentGroup);
+  }
+
+  @Test
+  @DisplayName("a jump of the wall clocks changes the timestamps, and moves no timer")
+  void jumpingWallClocks() {
+    overSeeds(TimerStories::jumpingWallClocks);
+  }
+
+  @Test
+  @DisplayName("50 elections delay a timer of 10 s by less than half a second")
+  void frequentElections() {
+    overSeeds(TimerStories::frequentElections);
+  }
+
+  @Test
+  @DisplayName("a timer fires although all peers restart after each election")
+  void frequentRestarts() {
+    overSeeds(TimerStories::frequentRestarts);
+  }
+
+  @Test
+  @DisplayName(
+      "after a restart from snapshots, a timer is late by the downtime and a tenth of its delay")
+  void restartFromSnapshots() {
+    overSeeds(TimerStories::restartFromSnapshots);
+  }
+
+  @Test
+  @DisplayName(
+      "a timer is not early if the next leader has counted time that its predecessor had lost")
+  void successorWithLaterClock() {
+    overSeeds(TimerStories::successorWithLaterClock);
+  }
+
+  @Test
+  @DisplayName("an entry under way does not fire a timer that was restarted")
+  void restartUnderWay() {
+    overSeeds(TimerStories::restartUnderWay);
+  }
+
+  @Test
+  @DisplayName("a command that its session retries starts its timer once")
+  void retriedStart() {
+    overSeeds(TimerStories::retriedStart);
+  }
+
+  @Test
+  @DisplayName("clients are served while many timers are due")
+  void manyAtOnce() {
+    overSeeds(TimerStories::manyAtOnce);
+  }
+
+  @Test
+  @DisplayName("a simulation ends although a timer restarts itself for ever")
+  void periodicTimer() {
+    overSeeds(TimerStories::periodicTimer);
+  }
+
+  @Test
+  @DisplayName(
+      "under random faults and deployments, each timer that is not cancelled fires once, and never"
+          + " early")
+  void randomFaults() {
+    LongStream.rangeClosed(1, Seeds.count(40)).forEach(TimerChaos::run);
+  }
+
+  @Test
+  @DisplayName(
+      "an operator can skip a timer's command that no peer can apply, which ends the timer")
+  void skippedCommand() {
+    overSeeds(TimerStories::skippedCommand);
+  }
+}
