@@ -9,6 +9,7 @@ import io.pekkoraft.CborSerializable;
 import io.pekkoraft.Command;
 import io.pekkoraft.CommandHandler;
 import io.pekkoraft.PeerId;
+import io.pekkoraft.Query;
 import io.pekkoraft.QueryHandler;
 import io.pekkoraft.RaftException;
 import io.pekkoraft.Slow;
@@ -16,13 +17,16 @@ import io.pekkoraft.StateMachine;
 import io.pekkoraft.admin.RaftStatus;
 import io.pekkoraft.internal.common.util.Ask;
 import io.pekkoraft.protocol.ClientMessage;
+import io.pekkoraft.protocol.SessionId;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeoutException;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
 import org.apache.pekko.actor.testkit.typed.javadsl.ManualTime;
@@ -50,6 +54,10 @@ class ManualTimeTest {
 
   record Increment() implements Command<Long>, CborSerializable {}
 
+  record IncrementAfter(long minutes) implements Command<Instant>, CborSerializable {}
+
+  record Get() implements Query<Long> {}
+
   record Count(long value) implements CborSerializable {}
 
   static final class Counter extends StateMachine<Count> {
@@ -61,7 +69,12 @@ class ManualTimeTest {
     @Override
     public CommandHandler<Count> commandHandler() {
       return (context, count, command) ->
-          Effect().persist(new Count(count.value() + 1)).thenReply(count.value() + 1);
+          command instanceof IncrementAfter later
+              ? Effect()
+                  .none()
+                  .thenStartTimer("later", Duration.ofMinutes(later.minutes()), new Increment())
+                  .thenReply(context.timestamp())
+              : Effect().persist(new Count(count.value() + 1)).thenReply(count.value() + 1);
     }
 
     @Override
@@ -130,6 +143,58 @@ class ManualTimeTest {
   }
 
   @Test
+  @DisplayName("a machine's timer fires by manual time, not earlier, and its timestamps follow")
+  void machineTimer() {
+    spawnThree("");
+    var leader = awaitLeader(SECOND).id();
+    Instant started =
+        ask(leader, replyTo -> new ClientMessage.Propose<>(new IncrementAfter(60), replyTo));
+    Supplier<Long> count =
+        () -> ask(leader, replyTo -> new ClientMessage.Read<>(new Get(), replyTo));
+    time.timePasses(Duration.ofMinutes(59));
+    assertThat(count.get()).isZero();
+    eventually(
+        () -> {
+          time.timePasses(Duration.ofMinutes(1));
+          return assertThat(count.get()).isEqualTo(1);
+        });
+    Instant now =
+        ask(leader, replyTo -> new ClientMessage.Propose<>(new IncrementAfter(1), replyTo));
+    assertThat(now).isAfterOrEqualTo(started.plus(Duration.ofHours(1)));
+  }
+
+  @Test
+  @DisplayName("a session expires after 10 minutes of manual time")
+  void sessionExpires() {
+    spawnThree("");
+    var leader = awaitLeader(SECOND).id();
+    SessionId session = ask(leader, ClientMessage.OpenSession::new);
+    var replies = kit.<StatusReply<SessionId>>createTestProbe();
+    var keepAlive = new ClientMessage.KeepAlive(session, 1, replies.ref());
+    time.timePasses(Duration.ofMinutes(9));
+    peers.get(leader).tell(keepAlive);
+    replies.expectMessage(StatusReply.success(session));
+    time.timePasses(Duration.ofMinutes(11));
+    peers.get(leader).tell(keepAlive);
+    assertThat(replies.receiveMessage().getError())
+        .isInstanceOf(RaftException.SessionExpired.class);
+  }
+
+  @Test
+  @DisplayName("a transfer to a stopped peer ends by manual time")
+  void transferTimesOut() {
+    spawnThree("");
+    var leader = awaitLeader(SECOND).id();
+    var stopped = THREE.stream().filter(id -> !id.equals(leader)).findFirst();
+    kit.stop(peers.remove(stopped.orElseThrow()));
+    var replies = kit.<StatusReply<PeerId>>createTestProbe();
+    peers.get(leader).tell(new ClientMessage.TransferLeadership(stopped, replies.ref()));
+    replies.expectNoMessage();
+    time.timePasses(Duration.ofMinutes(1));
+    assertThat(replies.receiveMessage().isError()).isTrue();
+  }
+
+  @Test
   @DisplayName("the requests of a RaftGroup and of a RaftClient time out by manual time")
   void clientsTimeOut() {
     var group = RaftGroup.of(kit.system(), "absent", THREE, settings("client.timeout = 1 hour"));
@@ -176,6 +241,12 @@ class ManualTimeTest {
           assertThat(all).allMatch(status -> status.leader().equals(leader.leader()));
           return leader;
         });
+  }
+
+  private <R> R ask(PeerId id, Function<ActorRef<StatusReply<R>>, ClientMessage> request) {
+    var replies = kit.<StatusReply<R>>createTestProbe();
+    peers.get(id).tell(request.apply(replies.ref()));
+    return replies.receiveMessage().getValue();
   }
 
   private RaftStatus status(PeerId id) {

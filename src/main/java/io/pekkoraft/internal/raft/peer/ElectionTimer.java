@@ -6,7 +6,6 @@ import io.pekkoraft.internal.raft.protocol.SelfMessage;
 import io.pekkoraft.internal.raft.rules.election.MailboxClock;
 import io.pekkoraft.protocol.RaftMessage;
 import java.time.Duration;
-import java.time.temporal.ChronoUnit;
 import java.util.Optional;
 import java.util.function.IntSupplier;
 import java.util.function.Supplier;
@@ -141,7 +140,7 @@ public final class ElectionTimer {
 
   private void setDeadline(Duration wait) {
     // The timers of ManualTime count whole milliseconds.
-    currentTimeout = isTimeManual ? wait.truncatedTo(ChronoUnit.MILLIS) : wait;
+    currentTimeout = isTimeManual ? Duration.ofMillis(wait.toMillis()) : wait;
     deadline = clock.now() + currentTimeout.toNanos();
     recheckingMailbox = false;
   }
