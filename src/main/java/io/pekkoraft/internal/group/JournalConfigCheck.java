@@ -1,11 +1,15 @@
 package io.pekkoraft.internal.group;
 
 import com.typesafe.config.Config;
+import io.pekkoraft.internal.common.files.DataDirectory;
+import io.pekkoraft.internal.common.settings.PeerSettings;
+import io.pekkoraft.internal.common.settings.TestPlugins;
 import io.pekkoraft.internal.common.util.ExtensionKey;
 import io.pekkoraft.internal.common.util.SettingsReader;
 import java.time.Duration;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.actor.typed.Extension;
 import org.slf4j.LoggerFactory;
@@ -26,6 +30,7 @@ final class JournalConfigCheck implements Extension {
 
   private final Config config;
   private final Set<String> checkedPluginIds = ConcurrentHashMap.newKeySet();
+  private final AtomicBoolean hasWarnedOfDisk = new AtomicBoolean();
 
   private JournalConfigCheck(Config config) {
     this.config = config;
@@ -34,15 +39,39 @@ final class JournalConfigCheck implements Extension {
   /**
    * Checks each journal plugin once, and logs a warning about an unsuitable circuit breaker.
    *
-   * @param pluginId the id of the journal plugin
    * @throws IllegalArgumentException unless the plugin's {@code replay-filter.mode} is {@code fail}
    */
-  static void requireSafeConfig(ActorSystem<?> system, String pluginId) {
-    ID.apply(system).requireSafeConfig(pluginId);
+  static void requireSafeConfig(ActorSystem<?> system, PeerSettings settings) {
+    var check = ID.apply(system);
+    check.requireSafeConfig(settings.wal().journalPluginId());
+    if (settings.wal().isAuto()) {
+      check.warnIfDefaultJournalIsInMemory();
+    }
+  }
+
+  /**
+   * Applications that keep only snapshots or durable states use {@code inmem} in production, so the
+   * peers must not follow it. But the author of a test may expect that they do.
+   */
+  private void warnIfDefaultJournalIsInMemory() {
+    var journal = config.getString("pekko.persistence.journal.plugin");
+    if (TestPlugins.JOURNALS_IN_MEMORY.contains(journal)
+        && hasWarnedOfDisk.compareAndSet(false, true)) {
+      LoggerFactory.getLogger(JournalConfigCheck.class)
+          .warn(
+              "The default journal, {}, is in memory, but Raft peers write to the disk. In a test,"
+                  + " set pekko-raft.wal.journal-plugin-id = \"{}\" and"
+                  + " pekko-raft.temporary-data-dir = on. To keep the disk without this warning,"
+                  + " set the former to \"{}\".",
+              journal,
+              journal,
+              PeerSettings.Wal.EMBEDDED);
+    }
   }
 
   private void requireSafeConfig(String pluginId) {
-    if (checkedPluginIds.contains(pluginId)) {
+    // The test kit's journal has no writer in another process, and no outages.
+    if (checkedPluginIds.contains(pluginId) || pluginId.equals(DataDirectory.TEST_KIT_JOURNAL)) {
       return;
     }
     if (config.hasPath(pluginId + ".class")

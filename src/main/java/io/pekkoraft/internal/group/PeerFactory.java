@@ -183,6 +183,19 @@ public final class PeerFactory {
       onDisk.attach(system, group, id);
     }
     var persistence = PeerStorage.persistenceOf(group, id, settings).factory(journalLoss);
+    return create(system, group, id, founders, machine, settings, environment, persistence);
+  }
+
+  /** Creates a peer with its own environment and its own journal, for tests with probes. */
+  public static Behavior<RaftMessage> create(
+      ActorSystem<?> system,
+      String group,
+      PeerId id,
+      Configuration founders,
+      StateMachine<?> machine,
+      PeerSettings settings,
+      PeerEnvironment environment,
+      PeerPersistence.Factory persistence) {
     return Recovering.create(
         new PeerSetup(
             group,
@@ -245,6 +258,6 @@ public final class PeerFactory {
   private static void requireValidNameAndJournalConfig(
       ActorSystem<?> system, String group, PeerSettings settings) {
     GROUP_NAME.require(group);
-    JournalConfigCheck.requireSafeConfig(system, settings.wal().journalPluginId());
+    JournalConfigCheck.requireSafeConfig(system, settings);
   }
 }

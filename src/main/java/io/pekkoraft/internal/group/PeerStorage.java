@@ -34,13 +34,12 @@ public final class PeerStorage {
   /** A snapshot pauses as long as it writes, which leaves half of the disk to the journal. */
   private static final int SNAPSHOT_PAUSE_FACTOR = 1;
 
-  private static final String EMBEDDED_JOURNAL_PLUGIN_ID = "pekko-raft.local-journal";
   private static final AtomicLong ERASER_COUNT = new AtomicLong();
 
   private PeerStorage() {}
 
   public static boolean usesEmbeddedJournal(PeerSettings settings) {
-    return settings.wal().journalPluginId().equals(EMBEDDED_JOURNAL_PLUGIN_ID);
+    return settings.wal().journalPluginId().equals(PeerSettings.Wal.EMBEDDED);
   }
 
   static PeerPersistence persistenceOf(String group, PeerId id, PeerSettings settings) {

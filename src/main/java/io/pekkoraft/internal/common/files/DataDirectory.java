@@ -1,6 +1,7 @@
 package io.pekkoraft.internal.common.files;
 
 import com.typesafe.config.Config;
+import com.typesafe.config.ConfigValueFactory;
 import java.io.File;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -26,6 +27,10 @@ public final class DataDirectory {
   /** The subdirectory in which a migration keeps persistence ids, and payloads during a run. */
   public static final String MIGRATION_PROGRESS = "migration-progress";
 
+  /** The id of the journal plugin of Pekko's persistence test kit. */
+  public static final String TEST_KIT_JOURNAL = "pekko.persistence.testkit.journal";
+
+  private static final String JOURNAL_SETTING = "wal.journal-plugin-id";
   private static final String UNFINISHED_MIGRATION = "unfinished-migration";
   private static final boolean WINDOWS = File.separatorChar == '\\';
 
@@ -36,9 +41,20 @@ public final class DataDirectory {
     return settingsOf(system).getString("data-dir");
   }
 
-  /** The section {@code pekko-raft}, with the directories that the actor system really uses. */
+  /**
+   * The section {@code pekko-raft}, with the directories and the journal that the actor system
+   * really uses. With the journal of Pekko's test kit, the snapshots must end with the actor system
+   * too.
+   */
   public static Config settingsOf(ActorSystem<?> system) {
     var config = system.settings().config();
+    if (config.getString("pekko.persistence.journal.plugin").equals(TEST_KIT_JOURNAL)
+        && config.getString("pekko-raft." + JOURNAL_SETTING).equals("auto")) {
+      return TemporaryDataDir.ID
+          .get(system)
+          .settings()
+          .withValue(JOURNAL_SETTING, ConfigValueFactory.fromAnyRef(TEST_KIT_JOURNAL));
+    }
     return config.getBoolean(TEMPORARY)
         ? TemporaryDataDir.ID.get(system).settings()
         : config.getConfig("pekko-raft");

@@ -39,8 +39,10 @@ record TemporaryDataDir(Config settings) implements Extension {
           e);
     }
     LOG.warn(
-        "{} is on, so all data in [{}] is deleted when the actor system terminates.",
-        DataDirectory.TEMPORARY,
+        "{}, so all data in [{}] is deleted when the actor system terminates.",
+        system.settings().config().getBoolean(DataDirectory.TEMPORARY)
+            ? DataDirectory.TEMPORARY + " is on"
+            : "Raft peers use the journal of Pekko's persistence test kit",
         directory);
     // Pekko runs these callbacks in reverse order, so the users of the directory close it first.
     system.registerOnTermination(() -> delete(directory));

@@ -123,7 +123,7 @@ public record PeerSettings(
                 Math.min(maxEntries, limits.snapshotMinEntries()),
                 LogSize.KEPT.bytes(config)),
             LogSize.MAX.bytes(config)),
-        read(Wal.class, config, "wal"),
+        new Wal(config.getString("wal.journal-plugin-id")),
         new Client(
             config.getDuration("client.timeout"),
             config.getDuration("client.start-timeout"),
@@ -265,9 +265,20 @@ public record PeerSettings(
   /**
    * Where a peer persists its term, vote and log.
    *
-   * @param journalPluginId the id of a Pekko Persistence journal plugin
+   * @param setting the id of a Pekko Persistence journal plugin, or {@code auto}
    */
-  public record Wal(String journalPluginId) {}
+  public record Wal(String setting) {
+    /** The id of the embedded journal. */
+    public static final String EMBEDDED = "pekko-raft.local-journal";
+
+    public boolean isAuto() {
+      return setting.equals("auto");
+    }
+
+    public String journalPluginId() {
+      return isAuto() ? EMBEDDED : setting;
+    }
+  }
 
   /**
    * Timeouts of clients.

@@ -1,5 +1,7 @@
 package io.pekkoraft.internal.common.settings;
 
+import io.pekkoraft.internal.common.files.DataDirectory;
+import java.util.Set;
 import org.apache.pekko.actor.ClassicActorSystemProvider;
 
 /**
@@ -7,6 +9,10 @@ import org.apache.pekko.actor.ClassicActorSystemProvider;
  * Its actor system opens no file and no port of this library by itself.
  */
 public final class TestPlugins {
+  /** The ids of Pekko's journal plugins that keep their events in memory. */
+  public static final Set<String> JOURNALS_IN_MEMORY =
+      Set.of("pekko.persistence.journal.inmem", DataDirectory.TEST_KIT_JOURNAL);
+
   private static final String TEST_KIT = "pekko.persistence.testkit.";
 
   private TestPlugins() {}

@@ -3,6 +3,7 @@ package io.pekkoraft.internal.eventstore.replica;
 import io.pekkoraft.internal.common.files.DataDirectory;
 import io.pekkoraft.internal.common.files.FormatMarker;
 import io.pekkoraft.internal.common.settings.PeerSettings;
+import io.pekkoraft.internal.common.settings.TestPlugins;
 import io.pekkoraft.internal.common.util.OptionalDependency;
 import io.pekkoraft.internal.common.util.Throttle;
 import io.pekkoraft.internal.eventstore.Workload;
@@ -15,7 +16,6 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
 import java.util.OptionalLong;
-import java.util.Set;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
@@ -42,10 +42,6 @@ final class StoreRuntime {
    */
   private static final long LINGER_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
 
-  /** Journals whose content ends with the actor system. The store must not outlive them. */
-  private static final Set<String> JOURNALS_IN_MEMORY =
-      Set.of("pekko.persistence.journal.inmem", "pekko.persistence.testkit.journal");
-
   private final ActorSystem<?> system;
   private final Optional<Path> directory;
   private final OptionalLong minFreeBytes;
@@ -55,8 +51,9 @@ final class StoreRuntime {
   private StoreRuntime(ActorSystem<?> system) {
     var config = system.settings().config();
     this.system = system;
+    // The store must not outlive a journal whose content ends with the actor system.
     this.directory =
-        JOURNALS_IN_MEMORY.contains(PeerSettings.create(system).wal().journalPluginId())
+        TestPlugins.JOURNALS_IN_MEMORY.contains(PeerSettings.create(system).wal().journalPluginId())
             ? Optional.empty()
             : Optional.of(Path.of(DataDirectory.of(system), StorageEngine.DIRECTORY));
     this.minFreeBytes =
