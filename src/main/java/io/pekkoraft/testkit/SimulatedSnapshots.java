@@ -12,9 +12,10 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collection;
 import java.util.List;
+import java.util.NavigableMap;
 import java.util.Optional;
-import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.function.BooleanSupplier;
 import java.util.random.RandomGenerator;
 
@@ -24,7 +25,10 @@ import java.util.random.RandomGenerator;
  */
 final class SimulatedSnapshots implements SnapshotStorage {
   private final BooleanSupplier isFull;
-  private final TreeMap<SnapshotId, Committed> committed = new TreeMap<>();
+
+  /** The snapshot writer and reader of a {@link ProbedPeer} run on different threads. */
+  private final NavigableMap<SnapshotId, Committed> committed = new ConcurrentSkipListMap<>();
+
   private Optional<Partial> partial = Optional.empty();
 
   private record Committed(SnapshotMeta meta, byte[] content) {}
