@@ -66,6 +66,7 @@ nav:
           - Run a projection: docs/guide/projections.md
           - Run a batch job: docs/guide/jobs.md
           - Write tests: docs/guide/testing.md
+          - Drive a peer with probes: docs/guide/probes.md
       - Move your data:
           - Migrate from PostgreSQL: docs/guide/migration.md
           - Migrate from MySQL: docs/guide/from-mysql.md

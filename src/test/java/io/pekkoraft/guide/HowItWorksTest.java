@@ -44,9 +44,9 @@ class HowItWorksTest {
   }
 
   @Test
-  @DisplayName("the printed probe test is an excerpt from OutboxTest")
+  @DisplayName("the printed probe test is an excerpt from RequestVoteTest")
   void printedTest() throws IOException {
-    assertThat(Files.readString(TESTS.resolve("internal/raft/peer/OutboxTest.java")))
+    assertThat(Files.readString(TESTS.resolve("internal/raft/figure2/RequestVoteTest.java")))
         .containsIgnoringWhitespaces(GuideTest.codeBlocks(PAGE, "java").get(0));
   }
 

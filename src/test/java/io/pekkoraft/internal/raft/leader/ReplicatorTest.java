@@ -55,15 +55,6 @@ class ReplicatorTest {
   @Nested
   @DisplayName("Sending entries")
   class Entries {
-    @Test
-    @DisplayName("a leader does not wait for its disk before it sends a proposal")
-    void sendsWhileWriting() {
-      var leader = given().replicatingLeader();
-      leader.diskStalls();
-      leader.receivesProposal("x");
-      leader.sends(P2, append(1, P1, at(term(1), index(1)), 1, entry(1, "x")));
-      leader.sends(P3, append(1, P1, at(term(1), index(1)), 1, entry(1, "x")));
-    }
 
     @Test
     @DisplayName("proposals that are in the mailbox together share one batch")
@@ -153,16 +144,6 @@ class ReplicatorTest {
   @Nested
   @DisplayName("Heartbeats")
   class Heartbeats {
-    @Test
-    @DisplayName(
-        "a heartbeat to a follower with the whole log contains the leader's last position and the"
-            + " commit index")
-    void heartbeatContents() {
-      var leader = given().replicatingLeader();
-      leader.heartbeats();
-      leader.sends(P2, append(1, P1, at(term(1), index(1)), 1));
-      leader.sends(P3, append(1, P1, at(term(1), index(1)), 1));
-    }
 
     @Test
     @DisplayName(
@@ -234,26 +215,6 @@ class ReplicatorTest {
   @Nested
   @DisplayName("Finding the position of a follower")
   class Probing {
-    @Test
-    @DisplayName(
-        "Figure 2: a new leader starts with nextIndex after its log, and with matchIndex 0")
-    void startsAfterItsOwnLog() {
-      var leader = given().inTerm(1).withEntriesOfTerms(1, 1, 1).leader();
-      assertThat(progress(leader, P2).nextIndex()).isEqualTo(LogIndex.of(4));
-      assertThat(progress(leader, P2).matchIndex()).isEqualTo(LogIndex.ZERO);
-    }
-
-    @Test
-    @DisplayName(
-        "Figure 2: an acknowledgement advances nextIndex and matchIndex of its sender only")
-    void advancesOnSuccess() {
-      var leader = given().inTerm(1).withEntriesOfTerms(1, 1, 1).leader();
-      leader.receives(accepted(P2, Term.of(2), 4));
-      assertThat(progress(leader, P2).nextIndex()).isEqualTo(LogIndex.of(5));
-      assertThat(progress(leader, P2).matchIndex()).isEqualTo(LogIndex.of(4));
-      assertThat(progress(leader, P3).nextIndex()).isEqualTo(LogIndex.of(4));
-      assertThat(progress(leader, P3).matchIndex()).isEqualTo(LogIndex.ZERO);
-    }
 
     @Test
     @DisplayName(
@@ -280,17 +241,6 @@ class ReplicatorTest {
       var leader = given().leader();
       leader.heartbeats();
       leader.sends(P2, append(1, P1, at(term(0), index(0)), LogEntry.noOp(Term.of(1))));
-    }
-
-    @Test
-    @DisplayName(
-        "a rejection moves the next index back past the terms that the follower can't have")
-    void skipsConflictingTerms() {
-      var leader = given().inTerm(6).withEntriesOfTerms(1, 1, 1, 4, 4, 5, 5, 6, 6).leader();
-      leader.receives(rejected(P2, Term.of(7), 9, at(term(3), index(8))));
-      assertThat(progress(leader, P2).nextIndex()).isEqualTo(LogIndex.of(4));
-      assertThat(leader.sentTo(P2, AppendEntries.class).get(0).previous())
-          .isEqualTo(at(term(1), index(3)));
     }
 
     @Test

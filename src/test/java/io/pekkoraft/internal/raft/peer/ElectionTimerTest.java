@@ -36,36 +36,6 @@ class ElectionTimerTest {
   private static final Duration JUST_BELOW_MIN_TIMEOUT = Duration.ofMillis(147);
 
   @Test
-  @DisplayName("§5.2 a follower becomes a pre-candidate when the election timer expires")
-  void expiryStartsAPreVote() {
-    var follower = given().inTerm(1).follower();
-    follower.electionTimerExpires();
-    assertThat(follower.role()).isEqualTo(RaftStatus.Role.PRE_CANDIDATE);
-  }
-
-  @Test
-  @DisplayName("a leader's message restarts the election timer")
-  void leaderMessageRestartsTheTimer() {
-    var follower = given().inTerm(1).follower();
-    for (var i = 0; i < 4; i++) {
-      follower.receivesNothingFor(JUST_BELOW_MIN_TIMEOUT);
-      assertThat(follower.role()).isEqualTo(RaftStatus.Role.FOLLOWER);
-      follower.receives(append(1, P2, at(term(0), index(0))));
-    }
-  }
-
-  @Test
-  @DisplayName("a vote restarts the election timer")
-  void votingRestartsTheTimer() {
-    var voter = given().inTerm(3).follower();
-    for (var term = 4; term < 8; term++) {
-      voter.receivesNothingFor(JUST_BELOW_MIN_TIMEOUT);
-      assertThat(voter.role()).isEqualTo(RaftStatus.Role.FOLLOWER);
-      voter.receives(requestVote(P2, term, at(term(0), index(0))));
-    }
-  }
-
-  @Test
   @DisplayName("a refused vote request does not restart the election timer, even in a newer term")
   void refusingDoesNotRestartTheTimer() {
     var voter = given().inTerm(3).withEntriesOfTerms(3).follower();

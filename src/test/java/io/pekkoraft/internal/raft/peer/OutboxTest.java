@@ -10,9 +10,7 @@ import static io.pekkoraft.internal.raft.role.SampleGroup.entry;
 import static io.pekkoraft.internal.raft.role.SampleGroup.inRound;
 import static io.pekkoraft.internal.raft.role.SampleGroup.index;
 import static io.pekkoraft.internal.raft.role.SampleGroup.rejected;
-import static io.pekkoraft.internal.raft.role.SampleGroup.requestVote;
 import static io.pekkoraft.internal.raft.role.SampleGroup.term;
-import static io.pekkoraft.internal.raft.role.SampleGroup.vote;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.pekkoraft.internal.raft.protocol.PeerMessage.AppendAccepted;
@@ -24,29 +22,6 @@ import org.junit.jupiter.api.Test;
  * Votes, acknowledgements and lease promises are sent only when they are durable (thesis §10.2.1).
  */
 class OutboxTest {
-  @Test
-  @DisplayName("a vote is sent only when it is durable")
-  void voteWaitsForTheDisk() {
-    var voter = given().inTerm(3).follower();
-    voter.diskStalls();
-    voter.receives(requestVote(P2, 4, at(term(0), index(0))));
-    voter.sendsNothing();
-    voter.diskRecovers();
-    voter.sends(P2, vote(P1, 4));
-  }
-
-  @Test
-  @DisplayName("an acknowledgement is sent only when the entries are durable")
-  void acknowledgementWaitsForTheDisk() {
-    var follower = given().inTerm(1).follower();
-    follower.diskStalls();
-    follower.receives(append(1, P2, at(term(0), index(0)), entry(1, "x")));
-    follower.receives(append(1, P2, at(term(1), index(1)), entry(1, "y")));
-    follower.sendsNothing();
-    assertThat(follower.lastIndex()).isEqualTo(2);
-    follower.diskRecovers();
-    follower.sends(P2, accepted(P1, 1), accepted(P1, 2));
-  }
 
   @Test
   @DisplayName("a rejection does not wait until entries are durable")

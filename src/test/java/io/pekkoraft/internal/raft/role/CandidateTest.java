@@ -21,8 +21,6 @@ import io.pekkoraft.PeerId;
 import io.pekkoraft.RaftException.NotLeader;
 import io.pekkoraft.Term;
 import io.pekkoraft.admin.RaftStatus.Role;
-import io.pekkoraft.internal.raft.persistence.PeerEvent.TermStarted;
-import io.pekkoraft.internal.raft.persistence.PeerEvent.VoteCast;
 import io.pekkoraft.internal.raft.protocol.PeerMessage.PreVote;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Nested;
@@ -32,17 +30,6 @@ class CandidateTest {
   @Nested
   @DisplayName("Pre-candidates (thesis §9.6)")
   class PreCandidates {
-    @Test
-    @DisplayName("ask all other voters without starting a new term or voting")
-    void asksForPreVotes() {
-      var peer = given().inTerm(3).withEntriesOfTerms(2).follower();
-      peer.electionTimerExpires();
-      var request = new PreVote(P1, Term.of(3), at(term(2), index(1)));
-      peer.sends(P2, request);
-      peer.sends(P3, request);
-      assertThat(peer.term()).isEqualTo(Term.of(3));
-      assertThat(peer.written()).isEmpty();
-    }
 
     @Test
     @DisplayName("become candidates in the next term when a quorum would vote for them")
@@ -138,92 +125,8 @@ class CandidateTest {
   }
 
   @Nested
-  @DisplayName("Candidates (Figure 2, §5.2)")
+  @DisplayName("Candidates, beyond Figure 2")
   class Candidates {
-    @Test
-    @DisplayName("ask all other voters only after their new term and their own vote are durable")
-    void asksForVotesOnceItsOwnIsDurable() {
-      var peer = given().inTerm(3).withEntriesOfTerms(2).preCandidate();
-      peer.diskStalls();
-      peer.winsPreVote();
-      peer.sendsNothing();
-      peer.diskRecovers();
-      assertThat(peer.written()).containsExactly(new VoteCast(Term.of(4), P1));
-      var request = requestVote(P1, 4, at(term(2), index(1)));
-      peer.sends(P2, request);
-      peer.sends(P3, request);
-    }
-
-    @Test
-    @DisplayName("become leader with the votes of a quorum")
-    void winsElection() {
-      var peer = given().inTerm(3).candidate();
-      peer.receives(vote(P2, 4));
-      assertThat(peer.role()).isEqualTo(Role.LEADER);
-    }
-
-    @Test
-    @DisplayName("do not count repeated votes, refusals and votes of an older term")
-    void countsVotersOnce() {
-      var peer = given().inTerm(3).ofPeers(5).candidate();
-      peer.receives(vote(P2, 4));
-      peer.receives(vote(P2, 4));
-      peer.receives(refusal(P3, 4));
-      peer.receives(vote(P4, 3));
-      assertThat(peer.role()).isEqualTo(Role.CANDIDATE);
-    }
-
-    @Test
-    @DisplayName("count their own vote when it is durable")
-    void ownVoteWaitsForTheDisk() {
-      var peer = given().inTerm(3).preCandidate();
-      peer.diskStalls();
-      peer.winsPreVote();
-      peer.receives(vote(P2, 4));
-      assertThat(peer.role()).isEqualTo(Role.CANDIDATE);
-      peer.diskRecovers();
-      assertThat(peer.role()).isEqualTo(Role.LEADER);
-    }
-
-    @Test
-    @DisplayName("follow a leader of the same term and keep their own vote")
-    void followsALeader() {
-      var peer = given().inTerm(3).candidate();
-      peer.receives(append(4, P2, at(term(0), index(0)), entry(4, "x")));
-      assertThat(peer.role()).isEqualTo(Role.FOLLOWER);
-      peer.sends(P2, accepted(P1, Term.of(4), 1));
-      peer.receives(requestVote(P3, 4, at(term(9), index(9))));
-      peer.sends(P3, refusal(P1, 4));
-    }
-
-    @Test
-    @DisplayName("become followers if a request has a newer term, and handle the request")
-    void followsANewerTermInARequest() {
-      var peer = given().inTerm(3).candidate();
-      peer.receives(requestVote(P2, 9, at(term(0), index(0))));
-      assertThat(peer.role()).isEqualTo(Role.FOLLOWER);
-      assertThat(peer.written()).containsExactly(new VoteCast(Term.of(9), P2));
-      peer.sends(P2, vote(P1, 9));
-    }
-
-    @Test
-    @DisplayName("become followers if a reply has a newer term")
-    void followsANewerTermInAReply() {
-      var peer = given().inTerm(3).candidate();
-      peer.receives(refusal(P2, 9));
-      assertThat(peer.role()).isEqualTo(Role.FOLLOWER);
-      assertThat(peer.written()).containsExactly(new TermStarted(Term.of(9)));
-    }
-
-    @Test
-    @DisplayName("become pre-candidates in the same term when the election timer expires")
-    void startsOverAfterASplitVote() {
-      var peer = given().inTerm(3).candidate();
-      peer.electionTimerExpires();
-      assertThat(peer.role()).isEqualTo(Role.PRE_CANDIDATE);
-      assertThat(peer.term()).isEqualTo(Term.of(4));
-    }
-
     @Test
     @DisplayName("start no further election while their disk is stalled")
     void startsNoElectionWithAStalledDisk() {

@@ -47,19 +47,16 @@ import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Nested;
 import org.junit.jupiter.api.Test;
 
-/** The rules for a leader, from its election until it steps down or stops. */
+/** What a leader does beyond Figure 2, whose rules the package {@code figure2} tests. */
 class LeaderTest {
   @Nested
   @DisplayName("Becoming leader")
   class BecomingLeader {
     @Test
-    @DisplayName("§8 a no-op of the new term is sent to all followers right after the election")
-    void sendsANoOp() {
+    @DisplayName("the no-op of a new leader carries the time that has passed")
+    void stampsItsNoOp() {
       var peer = given().inTerm(3).withEntriesOfTerms(2).candidate();
       peer.winsElection();
-      var first = append(4, P1, at(term(2), index(1)), LogEntry.noOp(Term.of(4)));
-      peer.sends(P2, first);
-      peer.sends(P3, first);
       var afterElectionTimeout = LogEntry.noOp(Term.of(4)).withStamp(new Stamp(301, 0));
       assertThat(peer.written())
           .containsExactly(
@@ -91,16 +88,6 @@ class LeaderTest {
   @Nested
   @DisplayName("Committing (§5.3, §5.4.2)")
   class Committing {
-    @Test
-    @DisplayName("an entry that a quorum has stored is committed, and the client gets the result")
-    void commitsWithAQuorum() {
-      var leader = given().leader();
-      var reply = leader.receivesProposal("x");
-      assertThat(reply.hasMessages()).isFalse();
-      leader.receives(accepted(P2, 2));
-      assertThat(leader.commitIndex()).isEqualTo(2);
-      assertThat(reply.receiveMessage().getValue()).isEqualTo("x");
-    }
 
     @Test
     @DisplayName(
@@ -125,17 +112,6 @@ class LeaderTest {
       var reply = leader.receivesProposal("x");
       leader.receives(accepted(P2, 2), accepted(P3, 2));
       assertThat(reply.receiveMessage().getValue()).isEqualTo("x");
-    }
-
-    @Test
-    @DisplayName(
-        "§5.4.2, Figure 8: an entry of an older term is not committed by counting replicas")
-    void figure8() {
-      var leader = given().inTerm(3).withEntriesOfTerms(2, 2).leader();
-      leader.receives(accepted(P2, Term.of(4), 2), accepted(P3, Term.of(4), 2));
-      assertThat(leader.commitIndex()).isZero();
-      leader.receives(accepted(P2, Term.of(4), 3));
-      assertThat(leader.commitIndex()).isEqualTo(3);
     }
 
     @Test
@@ -296,18 +272,6 @@ class LeaderTest {
   @Nested
   @DisplayName("Stepping down")
   class SteppingDown {
-    @Test
-    @DisplayName(
-        "§5.1 a newer term makes a leader a follower, and its waiting clients receive an error")
-    void stepsDown() {
-      var leader = given().leader();
-      var write = leader.receivesProposal("x");
-      var read = leader.receivesRead("?");
-      leader.receives(accepted(P2, Term.of(9), 0));
-      assertThat(leader.role()).isEqualTo(Role.FOLLOWER);
-      assertThat(write.receiveMessage().getError()).isInstanceOf(OutcomeUnknown.class);
-      assertThat(read.receiveMessage().getError()).isInstanceOf(NotLeader.class);
-    }
 
     @Test
     @DisplayName("a newer term in a rejection also makes a leader a follower")
