@@ -149,7 +149,9 @@ final class Hosts {
     faults.allowDataLoss();
     assertThat(table.replicasToChange()).isZero();
     if (table.grouping().layout().count() == 1) {
-      assertThat(Set.copyOf(table.groups().values())).as("the sets of voters").hasSize(1);
+      var ofEventStore = new HashMap<>(table.groups());
+      ofEventStore.keySet().removeIf(table::isMachineGroup);
+      assertThat(Set.copyOf(ofEventStore.values())).as("the sets of voters").hasSize(1);
     }
   }
 

@@ -31,6 +31,19 @@ final class PlacementChaos {
         hosts -> new PlacementChaos(hosts).run());
   }
 
+  /** The same faults, while a machine group is founded and serves. */
+  static Hosts runWithMachine(long seed) {
+    return Hosts.run(
+        seed,
+        3 + Math.floorMod(seed, 3),
+        hosts -> {
+          var machine = new MachineLoad(hosts);
+          machine.start();
+          new PlacementChaos(hosts).run();
+          machine.finish();
+        });
+  }
+
   private void run() {
     hosts.all().forEach(host -> hosts.later(upTo(6), host::start));
     hosts.runFor(upTo(12));

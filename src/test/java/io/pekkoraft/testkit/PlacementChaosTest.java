@@ -247,6 +247,13 @@ class PlacementChaosTest {
     LongStream.rangeClosed(1, Seeds.count(3)).forEach(PlacementChaos::run);
   }
 
+  @Test
+  @FullTier
+  @DisplayName("under random faults, a machine group loses no command, and regains its replicas")
+  void chaosWithMachine() {
+    LongStream.rangeClosed(1, Seeds.count(2)).forEach(PlacementChaos::runWithMachine);
+  }
+
   private static void setReplicas(Hosts hosts, int replicas) {
     assertThat(
             hosts.resultOf(

@@ -22,6 +22,9 @@ public interface BackupInfo {
   /** The number of event groups; 0 if the backup has no event store. */
   int eventGroups();
 
-  /** The names of its groups that run a {@code StateMachine}. */
+  /** The names of its plain groups, which the application spawns itself. */
   List<String> plainGroups();
+
+  /** The names of its machine groups, which {@code ClusterRaft} runs. */
+  List<String> machineGroups();
 }

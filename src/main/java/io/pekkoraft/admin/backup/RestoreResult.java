@@ -1,6 +1,7 @@
 package io.pekkoraft.admin.backup;
 
 import io.pekkoraft.PeerId;
+import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import org.apache.pekko.annotation.DoNotInherit;
@@ -22,4 +23,17 @@ public interface RestoreResult {
 
   /** The peers of each plain group by its name, in the order of the directories. */
   Map<String, List<PeerId>> peers();
+
+  /**
+   * The time of each machine group's state, by its name. From an archive, it may be earlier than
+   * the event store's by {@code pekko-raft.archive.machine-interval}, or more if the group was
+   * unavailable.
+   */
+  Map<String, Instant> machineGroups();
+
+  /**
+   * The machine groups that existed, but of which the archive has no snapshot. {@code
+   * ClusterRaft.init} founds them anew, without data.
+   */
+  List<String> missingMachineGroups();
 }

@@ -12,6 +12,13 @@ public interface ClusterApi {
   record GroupsRequest(int groups) {}
 
   /**
+   * @param inUse whether to delete the machine group even if nodes have initialized it
+   */
+  record DeleteGroupRequest(String group, boolean inUse) {}
+
+  record GroupDeleted(String group, boolean hasExisted) {}
+
+  /**
    * @param lost the names of the nodes whose data is gone permanently
    */
   record PlanRequest(Set<String> lost) {}

@@ -28,6 +28,7 @@ import java.util.zip.GZIPInputStream;
  *   claims/G                    the marker of {@link Generation} G; it contains the random ID
  *   generation-G/ID/segment-N   length of the catalog (4 bytes), {@link Catalog}, {@link Segment}
  *   generation-G/ID/base-N/     an ordinary backup, and its positions.json
+ *   generation-G/ID/machines-N/ a backup of only the machine groups; see {@link ArchivedMachines}
  * </pre>
  *
  * <p>S3-compatible servers differ in how they overwrite objects, and their listings can be late or

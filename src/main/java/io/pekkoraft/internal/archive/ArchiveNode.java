@@ -40,10 +40,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Connects the archive to a running node. It starts two threads: one calls {@link Archiver#round},
- * and the other runs the {@link BackgroundTasks}. No write of the application ever waits for them.
- * It also serves the operator's commands, and uploads the last writes during a coordinated
- * shutdown. Thread-safe.
+ * Connects the archive to a running node. It starts three threads: for {@link Archiver#round}, the
+ * {@link BackgroundTasks} and the {@link MachineSnapshotTask}. No write of the application ever
+ * waits for them. It also serves the operator's commands, and uploads the last writes during a
+ * coordinated shutdown. Thread-safe.
  */
 public final class ArchiveNode implements Extension {
   private static final Logger LOG = LoggerFactory.getLogger(ArchiveNode.class);
@@ -54,6 +54,9 @@ public final class ArchiveNode implements Extension {
 
   /** After repeated failures, the background tasks wait for at most this many intervals. */
   private static final int MAX_BASE_BACKOFF = 64;
+
+  /** The same for the snapshots of the machine groups. */
+  private static final int MAX_MACHINE_BACKOFF = 8;
 
   /** The drill's {@link ChangedKeys} may take the size of the heap divided by this. */
   private static final int DRILL_HEAP_SHARE = 32;
@@ -68,6 +71,7 @@ public final class ArchiveNode implements Extension {
   private final CountDownLatch stopped = new CountDownLatch(1);
   private final Loop segments = new Loop("segments");
   private final Loop bases = new Loop("bases");
+  private final Loop machines = new Loop("snapshots");
 
   /** Empty if the archive is off. Set once, by {@link #start}. */
   private volatile Optional<Running> running = Optional.empty();
@@ -120,7 +124,9 @@ public final class ArchiveNode implements Extension {
   private void stop() {
     stopped.countDown();
     hurry();
-    segments.ended.runAfterBoth(bases.ended, running.orElseThrow().archive()::close);
+    machines.wakeUp();
+    CompletableFuture.allOf(segments.ended, bases.ended, machines.ended)
+        .thenRun(running.orElseThrow().archive()::close);
   }
 
   /** Runs rounds until the archive has caught up. */
@@ -145,11 +151,7 @@ public final class ArchiveNode implements Extension {
     var interval = own.settings().interval();
     var opened =
         new Archiver(own.archive(), own.cluster(), readLastSeen(own, data), interval, environment);
-    var throttle =
-        new Throttle(
-            system.settings().config().getBytes("pekko-raft.event-store.copy-rate"),
-            System::nanoTime,
-            this::pause);
+
     var drillKeys = Runtime.getRuntime().maxMemory() / DRILL_HEAP_SHARE / ChangedKeys.BYTES_PER_KEY;
     var backgroundTasks =
         new BackgroundTasks(
@@ -158,11 +160,27 @@ public final class ArchiveNode implements Extension {
             opened,
             own.settings(),
             environment,
-            throttle,
+            throttle(),
             (int) Long.highestOneBit(Math.min(drillKeys, 1 << 24)));
     archiver = Optional.of(opened);
     bases.start(backgroundTasks::run, interval, MAX_BASE_BACKOFF);
+    var machineTask =
+        new MachineSnapshotTask(
+            own.archive(),
+            opened,
+            data.machines(),
+            own.settings().machineInterval(),
+            environment,
+            throttle());
+    machines.start(machineTask::runIfDue, interval, MAX_MACHINE_BACKOFF);
     return opened;
+  }
+
+  private Throttle throttle() {
+    return new Throttle(
+        system.settings().config().getBytes("pekko-raft.event-store.copy-rate"),
+        System::nanoTime,
+        this::pause);
   }
 
   /** A node without a data directory keeps its record in memory. */
@@ -367,7 +385,7 @@ public final class ArchiveNode implements Extension {
   }
 
   private Optional<String> problem() {
-    return segments.problem.or(() -> bases.problem);
+    return segments.problem.or(() -> bases.problem).or(() -> machines.problem);
   }
 
   /** Whether the rounds have failed for longer than an election explains. Does not block. */

@@ -18,7 +18,8 @@ public record ArchiveSettings(
     Duration retention,
     Duration scrubInterval,
     long maxBacklogBytes,
-    Duration maxRegroupingDelay) {
+    Duration maxRegroupingDelay,
+    Duration machineInterval) {
   public ArchiveSettings {
     require(
         !location.matches("on|true|false|yes|no"),
@@ -28,6 +29,7 @@ public record ArchiveSettings(
     require(retention.compareTo(interval) >= 0, "retention must not be below the interval");
     require(
         scrubInterval.compareTo(interval) >= 0, "scrub-interval must not be below the interval");
+    require(machineInterval.toMillis() >= 100, "machine-interval must be at least 100 ms");
     require(maxBacklogBytes >= 1 << 20, "max-backlog-size must be at least 1 MiB");
     require(!maxRegroupingDelay.isNegative(), "max-regrouping-delay must not be negative");
   }

@@ -126,6 +126,7 @@ final class Expiry {
               for (var base = NewestSegment.lastExisting(isBegun, 0); base > 0; base--) {
                 BackupDirectory.delete(store, generation.base(base), List.of(Archive.POSITIONS));
               }
+              new ArchivedMachines(archive).delete(generation);
               LongPredicate isWritten = it -> archive.has(generation.segment(it));
               for (var segment = NewestSegment.lastExisting(isWritten, 0); segment > 0; segment--) {
                 store.delete(generation.segment(segment));

@@ -33,6 +33,11 @@ record Generation(
     return folder() + "segment-" + ordinal;
   }
 
+  /** The folder of a set of machine snapshots. The number counts from 1 in each generation. */
+  String machines(long number) {
+    return folder() + "machines-" + number + "/";
+  }
+
   /** The folder of a base backup. The attempt counts from 1 in each generation. */
   String base(long attempt) {
     return folder() + "base-" + attempt + "/";

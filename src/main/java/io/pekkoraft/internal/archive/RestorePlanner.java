@@ -407,6 +407,12 @@ public final class RestorePlanner {
         expired.add(chain.base());
       }
     }
+    for (var start : catalog().generations()) {
+      var damage = Archive.damageOf(() -> new ArchivedMachines(archive).verify(start.generation()));
+      if (damage.isPresent() && !hasExpired(start.generation())) {
+        throw damage.get();
+      }
+    }
     if (expired.isEmpty()) {
       toEnd();
     }

@@ -7,6 +7,7 @@ import io.pekkoraft.admin.backup.BackupProgress;
 import io.pekkoraft.internal.adminapi.AdminJson;
 import io.pekkoraft.internal.backup.BackupDirectory;
 import io.pekkoraft.internal.backup.Increments;
+import io.pekkoraft.internal.backup.SavedMachines;
 import io.pekkoraft.internal.common.util.Slices;
 import io.pekkoraft.internal.common.values.BackupProgressValue;
 import io.pekkoraft.internal.eventstore.replica.BatchPosition;
@@ -127,6 +128,16 @@ public final class RollForward implements Increments {
   @Override
   public Instant time() {
     return end.millis() == 0 ? baseEntry.time() : Instant.ofEpochMilli(end.millis());
+  }
+
+  @Override
+  public SavedMachines machines() {
+    try {
+      return new ArchivedMachines(planner.archive())
+          .upTo(planner.catalog(), baseEntry, end, time());
+    } catch (BackupException e) {
+      throw planner.ofBase(e, baseEntry);
+    }
   }
 
   @Override

@@ -426,6 +426,11 @@ final class RunningCluster implements ArchivedCluster {
 
   @Override
   public BackupContent openCut() {
-    return new BackupSource(system, BackupNode.get(system), Optional.of(data), () -> !isArchiver());
+    return new BackupSource(
+        system,
+        BackupNode.get(system),
+        Optional.of(data),
+        /* isForArchive= */ true,
+        () -> !isArchiver());
   }
 }

@@ -3,6 +3,7 @@ package io.pekkoraft.internal.backup;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.pekkoraft.LogIndex;
 import io.pekkoraft.admin.backup.BackupException;
 import io.pekkoraft.admin.backup.BackupInfo;
 import io.pekkoraft.admin.backup.BackupProgress;
@@ -13,10 +14,12 @@ import io.pekkoraft.internal.eventstore.replica.CompressedPage;
 import io.pekkoraft.internal.eventstore.replica.Mutations;
 import io.pekkoraft.internal.objectstore.DirectoryStore;
 import io.pekkoraft.internal.objectstore.ObjectStore;
+import io.pekkoraft.internal.raft.persistence.SnapshotContent;
 import java.io.BufferedInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
+import java.io.OutputStream;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -229,6 +232,29 @@ public final class BackupDirectory {
   /** Passes on the bytes of a file, and compares its checksum at the end. */
   void readChunks(String file, Consumer<byte[]> chunks) {
     read(file, in -> in.readNBytes(BUFFER_BYTES), chunks);
+  }
+
+  /** Whether a file matches its checksum. */
+  boolean isIntact(String file) {
+    try {
+      readChunks(file, chunk -> {});
+      return true;
+    } catch (BackupException e) {
+      if (e.reason() != BackupException.Reason.DAMAGED) {
+        throw e;
+      }
+      return false;
+    }
+  }
+
+  /** See {@link SnapshotContent#copyAsRestored}. */
+  void copyAsRestored(String file, LogIndex restoredAt, OutputStream out) {
+    Reader copyAll =
+        in -> {
+          SnapshotContent.copyAsRestored(in, restoredAt, out);
+          return new byte[0];
+        };
+    read(file, copyAll, piece -> {});
   }
 
   /**

@@ -1,9 +1,8 @@
 package io.pekkoraft.internal.backup;
 
+import com.fasterxml.jackson.annotation.JsonSetter;
+import com.fasterxml.jackson.annotation.Nulls;
 import com.fasterxml.jackson.databind.JsonNode;
-import io.pekkoraft.LogIndex;
-import io.pekkoraft.Term;
-import io.pekkoraft.admin.LogPosition;
 import io.pekkoraft.admin.backup.BackupException;
 import io.pekkoraft.admin.backup.BackupInfo;
 import io.pekkoraft.internal.adminapi.AdminJson;
@@ -31,6 +30,8 @@ import java.util.stream.Stream;
  * @param time when the backup began, in ISO 8601
  * @param eventGroups 0 without an event store
  * @param cluster whether the event store ran on Pekko Cluster
+ * @param missingMachineGroups the machine groups that gave no snapshot; only the archive accepts
+ *     that
  */
 record BackupManifest(
     int format,
@@ -39,7 +40,9 @@ record BackupManifest(
     int eventGroups,
     int replicas,
     boolean cluster,
-    List<PlainGroup> plainGroups) {
+    List<PlainGroup> plainGroups,
+    @JsonSetter(nulls = Nulls.AS_EMPTY) List<MachineGroup> machineGroups,
+    @JsonSetter(nulls = Nulls.AS_EMPTY) List<String> missingMachineGroups) {
 
   static final String FILE = "manifest.json";
 
@@ -62,9 +65,16 @@ record BackupManifest(
     String file() {
       return name + ".snapshot";
     }
+  }
 
-    LogPosition position() {
-      return new LogPosition(Term.of(term), LogIndex.of(index));
+  /** A machine group, whose file is like that of a {@link PlainGroup}. */
+  record MachineGroup(String name, long term, long index, long bytes) {
+    MachineGroup {
+      GROUP_NAME.require(name);
+    }
+
+    String file() {
+      return name + ".snapshot";
     }
   }
 
@@ -72,6 +82,8 @@ record BackupManifest(
     Instant.parse(time);
     Objects.checkIndex(eventGroups, Slices.COUNT + 1);
     plainGroups = List.copyOf(plainGroups);
+    machineGroups = List.copyOf(machineGroups);
+    missingMachineGroups = List.copyOf(missingMachineGroups);
   }
 
   /**
@@ -92,10 +104,23 @@ record BackupManifest(
 
   /** The names of the data files, in the order of the stream. */
   List<String> files() {
-    return Stream.concat(
+    return Stream.of(
             IntStream.range(0, eventGroups).mapToObj(BackupManifest::eventGroupFile),
-            plainGroups.stream().map(PlainGroup::file))
+            plainGroups.stream().map(PlainGroup::file),
+            machineGroups.stream().map(MachineGroup::file))
+        .flatMap(names -> names)
         .toList();
+  }
+
+  /**
+   * The size of a snapshot's file.
+   *
+   * @param index counts the files after those of the event groups
+   */
+  long snapshotBytes(int index) {
+    return index < plainGroups.size()
+        ? plainGroups.get(index).bytes()
+        : machineGroups.get(index - plainGroups.size()).bytes();
   }
 
   BackupInfo describe(Path directory, long bytes) {
@@ -109,7 +134,8 @@ record BackupManifest(
         bytes,
         location,
         eventGroups,
-        plainGroups.stream().map(PlainGroup::name).toList());
+        plainGroups.stream().map(PlainGroup::name).toList(),
+        machineGroups.stream().map(MachineGroup::name).toList());
   }
 
   private static String hostName() {

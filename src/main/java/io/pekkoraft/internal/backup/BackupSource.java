@@ -12,6 +12,7 @@ import io.pekkoraft.internal.eventstore.replica.CompressedPage;
 import io.pekkoraft.internal.eventstore.replica.Fence;
 import io.pekkoraft.internal.eventstore.replica.Mutations;
 import io.pekkoraft.internal.eventstore.rocksdb.StorageEngine;
+import io.pekkoraft.internal.group.GroupNames;
 import io.pekkoraft.internal.group.SnapshotExports;
 import io.pekkoraft.internal.placement.Placement;
 import io.pekkoraft.internal.placement.plan.PlacementTable;
@@ -25,16 +26,18 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
-import java.util.concurrent.locks.LockSupport;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.apache.pekko.actor.typed.ActorSystem;
 
 /**
- * Provides the content of one backup: a snapshot of each plain group on this node, and a {@link
- * ConsistentCut} of the event groups. The constructor takes them, and they stay readable until
- * {@link #close}, while the cluster goes on writing. The methods block. Not thread-safe.
+ * Provides the content of one backup: a snapshot of each plain group on this node and of each
+ * machine group, and a {@link ConsistentCut} of the event groups. The constructor takes them, and
+ * they stay readable until {@link #close}, while the cluster goes on writing. The methods block.
+ * Not thread-safe.
  */
 public final class BackupSource implements BackupContent {
   private static final int CHUNK_BYTES = 256 << 10;
@@ -44,6 +47,9 @@ public final class BackupSource implements BackupContent {
 
   /** Lets the writers work off the requests that a failed attempt has held up. */
   private static final Duration CUT_BACKOFF = Duration.ofSeconds(1);
+
+  /** For how long the archive waits for a machine group, before it goes on without it. */
+  public static final Duration ARCHIVE_PATIENCE = Duration.ofSeconds(5);
 
   private static final Duration SNAPSHOT_BACKOFF = Duration.ofMillis(100);
 
@@ -55,16 +61,21 @@ public final class BackupSource implements BackupContent {
   /** Empty if the node has no event store. */
   private Optional<ConsistentCut> cut = Optional.empty();
 
-  /** The number of bytes that were read of the current plain group's snapshot. */
+  private MachineCopies machines = MachineCopies.NONE;
+
+  /** The number of bytes that were read of the current snapshot. */
   private long snapshotOffset;
 
   /**
+   * @param isForArchive whether a machine group that gives no snapshot is only noted as missing.
+   *     The archive must go on with the event store, and reports such a group itself
    * @throws RuntimeException with the reason if no backup can be made
    */
   public BackupSource(
       ActorSystem<?> system,
       BackupNode node,
       Optional<EventGroups> eventGroups,
+      boolean isForArchive,
       BooleanSupplier isCancelled) {
     this.node = node;
     this.isCancelled = isCancelled;
@@ -72,7 +83,7 @@ public final class BackupSource implements BackupContent {
     var exports = SnapshotExports.get(system);
     var names = exports.groups();
     if (eventGroups.isPresent()) {
-      names.removeIf(BackupSource::isOfEventStore);
+      names.removeIf(name -> !isPlain(system, name));
     } else if (names.contains(PlacementTable.GROUP) || hasEventStore(system)) {
       throw new IllegalStateException("This node has an event store, but has not started it yet.");
     } else if (names.isEmpty()) {
@@ -82,6 +93,9 @@ public final class BackupSource implements BackupContent {
     try {
       for (var name : names) {
         plainGroups.add(takeSnapshot(exports, name));
+      }
+      if (eventGroups.isPresent()) {
+        copyMachines(eventGroups.get(), isForArchive, isCancelled);
       }
       cut = eventGroups.map(data -> awaitCut(data, isCancelled));
     } catch (RuntimeException e) {
@@ -98,18 +112,26 @@ public final class BackupSource implements BackupContent {
             cut.map(it -> it.layout().count()).orElse(0),
             eventGroups.map(data -> data.placement().replicas()).orElse(0),
             eventGroups.isPresent() && Placement.isClusterNode(system),
-            plainGroups);
+            plainGroups,
+            machines.groups(),
+            machines.missing());
   }
 
-  /** Whether a backup from this node has groups beside those of its event store. */
+  private void copyMachines(EventGroups data, boolean isForArchive, BooleanSupplier isCancelled) {
+    patiently(() -> requirePlaced(data), CUT_BACKOFF, isCancelled);
+    machines = data.machines().copyAll(isForArchive ? ARCHIVE_PATIENCE : PATIENCE, isCancelled);
+    if (!isForArchive && machines.problem().isPresent()) {
+      throw new IllegalStateException(machines.problem().get());
+    }
+  }
+
+  /** Whether a backup from this node has groups that the placement does not run. */
   public static boolean hasPlainGroups(ActorSystem<?> system) {
-    return !SnapshotExports.get(system).groups().stream().allMatch(BackupSource::isOfEventStore);
+    return SnapshotExports.get(system).groups().stream().anyMatch(name -> isPlain(system, name));
   }
 
-  /** Also the groups that a regrouping fills, or has replaced. */
-  private static boolean isOfEventStore(String group) {
-    return group.equals(PlacementTable.GROUP)
-        || GroupLayout.numberIn(group, Placement.GROUP_PREFIX).isPresent();
+  private static boolean isPlain(ActorSystem<?> system, String group) {
+    return !PlacementTable.isOfEventStore(group) && !GroupNames.get(system).isOfMachineGroup(group);
   }
 
   private static boolean hasEventStore(ActorSystem<?> system) {
@@ -119,19 +141,20 @@ public final class BackupSource implements BackupContent {
 
   /** Repeats the attempt to take a cut, and asks {@code isCancelled} after each failure. */
   public static ConsistentCut awaitCut(EventGroups data, BooleanSupplier isCancelled) {
-    return patiently(() -> takeCut(data), CUT_BACKOFF, isCancelled);
+    return patiently(() -> ConsistentCut.take(requirePlaced(data)), CUT_BACKOFF, isCancelled);
   }
 
-  /** Before it is placed, this node may be configured for fewer groups than the cluster has. */
-  private static ConsistentCut takeCut(EventGroups data) {
+  /** Before it is placed, this node does not know which groups the cluster has. */
+  private static EventGroups requirePlaced(EventGroups data) {
     if (!data.placement().placed().toCompletableFuture().isDone()) {
       throw new IllegalStateException("The event store on this node has not started.");
     }
-    return ConsistentCut.take(data);
+    return data;
   }
 
   private BackupManifest.PlainGroup takeSnapshot(SnapshotExports exports, String group) {
-    var barrier = patiently(() -> exports.barrier(group), SNAPSHOT_BACKOFF, isCancelled);
+    var barrier =
+        patiently(() -> exports.confirmedLeader(group).lastIndex(), SNAPSHOT_BACKOFF, isCancelled);
     var snapshot = patiently(() -> exports.export(group, barrier), SNAPSHOT_BACKOFF, isCancelled);
     snapshots.add(snapshot);
     return new BackupManifest.PlainGroup(
@@ -145,13 +168,21 @@ public final class BackupSource implements BackupContent {
 
   private static <T> T patiently(
       Supplier<T> attempt, Duration backoff, BooleanSupplier isCancelled) {
+    return patiently(attempt, PATIENCE, backoff, isCancelled);
+  }
+
+  static <T> T patiently(
+      Supplier<T> attempt, Duration patience, Duration backoff, BooleanSupplier isCancelled) {
     var start = System.nanoTime();
     while (true) {
       try {
         return attempt.get();
       } catch (RuntimeException e) {
-        LockSupport.parkNanos(backoff.toNanos());
-        if (isCancelled.getAsBoolean() || System.nanoTime() - start > PATIENCE.toNanos()) {
+        // Unlike a sleep, a join lets the dispatcher add a thread for the replies that are awaited.
+        new CompletableFuture<>()
+            .completeOnTimeout(null, backoff.toMillis(), TimeUnit.MILLISECONDS)
+            .join();
+        if (isCancelled.getAsBoolean() || System.nanoTime() - start > patience.toNanos()) {
           throw e;
         }
       }
@@ -175,8 +206,11 @@ public final class BackupSource implements BackupContent {
           .map(BackupManifest::encodePage)
           .orElse(Bytes.EMPTY);
     }
+    var index = file - manifest.eventGroups();
     var chunk =
-        snapshots.get(file - manifest.eventGroups()).content().read(snapshotOffset, CHUNK_BYTES);
+        index < snapshots.size()
+            ? snapshots.get(index).content().read(snapshotOffset, CHUNK_BYTES)
+            : machines.read(index - snapshots.size(), snapshotOffset);
     snapshotOffset = chunk.size() == 0 ? 0 : snapshotOffset + chunk.size();
     return chunk;
   }
@@ -217,6 +251,7 @@ public final class BackupSource implements BackupContent {
   @Override
   public void close() {
     cut.ifPresent(ConsistentCut::close);
+    machines.close();
     snapshots.forEach(snapshot -> snapshot.content().close());
   }
 }

@@ -58,6 +58,7 @@ final class BackupStream extends InputStream {
                         system,
                         node,
                         eventGroups,
+                        /* isForArchive= */ false,
                         () ->
                             isClosed || system.getWhenTerminated().toCompletableFuture().isDone()),
                 RaftDispatchers.clients(system));

@@ -143,11 +143,9 @@ public final class BackupWriter {
 
   /** Assumes that an event group is as large as the average of those before it. */
   private double fractionOf(BackupManifest manifest, int file, long fileBytes) {
-    var plain = file - manifest.eventGroups();
+    var snapshot = file - manifest.eventGroups();
     double expected =
-        plain >= 0
-            ? manifest.plainGroups().get(plain).bytes()
-            : (bytes - fileBytes) / Math.max(1, file);
+        snapshot >= 0 ? manifest.snapshotBytes(snapshot) : (bytes - fileBytes) / Math.max(1, file);
     var share = expected == 0 ? 0 : Math.min(0.99, fileBytes / expected);
     return (file + share) / manifest.files().size();
   }

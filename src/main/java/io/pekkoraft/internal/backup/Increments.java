@@ -29,6 +29,9 @@ public interface Increments {
   /** The offset at which the archive ends. The new cluster must assign only higher ones. */
   long highestOffset();
 
+  /** The newest snapshots of the machine groups that are not after the instant. */
+  SavedMachines machines();
+
   /** The size of all steps. */
   long bytes();
 

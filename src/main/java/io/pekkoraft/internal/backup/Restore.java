@@ -38,6 +38,7 @@ public final class Restore {
   private final Optional<Increments> increments;
   private final Optional<RestoreProgress> notes;
   private final boolean isResumed;
+  private final SavedMachines machines;
   private final RestoreResult plan;
   private final List<NewDirectory> targets;
 
@@ -47,15 +48,15 @@ public final class Restore {
    * @throws BackupException if the target has data, or does not suit the backup
    */
   public Restore(BackupDirectory backup, RestoreTarget target) {
-    this(backup, Optional.empty(), backup.info(), target);
+    this(backup, Optional.empty(), SavedMachines.of(backup), target);
   }
 
   /** A restore from an archive, which resumes if it was interrupted before. */
   public Restore(Increments increments, RestoreTarget target) {
-    this(increments.base(), Optional.of(increments), describe(increments), target);
+    this(increments.base(), Optional.of(increments), increments.machines(), target);
   }
 
-  private static BackupInfo describe(Increments increments) {
+  private static BackupInfo describe(Increments increments, SavedMachines machines) {
     var base = increments.base().info();
     return new BackupInfoValue(
         base.id(),
@@ -63,17 +64,20 @@ public final class Restore {
         base.bytes() + increments.bytes(),
         base.location(),
         increments.groups(),
-        base.plainGroups());
+        base.plainGroups(),
+        List.copyOf(machines.times().keySet()));
   }
 
   private Restore(
       BackupDirectory backup,
       Optional<Increments> increments,
-      BackupInfo info,
+      SavedMachines machines,
       RestoreTarget target) {
+    var info = increments.map(it -> describe(it, machines)).orElseGet(backup::info);
+    this.machines = machines;
     this.backup = backup;
     this.increments = increments;
-    this.plan = RestorePlan.of(backup.manifest(), info, target);
+    this.plan = RestorePlan.of(backup.manifest(), info, machines, target);
 
     var staged =
         target.directories().stream()
@@ -177,7 +181,9 @@ public final class Restore {
 
   private void write(List<Path> directories, LongConsumer progress) throws IOException {
     if (plan.groups() > 0) {
-      writeEventStore(new RestoredStore(plan, format(), directories), progress);
+      var restored = machines.found().stream().map(RestoredSnapshot::of).toList();
+      writeEventStore(new RestoredStore(plan, format(), directories, restored), progress);
+      backup.manifest().machineGroups().forEach(group -> progress.accept(group.bytes()));
     }
     if (!backup.manifest().plainGroups().isEmpty()) {
       writePlainGroups(directories, progress);
@@ -195,37 +201,27 @@ public final class Restore {
   }
 
   private void writePlainGroups(List<Path> directories, LongConsumer progress) throws IOException {
-    var plainGroups = new LinkedHashMap<BackupManifest.PlainGroup, NewGroup>();
+    var plainGroups = new LinkedHashMap<RestoredSnapshot, NewGroup>();
     for (var group : backup.manifest().plainGroups()) {
-      plainGroups.put(group, NewGroup.of(group.name(), plan.peers().get(group.name())));
+      plainGroups.put(
+          RestoredSnapshot.of(backup, group),
+          NewGroup.of(group.name(), plan.peers().get(group.name())));
     }
     for (var index = 0; index < directories.size(); index++) {
       try (var node = new OfflineNode(directories.get(index))) {
         for (var group : plainGroups.entrySet()) {
-          addPlainPeers(index, node, group.getValue(), group.getKey(), progress);
+          addPlainPeers(index, node, group.getValue(), group.getKey());
         }
       }
     }
+    backup.manifest().plainGroups().forEach(group -> progress.accept(group.bytes()));
   }
 
-  private void addPlainPeers(
-      int index,
-      OfflineNode node,
-      NewGroup group,
-      BackupManifest.PlainGroup saved,
-      LongConsumer progress)
+  private void addPlainPeers(int index, OfflineNode node, NewGroup group, RestoredSnapshot snapshot)
       throws IOException {
     var all = plan.peers().get(group.name());
-    NewGroup.Content content =
-        out ->
-            backup.readChunks(
-                saved.file(),
-                chunk -> {
-                  out.write(chunk, 0, chunk.length);
-                  progress.accept(chunk.length / all.size());
-                });
     for (var peer : targets.size() == 1 ? all : List.of(all.get(index))) {
-      node.addFounder(group, peer, saved.position(), content);
+      snapshot.addFounder(node, group, peer);
     }
   }
 

@@ -9,6 +9,7 @@ import io.pekkoraft.admin.backup.RestoreTarget;
 import io.pekkoraft.internal.common.values.RestoreResultValue;
 import io.pekkoraft.internal.placement.plan.PlacementRules;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 
@@ -22,7 +23,8 @@ final class RestorePlan {
   /**
    * @throws BackupException if the target does not suit the backup
    */
-  static RestoreResult of(BackupManifest manifest, BackupInfo backup, RestoreTarget target) {
+  static RestoreResult of(
+      BackupManifest manifest, BackupInfo backup, SavedMachines machines, RestoreTarget target) {
     var peers = new TreeMap<String, List<PeerId>>();
     manifest.plainGroups().forEach(group -> peers.put(group.name(), peersOf(group, target)));
     require(
@@ -32,7 +34,7 @@ final class RestorePlan {
       require(
           target.replicas().isEmpty(),
           "The backup has no event store, so no number of replicas can be set.");
-      return new RestoreResultValue(backup, 0, 0, false, peers);
+      return new RestoreResultValue(backup, 0, 0, false, peers, Map.of(), List.of());
     }
     var nodes = target.directories().size();
     boolean isCluster = target.cluster().orElse(nodes > 1 || manifest.cluster());
@@ -44,7 +46,14 @@ final class RestorePlan {
     require(
         replicas >= 1 && replicas <= maxReplicas,
         "The number of replicas must be from 1 to " + maxReplicas + ", but was " + replicas + ".");
-    return new RestoreResultValue(backup, backup.eventGroups(), replicas, isCluster, peers);
+    return new RestoreResultValue(
+        backup,
+        backup.eventGroups(),
+        replicas,
+        isCluster,
+        peers,
+        machines.times(),
+        machines.missing());
   }
 
   private static List<PeerId> peersOf(BackupManifest.PlainGroup group, RestoreTarget target) {

@@ -31,7 +31,9 @@ import java.io.UncheckedIOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.TreeSet;
 import java.util.UUID;
@@ -40,7 +42,10 @@ import java.util.function.Consumer;
 import java.util.function.LongConsumer;
 import java.util.stream.IntStream;
 
-/** Places the event groups of a new cluster on its data directories, and fills them. Blocks. */
+/**
+ * Places the event groups and machine groups of a new cluster on its data directories, and fills
+ * them. Blocks.
+ */
 final class RestoredStore {
   private static final LogPosition FIRST_ENTRY = new LogPosition(Term.of(1), LogIndex.of(1));
 
@@ -54,28 +59,39 @@ final class RestoredStore {
   private final List<PeerId> peerOfNode = new ArrayList<>();
 
   private final List<NewGroup> groups = new ArrayList<>();
+  private final Map<NewGroup, RestoredSnapshot> machineGroups = new LinkedHashMap<>();
 
   /** Without a cluster there is one directory. */
-  RestoredStore(RestoreResult plan, int formatVersion, List<Path> directories) {
+  RestoredStore(
+      RestoreResult plan,
+      int formatVersion,
+      List<Path> directories,
+      List<RestoredSnapshot> machines) {
     this.plan = plan;
     this.directories = directories;
     if (plan.cluster()) {
       this.table = placeOnDataDirs(formatVersion);
     } else {
-      this.table = LocalPlacement.firstTable(plan.groups()).withFormatVersion(formatVersion);
+      var local = LocalPlacement.firstTable(plan.groups()).withFormatVersion(formatVersion);
+      for (var name : plan.machineGroups().keySet()) {
+        local = local.withMachine(name, PlacementTable.MachineState.SERVING);
+      }
+      this.table = local;
       FormatMarker.claim(directories.get(0), FormatMarker.Mode.ONE_JVM);
       peerOfNode.add(LocalPlacement.PEER);
     }
-    table
-        .groups()
-        .forEach(
-            (name, dataDirs) ->
-                groups.add(
-                    NewGroup.of(
-                        name,
-                        plan.cluster()
-                            ? dataDirs.stream().map(PlacementTable::peerOn).toList()
-                            : peerOfNode)));
+    table.groups().keySet().stream()
+        .filter(name -> !table.isMachineGroup(name))
+        .forEach(name -> groups.add(newGroup(name)));
+    machines.forEach(snapshot -> machineGroups.put(newGroup(snapshot.group()), snapshot));
+  }
+
+  private NewGroup newGroup(String name) {
+    return NewGroup.of(
+        name,
+        plan.cluster()
+            ? table.groups().get(name).stream().map(PlacementTable::peerOn).toList()
+            : peerOfNode);
   }
 
   /** A data directory gets its name, zone, capacity and address when its node starts. */
@@ -95,6 +111,9 @@ final class RestoredStore {
                 UUID.randomUUID().toString(), dataDirs, plan.groups(), plan.replicas())
             .withVersion(1)
             .withFormatVersion(formatVersion);
+    for (var name : plan.machineGroups().keySet()) {
+      placed = PlacementRules.withRestoredMachine(placed, name);
+    }
     for (var store : files) {
       store.save(new PlacementStorage.Saved(placed, new TreeSet<>()));
       peerOfNode.add(PlacementTable.peerOn(placed.dataDirNumberOf(store.id()).orElseThrow()));
@@ -133,6 +152,11 @@ final class RestoredStore {
                 : NewGroup.contentOf(
                     target.system(), new ReplicaStateMachine(), NewStore.fenceOf(group.id()));
         target.addFounder(group, peerOfNode.get(node), FIRST_ENTRY, content);
+      }
+    }
+    for (var group : machineGroups.keySet()) {
+      if (isOn(node, group)) {
+        machineGroups.get(group).addFounder(target, group, peerOfNode.get(node));
       }
     }
   }

@@ -5,6 +5,7 @@ import io.pekkoraft.PeerId;
 import io.pekkoraft.admin.LogPosition;
 import io.pekkoraft.admin.RaftStatus;
 import io.pekkoraft.internal.common.settings.PeerSettings;
+import io.pekkoraft.internal.common.util.Bytes;
 import io.pekkoraft.internal.common.util.ExtensionKey;
 import io.pekkoraft.internal.raft.protocol.SelfMessage;
 import io.pekkoraft.internal.raft.rules.snapshot.SnapshotException;
@@ -83,12 +84,12 @@ public final class SnapshotExports implements Extension {
   }
 
   /**
-   * An index that includes all entries that were committed before this call: the last index of a
-   * leader, if a quorum knows of no later term. Blocks.
+   * The status of a leader whose quorum knows of no later term. Its last index includes all entries
+   * that were committed before this call. Blocks.
    *
    * @throws SnapshotException if there is no such leader now
    */
-  public LogIndex barrier(String group) {
+  public RaftStatus confirmedLeader(String group) {
     var peers = new GroupPeers(system, group, PeerId.setOf());
     var statuses = statuses(peers, peers.all());
     var leader = GroupPeers.leaderAmong(statuses).orElseThrow(() -> noLeader(group));
@@ -100,7 +101,7 @@ public final class SnapshotExports implements Extension {
     if (!leader.configuration().configuration().isQuorum(supporters)) {
       throw noLeader(group);
     }
-    return leader.lastIndex();
+    return leader;
   }
 
   private static SnapshotException noLeader(String group) {
@@ -148,6 +149,23 @@ public final class SnapshotExports implements Extension {
     var voters = status.configuration().configuration().voters();
     return new Export(
         meta, SnapshotDirectory.open(directory, meta.id()), voters, local.containsAll(voters));
+  }
+
+  /**
+   * Reads a part of a snapshot that {@link #export} has taken. Blocks.
+   *
+   * @throws SnapshotException if a later snapshot has replaced it
+   */
+  public Bytes read(String group, PeerId peer, SnapshotId id, long offset, int maxBytes) {
+    var directory =
+        Optional.ofNullable(directories.get(new PeerKey(group, peer)))
+            .orElseThrow(
+                () ->
+                    new SnapshotException(
+                        "Peer " + peer + " of group " + group + " has left this node."));
+    try (var file = SnapshotDirectory.open(directory, id)) {
+      return file.read(offset, maxBytes);
+    }
   }
 
   /** A later snapshot may have replaced the requested one already. */

@@ -1,5 +1,6 @@
 package io.pekkoraft.internal.http;
 
+import io.pekkoraft.internal.adminapi.ClusterApi;
 import io.pekkoraft.internal.adminapi.ClusterApi.GroupsRequest;
 import io.pekkoraft.internal.adminapi.ClusterApi.NodeRequest;
 import io.pekkoraft.internal.adminapi.ClusterApi.PlanRequest;
@@ -37,6 +38,7 @@ import org.apache.pekko.http.javadsl.server.Route;
  *   POST /raft/placement/declare-lost   {"node": NAME} recreates the replicas of a dead node
  *   POST /raft/placement/recovery-plan  {"lost": [NAME]} returns a plan, and changes nothing
  *   POST /raft/placement/recover        {"lost": [NAME], "plan": ID} carries the plan out
+ *   POST /raft/placement/delete-group   {"group": NAME, "inUse": false} deletes a machine group
  *   GET  /raft/placement/upgrade        returns the format versions of the cluster and its nodes
  *   POST /raft/placement/finalize       finalizes an upgrade, and returns the format versions
  *   POST /raft/placement/erase          {"id": UUID} all nodes erase deleted data; returns their progress
@@ -76,6 +78,7 @@ final class PlacementRoute extends AdminDirectives {
                     body -> admin().recover(body.lost(), body.plan())),
                 action(
                     "recovery-plan", PlanRequest.class, body -> admin().planRecovery(body.lost())),
+                action("delete-group", ClusterApi.DeleteGroupRequest.class, this::deleteGroup),
                 action("erase", ErasureRequest.class, body -> node().erasure().begin(body)),
                 action("release-outvoted", NodeRequest.class, this::releaseOutvoted),
                 path("erasure", () -> adminRead(run(ErasureRequest.class, this::erasureProgress))),
@@ -99,6 +102,14 @@ final class PlacementRoute extends AdminDirectives {
 
   private CompletionStage<?> releaseOutvoted(NodeRequest request) {
     return node().outvotedFiles().release(request.node());
+  }
+
+  private CompletionStage<?> deleteGroup(ClusterApi.DeleteGroupRequest request) {
+    return node()
+        .placement()
+        .machines()
+        .delete(request.group(), request.inUse())
+        .thenApply(hasExisted -> new ClusterApi.GroupDeleted(request.group(), hasExisted));
   }
 
   private CompletionStage<?> erasureProgress(ErasureRequest request) {

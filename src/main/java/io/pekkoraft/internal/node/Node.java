@@ -6,6 +6,7 @@ import io.pekkoraft.internal.archive.ArchiveNode;
 import io.pekkoraft.internal.archive.ArchiveSettings;
 import io.pekkoraft.internal.backup.BackupNode;
 import io.pekkoraft.internal.backup.EventGroups;
+import io.pekkoraft.internal.backup.MachineSnapshots;
 import io.pekkoraft.internal.common.clock.ClusterClock;
 import io.pekkoraft.internal.common.files.DataDirectory;
 import io.pekkoraft.internal.common.files.FormatMarker;
@@ -167,7 +168,10 @@ public final class Node implements Extension {
 
     var data =
         new EventGroups(
-            placement, writers, new ViewService(system, placement.node(), writers, scrub));
+            placement,
+            writers,
+            new ViewService(system, placement.node(), writers, scrub),
+            new MachineSnapshots(system, placement));
     BackupNode.get(system).include(data);
     archive.ifPresent(it -> ArchiveNode.get(system).start(it, data, client, ready));
     var erasing =

@@ -5,6 +5,7 @@ import io.pekkoraft.admin.Problem;
 import io.pekkoraft.internal.common.util.SystemClock;
 import io.pekkoraft.internal.group.GroupNames;
 import io.pekkoraft.internal.placement.driver.GroupClients;
+import io.pekkoraft.internal.placement.driver.PlacementGroup;
 import io.pekkoraft.internal.placement.gossip.NodeReport;
 import io.pekkoraft.internal.placement.node.PlacementView;
 import io.pekkoraft.internal.placement.plan.MachinePlanner;
@@ -107,6 +108,16 @@ final class ClusterMachineGroups implements MachineGroups {
   @Override
   public SortedMap<String, MachineState> states() {
     return view.table().map(PlacementTable::machines).orElse(Collections.emptySortedMap());
+  }
+
+  @Override
+  public CompletionStage<List<String>> servingNow() {
+    return new PlacementGroup(groups)
+        .read()
+        .thenApply(Optional::orElseThrow)
+        .thenApply(
+            table -> table.machines().keySet().stream().filter(table::isServingMachine).toList())
+        .exceptionally(noQuorum -> serving());
   }
 
   @Override

@@ -7,6 +7,7 @@ import io.pekkoraft.javadsl.RaftGroup;
 import io.pekkoraft.javadsl.RaftSettings;
 import java.util.List;
 import java.util.SortedMap;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
 
@@ -33,6 +34,11 @@ public interface MachineGroups {
     return states.keySet().stream()
         .filter(name -> states.get(name) == MachineState.SERVING)
         .toList();
+  }
+
+  /** Like {@link #serving}, but not outdated, unless the placement group does not answer. */
+  default CompletionStage<List<String>> servingNow() {
+    return CompletableFuture.completedStage(serving());
   }
 
   /** What groups wait for, for the status. */

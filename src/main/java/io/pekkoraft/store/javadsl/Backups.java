@@ -39,8 +39,8 @@ import org.apache.pekko.actor.typed.ActorSystem;
  * }</pre>
  *
  * <p>A backup has all event groups as they were at one instant, and each plain group that has a
- * peer on this node as it was at an instant of its own. It includes every write that was
- * acknowledged before the backup began.
+ * peer on this node as it was at an instant of its own. So it has each machine group, wherever its
+ * replicas are. It includes every write that was acknowledged before the backup began.
  */
 public final class Backups {
   /** The default limit of a backup's bandwidth: 32 MiB/s. */
@@ -193,8 +193,9 @@ public final class Backups {
 
   /**
    * Writes the data directories of a new cluster, with the event store as it was at a time. Plain
-   * groups are those of the base backup before it. Blocks; an exception from {@code progress}
-   * interrupts the restore.
+   * groups are those of the base backup before it. Machine groups have the state of their last
+   * snapshot before that time; see {@link RestoreResult#machineGroups}. Blocks; an exception from
+   * {@code progress} interrupts the restore.
    *
    * @param archive a value of {@code pekko-raft.archive.location}
    * @param time empty for all that is archived. Otherwise the result has each write that was

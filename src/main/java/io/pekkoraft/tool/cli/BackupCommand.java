@@ -63,6 +63,7 @@ final class BackupCommand {
       parts.add(count(backup.eventGroups(), "event group"));
     }
     backup.plainGroups().forEach(group -> parts.add("group " + group));
+    backup.machineGroups().forEach(group -> parts.add("machine group " + group));
     return String.format(
         Locale.ROOT,
         "%s as of %s, %s",
@@ -79,8 +80,8 @@ final class BackupCommand {
       name = "backup",
       description = {
         "Writes a backup to a directory on this machine, while the cluster keeps running.",
-        "It has the event store of the whole cluster at one instant, and the plain groups of the"
-            + " node that answers."
+        "It has the event store of the whole cluster at one instant, all machine groups, and the"
+            + " plain groups of the node that answers."
       })
   static final class Create extends CtlCommand.Subcommand {
     /** Longer than the node waits for another node, so that its error arrives first. */
@@ -224,6 +225,17 @@ final class BackupCommand {
         print(result);
         for (var group : result.peers().keySet()) {
           println("Group " + group + " is older: it is that of the base backup.");
+        }
+        result
+            .machineGroups()
+            .forEach(
+                (group, at) -> println("The machine group " + group + " is as of " + at + "."));
+        for (var group : result.missingMachineGroups()) {
+          println(
+              "The machine group "
+                  + group
+                  + " is NOT restored, because the archive has no snapshot of it for this time. It"
+                  + " begins without data.");
         }
         println("Give the new cluster a new pekko-raft.archive.location.");
       } else if (time == null && offset == null) {

@@ -63,6 +63,7 @@ final class CtlCommand extends HttpCommand {
               RepairCommands.DeleteEvents.class,
               RepairCommands.DeleteEntity.class,
               RepairCommands.CleanUp.class,
+              DeleteGroupCommand.class,
               EraseCommand.class),
           new CommandGroup(
               "Operate projections and views",

@@ -32,7 +32,8 @@ import picocli.CommandLine.Parameters;
     name = "export",
     description = {
       "Writes the event store as JSON Lines, as of one instant, while the cluster keeps running.",
-      "Without options it has everything, and `pekko-raft migrate` can read it."
+      "Without options it has everything, and `pekko-raft migrate` can read it.",
+      "Machine groups are no part of the event store: only `ctl backup` has them."
     })
 final class ExportCommand extends CtlCommand.Subcommand {
   /** Longer than the node waits for its groups and its cut, so that its error arrives first. */

@@ -11,11 +11,14 @@ import io.pekkoraft.Slow;
 import io.pekkoraft.SumMachine;
 import io.pekkoraft.SumMachine.Add;
 import io.pekkoraft.SumMachine.Get;
+import io.pekkoraft.Term;
 import io.pekkoraft.javadsl.RaftGroup;
 import io.pekkoraft.store.javadsl.RaftStore;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
+import org.apache.pekko.actor.typed.javadsl.Behaviors;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
@@ -59,7 +62,17 @@ class ClusterRaftInOneJvmTest {
     var raft =
         start("include classpath(\"" + include + "\")\ninclude classpath(\"pekko-raft-test\")");
 
-    assertThat(await(raft.init("sum", SumMachine::new).propose(new Add(2)))).isEqualTo(2);
+    var group = raft.init("sum", SumMachine::new);
+    var leading = new CompletableFuture<Term>();
+    group.spawnWhileLeader(
+        "job",
+        term -> {
+          leading.complete(term);
+          return Behaviors.empty();
+        });
+
+    assertThat(await(group.propose(new Add(2)))).isEqualTo(2);
+    assertThat(await(leading)).isEqualTo(await(group.admin().leader()).orElseThrow().term());
 
     var peers = PeerId.setOf("p1");
     assertThatThrownBy(() -> RaftGroup.spawn(kit.system(), "sum", peers, SumMachine::new))

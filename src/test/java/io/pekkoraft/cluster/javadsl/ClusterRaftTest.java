@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.pekkoraft.ClusterNodes;
+import io.pekkoraft.FreePorts;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.Slow;
 import io.pekkoraft.SumMachine;
@@ -16,10 +17,12 @@ import io.pekkoraft.admin.ClusterStatus.GroupState;
 import io.pekkoraft.admin.Problem;
 import io.pekkoraft.admin.Problem.Kind;
 import io.pekkoraft.admin.health.Health;
+import io.pekkoraft.admin.management.RaftManagement;
 import io.pekkoraft.internal.raft.wal.WalExtension;
 import io.pekkoraft.internal.status.ClusterMonitor;
 import io.pekkoraft.internal.status.StopRules;
 import io.pekkoraft.javadsl.RaftGroup;
+import io.pekkoraft.tool.cli.Shell;
 import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
@@ -122,7 +125,12 @@ class ClusterRaftTest {
     var raft = ClusterRaft.get(nodes.system("n1"));
     assertThatThrownBy(() -> await(raft.delete(NAME)))
         .hasMessageContaining("is in use on client, n1, n2, n3");
-    assertThat(await(raft.deleteInUse(NAME))).isTrue();
+    var port = FreePorts.next();
+    await(RaftManagement.bind(nodes.system("client"), "127.0.0.1", port));
+    var endpoint = "http://127.0.0.1:" + port;
+    assertThat(Shell.run("ctl", "-e", endpoint, "explain", "--group", NAME).exits(0).out())
+        .contains("s4 (");
+    Shell.run("ctl", "-e", endpoint, "delete-group", NAME, "--in-use", "--yes").exits(0);
     for (var node : List.of("n1", "n2", "n3")) {
       awaitValue(
           () -> WalExtension.stored(nodes.system(node)).keySet().toString(),

@@ -73,7 +73,8 @@ final class ModelCluster {
           Duration.ofHours(3),
           Duration.ofHours(2),
           1 << 20,
-          Duration.ofMinutes(30));
+          Duration.ofMinutes(30),
+          Duration.ofMinutes(5));
 
   /** So small that most rounds need several pages and segments. */
   private static final int SEGMENT_BYTES = 8 << 10;

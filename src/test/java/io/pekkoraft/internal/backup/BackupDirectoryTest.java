@@ -34,7 +34,9 @@ class BackupDirectoryTest {
 
   private BackupDirectory write() {
     var format = FormatVersions.SUPPORTED.newest();
-    var manifest = new BackupManifest(format, "", Instant.EPOCH.toString(), 1, 1, false, List.of());
+    var manifest =
+        new BackupManifest(
+            format, "", Instant.EPOCH.toString(), 1, 1, false, List.of(), List.of(), List.of());
     var files =
         Map.of(
             BackupManifest.FILE,

@@ -41,7 +41,9 @@ class BackupWriterTest {
             0,
             0,
             false,
-            List.of(group));
+            List.of(group),
+            List.of(),
+            List.of());
     var out = new ByteArrayOutputStream();
     Stream.of(
             Frame.of(Kind.WAITING),

@@ -34,6 +34,6 @@ class LastBackupTest {
   }
 
   private static BackupInfo backupAt(Instant time) {
-    return new BackupInfoValue("id", time, 1, "here", 1, List.of());
+    return new BackupInfoValue("id", time, 1, "here", 1, List.of(), List.of());
   }
 }

@@ -208,10 +208,10 @@ class JournalTest {
 
     var forced = Shell.run("recover", "--new-group", "--data", directory.toString(), "--yes");
     assertThat(forced.exits(ExitCode.OK).out()).contains("the only peer of a new group");
-    assertThat(writeWithSinglePeer(directory)).isNotEqualTo(formerGroupId);
-    Shell.run("journal", "verify", directory.toString()).exits(ExitCode.OK);
     assertThat(Shell.run("journal", "dump", directory.toString()).exits(ExitCode.OK).out())
         .contains("GroupForced", "\"formerGroup\":\"" + formerGroupId);
+    assertThat(writeWithSinglePeer(directory)).isNotEqualTo(formerGroupId);
+    Shell.run("journal", "verify", directory.toString()).exits(ExitCode.OK);
   }
 
   @Test

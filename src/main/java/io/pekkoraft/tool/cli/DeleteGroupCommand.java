@@ -1,0 +1,44 @@
+package io.pekkoraft.tool.cli;
+
+import io.pekkoraft.internal.adminapi.ClusterApi.DeleteGroupRequest;
+import io.pekkoraft.internal.adminapi.ClusterApi.GroupDeleted;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+@Command(
+    name = "delete-group",
+    description = "Deletes a machine group that the application no longer uses, with all its data.")
+final class DeleteGroupCommand extends CtlCommand.Subcommand {
+  @Parameters(paramLabel = "GROUP", description = "The name that ClusterRaft.init was given.")
+  private String group;
+
+  @Option(
+      names = "--in-use",
+      description =
+          "Also deletes it if nodes have initialized its machine. Their requests then fail.")
+  private boolean inUse;
+
+  @Mixin private Confirmation confirmation;
+
+  @Override
+  public Integer call() {
+    confirmation.require(ctl, () -> "deletes the machine group " + group + " with all its data");
+    var deleted =
+        PlacementCommands.post(
+            ctl, "delete-group", new DeleteGroupRequest(group, inUse), GroupDeleted.class);
+    if (!deleted.hasExisted()) {
+      throw new CommandException(
+          ExitCode.FAILED,
+          "There is no machine group "
+              + group
+              + ". Nothing was changed. `ctl status` lists the groups.");
+    }
+    return ctl.show(
+        deleted,
+        () ->
+            ctl.println(
+                "The machine group " + group + " is deleted. Its nodes erase their replicas."));
+  }
+}
