@@ -11,8 +11,6 @@ import java.util.function.Function;
 import org.apache.pekko.NotUsed;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.ActorSystem;
-import org.apache.pekko.http.javadsl.marshalling.sse.EventStreamMarshalling;
-import org.apache.pekko.http.javadsl.model.headers.RawHeader;
 import org.apache.pekko.http.javadsl.model.sse.ServerSentEvent;
 import org.apache.pekko.http.javadsl.server.AllDirectives;
 import org.apache.pekko.http.javadsl.server.Directives;
@@ -112,11 +110,7 @@ public final class Dashboard extends AllDirectives {
    */
   private Route events(Optional<String> header) {
     var lastEventId = header.filter(id -> id.length() <= MAX_ID_CHARACTERS);
-    return respondWithHeaders(
-        List.of(
-            RawHeader.create("Cache-Control", "no-store"),
-            RawHeader.create("X-Accel-Buffering", "no")),
-        () -> completeOK(source(lastEventId), EventStreamMarshalling.toEventStream()));
+    return ServerSentEvents.route(source(lastEventId));
   }
 
   private Source<ServerSentEvent, NotUsed> source(Optional<String> lastEventId) {

@@ -1,7 +1,13 @@
 package io.pekkoraft.tool.dashboard;
 
 import java.time.Duration;
+import java.util.List;
+import org.apache.pekko.NotUsed;
+import org.apache.pekko.http.javadsl.marshalling.sse.EventStreamMarshalling;
+import org.apache.pekko.http.javadsl.model.headers.RawHeader;
 import org.apache.pekko.http.javadsl.model.sse.ServerSentEvent;
+import org.apache.pekko.http.javadsl.server.Directives;
+import org.apache.pekko.http.javadsl.server.Route;
 import org.apache.pekko.stream.BackpressureTimeoutException;
 import org.apache.pekko.stream.javadsl.Source;
 
@@ -11,6 +17,15 @@ public final class ServerSentEvents {
   private static final Duration HEARTBEAT_INTERVAL = Duration.ofSeconds(10);
 
   private ServerSentEvents() {}
+
+  /** Responds with the events, and asks proxies neither to cache nor to buffer them. */
+  public static Route route(Source<ServerSentEvent, NotUsed> events) {
+    return Directives.respondWithHeaders(
+        List.of(
+            RawHeader.create("Cache-Control", "no-store"),
+            RawHeader.create("X-Accel-Buffering", "no")),
+        () -> Directives.completeOK(events, EventStreamMarshalling.toEventStream()));
+  }
 
   /**
    * Adds heartbeats while there are no events, and ends the stream when the client has stopped

@@ -1,30 +1,55 @@
 package io.pekkoraft.tool.demo;
 
+import io.pekkoraft.Query;
 import io.pekkoraft.internal.http.HttpProblem;
 import io.pekkoraft.internal.http.ProblemException;
+import io.pekkoraft.internal.http.RaftJson;
 import io.pekkoraft.javadsl.RaftGroup;
 import io.pekkoraft.tool.demo.KeyValue.CompareAndSet;
+import io.pekkoraft.tool.demo.KeyValue.Delete;
 import io.pekkoraft.tool.demo.KeyValue.Get;
+import io.pekkoraft.tool.demo.KeyValue.ListKeys;
 import io.pekkoraft.tool.demo.KeyValue.Put;
+import java.time.Duration;
+import java.time.temporal.ChronoUnit;
+import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletionStage;
+import java.util.function.Function;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import org.apache.pekko.http.javadsl.model.HttpEntity;
 import org.apache.pekko.http.javadsl.model.HttpRequest;
 import org.apache.pekko.http.javadsl.model.HttpResponse;
 import org.apache.pekko.http.javadsl.model.StatusCode;
 import org.apache.pekko.http.javadsl.model.StatusCodes;
+import org.apache.pekko.http.javadsl.model.headers.RawHeader;
 import org.apache.pekko.http.javadsl.server.AllDirectives;
 import org.apache.pekko.http.javadsl.server.PathMatchers;
 import org.apache.pekko.http.javadsl.server.Route;
 
 /**
- * {@code GET} and {@code PUT} on {@code /kv/{key}}. A {@code PUT} with {@code ?expected=VALUE} is a
- * compare-and-set. Reads are linearizable.
+ * The HTTP API of the key-value store. Reads are linearizable.
+ *
+ * <ul>
+ *   <li>{@code GET}, {@code PUT} and {@code DELETE} on {@code /kv/{key}}. With {@code
+ *       ?expected=VALUE}, a write takes place only if the key has that value. With {@code
+ *       ?ttl=30s}, a key expires.
+ *   <li>{@code GET /keys?prefix=P} lists keys.
+ *   <li>{@code GET /watch} streams changes; see {@link WatchRoute}.
+ * </ul>
  */
 public final class KeyValueRoute extends AllDirectives {
   /** The maximum size of a value, and therefore of a request body. */
   public static final int MAX_VALUE_BYTES = 1024 * 1024;
+
+  /** Has the log index of the state that was read, after which a watch can begin. */
+  private static final String INDEX_HEADER = "Raft-Index";
+
+  private static final Pattern TTL = Pattern.compile("([1-9]\\d{0,8})(ms|s|m|h|d)");
+  private static final Duration MAX_TTL = Duration.ofDays(36_500);
 
   private final RaftGroup group;
 
@@ -38,58 +63,144 @@ public final class KeyValueRoute extends AllDirectives {
   }
 
   private Route route() {
-    return path(PathMatchers.segment("kv").slash(PathMatchers.segment()), key -> onKey(text(key)));
+    return concat(
+        path(PathMatchers.segment("kv").slash(PathMatchers.segment()), key -> onKey(text(key))),
+        path("keys", () -> get(() -> respond(this::list))),
+        new WatchRoute(group).route());
   }
 
   private Route onKey(String key) {
     return concat(
         get(() -> completeWithFuture(read(key))),
-        put(() -> extractRequest(request -> completeWithFuture(write(key, request)))));
+        put(() -> respond(request -> write(key, request))),
+        delete(() -> respond(request -> remove(key, request))));
+  }
+
+  private Route respond(Function<HttpRequest, CompletionStage<HttpResponse>> action) {
+    return extractRequest(request -> completeWithFuture(action.apply(request)));
   }
 
   private CompletionStage<HttpResponse> read(String key) {
-    var missing = HttpProblem.of(StatusCodes.NOT_FOUND, "The key does not exist.").response();
+    return read(
+        new Get(key),
+        value -> value.text().map(status(StatusCodes.OK)::withEntity).orElseGet(this::missing));
+  }
+
+  private CompletionStage<HttpResponse> list(HttpRequest request) {
+    var parameters = parameters(request, "prefix", "from");
+    return read(
+        new ListKeys(parameters.getOrDefault("prefix", ""), parameters.getOrDefault("from", "")),
+        RaftJson::ok);
+  }
+
+  private <R> CompletionStage<HttpResponse> read(
+      Query<R> query, Function<R, HttpResponse> toResponse) {
     return group
-        .read(new Get(key))
-        .thenApply(value -> value.text().map(status(StatusCodes.OK)::withEntity).orElse(missing));
+        .readWithIndex(query)
+        .thenApply(
+            read ->
+                toResponse
+                    .apply(read.result())
+                    .addHeader(
+                        RawHeader.create(INDEX_HEADER, Long.toString(read.index().value()))));
   }
 
   private CompletionStage<HttpResponse> write(String key, HttpRequest request) {
     // RaftHttp has read the whole body into memory.
     var value = text(((HttpEntity.Strict) request.entity()).getData().utf8String());
-    var expected = expectedValue(request);
+    var parameters = parameters(request, "expected", "ttl");
+    var expected = expectedValue(request, parameters);
+    var ttl = Optional.ofNullable(parameters.get("ttl")).map(text -> timeToLive(key, text));
     if (expected.isEmpty()) {
       return group
-          .propose(new Put(key, value))
+          .propose(new Put(key, value, ttl))
           .thenApply(
               old -> status(old.text().isEmpty() ? StatusCodes.CREATED : StatusCodes.NO_CONTENT));
     }
-    var conflict =
-        HttpProblem.of(
-            StatusCodes.CONFLICT, "The key does not have the expected value. Nothing was changed.");
     return group
-        .propose(new CompareAndSet(key, expected.get(), value))
+        .propose(new CompareAndSet(key, expected.get(), value, ttl))
+        .thenApply(old -> old.is(expected.get()) ? status(StatusCodes.NO_CONTENT) : conflict());
+  }
+
+  private CompletionStage<HttpResponse> remove(String key, HttpRequest request) {
+    var expected = expectedValue(request, parameters(request, "expected"));
+    return group
+        .propose(new Delete(key, expected))
         .thenApply(
-            old -> old.is(expected.get()) ? status(StatusCodes.NO_CONTENT) : conflict.response());
+            old -> {
+              if (old.text().isEmpty()) {
+                return missing();
+              }
+              return expected.map(old::is).orElse(true)
+                  ? status(StatusCodes.NO_CONTENT)
+                  : conflict();
+            });
+  }
+
+  private HttpResponse missing() {
+    return HttpProblem.of(StatusCodes.NOT_FOUND, "The key does not exist.").response();
+  }
+
+  private HttpResponse conflict() {
+    return HttpProblem.of(
+            StatusCodes.CONFLICT, "The key does not have the expected value. Nothing was changed.")
+        .response();
+  }
+
+  /** Refuses other parameters, because a request that ignored them would do something else. */
+  static Map<String, String> parameters(HttpRequest request, String... allowed) {
+    var parameters = request.getUri().query().toMap();
+    if (!Set.of(allowed).containsAll(parameters.keySet())) {
+      throw badRequest("The only parameters of this request are " + List.of(allowed) + ".");
+    }
+    return parameters;
   }
 
   /** Refuses other conditions, because a write that ignored them would overwrite the value. */
-  private static Optional<String> expectedValue(HttpRequest request) {
-    var parameters = request.getUri().query();
-    if (!Set.of("expected").containsAll(parameters.toMap().keySet())
-        || request.getHeader("If-Match").isPresent()
+  private static Optional<String> expectedValue(
+      HttpRequest request, Map<String, String> parameters) {
+    if (request.getHeader("If-Match").isPresent()
         || request.getHeader("If-None-Match").isPresent()) {
-      throw new ProblemException(
-          StatusCodes.BAD_REQUEST, "The only condition of a write is ?expected=VALUE.");
+      throw badRequest("The only condition of a write is ?expected=VALUE.");
     }
-    return parameters.get("expected");
+    return Optional.ofNullable(parameters.get("expected"));
+  }
+
+  private static Duration timeToLive(String key, String text) {
+    if (key.length() > KeyValue.MAX_EXPIRING_KEY_LENGTH) {
+      throw badRequest(
+          "A key with a ttl may have at most " + KeyValue.MAX_EXPIRING_KEY_LENGTH + " characters.");
+    }
+    return Optional.of(TTL.matcher(text))
+        .filter(Matcher::matches)
+        .map(ttl -> Duration.of(Long.parseLong(ttl.group(1)), unit(ttl.group(2))))
+        .filter(ttl -> ttl.compareTo(MAX_TTL) <= 0)
+        .orElseThrow(
+            () ->
+                badRequest(
+                    "ttl must be a whole number with the unit ms, s, m, h or d, from 1ms to "
+                        + MAX_TTL.toDays()
+                        + "d."));
+  }
+
+  private static ChronoUnit unit(String symbol) {
+    return switch (symbol) {
+      case "ms" -> ChronoUnit.MILLIS;
+      case "s" -> ChronoUnit.SECONDS;
+      case "m" -> ChronoUnit.MINUTES;
+      case "h" -> ChronoUnit.HOURS;
+      default -> ChronoUnit.DAYS;
+    };
+  }
+
+  static ProblemException badRequest(String detail) {
+    return new ProblemException(StatusCodes.BAD_REQUEST, detail);
   }
 
   /** Decoding has replaced invalid UTF-8 with U+FFFD, so the original bytes would be lost. */
   private static String text(String decoded) {
     if (decoded.indexOf('\uFFFD') >= 0) {
-      throw new ProblemException(
-          StatusCodes.BAD_REQUEST, "Keys and values must be UTF-8 text without U+FFFD.");
+      throw badRequest("Keys and values must be UTF-8 text without U+FFFD.");
     }
     return decoded;
   }

@@ -31,7 +31,8 @@ public final class NodeProcess {
 
   private static final String KEY_VALUE_USAGE =
       """
-        {url}/kv/{key}      GET and PUT, on any node
+        {url}/kv/{key}      GET, PUT and DELETE, on any node; PUT with ?ttl=30s expires
+        {url}/watch?prefix= the changes of all keys, as server-sent events; also ?key=
         {url}/console       the nodes and the group, in a browser
         {url}/raft/status   the leader's status; see also /raft/members, /raft/explain, /raft/transfer
       """;

@@ -75,6 +75,41 @@ class KeyValueHttpTest {
   }
 
   @Test
+  @DisplayName("DELETE removes a key, unless the key has another value than the expected one")
+  void delete() {
+    http.delete("/kv/gone").isProblem(404);
+    http.put("/kv/gone", "a").is(201);
+    http.delete("/kv/gone?expected=b").isProblem(409);
+    http.delete("/kv/gone?expect=b").isProblem(400);
+    http.delete("/kv/gone?expected=a").is(204);
+    http.get("/kv/gone").isProblem(404);
+  }
+
+  @ParameterizedTest
+  @DisplayName("a write with an invalid time to live gets 400 and changes nothing")
+  @ValueSource(strings = {"", "5", "0s", "-1s", "1.5s", "1w", "36501d", "99999999999999999999s"})
+  void invalidTtl(String ttl) {
+    http.put("/kv/ttl?ttl=" + ttl, "x").isProblem(400);
+    http.get("/kv/ttl").isProblem(404);
+  }
+
+  @Test
+  @DisplayName("only a key of up to 1024 characters may have a time to live")
+  void longKeyWithTtl() {
+    http.put("/kv/" + "k".repeat(1024) + "?ttl=36500d", "x").is(201);
+    http.put("/kv/" + "k".repeat(1025) + "?ttl=1h", "x").isProblem(400);
+    http.put("/kv/" + "k".repeat(1025), "x").is(201);
+  }
+
+  @Test
+  @DisplayName("/keys lists the keys with a prefix in order")
+  void keys() {
+    List.of("list-b", "list", "list-a", "liste").forEach(key -> http.put("/kv/" + key, "x"));
+    assertThat(http.get("/keys?prefix=list-").is(200).json().get("keys"))
+        .hasToString("[\"list-a\",\"list-b\"]");
+  }
+
+  @Test
   @DisplayName("a write with an unknown condition or invalid UTF-8 gets 400 and changes nothing")
   void invalidWrite() {
     http.put("/kv/invalid?expect=a", "b").isProblem(400);
@@ -138,7 +173,7 @@ class KeyValueHttpTest {
   void unsupportedMethod() {
     for (var method : List.of("POST", "PATCH", "OPTIONS")) {
       var refused = http.send(method, "/kv/k", BodyPublishers.ofString("x")).isProblem(405);
-      assertThat(refused.header("Allow")).isEqualTo("GET, HEAD, PUT");
+      assertThat(refused.header("Allow")).isEqualTo("DELETE, GET, HEAD, PUT");
     }
     var refused = http.put("/raft/status", "x").isProblem(405);
     assertThat(refused.header("Allow")).isEqualTo("GET, HEAD");

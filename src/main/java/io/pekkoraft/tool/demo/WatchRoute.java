@@ -1,0 +1,160 @@
+package io.pekkoraft.tool.demo;
+
+import static io.pekkoraft.tool.demo.KeyValueRoute.badRequest;
+
+import io.pekkoraft.IndexedResult;
+import io.pekkoraft.LogIndex;
+import io.pekkoraft.Notification;
+import io.pekkoraft.RaftException;
+import io.pekkoraft.RaftException.SubscriptionFailed;
+import io.pekkoraft.internal.http.RaftJson;
+import io.pekkoraft.javadsl.RaftGroup;
+import io.pekkoraft.tool.dashboard.ServerSentEvents;
+import io.pekkoraft.tool.demo.KeyValue.Change;
+import java.time.Duration;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Predicate;
+import org.apache.pekko.NotUsed;
+import org.apache.pekko.http.javadsl.model.HttpRequest;
+import org.apache.pekko.http.javadsl.model.sse.ServerSentEvent;
+import org.apache.pekko.http.javadsl.server.AllDirectives;
+import org.apache.pekko.http.javadsl.server.Route;
+import org.apache.pekko.japi.pf.PFBuilder;
+import org.apache.pekko.stream.javadsl.Source;
+
+/**
+ * {@code GET /watch?key=K} and {@code GET /watch?prefix=P} stream changes as server-sent events, in
+ * log order. The id of an event is its log index. The stream begins after the index in {@code
+ * Last-Event-ID}, or else after that in {@code ?after=}, or else now. It never skips a change: it
+ * ends with the event {@code failed} instead.
+ */
+final class WatchRoute extends AllDirectives {
+  /** How long an event may wait for the client before the stream ends. */
+  private static final Duration CLIENT_TIMEOUT = Duration.ofSeconds(30);
+
+  private final RaftGroup group;
+
+  WatchRoute(RaftGroup group) {
+    this.group = group;
+  }
+
+  Route route() {
+    return path("watch", () -> get(() -> extractRequest(this::watch)));
+  }
+
+  private Route watch(HttpRequest request) {
+    var parameters = KeyValueRoute.parameters(request, "key", "prefix", "after");
+    var isWatched = watchedKeys(parameters);
+    var after =
+        request
+            .getHeader("Last-Event-ID")
+            .map(header -> header.value())
+            .or(() -> Optional.ofNullable(parameters.get("after")))
+            .map(WatchRoute::index);
+    return onSuccess(
+        after
+            .<CompletionStage<LogIndex>>map(CompletableFuture::completedStage)
+            .orElseGet(this::now),
+        start ->
+            ServerSentEvents.route(
+                ServerSentEvents.live(events(isWatched, start), CLIENT_TIMEOUT)));
+  }
+
+  private static Predicate<String> watchedKeys(Map<String, String> parameters) {
+    var key = parameters.get("key");
+    var prefix = parameters.get("prefix");
+    if ((key == null) == (prefix == null)) {
+      throw badRequest("A watch needs either ?key=KEY or ?prefix=PREFIX. The prefix may be empty.");
+    }
+    return key != null ? key::equals : changed -> changed.startsWith(prefix);
+  }
+
+  private static LogIndex index(String text) {
+    if (!text.matches("\\d{1,18}")) {
+      throw badRequest("after and Last-Event-ID must be the id of an event, or a Raft-Index.");
+    }
+    return LogIndex.of(Long.parseLong(text));
+  }
+
+  private CompletionStage<LogIndex> now() {
+    return group.readWithIndex(new KeyValue.Get("")).thenApply(IndexedResult::index);
+  }
+
+  private Source<ServerSentEvent, NotUsed> events(Predicate<String> isWatched, LogIndex start) {
+    return group
+        .subscribe(Change.class, start)
+        .statefulMapConcat(() -> new Selection(isWatched)::eventsOf)
+        .prepend(Source.single(position(start)))
+        .recover(
+            new PFBuilder<Throwable, ServerSentEvent>()
+                .match(RaftException.class, WatchRoute::failed)
+                .build());
+  }
+
+  /**
+   * Selects the changes of one watch. While only other keys change, it reports its position now and
+   * then. Otherwise the watch of a quiet key could not be resumed, because its last id is too old.
+   */
+  private static final class Selection {
+    private static final int SKIPPED_BYTES_PER_POSITION = 64 * 1024;
+
+    /** About what a change takes in the peers' buffers, apart from its key and its value. */
+    private static final int OVERHEAD_BYTES = 128;
+
+    private final Predicate<String> isWatched;
+    private int skippedBytes;
+
+    private Selection(Predicate<String> isWatched) {
+      this.isWatched = isWatched;
+    }
+
+    private List<ServerSentEvent> eventsOf(Notification<Change> notification) {
+      var change = notification.values().get(0); // Each command changes one key.
+      if (isWatched.test(change.key())) {
+        skippedBytes = 0;
+        return List.of(changed(notification.index(), change));
+      }
+      skippedBytes += OVERHEAD_BYTES + change.key().length() + change.value().orElse("").length();
+      if (skippedBytes < SKIPPED_BYTES_PER_POSITION) {
+        return List.of();
+      }
+      skippedBytes = 0;
+      return List.of(position(notification.index()));
+    }
+  }
+
+  private static ServerSentEvent changed(LogIndex index, Change change) {
+    var data = RaftJson.object().put("key", change.key());
+    change.value().ifPresent(value -> data.put("value", value));
+    var type = change.kind().name().toLowerCase(Locale.ROOT);
+    return ServerSentEvent.create(data.toString(), type, Long.toString(index.value()));
+  }
+
+  private static ServerSentEvent position(LogIndex index) {
+    return ServerSentEvent.create("{}", "position", Long.toString(index.value()));
+  }
+
+  private static ServerSentEvent failed(RaftException failure) {
+    var reason =
+        failure instanceof SubscriptionFailed failed
+            ? failed.reason()
+            : SubscriptionFailed.Reason.UNAVAILABLE;
+    var readAgain = " Read the keys again, and watch after the Raft-Index of that response.";
+    var detail =
+        switch (reason) {
+          case UNAVAILABLE ->
+              "No peer serves the watch, or there are too many watches. Resume it later.";
+          case VALUES_DISCARDED -> "The peers no longer have the next changes." + readAgain;
+          case NO_SUCH_INDEX -> "The store has not reached this index." + readAgain;
+          case OTHER_GROUP -> "The store was restored or created anew." + readAgain;
+          case NOT_DESERIALIZABLE -> "This node can't read a change. Watch on a newer node.";
+        };
+    var data = RaftJson.object().put("reason", reason.name()).put("detail", detail);
+    return ServerSentEvent.create(data.toString(), "failed");
+  }
+}
