@@ -101,6 +101,11 @@ public final class RaftAdmin {
     return peers;
   }
 
+  /** How much longer requests wait for the group's first leader. */
+  Duration startTimeLeft() {
+    return router.withStartTime(Duration.ZERO);
+  }
+
   PeerSettings settings() {
     return settings;
   }

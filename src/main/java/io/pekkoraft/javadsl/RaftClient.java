@@ -63,17 +63,25 @@ public final class RaftClient {
   private final ActorRef<RaftClientRequest> client;
   private final Subscriptions subscriptions;
   private final Duration timeout;
+
+  /** The end of the group's {@code client.start-timeout}, by the clock of {@link #registry}. */
+  private final long startDeadline;
+
+  private final PeerRegistry registry;
   private final AtomicReference<CompletableFuture<Done>> closeResult = new AtomicReference<>();
 
   private RaftClient(
       ActorSystem<?> system,
       String group,
       ActorRef<RaftClientRequest> client,
-      PeerSettings.Client settings) {
+      PeerSettings.Client settings,
+      Duration startTime) {
     this.system = system;
     this.group = group;
     this.client = client;
     this.subscriptions = Subscriptions.get(system);
+    this.registry = PeerRegistry.get(system);
+    this.startDeadline = registry.nanoTime() + startTime.toNanos();
     // Longer than the timeout of the client's actor, so that the actor's reply arrives first.
     this.timeout = settings.timeout().plus(settings.resendAfter());
   }
@@ -91,7 +99,8 @@ public final class RaftClient {
             behavior,
             "raft-client-" + name + "-" + ACTOR_COUNTER.incrementAndGet(),
             RaftDispatchers.PEERS);
-    return new RaftClient(system, name, client, group.admin().settings().client());
+    return new RaftClient(
+        system, name, client, group.admin().settings().client(), group.admin().startTimeLeft());
   }
 
   /**
@@ -110,7 +119,8 @@ public final class RaftClient {
                     group.admin().settings(),
                     peers,
                     PeerRegistry.get(peers.system())::nanoTime,
-                    new SplittableRandom())));
+                    new SplittableRandom()),
+                group.admin().startTimeLeft()));
   }
 
   /**
@@ -161,9 +171,13 @@ public final class RaftClient {
   private <Result> CompletionStage<Result> send(
       Function<ActorRef<StatusReply<Result>>, RaftClientRequest> request) {
     var result = new CompletableFuture<Result>();
-    Ask.<RaftClientRequest, StatusReply<Result>>ask(system, client, request, timeout)
+    Ask.<RaftClientRequest, StatusReply<Result>>ask(system, client, request, currentTimeout())
         .whenComplete((reply, failure) -> complete(result, reply, failure));
     return result;
+  }
+
+  private Duration currentTimeout() {
+    return timeout.plusNanos(Math.max(0, startDeadline - registry.nanoTime()));
   }
 
   private <Result> void complete(
@@ -191,7 +205,7 @@ public final class RaftClient {
    * waits for the replies to requests in flight, closes its session and stops.
    *
    * @return completes when the client has stopped, at the latest after twice the sum of {@code
-   *     pekko-raft.client.timeout} and 1 s
+   *     pekko-raft.client.timeout} and 1 s, and what is left of {@code start-timeout}
    */
   public CompletionStage<Done> close() {
     var newCloseResult = new CompletableFuture<Done>();
@@ -202,7 +216,7 @@ public final class RaftClient {
               group,
               () ->
                   Ask.<RaftClientRequest, Done>ask(
-                      system, client, RaftClientRequest.Close::new, timeout.multipliedBy(2)))
+                      system, client, RaftClientRequest.Close::new, currentTimeout().plus(timeout)))
           .whenComplete((done, ignoredFailure) -> newCloseResult.complete(Done.done()));
     }
     return closeResult.get();

@@ -87,7 +87,8 @@ public final class SimulatedClient {
                         shared.settings(),
                         transport(),
                         node::nanoTime,
-                        shared.world().random())));
+                        shared.world().random()),
+                    Duration.ZERO));
   }
 
   private PeerTransport transport() {

@@ -85,6 +85,11 @@ public record GroupPeers(
   }
 
   @Override
+  public Optional<String> closedReason() {
+    return whyClosed.get();
+  }
+
+  @Override
   public boolean isLocal(PeerId peer) {
     return PeerRegistry.get(system).find(group, peer).isPresent();
   }

@@ -99,7 +99,7 @@ final class ClientCommands {
   /** Fails the commands that have timed out while they waited. */
   void tick() {
     var now = setup.nanoTime().getAsLong();
-    // All commands have the same timeout, so the oldest one times out first.
+    // The oldest command times out first, unless it has waited for a group's first leader.
     while (!waiting.isEmpty() && now - waiting.get(waiting.firstKey()).deadline() >= 0) {
       failWithoutEffect(waiting.remove(waiting.firstKey()));
     }

@@ -35,6 +35,11 @@ public interface PeerTransport {
     return Optional.empty();
   }
 
+  /** Why the group must get no requests now, as sentences; empty if it may get them. */
+  default Optional<String> closedReason() {
+    return Optional.empty();
+  }
+
   /** Whether the peer runs in the client's actor system. */
   default boolean isLocal(PeerId peer) {
     return false;

@@ -41,11 +41,18 @@ public final class RaftClientActor extends AbstractBehavior<Object> {
   private final List<ActorRef<Done>> closeWaiters = new ArrayList<>();
   private boolean isSessionClosing;
 
+  /** Until the client knows a leader, the timeouts of its requests begin at this time. */
+  private long startDeadline;
+
   private RaftClientActor(
-      ActorContext<Object> context, TimerScheduler<Object> timers, ClientSetup setup) {
+      ActorContext<Object> context,
+      TimerScheduler<Object> timers,
+      ClientSetup setup,
+      Duration startTime) {
     super(context);
     this.timers = timers;
     this.setup = setup;
+    this.startDeadline = now() + startTime.toNanos();
     this.settings = setup.settings().client();
     this.maxPending = setup.settings().limits().clientMaxPending();
     this.requests = new RequestRetrier(setup, context.getSelf()::tell, this::ensureTickTimer);
@@ -55,9 +62,15 @@ public final class RaftClientActor extends AbstractBehavior<Object> {
     timers.startTimerWithFixedDelay(TimerKey.KEEP_ALIVE, TimerKey.KEEP_ALIVE, keepAliveInterval());
   }
 
-  public static Behavior<RaftClientRequest> create(ClientSetup setup) {
+  /**
+   * @param startTime how long from now requests wait for a first leader, in addition to their own
+   *     timeouts
+   */
+  public static Behavior<RaftClientRequest> create(ClientSetup setup, Duration startTime) {
     return Behaviors.<Object>setup(
-            context -> Behaviors.withTimers(timers -> new RaftClientActor(context, timers, setup)))
+            context ->
+                Behaviors.withTimers(
+                    timers -> new RaftClientActor(context, timers, setup, startTime)))
         .narrow();
   }
 
@@ -188,7 +201,11 @@ public final class RaftClientActor extends AbstractBehavior<Object> {
   }
 
   private long deadline() {
-    return now() + settings.timeout().toNanos();
+    var now = now();
+    if (requests.leader().isPresent() || now - startDeadline > 0) {
+      startDeadline = now;
+    }
+    return startDeadline + settings.timeout().toNanos();
   }
 
   private long now() {

@@ -225,12 +225,13 @@ public final class RequestRetrier {
   private <A> boolean trySend(long number, PendingRequest<A> request, PeerId to, long now) {
     var attempt = request.nextAttempt();
     var isReachable =
-        request
-            .attemptOver(setup.transport())
-            .send(
-                to,
-                Duration.ofNanos(request.timeLeft(now)),
-                reply -> onReply.accept(new PeerReply(number, attempt, to, reply)));
+        setup.transport().closedReason().isEmpty()
+            && request
+                .attemptOver(setup.transport())
+                .send(
+                    to,
+                    Duration.ofNanos(request.timeLeft(now)),
+                    reply -> onReply.accept(new PeerReply(number, attempt, to, reply)));
     if (isReachable) {
       if (request.isForLeader()) {
         leaderCache.requestSent(now, settings.resendAfter());
@@ -389,7 +390,7 @@ public final class RequestRetrier {
 
   /** The probable reason why no peer has served a request, as sentences. */
   public String whyNotServed() {
-    return hints.cause(peers);
+    return setup.transport().closedReason().orElseGet(() -> hints.cause(peers));
   }
 
   /** The error for a command that may have taken effect. */

@@ -55,6 +55,10 @@ final class ClientUnderTest {
    * @param settings HOCON that overrides settings below {@code pekko-raft}
    */
   ClientUnderTest(String settings) {
+    this(settings, Duration.ZERO);
+  }
+
+  ClientUnderTest(String settings, Duration startTime) {
     var config =
         PeerSettings.create(
             InternalLimits.allowedIn(
@@ -86,7 +90,8 @@ final class ClientUnderTest {
     Behavior<RaftClientRequest> behavior =
         RaftClientActor.create(
             new ClientSetup(
-                "group", () -> List.of(P1, P2, P3), config, transport, () -> now, new Random(1)));
+                "group", () -> List.of(P1, P2, P3), config, transport, () -> now, new Random(1)),
+            startTime);
     kit = BehaviorTestKit.create(behavior.unsafeCast());
   }
 

@@ -24,6 +24,7 @@ import io.pekkoraft.protocol.ClientMessage.ProposeOnce;
 import io.pekkoraft.protocol.ClientMessage.ReadWithIndex;
 import io.pekkoraft.protocol.SerialNumber;
 import io.pekkoraft.protocol.SessionId;
+import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import org.apache.pekko.actor.testkit.typed.javadsl.TestInbox;
@@ -328,6 +329,22 @@ class RaftClientActorTest {
       client.proposes("b");
       assertThat(serial(client.sends(ProposeOnce.class)))
           .isEqualTo(new SerialNumber(SESSION, 3, 3));
+    }
+
+    @Test
+    @DisplayName("a command waits longer for the first leader of a group that has just started")
+    void waitsForFirstLeader() {
+      var client = new ClientUnderTest("", Duration.ofSeconds(30));
+      var first = client.proposes("a");
+      client.drainSent();
+      client.advanceMillis(2 * TIMEOUT_MILLIS);
+      client.getsReply(OpenSession.class, SESSION);
+      client.getsReply(ProposeOnce.class, resultAt("a", 4));
+      assertThat(first.receiveMessage().getValue()).isEqualTo("a");
+
+      var second = client.proposes("b");
+      client.advanceMillis(TIMEOUT_MILLIS);
+      assertFailed(second, OutcomeUnknown.class);
     }
 
     @Test
