@@ -17,6 +17,7 @@ import java.util.Objects;
 import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
@@ -119,7 +120,7 @@ public final class RaftClient {
                     group.admin().settings(),
                     peers,
                     PeerRegistry.get(peers.system())::nanoTime,
-                    new SplittableRandom()),
+                    new SplittableRandom(ThreadLocalRandom.current().nextLong())),
                 group.admin().startTimeLeft()));
   }
 

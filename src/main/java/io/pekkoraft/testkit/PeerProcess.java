@@ -3,6 +3,7 @@ package io.pekkoraft.testkit;
 import io.pekkoraft.PeerId;
 import java.time.Duration;
 import org.apache.pekko.actor.typed.ActorSystem;
+import org.apache.pekko.stream.SystemMaterializer;
 
 /** The simulated process of a peer, as seen by application code that runs in the same process. */
 public final class PeerProcess {
@@ -25,14 +26,8 @@ public final class PeerProcess {
    */
   private void updateReachablePeers() {
     if (node.isAlive()) {
-      shared
-          .world()
-          .runAs(
-              node,
-              () -> {
-                peers.updateReference(peer()); // The peer may have joined the cluster later.
-                shared.peers().forEach(peers::updateReference);
-              });
+      // The network also has the peers that have joined later.
+      shared.world().runAs(node, () -> shared.network().others().forEach(peers::updateReference));
       shared.world().after(LOOKUP_INTERVAL.toNanos(), this::updateReachablePeers);
     }
   }
@@ -50,6 +45,14 @@ public final class PeerProcess {
   /** The actor system of this process. Use it only within {@link #run}. */
   public ActorSystem<?> system() {
     return node.system();
+  }
+
+  /**
+   * Lets this process run Pekko Streams, such as a subscription. Call it when the application
+   * starts, because the first use of streams blocks, which a simulated actor must not.
+   */
+  public void startStreams() {
+    shared.world().boot(node, () -> SystemMaterializer.get(node.system()));
   }
 
   /** The monotonic clock of this process, in nanoseconds. */

@@ -5,9 +5,13 @@ import io.pekkoraft.internal.group.PeerRegistry;
 import io.pekkoraft.internal.raft.protocol.PeerNetwork;
 import io.pekkoraft.internal.raft.protocol.ReadBatch;
 import io.pekkoraft.internal.raft.protocol.SelfMessage.GetLeadership;
+import io.pekkoraft.protocol.ClientMessage.CloseSession;
 import io.pekkoraft.protocol.ClientMessage.GetMembers;
+import io.pekkoraft.protocol.ClientMessage.KeepAlive;
+import io.pekkoraft.protocol.ClientMessage.OpenSession;
 import io.pekkoraft.protocol.ClientMessage.PollNotifications;
 import io.pekkoraft.protocol.ClientMessage.Propose;
+import io.pekkoraft.protocol.ClientMessage.ProposeOnce;
 import io.pekkoraft.protocol.ClientMessage.Read;
 import io.pekkoraft.protocol.ClientMessage.ReadWithIndex;
 import io.pekkoraft.protocol.RaftMessage;
@@ -85,6 +89,19 @@ final class PeersOnNetwork {
     if (message instanceof ReadWithIndex<?> read) {
       return withReplyOverNetwork(to, read);
     }
+    if (message instanceof OpenSession open) {
+      return new OpenSession(replyOverNetwork(to, open.replyTo()));
+    }
+    if (message instanceof ProposeOnce<?> once) {
+      return withReplyOverNetwork(to, once);
+    }
+    if (message instanceof KeepAlive keep) {
+      return new KeepAlive(
+          keep.session(), keep.lowestUnanswered(), replyOverNetwork(to, keep.replyTo()));
+    }
+    if (message instanceof CloseSession close) {
+      return new CloseSession(close.session(), replyOverNetwork(to, close.replyTo()));
+    }
     if (message instanceof GetLeadership) {
       return message;
     }
@@ -95,6 +112,10 @@ final class PeersOnNetwork {
 
   private <R> Propose<R> withReplyOverNetwork(PeerId to, Propose<R> propose) {
     return new Propose<>(propose.command(), replyOverNetwork(to, propose.replyTo()));
+  }
+
+  private <R> ProposeOnce<R> withReplyOverNetwork(PeerId to, ProposeOnce<R> once) {
+    return new ProposeOnce<>(once.number(), once.command(), replyOverNetwork(to, once.replyTo()));
   }
 
   private <R> Read<R> withReplyOverNetwork(PeerId to, Read<R> read) {

@@ -71,6 +71,7 @@ final class Trace {
   private static String withoutCounter(String name) {
     return name.startsWith("eventStreamUnsubscriber-")
             || name.startsWith("StreamSupervisor-")
+            || name.startsWith("raft-client-")
             || name.startsWith("raft-eraser-")
         ? name.substring(0, name.indexOf('-'))
         : name;

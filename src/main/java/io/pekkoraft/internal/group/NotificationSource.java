@@ -22,6 +22,7 @@ import java.util.Queue;
 import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ThreadLocalRandom;
 import java.util.function.Supplier;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.japi.Pair;
@@ -110,7 +111,7 @@ public final class NotificationSource<T>
               settings,
               peers,
               SystemClock.of(system)::nanoTime,
-              new SplittableRandom());
+              new SplittableRandom(ThreadLocalRandom.current().nextLong()));
       actor =
           Optional.of(
               system.systemActorOf(
