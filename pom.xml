@@ -179,6 +179,12 @@
       <optional>true</optional>
     </dependency>
     <dependency>
+      <!-- For RaftLease. -->
+      <groupId>org.apache.pekko</groupId>
+      <artifactId>pekko-coordination_${scala.binary.version}</artifactId>
+      <optional>true</optional>
+    </dependency>
+    <dependency>
       <!-- For RaftProjection. The library needs only its core module; the demo also uses its sources. -->
       <groupId>org.apache.pekko</groupId>
       <artifactId>pekko-projection-eventsourced_${scala.binary.version}</artifactId>

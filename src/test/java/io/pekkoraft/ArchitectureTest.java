@@ -104,6 +104,8 @@ class ArchitectureTest {
           List.of("..internal.http..", "..management"),
           "org.apache.pekko.projection..",
           List.of("..plugin.projection", "io.pekkoraft.projection.*"),
+          "org.apache.pekko.coordination..",
+          List.of("io.pekkoraft.lock"),
           "org.pcollections..",
           List.of(),
           "com.datastax..",
@@ -139,6 +141,19 @@ class ArchitectureTest {
                           .dependOnClassesThat()
                           .resideInAPackage(users.getKey()))
               .toList());
+
+  static final ArchRule THE_LOCKS_USE_ONLY_THE_PUBLIC_API =
+      noClasses()
+          .that()
+          .resideInAPackage("io.pekkoraft.lock")
+          .should()
+          .dependOnClassesThat(INTERNAL)
+          .orShould()
+          .accessTargetWhere(
+              DescribedPredicate.describe(
+                  "the target is marked with @InternalApi",
+                  access -> access.getTarget().isAnnotatedWith(InternalApi.class)))
+          .because("they show what an application can build");
 
   static final ArchRule PACKAGES_FORM_NO_CYCLE =
       slices()
@@ -542,7 +557,7 @@ class ArchitectureTest {
           // Pekko prescribes these names.
           .resideOutsideOfPackage("io.pekkoraft.internal.plugin..")
           .and()
-          .haveNameNotMatching("getInstance")
+          .haveNameNotMatching("getInstance|getSettings")
           .and()
           .areDeclaredInClassesThat()
           .areNotAssignableTo("org.apache.pekko.actor.ActorRef")

@@ -9,6 +9,7 @@ import java.util.List;
 enum Layer {
   TOOL(12, "tool"),
   TEST_KIT(12, "testkit"),
+  LOCKS(11, "lock"),
   HTTP(11, "internal.http", "admin.management"),
   STORE(10, "store", "cluster"),
   NODE(9, "internal.node"),

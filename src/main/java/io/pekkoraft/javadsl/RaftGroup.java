@@ -544,6 +544,15 @@ public final class RaftGroup {
     return actor;
   }
 
+  /**
+   * The monotonic clock of this node, in nanoseconds from an arbitrary origin. It is {@link
+   * System#nanoTime}, except in a test with {@code ManualTime} or in the simulator. Use it for a
+   * deadline that must agree with a timer of the group, such as the end of a lock.
+   */
+  public long nanoTime() {
+    return PeerRegistry.get(admin.groupPeers().system()).nanoTime();
+  }
+
   /** The administration of this group: membership, leadership, status and snapshots. */
   public RaftAdmin admin() {
     return admin;

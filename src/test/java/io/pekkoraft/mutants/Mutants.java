@@ -45,6 +45,7 @@ final class Mutants {
             RegroupingMutants.all(),
             ArchiveMutants.all(),
             ClockMutants.all(),
+            LockMutants.all(),
             JournalMutants.all(),
             MoveMutants.all(),
             DowningMutants.all(),

@@ -3,6 +3,8 @@ package io.pekkoraft.mutants;
 import io.pekkoraft.internal.archive.ArchiveSimulation;
 import io.pekkoraft.internal.eventstore.replica.StoreStories;
 import io.pekkoraft.internal.eventstore.writer.FencingStories;
+import io.pekkoraft.lock.LockChaos;
+import io.pekkoraft.lock.LockStories;
 import io.pekkoraft.testkit.DowningStories;
 import io.pekkoraft.testkit.FoundingStories;
 import io.pekkoraft.testkit.JournalStories;
@@ -130,6 +132,13 @@ enum Story implements LongFunction<String> {
   MOVE_PLANS(1, new UnitTests("placement.plan.MovePlannerTest")),
   FOUNDING_STEPS(1, new UnitTests("placement.cluster.ClusterFounderTest")),
   RESTARTED_MAJORITY(2, FoundingStories::majorityRestarts),
+
+  LOCK_CHAOS(10, LockChaos::run),
+  FAIR_QUEUE(2, LockStories::fairQueue),
+  CUT_OFF_HOLDER(2, LockStories::cutOffHolder),
+  PAUSED_HOLDER(5, LockStories::pausedHolder),
+  UNRENEWED_GRANT(2, LockStories::unrenewedGrant),
+  WITHDRAWALS(2, LockStories::withdrawals),
 
   FAILOVER(2, JournalStories::failover),
   FAILED_MEMBER(100, DowningStories::failures),

@@ -6,6 +6,7 @@ import io.pekkoraft.internal.common.clock.ClusterClockTest;
 import io.pekkoraft.internal.eventstore.replica.StoreStories;
 import io.pekkoraft.internal.eventstore.writer.FencingStories;
 import io.pekkoraft.internal.raft.wal.JournalCrashTest;
+import io.pekkoraft.lock.LockChaos;
 import java.time.Duration;
 import org.junit.jupiter.api.function.ThrowingConsumer;
 
@@ -15,6 +16,7 @@ enum RandomSimulation {
   RAFT(2, ChaosTest::run),
   /** A plain group with timers, and deployments of new versions. */
   TIMERS(2, TimerChaos::run),
+  LOCKS(2, LockChaos::run),
   WAL(1, JournalCrashTest::chaos),
   STORE(1, StoreStories::chaos),
   FENCING(1, FencingStories::chaos),

@@ -1,0 +1,316 @@
+package io.pekkoraft.lock;
+
+import io.pekkoraft.Command;
+import io.pekkoraft.RaftException;
+import io.pekkoraft.javadsl.RaftClient;
+import io.pekkoraft.lock.LockException.Reason;
+import io.pekkoraft.lock.LockProtocol.Acquire;
+import io.pekkoraft.lock.LockProtocol.Release;
+import io.pekkoraft.lock.LockProtocol.Renew;
+import io.pekkoraft.lock.LockProtocol.Report;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.function.LongConsumer;
+import java.util.function.LongSupplier;
+import org.apache.pekko.Done;
+import org.apache.pekko.actor.DeadLetterSuppression;
+import org.apache.pekko.actor.typed.Behavior;
+import org.apache.pekko.actor.typed.PostStop;
+import org.apache.pekko.actor.typed.javadsl.ActorContext;
+import org.apache.pekko.actor.typed.javadsl.Behaviors;
+import org.apache.pekko.actor.typed.javadsl.TimerScheduler;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The actor of one claim. It {@linkplain #waiting waits} for the lock, {@linkplain #holding holds}
+ * it, and {@linkplain #releasing releases} it. A waiter renews its claim as a holder does, and the
+ * reply also tells it of a grant whose notification it has missed.
+ *
+ * <p>The {@link RaftClient} repeats a command through elections, and keeps the order of commands.
+ * So an {@code Acquire} never takes effect after the {@code Release} that cancels it.
+ */
+final class Claimant {
+  private static final Duration RETRY_DELAY = Duration.ofMillis(100);
+
+  /**
+   * What the claims of one client share.
+   *
+   * @param callbacks completes the application's futures, whose callbacks may block
+   */
+  record Environment(RaftClient client, LongSupplier clock, Executor callbacks) {}
+
+  /**
+   * One call of the application.
+   *
+   * @param result gets the lock, or is empty if the lock is busy and the claim may not wait. If the
+   *     application cancels it, the claim is withdrawn
+   */
+  record Request(
+      String lock,
+      TimeToLive timeToLive,
+      boolean mayWait,
+      Optional<Duration> timeout,
+      CompletableFuture<Optional<HeldLock>> result) {}
+
+  sealed interface Message extends DeadLetterSuppression {}
+
+  record Notified(Report report) implements Message {}
+
+  enum Signal implements Message {
+    /** A notification may have been missed. */
+    REFRESH,
+    CLOSE,
+    RELEASE,
+    /** A renewal or a retry is due. */
+    SEND,
+    /** A waiter's timeout has passed, or a holder's validity. */
+    DEADLINE
+  }
+
+  private record Answered(Report reply, long sentAt) implements Message {}
+
+  private record Failed(Throwable cause) implements Message {}
+
+  private record Released(@Nullable Throwable failure) implements Message {}
+
+  private final ActorContext<Message> context;
+  private final TimerScheduler<Message> timers;
+  private final Environment environment;
+  private final String id;
+  private final Request request;
+  private final LongConsumer waitsSince;
+  private final CompletableFuture<Done> ended = new CompletableFuture<>();
+  private ClaimView view;
+  private boolean awaitsReply;
+  private boolean isStopping;
+
+  private Claimant(
+      ActorContext<Message> context,
+      TimerScheduler<Message> timers,
+      Environment environment,
+      String id,
+      Request request,
+      LongConsumer waitsSince) {
+    this.context = context;
+    this.timers = timers;
+    this.environment = environment;
+    this.id = id;
+    this.request = request;
+    this.waitsSince = waitsSince;
+    this.view = ClaimView.initial(id, request.timeToLive(), now());
+  }
+
+  /**
+   * @param waitsSince gets each log index at which the claim is known to wait
+   */
+  static Behavior<Message> create(
+      Environment environment, String id, Request request, LongConsumer waitsSince) {
+    return Behaviors.setup(
+        context ->
+            Behaviors.withTimers(
+                timers ->
+                    new Claimant(context, timers, environment, id, request, waitsSince).start()));
+  }
+
+  private Behavior<Message> start() {
+    var self = context.getSelf();
+    request
+        .result()
+        .whenComplete(
+            (lock, cancelled) -> {
+              if (cancelled != null) {
+                self.tell(Signal.RELEASE);
+              }
+            });
+    request.timeout().ifPresent(timeout -> timers.startSingleTimer(Signal.DEADLINE, timeout));
+    sendAcquire();
+    return waiting();
+  }
+
+  private Behavior<Message> waiting() {
+    return Behaviors.receive(Message.class)
+        .onMessageEquals(Signal.SEND, this::sendAcquire)
+        .onMessageEquals(Signal.REFRESH, this::sendAcquire)
+        .onMessage(Answered.class, this::onAnswerToWaiter)
+        .onMessage(Notified.class, this::onNotified)
+        .onMessage(Failed.class, failed -> onAcquireFailed(failed.cause()))
+        .onMessageEquals(Signal.DEADLINE, () -> withdraw(error(Reason.TIMED_OUT)))
+        .onMessageEquals(Signal.CLOSE, () -> withdraw(error(Reason.CLOSED)))
+        .onMessageEquals(Signal.RELEASE, this::releasing)
+        .build();
+  }
+
+  /** Also renews a waiting claim, or puts it at the end of the queue if it has expired. */
+  private Behavior<Message> sendAcquire() {
+    return send(new Acquire(request.lock(), id, timeToLive(), request.mayWait()));
+  }
+
+  private Behavior<Message> onAnswerToWaiter(Answered answered) {
+    note(answered);
+    return switch (view.latest().status()) {
+      case HOLDS -> holdIfFresh();
+      case WAITS, ENDED -> {
+        waitsSince.accept(view.latest().index());
+        yield Behaviors.same();
+      }
+      case BUSY -> stopAfter(() -> request.result().complete(Optional.empty()));
+      case QUEUE_FULL ->
+          stopAfter(() -> request.result().completeExceptionally(error(Reason.QUEUE_FULL)));
+    };
+  }
+
+  private Behavior<Message> onNotified(Notified notified) {
+    view = view.notified(notified.report());
+    return holdIfFresh();
+  }
+
+  private Behavior<Message> onAcquireFailed(Throwable cause) {
+    var isPermanent =
+        cause instanceof RaftException.CommandRefused
+            || cause instanceof RaftException.CommandFailed;
+    return isPermanent || !request.mayWait() ? withdraw(cause) : retry(cause);
+  }
+
+  private Behavior<Message> withdraw(Throwable cause) {
+    // The Release is sent first, so that it precedes the caller's next Acquire.
+    var next = releasing();
+    environment.callbacks().execute(() -> request.result().completeExceptionally(cause));
+    return next;
+  }
+
+  private Behavior<Message> holdIfFresh() {
+    if (!view.isFreshGrant(now())) {
+      return Behaviors.same();
+    }
+    var self = context.getSelf();
+    var lock =
+        new HeldLock(
+            request.lock(),
+            view.latest().token(),
+            view.validUntil(),
+            environment.clock(),
+            () -> {
+              self.tell(Signal.RELEASE);
+              return ended.minimalCompletionStage();
+            });
+    startTimer(Signal.DEADLINE, view.validUntil());
+    environment.callbacks().execute(() -> request.result().complete(Optional.of(lock)));
+    return holding(lock);
+  }
+
+  private Behavior<Message> holding(HeldLock lock) {
+    return Behaviors.receive(Message.class)
+        .onMessageEquals(Signal.SEND, () -> send(new Renew(request.lock(), id, timeToLive())))
+        .onMessage(Answered.class, answered -> onAnswerToHolder(lock, answered))
+        .onMessage(Failed.class, failed -> retry(failed.cause()))
+        .onMessageEquals(Signal.DEADLINE, () -> lose(lock, Reason.NOT_RENEWED))
+        .onMessageEquals(Signal.CLOSE, () -> lose(lock, Reason.CLOSED))
+        .onMessageEquals(Signal.RELEASE, this::releasing)
+        .onAnyMessage(lateNotification -> Behaviors.same())
+        .onSignal(PostStop.class, signal -> lose(lock, Reason.CLOSED))
+        .build();
+  }
+
+  private Behavior<Message> onAnswerToHolder(HeldLock lock, Answered answered) {
+    note(answered);
+    if (view.latest().token() != lock.token()) {
+      return lose(lock, lock.isHeld() ? Reason.REVOKED : Reason.NOT_RENEWED);
+    }
+    if (lock.extendUntil(view.validUntil())) {
+      startTimer(Signal.DEADLINE, view.validUntil());
+    }
+    return Behaviors.same();
+  }
+
+  /** Lets the claim expire. A release would take away the holder's time to stop its work. */
+  private Behavior<Message> lose(HeldLock lock, Reason reason) {
+    var loss = error(reason);
+    lock.end();
+    return stopAfter(
+        () -> {
+          ended.complete(Done.done());
+          lock.reportLoss(loss);
+        });
+  }
+
+  private Behavior<Message> releasing() {
+    timers.cancelAll();
+    var giveUpAt = now() + timeToLive().toNanos();
+    sendRelease();
+    return Behaviors.receive(Message.class)
+        .onMessageEquals(Signal.SEND, this::sendRelease)
+        .onMessage(Released.class, released -> onReleased(released.failure(), giveUpAt))
+        .onAnyMessage(late -> Behaviors.same())
+        .onSignal(
+            PostStop.class,
+            signal -> stopAfter(() -> ended.completeExceptionally(error(Reason.CLOSED))))
+        .build();
+  }
+
+  private Behavior<Message> sendRelease() {
+    context.pipeToSelf(
+        environment.client().propose(new Release(request.lock(), id)),
+        (done, failure) -> new Released(failure));
+    return Behaviors.same();
+  }
+
+  private Behavior<Message> onReleased(@Nullable Throwable failure, long giveUpAt) {
+    if (failure == null) {
+      return stopAfter(() -> ended.complete(Done.done()));
+    }
+    return now() - giveUpAt < 0
+        ? retry(failure)
+        : stopAfter(() -> ended.completeExceptionally(failure));
+  }
+
+  private Behavior<Message> send(Command<Report> command) {
+    if (!awaitsReply) {
+      awaitsReply = true;
+      var sentAt = now();
+      context.pipeToSelf(
+          environment.client().propose(command),
+          (reply, failure) -> failure == null ? new Answered(reply, sentAt) : new Failed(failure));
+    }
+    return Behaviors.same();
+  }
+
+  private void note(Answered answered) {
+    awaitsReply = false;
+    view = view.answered(answered.reply(), answered.sentAt());
+    startTimer(Signal.SEND, view.renewAt());
+  }
+
+  private Behavior<Message> retry(Throwable cause) {
+    context.getLog().debug("A request for the lock {} is repeated.", request.lock(), cause);
+    awaitsReply = false;
+    timers.startSingleTimer(Signal.SEND, RETRY_DELAY);
+    return Behaviors.same();
+  }
+
+  /** Only the first call counts, because {@code PostStop} follows each. */
+  private Behavior<Message> stopAfter(Runnable completion) {
+    if (!isStopping) {
+      isStopping = true;
+      environment.callbacks().execute(completion);
+    }
+    return Behaviors.stopped();
+  }
+
+  private void startTimer(Signal signal, long time) {
+    timers.startSingleTimer(signal, Duration.ofNanos(Math.max(0, time - now())));
+  }
+
+  private LockException error(Reason reason) {
+    return new LockException(reason, request.lock());
+  }
+
+  private Duration timeToLive() {
+    return request.timeToLive().duration();
+  }
+
+  private long now() {
+    return environment.clock().getAsLong();
+  }
+}

@@ -1,0 +1,213 @@
+package io.pekkoraft.lock;
+
+import io.pekkoraft.LogIndex;
+import io.pekkoraft.Notification;
+import io.pekkoraft.javadsl.RaftGroup;
+import io.pekkoraft.lock.Claimant.Signal;
+import io.pekkoraft.lock.LockProtocol.Report;
+import java.time.Duration;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import org.apache.pekko.actor.DeadLetterSuppression;
+import org.apache.pekko.actor.typed.ActorRef;
+import org.apache.pekko.actor.typed.Behavior;
+import org.apache.pekko.actor.typed.DispatcherSelector;
+import org.apache.pekko.actor.typed.PostStop;
+import org.apache.pekko.actor.typed.javadsl.AbstractBehavior;
+import org.apache.pekko.actor.typed.javadsl.ActorContext;
+import org.apache.pekko.actor.typed.javadsl.Behaviors;
+import org.apache.pekko.actor.typed.javadsl.Receive;
+import org.apache.pekko.actor.typed.javadsl.TimerScheduler;
+import org.apache.pekko.stream.KillSwitch;
+import org.apache.pekko.stream.KillSwitches;
+import org.apache.pekko.stream.javadsl.Keep;
+import org.apache.pekko.stream.javadsl.Sink;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The actor behind {@link Locks}. It spawns a {@link Claimant} for each claim, and passes the
+ * group's notifications on to them.
+ *
+ * <p>One subscription serves all waiters. It begins after an index at which a claim was waiting, so
+ * it includes that claim's grant. A claim that was last seen waiting before that index asks the
+ * group again. So do all claims when the subscription has failed, and the first reply starts a new
+ * one.
+ */
+final class LockClient extends AbstractBehavior<LockClient.Message> {
+  private static final Duration RESUBSCRIBE_DELAY = Duration.ofMillis(250);
+
+  /** Longer than the longest time between two renewals of a waiter. */
+  private static final Duration UNSUBSCRIBE_AFTER = Duration.ofMinutes(1);
+
+  sealed interface Message extends DeadLetterSuppression {}
+
+  record Claim(Claimant.Request request) implements Message {}
+
+  /** Ends all claims, and then stops the actor. */
+  record Close() implements Message {}
+
+  private record Waits(String claim, long index) implements Message {}
+
+  private record Granted(Report report) implements Message {}
+
+  private record ClaimEnded(String claim) implements Message {}
+
+  private record SubscriptionEnded(Subscription which, @Nullable Throwable cause)
+      implements Message {}
+
+  private enum Timer implements Message {
+    REFRESH,
+    UNSUBSCRIBE
+  }
+
+  private record Subscription(long after, KillSwitch killSwitch) {}
+
+  private final TimerScheduler<Message> timers;
+  private final String id;
+  private final RaftGroup group;
+  private final Claimant.Environment environment;
+  private final Runnable onStop;
+  private final Map<String, ActorRef<Claimant.Message>> claimants = new LinkedHashMap<>();
+  private @Nullable Subscription subscription;
+  private long lastNumber;
+  private boolean isClosing;
+
+  private LockClient(
+      ActorContext<Message> context,
+      TimerScheduler<Message> timers,
+      String id,
+      RaftGroup group,
+      Claimant.Environment environment,
+      Runnable onStop) {
+    super(context);
+    this.timers = timers;
+    this.id = id;
+    this.group = group;
+    this.environment = environment;
+    this.onStop = onStop;
+  }
+
+  /**
+   * @param id differs from that of each other client, also of an earlier process
+   */
+  static Behavior<Message> create(
+      String id, RaftGroup group, Claimant.Environment environment, Runnable onStop) {
+    return Behaviors.setup(
+        context ->
+            Behaviors.withTimers(
+                timers -> new LockClient(context, timers, id, group, environment, onStop)));
+  }
+
+  @Override
+  public Receive<Message> createReceive() {
+    return newReceiveBuilder()
+        .onMessage(Claim.class, claim -> onClaim(claim.request()))
+        .onMessage(Waits.class, this::onWaits)
+        .onMessage(
+            Granted.class,
+            granted -> tell(granted.report().claim(), new Claimant.Notified(granted.report())))
+        .onMessage(ClaimEnded.class, this::onClaimEnded)
+        .onMessage(SubscriptionEnded.class, this::onSubscriptionEnded)
+        .onMessageEquals(Timer.REFRESH, () -> tellAll(Signal.REFRESH))
+        .onMessageEquals(Timer.UNSUBSCRIBE, this::unsubscribe)
+        .onMessage(Close.class, close -> onClose())
+        .onSignal(PostStop.class, signal -> onPostStop())
+        .build();
+  }
+
+  private Behavior<Message> onClaim(Claimant.Request request) {
+    if (isClosing) {
+      return this; // Locks fails the request when this actor has stopped.
+    }
+    var self = getContext().getSelf();
+    var number = ++lastNumber;
+    var claim = id + "/" + number;
+    var claimant =
+        getContext()
+            .spawn(
+                Claimant.create(
+                    environment, claim, request, index -> self.tell(new Waits(claim, index))),
+                "claim-" + number,
+                DispatcherSelector.sameAsParent());
+    getContext().watchWith(claimant, new ClaimEnded(claim));
+    claimants.put(claim, claimant);
+    return this;
+  }
+
+  private Behavior<Message> onWaits(Waits waits) {
+    timers.startSingleTimer(Timer.UNSUBSCRIBE, UNSUBSCRIBE_AFTER);
+    if (subscription == null) {
+      subscription = subscribe(waits.index());
+    } else if (waits.index() < subscription.after()) {
+      tell(waits.claim(), Signal.REFRESH);
+    }
+    return this;
+  }
+
+  private Subscription subscribe(long after) {
+    var self = getContext().getSelf();
+    var running =
+        group
+            .subscribe(Report.class, LogIndex.of(after))
+            .mapConcat(Notification::values)
+            .filter(report -> report.claim().startsWith(id))
+            .viaMat(KillSwitches.single(), Keep.right())
+            .toMat(Sink.foreach(report -> self.tell(new Granted(report))), Keep.both())
+            .run(getContext().getSystem());
+    var started = new Subscription(after, running.first());
+    running
+        .second()
+        .whenComplete((done, cause) -> self.tell(new SubscriptionEnded(started, cause)));
+    return started;
+  }
+
+  private Behavior<Message> onSubscriptionEnded(SubscriptionEnded ended) {
+    if (ended.which() == subscription) {
+      getContext().getLog().debug("The subscription to grants has ended.", ended.cause());
+      subscription = null;
+      timers.startSingleTimer(Timer.REFRESH, RESUBSCRIBE_DELAY);
+    }
+    return this;
+  }
+
+  private Behavior<Message> unsubscribe() {
+    if (subscription != null) {
+      subscription.killSwitch().shutdown();
+      subscription = null;
+    }
+    return this;
+  }
+
+  private Behavior<Message> onClose() {
+    isClosing = true;
+    tellAll(Signal.CLOSE);
+    return stopIfClosed();
+  }
+
+  private Behavior<Message> onClaimEnded(ClaimEnded ended) {
+    claimants.remove(ended.claim());
+    return stopIfClosed();
+  }
+
+  private Behavior<Message> stopIfClosed() {
+    return isClosing && claimants.isEmpty() ? Behaviors.stopped() : this;
+  }
+
+  private Behavior<Message> onPostStop() {
+    environment.callbacks().execute(onStop);
+    return unsubscribe();
+  }
+
+  private Behavior<Message> tell(String claim, Claimant.Message message) {
+    var claimant = claimants.get(claim);
+    if (claimant != null) {
+      claimant.tell(message);
+    }
+    return this;
+  }
+
+  private Behavior<Message> tellAll(Claimant.Message message) {
+    claimants.values().forEach(claimant -> claimant.tell(message));
+    return this;
+  }
+}

@@ -1,0 +1,157 @@
+package io.pekkoraft.lock;
+
+import io.pekkoraft.CommandContext;
+import io.pekkoraft.CommandHandler;
+import io.pekkoraft.Effect;
+import io.pekkoraft.QueryHandler;
+import io.pekkoraft.StateMachine;
+import io.pekkoraft.lock.LockProtocol.Acquire;
+import io.pekkoraft.lock.LockProtocol.Claims;
+import io.pekkoraft.lock.LockProtocol.Expire;
+import io.pekkoraft.lock.LockProtocol.GetClaims;
+import io.pekkoraft.lock.LockProtocol.Release;
+import io.pekkoraft.lock.LockProtocol.Renew;
+import io.pekkoraft.lock.LockProtocol.Reopen;
+import io.pekkoraft.lock.LockProtocol.Report;
+import io.pekkoraft.lock.LockProtocol.Status;
+import java.time.Duration;
+import org.apache.pekko.Done;
+
+/**
+ * The group's side of the locks. Each lock is a queue of claims, and the first claim holds it. Each
+ * claim has a timer that ends it, and that each renewal starts again. So a holder or a waiter that
+ * has died is removed after its time to live.
+ *
+ * <p>The command that ends a holder's claim also grants the lock to the next claim, and publishes
+ * that. Its log index is the fencing token. The grant leaves that claim's timer as it is, because
+ * the client counts from its own last request, and can't know when the grant took place.
+ *
+ * <p>A restored state may lack holders that the former group has granted after the backup. So a
+ * restore ends all claims, and no lock is granted until the longest time to live has passed.
+ */
+final class LockMachine extends StateMachine<LockTable> {
+  /** The most claims that may wait behind the first one. */
+  static final int MAX_WAITERS = 1000;
+
+  private static final String REOPEN_TIMER = "reopen";
+
+  @Override
+  public LockTable emptyState() {
+    return LockTable.EMPTY;
+  }
+
+  @Override
+  public CommandHandler<LockTable> commandHandler() {
+    return newCommandHandlerBuilder()
+        .onCommand(Acquire.class, this::onAcquire)
+        .onCommand(Renew.class, this::onRenew)
+        .onCommand(
+            Release.class, (context, table, it) -> end(context, table, it.lock(), it.claim()))
+        .onCommand(Expire.class, (context, table, it) -> end(context, table, it.lock(), it.claim()))
+        .onCommand(Reopen.class, this::onReopen)
+        .build();
+  }
+
+  @Override
+  public QueryHandler<LockTable> queryHandler() {
+    return newQueryHandlerBuilder()
+        .onQuery(GetClaims.class, (table, get) -> new Claims(table.lock(get.lock()).claims()))
+        .build();
+  }
+
+  private Effect<Report, LockTable> onAcquire(
+      CommandContext context, LockTable stored, Acquire acquire) {
+    var change = new Change(context, stored);
+    var lock = change.table.lock(acquire.lock());
+    var claim = acquire.claim();
+    if (!lock.has(claim)) {
+      var isFree = change.table.open() && lock.claims().isEmpty();
+      if (!isFree && !acquire.mayWait()) {
+        return change.refuse(claim, Status.BUSY);
+      }
+      if (lock.claims().size() > MAX_WAITERS) {
+        return change.refuse(claim, Status.QUEUE_FULL);
+      }
+      lock = lock.with(claim);
+    }
+    return change.keepAlive(acquire.lock(), lock, claim, acquire.timeToLive());
+  }
+
+  private Effect<Report, LockTable> onRenew(CommandContext context, LockTable stored, Renew renew) {
+    var change = new Change(context, stored);
+    var lock = change.table.lock(renew.lock());
+    return lock.has(renew.claim())
+        ? change.keepAlive(renew.lock(), lock, renew.claim(), renew.timeToLive())
+        : change.refuse(renew.claim(), Status.ENDED);
+  }
+
+  private Effect<Done, LockTable> end(
+      CommandContext context, LockTable stored, String name, String claim) {
+    var change = new Change(context, stored);
+    var lock = change.table.lock(name).without(claim);
+    return change.store(name, lock, claim).thenCancelTimer(claim).thenReply(Done.done());
+  }
+
+  /** Grants nothing itself: each lock is granted when one of its waiters renews its claim. */
+  private Effect<Done, LockTable> onReopen(
+      CommandContext context, LockTable stored, Reopen reopen) {
+    var change = new Change(context, stored);
+    var isLatestRestore = reopen.restoredAt() == change.table.restoredAt();
+    return change
+        .persist(isLatestRestore ? change.table.reopened() : change.table)
+        .thenReply(Done.done());
+  }
+
+  /** Builds the effect of one command, which may be the first after a restore. */
+  private final class Change {
+    private final long index;
+    private final boolean beginsWait;
+    private final LockTable table;
+
+    Change(CommandContext context, LockTable stored) {
+      var restoredAt = context.restoredAt().value();
+      this.index = context.index().value();
+      var followsRestore = restoredAt != stored.restoredAt();
+      this.table = followsRestore ? stored.afterRestore(restoredAt) : stored;
+      this.beginsWait = followsRestore && !table.open();
+    }
+
+    Effect<Report, LockTable> keepAlive(
+        String name, LockState lock, String claim, Duration timeToLive) {
+      return store(name, lock, claim)
+          .thenStartTimer(claim, timeToLive, new Expire(name, claim))
+          .thenReply(report(grantIfDue(lock), claim));
+    }
+
+    Effect<Report, LockTable> refuse(String claim, Status status) {
+      return persist(table).thenReply(new Report(claim, status, 0, index));
+    }
+
+    /** Stores a lock, and notifies a new holder unless the reply to {@code sender} tells it. */
+    Effect.Builder<LockTable> store(String name, LockState lock, String sender) {
+      var next = grantIfDue(lock);
+      var effect = persist(table.with(name, next));
+      var hasNewHolder = next.token() != lock.token();
+      return hasNewHolder && !next.isHeldBy(sender)
+          ? effect.thenPublish(report(next, next.first()))
+          : effect;
+    }
+
+    Effect.Builder<LockTable> persist(LockTable next) {
+      var effect = Effect().persist(next);
+      return beginsWait
+          ? effect.thenStartTimer(REOPEN_TIMER, TimeToLive.MAX, new Reopen(table.restoredAt()))
+          : effect;
+    }
+
+    private LockState grantIfDue(LockState lock) {
+      return table.open() && lock.awaitsGrant() ? lock.granted(index) : lock;
+    }
+
+    private Report report(LockState lock, String claim) {
+      return lock.isHeldBy(claim)
+          ? new Report(claim, Status.HOLDS, lock.token(), index)
+          : new Report(claim, Status.WAITS, 0, index);
+    }
+  }
+}

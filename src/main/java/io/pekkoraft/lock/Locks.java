@@ -1,0 +1,232 @@
+package io.pekkoraft.lock;
+
+import static java.util.Objects.requireNonNull;
+
+import io.pekkoraft.RaftException;
+import io.pekkoraft.StateMachine;
+import io.pekkoraft.javadsl.RaftClient;
+import io.pekkoraft.javadsl.RaftGroup;
+import io.pekkoraft.lock.LockException.Reason;
+import io.pekkoraft.lock.LockProtocol.Claims;
+import io.pekkoraft.lock.LockProtocol.GetClaims;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ThreadLocalRandom;
+import java.util.function.Function;
+import org.apache.pekko.Done;
+import org.apache.pekko.actor.typed.ActorRef;
+import org.apache.pekko.actor.typed.ActorSystem;
+import org.apache.pekko.actor.typed.DispatcherSelector;
+
+/**
+ * A client of the locks that one Raft group keeps. One client serves a whole process. Thread-safe.
+ *
+ * <pre>{@code
+ * var locks = Locks.start(system, ClusterRaft.get(system).init("locks", Locks::stateMachine));
+ *
+ * locks.acquire("invoices").thenCompose(lock ->
+ *     sendInvoices(lock.token()).whenComplete((sent, failure) -> lock.release()));
+ * }</pre>
+ *
+ * <p>A lock has at most one holder, and waiters get it in the order of their arrival at the group.
+ * It is not reentrant: each call is a contender of its own. The name of a lock has from 1 to 255
+ * characters; another one causes an {@link IllegalArgumentException}.
+ *
+ * <p>The client renews each lock and each place in a queue in the background. If it dies or is cut
+ * off, the group removes them after the {@linkplain #withTimeToLive time to live}. Before that, the
+ * holder has {@linkplain HeldLock#lost given up} by its own monotonic clock.
+ *
+ * <p>Futures are completed on {@code pekko-raft.client-dispatcher}. Don't block in their callbacks,
+ * because that delays the renewals.
+ */
+public final class Locks {
+  private static final int MAX_NAME_LENGTH = 255;
+  private static final Duration MAX_TIMEOUT = Duration.ofDays(30);
+
+  private final RaftClient client;
+  private final ActorRef<LockClient.Message> actor;
+  private final OpenRequests open;
+  private final TimeToLive timeToLive;
+
+  /** The requests without a result. A request that the stopped actor has not seen fails here. */
+  private record OpenRequests(Set<Claimant.Request> requests, CompletableFuture<Done> stopped) {
+    void add(Claimant.Request request) {
+      requests.add(request);
+      request.result().whenComplete((lock, failure) -> requests.remove(request));
+      if (stopped.isDone()) {
+        fail(request);
+      }
+    }
+
+    void stop() {
+      stopped.complete(Done.done());
+      requests.forEach(OpenRequests::fail);
+    }
+
+    private static void fail(Claimant.Request request) {
+      request.result().completeExceptionally(new LockException(Reason.CLOSED, request.lock()));
+    }
+  }
+
+  private Locks(
+      RaftClient client,
+      ActorRef<LockClient.Message> actor,
+      OpenRequests open,
+      TimeToLive timeToLive) {
+    this.client = client;
+    this.actor = actor;
+    this.open = open;
+    this.timeToLive = timeToLive;
+  }
+
+  /** Creates the state machine that each peer of the locks' group runs. */
+  public static StateMachine<?> stateMachine() {
+    return new LockMachine();
+  }
+
+  /**
+   * Starts a client whose locks have a time to live of 15 s. It runs until it is closed.
+   *
+   * @param group a group that runs {@link #stateMachine}, wherever its peers are
+   */
+  public static Locks start(ActorSystem<?> system, RaftGroup group) {
+    requireNonNull(system, "system must not be null");
+    requireNonNull(group, "group must not be null");
+    // The simulator seeds this generator, but not that of UUID.randomUUID.
+    var random = ThreadLocalRandom.current();
+    var uuid = new UUID(random.nextLong(), random.nextLong());
+    var client = RaftClient.start(group);
+    var callbacks =
+        system.dispatchers().lookup(DispatcherSelector.fromConfig("pekko-raft.client-dispatcher"));
+    var open = new OpenRequests(ConcurrentHashMap.newKeySet(), new CompletableFuture<>());
+    var actor =
+        system.systemActorOf(
+            LockClient.create(
+                system.address().hostPort() + "/" + uuid,
+                group,
+                new Claimant.Environment(client, group::nanoTime, callbacks),
+                open::stop),
+            "raft-locks-" + uuid,
+            DispatcherSelector.fromConfig("pekko-raft.dispatcher"));
+    var drift = system.settings().config().getDouble("pekko-raft.reads.max-clock-drift");
+    return new Locks(client, actor, open, new TimeToLive(TimeToLive.DEFAULT, drift));
+  }
+
+  /**
+   * A view of this client that acquires locks with another time to live. That is how long a dead
+   * holder blocks its lock. A holder outlasts an election, a pause or a partition of up to 60 % of
+   * it, with the default of {@code pekko-raft.reads.max-clock-drift}.
+   *
+   * @param timeToLive from 3 s to 2 minutes
+   * @throws IllegalArgumentException if it is outside that range
+   */
+  public Locks withTimeToLive(Duration timeToLive) {
+    var changed = new TimeToLive(timeToLive, this.timeToLive.maxClockDrift());
+    return new Locks(client, actor, open, changed);
+  }
+
+  /**
+   * Waits for a lock without a limit, also while the group has no leader. To leave the queue,
+   * cancel the returned future itself; cancelling a future that is derived from it has no effect.
+   *
+   * @return the lock. Fails with a {@link LockException} if the queue is full or the client is
+   *     closed, or with a {@link RaftException} if the group refuses the request, for example
+   *     because it has too many timers
+   */
+  public CompletableFuture<HeldLock> acquire(String name) {
+    return claim(name, true, Optional.empty(), Optional::orElseThrow);
+  }
+
+  /**
+   * Like {@link #acquire(String)}, but leaves the queue after {@code timeout}, and then fails with
+   * {@link Reason#TIMED_OUT}.
+   *
+   * @param timeout more than 0, and at most 30 days
+   */
+  public CompletableFuture<HeldLock> acquire(String name, Duration timeout) {
+    requireNonNull(timeout, "timeout must not be null");
+    if (timeout.isNegative() || timeout.isZero() || timeout.compareTo(MAX_TIMEOUT) > 0) {
+      throw new IllegalArgumentException(
+          "The timeout must be more than 0 and at most 30 days, but was "
+              + timeout
+              + ". Use tryAcquire not to wait, and acquire(name) to wait without a limit.");
+    }
+    return claim(name, true, Optional.of(timeout), Optional::orElseThrow);
+  }
+
+  /**
+   * Acquires a lock if it has neither a holder nor a waiter.
+   *
+   * @return the lock, or empty if it is not free. Fails with a {@link RaftException} if the group
+   *     does not answer within {@code pekko-raft.client.timeout}; a grant that has taken place all
+   *     the same is released
+   */
+  public CompletableFuture<Optional<HeldLock>> tryAcquire(String name) {
+    return claim(name, false, Optional.empty(), Function.identity());
+  }
+
+  /**
+   * Describes the holder of a lock and then its waiters, for an operator. Each text begins with the
+   * address of the contender's actor system.
+   */
+  public CompletionStage<List<String>> contenders(String name) {
+    return client.read(new GetClaims(requireName(name))).thenApply(Claims::ids);
+  }
+
+  /**
+   * Closes this client and its views. Waiters leave their queues and fail. Locks that are still
+   * held are {@linkplain HeldLock#lost lost} and then expire, so release them first.
+   *
+   * @return completes when the client has stopped
+   */
+  public CompletionStage<Done> close() {
+    actor.tell(new LockClient.Close());
+    return open.stopped().thenCompose(stopped -> client.close());
+  }
+
+  private <T> CompletableFuture<T> claim(
+      String name,
+      boolean mayWait,
+      Optional<Duration> timeout,
+      Function<Optional<HeldLock>, T> toResult) {
+    var outcome = new CompletableFuture<Optional<HeldLock>>();
+    var request = new Claimant.Request(requireName(name), timeToLive, mayWait, timeout, outcome);
+    var result = new CompletableFuture<T>();
+    outcome.whenComplete(
+        (lock, failure) -> {
+          if (failure != null) {
+            result.completeExceptionally(failure);
+          } else if (!result.complete(toResult.apply(lock))) {
+            lock.ifPresent(HeldLock::release); // The caller has just given up.
+          }
+        });
+    result.whenComplete(
+        (lock, failure) -> {
+          if (!outcome.isDone()) {
+            outcome.cancel(false);
+          }
+        });
+    open.add(request);
+    actor.tell(new LockClient.Claim(request));
+    return result;
+  }
+
+  private static String requireName(String name) {
+    requireNonNull(name, "name must not be null");
+    if (name.isEmpty() || name.length() > MAX_NAME_LENGTH) {
+      throw new IllegalArgumentException(
+          "The name of a lock must have from 1 to "
+              + MAX_NAME_LENGTH
+              + " characters, but has "
+              + name.length()
+              + ".");
+    }
+    return name;
+  }
+}

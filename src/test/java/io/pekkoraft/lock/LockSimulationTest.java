@@ -1,0 +1,84 @@
+package io.pekkoraft.lock;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.pekkoraft.FullTier;
+import io.pekkoraft.Seeds;
+import io.pekkoraft.Slow;
+import io.pekkoraft.WithoutLogging;
+import java.util.stream.LongStream;
+import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
+
+/** Runs the production locks in the simulator. */
+@Tag("simulated")
+@ExtendWith(WithoutLogging.class)
+@Slow
+class LockSimulationTest {
+  @Test
+  @DisplayName("waiters get the lock in their order, by a notification and with rising tokens")
+  void fairQueue() {
+    LockStories.fairQueue(1);
+  }
+
+  @Test
+  @DisplayName("a holder that is cut off has time to stop before the next grant, despite drift")
+  void cutOffHolder() {
+    LockStories.cutOffHolder(1);
+  }
+
+  @Test
+  @DisplayName("a paused holder does not believe in its lock once that is granted again")
+  void pausedHolder() {
+    LockStories.pausedHolder(1);
+  }
+
+  @Test
+  @DisplayName("an election ends no lock and no place in a queue, even with the shortest TTL")
+  void elections() {
+    LongStream.rangeClosed(1, Seeds.count(3)).forEach(LockStories::elections);
+  }
+
+  @Test
+  @DisplayName("a dead holder and a dead waiter are both removed within one time to live")
+  void deadClients() {
+    LockStories.deadClients(1);
+  }
+
+  @Test
+  @DisplayName("a waiter learns of a grant that it has missed, but not of one that has expired")
+  void missedGrant() {
+    LockStories.missedGrant(1);
+  }
+
+  @Test
+  @DisplayName("a grant from the queue lasts only as long as the waiter's last renewal")
+  void unrenewedGrant() {
+    LockStories.unrenewedGrant(1);
+  }
+
+  @Test
+  @DisplayName("a caller that times out, cancels or closes leaves no claim in the queue")
+  void withdrawals() {
+    LockStories.withdrawals(1);
+  }
+
+  @Test
+  @DisplayName("under random faults, tokens rise and no two clients believe that they hold a lock")
+  void randomFaults() {
+    var seeds = Seeds.count(6);
+    var grants =
+        LongStream.rangeClosed(1, seeds).mapToInt(seed -> LockChaos.run(seed).grants()).sum();
+    System.out.printf("locks: %d runs, %d grants%n", seeds, grants);
+    assertThat(grants).isGreaterThan(5 * seeds);
+  }
+
+  @Test
+  @FullTier
+  @DisplayName("a seed replays its run")
+  void replays() {
+    assertThat(LockChaos.run(2)).isEqualTo(LockChaos.run(2));
+  }
+}

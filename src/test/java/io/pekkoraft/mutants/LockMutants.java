@@ -1,0 +1,78 @@
+package io.pekkoraft.mutants;
+
+import static io.pekkoraft.mutants.Mutant.edit;
+import static io.pekkoraft.mutants.Mutant.mutant;
+
+import java.util.stream.Stream;
+
+/** Mutants (deliberate mistakes) in the locks. */
+final class LockMutants {
+  private static final String TOKENS = "own: each holder has a higher token than all before it";
+  private static final String EXCLUSION = "own: a holder gives up before the next grant";
+  private static final String HAND_OVER = "own: the oldest live waiter gets the lock at once";
+  private static final String MACHINE = "lock/LockMachine.java";
+  private static final String CLAIMANT = "lock/Claimant.java";
+  private static final String VIEW = "lock/ClaimView.java";
+
+  private LockMutants() {}
+
+  static Stream<Mutant> all() {
+    return Stream.of(
+        mutant(
+            "a lock's token is the term",
+            TOKENS,
+            Story.LOCK_CHAOS,
+            edit(MACHINE, "context.index().value()", "context.term().value()")),
+        mutant(
+            "the next holder of a lock inherits the token",
+            TOKENS,
+            Story.LOCK_CHAOS,
+            edit("lock/LockState.java", "isHeldBy(claim) ? 0 : token", "token")),
+        mutant(
+            "a waiter that leaves ends the holder's grant",
+            EXCLUSION,
+            Story.LOCK_CHAOS,
+            edit("lock/LockState.java", "isHeldBy(claim) ? 0 : token", "0")),
+        mutant(
+            "a lock's holder counts from the reply",
+            EXCLUSION,
+            Story.PAUSED_HOLDER,
+            edit(CLAIMANT, "answered.sentAt()", "now()")),
+        mutant(
+            "a lock's holder relies on its timer instead of the clock",
+            EXCLUSION,
+            Story.PAUSED_HOLDER,
+            edit("lock/HeldLock.java", "clock.getAsLong() - validUntil >= 0", "false")),
+        mutant(
+            "a lock's holder allows for no drift",
+            EXCLUSION,
+            Story.CUT_OFF_HOLDER,
+            edit("lock/TimeToLive.java", "* (1 - maxClockDrift) / (1 + maxClockDrift)", "")),
+        mutant(
+            "a grant from the queue counts from its notification",
+            EXCLUSION,
+            Story.UNRENEWED_GRANT,
+            edit(
+                CLAIMANT,
+                "view.notified(notified.report())",
+                "view.answered(notified.report(), now())")),
+        mutant(
+            "a lock's renewal does not start the timer again",
+            EXCLUSION,
+            Story.LOCK_CHAOS,
+            edit(
+                MACHINE,
+                "change.keepAlive(renew.lock(), lock, renew.claim(), renew.timeToLive())",
+                "Effect().reply(change.report(lock, renew.claim()))")),
+        mutant(
+            "a grant is not published",
+            HAND_OVER,
+            Story.FAIR_QUEUE,
+            edit(MACHINE, "hasNewHolder && !next.isHeldBy(sender)", "false")),
+        mutant(
+            "a cancelled waiter stays in the queue",
+            HAND_OVER,
+            Story.WITHDRAWALS,
+            edit(CLAIMANT, "if (cancelled != null)", "if (false)")));
+  }
+}
