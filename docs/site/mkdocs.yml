@@ -78,6 +78,7 @@ nav:
       - Replicate a state machine:
           - Write a state machine: docs/guide/state-machines.md
           - Retry commands safely: docs/guide/clients-and-sessions.md
+          - Use locks and leases: docs/guide/locks.md
           - Add and remove peers: docs/guide/membership.md
           - Store log and snapshots: docs/guide/snapshots-and-storage.md
       - Go to production:
@@ -159,6 +160,7 @@ nav:
           - What is wrong: docs/internals/decisions/problems.md
           - State machines: docs/internals/decisions/state-machines.md
           - Clients and sessions: docs/internals/decisions/clients.md
+          - Locks: docs/internals/decisions/locks.md
   - Contributing:
       - Build and test: CONTRIBUTING.md
       - docs/internals/simulation.md

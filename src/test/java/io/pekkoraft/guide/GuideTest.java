@@ -99,8 +99,10 @@ class GuideTest {
       "every Java block of a page is an excerpt from the sample or an example in this package")
   void javaCode(Path page) throws IOException {
     var examples = new StringBuilder();
-    for (var file : files(Path.of("samples/src/main/java/shop"))) {
-      examples.append(withoutWhitespace(Files.readString(file)));
+    for (var sample : files(Path.of("samples/src/main/java"))) {
+      for (var file : files(sample)) {
+        examples.append(withoutWhitespace(Files.readString(file)));
+      }
     }
     for (var file : files(SOURCES)) {
       examples.append(withoutWhitespace(Files.readString(file)));

@@ -1,0 +1,71 @@
+package io.pekkoraft.guide;
+
+import static io.pekkoraft.Futures.await;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.typesafe.config.ConfigFactory;
+import io.pekkoraft.PeerId;
+import io.pekkoraft.javadsl.RaftGroup;
+import io.pekkoraft.lock.Locks;
+import io.pekkoraft.lock.RaftLease;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
+import org.apache.pekko.actor.typed.javadsl.Adapter;
+import org.apache.pekko.coordination.lease.javadsl.LeaseProvider;
+import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Test;
+
+/** The examples of locks.md. */
+class LockExamplesTest {
+  private static final class Job {
+    private final CompletableFuture<Long> result = new CompletableFuture<>();
+
+    CompletionStage<Long> run(long token) {
+      result.complete(token);
+      return result;
+    }
+
+    void abort() {
+      result.cancel(false);
+    }
+  }
+
+  private static CompletionStage<Long> runUnderLock(Locks locks, Job job) {
+    return locks
+        .acquire("invoices", Duration.ofSeconds(30))
+        .thenCompose(
+            lock -> {
+              lock.lost().thenAccept(reason -> job.abort());
+              return job.run(lock.token()).whenComplete((result, failure) -> lock.release());
+            });
+  }
+
+  @Test
+  @DisplayName("jobs run one after the other with rising tokens, and the settings select the lease")
+  void examples() throws Exception {
+    var settings = GuideTest.codeBlocks(Path.of("docs", "guide", "locks.md"), "hocon").get(0);
+    var kit =
+        ActorTestKit.create(
+            ConfigFactory.parseString(settings)
+                .withFallback(ConfigFactory.load("in-memory-long-timeouts.conf")));
+    try {
+      var system = kit.system();
+      var group = RaftGroup.spawn(system, "locks", PeerId.setOf("p1"), Locks::stateMachine);
+      var locks = Locks.start(system, group);
+      var impatient = locks.withTimeToLive(Duration.ofSeconds(5));
+      RaftLease.init(system, locks);
+
+      var first = await(runUnderLock(locks, new Job()));
+
+      assertThat(await(runUnderLock(impatient, new Job()))).isGreaterThan(first);
+      var section = kit.system().settings().config().getString("pekko.cluster.singleton.use-lease");
+      var lease = LeaseProvider.get(Adapter.toClassic(system)).getLease("job", section, "me");
+      assertThat(await(lease.acquire())).isTrue();
+    } finally {
+      kit.shutdownTestKit();
+    }
+  }
+}
