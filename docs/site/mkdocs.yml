@@ -77,6 +77,7 @@ nav:
           - Import data: docs/guide/import.md
       - Replicate a state machine:
           - Write a state machine: docs/guide/state-machines.md
+          - Time and timers: docs/guide/time-and-timers.md
           - Retry commands safely: docs/guide/clients-and-sessions.md
           - Use locks and leases: docs/guide/locks.md
           - Add and remove peers: docs/guide/membership.md
