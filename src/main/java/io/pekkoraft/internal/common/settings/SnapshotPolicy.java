@@ -16,6 +16,8 @@ package io.pekkoraft.internal.common.settings;
  */
 public record SnapshotPolicy(long maxEntries, long maxBytes, long minEntries, long keepBytes) {
   private static final int SNAPSHOT_SIZE_DIVISOR = 4;
+  private static final long FEW_TIMER_BYTES = 1 << 20;
+  private static final int LOG_BYTES_PER_TIMER_BYTE = 8;
 
   public SnapshotPolicy {
     if (maxEntries < 1 || maxBytes < 1 || keepBytes < 0) {
@@ -50,5 +52,16 @@ public record SnapshotPolicy(long maxEntries, long maxBytes, long minEntries, lo
     return mustFreeMemory
         || applied.count() >= maxEntries
         || applied.bytes() >= Math.max(maxBytes, lastSnapshotBytes / SNAPSHOT_SIZE_DIVISOR);
+  }
+
+  /**
+   * Whether a snapshot that {@link #isDue} should wait, unless memory is short, because it would
+   * write many timers again for few entries. 100 000 timers take about 50 ms of processor time,
+   * which a busy group would otherwise spend twice a second on each peer.
+   *
+   * @param timerBytes the size of the pending timers
+   */
+  public static boolean waitsForTimers(AppliedEntries applied, long timerBytes) {
+    return timerBytes > FEW_TIMER_BYTES && applied.bytes() < LOG_BYTES_PER_TIMER_BYTE * timerBytes;
   }
 }

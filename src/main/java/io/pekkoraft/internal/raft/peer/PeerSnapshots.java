@@ -6,6 +6,7 @@ import io.pekkoraft.RaftException.ChangeRefused.Reason;
 import io.pekkoraft.admin.LogPosition;
 import io.pekkoraft.admin.Problem;
 import io.pekkoraft.admin.RaftEvent;
+import io.pekkoraft.internal.common.settings.SnapshotPolicy;
 import io.pekkoraft.internal.common.settings.SnapshotPolicy.AppliedEntries;
 import io.pekkoraft.internal.raft.persistence.PeerEventWriter;
 import io.pekkoraft.internal.raft.persistence.SnapshotReader;
@@ -140,7 +141,10 @@ public final class PeerSnapshots {
         new AppliedEntries(applied.value() - lastIncludedIndex().value(), bytesSinceSnapshot);
     var lastLength = inEffect.map(SnapshotMeta::length).orElse(0L);
     var policy = context.settings().snapshots().policy();
-    if (mayTry && policy.isDue(sinceSnapshot, lastLength, mustFreeMemory())) {
+    var waits =
+        SnapshotPolicy.waitsForTimers(sinceSnapshot, applier.runtime().timers().bytes())
+            && !mustFreeMemory();
+    if (mayTry && !waits && policy.isDue(sinceSnapshot, lastLength, mustFreeMemory())) {
       take();
     }
   }

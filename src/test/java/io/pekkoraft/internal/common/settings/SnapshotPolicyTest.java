@@ -42,4 +42,13 @@ class SnapshotPolicyTest {
         .isInstanceOf(IllegalArgumentException.class)
         .hasMessageContaining("max-entries = 0");
   }
+
+  @Test
+  @DisplayName("with many timers, a snapshot waits until the entries have eight times their size")
+  void manyTimers() {
+    var entries = new AppliedEntries(100_000, 16 << 20);
+    assertThat(SnapshotPolicy.waitsForTimers(entries, 3 << 20)).isTrue();
+    assertThat(SnapshotPolicy.waitsForTimers(entries, 2 << 20)).isFalse();
+    assertThat(SnapshotPolicy.waitsForTimers(new AppliedEntries(1, 1), 1 << 20)).isFalse();
+  }
 }
