@@ -39,8 +39,8 @@ public final class CommandContext {
   /** Creates the context of a committed command. */
   @InternalApi
   public static CommandContext of(
-      LogIndex index, Term term, Instant timestamp, int version, LogIndex restoredAt) {
-    return new CommandContext(index, term, timestamp, version, restoredAt);
+      LogIndex index, Term term, long epochMillis, int version, LogIndex restoredAt) {
+    return new CommandContext(index, term, Instant.ofEpochMilli(epochMillis), version, restoredAt);
   }
 
   /**

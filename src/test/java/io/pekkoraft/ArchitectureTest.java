@@ -299,7 +299,8 @@ class ArchitectureTest {
                       "io.pekkoraft.internal.common.settings",
                       "io.pekkoraft.internal.common.values",
                       "io.pekkoraft.internal.common.util")
-                  .or(resideInAnyPackage(PURE_PACKAGES)));
+                  .or(resideInAnyPackage(PURE_PACKAGES))
+                  .or(IMMUTABLE_COLLECTIONS));
 
   static final ArchRule ONLY_THE_GROUP_LAYER_USES_THE_PARTS_OF_A_PEER =
       classes()

@@ -228,6 +228,11 @@ class MicrometerTest {
           TERM,
           COMMIT_INDEX,
           APPLIED_INDEX,
+          TIMERS,
+          MACHINE_VERSION,
+          SUPPORTED_MACHINE_VERSION,
+          NOTIFICATIONS,
+          NOTIFICATION_GAPS,
           LOG_ENTRIES ->
           List.of("group", "peer");
       case REFUSALS -> List.of("group", "peer", "reason");

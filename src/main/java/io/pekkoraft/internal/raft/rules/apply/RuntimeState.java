@@ -5,7 +5,6 @@ import io.pekkoraft.LogIndex;
 import io.pekkoraft.Term;
 import io.pekkoraft.internal.raft.rules.log.Stamp;
 import io.pekkoraft.internal.raft.rules.time.TimerTable;
-import java.time.Instant;
 
 /**
  * The replicated state that a group keeps for its state machine, besides the sessions. Immutable.
@@ -55,7 +54,6 @@ public record RuntimeState(
   }
 
   CommandContext contextOf(LogIndex index, Term term) {
-    return CommandContext.of(
-        index, term, Instant.ofEpochMilli(stamp.wallMillis()), version, restoredAt);
+    return CommandContext.of(index, term, stamp.wallMillis(), version, restoredAt);
   }
 }
