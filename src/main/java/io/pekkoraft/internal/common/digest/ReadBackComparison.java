@@ -1,39 +1,53 @@
 package io.pekkoraft.internal.common.digest;
 
-import com.fasterxml.jackson.databind.JsonMappingException;
 import com.fasterxml.jackson.databind.SerializerProvider;
-import com.fasterxml.jackson.databind.ser.BeanPropertyWriter;
-import com.fasterxml.jackson.databind.ser.std.BeanSerializerBase;
-import com.fasterxml.jackson.databind.util.ClassUtil;
+import io.pekkoraft.internal.common.digest.Shape.Composite;
+import io.pekkoraft.internal.common.digest.Shape.Container;
+import io.pekkoraft.internal.common.digest.Shape.Opaque;
+import io.pekkoraft.internal.common.digest.Shape.Scalar;
 import io.pekkoraft.internal.common.pekko.JacksonSerializers;
-import java.util.Arrays;
-import java.util.Collection;
-import java.util.Comparator;
-import java.util.Deque;
-import java.util.LinkedHashMap;
-import java.util.LinkedHashSet;
+import java.net.URL;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.HashMap;
+import java.util.IdentityHashMap;
+import java.util.LinkedList;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
-import java.util.PriorityQueue;
 import java.util.Set;
-import java.util.SortedMap;
-import java.util.SortedSet;
 import org.apache.pekko.serialization.Serializer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Compares a value with the copy that Jackson has read back from its serialized form.
+ * Compares a value with the copy that Jackson has read back from its serialized form. For example,
+ * Scala's {@code Map[Long, Int]} comes back with keys of the type {@code String}.
  *
  * <p>{@code equals} does not suit: many classes lack it, and it ignores the order of sets and maps.
- * This comparison follows the properties that Jackson writes. It reports only certain differences,
- * and passes over objects with a serializer of their own. A report names classes and properties,
- * but no values, because it is logged.
+ * This comparison follows the properties that Jackson writes. It uses {@code equals} for objects
+ * with a serializer of their own, and passes over those that lack it. It reports only certain
+ * differences. A report names classes and properties, but no values, because it is logged.
  */
 public final class ReadBackComparison {
-  private static final Set<String> SCALAR_PACKAGES = Set.of("java.math", "java.time");
+  private static final ClassValue<Boolean> HAS_EQUALS =
+      new ClassValue<>() {
+        @Override
+        protected Boolean computeValue(Class<?> type) {
+          try {
+            // A URL would ask the name server.
+            return type != URL.class
+                && type.getMethod("equals", Object.class).getDeclaringClass() != Object.class;
+          } catch (NoSuchMethodException e) {
+            throw new IllegalStateException(e);
+          }
+        }
+      };
 
   private final SerializerProvider serializers;
+
+  /** The objects that may be part of a cycle, and whose comparison has begun. */
+  private final Set<Object> visited = Collections.newSetFromMap(new IdentityHashMap<>());
 
   private ReadBackComparison(SerializerProvider serializers) {
     this.serializers = serializers;
@@ -59,142 +73,180 @@ public final class ReadBackComparison {
     if (written == null || read == null) {
       return written == read ? Optional.empty() : otherType(written, read);
     }
-    if (isScalar(written)) {
-      if (written.equals(read)) {
-        return Optional.empty();
-      }
-      return written.getClass() == read.getClass()
-          ? Optional.of(" changes to another " + typeOf(read))
+    var shape = Shape.of(written, serializers);
+    if (shape instanceof Scalar) {
+      // The equals of Scala's BigInt and BigDecimal accepts other kinds of numbers.
+      var isOtherNumber = written instanceof Number && written.getClass() != read.getClass();
+      return isOtherNumber ? otherType(written, read) : compareWithEquals(written, read);
+    }
+    var copy = Shape.of(read, serializers);
+    if (shape instanceof Container container) {
+      return copy instanceof Container other && container.family() == other.family()
+          ? lostBehavior(written, read).or(() -> compareElements(container, other))
           : otherType(written, read);
     }
-    if (hasComparator(written) && !hasComparator(read)) {
-      return Optional.of(" loses its comparator");
-    }
-    if (written instanceof Map<?, ?> map) {
-      return read instanceof Map<?, ?> copy ? compareMaps(map, copy) : otherType(written, read);
-    }
-    if (written instanceof Collection<?> elements) {
-      return read instanceof Collection<?> copy
-          ? compareElements(elements, copy, isOrdered(elements))
-          : otherType(written, read);
-    }
-    if (written instanceof Object[] array) {
-      return read instanceof Object[] copy
-          ? compare(Arrays.asList(array), Arrays.asList(copy))
-          : otherType(written, read);
-    }
-    if (written instanceof Optional<?> optional) {
-      return read instanceof Optional<?> copy
-          ? compare(optional.orElse(null), copy.orElse(null))
-          : otherType(written, read);
-    }
-    return compareProperties(written, read);
-  }
-
-  private Optional<String> compareMaps(Map<?, ?> written, Map<?, ?> read) {
-    var difference =
-        at(".keySet()", compareElements(written.keySet(), read.keySet(), isOrdered(written)));
-    for (var entries = written.entrySet().iterator(); difference.isEmpty() && entries.hasNext(); ) {
-      var entry = entries.next();
-      if (read.containsKey(entry.getKey())) {
-        difference = at("[]", compare(entry.getValue(), read.get(entry.getKey())));
+    if (shape instanceof Composite composite) {
+      if (!(copy instanceof Composite other) || !composite.type().equals(other.type())) {
+        return otherType(written, read);
       }
+      var isVisited = composite.mayFormCycle() && !visited.add(written);
+      return isVisited ? Optional.empty() : compareParts(composite, other);
     }
-    return difference;
+    if (HAS_EQUALS.get(written.getClass())) {
+      return compareWithEquals(written, read);
+    }
+    return copy instanceof Scalar || copy instanceof Container
+        ? otherType(written, read)
+        : Optional.empty();
   }
 
-  private Optional<String> compareElements(
-      Collection<?> written, Collection<?> read, boolean isOrdered) {
-    if (written.size() != read.size()) {
-      return Optional.of(" changes its size from " + written.size() + " to " + read.size());
-    }
-    return isOrdered ? compareInOrder(written, read) : compareInAnyOrder(written, read);
-  }
-
-  private Optional<String> compareInOrder(Collection<?> written, Collection<?> read) {
-    var copies = read.iterator();
-    for (var element : written) {
-      var copy = copies.next();
-      var difference = compare(element, copy);
-      if (difference.isPresent()) {
-        var hasMoved =
-            element != null && !element.equals(copy) && read.stream().anyMatch(element::equals);
-        return hasMoved ? Optional.of(" changes its order") : at("[]", difference);
-      }
-    }
-    return Optional.empty();
-  }
-
-  private Optional<String> compareInAnyOrder(Collection<?> written, Collection<?> read) {
-    var copies = new LinkedHashMap<Object, Object>();
-    read.forEach(copy -> copies.put(copy, copy));
-    for (var element : written) {
-      if (copies.containsKey(element)) {
-        var difference = compare(element, copies.get(element));
-        if (difference.isPresent()) {
-          return at("[]", difference);
-        }
-      } else if (element == null || isScalar(element)) { // Other elements may just lack equals.
-        return Optional.of(" loses an element of the type " + typeOf(element));
-      }
-    }
-    return Optional.empty();
-  }
-
-  private Optional<String> compareProperties(Object written, Object read) {
-    // Objects with ids may form cycles.
-    if (!(serializerOf(written) instanceof BeanSerializerBase bean) || bean.usesObjectId()) {
+  private static Optional<String> compareWithEquals(Object written, Object read) {
+    if (written.equals(read)) {
       return Optional.empty();
     }
-    if (written.getClass() != read.getClass()) {
-      return otherType(written, read);
+    return written.getClass() == read.getClass()
+        ? Optional.of(" changes to another " + typeOf(read))
+        : otherType(written, read);
+  }
+
+  /** Finds a difference that does not show in the present elements, but in later commands. */
+  private static Optional<String> lostBehavior(Object written, Object read) {
+    if (Shape.hasComparator(written) && !Shape.hasComparator(read)) {
+      return Optional.of(" loses its comparator");
     }
-    for (var properties = bean.properties(); properties.hasNext(); ) {
-      if (properties.next() instanceof BeanPropertyWriter property && !property.isVirtual()) {
-        var member = property.getMember();
-        var difference = compare(member.getValue(written), member.getValue(read));
-        if (difference.isPresent()) {
-          return at("." + property.getName(), difference);
-        }
+    return Shape.hasDefault(written) && !Shape.hasDefault(read)
+        ? Optional.of(" loses its default value")
+        : Optional.empty();
+  }
+
+  private Optional<String> compareParts(Composite written, Composite read) {
+    var copies = read.parts().iterator();
+    for (var part : written.parts()) {
+      var difference = compare(part.value(), copies.next().value());
+      if (difference.isPresent()) {
+        return at(part.path(), difference);
       }
     }
     return Optional.empty();
   }
 
-  private @Nullable Object serializerOf(Object value) {
-    try {
-      return serializers.findValueSerializer(value.getClass(), null);
-    } catch (JsonMappingException e) {
-      return null; // The value was written by a serializer that its property names.
+  private Optional<String> compareElements(Container written, Container read) {
+    int size = written.elements().size();
+    if (size != read.elements().size()) {
+      return at(
+          keysOf(written),
+          Optional.of(" changes its size from " + size + " to " + read.elements().size()));
     }
+    return written.isOrdered() ? compareInOrder(written, read) : compareInAnyOrder(written, read);
   }
 
-  private static boolean isScalar(Object value) {
-    return value instanceof String
-        || value instanceof Enum
-        || ClassUtil.primitiveType(value.getClass()) != null
-        || SCALAR_PACKAGES.contains(value.getClass().getPackageName());
-  }
-
-  private static boolean isOrdered(Object container) {
-    return container instanceof List
-        || container instanceof Deque
-        || container instanceof LinkedHashSet
-        || container instanceof SortedSet
-        || container instanceof LinkedHashMap
-        || container instanceof SortedMap;
-  }
-
-  private static boolean hasComparator(Object container) {
-    Object comparator = null;
-    if (container instanceof SortedMap<?, ?> map) {
-      comparator = map.comparator();
-    } else if (container instanceof SortedSet<?> set) {
-      comparator = set.comparator();
-    } else if (container instanceof PriorityQueue<?> queue) {
-      comparator = queue.comparator();
+  private Optional<String> compareInOrder(Container written, Container read) {
+    var copies = read.elements().iterator();
+    for (var element : written.elements()) {
+      var copy = copies.next();
+      var difference = compareElement(written, element, copy);
+      if (difference.isPresent()) {
+        var key = keyOf(written, element);
+        var hasMoved =
+            key != null
+                && !key.equals(keyOf(read, copy))
+                && read.elements().stream().anyMatch(other -> key.equals(keyOf(read, other)));
+        return hasMoved ? Optional.of(keysOf(written) + " changes its order") : difference;
+      }
     }
-    return comparator != null && !comparator.equals(Comparator.naturalOrder());
+    return Optional.empty();
+  }
+
+  private Optional<String> compareInAnyOrder(Container written, Container read) {
+    var copies = new HashMap<@Nullable Object, @Nullable Object>();
+    var otherCopies = new ArrayList<@Nullable Object>();
+    for (var copy : read.elements()) {
+      if (copies.containsKey(keyOf(read, copy))) {
+        otherCopies.add(copy);
+      } else {
+        copies.put(keyOf(read, copy), copy);
+      }
+    }
+    var unmatched = new ArrayList<@Nullable Object>();
+    for (var element : written.elements()) {
+      var key = keyOf(written, element);
+      if (copies.containsKey(key)) {
+        var difference = compareElement(written, element, copies.remove(key));
+        if (difference.isPresent()) {
+          return difference;
+        }
+      } else {
+        unmatched.add(element);
+      }
+    }
+    otherCopies.addAll(copies.values());
+    return matchByContent(written, unmatched, otherCopies);
+  }
+
+  /** Pairs the elements that have no equal copy. They have changed, or just lack {@code equals}. */
+  private Optional<String> matchByContent(
+      Container container, List<@Nullable Object> elements, List<@Nullable Object> copies) {
+    var byHash = new HashMap<Long, List<@Nullable Object>>();
+    for (var copy : copies) {
+      byHash.computeIfAbsent(hashOfElement(container, copy), hash -> new LinkedList<>()).add(copy);
+    }
+    for (var element : elements) {
+      var candidates = byHash.getOrDefault(hashOfElement(container, element), List.of()).iterator();
+      var isFound = false;
+      while (!isFound && candidates.hasNext()) {
+        isFound = compareElement(container, element, candidates.next()).isEmpty();
+      }
+      if (!isFound) {
+        var type = typeOf(keyOf(container, element));
+        return Optional.of(keysOf(container) + " loses an element of the type " + type);
+      }
+      candidates.remove();
+    }
+    return Optional.empty();
+  }
+
+  private Optional<String> compareElement(
+      Container container, @Nullable Object written, @Nullable Object read) {
+    var ofKey = compare(keyOf(container, written), keyOf(container, read));
+    return at(keysOf(container) + "[]", ofKey)
+        .or(() -> at("[]", compare(valueOf(container, written), valueOf(container, read))));
+  }
+
+  /** Equal for values without a difference. It ignores the order of all containers. */
+  private long hashOf(@Nullable Object value) {
+    var shape = value == null ? new Scalar() : Shape.of(value, serializers);
+    var hash = 0L;
+    if (shape instanceof Container container) {
+      for (var element : container.elements()) {
+        hash += hashOfElement(container, element);
+      }
+    } else if (shape instanceof Composite composite && !composite.mayFormCycle()) {
+      for (var part : composite.parts()) {
+        hash = 31 * hash + hashOf(part.value());
+      }
+    } else if (shape instanceof Scalar
+        || shape instanceof Opaque && HAS_EQUALS.get(value.getClass())) {
+      hash = Objects.hashCode(value);
+    }
+    return DigestGenerator.mix(hash);
+  }
+
+  private long hashOfElement(Container container, @Nullable Object element) {
+    return DigestGenerator.mix(
+        31 * hashOf(keyOf(container, element)) + hashOf(valueOf(container, element)));
+  }
+
+  /** The key of a map's entry, or an element of another container. */
+  private static @Nullable Object keyOf(Container container, @Nullable Object element) {
+    return container.isMap() ? ((Map.Entry<?, ?>) element).getKey() : element;
+  }
+
+  private static @Nullable Object valueOf(Container container, @Nullable Object element) {
+    return container.isMap() ? ((Map.Entry<?, ?>) element).getValue() : null;
+  }
+
+  private static String keysOf(Container container) {
+    return container.isMap() ? ".keySet()" : "";
   }
 
   private static Optional<String> otherType(@Nullable Object written, @Nullable Object read) {

@@ -29,6 +29,7 @@ public final class Deserializer implements Extension {
   private static final ExtensionKey<Deserializer> KEY = new ExtensionKey<>(Deserializer::new);
 
   private final Serialization serialization;
+  private final ChangedValueWarning changedValues = new ChangedValueWarning();
 
   /** At most one for each serializer and class, whatever manifests arrive. Copied on write. */
   private volatile Map<Format, ObjectReader> readers = Map.of();
@@ -59,6 +60,14 @@ public final class Deserializer implements Extension {
   public void requireReadable(byte[] bytes, Serializer serializer, String manifest) {
     if (!(serializer instanceof ManifestSerializer)) { // Tests cover the library's own types.
       read(bytes, serializer.identifier(), manifest);
+    }
+  }
+
+  /** See {@link ChangedValueWarning}. */
+  void warnIfChanged(Object written, byte[] bytes, Serializer serializer, String manifest) {
+    if (JacksonSerializers.mapperOf(serializer).isPresent()) {
+      changedValues.sample(
+          serializer, written, () -> read(bytes, serializer.identifier(), manifest));
     }
   }
 

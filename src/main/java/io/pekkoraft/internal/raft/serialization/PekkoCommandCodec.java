@@ -102,6 +102,7 @@ public final class PekkoCommandCodec implements CommandCodec {
     if (mustReadBack) {
       deserializer.requireReadable(bytes, serializer, manifestText);
     }
+    deserializer.warnIfChanged(value, bytes, serializer, manifestText);
     return Bytes.wrap(payload.array());
   }
 

@@ -9,8 +9,11 @@ import io.pekkoraft.internal.common.util.Bytes;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
+import java.util.stream.LongStream;
+import java.util.stream.Stream;
 import org.apache.pekko.Done;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
+import org.apache.pekko.actor.testkit.typed.javadsl.LoggingTestKit;
 import org.apache.pekko.serialization.SerializationExtension;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.DisplayName;
@@ -43,6 +46,8 @@ class PekkoCommandCodecTest {
   interface Content {}
 
   record Word(String word) implements Content {}
+
+  record Untyped(Object content) implements CborSerializable {}
 
   /** A command without a serializer. */
   record UnboundCommand(String word) {}
@@ -122,5 +127,19 @@ class PekkoCommandCodecTest {
             .putShort((short) manifest.length)
             .put(manifest)
             .array());
+  }
+
+  @Test
+  @DisplayName(
+      "a class whose values Jackson changes gets one warning, also if its first ones are intact")
+  void warnsOfChangedValues() {
+    LoggingTestKit.warn("Untyped.content changes from Long to Integer")
+        .expect(
+            kit.system(),
+            () -> {
+              Stream.of("a", "b", "c").forEach(text -> codec.encode(new Untyped(text)));
+              LongStream.range(0, 100).forEach(number -> codec.encode(new Untyped(number)));
+              return null;
+            });
   }
 }
