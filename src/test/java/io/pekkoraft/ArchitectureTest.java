@@ -477,6 +477,9 @@ class ArchitectureTest {
           .doNotHaveFullyQualifiedName("io.pekkoraft.internal.raft.persistence.MemoryBudget")
           .and()
           .doNotHaveFullyQualifiedName("io.pekkoraft.internal.eventstore.writer.PeerReplica")
+          .and() // It only logs.
+          .doNotHaveFullyQualifiedName(
+              "io.pekkoraft.internal.raft.serialization.ChangedValueWarning")
           .and() // The base of the real journals; the simulator has its own.
           .doNotHaveFullyQualifiedName("io.pekkoraft.internal.common.pekko.DirectJournal")
           .and() // A check at the start of a real node; no peer calls it.

@@ -17,6 +17,7 @@ import io.pekkoraft.admin.WalException;
 import io.pekkoraft.internal.common.util.Ask;
 import io.pekkoraft.internal.common.util.RaftDispatchers;
 import io.pekkoraft.internal.common.util.Stages;
+import io.pekkoraft.internal.group.GroupDeletion;
 import io.pekkoraft.internal.group.GroupGuardian;
 import io.pekkoraft.internal.group.GroupNames;
 import io.pekkoraft.internal.group.GroupPeers;
@@ -133,7 +134,8 @@ public final class RaftGroup {
    * @param machine creates the state machine of each peer
    * @throws IllegalArgumentException if a name or a setting is invalid, or the machine's state
    *     cannot be written to a snapshot
-   * @throws IllegalStateException if one of the peers is running already
+   * @throws IllegalStateException if one of the peers is running already, or a {@linkplain #delete
+   *     deletion} of the group has not finished
    * @throws WalException if the embedded journal cannot be opened
    */
   public static RaftGroup spawn(
@@ -171,7 +173,8 @@ public final class RaftGroup {
    *     the founders or belongs to another node, the actor system has no remoting, the data
    *     directory belongs to another peer of the group, or the machine's state cannot be written to
    *     a snapshot
-   * @throws IllegalStateException if the peer is running already
+   * @throws IllegalStateException if the peer is running already, or a {@linkplain #delete
+   *     deletion} of the group has not finished
    * @throws WalException if the embedded journal cannot be opened
    */
   public static RaftGroup spawn(
@@ -206,7 +209,8 @@ public final class RaftGroup {
    *     from {@code nodes} or belongs to another node, the actor system has no remoting, the data
    *     directory belongs to another peer of the group, or the machine's state cannot be written to
    *     a snapshot
-   * @throws IllegalStateException if the peer is running already
+   * @throws IllegalStateException if the peer is running already, or a {@linkplain #delete
+   *     deletion} of the group has not finished
    * @throws WalException if the embedded journal cannot be opened
    */
   public static RaftGroup join(
@@ -571,5 +575,30 @@ public final class RaftGroup {
     return actorsStopped.isEmpty()
         ? admin.stop()
         : admin.stop().thenCombine(Stages.all(actorsStopped), (done, all) -> done);
+  }
+
+  /**
+   * {@linkplain #stop Stops} this object's peers, and <b>deletes all data that this node has of the
+   * group</b>: the journals and snapshots of its peers, also of those that were removed earlier.
+   * Their disk space is returned, and the next group with this name begins empty. For a group that
+   * is not running, call this method on {@link #of(ActorSystem, String, Set)}.
+   *
+   * <p>If the group runs on several nodes, call this method on each. Until a majority of the voters
+   * is deleted, the others continue the group. A new group with the same founders forms when all of
+   * them have deleted the old one, in any order, and never gets any of its data.
+   *
+   * <p>After a failure or a crash, call this method again. The group can't be spawned on this node
+   * while its deletion is unfinished.
+   *
+   * @return completes when the deletion is durable, also if there was no data. Fails like {@link
+   *     #stop}, or with {@link RaftException.ChangeRefused}: with the reason {@code IN_PROGRESS} if
+   *     other peers of the group or another deletion run in this actor system, and {@code FAILED}
+   *     if the journal or the disk has failed
+   * @throws IllegalArgumentException if this is a group of the event store or a machine group,
+   *     which {@code ClusterRaft.delete} deletes
+   */
+  public CompletionStage<Done> delete() {
+    var deletion = new GroupDeletion(admin.groupPeers(), admin.settings());
+    return stop().thenCompose(stopped -> deletion.run());
   }
 }

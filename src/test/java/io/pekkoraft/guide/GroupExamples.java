@@ -8,6 +8,7 @@ import io.pekkoraft.javadsl.RaftGroup;
 import io.pekkoraft.javadsl.RaftSettings;
 import java.util.Map;
 import java.util.concurrent.CompletionStage;
+import org.apache.pekko.Done;
 import org.apache.pekko.actor.Address;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.ActorSystem;
@@ -55,5 +56,9 @@ final class GroupExamples {
 
   static CompletionStage<PeerId> transferLeadership(RaftGroup counter) {
     return counter.admin().transferLeadership(PeerId.of("p2"));
+  }
+
+  static CompletionStage<Done> delete(RaftGroup counter) {
+    return counter.delete();
   }
 }

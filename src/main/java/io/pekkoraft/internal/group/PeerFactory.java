@@ -3,6 +3,7 @@ package io.pekkoraft.internal.group;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.StateMachine;
 import io.pekkoraft.admin.Configuration;
+import io.pekkoraft.admin.GroupId;
 import io.pekkoraft.admin.WalException;
 import io.pekkoraft.internal.common.pekko.JournalTimeouts;
 import io.pekkoraft.internal.common.settings.PeerSettings;
@@ -102,9 +103,11 @@ public final class PeerFactory {
     if (founders.peers().size() == 1) {
       PeerStorage.requireNoLostGroup(system, group, founders.peers(), settings);
     }
-    var network = PeerRegistry.get(system).networkOf(group, id);
-    SnapshotExports.get(system).register(group, id, settings);
     var simulated = SimulatedRuntime.of(system);
+    var deletedGroup =
+        simulated.isPresent() ? GroupId.NONE : deletedGroup(group, founders, settings);
+    var network = PeerRegistry.get(system).networkOf(group, id, deletedGroup);
+    SnapshotExports.get(system).register(group, id, settings);
     var clock = SystemClock.of(system);
     var manualTime = LocalManualTimePeers.of(system, group, id);
     if (clock.isManual()) {
@@ -139,6 +142,14 @@ public final class PeerFactory {
         simulated
             .map(SimulatedRuntime::journalLoss)
             .orElseGet(() -> PeerStorage.journalLoss(system, settings)));
+  }
+
+  /** A peer that is no founder may join the deleted group again, if other nodes continue it. */
+  private static GroupId deletedGroup(String group, Configuration founders, PeerSettings settings) {
+    GROUP_NAME.require(group);
+    var marker = DeletionMarker.of(group, settings);
+    marker.requireNoUnfinishedDeletion();
+    return founders.equals(Configuration.NONE) ? GroupId.NONE : marker.deletedGroup();
   }
 
   /**
@@ -220,10 +231,11 @@ public final class PeerFactory {
   public static void validateAndOpenJournal(
       ActorSystem<?> system, String group, StateMachine<?> machine, PeerSettings settings) {
     requireValidNameAndJournalConfig(system, group, settings);
-    if (!(machine instanceof MovableStateMachine)
-        && GroupLayout.numberIn(group, GroupLayout.NAME_PREFIX).isPresent()) {
-      throw new IllegalArgumentException(
-          "The name " + group + " is reserved for a group of the event store. Choose another one.");
+    if (!(machine instanceof MovableStateMachine)) {
+      requireNotReserved(group);
+    }
+    if (SimulatedRuntime.of(system).isEmpty()) {
+      DeletionMarker.of(group, settings).requireNoUnfinishedDeletion();
     }
     MetricsExtension.initialize(system);
     GuardedSnapshotFormat.of(system, machine); // Throws if the empty state can't be written.
@@ -253,6 +265,24 @@ public final class PeerFactory {
               RaftDispatchers.PEERS);
           return Behaviors.empty();
         });
+  }
+
+  /** Also takes the name, so that no machine group gets it meanwhile. */
+  static void requireDeletable(ActorSystem<?> system, String group) {
+    GROUP_NAME.require(group);
+    requireNotReserved(group);
+    if (GroupNames.get(system).isOfMachineGroup(group)) {
+      throw new IllegalArgumentException(
+          "Group " + group + " is a machine group. Delete it with ClusterRaft.delete.");
+    }
+    GroupNames.get(system).takeForPlainGroup(group);
+  }
+
+  private static void requireNotReserved(String group) {
+    if (GroupLayout.numberIn(group, GroupLayout.NAME_PREFIX).isPresent()) {
+      throw new IllegalArgumentException(
+          "The name " + group + " is reserved for a group of the event store. Choose another one.");
+    }
   }
 
   private static void requireValidNameAndJournalConfig(

@@ -6,6 +6,7 @@ import static java.util.stream.Collectors.toCollection;
 import static java.util.stream.Collectors.toSet;
 
 import io.pekkoraft.PeerId;
+import io.pekkoraft.RaftException.ChangeRefused;
 import io.pekkoraft.admin.GroupId;
 import io.pekkoraft.internal.common.settings.InternalLimits;
 import io.pekkoraft.internal.common.util.Ask;
@@ -60,6 +61,12 @@ public final class PeerRegistry implements Extension, LocalPeers {
 
   /** The id of each group that a running local peer belongs to, by the group's name. */
   private final ConcurrentMap<String, GroupId> groupIds = new ConcurrentHashMap<>();
+
+  /** For each group with a running local founder, see {@link PeerNetwork#deletedGroup}. */
+  private final ConcurrentMap<String, GroupId> deletedIds = new ConcurrentHashMap<>();
+
+  /** The names of the groups whose data is being deleted, and whose peers must not start. */
+  private final Set<String> deletions = ConcurrentHashMap.newKeySet();
 
   private volatile RaftNode connectedNode;
   private final Set<Runnable> terminationTasks = ConcurrentHashMap.newKeySet();
@@ -285,6 +292,46 @@ public final class PeerRegistry implements Extension, LocalPeers {
   }
 
   @Override
+  public GroupId deletedGroupIdOf(String group) {
+    return groupIds.containsKey(group)
+        ? GroupId.NONE
+        : deletedIds.getOrDefault(group, GroupId.NONE);
+  }
+
+  /**
+   * Keeps the peers of a group from starting, until {@link #endDeletion}. A peer that starts at the
+   * same moment registers before it looks for a deletion, so at least one of the two is refused.
+   *
+   * @throws ChangeRefused if a peer of the group runs or awaits its restart, or a deletion runs
+   */
+  void beginDeletion(String group) {
+    if (!deletions.add(group)) {
+      throw new ChangeRefused(
+          ChangeRefused.Reason.IN_PROGRESS, "Group " + group + " is being deleted already.");
+    }
+    if (hasLocalPeer(group)
+        || ExpectedPeers.get(system).all().stream().anyMatch(key -> key.group().equals(group))) {
+      endDeletion(group);
+      throw new ChangeRefused(
+          ChangeRefused.Reason.IN_PROGRESS,
+          "Nothing was deleted, because this actor system runs peers of group "
+              + group
+              + " that this RaftGroup has not spawned. Stop them first.");
+    }
+  }
+
+  void endDeletion(String group) {
+    deletions.remove(group);
+  }
+
+  private void requireNoDeletion(String group) {
+    if (deletions.contains(group)) {
+      throw new IllegalStateException(
+          "Group " + group + " is being deleted. Spawn it when the deletion has completed.");
+    }
+  }
+
+  @Override
   public Optional<CompletionStage<Object>> askHere(
       String group,
       PeerId to,
@@ -362,9 +409,10 @@ public final class PeerRegistry implements Extension, LocalPeers {
   }
 
   /**
-   * @throws IllegalStateException if the peer is running
+   * @throws IllegalStateException if the peer is running, or its group is being deleted
    */
   public void requireNotRunning(String group, PeerId peer) {
+    requireNoDeletion(group);
     var peerKey = new PeerKey(group, peer);
     var other = peers.get(peerKey);
     if (other != null) {
@@ -386,7 +434,14 @@ public final class PeerRegistry implements Extension, LocalPeers {
 
   /** The network between {@code self} and the other peers of its group. */
   public PeerNetwork networkOf(String group, PeerId self) {
-    return new RegistryNetwork(group, new PeerKey(group, self));
+    return networkOf(group, self, GroupId.NONE);
+  }
+
+  /**
+   * @param deletedGroup see {@link PeerNetwork#deletedGroup}
+   */
+  PeerNetwork networkOf(String group, PeerId self, GroupId deletedGroup) {
+    return new RegistryNetwork(group, new PeerKey(group, self), deletedGroup);
   }
 
   public PeerDeathWatch deathWatch() {
@@ -419,9 +474,11 @@ public final class PeerRegistry implements Extension, LocalPeers {
   private final class RegistryNetwork implements PeerNetwork {
     private final String group;
     private final PeerKey peerKey;
+    private final GroupId deletedGroup;
     private LocalPeer registered;
 
-    private RegistryNetwork(String group, PeerKey peerKey) {
+    private RegistryNetwork(String group, PeerKey peerKey, GroupId deletedGroup) {
+      this.deletedGroup = deletedGroup;
       this.group = group;
       this.peerKey = peerKey;
     }
@@ -433,7 +490,19 @@ public final class PeerRegistry implements Extension, LocalPeers {
         throw alreadyRunning(peerKey, local.actor);
       }
       registered = local;
+      try {
+        requireNoDeletion(group);
+      } catch (IllegalStateException e) {
+        unregister();
+        throw e;
+      }
+      deletedIds.put(group, deletedGroup);
       peerDeathWatch.checkWatchesOf(peerKey);
+    }
+
+    @Override
+    public GroupId deletedGroup() {
+      return deletedGroup;
     }
 
     @Override
@@ -446,6 +515,7 @@ public final class PeerRegistry implements Extension, LocalPeers {
       if (registered != null) {
         peers.remove(peerKey, registered);
         groupIds.computeIfPresent(group, (name, id) -> hasLocalPeer(name) ? id : null);
+        deletedIds.computeIfPresent(group, (name, id) -> hasLocalPeer(name) ? id : null);
         peerDeathWatch.checkWatchesOf(peerKey);
       }
     }

@@ -12,6 +12,7 @@ import io.pekkoraft.internal.raft.rules.snapshot.SnapshotStorage;
 import io.pekkoraft.internal.raft.snapshotfile.FileSnapshotStorage;
 import io.pekkoraft.internal.raft.snapshotfile.WriteThrottle;
 import io.pekkoraft.internal.raft.wal.WalExtension;
+import java.io.File;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.SortedSet;
@@ -22,6 +23,7 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.apache.pekko.Done;
 import org.apache.pekko.actor.ExtendedActorSystem;
 import org.apache.pekko.actor.typed.ActorSystem;
@@ -95,11 +97,11 @@ public final class PeerStorage {
       PeerId self,
       SortedSet<PeerId> peers,
       PeerSettings settings) {
-    if (!usesEmbeddedJournal(settings) || hasJournalOf(system, group, self)) {
+    if (!usesEmbeddedJournal(settings) || hasEventsOf(system, group, self)) {
       return;
     }
     for (var other : peers) {
-      if (!other.equals(self) && hasJournalOf(system, group, other)) {
+      if (!other.equals(self) && hasEventsOf(system, group, other)) {
         throw new IllegalArgumentException(
             "The data directory ["
                 + DataDirectory.of(system)
@@ -127,7 +129,7 @@ public final class PeerStorage {
       ActorSystem<?> system, String group, SortedSet<PeerId> founders, PeerSettings settings) {
     if (usesEmbeddedJournal(settings)
         && WalExtension.hasUnacceptedLoss(system)
-        && founders.stream().noneMatch(founder -> hasJournalOf(system, group, founder))) {
+        && founders.stream().noneMatch(founder -> hasEventsOf(system, group, founder))) {
       throw new IllegalStateException(
           "Group "
               + group
@@ -135,6 +137,35 @@ public final class PeerStorage {
               + " include the whole group. Restore a backup. To start with an empty group, stop"
               + " the node and run `pekko-raft recover --data DIR --actors`.");
     }
+  }
+
+  /** The journal of a deleted peer counts as absent, although it keeps its sequence number. */
+  private static boolean hasEventsOf(ActorSystem<?> system, String group, PeerId id) {
+    return WalExtension.hasEvents(system, PeerPersistence.persistenceId(group, id));
+  }
+
+  /** None if the group uses another journal, whose persistence ids can't be listed. May block. */
+  static List<PeerId> peersInEmbeddedJournal(
+      ActorSystem<?> system, String group, PeerSettings settings) {
+    if (!usesEmbeddedJournal(settings)) {
+      return List.of();
+    }
+    WalExtension.open(system);
+    var prefix = PeerPersistence.ID_PREFIX + group + "/";
+    return WalExtension.stored(system).keySet().stream()
+        .filter(id -> id.startsWith(prefix))
+        .map(id -> PeerId.of(id.substring(prefix.length())))
+        .toList();
+  }
+
+  /** Blocks. */
+  static List<PeerId> peersWithSnapshots(String group, PeerSettings settings) {
+    var directories =
+        Path.of(settings.snapshots().directory(), group).toFile().listFiles(File::isDirectory);
+    return Stream.ofNullable(directories)
+        .flatMap(Stream::of)
+        .map(directory -> PeerId.of(directory.getName()))
+        .toList();
   }
 
   /** Whether the embedded journal has ever stored events of a peer. */

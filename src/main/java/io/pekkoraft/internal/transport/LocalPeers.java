@@ -46,6 +46,14 @@ public interface LocalPeers {
   }
 
   /**
+   * The id of the deleted group whose successor this node's peer waits to found; {@link
+   * GroupId#NONE} if it does not.
+   */
+  default GroupId deletedGroupIdOf(String group) {
+    return GroupId.NONE;
+  }
+
+  /**
    * Sends a client request to the peer {@code to}, if that peer runs on this node.
    *
    * @param message creates the request, given the actor that gets the reply

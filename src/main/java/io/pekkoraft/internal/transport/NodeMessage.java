@@ -64,6 +64,7 @@ public sealed interface NodeMessage {
    *
    * @param groupId the id of the group as the sending node knows it; {@link GroupId#NONE} if a
    *     group with any id may answer
+   * @param deletedGroupId a group that must not answer, because the sending node has deleted it
    * @param request the request, serialized by {@code ClientMessageFormat}
    */
   record ClientRequest(
@@ -71,6 +72,7 @@ public sealed interface NodeMessage {
       RequestId id,
       String group,
       GroupId groupId,
+      GroupId deletedGroupId,
       PeerId to,
       long timeoutMillis,
       byte[] request)

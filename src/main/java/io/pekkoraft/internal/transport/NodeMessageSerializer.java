@@ -107,6 +107,7 @@ public final class NodeMessageSerializer extends ManifestSerializer {
       writeId(clientRequest.id(), out);
       out.writeUTF(clientRequest.group());
       out.writeLong(clientRequest.groupId().value());
+      out.writeLong(clientRequest.deletedGroupId().value());
       out.writeUTF(clientRequest.to().value());
       out.writeLong(clientRequest.timeoutMillis());
       out.write(clientRequest.request());
@@ -181,6 +182,7 @@ public final class NodeMessageSerializer extends ManifestSerializer {
               from,
               readId(in),
               in.readUTF(),
+              GroupId.of(in.readLong()),
               GroupId.of(in.readLong()),
               readPeerId(in),
               in.readLong(),

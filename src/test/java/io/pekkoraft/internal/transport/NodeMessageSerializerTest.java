@@ -69,7 +69,7 @@ class NodeMessageSerializerTest {
             List.of(
                 new PeerDelivery(FROM, "kv", P1, P2, envelope(heartbeat(P1, 300))),
                 new PeerDelivery(FROM, "other", P2, P1, envelope(acknowledgement(P2, 300))))),
-        new ClientRequest(FROM, REQUEST, "kv", GroupId.of(300), P2, 5_000, CONTENT),
+        new ClientRequest(FROM, REQUEST, "kv", GroupId.of(300), GroupId.of(7), P2, 5_000, CONTENT),
         new ServiceRequest(FROM, REQUEST, "shows", 5_000, CONTENT),
         new Reply(FROM, REQUEST, CONTENT),
         new Ping(FROM, -7, 123_456_789),

@@ -9,8 +9,8 @@ import io.pekkoraft.internal.common.pekko.JacksonSerializers;
 import java.net.URL;
 import java.util.ArrayList;
 import java.util.Collections;
-import java.util.HashMap;
 import java.util.IdentityHashMap;
+import java.util.LinkedHashMap;
 import java.util.LinkedList;
 import java.util.List;
 import java.util.Map;
@@ -158,7 +158,7 @@ public final class ReadBackComparison {
   }
 
   private Optional<String> compareInAnyOrder(Container written, Container read) {
-    var copies = new HashMap<@Nullable Object, @Nullable Object>();
+    var copies = new LinkedHashMap<@Nullable Object, @Nullable Object>();
     var otherCopies = new ArrayList<@Nullable Object>();
     for (var copy : read.elements()) {
       if (copies.containsKey(keyOf(read, copy))) {
@@ -186,7 +186,7 @@ public final class ReadBackComparison {
   /** Pairs the elements that have no equal copy. They have changed, or just lack {@code equals}. */
   private Optional<String> matchByContent(
       Container container, List<@Nullable Object> elements, List<@Nullable Object> copies) {
-    var byHash = new HashMap<Long, List<@Nullable Object>>();
+    var byHash = new LinkedHashMap<Long, List<@Nullable Object>>();
     for (var copy : copies) {
       byHash.computeIfAbsent(hashOfElement(container, copy), hash -> new LinkedList<>()).add(copy);
     }

@@ -20,8 +20,6 @@ import java.util.Queue;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.SortedSet;
-import java.util.concurrent.PriorityBlockingQueue;
-import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 import scala.Product;
 import scala.jdk.javaapi.CollectionConverters;
@@ -88,8 +86,6 @@ sealed interface Shape {
       return new Container(Family.SCALA_COLLECTION, collection, isOrdered(elements));
     } else if (value instanceof Optional<?> optional) {
       return wrapping(Optional.class, optional.orElse(null));
-    } else if (value instanceof AtomicReference<?> reference) {
-      return wrapping(AtomicReference.class, reference.get());
     } else if (value instanceof scala.Some<?> some) {
       return wrapping(scala.Some.class, some.value());
     } else if (value instanceof Product product && isTupleOrEither(product)) {
@@ -152,7 +148,7 @@ sealed interface Shape {
 
   private static boolean isOrdered(Object container) {
     if (container instanceof Queue) {
-      return !(container instanceof PriorityQueue || container instanceof PriorityBlockingQueue);
+      return !container.getClass().getSimpleName().contains("Priority");
     }
     return container instanceof List
         || container instanceof LinkedHashSet

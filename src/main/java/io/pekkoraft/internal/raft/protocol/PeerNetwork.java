@@ -22,6 +22,14 @@ public interface PeerNetwork {
   /** Records the group of this peer, after the peer has recovered or has joined the group. */
   default void setGroupId(GroupId groupId) {}
 
+  /**
+   * The former group of this name that was deleted on this founder's node, and that other nodes may
+   * still run; {@link GroupId#NONE} if there is none.
+   */
+  default GroupId deletedGroup() {
+    return GroupId.NONE;
+  }
+
   /** Removes the receiver that {@link #register} has set. */
   void unregister();
 
@@ -59,6 +67,11 @@ public interface PeerNetwork {
       @Override
       public void setGroupId(GroupId groupId) {
         network.setGroupId(groupId);
+      }
+
+      @Override
+      public GroupId deletedGroup() {
+        return network.deletedGroup();
       }
 
       @Override

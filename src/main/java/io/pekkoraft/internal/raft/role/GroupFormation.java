@@ -54,7 +54,8 @@ import org.apache.pekko.actor.typed.javadsl.TimerScheduler;
  * peers. These founders must not found a second group with their empty disks. Therefore a peer
  * stops acting as a founder once it learns that the group knows it under another incarnation. The
  * peer stores the mismatch in its journal, so that it does not act as a founder after a restart
- * either.
+ * either. A group that was deleted on this node does not stop the founder, which then waits until
+ * the other founders have deleted it too.
  */
 final class GroupFormation {
   private static final SelfMessage RETRY = new SelfMessage.RetryDiscovery();
@@ -299,6 +300,7 @@ final class GroupFormation {
     groupsOfOthers.put(message.from(), envelope.group());
     if (message instanceof IncarnationMismatch incarnationMismatch) {
       if (incarnationMismatch.receiverIncarnation().equals(incarnation)
+          && !envelope.group().equals(network().deletedGroup())
           && !hasIncarnationMismatch()) {
         formerGroup = envelope.group();
         write(List.of(new PeerEvent.IncarnationMismatch(formerGroup)));
@@ -386,6 +388,16 @@ final class GroupFormation {
           + " that directory is lost, remove "
           + setup.id()
           + " from the group (if it is still a member) and add it again";
+    }
+    var withDeletedGroup = new TreeSet<>(groupsOfOthers.keySet());
+    withDeletedGroup.removeIf(other -> !groupsOfOthers.get(other).equals(network().deletedGroup()));
+    if (!withDeletedGroup.isEmpty()) {
+      return "waits for "
+          + withDeletedGroup
+          + ", whose nodes still run the group with id "
+          + network().deletedGroup()
+          + " that was deleted on this node. Call RaftGroup.delete there as well, and spawn the"
+          + " group again";
     }
     if (!groupsOfOthers.isEmpty()) {
       return "belongs to no group, but "

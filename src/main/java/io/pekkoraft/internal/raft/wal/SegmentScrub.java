@@ -38,6 +38,15 @@ record SegmentScrub(SegmentedLog log, GroupCommit commits) {
     DataDirectory.sync(log.directory());
   }
 
+  /** See {@link WalExtension#freeSpace}. A damaged segment stays, and {@link #run} reports it. */
+  void freeSpace() {
+    change(log::retireFiles);
+    for (var segment : log.sealed()) {
+      change(() -> log.copyIfSparse(segment));
+    }
+    change(log::retireFiles);
+  }
+
   /** Returns whether the segment is gone. */
   private boolean evacuate(Segment segment) {
     change(() -> log.evacuate(segment));

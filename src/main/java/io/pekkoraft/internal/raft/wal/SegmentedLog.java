@@ -3,6 +3,7 @@ package io.pekkoraft.internal.raft.wal;
 import io.pekkoraft.admin.WalException;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -175,6 +176,26 @@ final class SegmentedLog implements AutoCloseable {
       write(copies);
     }
     roll(manifest);
+  }
+
+  /**
+   * Copies the needed records of a sealed segment if they fill less than half of its file, unless
+   * one of them is unreadable. The start of the next segment then removes it.
+   */
+  void copyIfSparse(Segment segment) throws IOException {
+    List<LogRecord> copies;
+    try {
+      if (segment.neededBytes() == 0 || 2 * segment.neededBytes() >= Files.size(segment.file())) {
+        return;
+      }
+      copies = readNeeded(List.of(segment));
+    } catch (IOException | WalException.Damaged e) {
+      return;
+    }
+    if (!fits(BatchFormat.size(BatchFormat.recordBytes(copies)))) {
+      roll(manifest);
+    }
+    write(copies);
   }
 
   private List<LogRecord> readNeeded(List<Segment> chosen) throws IOException {

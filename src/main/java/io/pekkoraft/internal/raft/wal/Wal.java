@@ -222,6 +222,10 @@ final class Wal implements AutoCloseable {
     return log.index().highestSequenceNr(persistenceId) > 0;
   }
 
+  boolean hasEvents(String persistenceId) {
+    return log.index().highestSequenceNr(persistenceId) > log.index().deletedThrough(persistenceId);
+  }
+
   /**
    * Deletes the events up to {@code to} (inclusive). The future completes when the deletion is on
    * disk.

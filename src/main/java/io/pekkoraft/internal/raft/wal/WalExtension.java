@@ -173,6 +173,12 @@ public final class WalExtension implements Extension {
     return ID.get(system).wal.use(wal -> completedFuture(wal.hasEverStored(persistenceId))).join();
   }
 
+  /** Like {@link #hasEverStored}, but false if all those events are deleted. */
+  public static boolean hasEvents(ClassicActorSystemProvider system, String persistenceId) {
+    open(system);
+    return ID.get(system).wal.use(wal -> completedFuture(wal.hasEvents(persistenceId))).join();
+  }
+
   /**
    * Identifies the last time that the journal found acknowledged writes missing from the end of its
    * log; 0 if that has never happened. Any persistence id may have lost its newest events then, or
@@ -223,6 +229,14 @@ public final class WalExtension implements Extension {
     if (wal.isPresent()) {
       wal.get().scrub().eraseDeleted();
     }
+  }
+
+  /**
+   * Returns the space of deleted events to the file system now, instead of keeping it for later
+   * writes. It copies fewer bytes than it frees. Blocks.
+   */
+  public static void freeSpace(ClassicActorSystemProvider system) {
+    ifUsed(system).ifPresent(wal -> wal.scrub().freeSpace());
   }
 
   /** The persistence ids that have events. May block like {@link #hasEverStored}. */

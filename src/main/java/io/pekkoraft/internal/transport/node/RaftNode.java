@@ -437,9 +437,10 @@ public final class RaftNode implements Extension {
    */
   public CompletableFuture<Object> ask(
       Address node, String group, PeerId to, ClientMessage request, Duration timeout) {
-    var groupId =
-        request instanceof ClientMessage.Explain ? GroupId.NONE : localPeers.groupIdOf(group);
-    return outboundRequests.ask(node, new PeerKey(group, to), groupId, request, timeout);
+    var isForAnyGroup = request instanceof ClientMessage.Explain;
+    var groupId = isForAnyGroup ? GroupId.NONE : localPeers.groupIdOf(group);
+    var deletedId = isForAnyGroup ? GroupId.NONE : localPeers.deletedGroupIdOf(group);
+    return outboundRequests.ask(node, new PeerKey(group, to), groupId, deletedId, request, timeout);
   }
 
   /** Offers a service to other nodes, under the given name. */

@@ -193,6 +193,9 @@ public final class InboundRequests {
     if (isOtherGroup(clientRequest.groupId(), ownId)) {
       return Optional.of(CompletableFuture.completedStage(otherGroupError(clientRequest, ownId)));
     }
+    if (!ownId.equals(GroupId.NONE) && ownId.equals(clientRequest.deletedGroupId())) {
+      return Optional.of(CompletableFuture.completedStage(deletedGroupError(clientRequest)));
+    }
     return peers.askHere(
         clientRequest.group(),
         clientRequest.to(),
@@ -219,6 +222,18 @@ public final class InboundRequests {
                 + " instead of "
                 + request.groupId()
                 + "). Check the node addresses and the data directories.",
+            Optional.empty()));
+  }
+
+  private StatusReply<?> deletedGroupError(ClientRequest request) {
+    return StatusReply.error(
+        new NotLeader(
+            nodeTransport.self()
+                + " still runs the group "
+                + request.group()
+                + " that was deleted on "
+                + request.from()
+                + ". Call RaftGroup.delete there as well.",
             Optional.empty()));
   }
 

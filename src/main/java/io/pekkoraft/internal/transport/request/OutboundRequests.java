@@ -109,11 +109,17 @@ public final class OutboundRequests {
    * Sends a client request to a peer on another node.
    *
    * @param groupId see {@link ClientRequest}
+   * @param deletedGroupId see {@link ClientRequest}
    * @return the reply or an error status; fails with a {@link TimeoutException} if no reply arrives
    *     in time
    */
   public CompletableFuture<Object> ask(
-      Address node, PeerKey to, GroupId groupId, ClientMessage request, Duration timeout) {
+      Address node,
+      PeerKey to,
+      GroupId groupId,
+      GroupId deletedGroupId,
+      ClientMessage request,
+      Duration timeout) {
     var expectsStatus = request instanceof Request<?>;
     byte[] content;
     try {
@@ -134,6 +140,7 @@ public final class OutboundRequests {
                 id,
                 to.group(),
                 groupId,
+                deletedGroupId,
                 to.peer(),
                 timeout.toMillis(),
                 content));

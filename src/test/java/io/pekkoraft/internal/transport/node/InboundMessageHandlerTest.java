@@ -180,6 +180,7 @@ class InboundMessageHandlerTest {
               new RequestId(REQUESTER_UID, number),
               "kv",
               GroupId.NONE,
+              GroupId.NONE,
               P1,
               1000,
               content));

@@ -177,6 +177,7 @@ class NodeTransportFaultsTest {
               new RequestId(REQUESTER_UID, ++number),
               "kv",
               GroupId.NONE,
+              GroupId.NONE,
               P1,
               timeoutMillis,
               content));

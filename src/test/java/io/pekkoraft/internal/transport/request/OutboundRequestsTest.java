@@ -70,6 +70,7 @@ class OutboundRequestsTest {
         NODE,
         new PeerKey("kv", PeerId.of("p2")),
         GroupId.NONE,
+        GroupId.NONE,
         new ClientMessage.Propose<>(new Add(1), kit.system().ignoreRef()),
         TIMEOUT);
   }
@@ -78,6 +79,7 @@ class OutboundRequestsTest {
     return outboundRequests.ask(
         NODE,
         new PeerKey("kv", PeerId.of("p2")),
+        GroupId.NONE,
         GroupId.NONE,
         new ClientMessage.GetStatus(kit.system().ignoreRef()),
         TIMEOUT);
