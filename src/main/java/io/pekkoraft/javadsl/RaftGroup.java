@@ -486,8 +486,7 @@ public final class RaftGroup {
    */
   public <T> Source<Notification<T>, NotUsed> subscribe(Class<T> type, LogIndex after) {
     requireNonNull(after, "after must not be null");
-    var timeout = admin.settings().notifications().timeout();
-    return notifications(type, Optional.of(after), timeout)
+    return notifications(type, Optional.of(after))
         .mapMaterializedValue(opened -> NotUsed.getInstance());
   }
 
@@ -505,18 +504,20 @@ public final class RaftGroup {
    * @return a source whose materialized value is the index after which the subscription counts
    */
   public <T> Source<Notification<T>, CompletionStage<LogIndex>> subscribe(Class<T> type) {
-    return notifications(type, Optional.empty(), admin.settings().client().timeout());
+    return notifications(type, Optional.empty());
   }
 
   private <T> Source<Notification<T>, CompletionStage<LogIndex>> notifications(
-      Class<T> type, Optional<LogIndex> after, Duration timeout) {
+      Class<T> type, Optional<LogIndex> after) {
     requireNonNull(type, "type must not be null");
     return Source.fromGraph(
         new NotificationSource<>(
             admin.groupPeers(),
             admin.settings(),
             type,
-            () -> new Start(after, router.leader(), router.withStartTime(timeout))));
+            () ->
+                Start.of(after, router.leader(), admin.settings())
+                    .withTimeout(router::withStartTime)));
   }
 
   /**

@@ -51,6 +51,7 @@ public final class Cluster {
   private final SimulatedClient.Shared shared;
   private final List<SimulatedClient> simulatedClients = new ArrayList<>();
   private final List<GroupClient> groupClients = new ArrayList<>();
+  private final List<SimulatedSubscriber<?>> subscribers = new ArrayList<>();
   private final SplittableRandom random;
   private final SortedSet<PeerId> ids;
 
@@ -358,8 +359,36 @@ public final class Cluster {
     return client;
   }
 
+  /** Starts a separate process that subscribes to the values of a type, from now on. */
+  public <T> SimulatedSubscriber<T> subscribe(Class<T> type) {
+    return subscribe(type, Optional.empty());
+  }
+
+  /** Starts a separate process that subscribes to the values of a type after a log index. */
+  public <T> SimulatedSubscriber<T> subscribe(Class<T> type, LogIndex after) {
+    return subscribe(type, Optional.of(after));
+  }
+
+  private <T> SimulatedSubscriber<T> subscribe(Class<T> type, Optional<LogIndex> after) {
+    var name = PeerId.of("s" + (subscribers.size() + 1));
+    var subscriber = new SimulatedSubscriber<>(name, shared, () -> List.copyOf(ids), type, after);
+    subscribers.add(subscriber);
+    return subscriber;
+  }
+
+  /** Ends the faults of all subscribers, and waits until each has all values or an error. */
+  void awaitSubscribers() {
+    subscribers.forEach(SimulatedSubscriber::reconnect);
+    subscribers.forEach(SimulatedSubscriber::resume);
+    await(
+        "each subscriber has all published values, or an error",
+        Duration.ofMinutes(1),
+        () -> subscribers.stream().allMatch(SimulatedSubscriber::isSettled));
+  }
+
   /** Stops all clients. */
   void stopClients() {
+    subscribers.forEach(SimulatedSubscriber::crash);
     groupClients.forEach(GroupClient::crash);
     simulatedClients.forEach(SimulatedClient::crash);
   }

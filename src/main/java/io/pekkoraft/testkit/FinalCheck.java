@@ -35,6 +35,7 @@ final class FinalCheck {
     cluster.recover();
     cluster.await(
         "every request has ended", () -> completedRequestCount() == cluster.requests().size());
+    cluster.awaitSubscribers();
     cluster.stopClients();
     awaitTimers();
     cluster.await("all peers have committed and applied their whole log", this::isSettled);

@@ -138,8 +138,17 @@ final class ObservedStateMachine<S> extends StateMachine<ObservedStateMachine.Ob
               observed.commandHistory().append(context.index(), command));
       reportApplied(context, command, Optional.of(effect), current);
       requireSerializable(command, effect.result());
+      reportPublished(context.index(), command, effect.published());
       return effect.withState(current);
     };
+  }
+
+  private void reportPublished(LogIndex index, Command<?> command, List<Object> values) {
+    values.forEach(value -> requireSerializable(command, value));
+    if (!values.isEmpty()) {
+      var encoded = values.stream().map(codec::encode).toList();
+      oracles.notifications().published(new Published(index, encoded));
+    }
   }
 
   /** Whether the peer will refuse the effect because of its timers or published values. */
@@ -180,7 +189,7 @@ final class ObservedStateMachine<S> extends StateMachine<ObservedStateMachine.Ob
     };
   }
 
-  /** Checks that a query or a result can be sent to another node. */
+  /** Checks that a query, a result or a published value can be sent to another node. */
   private void requireSerializable(Object request, Object sent) {
     try {
       codec.decode(codec.encode(sent));

@@ -43,6 +43,7 @@ final class Oracles {
   private final StateOracle states;
   private final TimerOracle timers;
   private final NavigableMap<LogIndex, CommandContext> contexts = new TreeMap<>();
+  private final NotificationOracle notifications;
   private final Map<PeerId, RaftStatus> lastStatuses = new TreeMap<>();
   private final Map<PeerId, RaftStatus.Role> roles = new TreeMap<>();
   private final Map<PeerId, String> applyFailures = new TreeMap<>();
@@ -84,6 +85,7 @@ final class Oracles {
     this.elections = new ElectionOracle(violations, disks, configurations);
     this.logs = new LogOracle(violations, disks, configurations, elections);
     this.applied = new AppliedOracle(violations, logs);
+    this.notifications = new NotificationOracle(violations);
     this.states = new StateOracle(compareAfterEachCommand, onViolation);
     this.timers = new TimerOracle(violations);
   }
@@ -110,6 +112,10 @@ final class Oracles {
 
   LogOracle logs() {
     return logs;
+  }
+
+  NotificationOracle notifications() {
+    return notifications;
   }
 
   StateOracle states() {
@@ -343,7 +349,7 @@ final class Oracles {
   /**
    * Reports a request that would work only within one JVM.
    *
-   * @param sent the query or the result that can't be serialized
+   * @param sent the query, the result or the published value that can't be serialized
    */
   void notSerializable(Object request, Object sent, ApplicationFailure reason) {
     violations

@@ -18,6 +18,8 @@ public final class PeerProcess {
     this.node = node;
     this.peers = new PeersOnNetwork(node, shared);
     updateReachablePeers();
+    // The process finds its own peer as soon as that has started.
+    shared.world().after(0, () -> run(() -> peers.updateReference(peer())));
   }
 
   /**

@@ -17,6 +17,8 @@ enum RandomSimulation {
   /** A plain group with timers, and deployments of new versions. */
   TIMERS(2, TimerChaos::run),
   LOCKS(2, LockChaos::run),
+  /** A plain group with subscribers and a leader's actor. */
+  NOTIFICATIONS(2, NotificationChaos::run),
   WAL(1, JournalCrashTest::chaos),
   STORE(1, StoreStories::chaos),
   FENCING(1, FencingStories::chaos),

@@ -66,6 +66,7 @@ final class PeerChoice {
   /** Records that a peer has served a poll, and has named the leader that it knows. */
   void served(PeerId peer, Optional<PeerId> namedLeader) {
     suspectUntil.remove(peer);
+    last = Optional.of(peer);
     leader = namedLeader;
   }
 

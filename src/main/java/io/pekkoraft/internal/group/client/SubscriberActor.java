@@ -12,6 +12,7 @@ import io.pekkoraft.RaftException.SubscriptionFailed.Reason;
 import io.pekkoraft.ReadConsistency;
 import io.pekkoraft.admin.GroupId;
 import io.pekkoraft.internal.common.settings.InternalLimits;
+import io.pekkoraft.internal.common.settings.PeerSettings;
 import io.pekkoraft.internal.common.util.SettingsReader;
 import io.pekkoraft.internal.raft.protocol.NotificationPage;
 import io.pekkoraft.internal.raft.protocol.OpenSubscription;
@@ -20,10 +21,9 @@ import io.pekkoraft.protocol.ClientMessage.PollNotifications;
 import io.pekkoraft.protocol.ClientMessage.ReadWithIndex;
 import java.time.Duration;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
-import java.util.TreeMap;
 import java.util.function.Consumer;
+import java.util.function.UnaryOperator;
 import org.apache.pekko.actor.typed.Behavior;
 import org.apache.pekko.actor.typed.PostStop;
 import org.apache.pekko.actor.typed.javadsl.AbstractBehavior;
@@ -44,7 +44,7 @@ public final class SubscriberActor extends AbstractBehavior<Object> {
   /** A peer answers a poll within the first of these two waits. */
   private static final Duration REPLY_TIMEOUT = InternalLimits.POLL_WAIT.multipliedBy(2);
 
-  /** How long the other peers get to deliver values that one peer can't serve. */
+  /** How long a {@link GapSearch} goes on after all peers were asked, as one may be restarting. */
   private static final Duration SEARCH_TIME = Duration.ofSeconds(5);
 
   private static final Duration MAX_BACKOFF = Duration.ofMillis(500);
@@ -57,8 +57,8 @@ public final class SubscriberActor extends AbstractBehavior<Object> {
   private final Listener listener;
   private final PeerChoice choice;
 
-  /** The peers that can never serve the next values, with their reasons. */
-  private final Map<PeerId, SubscriptionFailed> unable = new TreeMap<>();
+  /** Present from a peer's report of a gap until the subscription makes progress. */
+  private Optional<GapSearch> search = Optional.empty();
 
   /** {@link GroupId#NONE} until the subscription is open. */
   private GroupId groupId = GroupId.NONE;
@@ -81,7 +81,19 @@ public final class SubscriberActor extends AbstractBehavior<Object> {
    * @param leader the peer that probably leads
    * @param timeout how long the start may take
    */
-  public record Start(Optional<LogIndex> after, Optional<PeerId> leader, Duration timeout) {}
+  public record Start(Optional<LogIndex> after, Optional<PeerId> leader, Duration timeout) {
+    /** A start from now on holds commands back, so it gets only the timeout of a request. */
+    public static Start of(
+        Optional<LogIndex> after, Optional<PeerId> leader, PeerSettings settings) {
+      var timeout =
+          after.isPresent() ? settings.notifications().timeout() : settings.client().timeout();
+      return new Start(after, leader, timeout);
+    }
+
+    public Start withTimeout(UnaryOperator<Duration> change) {
+      return new Start(after, leader, change.apply(timeout));
+    }
+  }
 
   /** Receives what happens to a subscription, on the actor's thread. */
   public interface Listener {
@@ -149,8 +161,9 @@ public final class SubscriberActor extends AbstractBehavior<Object> {
         .onMessageEquals(Message.CANCEL, Behaviors::stopped)
         .onMessage(NoReply.class, silent -> onSilence(silent.from()))
         .onMessageEquals(Timer.RETRY, this::send)
-        .onMessageEquals(Timer.GIVE_UP, () -> fail(unableReason().orElseGet(this::unavailable)))
-        .onMessageEquals(Timer.END_SEARCH, () -> fail(unableReason().orElseThrow()))
+        .onMessageEquals(
+            Timer.GIVE_UP, () -> fail(search.map(GapSearch::reason).orElseGet(this::unavailable)))
+        .onMessageEquals(Timer.END_SEARCH, () -> fail(search.orElseThrow().reason()))
         .onSignal(PostStop.class, stopped -> onPostStop())
         .build();
   }
@@ -169,7 +182,7 @@ public final class SubscriberActor extends AbstractBehavior<Object> {
   private Behavior<Object> send() {
     attempt++;
     var now = setup.nanoTime().getAsLong();
-    for (var to = choice.next(now); to.isPresent(); to = choice.next(now)) {
+    for (var to = nextPeer(now); to.isPresent(); to = nextPeer(now)) {
       if (trySend(to.get())) {
         // The same key as RETRY, so that each of the two timers replaces the other.
         timers.startSingleTimer(Timer.RETRY, new NoReply(to.get()), REPLY_TIMEOUT);
@@ -180,6 +193,14 @@ public final class SubscriberActor extends AbstractBehavior<Object> {
     startTimeout();
     timers.startSingleTimer(Timer.RETRY, BACKOFF.delayAfterFailure(failures++));
     return this;
+  }
+
+  private Optional<PeerId> nextPeer(long now) {
+    var unasked = search.flatMap(GapSearch::takeUnasked);
+    if (search.isPresent() && unasked.isEmpty() && !timers.isTimerActive(Timer.END_SEARCH)) {
+      timers.startSingleTimer(Timer.END_SEARCH, SEARCH_TIME);
+    }
+    return unasked.or(() -> choice.next(now));
   }
 
   private boolean trySend(PeerId to) {
@@ -237,18 +258,19 @@ public final class SubscriberActor extends AbstractBehavior<Object> {
 
   private void onPage(NotificationPage page) {
     var notifications = page.notifications();
-    if (notifications.isEmpty()) {
-      // The group still exists. But this peer may merely lag behind values that are lost.
-      unable.values().removeIf(reason -> reason.reason() == Reason.OTHER_GROUP);
-    } else {
-      unable.clear();
+    if (!notifications.isEmpty()) {
+      endSearch();
       position = notifications.get(notifications.size() - 1).index();
       hasDemand = false;
       listener.received(notifications);
+    } else if (search.filter(it -> it.reason().reason() == Reason.OTHER_GROUP).isPresent()) {
+      endSearch(); // The group still exists. After a gap, this peer would merely lag behind it.
     }
-    if (unable.isEmpty()) {
-      timers.cancel(Timer.END_SEARCH);
-    }
+  }
+
+  private void endSearch() {
+    search = Optional.empty();
+    timers.cancel(Timer.END_SEARCH);
   }
 
   private Behavior<Object> onRefusal(PeerId from, Throwable error) {
@@ -276,11 +298,10 @@ public final class SubscriberActor extends AbstractBehavior<Object> {
 
   /** One peer's gap is no failure while another peer may have the values. */
   private Behavior<Object> onUnable(PeerId from, SubscriptionFailed reason) {
-    if (unable.isEmpty()) {
-      timers.startSingleTimer(Timer.END_SEARCH, SEARCH_TIME);
-    }
-    unable.put(from, reason);
-    return unable.keySet().containsAll(setup.peers().get())
+    var peers = setup.peers().get();
+    search = search.or(() -> Optional.of(new GapSearch(reason, peers)));
+    search.orElseThrow().markUnable(from);
+    return search.orElseThrow().isHopeless(peers)
         ? fail(reason)
         : tryAnother(from, InternalLimits.POLL_WAIT);
   }
@@ -298,10 +319,6 @@ public final class SubscriberActor extends AbstractBehavior<Object> {
   }
 
   // The end.
-
-  private Optional<SubscriptionFailed> unableReason() {
-    return unable.values().stream().findFirst();
-  }
 
   private SubscriptionFailed unavailable() {
     var timeout = isOpen() ? setup.settings().notifications().timeout() : start.timeout();

@@ -1,0 +1,46 @@
+package io.pekkoraft.testkit;
+
+import io.pekkoraft.Seeds;
+import io.pekkoraft.Slow;
+import io.pekkoraft.WithoutLogging;
+import java.util.function.LongConsumer;
+import java.util.stream.LongStream;
+import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
+
+/** The leader's actor in the simulator. {@link NotificationChaos} runs it under random faults. */
+@Slow
+@Tag("simulated")
+@ExtendWith(WithoutLogging.class)
+class LeaderActorSimulationTest {
+  private static void overSeeds(LongConsumer story) {
+    LongStream.rangeClosed(1, Seeds.count(4)).forEach(story);
+  }
+
+  @Test
+  @DisplayName(
+      "the actor moves with a transfer, and starts only when the leader has applied its log")
+  void startsAfterReplay() {
+    overSeeds(LeaderActorStories::startsAfterReplay);
+  }
+
+  @Test
+  @DisplayName("the actor stops within an election timeout when its leader is cut off")
+  void lostQuorum() {
+    overSeeds(LeaderActorStories::lostQuorum);
+  }
+
+  @Test
+  @DisplayName("the actor also stops when a quiescent leader is cut off")
+  void lostQuorumWhileQuiescent() {
+    overSeeds(LeaderActorStories::lostQuorumWhileQuiescent);
+  }
+
+  @Test
+  @DisplayName("the actor does not run while its leader can't apply a command")
+  void cannotApply() {
+    overSeeds(LeaderActorStories::cannotApply);
+  }
+}

@@ -1,0 +1,121 @@
+package io.pekkoraft.testkit;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.pekkoraft.Seeds;
+import io.pekkoraft.Slow;
+import io.pekkoraft.WithoutLogging;
+import java.util.function.LongConsumer;
+import java.util.stream.LongStream;
+import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
+
+/** Subscribers in the simulator: scripted faults, and random ones. */
+@Slow
+@Tag("simulated")
+@ExtendWith(WithoutLogging.class)
+class NotificationSimulationTest {
+  private static void overSeeds(LongConsumer story) {
+    LongStream.rangeClosed(1, Seeds.count(4)).forEach(story);
+  }
+
+  @Test
+  @DisplayName(
+      "a subscriber follows the leader, so it gets a value as soon as the proposer gets its reply")
+  void followsTheLeader() {
+    overSeeds(NotificationStories::followsTheLeader);
+  }
+
+  @Test
+  @DisplayName("a subscriber leaves a leader that is cut off")
+  void leaderIsCutOff() {
+    overSeeds(NotificationStories::leaderIsCutOff);
+  }
+
+  @Test
+  @DisplayName("a subscriber that can't reach the leader stays with a follower")
+  void leaderIsUnreachable() {
+    overSeeds(NotificationStories::leaderIsUnreachable);
+  }
+
+  @Test
+  @DisplayName("a restart from snapshots fails only the subscriber that has missed a value")
+  void restartFromSnapshots() {
+    overSeeds(NotificationStories::restartFromSnapshots);
+  }
+
+  @Test
+  @DisplayName("a replay after a restart repeats no value, and makes old values available again")
+  void replay() {
+    overSeeds(NotificationStories::replay);
+  }
+
+  @Test
+  @DisplayName("a peer that installs a snapshot does not let its subscriber skip values")
+  void snapshotUnderSubscriber() {
+    overSeeds(NotificationStories::snapshotUnderSubscriber);
+  }
+
+  @Test
+  @DisplayName("one peer's gap is no error while another peer has the values")
+  void onePeerHasTheValues() {
+    overSeeds(NotificationStories::onePeerHasTheValues);
+  }
+
+  @Test
+  @DisplayName("a subscriber that is too slow gets an error, and the others go on")
+  void tooSlow() {
+    overSeeds(NotificationStories::tooSlow);
+  }
+
+  @Test
+  @DisplayName("a group with subscribers stays quiescent")
+  void quiescentGroup() {
+    overSeeds(NotificationStories::quiescentGroup);
+  }
+
+  @Test
+  @DisplayName("a subscription outlives all peers with which it began")
+  void replacedPeers() {
+    overSeeds(NotificationStories::replacedPeers);
+  }
+
+  @Test
+  @DisplayName("a subscription fails when the group has had no quorum for its timeout")
+  void noQuorum() {
+    overSeeds(NotificationStories::noQuorum);
+  }
+
+  @Test
+  @DisplayName("a subscription fails when the group has another id")
+  void otherGroup() {
+    overSeeds(NotificationStories::otherGroup);
+  }
+
+  @Test
+  @DisplayName("an index is refused if the group lacks it, and not if one peer does")
+  void indexBeyondPeer() {
+    overSeeds(NotificationStories::indexBeyondPeer);
+  }
+
+  @Test
+  @DisplayName("a peer refuses a subscriber beyond its limit, and serves the others")
+  void tooManySubscribers() {
+    overSeeds(NotificationStories::tooManySubscribers);
+  }
+
+  @Test
+  @DisplayName(
+      "under random faults, each subscriber gets each value once and in order, or an error that is"
+          + " due")
+  void randomFaults() {
+    var results =
+        LongStream.rangeClosed(1, Seeds.count(24)).mapToObj(NotificationChaos::run).toList();
+    var values = results.stream().mapToInt(NotificationChaos.Result::values).sum();
+    var gaps = results.stream().mapToInt(NotificationChaos.Result::gaps).sum();
+    System.out.printf("notifications: %d runs, %d values, %d gaps%n", results.size(), values, gaps);
+    assertThat(values).isPositive();
+  }
+}
