@@ -50,6 +50,7 @@ final class Mutants {
             MoveMutants.all(),
             DowningMutants.all(),
             FoundingMutants.all(),
+            NotificationMutants.all(),
             RepairMutants.all(),
             QuiescenceMutants.all(),
             ViewMutants.all())

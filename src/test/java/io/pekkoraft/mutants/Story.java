@@ -8,6 +8,9 @@ import io.pekkoraft.lock.LockStories;
 import io.pekkoraft.testkit.DowningStories;
 import io.pekkoraft.testkit.FoundingStories;
 import io.pekkoraft.testkit.JournalStories;
+import io.pekkoraft.testkit.LeaderActorStories;
+import io.pekkoraft.testkit.NotificationChaos;
+import io.pekkoraft.testkit.NotificationStories;
 import io.pekkoraft.testkit.RegroupingStories;
 import io.pekkoraft.testkit.TimerChaos;
 import io.pekkoraft.testkit.TimerStories;
@@ -139,6 +142,17 @@ enum Story implements LongFunction<String> {
   PAUSED_HOLDER(5, LockStories::pausedHolder),
   UNRENEWED_GRANT(2, LockStories::unrenewedGrant),
   WITHDRAWALS(2, LockStories::withdrawals),
+  PUBLISHING(1, new UnitTests("raft.rules.apply.PublishingTest")),
+  SUBSCRIBERS(100, NotificationChaos::run),
+  SUBSCRIBER_AT_LEADER(3, NotificationStories::followsTheLeader),
+  SUBSCRIBER_AT_OLD_LEADER(3, NotificationStories::leaderIsCutOff),
+  SUBSCRIBER_AND_RESTARTS(3, NotificationStories::restartFromSnapshots),
+  SUBSCRIBER_OF_OTHER_GROUP(3, NotificationStories::otherGroup),
+  SNAPSHOT_UNDER_SUBSCRIBER(3, NotificationStories::snapshotUnderSubscriber),
+  VALUES_ON_ONE_PEER(5, NotificationStories::onePeerHasTheValues),
+  JOB_AFTER_REPLAY(3, LeaderActorStories::startsAfterReplay),
+  JOB_WITHOUT_QUORUM(3, LeaderActorStories::lostQuorum),
+  JOB_WITH_FAILED_ENTRY(3, LeaderActorStories::cannotApply),
 
   FAILOVER(2, JournalStories::failover),
   FAILED_MEMBER(100, DowningStories::failures),

@@ -33,7 +33,7 @@ public final class NotificationChaos implements Chaos.Workload {
   private final List<SimulatedSubscriber<Posted>> resuming = new ArrayList<>();
 
   /** What the subscribers of one run have got. */
-  record Result(int values, int gaps) {}
+  public record Result(int values, int gaps) {}
 
   private NotificationChaos(Cluster cluster) {
     this.cluster = cluster;

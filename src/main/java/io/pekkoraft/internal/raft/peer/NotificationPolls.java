@@ -60,8 +60,7 @@ public final class NotificationPolls {
   }
 
   public void onPoll(PollNotifications poll) {
-    if (!poll.groupId().equals(state.groupId())
-        || applier.runtime().restoredAt().isAfter(poll.after())) {
+    if (isOfOtherLog(poll)) {
       refuse(poll, otherGroup());
     } else if (buffer.lastPublished().isAfter(poll.after())) {
       answer(poll);
@@ -76,6 +75,13 @@ public final class NotificationPolls {
         context.timers().startSingleTimer(EXPIRE, EXPIRE, InternalLimits.POLL_WAIT);
       }
     }
+  }
+
+  /** A subscriber that resumes has only its index, which a restored group begins far above. */
+  private boolean isOfOtherLog(PollNotifications poll) {
+    var after = poll.after();
+    return !poll.groupId().equals(state.groupId())
+        || applier.runtime().restoredAt().isAfter(after) && !after.equals(LogIndex.ZERO);
   }
 
   private boolean canApply() {

@@ -1,0 +1,125 @@
+package io.pekkoraft.mutants;
+
+import static io.pekkoraft.mutants.Mutant.edit;
+import static io.pekkoraft.mutants.Mutant.mutant;
+
+import java.util.List;
+import java.util.stream.Stream;
+
+/** Mutants that break the rules of notifications and of the leader's actor. */
+final class NotificationMutants {
+  private static final String ONCE = "own: a subscriber gets each value once, or an error";
+  private static final String GOES_ON = "own: a subscriber that has missed nothing goes on";
+  private static final String LEADS = "own: the leader's actor runs only while its peer is ready";
+
+  private static final String BUFFER = "internal/raft/rules/apply/NotificationBuffer.java";
+  private static final String APPLIER = "internal/raft/rules/apply/Applier.java";
+  private static final String POLLS = "internal/raft/peer/NotificationPolls.java";
+  private static final String SUBSCRIBER = "internal/group/client/SubscriberActor.java";
+  private static final String READINESS = "internal/raft/leader/LeaderReadiness.java";
+
+  private NotificationMutants() {}
+
+  static Stream<Mutant> all() {
+    return Stream.of(peers(), subscribers(), leaderActors()).flatMap(List::stream);
+  }
+
+  private static List<Mutant> peers() {
+    return List.of(
+        mutant(
+            "notifications: a full buffer forgets that it has discarded values",
+            ONCE,
+            Story.SUBSCRIBERS,
+            edit(BUFFER, "lastDiscarded = oldest.index();", "")),
+        mutant(
+            "notifications: a page repeats the subscriber's last values",
+            ONCE,
+            Story.SUBSCRIBERS,
+            edit(BUFFER, "tailMap(index, false)", "tailMap(index, true)")),
+        mutant(
+            "notifications: values count before their entry is applied",
+            ONCE,
+            Story.PUBLISHING,
+            edit(APPLIER, "publishing = values;", "values.ifPresent(notifications::add);")),
+        mutant(
+            "notifications: an installed snapshot makes no gap",
+            ONCE,
+            Story.SNAPSHOT_UNDER_SUBSCRIBER,
+            edit(APPLIER, "notifications.restore(runtime.lastPublished());", "")),
+        mutant(
+            "notifications: each snapshot makes a gap",
+            GOES_ON,
+            Story.SUBSCRIBER_AND_RESTARTS,
+            edit(
+                APPLIER,
+                "notifications.restore(runtime.lastPublished());",
+                "notifications.restore(lastApplied);")),
+        mutant(
+            "notifications: a peer serves the subscriber of another group",
+            ONCE,
+            Story.SUBSCRIBER_OF_OTHER_GROUP,
+            edit(POLLS, "!poll.groupId().equals(state.groupId())", "false")),
+        mutant(
+            "notifications: a peer that is cut off keeps its subscribers",
+            GOES_ON,
+            Story.SUBSCRIBER_AT_OLD_LEADER,
+            edit(POLLS, "leader.isPresent() && canApply()", "canApply()")));
+  }
+
+  private static List<Mutant> subscribers() {
+    return List.of(
+        mutant(
+            "notifications: a subscriber takes a late reply for the current one",
+            ONCE,
+            Story.SUBSCRIBERS,
+            edit(
+                SUBSCRIBER,
+                "reply.attempt() == attempt ? onReply(reply) : this",
+                "onReply(reply)")),
+        mutant(
+            "notifications: a resuming subscriber begins at the group's current index",
+            ONCE,
+            Story.SUBSCRIBERS,
+            edit(SUBSCRIBER, "start.after().orElse(result.index())", "result.index()")),
+        mutant(
+            "notifications: a subscription from now on begins at any peer's index",
+            ONCE,
+            Story.SUBSCRIBERS,
+            edit(
+                SUBSCRIBER,
+                ".orElseGet(ReadConsistency::linearizable)",
+                ".orElse(ReadConsistency.atLeast(LogIndex.ZERO))")),
+        mutant(
+            "notifications: one peer's gap fails the subscriber",
+            GOES_ON,
+            Story.VALUES_ON_ONE_PEER,
+            edit(SUBSCRIBER, "search.orElseThrow().isHopeless(peers)", "true")),
+        mutant(
+            "notifications: a subscriber stays with a follower",
+            "own: a subscriber gets values without a heartbeat's delay",
+            Story.SUBSCRIBER_AT_LEADER,
+            edit(
+                SUBSCRIBER,
+                "choice.served(reply.from(), page.leader());",
+                "choice.served(reply.from(), Optional.empty());")));
+  }
+
+  private static List<Mutant> leaderActors() {
+    return List.of(
+        mutant(
+            "the leader's actor starts before the log is applied",
+            LEADS,
+            Story.JOB_AFTER_REPLAY,
+            edit(READINESS, "&& applier.lastApplied().isAtLeast(firstOwnIndex)", "")),
+        mutant(
+            "the leader's actor goes on after a step-down",
+            LEADS,
+            Story.JOB_WITHOUT_QUORUM,
+            edit("internal/raft/role/Leader.java", "readiness.end();", "")),
+        mutant(
+            "the leader's actor goes on while its peer can't apply",
+            LEADS,
+            Story.JOB_WITH_FAILED_ENTRY,
+            edit(READINESS, "applier.failedEntry().isPresent()", "false")));
+  }
+}
