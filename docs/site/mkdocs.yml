@@ -78,6 +78,8 @@ nav:
       - Replicate a state machine:
           - Write a state machine: docs/guide/state-machines.md
           - Time and timers: docs/guide/time-and-timers.md
+          - Publish and subscribe: docs/guide/notifications.md
+          - Run an actor on the leader: docs/guide/leader-actor.md
           - Retry commands safely: docs/guide/clients-and-sessions.md
           - Use locks and leases: docs/guide/locks.md
           - Add and remove peers: docs/guide/membership.md

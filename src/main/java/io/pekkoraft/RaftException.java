@@ -246,6 +246,8 @@ public abstract sealed class RaftException extends RuntimeException {
        * resumed after the index of its last notification.
        */
       UNAVAILABLE,
+      /** The subscription was refused at its start: see {@code notifications.max-subscribers}. */
+      TOO_MANY_SUBSCRIBERS,
       /** The subscriber's node can't deserialize a published value. */
       NOT_DESERIALIZABLE
     }

@@ -477,9 +477,8 @@ public final class RaftGroup {
    * }</pre>
    *
    * <p>The stream never skips a value. It fails instead, with a {@link
-   * RaftException.SubscriptionFailed} whose reason tells how to go on, or at its start with {@link
-   * RaftException.Overloaded} if there are too many subscribers. The limits are the settings under
-   * {@code pekko-raft.notifications}.
+   * RaftException.SubscriptionFailed} whose reason tells how to go on. The limits are the settings
+   * under {@code pekko-raft.notifications}.
    *
    * @param type selects the values that are instances of it; {@code Object.class} for all
    * @param after the index of a {@link Notification}, or that of {@link #readWithIndex}

@@ -118,14 +118,20 @@ public sealed interface ClientMessage extends RaftMessage {
    * has none, it waits for them for up to a second.
    *
    * @param groupId the group to whose log {@code after} refers
+   * @param leader the leader that the subscriber knows. A follower of another one answers at once
    * @param replyTo receives a page of serialized notifications, whose type is internal
    */
   @InternalApi
-  record PollNotifications(GroupId groupId, LogIndex after, ActorRef<StatusReply<Object>> replyTo)
+  record PollNotifications(
+      GroupId groupId,
+      LogIndex after,
+      Optional<PeerId> leader,
+      ActorRef<StatusReply<Object>> replyTo)
       implements Request<Object> {
     public PollNotifications {
       Objects.requireNonNull(groupId, "groupId must not be null");
       Objects.requireNonNull(after, "after must not be null");
+      Objects.requireNonNull(leader, "leader must not be null");
       Objects.requireNonNull(replyTo, "replyTo must not be null");
     }
   }

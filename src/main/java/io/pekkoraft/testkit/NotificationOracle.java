@@ -77,7 +77,7 @@ final class NotificationOracle {
           switch (failed.reason()) {
             case VALUES_DISCARDED -> lastPublished().isAfter(position);
             case NO_SUCH_INDEX -> position.isAfter(lastPublished());
-            case OTHER_GROUP, UNAVAILABLE, NOT_DESERIALIZABLE -> true;
+            case OTHER_GROUP, UNAVAILABLE, TOO_MANY_SUBSCRIBERS, NOT_DESERIALIZABLE -> true;
           };
       violations.require(
           hasCause,

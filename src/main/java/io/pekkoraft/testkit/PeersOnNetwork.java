@@ -84,7 +84,7 @@ final class PeersOnNetwork {
     }
     if (message instanceof PollNotifications poll) {
       return new PollNotifications(
-          poll.groupId(), poll.after(), replyOverNetwork(to, poll.replyTo()));
+          poll.groupId(), poll.after(), poll.leader(), replyOverNetwork(to, poll.replyTo()));
     }
     if (message instanceof ReadWithIndex<?> read) {
       return withReplyOverNetwork(to, read);

@@ -124,8 +124,12 @@ public final class SimulatedSubscriber<T> {
   /** Ends {@link #pause}. */
   public void resume() {
     isPaused = false;
+    run(this::fetch);
+  }
+
+  private void run(Runnable body) {
     if (node.isAlive()) {
-      shared.world().runAs(node, this::fetch);
+      shared.world().runAs(node, body);
     }
   }
 
@@ -206,33 +210,26 @@ public final class SimulatedSubscriber<T> {
         Duration timeout,
         Consumer<StatusReply<A>> onReply) {
       ActorRef<StatusReply<A>> replyTo =
-          StubActorRef.of(node, reply -> carry(to, to, node, () -> onReply.accept(reply)));
+          StubActorRef.of(
+              node, reply -> carry(to, to, node.peer(), () -> run(() -> onReply.accept(reply))));
       var message = request.apply(replyTo);
-      shared
-          .processes()
-          .reachable(to)
-          .ifPresent(
-              peer ->
-                  carry(
-                      to,
-                      node.peer(),
-                      peer,
-                      () -> shared.processes().reference(peer).tell(message)));
+      carry(to, node.peer(), to, () -> deliver(to, message));
       return true; // Over a network, the subscriber can't tell whether the peer runs.
     }
 
+    private void deliver(PeerId to, ClientMessage message) {
+      var processes = shared.processes();
+      processes
+          .reachable(to)
+          .ifPresent(
+              peer -> shared.world().runAs(peer, () -> processes.reference(peer).tell(message)));
+    }
+
     /** Carries a message in either direction between the subscriber and {@code peer}. */
-    private void carry(PeerId peer, PeerId from, Node to, Runnable delivery) {
-      shared
-          .network()
-          .carry(
-              from,
-              to.peer(),
-              () -> {
-                if (to.isAlive() && !unreachable.contains(peer)) {
-                  shared.world().runAs(to, delivery);
-                }
-              });
+    private void carry(PeerId peer, PeerId from, PeerId to, Runnable delivery) {
+      if (!unreachable.contains(peer)) {
+        shared.network().carry(from, to, delivery);
+      }
     }
   }
 }

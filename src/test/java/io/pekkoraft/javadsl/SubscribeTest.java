@@ -16,7 +16,6 @@ import io.pekkoraft.PublishingMachine.Post;
 import io.pekkoraft.PublishingMachine.PostUnserializable;
 import io.pekkoraft.PublishingMachine.Posted;
 import io.pekkoraft.RaftException.CommandFailed;
-import io.pekkoraft.RaftException.Overloaded;
 import io.pekkoraft.RaftException.SubscriptionFailed;
 import io.pekkoraft.RaftException.SubscriptionFailed.Reason;
 import io.pekkoraft.Slow;
@@ -192,10 +191,10 @@ class SubscribeTest {
           source.viaMat(KillSwitches.single(), Keep.right()).to(Sink.ignore()).run(own.system());
       var admitted = source.runWith(Sink.head(), own.system());
 
-      assertThatThrownBy(() -> await(source.runWith(Sink.head(), own.system())))
-          .cause()
-          .isInstanceOf(Overloaded.class)
-          .hasMessageContaining("notifications.max-subscribers");
+      assertFails(
+          source.runWith(Sink.head(), own.system()),
+          Reason.TOO_MANY_SUBSCRIBERS,
+          "max-subscribers");
       cancelled.shutdown();
       awaitUntil(
           () -> await(source.to(Sink.head()).run(own.system()).handle((at, e) -> e == null)));

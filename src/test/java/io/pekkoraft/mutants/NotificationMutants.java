@@ -71,7 +71,7 @@ final class NotificationMutants {
         mutant(
             "notifications: a subscriber takes a late reply for the current one",
             ONCE,
-            Story.SUBSCRIBERS,
+            Story.LATE_PAGE,
             edit(
                 SUBSCRIBER,
                 "reply.attempt() == attempt ? onReply(reply) : this",
@@ -84,7 +84,7 @@ final class NotificationMutants {
         mutant(
             "notifications: a subscription from now on begins at any peer's index",
             ONCE,
-            Story.SUBSCRIBERS,
+            Story.SUBSCRIBER_AND_REPLAY,
             edit(
                 SUBSCRIBER,
                 ".orElseGet(ReadConsistency::linearizable)",
@@ -99,9 +99,9 @@ final class NotificationMutants {
             "own: a subscriber gets values without a heartbeat's delay",
             Story.SUBSCRIBER_AT_LEADER,
             edit(
-                SUBSCRIBER,
-                "choice.served(reply.from(), page.leader());",
-                "choice.served(reply.from(), Optional.empty());")));
+                "internal/group/client/PeerChoice.java",
+                "leader.filter(isTrusted)",
+                "Optional.<PeerId>empty()")));
   }
 
   private static List<Mutant> leaderActors() {

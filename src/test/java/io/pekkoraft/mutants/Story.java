@@ -144,6 +144,8 @@ enum Story implements LongFunction<String> {
   WITHDRAWALS(2, LockStories::withdrawals),
   PUBLISHING(1, new UnitTests("raft.rules.apply.PublishingTest")),
   SUBSCRIBERS(100, NotificationChaos::run),
+  LATE_PAGE(3, NotificationStories::lateReply),
+  SUBSCRIBER_AND_REPLAY(3, NotificationStories::replay),
   SUBSCRIBER_AT_LEADER(3, NotificationStories::followsTheLeader),
   SUBSCRIBER_AT_OLD_LEADER(3, NotificationStories::leaderIsCutOff),
   SUBSCRIBER_AND_RESTARTS(3, NotificationStories::restartFromSnapshots),

@@ -22,6 +22,12 @@ class NotificationSimulationTest {
   }
 
   @Test
+  @DisplayName("a late reply repeats no value")
+  void lateReply() {
+    overSeeds(NotificationStories::lateReply);
+  }
+
+  @Test
   @DisplayName(
       "a subscriber follows the leader, so it gets a value as soon as the proposer gets its reply")
   void followsTheLeader() {

@@ -7,7 +7,6 @@ import io.pekkoraft.PeerId;
 import io.pekkoraft.PublishingMachine;
 import io.pekkoraft.PublishingMachine.Post;
 import io.pekkoraft.PublishingMachine.Posted;
-import io.pekkoraft.RaftException.Overloaded;
 import io.pekkoraft.RaftException.SubscriptionFailed;
 import io.pekkoraft.RaftException.SubscriptionFailed.Reason;
 import io.pekkoraft.admin.LogPosition;
@@ -80,8 +79,8 @@ public final class NotificationStories {
         .run(
             cluster -> {
               var subscriber = openSubscriber(cluster);
-              for (var successor : cluster.peers()) {
-                cluster.admin().transfer(cluster.awaitLeader(), Optional.of(successor));
+              for (var successor : List.of("p3", "p2", "p1", "p2")) {
+                cluster.admin().transfer(cluster.awaitLeader(), Optional.of(PeerId.of(successor)));
                 cluster.runFor(Duration.ofMillis(200));
                 for (var i = 0; i < 5; i++) {
                   var before = subscriber.values().size();
@@ -119,6 +118,24 @@ public final class NotificationStories {
               awaitTexts(cluster, subscriber, Duration.ofSeconds(3), "a");
               post(cluster, "b");
               awaitTexts(cluster, subscriber, Duration.ofMillis(10), "a", "b");
+            });
+  }
+
+  /** A paused leader answers a poll after another peer has delivered the same values. */
+  public static void lateReply(long seed) {
+    simulation(seed)
+        .run(
+            cluster -> {
+              var subscriber = openSubscriber(cluster);
+              subscriber.pause();
+              post(cluster, "a");
+              post(cluster, "b");
+              cluster.pause(cluster.awaitLeader(), Duration.ofSeconds(4));
+
+              subscriber.resume();
+              cluster.runFor(Duration.ofSeconds(5));
+
+              awaitTexts(cluster, subscriber, "a", "b");
             });
   }
 
@@ -334,9 +351,8 @@ public final class NotificationStories {
               cluster.runFor(Duration.ofMillis(100));
 
               var refused = cluster.subscribe(Posted.class);
-              cluster.await("the refusal", () -> refused.failure().isPresent());
 
-              assertThat(refused.failure()).containsInstanceOf(Overloaded.class);
+              awaitFailure(cluster, refused, Reason.TOO_MANY_SUBSCRIBERS);
               post(cluster, "a");
               admitted.forEach(subscriber -> awaitTexts(cluster, subscriber, "a"));
             });

@@ -3,7 +3,6 @@ package io.pekkoraft.internal.group;
 import io.pekkoraft.LogIndex;
 import io.pekkoraft.Notification;
 import io.pekkoraft.RaftException;
-import io.pekkoraft.RaftException.Overloaded;
 import io.pekkoraft.RaftException.SubscriptionFailed;
 import io.pekkoraft.internal.common.settings.PeerSettings;
 import io.pekkoraft.internal.common.util.RaftDispatchers;
@@ -168,8 +167,9 @@ public final class NotificationSource<T>
     }
   }
 
-  private Overloaded tooManySubscribers() {
-    return new Overloaded(
+  private SubscriptionFailed tooManySubscribers() {
+    return new SubscriptionFailed(
+        SubscriptionFailed.Reason.TOO_MANY_SUBSCRIBERS,
         "This actor system has "
             + settings.notifications().maxSubscribers()
             + " subscriptions, which is its limit. Cancel some, share one with a BroadcastHub, or"

@@ -147,7 +147,7 @@ final class WatchRoute extends AllDirectives {
     var readAgain = " Read the keys again, and watch after the Raft-Index of that response.";
     var detail =
         switch (reason) {
-          case UNAVAILABLE ->
+          case UNAVAILABLE, TOO_MANY_SUBSCRIBERS ->
               "No peer serves the watch, or there are too many watches. Resume it later.";
           case VALUES_DISCARDED -> "The peers no longer have the next changes." + readAgain;
           case NO_SUCH_INDEX -> "The store has not reached this index." + readAgain;

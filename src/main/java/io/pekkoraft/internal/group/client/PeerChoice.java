@@ -63,6 +63,11 @@ final class PeerChoice {
         .or(() -> usable.stream().findFirst());
   }
 
+  /** The peer that probably leads; empty if none is known, or it has refused a request. */
+  Optional<PeerId> leader() {
+    return leader;
+  }
+
   /** Records that a peer has served a poll, and has named the leader that it knows. */
   void served(PeerId peer, Optional<PeerId> namedLeader) {
     suspectUntil.remove(peer);

@@ -6,7 +6,6 @@ import io.pekkoraft.PeerId;
 import io.pekkoraft.RaftException;
 import io.pekkoraft.RaftException.CommandRefused;
 import io.pekkoraft.RaftException.NotLeader;
-import io.pekkoraft.RaftException.Overloaded;
 import io.pekkoraft.RaftException.SubscriptionFailed;
 import io.pekkoraft.RaftException.SubscriptionFailed.Reason;
 import io.pekkoraft.ReadConsistency;
@@ -207,10 +206,14 @@ public final class SubscriberActor extends AbstractBehavior<Object> {
     if (isOpen()) {
       var id = groupId;
       var after = position;
+      var leader = choice.leader();
       return setup
           .transport()
           .<Object>ask(
-              to, replyTo -> new PollNotifications(id, after, replyTo), REPLY_TIMEOUT, onReply(to));
+              to,
+              replyTo -> new PollNotifications(id, after, leader, replyTo),
+              REPLY_TIMEOUT,
+              onReply(to));
     }
     // A peer refuses atLeast only after its leader has confirmed that the index does not exist.
     var consistency =
@@ -275,14 +278,11 @@ public final class SubscriberActor extends AbstractBehavior<Object> {
 
   private Behavior<Object> onRefusal(PeerId from, Throwable error) {
     if (error instanceof SubscriptionFailed reason) {
-      return onUnable(from, reason);
+      return isOpen() ? onUnable(from, reason) : fail(reason);
     }
     if (error instanceof CommandRefused refused && !isOpen()) {
       return fail(
           refused.reason() == CommandRefused.Reason.NO_SUCH_INDEX ? noSuchIndex() : refused);
-    }
-    if (error instanceof Overloaded overloaded && !isOpen()) {
-      return fail(overloaded);
     }
     if (error instanceof NotLeader notLeader) {
       choice.redirected(notLeader.leader());

@@ -50,11 +50,11 @@ public final class NotificationPolls {
   /**
    * Admits a new subscriber, and returns the id of the group.
    *
-   * @throws Overloaded if too many subscribers wait
+   * @throws SubscriptionFailed if too many subscribers wait
    */
   GroupId open() {
     if (waiting.size() >= maxSubscribers()) {
-      throw tooManySubscribers();
+      throw new SubscriptionFailed(Reason.TOO_MANY_SUBSCRIBERS, tooManySubscribers());
     }
     return state.groupId();
   }
@@ -66,9 +66,11 @@ public final class NotificationPolls {
       answer(poll);
     } else if (!canApply()) {
       redirect(poll);
+    } else if (otherLeader().isPresent() && !leader.equals(poll.leader())) {
+      answer(poll); // The empty page names the leader, which will have the next values first.
     } else if (waiting.size() >= 2L * maxSubscribers()) {
       // The higher limit leaves room for admitted subscribers that were between two polls.
-      refuse(poll, tooManySubscribers());
+      refuse(poll, new Overloaded(tooManySubscribers()));
     } else {
       waiting.add(poll);
       if (!context.timers().isTimerActive(EXPIRE)) {
@@ -138,7 +140,11 @@ public final class NotificationPolls {
   }
 
   private void redirect(PollNotifications poll) {
-    refuse(poll, new NotLeader(leader.filter(id -> !id.equals(state.id()))));
+    refuse(poll, new NotLeader(otherLeader()));
+  }
+
+  private Optional<PeerId> otherLeader() {
+    return leader.filter(id -> !id.equals(state.id()));
   }
 
   private static void refuse(PollNotifications poll, RaftException reason) {
@@ -149,16 +155,15 @@ public final class NotificationPolls {
     return context.settings().notifications().maxSubscribers();
   }
 
-  private Overloaded tooManySubscribers() {
-    return new Overloaded(
-        "Peer "
-            + state.id()
-            + " of group "
-            + state.group()
-            + " serves "
-            + waiting.size()
-            + " subscribers and admits no more. Share one subscription on each node, or raise"
-            + " pekko-raft.notifications.max-subscribers.");
+  private String tooManySubscribers() {
+    return "Peer "
+        + state.id()
+        + " of group "
+        + state.group()
+        + " serves "
+        + waiting.size()
+        + " subscribers and admits no more. Share one subscription on each node, or raise"
+        + " pekko-raft.notifications.max-subscribers.";
   }
 
   private SubscriptionFailed valuesDiscarded(PollNotifications poll) {

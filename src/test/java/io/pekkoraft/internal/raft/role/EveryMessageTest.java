@@ -158,7 +158,10 @@ class EveryMessageTest {
         new SelfMessage.ExpirePolls(),
         new SelfMessage.GetLeadership(TestInbox.<Leadership>create().getRef()),
         new ClientMessage.PollNotifications(
-            GroupId.of(7), LogIndex.ZERO, TestInbox.<StatusReply<Object>>create().getRef()),
+            GroupId.of(7),
+            LogIndex.ZERO,
+            Optional.empty(),
+            TestInbox.<StatusReply<Object>>create().getRef()),
         new SelfMessage.FileDamaged(),
         new SelfMessage.DiscardLog(LogIndex.ZERO),
         new ClientMessage.SkipEntry(

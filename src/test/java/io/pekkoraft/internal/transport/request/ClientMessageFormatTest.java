@@ -86,7 +86,8 @@ class ClientMessageFormatTest {
         new ClientMessage.ReadWithIndex<>(new Get(), ReadConsistency.linearizable(), ignoreRef()),
         new ClientMessage.ReadWithIndex<>(
             new OpenSubscription(), ReadConsistency.linearizable(), ignoreRef()),
-        new ClientMessage.PollNotifications(GroupId.of(300), LogIndex.of(7), ignoreRef()),
+        new ClientMessage.PollNotifications(
+            GroupId.of(300), LogIndex.of(7), Optional.of(P2), ignoreRef()),
         new ClientMessage.OpenSession(ignoreRef()),
         new ClientMessage.ProposeOnce<>(new SerialNumber(session, 5, 3), new Add(1), ignoreRef()),
         new ClientMessage.KeepAlive(session, 3, ignoreRef()),
