@@ -7,9 +7,9 @@ import io.pekkoraft.Effect;
 import io.pekkoraft.Query;
 import io.pekkoraft.QueryHandler;
 import io.pekkoraft.StateMachine;
-import io.pekkoraft.internal.common.util.SettingsReader;
 import java.time.Duration;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import org.pcollections.TreePMap;
@@ -183,6 +183,7 @@ public final class KeyValue extends StateMachine<KeyValue.State> {
   }
 
   private static String lifetime(Optional<Duration> ttl) {
-    return ttl.map(time -> " for " + SettingsReader.text(time)).orElse("");
+    return ttl.map(time -> " for " + time.toString().replace("PT", "").toLowerCase(Locale.ROOT))
+        .orElse("");
   }
 }
