@@ -181,6 +181,16 @@ class ManualTimeTest {
   }
 
   @Test
+  @DisplayName("an idle RaftClient goes on after a jump in which its session has expired")
+  void clientOutlivesItsSession() {
+    var client = RaftClient.start(RaftGroup.spawn(kit.system(), "counter", THREE, Counter::new));
+    var step = Duration.ofMillis(100);
+    whileTimePasses(step, client.propose(new Increment()));
+    time.timePasses(Duration.ofHours(1));
+    assertThat(whileTimePasses(step, client.propose(new Increment()))).isEqualTo(2);
+  }
+
+  @Test
   @DisplayName("a transfer to a stopped peer ends by manual time")
   void transferTimesOut() {
     spawnThree("");
