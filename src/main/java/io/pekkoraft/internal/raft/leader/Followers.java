@@ -9,8 +9,8 @@ import io.pekkoraft.internal.raft.peer.PeerContext;
 import io.pekkoraft.internal.raft.peer.PeerState;
 import io.pekkoraft.internal.raft.protocol.PeerMessage.AppendAccepted;
 import io.pekkoraft.internal.raft.rules.replication.HeartbeatRounds;
-import io.pekkoraft.internal.raft.rules.replication.MachineVersions;
 import io.pekkoraft.internal.raft.rules.replication.Progress;
+import io.pekkoraft.internal.raft.rules.replication.ReportedVersions;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -35,7 +35,7 @@ public final class Followers {
   private final PeerState state;
   private final LeaderContact leaderContact;
   private final HeartbeatRounds rounds;
-  private final MachineVersions versions;
+  private final ReportedVersions versions;
   private final SortedMap<PeerId, Progress> progress = new TreeMap<>();
 
   /** When each follower last answered a new round, or else when it was added. */
@@ -58,7 +58,7 @@ public final class Followers {
     this.state = state;
     this.leaderContact = leaderContact;
     this.rounds = new HeartbeatRounds(state.id(), context.nanoTime());
-    this.versions = new MachineVersions(rounds);
+    this.versions = new ReportedVersions(rounds);
     state
         .configuration()
         .peersExcept(state.id())
@@ -132,7 +132,7 @@ public final class Followers {
     return rounds;
   }
 
-  MachineVersions versions() {
+  ReportedVersions versions() {
     return versions;
   }
 

@@ -3,7 +3,6 @@ package io.pekkoraft.internal.raft.leader;
 import io.pekkoraft.LogIndex;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.RaftException.ChangeRefused;
-import io.pekkoraft.admin.LogPosition;
 import io.pekkoraft.internal.raft.peer.LeaderContact;
 import io.pekkoraft.internal.raft.peer.PeerState;
 import io.pekkoraft.internal.raft.rules.apply.Applier;
@@ -38,12 +37,17 @@ public final class LeaderVersion {
     this.replicator = replicator;
     this.followers = replicator.followers();
     this.electedAtNanos = leaderContact.clock().now();
-    this.isFounding = applier.supportedVersion() > 1 && hasOnlyNoOps(state.log());
+    this.isFounding =
+        applier.supportedVersion() > applier.runtime().version()
+            && hasOnlyNoOps(state.log(), applier.runtime().restoredAt());
   }
 
-  private static boolean hasOnlyNoOps(RaftLog log) {
-    return log.base().equals(LogPosition.ORIGIN)
-        && LongStream.rangeClosed(1, log.lastIndex().value())
+  /**
+   * @param start the index after which the group has begun
+   */
+  private static boolean hasOnlyNoOps(RaftLog log, LogIndex start) {
+    return log.base().index().equals(start)
+        && LongStream.rangeClosed(log.firstIndex().value(), log.lastIndex().value())
             .allMatch(index -> log.entry(LogIndex.of(index)).kind() == LogEntry.Kind.NO_OP);
   }
 

@@ -5,7 +5,7 @@ import io.pekkoraft.internal.common.util.RaftDispatchers;
 import io.pekkoraft.internal.raft.persistence.CancellationFlag;
 import io.pekkoraft.internal.raft.persistence.SnapshotReader;
 import io.pekkoraft.internal.raft.persistence.SnapshotWriter;
-import io.pekkoraft.internal.raft.rules.apply.Applier;
+import io.pekkoraft.internal.raft.rules.apply.MachineVersion;
 import io.pekkoraft.protocol.RaftMessage;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.javadsl.ActorContext;
@@ -34,7 +34,7 @@ public record SnapshotWorkers(
                 peerName,
                 storage,
                 format,
-                Applier.versionOf(setup.machine()),
+                MachineVersion.of(setup.machine()),
                 setup.diskState(),
                 cancellationFlag,
                 self.narrow()),

@@ -4,8 +4,8 @@ import io.pekkoraft.LogIndex;
 import io.pekkoraft.SnapshotFormat;
 import io.pekkoraft.internal.common.util.Bytes;
 import io.pekkoraft.internal.raft.protocol.SnapshotProgress.State;
-import io.pekkoraft.internal.raft.rules.apply.Applier;
 import io.pekkoraft.internal.raft.rules.apply.Applier.CapturedState;
+import io.pekkoraft.internal.raft.rules.apply.MachineVersion;
 import io.pekkoraft.internal.raft.rules.apply.RuntimeState;
 import io.pekkoraft.internal.raft.rules.session.SessionTable;
 import java.io.BufferedOutputStream;
@@ -75,7 +75,7 @@ public final class SnapshotContent {
     var sessions = readSessions(data);
     var runtime = RuntimeStateFormat.read(data);
     if (runtime.version() > supportedVersion) {
-      throw new IOException(Applier.outdatedReason(runtime.version(), supportedVersion));
+      throw new IOException(MachineVersion.outdatedReason(runtime.version(), supportedVersion));
     }
     return new State(format.read(in), sessions, runtime);
   }

@@ -37,18 +37,23 @@ final class LogRenewal {
   private final Recovered journal;
   private final PeerIdentity identity;
   private final LogPosition start;
+  private final SnapshotFormat<Object> format;
   private final Applier<?> applier;
   private final RaftLog log;
 
   /**
    * @param loaded the state in the journal's snapshot, if it has one
    */
+  @SuppressWarnings("unchecked") // The format matches the type of the machine's state.
   LogRenewal(PeerSetup setup, Recovered journal, Optional<State> loaded) {
     this.setup = setup;
     this.journal = journal;
     this.identity = journal.identity().orElseThrow();
     this.start = NewStart.positionAt(journal.newStart().orElseThrow());
-    this.applier = new Applier<>(setup.machine(), setup.codec());
+    this.format = (SnapshotFormat<Object>) setup.format();
+    this.applier =
+        new Applier<>(
+            setup.machine(), setup.codec(), state -> Applier.isChangedInPlace(format, state));
     this.log = new RaftLog(journal.base(), journal.entries());
     loaded.ifPresent(
         state -> applier.restore(state.at(journal.snapshot().orElseThrow().position())));
@@ -76,9 +81,8 @@ final class LogRenewal {
     return hasMore ? Optional.empty() : Optional.of(snapshotRequest());
   }
 
-  @SuppressWarnings("unchecked") // The format matches the type of the machine's state.
   private SnapshotWriter.Take snapshotRequest() {
-    var captured = applier.captureState(((SnapshotFormat<Object>) setup.format())::freeze);
+    var captured = applier.captureState(format::freeze);
     var members = new VersionedConfiguration(start.index(), identity.initialConfiguration());
     return new SnapshotWriter.Take(
         new CapturedState(

@@ -64,23 +64,11 @@ public final class Applier<State> {
     this.sessions = new SessionApplier(codec);
     this.canUndo = () -> !mayHaveChanged || !isChangedInPlace.test(state);
     this.timerChanges = new TimerChanges(codec, canUndo);
-    this.supportedVersion = versionOf(machine);
+    this.supportedVersion = MachineVersion.of(machine);
     this.state =
         Objects.requireNonNull(
             ApplicationCode.call(machine::emptyState),
             machine.getClass().getName() + ".emptyState() must not return null.");
-  }
-
-  /**
-   * @throws IllegalArgumentException if the machine's version is not valid
-   */
-  public static int versionOf(StateMachine<?> machine) {
-    int version = ApplicationCode.call(machine::version);
-    if (version < 1) {
-      throw new IllegalArgumentException(
-          machine.getClass().getName() + ".version() must be at least 1, but is " + version + ".");
-    }
-    return version;
   }
 
   /** Whether commands change this state in place, so that it needs a copy to be frozen. */
@@ -254,21 +242,11 @@ public final class Applier<State> {
   private Outcome raiseVersion(int version) {
     if (version > supportedVersion) {
       isOutdated = true;
-      throw new CannotApplyException(outdatedReason(version, supportedVersion), null);
+      throw new CannotApplyException(
+          MachineVersion.outdatedReason(version, supportedVersion), null);
     }
     runtime = runtime.withVersion(Math.max(runtime.version(), version));
     return Outcome.NOTHING;
-  }
-
-  /** Why a peer neither applies an entry nor loads a snapshot of a newer version. */
-  public static String outdatedReason(int inEffect, int supported) {
-    return "The group uses version "
-        + inEffect
-        + " of its state machine, but this peer has only version "
-        + supported
-        + ". Deploy a release with version "
-        + inEffect
-        + " or later on this node.";
   }
 
   /** The timer ends even if its command fails or is skipped, because it would fail again. */

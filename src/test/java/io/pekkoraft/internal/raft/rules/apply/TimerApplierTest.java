@@ -7,6 +7,7 @@ import io.pekkoraft.CommandHandler;
 import io.pekkoraft.Effect;
 import io.pekkoraft.LogIndex;
 import io.pekkoraft.RaftException.CommandFailed;
+import io.pekkoraft.Slow;
 import io.pekkoraft.StateMachine;
 import io.pekkoraft.Term;
 import io.pekkoraft.admin.LogPosition;
@@ -238,6 +239,7 @@ class TimerApplierTest {
   }
 
   @Test
+  @Slow
   @DisplayName("at the limit of timers, a new one is refused, but a pending one can be restarted")
   void tooManyTimers() {
     givenTimers(table(TimerChanges.MAX_TIMERS, Bytes.EMPTY));

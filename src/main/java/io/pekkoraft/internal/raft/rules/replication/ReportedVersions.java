@@ -5,13 +5,13 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 
 /** The versions of the state machine that a leader's followers have reported. */
-public final class MachineVersions {
+public final class ReportedVersions {
   private final HeartbeatRounds rounds;
   private final SortedMap<PeerId, Report> reports = new TreeMap<>();
 
   private record Report(int version, long round) {}
 
-  public MachineVersions(HeartbeatRounds rounds) {
+  public ReportedVersions(HeartbeatRounds rounds) {
     this.rounds = rounds;
   }
 
