@@ -80,6 +80,7 @@ nav:
           - Time and timers: docs/guide/time-and-timers.md
           - Publish and subscribe: docs/guide/notifications.md
           - Run an actor on the leader: docs/guide/leader-actor.md
+          - Run it on the cluster: docs/guide/on-the-cluster.md
           - Retry commands safely: docs/guide/clients-and-sessions.md
           - Use locks and leases: docs/guide/locks.md
           - Add and remove peers: docs/guide/membership.md

@@ -33,19 +33,19 @@ final class MachineLoad {
     for (var host : hosts.running()) {
       var process = host.process();
       if (hosts.random().nextInt(3) == 0) {
-        groups.computeIfAbsent(
-            process,
-            first ->
-                host.request(
-                    () ->
-                        CompletableFuture.completedStage(
-                            ClusterRaft.get(process.system()).init(NAME, Tickets::new))));
+        groups.computeIfAbsent(process, first -> init(host));
       }
     }
     if (!hosts.running().isEmpty()) {
       draw(hosts.anyOf(hosts.running()));
     }
     hosts.later(INTERVAL, this::start);
+  }
+
+  static CompletableFuture<RaftGroup> init(Host host) {
+    var system = host.process().system();
+    return host.request(
+        () -> CompletableFuture.completedStage(ClusterRaft.get(system).init(NAME, Tickets::new)));
   }
 
   private void draw(Host host) {

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.pekkoraft.FullTier;
 import io.pekkoraft.Seeds;
 import io.pekkoraft.Slow;
+import io.pekkoraft.admin.health.HealthReport;
 import io.pekkoraft.internal.placement.PlacementOperations;
 import io.pekkoraft.internal.placement.plan.PlacementTable;
 import java.time.Duration;
@@ -252,6 +253,34 @@ class PlacementChaosTest {
   @DisplayName("under random faults, a machine group loses no command, and regains its replicas")
   void chaosWithMachine() {
     LongStream.rangeClosed(1, Seeds.count(2)).forEach(PlacementChaos::runWithMachine);
+  }
+
+  private static boolean isReady(Hosts hosts, Host host) {
+    return hosts.resultOf(host.health()).filter(HealthReport::isHealthy).isPresent();
+  }
+
+  @Test
+  @DisplayName(
+      "a rollout that removes a machine waits a minute for it, and the last node with it stays"
+          + " ready")
+  void releaseWithoutMachine() {
+    Hosts.run(
+        1,
+        3,
+        hosts -> {
+          hosts.found();
+          hosts.all().forEach(MachineLoad::init);
+          hosts.await("the group serves", () -> hosts.table().isServingMachine("tickets"));
+
+          for (var upgraded : List.of(hosts.host(1), hosts.host(2))) {
+            upgraded.kill();
+            upgraded.start();
+            hosts.runFor(Duration.ofSeconds(50));
+            assertThat(isReady(hosts, upgraded)).isFalse();
+            hosts.runFor(Duration.ofSeconds(15));
+            assertThat(hosts.all()).allMatch(host -> isReady(hosts, host));
+          }
+        });
   }
 
   private static void setReplicas(Hosts hosts, int replicas) {

@@ -12,6 +12,8 @@ import io.pekkoraft.SumMachine;
 import io.pekkoraft.SumMachine.Add;
 import io.pekkoraft.SumMachine.Get;
 import io.pekkoraft.Term;
+import io.pekkoraft.internal.group.GroupNames;
+import io.pekkoraft.internal.raft.wal.WalExtension;
 import io.pekkoraft.javadsl.RaftGroup;
 import io.pekkoraft.store.javadsl.RaftStore;
 import java.nio.file.Path;
@@ -101,6 +103,21 @@ class ClusterRaftInOneJvmTest {
     assertThat(await(raft.delete("sum"))).isTrue();
     assertThat(await(raft.delete("sum"))).isFalse();
     assertThat(await(raft.init("sum", SumMachine::new).read(new Get()))).isZero();
+  }
+
+  @Test
+  @DisplayName("the data of a plain group that is not running keeps its name from a machine group")
+  void dataOfPlainGroup() throws Exception {
+    start("");
+    await(
+        RaftGroup.spawn(kit.system(), "sum", PeerId.setOf("s1"), SumMachine::new)
+            .propose(new Add(1)));
+
+    start("");
+    WalExtension.open(kit.system());
+
+    assertThat(GroupNames.get(kit.system()).takeForMachineGroup("sum")).isFalse();
+    assertThat(GroupNames.get(kit.system()).takeForMachineGroup("su")).isTrue();
   }
 
   @Test
