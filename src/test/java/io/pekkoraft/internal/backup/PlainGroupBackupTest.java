@@ -17,10 +17,13 @@ import io.pekkoraft.internal.common.util.EpochMicros;
 import io.pekkoraft.internal.eventstore.rocksdb.StorageEngine;
 import io.pekkoraft.javadsl.RaftGroup;
 import io.pekkoraft.javadsl.RaftSettings;
+import io.pekkoraft.lock.LockException;
+import io.pekkoraft.lock.Locks;
 import io.pekkoraft.store.javadsl.Backups;
 import io.pekkoraft.store.javadsl.RaftStore;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -41,24 +44,38 @@ class PlainGroupBackupTest {
 
   private final List<ActorSystem<Void>> systems = new ArrayList<>();
 
+  private static Address freeAddress() {
+    return new Address("pekko", "sums", "127.0.0.1", FreePorts.next());
+  }
+
+  private ActorSystem<Void> startNode(String data, Address address) {
+    var config =
+        ConfigFactory.parseMap(
+                Map.of(
+                    "pekko.remote.artery.canonical.hostname",
+                    "127.0.0.1",
+                    "pekko.remote.artery.canonical.port",
+                    address.getPort().get(),
+                    "pekko-raft.node.accept-newcomers",
+                    "on",
+                    "pekko-raft.data-dir",
+                    directory.resolve(data).toString()))
+            .withFallback(ConfigFactory.parseResources("long-timeouts.conf"))
+            .withFallback(ConfigFactory.load("pekko-raft-node"));
+    var system = ActorSystem.<Void>create(Behaviors.empty(), "sums", config);
+    systems.add(system);
+    return system;
+  }
+
   private List<RaftGroup> start(String... ids) {
     var nodes = new TreeMap<PeerId, Address>();
     for (var id : ids) {
-      nodes.put(PeerId.of(id), new Address("pekko", "sums", "127.0.0.1", FreePorts.next()));
+      nodes.put(PeerId.of(id), freeAddress());
     }
     var groups = new ArrayList<RaftGroup>();
     nodes.forEach(
         (id, address) -> {
-          var config =
-              ConfigFactory.parseMap(
-                      Map.of(
-                          "pekko.remote.artery.canonical.hostname", "127.0.0.1",
-                          "pekko.remote.artery.canonical.port", address.getPort().get(),
-                          "pekko-raft.data-dir", directory.resolve(id.value()).toString()))
-                  .withFallback(ConfigFactory.parseResources("long-timeouts.conf"))
-                  .withFallback(ConfigFactory.load("pekko-raft-node"));
-          var system = ActorSystem.<Void>create(Behaviors.empty(), "sums", config);
-          systems.add(system);
+          var system = startNode(id.value(), address);
           groups.add(
               RaftGroup.spawn(
                   system, "sum", id, nodes, SumMachine::new, RaftSettings.create(system)));
@@ -116,5 +133,39 @@ class PlainGroupBackupTest {
             () ->
                 await(RaftStore.get(systems.get(0)).backups().create(directory.resolve("backup"))))
         .hasMessageContaining("has an event store, but has not started it");
+  }
+
+  private RaftGroup serveLocks(String data, Map<PeerId, Address> nodes) {
+    var system = startNode(data, nodes.get(PeerId.of("a")));
+    return RaftGroup.spawn(
+        system, "locks", PeerId.of("a"), nodes, Locks::stateMachine, RaftSettings.create(system));
+  }
+
+  @Test
+  @DisplayName("the holders of locks lose them in a restore, whether or not the backup knows them")
+  void formerHolders() throws Exception {
+    var nodes = Map.of(PeerId.of("a"), freeAddress());
+    serveLocks("former", nodes);
+    var server = systems.get(0);
+    var client = startNode("client", freeAddress());
+    var locks =
+        Locks.start(client, RaftGroup.of(client, "locks", nodes, RaftSettings.create(client)))
+            .withTimeToLive(Duration.ofMinutes(2));
+    var known = await(locks.acquire("before"));
+    await(RaftStore.get(server).backups().create(directory.resolve("backup")));
+    var unknown = await(locks.acquire("after"));
+
+    Backups.restore(
+        directory.resolve("backup"), RestoreTarget.of(List.of(directory.resolve("restored"))));
+    server.terminate();
+    await(server.getWhenTerminated());
+    var restored = serveLocks("restored", nodes);
+
+    for (var held : List.of(known, unknown)) {
+      assertThat(await(held.lost()).reason()).isEqualTo(LockException.Reason.REVOKED);
+    }
+    assertThat(await(restored.admin().leader()).orElseThrow().firstIndex().value())
+        .isGreaterThan(unknown.token());
+    assertThat(await(locks.tryAcquire("before"))).as("while a former holder may live").isEmpty();
   }
 }
