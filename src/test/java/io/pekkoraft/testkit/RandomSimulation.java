@@ -25,9 +25,10 @@ enum RandomSimulation {
   CLOCK(1, ClusterClockTest::randomFaults),
   DOWNING(1, DowningStories::chaos),
 
-  // These four run whole nodes.
+  // These five run whole nodes.
   JOURNAL(4, JournalStories::chaos),
   PLACEMENT(4, PlacementChaos::run),
+  MACHINE_GROUP(2, PlacementChaos::runWithMachine),
   REGROUPING(4, seed -> RegroupingChaos.run(seed, 7, new Coverage())),
   VIEWS(4, ViewChaos::run),
 
