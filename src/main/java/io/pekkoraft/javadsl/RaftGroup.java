@@ -28,7 +28,7 @@ import io.pekkoraft.internal.group.PeerRegistry;
 import io.pekkoraft.internal.group.PeerStorage;
 import io.pekkoraft.internal.group.Subscriptions;
 import io.pekkoraft.internal.group.client.PendingRequest.Retry;
-import io.pekkoraft.internal.group.client.SubscriberActor.Start;
+import io.pekkoraft.internal.group.client.SubscriptionStart;
 import io.pekkoraft.internal.transport.node.RaftNode;
 import io.pekkoraft.protocol.ClientMessage.Propose;
 import io.pekkoraft.protocol.ClientMessage.Read;
@@ -515,7 +515,7 @@ public final class RaftGroup {
             admin.settings(),
             type,
             () ->
-                Start.of(after, router.leader(), admin.settings())
+                SubscriptionStart.of(after, router.leader(), admin.settings())
                     .withTimeout(router::withStartTime)));
   }
 

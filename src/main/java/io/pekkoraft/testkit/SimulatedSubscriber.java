@@ -7,6 +7,7 @@ import io.pekkoraft.RaftException;
 import io.pekkoraft.internal.group.client.ClientSetup;
 import io.pekkoraft.internal.group.client.PeerTransport;
 import io.pekkoraft.internal.group.client.SubscriberActor;
+import io.pekkoraft.internal.group.client.SubscriptionStart;
 import io.pekkoraft.internal.raft.rules.apply.CommandCodec;
 import io.pekkoraft.internal.raft.rules.apply.Published;
 import io.pekkoraft.internal.raft.serialization.PekkoCommandCodec;
@@ -71,7 +72,7 @@ public final class SimulatedSubscriber<T> {
             new Transport(),
             node::nanoTime,
             shared.world().random());
-    var start = SubscriberActor.Start.of(after, Optional.empty(), settings);
+    var start = SubscriptionStart.of(after, Optional.empty(), settings);
     var listener = new Listener(oracle.lastPublished());
     this.actor =
         shared.processes().boot(node, staysAlive(SubscriberActor.create(setup, start, listener)));

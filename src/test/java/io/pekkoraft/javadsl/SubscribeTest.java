@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.typesafe.config.ConfigFactory;
+import com.typesafe.config.ConfigValueFactory;
 import io.pekkoraft.LogIndex;
 import io.pekkoraft.Notification;
 import io.pekkoraft.PeerId;
@@ -19,9 +20,12 @@ import io.pekkoraft.RaftException.CommandFailed;
 import io.pekkoraft.RaftException.SubscriptionFailed;
 import io.pekkoraft.RaftException.SubscriptionFailed.Reason;
 import io.pekkoraft.Slow;
+import io.pekkoraft.admin.RaftMetrics;
+import io.pekkoraft.internal.common.util.Stages;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.atomic.LongAdder;
 import java.util.stream.IntStream;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
 import org.apache.pekko.actor.typed.ActorSystem;
@@ -37,15 +41,35 @@ import org.junit.jupiter.api.TestInstance;
 /** The stream of a subscription, with Jackson. The simulator has the faults of the group. */
 @Slow
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
-class SubscribeTest {
+public class SubscribeTest {
   @AutoClose("shutdownTestKit")
   private final ActorTestKit kit = newKit();
 
   private final ActorSystem<?> system = kit.system();
 
+  /** Counts the polls that the group {@code idle} answers. */
+  public static final class IdlePolls implements RaftMetrics.Factory {
+    static final LongAdder ANSWERED = new LongAdder();
+
+    @Override
+    public RaftMetrics of(ActorSystem<?> system, String group, PeerId peer) {
+      return !group.equals("idle")
+          ? RaftMetrics.NONE
+          : new RaftMetrics() {
+            @Override
+            public void notified(int count) {
+              ANSWERED.increment();
+            }
+          };
+    }
+  }
+
   private static ActorTestKit newKit() {
     return ActorTestKit.create(
         ConfigFactory.parseString("pekko-raft.client.timeout = 40s")
+            .withValue(
+                "pekko-raft.monitoring.metrics",
+                ConfigValueFactory.fromAnyRef(IdlePolls.class.getName()))
             .withFallback(ConfigFactory.load("in-memory-long-timeouts.conf")));
   }
 
@@ -158,6 +182,19 @@ class SubscribeTest {
       next = queue.pull();
     }
     assertFails(next, Reason.VALUES_DISCARDED, "readWithIndex");
+  }
+
+  @Test
+  @DisplayName("a peer sends nothing to a thousand subscribers that read nothing")
+  void idleSubscribers() throws Exception {
+    var group = spawn("idle", "");
+    var idle = group.subscribe(Posted.class).to(Sink.never());
+    await(Stages.all(IntStream.range(0, 1000).mapToObj(i -> idle.run(system)).toList()));
+
+    await(group.propose(Post.of("a")));
+    await(group.subscribe(Posted.class, LogIndex.ZERO).runWith(Sink.head(), system));
+
+    assertThat(IdlePolls.ANSWERED.sum()).as("the poll of the one reader").isEqualTo(1);
   }
 
   @Test

@@ -10,7 +10,7 @@ import io.pekkoraft.internal.common.util.SystemClock;
 import io.pekkoraft.internal.group.client.ClientSetup;
 import io.pekkoraft.internal.group.client.SubscriberActor;
 import io.pekkoraft.internal.group.client.SubscriberActor.Message;
-import io.pekkoraft.internal.group.client.SubscriberActor.Start;
+import io.pekkoraft.internal.group.client.SubscriptionStart;
 import io.pekkoraft.internal.raft.rules.apply.CommandCodec;
 import io.pekkoraft.internal.raft.rules.apply.Published;
 import io.pekkoraft.internal.raft.serialization.PekkoCommandCodec;
@@ -48,13 +48,13 @@ public final class NotificationSource<T>
   private final GroupPeers peers;
   private final PeerSettings settings;
   private final Class<T> type;
-  private final Supplier<Start> start;
+  private final Supplier<SubscriptionStart> start;
 
   /**
    * @param start called for each materialization
    */
   public NotificationSource(
-      GroupPeers peers, PeerSettings settings, Class<T> type, Supplier<Start> start) {
+      GroupPeers peers, PeerSettings settings, Class<T> type, Supplier<SubscriptionStart> start) {
     this.peers = peers;
     this.settings = settings;
     this.type = type;
@@ -97,7 +97,7 @@ public final class NotificationSource<T>
           });
     }
 
-    private void subscribe(Start from) {
+    private void subscribe(SubscriptionStart from) {
       var system = peers.system();
       if (!subscriptions.tryAdd(settings.notifications().maxSubscribers())) {
         fail(tooManySubscribers());

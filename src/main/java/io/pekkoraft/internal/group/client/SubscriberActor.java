@@ -11,7 +11,6 @@ import io.pekkoraft.RaftException.SubscriptionFailed.Reason;
 import io.pekkoraft.ReadConsistency;
 import io.pekkoraft.admin.GroupId;
 import io.pekkoraft.internal.common.settings.InternalLimits;
-import io.pekkoraft.internal.common.settings.PeerSettings;
 import io.pekkoraft.internal.common.util.SettingsReader;
 import io.pekkoraft.internal.raft.protocol.NotificationPage;
 import io.pekkoraft.internal.raft.protocol.OpenSubscription;
@@ -22,7 +21,6 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Consumer;
-import java.util.function.UnaryOperator;
 import org.apache.pekko.actor.typed.Behavior;
 import org.apache.pekko.actor.typed.PostStop;
 import org.apache.pekko.actor.typed.javadsl.AbstractBehavior;
@@ -52,7 +50,7 @@ public final class SubscriberActor extends AbstractBehavior<Object> {
 
   private final TimerScheduler<Object> timers;
   private final ClientSetup setup;
-  private final Start start;
+  private final SubscriptionStart start;
   private final Listener listener;
   private final PeerChoice choice;
 
@@ -72,27 +70,6 @@ public final class SubscriberActor extends AbstractBehavior<Object> {
   private int failures;
 
   private Optional<RaftException> failure = Optional.empty();
-
-  /**
-   * How a subscription begins.
-   *
-   * @param after the index after which it counts; empty for the group's current index
-   * @param leader the peer that probably leads
-   * @param timeout how long the start may take
-   */
-  public record Start(Optional<LogIndex> after, Optional<PeerId> leader, Duration timeout) {
-    /** A start from now on holds commands back, so it gets only the timeout of a request. */
-    public static Start of(
-        Optional<LogIndex> after, Optional<PeerId> leader, PeerSettings settings) {
-      var timeout =
-          after.isPresent() ? settings.notifications().timeout() : settings.client().timeout();
-      return new Start(after, leader, timeout);
-    }
-
-    public Start withTimeout(UnaryOperator<Duration> change) {
-      return new Start(after, leader, change.apply(timeout));
-    }
-  }
 
   /** Receives what happens to a subscription, on the actor's thread. */
   public interface Listener {
@@ -132,7 +109,7 @@ public final class SubscriberActor extends AbstractBehavior<Object> {
       ActorContext<Object> context,
       TimerScheduler<Object> timers,
       ClientSetup setup,
-      Start start,
+      SubscriptionStart start,
       Listener listener) {
     super(context);
     this.timers = timers;
@@ -144,7 +121,8 @@ public final class SubscriberActor extends AbstractBehavior<Object> {
     send();
   }
 
-  public static Behavior<Message> create(ClientSetup setup, Start start, Listener listener) {
+  public static Behavior<Message> create(
+      ClientSetup setup, SubscriptionStart start, Listener listener) {
     return Behaviors.<Object>setup(
             context ->
                 Behaviors.withTimers(
