@@ -126,6 +126,16 @@ public final class MessageListeners implements Extension {
     }
 
     @Override
+    public void notified(int count) {
+      metrics.notified(count);
+    }
+
+    @Override
+    public void subscriberTooLate() {
+      metrics.subscriberTooLate();
+    }
+
+    @Override
     public void electionStarted() {
       metrics.electionStarted();
     }

@@ -98,4 +98,12 @@ class MessageListenersTest {
                       && Arrays.equals(own.getParameterTypes(), method.getParameterTypes()));
     }
   }
+
+  @Test
+  @DisplayName("the observer of a peer's metrics passes on each kind of measurement")
+  void passesOnAllMetrics() throws Exception {
+    var observer = Class.forName(MessageListeners.class.getName() + "$ObservedMetrics");
+    assertThat(observer.getMethods())
+        .noneMatch(method -> method.getDeclaringClass() == RaftMetrics.class);
+  }
 }
