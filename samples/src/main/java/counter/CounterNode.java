@@ -6,9 +6,13 @@ import io.pekkoraft.javadsl.RaftClient;
 import io.pekkoraft.lock.Locks;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /** A node that increments a shared counter under a lock. All three nodes run this program. */
 public final class CounterNode {
+  private static final Logger LOG = LoggerFactory.getLogger(CounterNode.class);
+
   private CounterNode() {}
 
   public static void main(String[] args) {
@@ -30,12 +34,12 @@ public final class CounterNode {
         .acquire(name)
         .thenCompose(
             lock -> {
-              system.log().info("Holding {} with token {}.", name, lock.token());
+              LOG.info("Holding {} with token {}.", name, lock.token());
               return lock.lost();
             })
         .thenAccept(
             loss -> {
-              system.log().warn(loss.getMessage());
+              LOG.warn(loss.getMessage());
               announce(system, locks);
             });
   }

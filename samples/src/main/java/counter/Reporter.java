@@ -5,9 +5,13 @@ import io.pekkoraft.javadsl.RaftGroup;
 import java.time.Duration;
 import org.apache.pekko.actor.typed.Behavior;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /** The leader's job: it logs the counter once a second. */
 final class Reporter {
+  private static final Logger LOG = LoggerFactory.getLogger(Reporter.class);
+
   private sealed interface Message {}
 
   private record Tick() implements Message {}
@@ -25,7 +29,7 @@ final class Reporter {
                   return Behaviors.receiveMessage(
                       message -> {
                         if (message instanceof Result result) {
-                          context.getLog().info("Leading in term {}: {}", term, result.text());
+                          LOG.info("Leading in term {}: {}", term, result.text());
                         } else {
                           context.pipeToSelf(
                               counter.read(new FencedCounter.Get()), Reporter::result);

@@ -115,6 +115,7 @@ final class Claimant {
   }
 
   private Behavior<Message> start() {
+    context.setLoggerName(Claimant.class);
     var self = context.getSelf();
     request
         .result()

@@ -41,6 +41,8 @@ class FencedCounterTest {
       Pattern.compile("Leading in term (\\d+): the counter is (\\d+) after (\\d+) writes");
   private static final Pattern OWN_LOCK =
       Pattern.compile("Holding node-\\d|The lock \"node-\\d\" is lost");
+  private static final Pattern REPLICA =
+      Pattern.compile("move of a replica of (locks|counter) .* is complete");
   private static final Pattern TIME = Pattern.compile("(?m)^\\d\\d:\\d\\d:\\d\\d");
 
   private final List<Node> nodes = List.of(new Node(1), new Node(2), new Node(3));
@@ -166,6 +168,8 @@ class FencedCounterTest {
     }
     awaitWritesOf(nodes);
     await(() -> nodes.stream().allMatch(Node::holdsOwnLock));
+    // Each of the two groups begins with one replica.
+    await(() -> nodes.stream().mapToInt(node -> node.logged(REPLICA).size()).sum() >= 4);
 
     for (var round = 1; round <= ROUNDS; round++) {
       letLeadersClockJump();
@@ -267,7 +271,7 @@ class FencedCounterTest {
 
   private void await(Callable<Boolean> condition) throws Exception {
     awaitValue(
-        Duration.ofMinutes(4),
+        Duration.ofMinutes(3),
         () -> {
           assertThat(nodes)
               .as("the processes, whose logs are in %s", DIRECTORY)
