@@ -7,6 +7,7 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.ForkJoinPool;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.BooleanSupplier;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.actor.typed.DispatcherSelector;
 import org.apache.pekko.actor.typed.Extension;
@@ -26,6 +27,7 @@ final class CallbackExecutor implements ExecutionContextExecutor, Extension {
       new ExtensionKey<>(system -> new CallbackExecutor(system, "pekko-raft.client-dispatcher"));
 
   private static final Duration MAX_WAIT = Duration.ofMillis(10);
+  private static final ThreadLocal<Burst> BURST = ThreadLocal.withInitial(Burst::new);
 
   private final ActorSystem<?> system;
   private final DispatcherSelector selector;
@@ -80,11 +82,42 @@ final class CallbackExecutor implements ExecutionContextExecutor, Extension {
     callbacks.add(callback);
     if (hasTerminated) {
       drainAfterTermination();
-    } else if (!startTaskIfIdle()
+    } else if ((isPutOff() || !startTaskIfIdle())
         && !isCheckScheduled.get()
         && isCheckScheduled.compareAndSet(false, true)) {
       beginBacklogCheck();
     }
+  }
+
+  /** See {@link RaftDispatchers#withCallbacksTogether}. */
+  static boolean together(BooleanSupplier work) {
+    var burst = BURST.get();
+    burst.isUnderWay = true;
+    try {
+      return work.getAsBoolean();
+    } finally {
+      burst.isUnderWay = false;
+      var waiting = burst.waiting;
+      burst.waiting = null;
+      if (waiting != null) {
+        waiting.startTaskIfIdle();
+      }
+    }
+  }
+
+  /** Whether the current thread will start a task later, at the end of its burst of callbacks. */
+  private boolean isPutOff() {
+    var burst = BURST.get();
+    if (burst.isUnderWay && burst.waiting == null) {
+      burst.waiting = this;
+    }
+    return burst.waiting == this;
+  }
+
+  /** What a thread has put off while it runs {@link #together}. */
+  private static final class Burst {
+    private boolean isUnderWay;
+    private @Nullable CallbackExecutor waiting;
   }
 
   /** Starts a task unless one is running, and returns whether it has done so. */

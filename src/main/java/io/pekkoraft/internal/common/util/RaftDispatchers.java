@@ -1,6 +1,7 @@
 package io.pekkoraft.internal.common.util;
 
 import java.util.concurrent.Executor;
+import java.util.function.BooleanSupplier;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.actor.typed.DispatcherSelector;
 import scala.concurrent.ExecutionContextExecutor;
@@ -40,6 +41,17 @@ public final class RaftDispatchers {
   /** The executor for callbacks of the application, which may block. */
   public static ExecutionContextExecutor clients(ActorSystem<?> system) {
     return CallbackExecutor.get(system);
+  }
+
+  /**
+   * Runs work that completes many requests, and wakes a thread for their callbacks only at its end,
+   * or after about 10 ms. A thread that is woken for the first callback would go back to sleep
+   * before the second one, so each would cost two context switches.
+   *
+   * @return the result of {@code work}
+   */
+  public static boolean withCallbacksTogether(BooleanSupplier work) {
+    return CallbackExecutor.together(work);
   }
 
   /**

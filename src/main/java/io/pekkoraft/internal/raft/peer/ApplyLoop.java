@@ -1,6 +1,7 @@
 package io.pekkoraft.internal.raft.peer;
 
 import io.pekkoraft.LogIndex;
+import io.pekkoraft.internal.common.util.RaftDispatchers;
 import io.pekkoraft.internal.raft.protocol.SelfMessage;
 import io.pekkoraft.internal.raft.rules.SafetyViolation;
 import io.pekkoraft.internal.raft.rules.apply.Applier;
@@ -114,17 +115,19 @@ public final class ApplyLoop {
     var startNanos = context.nanoTime();
     var limitNanos = context.settings().heartbeatInterval().toNanos() / 2;
     var hasMore =
-        applier.applyCommitted(
-            state.log(),
-            appliedCount ->
-                appliedCount < context.settings().limits().maxApplyBatch()
-                    && context.nanoTime() - startNanos < limitNanos
-                    && !context.isDiskStateLagging(),
-            (index, entry, outcome) -> {
-              snapshots.applied(entry);
-              consistencyCheck.applied(index, entry);
-              listener.applied(index, entry, outcome);
-            });
+        RaftDispatchers.withCallbacksTogether(
+            () ->
+                applier.applyCommitted(
+                    state.log(),
+                    appliedCount ->
+                        appliedCount < context.settings().limits().maxApplyBatch()
+                            && context.nanoTime() - startNanos < limitNanos
+                            && !context.isDiskStateLagging(),
+                    (index, entry, outcome) -> {
+                      snapshots.applied(entry);
+                      consistencyCheck.applied(index, entry);
+                      listener.applied(index, entry, outcome);
+                    }));
     applier.failedEntry().filter(FailedEntry::mayHaveChanged).ifPresent(this::requireUndone);
     if (hasMore && !continueRequested) {
       continueRequested = true;

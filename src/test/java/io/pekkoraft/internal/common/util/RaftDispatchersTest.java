@@ -1,5 +1,6 @@
 package io.pekkoraft.internal.common.util;
 
+import static io.pekkoraft.Futures.await;
 import static java.util.concurrent.TimeUnit.SECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -10,6 +11,28 @@ import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
 class RaftDispatchersTest {
+  @Test
+  @DisplayName("a callback that is put off runs after the work, and also if that work waits for it")
+  void callbacksTogether() throws Exception {
+    var kit = ActorTestKit.create();
+    try {
+      var callbacks = RaftDispatchers.clients(kit.system());
+      var last = new CompletableFuture<Boolean>();
+
+      RaftDispatchers.withCallbacksTogether(
+          () -> {
+            var awaited =
+                CompletableFuture.supplyAsync(() -> true, callbacks).orTimeout(30, SECONDS).join();
+            callbacks.execute(() -> last.complete(awaited));
+            return true;
+          });
+
+      assertThat(await(last)).isTrue();
+    } finally {
+      kit.shutdownTestKit();
+    }
+  }
+
   @Test
   @DisplayName("tasks on the blocking dispatcher run even while many snapshots are being written")
   void snapshotsDoNotDelayBlockingTasks() throws InterruptedException {
