@@ -107,6 +107,12 @@ final class DurabilityMutants {
                         + "} }"))
             .withFirstSeed(12),
         mutant(
+                "a former leader applies its own command in place of the committed one",
+                "§5.4.3",
+                Story.CHAOS,
+                edit("internal/raft/leader/LeaderCommands.java", "decoded.clear();", ""))
+            .withFirstSeed(3),
+        mutant(
                 "an unknown outcome is reported as a refusal",
                 "§8",
                 Story.CHAOS,

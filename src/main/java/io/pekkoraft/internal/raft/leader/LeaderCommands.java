@@ -1,5 +1,6 @@
 package io.pekkoraft.internal.raft.leader;
 
+import io.pekkoraft.Command;
 import io.pekkoraft.LogIndex;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.RaftException;
@@ -23,6 +24,8 @@ import io.pekkoraft.internal.raft.persistence.DiskState;
 import io.pekkoraft.internal.raft.persistence.PeerEventWriter;
 import io.pekkoraft.internal.raft.rules.apply.Applier.FailedEntry;
 import io.pekkoraft.internal.raft.rules.apply.Applier.Outcome;
+import io.pekkoraft.internal.raft.rules.apply.CommandCodec.Encoded;
+import io.pekkoraft.internal.raft.rules.apply.DecodedCommands;
 import io.pekkoraft.internal.raft.rules.log.LogEntry;
 import io.pekkoraft.protocol.ClientMessage.Propose;
 import io.pekkoraft.protocol.ClientMessage.Request;
@@ -31,9 +34,10 @@ import java.time.Duration;
 import java.util.EnumMap;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.Function;
 import java.util.function.Predicate;
-import java.util.function.Supplier;
 import org.apache.pekko.pattern.StatusReply;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Appends the commands of a leader's clients to the log, within the configured limits, and replies
@@ -41,6 +45,7 @@ import org.apache.pekko.pattern.StatusReply;
  */
 public final class LeaderCommands {
   private static final Duration REFUSALS_INTERVAL = Duration.ofSeconds(1);
+  private static final Encoded NO_COMMAND = new Encoded(Bytes.EMPTY, null);
 
   private final PeerContext context;
   private final PeerState state;
@@ -50,6 +55,7 @@ public final class LeaderCommands {
   private final Term term;
   private final Replicator replicator;
   private final PendingReplies pending;
+  private final DecodedCommands decoded;
   private final RefusalReporter refusalReporter;
 
   public LeaderCommands(
@@ -58,8 +64,10 @@ public final class LeaderCommands {
       PeerEventWriter persistence,
       ApplyRetry applyRetry,
       PeerSnapshots snapshots,
+      DecodedCommands decoded,
       Replicator replicator) {
     this.context = context;
+    this.decoded = decoded;
     this.state = state;
     this.persistence = persistence;
     this.applyRetry = applyRetry;
@@ -77,21 +85,23 @@ public final class LeaderCommands {
   public void propose(Propose<?> request, Optional<PeerId> successor) {
     append(
         request,
+        request.command(),
         successor,
-        () -> LogEntry.command(term, encode(request.command())),
+        payload -> LogEntry.command(term, payload),
         LeaderCommands::reply);
   }
 
   /**
    * Appends an entry for a client if the limits allow it, and replies when the entry is applied.
    *
-   * @param newEntry creates the entry; may throw a {@link RaftException}, which is sent to the
-   *     client
+   * @param command null if the request has none
+   * @param newEntry creates the entry from the serialized command
    */
   void append(
       Request<?> request,
+      @Nullable Command<?> command,
       Optional<PeerId> successor,
-      Supplier<LogEntry> newEntry,
+      Function<Bytes, LogEntry> newEntry,
       ReplyFactory reply) {
     try {
       successor.ifPresent(this::refuseDuringTransfer);
@@ -102,10 +112,15 @@ public final class LeaderCommands {
       requireCapacityInLog();
       // Checked before serialization, so that refusing is cheap under overload.
       pending.requireCapacityFor(0);
-      var entry = newEntry.get();
+      var encoded = command == null ? NO_COMMAND : encode(command);
+      var entry = newEntry.apply(encoded.bytes());
       var size = entry.payload().size();
       pending.requireCapacityFor(size);
-      pending.add(replicator.append(entry), size, request.replyTo(), reply);
+      var index = replicator.append(entry);
+      pending.add(index, size, request.replyTo(), reply);
+      if (encoded.readBack() instanceof Command<?> readBack) {
+        decoded.add(index, readBack);
+      }
       context.metrics().proposed(size);
     } catch (RaftException refusal) {
       refusalReporter.add(refusal);
@@ -257,11 +272,11 @@ public final class LeaderCommands {
   /**
    * @throws CommandRefused when the command cannot be serialized or is too large
    */
-  Bytes encode(Object command) {
-    Bytes payload;
+  private Encoded encode(Command<?> command) {
+    Encoded encoded;
     try {
       // A committed command that no peer can deserialize would stop all of them.
-      payload = context.codec().encodeReadable(command);
+      encoded = context.codec().encodeAndReadBack(command);
     } catch (ApplicationFailure e) {
       throw new CommandRefused(
           CommandRefused.Reason.NOT_SERIALIZABLE,
@@ -271,6 +286,7 @@ public final class LeaderCommands {
               + " class.",
           e.getCause());
     }
+    var payload = encoded.bytes();
     var max =
         context.settings().proposals().maxCommandBytes()
             + (context.diskState().isPresent() ? DiskState.COMMAND_ALLOWANCE : 0);
@@ -283,7 +299,7 @@ public final class LeaderCommands {
               + max
               + ".");
     }
-    return payload;
+    return encoded;
   }
 
   static StatusReply<Object> reply(LogIndex index, Outcome outcome) {
@@ -305,6 +321,7 @@ public final class LeaderCommands {
   }
 
   public void abandon() {
+    decoded.clear();
     pending.abandon(
         new OutcomeUnknown(
             state.id() + " no longer leads term " + term + ". The command may still take effect."));

@@ -3,6 +3,7 @@ package io.pekkoraft.internal.raft.leader;
 import io.pekkoraft.IndexedResult;
 import io.pekkoraft.LogIndex;
 import io.pekkoraft.PeerId;
+import io.pekkoraft.internal.common.util.Bytes;
 import io.pekkoraft.internal.raft.peer.PeerContext;
 import io.pekkoraft.internal.raft.peer.PeerState;
 import io.pekkoraft.internal.raft.rules.apply.Applier.Outcome;
@@ -34,14 +35,15 @@ public final class LeaderSessions {
   public void append(SessionRequest<?> request, Optional<PeerId> successor) {
     commands.append(
         request,
+        request instanceof ProposeOnce<?> once ? once.command() : null,
         successor,
-        () -> entry(request).toLogEntry(state.term()),
+        payload -> entry(request, payload).toLogEntry(state.term()),
         request instanceof ProposeOnce ? LeaderSessions::replyWithIndex : LeaderCommands::reply);
   }
 
-  private SessionEntry entry(SessionRequest<?> request) {
+  private SessionEntry entry(SessionRequest<?> request, Bytes command) {
     if (request instanceof ProposeOnce<?> once) {
-      return new SessionEntry.Command(once.number(), commands.encode(once.command()));
+      return new SessionEntry.Command(once.number(), command);
     }
     if (request instanceof KeepAlive keepAlive) {
       return new SessionEntry.KeepAlive(keepAlive.session(), keepAlive.lowestUnanswered());

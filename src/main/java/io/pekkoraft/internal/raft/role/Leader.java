@@ -102,7 +102,13 @@ final class Leader extends Role {
     this.heartbeats = new Heartbeats(context, state, outbox, replicator);
     this.commands =
         new LeaderCommands(
-            context, state, peer.persistence(), peer.applyRetry(), peer.snapshots(), replicator);
+            context,
+            state,
+            peer.persistence(),
+            peer.applyRetry(),
+            peer.snapshots(),
+            peer.applier().decoded(),
+            replicator);
     this.sessions = new LeaderSessions(context, state, commands);
     this.version = new LeaderVersion(state, peer.applier(), contact, replicator);
     this.reads =

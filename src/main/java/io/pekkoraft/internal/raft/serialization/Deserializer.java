@@ -15,6 +15,7 @@ import org.apache.pekko.serialization.Serialization$;
 import org.apache.pekko.serialization.SerializationExtension;
 import org.apache.pekko.serialization.Serializer;
 import org.apache.pekko.serialization.Serializers;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Deserializes the application's values, with the results and errors of Pekko Serialization.
@@ -56,11 +57,15 @@ public final class Deserializer implements Extension {
         .orElseGet(() -> readWithPekko(bytes, format));
   }
 
-  /** Throws the serializer's exception if it can't read its own output. */
-  public void requireReadable(byte[] bytes, Serializer serializer, String manifest) {
-    if (!(serializer instanceof ManifestSerializer)) { // Tests cover the library's own types.
-      read(bytes, serializer.identifier(), manifest);
-    }
+  /**
+   * Throws the serializer's exception if it can't read its own output.
+   *
+   * @return the value that was read; null for the library's own types, which tests cover
+   */
+  public @Nullable Object requireReadable(byte[] bytes, Serializer serializer, String manifest) {
+    return serializer instanceof ManifestSerializer
+        ? null
+        : read(bytes, serializer.identifier(), manifest);
   }
 
   /** See {@link ChangedValueWarning}. */

@@ -59,25 +59,25 @@ public final class PekkoCommandCodec implements CommandCodec {
 
   @Override
   public Bytes encode(Object value) {
-    return encode(value, false);
+    return encode(value, false).bytes();
   }
 
   @Override
-  public Bytes encodeReadable(Object value) {
+  public Encoded encodeAndReadBack(Object value) {
     return encode(value, true);
   }
 
   /** Serializers need the transport information to write and read an ActorRef. */
-  private Bytes encode(Object value, boolean mustReadBack) {
+  private Encoded encode(Object value, boolean mustReadBack) {
     return ApplicationCode.call(
         () ->
             Serialization$.MODULE$.withTransportInformation(
                 serialization.system(), () -> write(value, mustReadBack)));
   }
 
-  private Bytes write(Object value, boolean mustReadBack) {
+  private Encoded write(Object value, boolean mustReadBack) {
     if (value instanceof Done) {
-      return Bytes.EMPTY;
+      return new Encoded(Bytes.EMPTY, value);
     }
     var serializer = serialization.findSerializerFor(value);
     var manifestText = Serializers.manifestFor(serializer, value);
@@ -99,11 +99,10 @@ public final class PekkoCommandCodec implements CommandCodec {
             .putShort((short) manifest.length)
             .put(manifest)
             .put(bytes);
-    if (mustReadBack) {
-      deserializer.requireReadable(bytes, serializer, manifestText);
-    }
+    var readBack =
+        mustReadBack ? deserializer.requireReadable(bytes, serializer, manifestText) : null;
     deserializer.warnIfChanged(value, bytes, serializer, manifestText);
-    return Bytes.wrap(payload.array());
+    return new Encoded(Bytes.wrap(payload.array()), readBack);
   }
 
   @Override

@@ -41,6 +41,7 @@ public final class Applier<State> {
   private Term lastAppliedTerm = Term.ZERO;
   private Optional<FailedEntry> failedEntry = Optional.empty();
   private final NotificationBuffer notifications = new NotificationBuffer();
+  private final DecodedCommands decoded = new DecodedCommands();
 
   /** The values of the entry that is being applied. They count once that has succeeded. */
   private Optional<Published> publishing = Optional.empty();
@@ -136,6 +137,10 @@ public final class Applier<State> {
         freeze.apply(state),
         sessions().encode(),
         runtime);
+  }
+
+  public DecodedCommands decoded() {
+    return decoded;
   }
 
   public NotificationBuffer notifications() {
@@ -268,7 +273,8 @@ public final class Applier<State> {
   }
 
   private Outcome applyCommand(LogIndex index, Term term, Bytes payload) {
-    var command = decode(payload);
+    var known = decoded.take(index);
+    var command = known == null ? decode(payload) : known;
     Effect<?, State> effect;
     try {
       effect =

@@ -2,6 +2,7 @@ package io.pekkoraft.internal.raft.rules.apply;
 
 import io.pekkoraft.internal.common.util.ApplicationCode.ApplicationFailure;
 import io.pekkoraft.internal.common.util.Bytes;
+import org.jspecify.annotations.Nullable;
 
 /** Serializes the application's objects, such as commands and results. */
 public interface CommandCodec {
@@ -22,8 +23,17 @@ public interface CommandCodec {
    * @throws ApplicationFailure when the value cannot be serialized or deserialized
    */
   default Bytes encodeReadable(Object value) {
-    var bytes = encode(value);
-    decode(bytes);
-    return bytes;
+    return encodeAndReadBack(value).bytes();
   }
+
+  /** Like {@link #encodeReadable}, but also returns what the check has read. */
+  default Encoded encodeAndReadBack(Object value) {
+    var bytes = encode(value);
+    return new Encoded(bytes, decode(bytes));
+  }
+
+  /**
+   * @param readBack the value that {@code bytes} decode to; null if they needed no check
+   */
+  record Encoded(Bytes bytes, @Nullable Object readBack) {}
 }

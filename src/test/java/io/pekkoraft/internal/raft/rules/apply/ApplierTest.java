@@ -97,6 +97,16 @@ class ApplierTest {
   }
 
   @Test
+  @DisplayName("a command that the leader has read back is applied without a second decoding")
+  void decodedByLeader() {
+    applier.decoded().add(LogIndex.of(2), new Text("kept"));
+
+    applyAll(log(3, command("a"), command("b"), command("c")));
+
+    assertThat(applier.answer(new Text("state"))).isEqualTo("a1@1 kept2@1 c3@1 ");
+  }
+
+  @Test
   @DisplayName("committed entries are applied in order, each once")
   void inOrder() {
     var log = log(2, command("a"), command("b"), command("c"));
