@@ -20,6 +20,7 @@
     <module>microraft</module>
     <module>ratis</module>
     <module>etcd</module>
+    <module>aeron</module>
     <!-- JMH benchmarks of single rules and formats. -->
     <module>micro</module>
   </modules>
@@ -36,6 +37,7 @@
     <jgroups-raft.version>1.1.4.Final</jgroups-raft.version>
     <microraft.version>0.7</microraft.version>
     <ratis.version>3.3.0</ratis.version>
+    <aeron.version>1.47.4</aeron.version>
     <jetcd.version>0.8.4</jetcd.version>
 
     <hdrhistogram.version>2.2.2</hdrhistogram.version>

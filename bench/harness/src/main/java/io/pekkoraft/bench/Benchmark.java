@@ -2,6 +2,7 @@ package io.pekkoraft.bench;
 
 import io.pekkoraft.bench.cluster.Cluster;
 import io.pekkoraft.bench.cluster.RaftSystem;
+import io.pekkoraft.bench.load.Workload;
 import io.pekkoraft.bench.results.MarkdownTables;
 import io.pekkoraft.bench.results.Plots;
 import io.pekkoraft.bench.results.RunLog;
@@ -12,6 +13,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.time.LocalDate;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
@@ -53,6 +55,7 @@ final class Benchmark implements Callable<Integer> {
       paramLabel = "NAME",
       description = {
         "For the scenario compare. pekko-raft:FILE is Pekko Raft with the settings of this file.",
+        "pekko-raft@DIRECTORY is the version of another checkout, whose benchmarks are built.",
         "Default: all"
       })
   private List<String> systems;
@@ -88,6 +91,15 @@ final class Benchmark implements Callable<Integer> {
         "The load ends earlier when the JVMs' compilers need at most a tenth of a processor."
       })
   private int warmUp;
+
+  @Option(
+      names = "--in-turns",
+      description = {
+        "Starts each system once, and keeps it running, so that the systems take turns within"
+            + " seconds.",
+        "Measures only writes. Idle systems must be quiet, so leave out aeron, whose threads poll."
+      })
+  private boolean inTurns;
 
   @Option(
       names = "--payload",
@@ -136,9 +148,10 @@ final class Benchmark implements Callable<Integer> {
     var directories = Environment.directories(directory);
     var syncedWrite = Environment.syncedWriteMillis(directories, payload);
     var log = new RunLog(directory);
+    var settings = new Schedule.Settings(directories);
     new Schedule(
             steps,
-            new Schedule.Settings(directories)
+            (inTurns ? settings.keepClusters() : settings)
                 .warmUp(Duration.ofSeconds(scenario == Scenario.RECOVERY ? 0 : warmUp))
                 .measured(Duration.ofSeconds(seconds))
                 .electionTimeout(Optional.ofNullable(electionTimeout).map(Duration::ofMillis)),
@@ -173,16 +186,25 @@ final class Benchmark implements Callable<Integer> {
 
   private List<Step> steps(List<RaftSystem> measured, Scenario.Parameters parameters) {
     var workloads = scenario.workloads(parameters);
-    return IntStream.rangeClosed(1, repeats)
-        .boxed()
-        .flatMap(
-            round ->
-                measured.stream()
-                    .flatMap(
-                        system ->
-                            workloads.stream()
-                                .filter(each -> system.processes() > 1 || !each.stopsPeers())
-                                .map(workload -> new Step(round, system, workload))))
+    var steps =
+        IntStream.rangeClosed(1, repeats)
+            .boxed()
+            .flatMap(
+                round ->
+                    measured.stream()
+                        .flatMap(
+                            system ->
+                                workloads.stream()
+                                    .filter(each -> system.processes() > 1 || !each.stopsPeers())
+                                    .map(workload -> new Step(round, system, workload))));
+    if (!inTurns) {
+      return steps.toList();
+    }
+    return steps
+        .filter(step -> step.workload().operation() == Workload.Operation.WRITE)
+        .sorted(
+            Comparator.comparingInt(Step::round)
+                .thenComparingInt(step -> workloads.indexOf(step.workload())))
         .toList();
   }
 

@@ -12,6 +12,12 @@ import java.util.stream.Stream;
 enum Scenario {
   /** All systems with different numbers of commands in flight. */
   COMPARE,
+  /** Our library and etcd: a lock that several clients contend for. Each hand-over is a "write". */
+  LOCKS,
+
+  /** Our library: with 100 000 pending timers, and with 1 000 subscribers that read nothing. */
+  BYSTANDERS,
+
   /** Our library: 1 to 1000 groups at the same total load. */
   GROUPS,
 
@@ -33,13 +39,22 @@ enum Scenario {
 
   /** Whether the first system is compared with the others. */
   boolean compares() {
-    return this == COMPARE;
+    return this == COMPARE || this == LOCKS;
   }
 
   /** The systems to measure; only {@link #COMPARE} lets the user choose. */
   List<RaftSystem> systems(Parameters parameters) {
     return switch (this) {
       case COMPARE -> parameters.systems();
+      case LOCKS -> RaftSystem.LOCKS;
+      case BYSTANDERS -> {
+        var publishing = RaftSystem.BYSTANDERS.withProperty("bench.publish", "true");
+        yield List.of(
+            RaftSystem.BYSTANDERS,
+            RaftSystem.BYSTANDERS.withName("timers").withProperty("bench.timers", "100000"),
+            publishing.withName("publishing"),
+            publishing.withName("subscribers").withProperty("bench.subscribers", "1000"));
+      }
       case GROUPS ->
           Stream.of(1, 10, 100, 1000)
               .map(
@@ -72,7 +87,9 @@ enum Scenario {
         workloads.add(Workload.of(Operation.FAIL_OVER, payload)); // Ends the cluster.
         yield workloads;
       }
-      case GROUPS -> List.of(Workload.of(Operation.WRITE, payload).withInFlight(TOTAL_IN_FLIGHT));
+      case LOCKS -> writes(parameters);
+      case GROUPS, BYSTANDERS ->
+          List.of(Workload.of(Operation.WRITE, payload).withInFlight(TOTAL_IN_FLIGHT));
       case CLUSTER_SIZE -> writes(parameters);
       case PAYLOAD_SIZE ->
           Stream.of(16, 256, 4 << 10, 64 << 10, 1 << 20)

@@ -200,7 +200,9 @@ final class Schedule {
     for (var operation : List.of(Operation.WRITE, Operation.READ)) {
       if (workloads.stream().anyMatch(each -> each.operation() == operation)) {
         var payload = workloads.get(0).payloadBytes();
-        warmUp(cluster, Workload.of(operation, payload).withInFlight(WARM_UP_IN_FLIGHT));
+        var most = workloads.stream().mapToInt(Workload::inFlight).max().orElseThrow();
+        var inFlight = Math.min(most, WARM_UP_IN_FLIGHT);
+        warmUp(cluster, Workload.of(operation, payload).withInFlight(inFlight));
       }
     }
   }

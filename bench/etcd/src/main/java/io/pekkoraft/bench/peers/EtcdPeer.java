@@ -18,7 +18,7 @@ import java.util.stream.IntStream;
  * A server of etcd, and a client that is connected to it. Unlike the other systems, etcd is not
  * embedded: each request crosses a connection to the server.
  */
-public final class EtcdPeer implements RaftPeer {
+public class EtcdPeer implements RaftPeer {
   private static final int KEYS = 1000;
   private static final int SECONDS_TO_START = 60;
 
@@ -59,6 +59,10 @@ public final class EtcdPeer implements RaftPeer {
       }
       TimeUnit.MILLISECONDS.sleep(50);
     }
+  }
+
+  final Client client() {
+    return client;
   }
 
   private List<String> serverCommand(PeerOptions options) {

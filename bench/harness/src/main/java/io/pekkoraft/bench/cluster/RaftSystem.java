@@ -43,6 +43,14 @@ public record RaftSystem(
   public static final RaftSystem MICRORAFT = system("microraft", "MicroRaftPeer");
   public static final RaftSystem RATIS = system("ratis", "RatisPeer");
   public static final RaftSystem ETCD = system("etcd", "EtcdPeer");
+  public static final RaftSystem AERON = system("aeron", "AeronPeer");
+
+  /** Our library with a state machine that can start timers and publish values. */
+  public static final RaftSystem BYSTANDERS = system(OWN_MODULE, "BystandersPeer");
+
+  /** Our library and etcd as lock services: a command takes the one lock and releases it. */
+  public static final List<RaftSystem> LOCKS =
+      List.of(system(OWN_MODULE, "PekkoRaftLockPeer"), system(ETCD.module, "EtcdLockPeer"));
 
   /** The systems that can be compared, our library first. */
   private static final List<RaftSystem> ALL =
@@ -56,7 +64,8 @@ public record RaftSystem(
           JGROUPS_RAFT,
           MICRORAFT,
           RATIS,
-          ETCD);
+          ETCD,
+          AERON);
 
   /** A system with the name of its module. */
   private static RaftSystem system(String module, String peerClass) {
@@ -66,8 +75,8 @@ public record RaftSystem(
   /**
    * The system with this name.
    *
-   * @param name one of {@link #names}, or {@code pekko-raft:FILE} for our library with the settings
-   *     of this file
+   * @param name one of {@link #names}, {@code pekko-raft:FILE} for our library with the settings of
+   *     this file, or {@code pekko-raft@DIRECTORY} for the version of another checkout
    */
   public static RaftSystem named(String name) {
     if (name.startsWith(PEKKO_RAFT.name + ":")) {
@@ -76,6 +85,16 @@ public record RaftSystem(
         throw new IllegalArgumentException("Can't read the configuration file " + file);
       }
       return PEKKO_RAFT.withConfig(file.toString()).withName(name);
+    }
+    if (name.startsWith(PEKKO_RAFT.name + "@")) {
+      var checkout = Path.of(name.substring(PEKKO_RAFT.name.length() + 1)).toAbsolutePath();
+      var module = checkout.resolve("bench").resolve(OWN_MODULE);
+      if (!Files.exists(module.resolve("target/classpath.txt"))) {
+        throw new IllegalArgumentException(
+            "The benchmarks of " + checkout + " are not built. Run bench/run --help there.");
+      }
+      return system(module.toString(), PEKKO_RAFT.peerClass)
+          .withName(PEKKO_RAFT.name + "@" + checkout.getFileName());
     }
     return ALL.stream()
         .filter(system -> system.name.equals(name))
@@ -87,7 +106,8 @@ public record RaftSystem(
                         + name
                         + "; known are "
                         + String.join(", ", names())
-                        + ", and pekko-raft:FILE with a configuration file"));
+                        + ", pekko-raft:FILE with a configuration file, and pekko-raft@DIRECTORY"
+                        + " with another checkout"));
   }
 
   public static List<String> names() {

@@ -58,7 +58,11 @@ final class RemotePeer {
             "-Djava.net.preferIPv4Stack=true",
             "-Dorg.slf4j.simpleLogger.defaultLogLevel=warn"));
     system.properties().forEach((key, value) -> command.add("-D" + key + "=" + value));
-    command.addAll(List.of("-cp", classPath(modules.resolve(system.module()))));
+    var module = modules.resolve(system.module());
+    if (Files.exists(module.resolve("jvm.options"))) {
+      command.add("@" + module.resolve("jvm.options"));
+    }
+    command.addAll(List.of("-cp", classPath(module)));
     command.add(PeerProcess.class.getName());
     command.add(PeerProcess.class.getPackageName() + "." + system.peerClass());
     command.addAll(options.arguments());

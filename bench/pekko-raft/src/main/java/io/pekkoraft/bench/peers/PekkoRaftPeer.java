@@ -1,6 +1,7 @@
 package io.pekkoraft.bench.peers;
 
 import io.pekkoraft.PeerId;
+import io.pekkoraft.StateMachine;
 import io.pekkoraft.admin.RaftStatus.Role;
 import io.pekkoraft.javadsl.RaftGroup;
 import io.pekkoraft.javadsl.RaftSettings;
@@ -10,12 +11,13 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
 import org.apache.pekko.actor.Address;
+import org.apache.pekko.actor.typed.ActorSystem;
 
 /**
  * Pekko Raft between processes. With the system property {@code bench.groups}, there are several
  * groups, which take the requests in turn.
  */
-public final class PekkoRaftPeer implements RaftPeer {
+public class PekkoRaftPeer implements RaftPeer {
   private static final int GROUPS = Integer.getInteger("bench.groups", 1);
 
   /** As in the other systems, commands are raw bytes and callbacks run on the leader's thread. */
@@ -43,7 +45,7 @@ public final class PekkoRaftPeer implements RaftPeer {
                         "group-" + number,
                         self,
                         nodes,
-                        CommandCounter::new,
+                        this::stateMachine,
                         settings))
             .map(group -> IS_TUNED ? group.withDirectCallbacks() : group)
             .toArray(RaftGroup[]::new);
@@ -53,6 +55,14 @@ public final class PekkoRaftPeer implements RaftPeer {
       }
     }
     recoveryNanos = System.nanoTime() - began;
+  }
+
+  StateMachine<?> stateMachine() {
+    return new CommandCounter();
+  }
+
+  final ActorSystem<?> actorSystem() {
+    return system.actorSystem();
   }
 
   private static PeerId id(int number) {
@@ -83,7 +93,7 @@ public final class PekkoRaftPeer implements RaftPeer {
         .whenComplete((count, failure) -> callback.completed(failure));
   }
 
-  private RaftGroup group() {
+  final RaftGroup group() {
     return GROUPS == 1 ? groups[0] : groups[Math.floorMod(next.getAndIncrement(), GROUPS)];
   }
 
