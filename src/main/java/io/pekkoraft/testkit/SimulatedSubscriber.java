@@ -75,7 +75,12 @@ public final class SimulatedSubscriber<T> {
     var start = SubscriptionStart.of(after, Optional.empty(), settings);
     var listener = new Listener(oracle.lastPublished());
     this.actor =
-        shared.processes().boot(node, staysAlive(SubscriberActor.create(setup, start, listener)));
+        shared
+            .processes()
+            .boot(
+                node,
+                staysAlive(
+                    SubscriberActor.create(setup, start, listener, /* isTimeManual= */ false)));
     this.codec = new PekkoCommandCodec(SerializationExtension.get(actor));
     shared.record(name, "subscribes " + after.map(index -> "after " + index).orElse("from now on"));
     resume();

@@ -33,6 +33,8 @@ import org.apache.pekko.actor.testkit.typed.javadsl.ManualTime;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.DispatcherSelector;
 import org.apache.pekko.pattern.StatusReply;
+import org.apache.pekko.stream.javadsl.Keep;
+import org.apache.pekko.stream.javadsl.Sink;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
@@ -74,7 +76,10 @@ class ManualTimeTest {
                   .none()
                   .thenStartTimer("later", Duration.ofMinutes(later.minutes()), new Increment())
                   .thenReply(context.timestamp())
-              : Effect().persist(new Count(count.value() + 1)).thenReply(count.value() + 1);
+              : Effect()
+                  .persist(new Count(count.value() + 1))
+                  .thenPublish(count.value() + 1)
+                  .thenReply(count.value() + 1);
     }
 
     @Override
@@ -161,6 +166,23 @@ class ManualTimeTest {
     Instant now =
         ask(leader, replyTo -> new ClientMessage.Propose<>(new IncrementAfter(1), replyTo));
     assertThat(now).isAfterOrEqualTo(started.plus(Duration.ofHours(1)));
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {1, 3})
+  @DisplayName("a subscriber outlasts jumps that exceed its timeout, and gets a timer's value")
+  void subscriberOutlastsJumps(int size) {
+    var ids = size == 1 ? PeerId.setOf("p1") : THREE;
+    var group = RaftGroup.spawn(kit.system(), "counter", ids, Counter::new);
+    var step = Duration.ofMillis(100);
+    whileTimePasses(step, group.propose(new IncrementAfter(10)));
+    var subscription =
+        group.subscribe(Long.class).toMat(Sink.head(), Keep.both()).run(kit.system());
+    whileTimePasses(step, subscription.first());
+
+    var notification = whileTimePasses(Duration.ofMinutes(1), subscription.second());
+
+    assertThat(notification.values()).containsExactly(1L);
   }
 
   @Test

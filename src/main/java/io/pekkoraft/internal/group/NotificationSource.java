@@ -114,7 +114,7 @@ public final class NotificationSource<T>
       actor =
           Optional.of(
               system.systemActorOf(
-                  SubscriberActor.create(setup, from, this),
+                  SubscriberActor.create(setup, from, this, SystemClock.of(system).isManual()),
                   "raft-subscriber-" + subscriptions.nextNumber(),
                   RaftDispatchers.CLIENTS));
       if (from.after().isEmpty()) {

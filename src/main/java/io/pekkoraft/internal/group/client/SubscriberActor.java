@@ -6,6 +6,7 @@ import io.pekkoraft.PeerId;
 import io.pekkoraft.RaftException;
 import io.pekkoraft.RaftException.CommandRefused;
 import io.pekkoraft.RaftException.NotLeader;
+import io.pekkoraft.RaftException.OutcomeUnknown;
 import io.pekkoraft.RaftException.SubscriptionFailed;
 import io.pekkoraft.RaftException.SubscriptionFailed.Reason;
 import io.pekkoraft.ReadConsistency;
@@ -53,6 +54,7 @@ public final class SubscriberActor extends AbstractBehavior<Object> {
   private final SubscriptionStart start;
   private final Listener listener;
   private final PeerChoice choice;
+  private final boolean isTimeManual;
 
   /** Present from a peer's report of a gap until the subscription makes progress. */
   private Optional<GapSearch> search = Optional.empty();
@@ -110,23 +112,29 @@ public final class SubscriberActor extends AbstractBehavior<Object> {
       TimerScheduler<Object> timers,
       ClientSetup setup,
       SubscriptionStart start,
-      Listener listener) {
+      Listener listener,
+      boolean isTimeManual) {
     super(context);
     this.timers = timers;
     this.setup = setup;
     this.start = start;
     this.listener = listener;
+    this.isTimeManual = isTimeManual;
     this.choice = new PeerChoice(setup.peers(), start.leader());
     timers.startSingleTimer(Timer.GIVE_UP, start.timeout());
     send();
   }
 
+  /**
+   * @param isTimeManual whether a test moves the time with Pekko's {@code ManualTime}
+   */
   public static Behavior<Message> create(
-      ClientSetup setup, SubscriptionStart start, Listener listener) {
+      ClientSetup setup, SubscriptionStart start, Listener listener, boolean isTimeManual) {
     return Behaviors.<Object>setup(
             context ->
                 Behaviors.withTimers(
-                    timers -> new SubscriberActor(context, timers, setup, start, listener)))
+                    timers ->
+                        new SubscriberActor(context, timers, setup, start, listener, isTimeManual)))
         .narrow();
   }
 
@@ -266,10 +274,18 @@ public final class SubscriberActor extends AbstractBehavior<Object> {
       choice.redirected(notLeader.leader());
       return tryAnother(from, BACKOFF.delayAfterFailure(failures));
     }
-    return onSilence(from);
+    return error instanceof OutcomeUnknown ? onSilence(from) : suspect(from);
   }
 
+  /**
+   * A jump of manual time ends the wait of a poll and its timeout at once. A peer of the same actor
+   * system is then silent only because it had no time to answer.
+   */
   private Behavior<Object> onSilence(PeerId peer) {
+    return isTimeManual && setup.transport().isLocal(peer) ? send() : suspect(peer);
+  }
+
+  private Behavior<Object> suspect(PeerId peer) {
     choice.suspect(peer, setup.nanoTime().getAsLong());
     return tryAnother(peer, BACKOFF.delayAfterFailure(failures));
   }
