@@ -51,13 +51,12 @@ public record Published(LogIndex index, List<Bytes> values) {
   private static Published encode(LogIndex index, List<Object> values, CommandCodec codec) {
     var published = new Published(index, values.stream().map(it -> encode(it, codec)).toList());
     if (published.size() > MAX_BYTES) {
-      throw new CommandFailed(
-          "The command had no effect, because its published values have "
+      throw EffectRefusal.because(
+          "its published values have "
               + published.size()
               + " bytes, and the limit is "
               + MAX_BYTES
-              + ". Publish fewer or smaller values.",
-          null);
+              + ". Publish fewer or smaller values.");
     }
     return published;
   }
@@ -70,12 +69,7 @@ public record Published(LogIndex index, List<Bytes> values) {
       if (!e.isDeterministic()) {
         throw new CannotApplyException("On this peer, " + problem + ": " + e.getMessage(), e);
       }
-      throw new CommandFailed(
-          "The command had no effect, because "
-              + problem
-              + ". Let it implement CborSerializable or bind a serializer: "
-              + e.getMessage(),
-          e.getCause());
+      throw EffectRefusal.forLackOfSerializer(problem, value, e);
     }
   }
 

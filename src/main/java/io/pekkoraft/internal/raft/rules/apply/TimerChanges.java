@@ -53,6 +53,14 @@ public final class TimerChanges {
         timers = timers.without(change.name());
       }
     }
+    // Changes in place may have exceeded the limits, and cancellations must still be possible.
+    if (changes.stream().anyMatch(TimerChange.Start.class::isInstance)) {
+      requireWithinLimits(timers);
+    }
+    return timers;
+  }
+
+  private void requireWithinLimits(TimerTable timers) {
     requireAtMost(
         MAX_TIMERS,
         timers.size(),
@@ -63,7 +71,6 @@ public final class TimerChanges {
         timers.bytes(),
         "the pending timers would have %d bytes; the limit is %d. Try again when some have fired or"
             + " were cancelled.");
-    return timers;
   }
 
   private Bytes encode(Command<?> command) {
@@ -71,15 +78,18 @@ public final class TimerChanges {
     try {
       bytes = codec.encodeReadable(command);
     } catch (ApplicationFailure e) {
-      var problem =
-          "a timer's command can't be serialized and deserialized. Let "
-              + command.getClass().getName()
-              + " implement CborSerializable, or bind a serializer: "
-              + e.getMessage();
+      var problem = "a timer's command can't be serialized and deserialized";
       if (!e.isDeterministic() || !canUndo.getAsBoolean()) {
-        throw new CannotApplyException("The effect can't take place, because " + problem, e);
+        throw new CannotApplyException(
+            "The effect can't take place, because "
+                + problem
+                + ". "
+                + EffectRefusal.adviceFor(command)
+                + ": "
+                + e.getMessage(),
+            e);
       }
-      throw refusal(problem, e.getCause());
+      throw EffectRefusal.forLackOfSerializer(problem, command, e);
     }
     requireAtMost(
         MAX_COMMAND_BYTES,
@@ -90,11 +100,7 @@ public final class TimerChanges {
 
   private void requireAtMost(long limit, long value, String problem) {
     if (value > limit && canUndo.getAsBoolean()) {
-      throw refusal(String.format(Locale.ROOT, problem, value, limit), null);
+      throw EffectRefusal.because(String.format(Locale.ROOT, problem, value, limit));
     }
-  }
-
-  private static CommandFailed refusal(String problem, Throwable cause) {
-    return new CommandFailed("The command had no effect, because " + problem, cause);
   }
 }

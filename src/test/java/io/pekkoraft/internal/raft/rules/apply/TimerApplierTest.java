@@ -60,6 +60,7 @@ class TimerApplierTest {
         contexts.add(context);
         return switch (command.toString()) {
           case "throw" -> throw new IllegalStateException("on purpose");
+          case "keep" -> changes.apply(Effect().none()).thenReply("ok");
           default -> changes.apply(Effect().persist(state + command)).thenReply("ok");
         };
       };
@@ -218,6 +219,7 @@ class TimerApplierTest {
   void invalidCommand() {
     start("first", "ring");
     assertRefused("unreadable", "can't be serialized and deserialized");
+    assertRefused("unreadable", "raise the version of the state machine");
     assertRefused("x".repeat(TimerChanges.MAX_COMMAND_BYTES + 1), "65537 bytes");
     assertThat(start("y", "x".repeat(TimerChanges.MAX_COMMAND_BYTES)).failure()).isNull();
   }
@@ -236,6 +238,20 @@ class TimerApplierTest {
     var count = (int) (TimerChanges.MAX_TOTAL_BYTES / TimerChanges.MAX_COMMAND_BYTES);
     givenTimers(table(count - 1, Bytes.wrap(new byte[TimerChanges.MAX_COMMAND_BYTES])));
     assertRefused("x".repeat(TimerChanges.MAX_COMMAND_BYTES), "the pending timers would have");
+  }
+
+  @Test
+  @DisplayName("a timer can be cancelled although changes in place have exceeded the limit")
+  void cancelAboveLimit() {
+    var count = (int) (TimerChanges.MAX_TOTAL_BYTES / TimerChanges.MAX_COMMAND_BYTES) + 2;
+    givenTimers(table(count, Bytes.wrap(new byte[TimerChanges.MAX_COMMAND_BYTES])));
+    isChangedInPlace = true;
+    changes = effect -> effect.thenCancelTimer("0");
+
+    var outcome = apply(LogEntry.command(TERM, new TextCodec().encode(new Text("keep"))));
+
+    assertThat(outcome.failure()).isNull();
+    assertThat(timers().size()).isEqualTo(count - 1);
   }
 
   @Test
