@@ -55,15 +55,15 @@ class ReadmeTest {
   @DisplayName("the README has no example but those that run here")
   void examples() {
     assertThat(classes.toFile().list((parent, name) -> name.endsWith(".java")))
-        .containsExactlyInAnyOrder("Counter.java", "PeerTest.java", "Shop.java");
+        .containsExactlyInAnyOrder("Seat.java", "PeerTest.java", "Shop.java");
   }
 
   @Test
   @FullTier
-  @DisplayName("the counter prints its sum, and continues from it in the next run")
-  void counter() throws Exception {
-    assertPromisedLine(run("Counter", ""), "The sum is 42");
-    assertPromisedLine(run("Counter", ""), "The sum is 84");
+  @DisplayName("the seat's timer ends the reservation, also in a second run on the same data")
+  void seat() throws Exception {
+    assertPromisedLine(run("Seat", ""), "Ada's reservation has expired");
+    assertPromisedLine(run("Seat", ""), "Ada's reservation has expired");
   }
 
   @Test
@@ -131,6 +131,8 @@ class ReadmeTest {
       LauncherFactory.create(config).execute(request, results);
       results.getSummary().getFailures().forEach(it -> it.getException().printStackTrace());
       System.out.println("Passed: " + results.getSummary().getTestsSucceededCount());
+      // Test runners do so, too. Under ManualTime, the threads of Pekko's dispatchers stay.
+      System.exit(0);
     }
   }
 }
