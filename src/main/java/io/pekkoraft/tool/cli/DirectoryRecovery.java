@@ -35,9 +35,7 @@ final class DirectoryRecovery {
       names = {"-d", "--data"},
       required = true,
       paramLabel = "DIR",
-      description =
-          "pekko-raft.data-dir of the node. By default, its peers that have lost the end of their"
-              + " journal vote again without a repair.")
+      description = "pekko-raft.data-dir of the node. One of the options below says what to do.")
   private Path directory;
 
   @Option(names = "--snapshots", paramLabel = "DIR", description = ReadOnlyDataDir.SNAPSHOTS_HELP)
@@ -47,11 +45,8 @@ final class DirectoryRecovery {
 
   /** At most one of these options is allowed. */
   static final class Choice {
-    @Option(
-        names = "--group",
-        paramLabel = "NAME",
-        description = "Lets only the peers of this group vote again.")
-    private String group;
+    @ArgGroup(exclusive = false)
+    private VoteAgain voteAgain;
 
     @Option(
         names = "--actors",
@@ -74,6 +69,24 @@ final class DirectoryRecovery {
             "Like --new-group, for a damaged last copy: writes its usable part to this new"
                 + " directory. The damaged one is not changed.")
     private Path salvageTo;
+  }
+
+  /** The tool can't see what an application does with log indexes, so the operator must say it. */
+  static final class VoteAgain {
+    @Option(
+        names = "--reuse-indexes",
+        required = true,
+        description =
+            "Lets the peers that have lost the end of their journal vote again without a repair."
+                + " The indexes of the lost entries are used again, so this is not for groups with"
+                + " locks, fencing tokens or subscribers.")
+    private boolean reusesIndexes;
+
+    @Option(
+        names = "--group",
+        paramLabel = "NAME",
+        description = "With --reuse-indexes: only the peers of this group.")
+    private String group;
   }
 
   ReadOnlyDataDir open() {
@@ -109,6 +122,8 @@ final class DirectoryRecovery {
         planOf(Stream.empty()),
         List.of(
             "Persistent actors that may have lost events: " + report.otherActors() + ".",
+            "A plain group that starts empty uses its terms and indexes again. If they serve as"
+                + " fencing tokens, restore a backup instead.",
             COPY_FIRST),
         () -> edit(directory, node -> WalExtension.acceptLoss(node.system())),
         "The loss is accepted. Start the node.");
@@ -117,23 +132,29 @@ final class DirectoryRecovery {
   private Recovery voteAgain(Report report) {
     refuseIfPresent(
         StorageEngine.DIRECTORY, "It may contain the lost writes, and would then ignore new ones.");
+    var group = Optional.ofNullable(choice.voteAgain).map(it -> it.group);
     var peers =
         report.peers().stream()
             .filter(Peer::isIncomplete)
-            .filter(peer -> choice.group == null || choice.group.equals(peer.name().group()))
+            .filter(peer -> group.map(peer.name().group()::equals).orElse(true))
             .toList();
     if (peers.isEmpty()) {
       throw refusal(
-          "has no incomplete peer"
-              + (choice.group == null ? "." : " of group " + choice.group + "."),
+          "has no incomplete peer" + group.map(" of group "::concat).orElse("") + ".",
           "If the disks of the other nodes are lost permanently, use --new-group.");
+    }
+    if (choice.voteAgain == null) {
+      throw refusal(
+          "has peers that have lost entries. If they simply voted again, the indexes of these"
+              + " entries would be used twice: fencing tokens would repeat, and subscribers would"
+              + " miss values.",
+          "Use --new-group on one node, which continues at higher indexes. If the application has"
+              + " no locks and relies on no log index, you may use --reuse-indexes instead.");
     }
     return new Recovery(
         planOf(peers.stream().map(DirectoryRecovery::row)),
         List.of(
             "Do this only on as many nodes as a quorum needs: those whose logs end latest.",
-            "Log indexes may be used again. If they serve as fencing tokens, use --new-group"
-                + " instead.",
             COPY_FIRST),
         () -> edit(directory, node -> peers.forEach(peer -> skipTerms(node, peer))),
         "The loss is accepted. Start the node.");

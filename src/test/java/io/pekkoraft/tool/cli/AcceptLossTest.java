@@ -40,10 +40,13 @@ class AcceptLossTest {
     return RaftGroup.spawn(kit.system(), "kv", PeerId.setOf("p1"), KeyValue::new);
   }
 
-  private void startAndPut(String key) throws Exception {
+  /** Returns the log index after the write. */
+  private long startAndPut(String key) throws Exception {
     var kit = startNode();
     try {
-      await(spawn(kit).propose(new Put(key, "x")));
+      var group = spawn(kit);
+      await(group.propose(new Put(key, "x")));
+      return await(group.readWithIndex(new KeyValue.Get(key))).index().value();
     } finally {
       kit.shutdownTestKit();
     }
@@ -83,16 +86,34 @@ class AcceptLossTest {
     recover("--yes").exits(ExitCode.DAMAGED);
     startAndAwaitReport();
 
-    assertThat(recover().exits(ExitCode.FAILED).out()).containsPattern("kv +p1 .* has lost data");
-    recover("--group", "other", "--yes").exits(ExitCode.FAILED);
+    assertThat(recover("--yes").exits(ExitCode.FAILED).err())
+        .contains("fencing tokens", "--new-group", "--reuse-indexes");
+    assertThat(recover("--reuse-indexes").exits(ExitCode.FAILED).out())
+        .containsPattern("kv +p1 .* has lost data");
+    recover("--group", "kv", "--yes").exits(ExitCode.USAGE);
+    recover("--reuse-indexes", "--new-group", "--yes").exits(ExitCode.USAGE);
+    recover("--reuse-indexes", "--group", "other", "--yes").exits(ExitCode.FAILED);
     var eventStore = Files.createDirectory(data.resolve("state"));
-    recover("--yes").exits(ExitCode.FAILED);
+    recover("--reuse-indexes", "--yes").exits(ExitCode.FAILED);
     Files.delete(eventStore);
     recover("--actors", "--yes").exits(ExitCode.OK);
     assertThat(verify().exits(ExitCode.DAMAGED).out()).contains("INCOMPLETE: kv/p1");
 
-    recover("--yes").exits(ExitCode.OK);
+    recover("--reuse-indexes", "--group", "kv", "--yes").exits(ExitCode.OK);
     startAndPut("later-key");
+    verify().exits(ExitCode.OK);
+  }
+
+  @Test
+  @DisplayName("a voter that has lost writes can continue as a new group, above the lost indexes")
+  void withoutReusedIndexes() throws Exception {
+    var lost = startAndPut("lost-key");
+    CutJournal.at("lost-key", data);
+    startAndAwaitReport();
+
+    recover("--new-group", "--yes").exits(ExitCode.OK);
+
+    assertThat(startAndPut("later-key")).isGreaterThan(lost + 1_000_000);
     verify().exits(ExitCode.OK);
   }
 
