@@ -45,7 +45,7 @@ public final class Restore {
   /**
    * Changes nothing yet.
    *
-   * @throws BackupException if the target has data, or does not suit the backup
+   * @throws BackupException if the target has data or does not suit the backup, or if the clock is behind
    */
   public Restore(BackupDirectory backup, RestoreTarget target) {
     this(backup, Optional.empty(), SavedMachines.of(backup), target);
@@ -78,6 +78,9 @@ public final class Restore {
     this.backup = backup;
     this.increments = increments;
     this.plan = RestorePlan.of(backup.manifest(), info, machines, target);
+    if (!info.plainGroups().isEmpty() || !info.machineGroups().isEmpty()) {
+      RestoredSnapshot.requireClockAfter(info.time());
+    }
 
     var staged =
         target.directories().stream()

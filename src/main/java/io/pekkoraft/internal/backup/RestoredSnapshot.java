@@ -1,4 +1,6 @@
 package io.pekkoraft.internal.backup;
+import java.time.Duration;
+import io.pekkoraft.admin.backup.BackupException;
 
 import io.pekkoraft.LogIndex;
 import io.pekkoraft.PeerId;
@@ -15,6 +17,8 @@ import java.time.Instant;
  * @param file of the backup, with the content of the saved snapshot
  */
 record RestoredSnapshot(String group, BackupDirectory backup, String file, LogIndex start) {
+  /** By how much the clock of the backup may have been ahead of this machine's. */
+  private static final Duration CLOCK_TOLERANCE = Duration.ofSeconds(1);
   static RestoredSnapshot of(BackupDirectory backup, BackupManifest.PlainGroup saved) {
     return verified(saved.name(), backup, saved.file(), Math.max(saved.term(), saved.index()));
   }
@@ -29,11 +33,28 @@ record RestoredSnapshot(String group, BackupDirectory backup, String file, LogIn
   private static RestoredSnapshot verified(
       String group, BackupDirectory backup, String file, long highestKnown) {
     backup.readChunks(file, chunk -> {});
-    // The backup was made in the past, whatever the clock of this machine says.
-    var nowMillis =
-        Math.max(
-            System.currentTimeMillis(), Instant.parse(backup.manifest().time()).toEpochMilli());
-    return new RestoredSnapshot(group, backup, file, NewStart.after(highestKnown, nowMillis));
+    var saved = Instant.parse(backup.manifest().time());
+    requireClockAfter(saved);
+    var start =
+        NewStart.afterBackup(
+            highestKnown, saved.minus(CLOCK_TOLERANCE).toEpochMilli(), System.currentTimeMillis());
+    return new RestoredSnapshot(group, backup, file, start);
+  }
+
+  /**
+   * @throws BackupException if the wall clock is certainly wrong, or the one of the backup was
+   */
+  static void requireClockAfter(Instant saved) {
+    var now = Instant.now();
+    RestorePlan.require(
+        !now.isBefore(saved.minus(CLOCK_TOLERANCE)),
+        "The clock of this machine shows "
+            + now
+            + ", which is before the time of the backup, "
+            + saved
+            + ". Restored groups take their terms and indexes from this clock, so fencing tokens"
+            + " could repeat. Correct the clock. If the time of the backup is wrong, wait for it,"
+            + " or set the clock ahead for the restore.");
   }
 
   void addFounder(OfflineNode node, NewGroup founded, PeerId peer) throws IOException {

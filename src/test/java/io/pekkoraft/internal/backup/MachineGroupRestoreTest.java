@@ -1,4 +1,9 @@
 package io.pekkoraft.internal.backup;
+import java.util.Map;
+import io.pekkoraft.internal.common.util.FormatVersions;
+import io.pekkoraft.internal.common.util.Bytes;
+import io.pekkoraft.internal.adminapi.AdminJson;
+import io.pekkoraft.internal.objectstore.DirectoryStore;
 
 import static io.pekkoraft.Futures.await;
 import static io.pekkoraft.Futures.awaitUntil;
@@ -175,6 +180,36 @@ class MachineGroupRestoreTest {
       assertThat(ticket.count()).isEqualTo((long) count);
       ticket.assertSupersedes(draws.get(0));
     }
+  }
+
+  @Test
+  @DisplayName("a restore is refused while the clock is before the backup, and writes nothing")
+  void clockBehindBackup() throws Exception {
+    var manifest =
+        new BackupManifest(
+            FormatVersions.SUPPORTED.newest(),
+            "id",
+            Instant.now().plus(Duration.ofDays(1)).toString(),
+            0,
+            0,
+            false,
+            List.of(new BackupManifest.PlainGroup("plain", 1, 1, 0, List.of("p1"), true)),
+            List.of(),
+            List.of());
+    var backup = Files.createDirectory(directory.resolve("backup"));
+    BackupDirectory.write(
+        new DirectoryStore(backup),
+        "",
+        Map.of(
+            BackupManifest.FILE,
+            List.of(Bytes.wrap(AdminJson.write(manifest))).iterator(),
+            "plain.snapshot",
+            Collections.emptyIterator()),
+        size -> {});
+
+    assertThatThrownBy(() -> Backups.restore(backup, target("restored")))
+        .hasMessageContainingAll("clock of this machine", "fencing tokens");
+    assertThat(directory.resolve("restored")).doesNotExist();
   }
 
   private void awaitSetWith(Ticket ticket) throws Exception {

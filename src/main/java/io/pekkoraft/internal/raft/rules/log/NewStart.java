@@ -25,15 +25,33 @@ public final class NewStart {
   private NewStart() {}
 
   /**
-   * The first index, which is also the first term.
+   * The first index, which is also the first term, of a group that is founded or recovered.
    *
    * @param highestKnown the highest term or index that the former group is known to have had; 0 if
    *     nothing is known. A clock that is behind this number is wrong, and a gap takes its place
    * @param nowMillis the wall clock, in milliseconds since 1970
    */
   public static LogIndex after(long highestKnown, long nowMillis) {
-    var byClock = (nowMillis - EPOCH_MILLIS) * NUMBERS_PER_MILLI;
+    var byClock = numberAt(nowMillis);
     return LogIndex.of(byClock > highestKnown ? byClock : highestKnown + GAP_WITHOUT_CLOCK);
+  }
+
+  /**
+   * The first index of a group that is restored from a backup. If the saved group was ahead of the
+   * clock, because it had begun by a fast one, it keeps that lead. A fixed gap would give two
+   * restores of that backup the same start.
+   *
+   * @param highestSaved the highest term or index in the backup
+   * @param savedMillis the time of the backup
+   * @param nowMillis the wall clock; not before {@code savedMillis}
+   */
+  public static LogIndex afterBackup(long highestSaved, long savedMillis, long nowMillis) {
+    var lead = Math.max(0, highestSaved + 1 - numberAt(savedMillis));
+    return LogIndex.of(numberAt(nowMillis) + lead);
+  }
+
+  private static long numberAt(long millis) {
+    return (millis - EPOCH_MILLIS) * NUMBERS_PER_MILLI;
   }
 
   /** The position of the snapshot with which the new group begins. */

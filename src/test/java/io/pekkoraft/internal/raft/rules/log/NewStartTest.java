@@ -40,6 +40,21 @@ class NewStartTest {
   }
 
   @Test
+  @DisplayName("restores of one backup rise, even if its group had begun by a clock that was ahead")
+  void groupAheadOfClock() {
+    var saved = NewStart.after(0, NOW + 2 * HOUR + 1).value();
+
+    var first = NewStart.afterBackup(saved, NOW, NOW + HOUR).value();
+    var second = NewStart.afterBackup(saved, NOW, NOW + 2 * HOUR).value();
+    var third = NewStart.afterBackup(saved, NOW, NOW + 3 * HOUR).value();
+
+    assertThat(first).isGreaterThan(saved + BUSY_HOUR);
+    assertThat(second).isGreaterThan(first + BUSY_HOUR);
+    assertThat(third).isGreaterThan(second + BUSY_HOUR);
+    assertThat(NewStart.afterBackup(7, NOW - HOUR, NOW)).isEqualTo(NewStart.after(0, NOW));
+  }
+
+  @Test
   @DisplayName("JavaScript reads the numbers exactly until 2053")
   void fitsDouble() {
     assertThat(NewStart.after(0, Instant.parse("2053-01-01T00:00:00Z").toEpochMilli()).value())
