@@ -130,6 +130,8 @@ class ClusterRaftTest {
     var endpoint = "http://127.0.0.1:" + port;
     assertThat(Shell.run("ctl", "-e", endpoint, "explain", "--group", NAME).exits(0).out())
         .contains("s4 (");
+    assertThat(Shell.run("ctl", "-e", endpoint, "status", "--group", NAME).exits(0).out())
+        .contains("s1", "s3", "s4");
     Shell.run("ctl", "-e", endpoint, "delete-group", NAME, "--in-use", "--yes").exits(0);
     for (var node : List.of("n1", "n2", "n3")) {
       awaitValue(

@@ -194,7 +194,7 @@ function parts({ groups, inactiveGroups, layout }) {
 }
 
 function tile(group) {
-  const numbered = group.placed && /-(\d+)$/.exec(group.name);
+  const numbered = group.placed && /^events-(\d+)$/.exec(group.name);
   const leader = group.replicas.find((replica) => replica.leader);
   const words = `${group.name}: ${group.state}, ${group.healthyReplicas} of ${plural(group.wantedReplicas, 'replica')}${leader ? `, led by ${leader.node}` : ''}`;
   return el('a', {

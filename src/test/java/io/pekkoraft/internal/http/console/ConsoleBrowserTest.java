@@ -1,4 +1,6 @@
 package io.pekkoraft.internal.http.console;
+import io.pekkoraft.cluster.javadsl.ClusterRaft;
+import io.pekkoraft.SumMachine;
 
 import static io.pekkoraft.Futures.await;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -296,6 +298,28 @@ class ConsoleBrowserTest {
     assertThat(browser.text("#peers")).contains("n1", "n2", "n3", "follower");
     browser.click("[data-group=events-4]");
     awaitText("#h-peers", "Peers of events-4");
+  }
+
+  @Test
+  @Order(2)
+  @DisplayName("a machine group has a tile with its whole name, its peers, and metrics")
+  void machineGroup() throws Exception {
+    var tile = "[data-group=orders-3]";
+    nodes.values().forEach(node -> ClusterRaft.get(node).init("orders-3", SumMachine::new));
+    try {
+      browser.await("the group is healthy", () -> browser.count(tile + ".healthy") == 1);
+      assertThat(browser.text(tile)).isEqualTo("orders-3");
+      browser.click(tile);
+      awaitText("#h-peers", "Peers of orders-3");
+      awaitText("#peers", "leader");
+      assertThat(browser.text("#peers")).contains("n1", "n2", "n3", "follower");
+      assertThat(browser.run("return fetch('metrics').then((response) => response.text())"))
+          .asString()
+          .contains("group=\"orders-3\"");
+    } finally {
+      await(ClusterRaft.get(nodes.get("n1")).deleteInUse("orders-3"));
+    }
+    browser.await("the tile is gone", () -> browser.count(tile) == 0);
   }
 
   @Test
