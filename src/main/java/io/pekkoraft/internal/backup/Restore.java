@@ -45,7 +45,8 @@ public final class Restore {
   /**
    * Changes nothing yet.
    *
-   * @throws BackupException if the target has data or does not suit the backup, or if the clock is behind
+   * @throws BackupException if the target has data or does not suit the backup, or if the clock is
+   *     behind
    */
   public Restore(BackupDirectory backup, RestoreTarget target) {
     this(backup, Optional.empty(), SavedMachines.of(backup), target);

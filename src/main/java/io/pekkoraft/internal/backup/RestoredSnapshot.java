@@ -1,13 +1,13 @@
 package io.pekkoraft.internal.backup;
-import java.time.Duration;
-import io.pekkoraft.admin.backup.BackupException;
 
 import io.pekkoraft.LogIndex;
 import io.pekkoraft.PeerId;
+import io.pekkoraft.admin.backup.BackupException;
 import io.pekkoraft.internal.group.NewGroup;
 import io.pekkoraft.internal.group.OfflineNode;
 import io.pekkoraft.internal.raft.rules.log.NewStart;
 import java.io.IOException;
+import java.time.Duration;
 import java.time.Instant;
 
 /**
@@ -19,6 +19,7 @@ import java.time.Instant;
 record RestoredSnapshot(String group, BackupDirectory backup, String file, LogIndex start) {
   /** By how much the clock of the backup may have been ahead of this machine's. */
   private static final Duration CLOCK_TOLERANCE = Duration.ofSeconds(1);
+
   static RestoredSnapshot of(BackupDirectory backup, BackupManifest.PlainGroup saved) {
     return verified(saved.name(), backup, saved.file(), Math.max(saved.term(), saved.index()));
   }

@@ -4,10 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.pekkoraft.admin.backup.BackupException;
-import io.pekkoraft.internal.common.util.FormatVersions;
-import io.pekkoraft.internal.common.util.Bytes;
 import io.pekkoraft.internal.adminapi.AdminJson;
 import io.pekkoraft.internal.backup.SavedMachines;
+import io.pekkoraft.internal.common.util.Bytes;
+import io.pekkoraft.internal.common.util.FormatVersions;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Iterator;
@@ -39,12 +39,18 @@ class ArchivedMachinesTest extends ArchiveFixture {
         groups.stream().map(name -> Map.of("name", name, "term", 1, "index", 1, "bytes", 1));
     var manifest =
         Map.of(
-            "format", FormatVersions.SUPPORTED.newest(),
-            "id", "",
-            "time", time,
-            "plainGroups", List.of(),
-            "machineGroups", described.toList(),
-            "missingMachineGroups", missing);
+            "format",
+            FormatVersions.SUPPORTED.newest(),
+            "id",
+            "",
+            "time",
+            time,
+            "plainGroups",
+            List.of(),
+            "machineGroups",
+            described.toList(),
+            "missingMachineGroups",
+            missing);
     var files = new LinkedHashMap<String, Iterator<Bytes>>();
     files.put("manifest.json", List.of(Bytes.wrap(AdminJson.write(manifest))).iterator());
     for (var name : groups) {

@@ -1,6 +1,4 @@
 package io.pekkoraft.internal.http.console;
-import io.pekkoraft.cluster.javadsl.ClusterRaft;
-import io.pekkoraft.SumMachine;
 
 import static io.pekkoraft.Futures.await;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -10,6 +8,8 @@ import com.typesafe.config.ConfigFactory;
 import io.pekkoraft.Browser;
 import io.pekkoraft.FreePorts;
 import io.pekkoraft.FullTier;
+import io.pekkoraft.SumMachine;
+import io.pekkoraft.cluster.javadsl.ClusterRaft;
 import io.pekkoraft.internal.eventstore.EventRequest.SaveSnapshot;
 import io.pekkoraft.internal.eventstore.EventRequest.SaveState;
 import io.pekkoraft.internal.eventstore.TestEvents;
