@@ -13,8 +13,10 @@ import io.pekkoraft.SumMachine;
 import io.pekkoraft.SumMachine.Add;
 import io.pekkoraft.SumMachine.Get;
 import io.pekkoraft.TestSettings;
+import io.pekkoraft.admin.management.RaftManagement;
 import io.pekkoraft.internal.transport.node.RaftNode;
 import io.pekkoraft.protocol.ClientMessage.GetStatus;
+import io.pekkoraft.tool.cli.Shell;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;
@@ -83,6 +85,7 @@ class LaterMembersTest {
     assertThat(await(onN3.propose(new Add(1)))).isEqualTo(4);
     awaitUntil(() -> await(onN3.admin().status(N3)).orElseThrow().leader().equals(Optional.of(N4)));
     n4HasNoAccessToOtherGroupsOfN3();
+    ctlOnN3ReachesN4();
 
     // The client is idle while the founders are replaced.
     retire(adminOnN4, open, N1);
@@ -119,6 +122,17 @@ class LaterMembersTest {
 
     awaitUntil(() -> n3.counters().unknownSenders() > droppedBefore);
     assertThat(refused).isNotDone();
+  }
+
+  private void ctlOnN3ReachesN4() throws Exception {
+    var server = await(RaftManagement.bind(strict.system("n3"), "127.0.0.1", 0));
+    var endpoint = "http://127.0.0.1:" + server.localAddress().getPort();
+
+    var status = Shell.run("ctl", "status", "--group", "sum", "-e", endpoint, "--timeout", "60");
+    var members = Shell.run("ctl", "members", "--group", "sum", "-e", endpoint, "--timeout", "60");
+
+    assertThat(status.exits(0).out()).contains("n4 leads");
+    assertThat(members.exits(0).out()).containsPattern("n4 +voter");
   }
 
   private void awaitFailureThatNamesN6(Supplier<CompletionStage<Long>> request) throws Exception {

@@ -64,7 +64,8 @@ public record HttpProblem(StatusCode status, String detail, List<HttpHeader> hea
   public static Optional<HttpProblem> of(RaftException failure) {
     if (failure instanceof NotLeader) {
       return Optional.of(
-          unavailable("No leader accepted the request. It had no effect; try again."));
+          unavailable(
+              "No leader accepted the request, so it had no effect. " + failure.getMessage()));
     }
     if (failure instanceof Overloaded) {
       return Optional.of(
@@ -75,7 +76,8 @@ public record HttpProblem(StatusCode status, String detail, List<HttpHeader> hea
           of(
               StatusCodes.GATEWAY_TIMEOUT,
               "The outcome of the request is unknown. A write may or may not take effect. Read the"
-                  + " state before you repeat the write."));
+                  + " state before you repeat the write. "
+                  + failure.getMessage()));
     }
     if (failure instanceof ResultLost) {
       return Optional.of(

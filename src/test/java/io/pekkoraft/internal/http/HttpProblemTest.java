@@ -35,6 +35,16 @@ class HttpProblemTest {
         .isEqualTo(hasRetryAfter ? List.of("retry-after") : List.of());
   }
 
+  @Test
+  @DisplayName("a request that no leader has served keeps the reason and the advice")
+  void keepsTheReason() {
+    var reason = "No peer of group kv [n1, n2] has served the request. Check the quorum.";
+
+    assertThat(HttpProblem.of(new NotLeader(reason, Optional.empty())).orElseThrow().detail())
+        .endsWith(reason);
+    assertThat(HttpProblem.of(new OutcomeUnknown(reason)).orElseThrow().detail()).endsWith(reason);
+  }
+
   static Stream<Arguments> mapsFailures() {
     return Stream.of(
         Arguments.of(new NotLeader(Optional.empty()), 503, true),
