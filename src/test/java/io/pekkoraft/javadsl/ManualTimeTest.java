@@ -24,6 +24,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Function;
@@ -34,6 +35,9 @@ import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.DispatcherSelector;
 import org.apache.pekko.pattern.StatusReply;
 import org.apache.pekko.stream.javadsl.Keep;
+import org.apache.pekko.persistence.testkit.PersistenceTestKitPlugin;
+import org.apache.pekko.persistence.testkit.ProcessingSuccess;
+import org.apache.pekko.persistence.testkit.javadsl.PersistenceTestKit;
 import org.apache.pekko.stream.javadsl.Sink;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.DisplayName;
@@ -183,6 +187,75 @@ class ManualTimeTest {
     var notification = whileTimePasses(Duration.ofMinutes(1), subscription.second());
 
     assertThat(notification.values()).containsExactly(1L);
+  }
+
+  @Test
+  @DisplayName("a subscription outlasts the jumps that fire a timer, and gets its value")
+  void subscriptionOutlastsJumps() {
+    var group = RaftGroup.spawn(kit.system(), "counter", THREE, Counter::new);
+    var step = Duration.ofMillis(100);
+    var first = group.subscribe(Long.class).runWith(Sink.head(), kit.system());
+    whileTimePasses(step, group.propose(new IncrementAfter(600)));
+
+    for (var i = 0; i < 10; i++) {
+      time.timePasses(Duration.ofHours(1));
+    }
+
+    assertThat(whileTimePasses(step, first).values()).containsExactly(1L);
+  }
+
+  @Test
+  @DisplayName("a subscription to a stopped group fails by manual time")
+  void subscriptionTimesOut() {
+    var group = RaftGroup.spawn(kit.system(), "counter", THREE, Counter::new);
+    var step = Duration.ofMillis(100);
+    var all = group.subscribe(Long.class).runWith(Sink.ignore(), kit.system());
+    whileTimePasses(step, group.propose(new Increment()));
+    whileTimePasses(step, group.stop());
+
+    assertThatThrownBy(() -> whileTimePasses(Duration.ofMinutes(1), all))
+        .hasCauseInstanceOf(RaftException.SubscriptionFailed.class);
+  }
+
+  @Test
+  @DisplayName("a journal works in real time, so manual time does not make its disk look stalled")
+  void diskIsNotStalled() {
+    var inMemory =
+        ActorTestKit.create(ManualTime.config().withFallback(PersistenceTestKitPlugin.config()));
+    var manual = ManualTime.get(inMemory.system());
+    var isWriting = new CompletableFuture<Void>();
+    var mayFinish = new CompletableFuture<Void>();
+    try {
+      var p1 = PeerId.of("p1");
+      var behavior = Raft.create("counter", p1, Set.of(p1), Counter::new);
+      var peer = inMemory.spawn(behavior, DispatcherSelector.fromConfig("pekko-raft.dispatcher"));
+      var statuses = inMemory.<RaftStatus>createTestProbe();
+      Supplier<RaftStatus> afterAStep =
+          () -> {
+            manual.timePasses(Duration.ofMillis(100));
+            peer.tell(new ClientMessage.GetStatus(statuses.ref()));
+            return statuses.receiveMessage();
+          };
+      eventually(() -> assertThat(afterAStep.get().lastApplied().value()).isPositive());
+
+      PersistenceTestKit.create(inMemory.system())
+          .withPolicy(
+              (id, operation) -> {
+                isWriting.complete(null);
+                mayFinish.join();
+                return ProcessingSuccess.getInstance();
+              });
+      var replies = inMemory.<StatusReply<Long>>createTestProbe();
+      peer.tell(new ClientMessage.Propose<>(new Increment(), replies.ref()));
+      assertThat(isWriting).succeedsWithin(Duration.ofSeconds(40));
+
+      for (var i = 0; i < 20; i++) {
+        assertThat(afterAStep.get().diskStalled()).isFalse();
+      }
+    } finally {
+      mayFinish.complete(null);
+      inMemory.shutdownTestKit();
+    }
   }
 
   @Test

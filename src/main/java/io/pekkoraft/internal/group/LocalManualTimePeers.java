@@ -60,6 +60,11 @@ final class LocalManualTimePeers implements ManualTimePeers {
   }
 
   @Override
+  public boolean hasRealTimeJournal() {
+    return true;
+  }
+
+  @Override
   public boolean isLeading(PeerId other) {
     return isRunning(other) && leaders.contains(new PeerKey(self.group(), other));
   }

@@ -2,6 +2,7 @@ package io.pekkoraft.internal.raft.peer;
 
 import io.pekkoraft.admin.RaftEvent;
 import io.pekkoraft.internal.raft.persistence.PeerEventWriter;
+import io.pekkoraft.internal.raft.protocol.ManualTimePeers;
 import io.pekkoraft.internal.raft.protocol.SelfMessage;
 import io.pekkoraft.internal.raft.rules.election.MailboxClock;
 import java.time.Duration;
@@ -24,6 +25,10 @@ public final class DiskStallDetector {
   private final PeerEventWriter persistence;
   private final long timeoutNanos;
   private final MailboxClock clock;
+
+  /** False if the journal works in real time while a test moves the peer's clock. */
+  private final boolean isMeasurable;
+
   private boolean isTimerRunning;
   private boolean isStalled;
 
@@ -36,6 +41,7 @@ public final class DiskStallDetector {
     this.persistence = persistence;
     this.timeoutNanos = context.settings().leadership().diskTimeout().toNanos();
     this.clock = new MailboxClock(context::nanoTime, context.usualTimerDelay());
+    this.isMeasurable = context.manualTime().filter(ManualTimePeers::hasRealTimeJournal).isEmpty();
   }
 
   public boolean isStalled() {
@@ -51,7 +57,7 @@ public final class DiskStallDetector {
 
   /** Starts the timer if a write is in progress and the timer is not running yet. */
   public void watchWrite() {
-    if (!isTimerRunning && persistence.isWriting()) {
+    if (isMeasurable && !isTimerRunning && persistence.isWriting()) {
       scheduleCheck(timeoutNanos);
     }
   }

@@ -11,7 +11,7 @@ import io.pekkoraft.PeerId;
  * silence, such as that of a probe or of a stopped peer, counts in full.
  */
 public interface ManualTimePeers {
-  /** For a peer that is the only real one of its group. */
+  /** For a peer that is the only real one of its group, and whose disk the test controls. */
   ManualTimePeers NONE_RUNNING =
       new ManualTimePeers() {
         @Override
@@ -23,6 +23,11 @@ public interface ManualTimePeers {
         public boolean isLeading(PeerId other) {
           return false;
         }
+
+        @Override
+        public boolean hasRealTimeJournal() {
+          return false;
+        }
       };
 
   /** Whether the other peer runs in this actor system, and so would have answered heartbeats. */
@@ -30,4 +35,7 @@ public interface ManualTimePeers {
 
   /** Whether the other peer also leads, and so would have sent heartbeats. */
   boolean isLeading(PeerId other);
+
+  /** Whether this peer's journal works in real time, so that a jump says nothing of its speed. */
+  boolean hasRealTimeJournal();
 }
