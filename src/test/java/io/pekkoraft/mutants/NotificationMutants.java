@@ -30,12 +30,12 @@ final class NotificationMutants {
             "notifications: a full buffer forgets that it has discarded values",
             ONCE,
             Story.SUBSCRIBERS,
-            edit(BUFFER, "lastDiscarded = oldest.index();", "")),
+            edit(BUFFER, "lastDiscarded = LogIndex.of(oldest.index());", "")),
         mutant(
             "notifications: a page repeats the subscriber's last values",
             ONCE,
             Story.SUBSCRIBERS,
-            edit(BUFFER, "tailMap(index, false)", "tailMap(index, true)")),
+            edit(BUFFER, "found >= 0 ? found + 1", "found >= 0 ? found")),
         mutant(
             "notifications: values count before their entry is applied",
             ONCE,

@@ -1,10 +1,12 @@
 package io.pekkoraft.internal.raft.rules.apply;
 
 import io.pekkoraft.LogIndex;
+import io.pekkoraft.internal.common.util.Bytes;
+import java.nio.ByteBuffer;
 import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Comparator;
 import java.util.List;
-import java.util.NavigableMap;
-import java.util.TreeMap;
 
 /**
  * The latest values that a peer's commands have published, by log index. When the buffer is full,
@@ -17,7 +19,12 @@ import java.util.TreeMap;
  * missed nothing. That is why a snapshot contains {@link #lastPublished}.
  */
 public final class NotificationBuffer {
-  private final NavigableMap<LogIndex, Published> buffered = new TreeMap<>();
+  private static final Comparator<Packed> BY_INDEX = Comparator.comparingLong(Packed::index);
+
+  /** In the order of the log. Those before {@link #first} are discarded, and are null. */
+  private final List<Packed> buffered = new ArrayList<>();
+
+  private int first;
   private long bytes;
   private long maxBytes;
 
@@ -38,18 +45,24 @@ public final class NotificationBuffer {
       discardThrough(published.index());
       return;
     }
-    buffered.put(published.index(), published);
+    buffered.add(Packed.of(published));
     bytes += published.size();
-    while (bytes > maxBytes && buffered.size() > 1) {
-      var oldest = buffered.pollFirstEntry().getValue();
+    while (bytes > maxBytes && first < buffered.size() - 1) {
+      var oldest = buffered.set(first++, null);
       bytes -= oldest.size();
-      lastDiscarded = oldest.index();
+      lastDiscarded = LogIndex.of(oldest.index());
+    }
+    if (first > buffered.size() / 2) {
+      buffered.subList(0, first).clear();
+      first = 0;
     }
   }
 
   /** The index of the last applied command that has published values; 0 if there is none. */
   public LogIndex lastPublished() {
-    return buffered.isEmpty() ? lastDiscarded : buffered.lastKey();
+    return buffered.isEmpty()
+        ? lastDiscarded
+        : LogIndex.of(buffered.get(buffered.size() - 1).index());
   }
 
   /**
@@ -66,6 +79,7 @@ public final class NotificationBuffer {
 
   private void discardThrough(LogIndex index) {
     buffered.clear();
+    first = 0;
     bytes = 0;
     lastDiscarded = index;
   }
@@ -79,13 +93,46 @@ public final class NotificationBuffer {
   public List<Published> after(LogIndex index) {
     var page = new ArrayList<Published>();
     var size = 0L;
-    for (var published : buffered.tailMap(index, false).values()) {
-      size += published.size();
+    var kept = buffered.subList(first, buffered.size());
+    var found = Collections.binarySearch(kept, new Packed(index.value(), 0, new byte[0]), BY_INDEX);
+    for (var packed : kept.subList(found >= 0 ? found + 1 : -found - 1, kept.size())) {
+      size += packed.size();
       if (size > Published.MAX_BYTES) {
         break;
       }
-      page.add(published);
+      page.add(packed.unpack());
     }
     return page;
+  }
+
+  /**
+   * A {@link Published} as two objects instead of six. The garbage collector copies each object of
+   * the buffer several times, because it outlives the young generation.
+   *
+   * @param values each value after its length of four bytes
+   */
+  private record Packed(long index, long size, byte[] values) {
+    static Packed of(Published published) {
+      var length = 0;
+      for (var value : published.values()) {
+        length += Integer.BYTES + value.size();
+      }
+      var out = ByteBuffer.allocate(length);
+      for (var value : published.values()) {
+        value.copyTo(out.putInt(value.size()));
+      }
+      return new Packed(published.index().value(), published.size(), out.array());
+    }
+
+    Published unpack() {
+      var unpacked = new ArrayList<Bytes>();
+      var in = ByteBuffer.wrap(values);
+      while (in.hasRemaining()) {
+        var length = in.getInt();
+        unpacked.add(new Bytes(values, in.position(), length));
+        in.position(in.position() + length);
+      }
+      return new Published(LogIndex.of(index), unpacked);
+    }
   }
 }
