@@ -386,6 +386,10 @@ public final class RaftGroup {
       String name,
       RaftSettings settings,
       Supplier<Optional<String>> whyClosed) {
+    requireNonNull(system, "system must not be null");
+    requireNonNull(name, "name must not be null");
+    requireNonNull(settings, "settings must not be null");
+    requireNonNull(whyClosed, "whyClosed must not be null");
     var peers = new GroupPeers(system, name, new ConcurrentSkipListSet<>(), whyClosed);
     return new RaftGroup(peers, PeerId.setOf(), settings, Optional.empty(), /* isPlaced= */ true);
   }
