@@ -241,9 +241,12 @@ class EvolutionTest {
   }
 
   @Test
-  @DisplayName("this test contains the Java examples of docs/operations/schema-evolution.md")
+  @DisplayName(
+      "this test and Fees contain the Java examples of docs/operations/schema-evolution.md")
   void document() throws Exception {
-    var tests = Files.readString(Path.of("src/test/java/io/pekkoraft/testkit/EvolutionTest.java"));
+    var tests =
+        Files.readString(Path.of("src/test/java/io/pekkoraft/testkit/EvolutionTest.java"))
+            + Files.readString(Path.of("src/test/java/io/pekkoraft/guide/Fees.java"));
     var examples =
         Pattern.compile("```java\n(.*?)```", Pattern.DOTALL)
             .matcher(Files.readString(Path.of("docs/operations/schema-evolution.md")))

@@ -32,6 +32,7 @@ import io.pekkoraft.store.javadsl.RaftStore;
 import io.pekkoraft.tool.cli.Shell;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
@@ -225,7 +226,7 @@ class MachineGroupRestoreTest {
                     file ->
                         BackupDirectory.open(file.getParent()).manifest().machineGroups().stream())
                 .anyMatch(group -> group.index() >= ticket.index());
-          } catch (UncheckedIOException renamedMeanwhile) {
+          } catch (NoSuchFileException | UncheckedIOException notYetWrittenOrRenamed) {
             return false;
           }
         });
