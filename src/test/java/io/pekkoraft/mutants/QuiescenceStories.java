@@ -67,12 +67,17 @@ final class QuiescenceStories {
                     runForMillis(cluster, 15_000);
                     var sent = cluster.network().messages() - before;
                     require(sent == 0, "a quiescent group sent %d messages within 15 s", sent);
-                    propose(cluster, leader, 1);
-                    runForMillis(cluster, 5);
-                    require(
-                        cluster.applied(leader).size() == 2,
-                        "a quiescent leader must apply a new command within 6 ms");
-                    runForMillis(cluster, 2_000);
+                    // After so long a pause, the followers ask for a read index, which also wakes
+                    // the
+                    // leader. Only the second command shows that a command does so by itself.
+                    for (var command = 1; command <= 2; command++) {
+                      propose(cluster, leader, 1);
+                      runForMillis(cluster, 5);
+                      require(
+                          cluster.applied(leader).size() == 1 + command,
+                          "a quiescent leader must apply a new command within 6 ms");
+                      runForMillis(cluster, 2_000);
+                    }
                   });
               awaitQuiescent(cluster);
             });
