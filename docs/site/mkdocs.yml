@@ -164,6 +164,7 @@ nav:
           - What is wrong: docs/internals/decisions/problems.md
           - State machines: docs/internals/decisions/state-machines.md
           - Clients and sessions: docs/internals/decisions/clients.md
+          - Notifications: docs/internals/decisions/notifications.md
           - Locks: docs/internals/decisions/locks.md
   - Contributing:
       - Build and test: CONTRIBUTING.md
