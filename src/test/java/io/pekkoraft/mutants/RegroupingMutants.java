@@ -83,10 +83,11 @@ final class RegroupingMutants {
             Story.SPLIT_AND_MERGE,
             edit(READER, "var rest = rest();", "var rest = query;")),
         mutant(
-            "regrouping: a current query gets a new end",
-            ONE_ORDER,
-            Story.SPLIT_AND_MERGE,
-            edit(READER, "var hasEnd = deliveredOffset != 0;", "var hasEnd = false;")),
+                "regrouping: a current query gets a new end",
+                ONE_ORDER,
+                Story.SPLIT_AND_MERGE,
+                edit(READER, "var hasEnd = deliveredOffset != 0;", "var hasEnd = false;"))
+            .withFirstSeed(10),
         mutant(
             "regrouping: a write does not follow into the new groups",
             UNNOTICED,

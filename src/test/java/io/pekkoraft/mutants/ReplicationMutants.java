@@ -92,7 +92,7 @@ final class ReplicationMutants {
                     "internal/raft/rules/replication/CommitRule.java",
                     "&& log.at(stored).term().equals(term)",
                     ""))
-            .withFirstSeed(31),
+            .withFirstSeed(122),
         mutant(
             "a leader counts its own entries before they are on disk",
             "thesis §10.2.1",
