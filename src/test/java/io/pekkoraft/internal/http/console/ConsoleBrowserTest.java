@@ -166,9 +166,10 @@ class ConsoleBrowserTest {
   @AfterEach
   void noUnexpectedErrors() {
     // The browser logs the 401 that makes the page ask for the token, and the 504 or 503 of a
-    // listing without a quorum.
+    // listing without a quorum. The page may also ask for a group that has just been deleted.
     assertThat(browser.drainErrors())
         .filteredOn(line -> !line.matches("(?s).*raft/(entities|projections)/.* (401|503|504) .*"))
+        .filteredOn(line -> !line.matches("(?s).*raft/explain\\?group=orders-3 .* 404 .*"))
         .isEmpty();
   }
 
