@@ -3,12 +3,16 @@ package io.pekkoraft.tool.migration;
 import io.pekkoraft.internal.common.util.Namespace;
 import io.pekkoraft.internal.eventstore.RecordOutput;
 import io.pekkoraft.internal.eventstore.SizeLimit;
-import java.util.UUID;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.UnaryOperator;
 
 /** What a source may use while it is read once. Thread-safe. */
 public final class Scan {
-  private final String id = UUID.randomUUID().toString().substring(0, 8);
+  private static final AtomicLong COUNT = new AtomicLong();
+
+  /** Keeps the tables of two scans apart. The scratch space does not outlive the process. */
+  private final String id = COUNT.incrementAndGet() + "-";
+
   private final RowRules rules;
   private final Scratch scratch;
 
