@@ -28,6 +28,11 @@ public final class Throttle implements IntConsumer {
     this.busyUntil = nanoTime.getAsLong();
   }
 
+  /** A throttle whose user only calls {@link #pauseAfter}. */
+  public Throttle(long bytesPerSecond, LongSupplier nanoTime) {
+    this(bytesPerSecond, nanoTime, nanos -> {});
+  }
+
   public synchronized void setRate(long newBytesPerSecond) {
     bytesPerSecond = newBytesPerSecond;
   }
@@ -35,6 +40,13 @@ public final class Throttle implements IntConsumer {
   @Override
   public void accept(int bytes) {
     sleep.accept(Math.max(0, reserve(bytes)));
+  }
+
+  /**
+   * Counts a read, and returns the pause that must follow it. For a {@link Job}, which can't sleep.
+   */
+  public Duration pauseAfter(int bytes) {
+    return Duration.ofNanos(Math.max(0, reserve(bytes)));
   }
 
   private synchronized long reserve(int bytes) {
