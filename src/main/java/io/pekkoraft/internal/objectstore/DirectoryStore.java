@@ -4,6 +4,7 @@ import io.pekkoraft.internal.common.files.DataDirectory;
 import io.pekkoraft.internal.common.util.Bytes;
 import java.io.IOException;
 import java.io.InputStream;
+import java.nio.channels.FileChannel;
 import java.nio.file.DirectoryNotEmptyException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
@@ -11,8 +12,6 @@ import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
 import java.util.Arrays;
-import java.util.Iterator;
-import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.SortedMap;
@@ -36,13 +35,16 @@ public record DirectoryStore(Path root) implements ObjectStore {
   }
 
   @Override
-  public void put(String name, Iterator<Bytes> content) {
-    store(name, content, (from, to) -> Files.move(from, to, StandardCopyOption.ATOMIC_MOVE));
+  public Upload upload(String name) {
+    return begin(name, (from, to) -> Files.move(from, to, StandardCopyOption.ATOMIC_MOVE));
   }
 
   @Override
   public boolean create(String name, byte[] content) {
-    store(name, List.of(Bytes.wrap(content)).iterator(), DirectoryStore::publishIfAbsent);
+    try (var upload = begin(name, DirectoryStore::publishIfAbsent)) {
+      upload.append(Bytes.wrap(content));
+      upload.complete();
+    }
     return get(name).filter(stored -> Arrays.equals(stored, content)).isPresent();
   }
 
@@ -71,40 +73,69 @@ public record DirectoryStore(Path root) implements ObjectStore {
     void publish(Path unfinished, Path file) throws IOException;
   }
 
-  private void store(String name, Iterator<Bytes> content, Publication publication) {
-    var file = root.resolve(name);
-    var unfinished = root.resolve(name + "." + UUID.randomUUID() + ".new");
+  private Upload begin(String name, Publication publication) {
     try {
       if (!Files.isDirectory(root)) {
         throw new NoSuchFileException(root.toString());
       }
-      DataDirectory.create(file.getParent());
-      try {
-        write(unfinished, content);
-        publication.publish(unfinished, file);
-      } finally {
-        Files.deleteIfExists(unfinished);
-      }
-      DataDirectory.sync(file.getParent());
+      return new UnfinishedFile(name, publication);
     } catch (IOException e) {
       throw failure(name, e);
     }
   }
 
-  private static void write(Path file, Iterator<Bytes> content) throws IOException {
-    try (var channel =
-        DataDirectory.openPrivate(file, StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE)) {
-      var unsynced = 0L;
-      while (content.hasNext()) {
-        for (var buffer = content.next().buffer(); buffer.hasRemaining(); ) {
-          unsynced += channel.write(buffer);
+  /** A file that has a temporary name until it is complete. */
+  private final class UnfinishedFile implements Upload {
+    private final String name;
+    private final Publication publication;
+    private final Path path;
+    private final FileChannel channel;
+    private long unsyncedBytes;
+
+    UnfinishedFile(String name, Publication publication) throws IOException {
+      this.name = name;
+      this.publication = publication;
+      this.path = root.resolve(name + "." + UUID.randomUUID() + ".new");
+      DataDirectory.create(path.getParent());
+      this.channel =
+          DataDirectory.openPrivate(path, StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE);
+    }
+
+    @Override
+    public void append(Bytes piece) {
+      try {
+        for (var buffer = piece.buffer(); buffer.hasRemaining(); ) {
+          unsyncedBytes += channel.write(buffer);
         }
-        if (unsynced >= SYNC_BYTES) {
+        if (unsyncedBytes >= SYNC_BYTES) {
           channel.force(false);
-          unsynced = 0;
+          unsyncedBytes = 0;
         }
+      } catch (IOException e) {
+        throw failure(name, e);
       }
-      channel.force(true);
+    }
+
+    @Override
+    public void complete() {
+      try {
+        channel.force(true);
+        channel.close();
+        publication.publish(path, root.resolve(name));
+        Files.deleteIfExists(path);
+        DataDirectory.sync(path.getParent());
+      } catch (IOException e) {
+        throw failure(name, e);
+      }
+    }
+
+    @Override
+    public void close() {
+      try (channel) {
+        Files.deleteIfExists(path);
+      } catch (IOException ignored) {
+        // No reader looks at the file. In an archive, it expires with its generation.
+      }
     }
   }
 

@@ -48,10 +48,29 @@ public interface ObjectStore extends AutoCloseable {
   /** In bytes; empty if there is no such object. */
   OptionalLong size(String name);
 
-  /**
-   * Creates an object, atomically and durably. The caller must choose a name that is not in use.
-   */
-  void put(String name, Iterator<Bytes> content);
+  /** Begins to create an object. The caller must choose a name that is not in use. */
+  Upload upload(String name);
+
+  /** An object that is written piece by piece, and is not visible yet. Not thread-safe. */
+  interface Upload extends AutoCloseable {
+    /** The caller must not change the piece afterwards. */
+    void append(Bytes piece);
+
+    /** Creates the object, atomically and durably. */
+    void complete();
+
+    /** Discards the pieces, as far as possible, unless the object is complete. Never throws. */
+    @Override
+    void close();
+  }
+
+  /** A whole {@link #upload}. */
+  default void put(String name, Iterator<Bytes> content) {
+    try (var upload = upload(name)) {
+      content.forEachRemaining(upload::append);
+      upload.complete();
+    }
+  }
 
   default void put(String name, byte[] content) {
     put(name, List.of(Bytes.wrap(content)).iterator());

@@ -16,7 +16,6 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Base64;
 import java.util.Collections;
-import java.util.Iterator;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -89,17 +88,14 @@ final class S3Store implements ObjectStore {
   }
 
   @Override
-  public void put(String name, Iterator<Bytes> content) {
-    var first = nextPart(content, 0);
-    call(
-        name,
-        key -> content.hasNext() ? putInParts(key, first, content) : putWhole(key, first, null));
+  public Upload upload(String name) {
+    return new PartedUpload(name);
   }
 
   @Override
   public boolean create(String name, byte[] content) {
     if (size(name).isEmpty()) { // Not each server knows the condition.
-      call(name, key -> putIfAbsent(key, nextPart(List.of(Bytes.wrap(content)).iterator(), 0)));
+      call(name, key -> putIfAbsent(key, partOf(List.of(Bytes.wrap(content)))));
     }
     return get(name).filter(stored -> Arrays.equals(stored, content)).isPresent();
   }
@@ -129,44 +125,90 @@ final class S3Store implements ObjectStore {
             content.body());
   }
 
-  private Object putInParts(String key, Part first, Iterator<Bytes> rest) {
-    var upload =
-        client()
-            .createMultipartUpload(
-                it ->
-                    it.bucket(bucket).key(key).serverSideEncryption(encryption).ssekmsKeyId(kmsKey))
-            .uploadId();
-    try {
-      var parts = new ArrayList<CompletedPart>();
-      while (rest.hasNext()) {
-        var number = parts.size() + 1;
-        var part = number == 1 ? first : nextPart(rest, number);
-        var stored =
+  /** Sends a small object in one request, and a larger one as a multipart upload. */
+  private final class PartedUpload implements Upload {
+    private final String name;
+    private final List<CompletedPart> sent = new ArrayList<>();
+
+    /** The pieces of the next part. */
+    private List<Bytes> pieces = new ArrayList<>();
+
+    private long bytes;
+
+    /** Null unless a multipart upload is under way. */
+    private @Nullable String uploadId;
+
+    PartedUpload(String name) {
+      this.name = name;
+    }
+
+    @Override
+    public void append(Bytes piece) {
+      if (piece.size() > 0 && bytes >= PART_BYTES * (1 + (sent.size() + 1) / 1000)) {
+        call(name, this::sendPart);
+      }
+      pieces.add(piece);
+      bytes += piece.size();
+    }
+
+    private Object sendPart(String key) {
+      if (uploadId == null) {
+        uploadId =
             client()
-                .uploadPart(
+                .createMultipartUpload(
                     it ->
                         it.bucket(bucket)
                             .key(key)
-                            .uploadId(upload)
-                            .partNumber(number)
-                            .contentMD5(part.md5()),
-                    part.body());
-        parts.add(CompletedPart.builder().partNumber(number).eTag(stored.eTag()).build());
+                            .serverSideEncryption(encryption)
+                            .ssekmsKeyId(kmsKey))
+                .uploadId();
       }
+      var number = sent.size() + 1;
+      var part = partOf(pieces);
+      var stored =
+          client()
+              .uploadPart(
+                  it ->
+                      it.bucket(bucket)
+                          .key(key)
+                          .uploadId(uploadId)
+                          .partNumber(number)
+                          .contentMD5(part.md5()),
+                  part.body());
+      sent.add(CompletedPart.builder().partNumber(number).eTag(stored.eTag()).build());
+      pieces = new ArrayList<>();
+      bytes = 0;
+      return stored;
+    }
+
+    @Override
+    public void complete() {
+      call(name, key -> sent.isEmpty() ? putWhole(key, partOf(pieces), null) : completeParts(key));
+      uploadId = null;
+    }
+
+    private Object completeParts(String key) {
+      sendPart(key);
       return client()
           .completeMultipartUpload(
               it ->
                   it.bucket(bucket)
                       .key(key)
-                      .uploadId(upload)
-                      .multipartUpload(all -> all.parts(parts)));
-    } catch (RuntimeException e) {
-      try {
-        client().abortMultipartUpload(it -> it.bucket(bucket).key(key).uploadId(upload));
-      } catch (SdkException alsoFailed) {
-        e.addSuppressed(alsoFailed);
+                      .uploadId(uploadId)
+                      .multipartUpload(all -> all.parts(sent)));
+    }
+
+    @Override
+    public void close() {
+      if (uploadId != null) {
+        var key = address.prefix() + name;
+        try {
+          client().abortMultipartUpload(it -> it.bucket(bucket).key(key).uploadId(uploadId));
+        } catch (SdkException | UncheckedIOException | IllegalStateException ignored) {
+          // The parts stay invisible, until a lifecycle rule of the bucket deletes them.
+        }
+        uploadId = null;
       }
-      throw e;
     }
   }
 
@@ -183,13 +225,10 @@ final class S3Store implements ObjectStore {
     }
   }
 
-  private static Part nextPart(Iterator<Bytes> content, int number) {
+  private static Part partOf(List<Bytes> chunks) {
     var md5 = newMd5();
-    var chunks = new ArrayList<Bytes>();
     var size = 0L;
-    while (size < PART_BYTES * (1 + number / 1000) && content.hasNext()) {
-      var chunk = content.next();
-      chunks.add(chunk);
+    for (var chunk : chunks) {
       md5.update(chunk.buffer());
       size += chunk.size();
     }

@@ -7,7 +7,6 @@ import java.io.ByteArrayOutputStream;
 import java.io.InputStream;
 import java.util.Arrays;
 import java.util.Comparator;
-import java.util.Iterator;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -43,9 +42,25 @@ final class MemoryStore implements ObjectStore {
   private final SortedMap<String, Long> stale = new TreeMap<>();
 
   @Override
-  public void put(String name, Iterator<Bytes> content) {
+  public Upload upload(String name) {
     var bytes = new ByteArrayOutputStream();
-    content.forEachRemaining(chunk -> bytes.write(chunk.array(), chunk.offset(), chunk.size()));
+    return new Upload() {
+      @Override
+      public void append(Bytes piece) {
+        bytes.write(piece.array(), piece.offset(), piece.size());
+      }
+
+      @Override
+      public void complete() {
+        store(name, bytes);
+      }
+
+      @Override
+      public void close() {}
+    };
+  }
+
+  private void store(String name, ByteArrayOutputStream bytes) {
     uploadedBytes += bytes.size();
     write(
         () -> {
