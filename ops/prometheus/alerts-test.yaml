@@ -206,19 +206,19 @@ tests:
         exp_samples:
           - {labels: '{alertname="RaftRestoreDrillOld"}', value: 1}
 
-  - name: a regrouping recovers from one outage, and not from the next
+  - name: a compaction takes a replica above half of its disk, and later its growth does from one outage, and not from the next
     interval: 1m
     input_series:
-      - series: 'pekko_raft_regrouping_stuck{job="shop", instance="n1"}'
-        values: 0 1 1 1 0 0 1+0x10
+      - series: 'pekko_raft_cluster_more_groups_needed{job="shop", instance="n1"}'
+        values: 0 1 1 1 0 0 1+0x80
     promql_expr_test:
       - expr: count by (alertname, instance, type, event) (ALERTS{alertstate="firing"})
         eval_time: 3m
         exp_samples: []
       - expr: count by (alertname, instance, type, event) (ALERTS{alertstate="firing"})
-        eval_time: 15m
+        eval_time: 75m
         exp_samples:
-          - {labels: '{alertname="RaftRegroupingStuck"}', value: 1}
+          - {labels: '{alertname="RaftMoreGroupsNeeded"}', value: 1}
 
   - name: one node does not erase
     interval: 1m

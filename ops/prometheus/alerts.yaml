@@ -54,13 +54,13 @@ groups:
         annotations:
           summary: "A follower is {{ $value }} entries behind its leader."
           runbook_url: https://repository.invalid/pekko-raft/blob/main/docs/operations/disks.md#a-follower-is-behind
-      - alert: RaftRegroupingStuck
-        expr: max by (job) (pekko_raft_regrouping_stuck) > 0
-        for: 5m
+      - alert: RaftMoreGroupsNeeded
+        expr: max by (job) (pekko_raft_cluster_more_groups_needed) > 0
+        for: 1h
         labels: {severity: warning}
         annotations:
-          summary: "A change of the number of groups keeps failing, has given up or lacks room. `ctl status` says why."
-          runbook_url: https://repository.invalid/pekko-raft/blob/main/docs/operations/regrouping.md#a-regrouping-is-stuck
+          summary: "A single replica takes more than half of a disk. The store needs larger disks or more groups."
+          runbook_url: https://repository.invalid/pekko-raft/blob/main/docs/operations/growing.md
       - alert: RaftArchiveBehind
         # The maximum also finds a node that does not reach the archive, and could not take it over.
         expr: max by (job) (pekko_raft_archive_age_seconds) > 60

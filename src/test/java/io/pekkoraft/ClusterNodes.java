@@ -56,7 +56,6 @@ public final class ClusterNodes implements AutoCloseable {
       pekko-raft {
         election-timeout { min = 1s, max = 2s }
         leadership.disk-timeout = 10s
-        event-store.regrouping.automatic = off
         node { unreachable-after = 3s, shutdown-timeout = 10s }
       }
       """;

@@ -8,7 +8,7 @@ import java.util.stream.Stream;
  * defaults, so a test that names its own number of groups keeps it.
  */
 public final class TestMatrix {
-  public static final String GROUPS = "pekko-raft.event-store.min-groups";
+  public static final String GROUPS = "pekko-raft.event-store.groups";
   public static final String EVENT_LOOPS = "pekko-raft.node.tcp.threads";
 
   private TestMatrix() {}

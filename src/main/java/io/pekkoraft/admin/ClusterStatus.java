@@ -19,12 +19,8 @@ import org.apache.pekko.annotation.InternalApi;
  *
  * @param self the name of the node that has collected the status
  * @param nodes sorted by name
- * @param groups the event groups that serve, the placement group, and the other groups with a peer
- *     on this node
- * @param inactiveGroups during a regrouping: the new groups until they serve, and then the old
- *     ones. No request depends on them, so they count neither for the condition nor for the
- *     problems
- * @param layout empty unless the event store runs in a Pekko Cluster
+ * @param groups the event groups, the placement group, and the other groups with a peer on this
+ *     node
  * @param moves the replicas that are being moved
  * @param paused whether moving replicas and leaders is paused
  * @param traffic of the nodes that answer, sorted by type
@@ -41,8 +37,6 @@ public record ClusterStatus(
     String self,
     List<Node> nodes,
     List<Group> groups,
-    List<Group> inactiveGroups,
-    Optional<LayoutStatus> layout,
     List<PlacementStatus.Move> moves,
     boolean paused,
     List<Traffic> traffic,
@@ -55,7 +49,6 @@ public record ClusterStatus(
   public ClusterStatus {
     nodes = List.copyOf(nodes);
     groups = List.copyOf(groups);
-    inactiveGroups = List.copyOf(inactiveGroups);
     moves = List.copyOf(moves);
     traffic = List.copyOf(traffic);
     readers = List.copyOf(readers);

@@ -25,8 +25,8 @@ public interface PlacementStatus {
    */
   int configuredReplicas();
 
-  /** The event groups that serve, and the regrouping that replaces them. */
-  LayoutStatus layout();
+  /** The number of event groups, which is fixed while the store runs. */
+  int groups();
 
   /** The data directories of all nodes, sorted by the names of the nodes. */
   List<DataDir> dataDirs();
@@ -75,9 +75,7 @@ public interface PlacementStatus {
     /** The zone of the node; empty if none is configured. */
     Optional<String> zone();
 
-    /**
-     * The number of replicas on the directory; during a regrouping, of the old and the new groups.
-     */
+    /** The number of replicas on the directory. */
     int replicas();
 
     /** The number of these replicas that lead their groups. */

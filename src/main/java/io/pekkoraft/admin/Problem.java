@@ -173,11 +173,11 @@ public record Problem(
     /** The archive does not advance, has a warning, or has failed its restore drill. */
     ARCHIVE(Severity.WARNING),
 
-    /** A regrouping keeps failing, has cancelled itself, or is needed but lacks the disk space. */
-    REGROUPING_STUCK(Severity.WARNING),
-
-    /** A regrouping delays writes, because its copy can't keep up with them otherwise. */
-    REGROUPING_SLOWS_WRITES(Severity.WARNING),
+    /**
+     * A single replica takes more than half of the space on its disk. Further nodes can't relieve
+     * it, so the store needs larger disks or more groups.
+     */
+    MORE_GROUPS_NEEDED(Severity.WARNING),
 
     /** A machine group does not serve yet, or nodes have not initialized its machine. */
     MACHINE_WAITING(Severity.WARNING),

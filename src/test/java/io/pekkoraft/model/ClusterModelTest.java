@@ -18,7 +18,6 @@ import org.junit.jupiter.params.provider.MethodSource;
  */
 @FullTier
 class ClusterModelTest {
-  /** Kills the leader during a regrouping, and restores what was saved after one. */
   private static final long DEFAULT_SEED = 12;
 
   private static final int ROUNDS = Integer.getInteger("model.rounds", 1);

@@ -90,7 +90,7 @@ final class Model {
     return !givenUp.isEmpty();
   }
 
-  /** The store chooses an event's offset, but must keep it through regroupings and restores. */
+  /** The store chooses an event's offset, but must keep it through restores. */
   void observeOffset(Stored event, long offset) {
     offsets.putIfAbsent(event, offset);
     assertThat(offset).as("the offset of %s", event).isEqualTo(offsets.get(event));

@@ -60,7 +60,7 @@ final class Nodes implements AutoCloseable {
         wal.segment-size = 256 KiB
         archive.interval = 500ms
         event-store {
-          min-groups = 1
+          groups = 1
           min-free-space = 16 MiB
           scrub { interval = 2s, rate = 64 MiB }
         }
@@ -247,9 +247,8 @@ final class Nodes implements AutoCloseable {
     return ask(
         node -> {
           var status = await(RaftStore.get(node).status());
-          var first = status.layout().orElseThrow().groups().get(0);
           return status.groups().stream()
-              .filter(group -> group.name().equals(first))
+              .filter(group -> group.name().equals(RaftStore.groupName(0)))
               .flatMap(group -> group.replicas().stream())
               .filter(ClusterStatus.Replica::leader)
               .map(replica -> Integer.valueOf(replica.node().substring("n".length())))

@@ -6,7 +6,6 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Iterator;
 import java.util.List;
-import java.util.Optional;
 import java.util.Random;
 import java.util.SplittableRandom;
 
@@ -29,16 +28,12 @@ final class Plan {
 
   /** A round has each kind of step. The steps of one line keep their order. */
   private List<Step> round() {
-    var losesDiskInRegrouping = random.nextBoolean();
     return interleave(
         List.of(
             List.of(restart(Fault.STOP)),
-            List.of(restart(losesDiskInRegrouping ? Fault.KILL : Fault.LOSE_DISK)),
+            List.of(restart(Fault.KILL)),
+            List.of(restart(Fault.LOSE_DISK)),
             List.of(new Step.RestartAll()),
-            List.of(regroup(Optional.empty())),
-            List.of(
-                regroup(
-                    Optional.of(restart(losesDiskInRegrouping ? Fault.LOSE_DISK : Fault.KILL)))),
             List.of(new Step.Scrub()),
             List.of(delete(), new Step.Erase(delete())),
             List.of(new Step.BackUp(), new Step.Restore(Medium.BACKUP)),
@@ -79,10 +74,6 @@ final class Plan {
 
   private Step.Delete delete() {
     return new Step.Delete(random.nextInt(Model.ENTITIES_PER_TYPE));
-  }
-
-  private Step regroup(Optional<Step.Restart> meanwhile) {
-    return new Step.Regroup(random.nextInt(1, Step.Regroup.MAX_GROUPS), meanwhile);
   }
 
   private List<Step> interleave(List<List<Step>> sequences) {

@@ -7,7 +7,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.pekkoraft.HttpTestClient;
 import io.pekkoraft.Marker;
 import io.pekkoraft.admin.Cleanup;
-import io.pekkoraft.admin.LayoutStatus;
 import io.pekkoraft.admin.RepairOption;
 import io.pekkoraft.admin.RepairReport;
 import io.pekkoraft.admin.management.RaftManagement;
@@ -81,34 +80,6 @@ sealed interface Step {
             run.nodes().killAll();
             run.nodes().startAll();
           });
-    }
-  }
-
-  /**
-   * @param shift is added to the number of groups, which wraps around after {@link #MAX_GROUPS}
-   * @param meanwhile happens as soon as the regrouping has begun
-   */
-  record Regroup(int shift, Optional<Restart> meanwhile) implements Step {
-    static final int MAX_GROUPS = 4;
-
-    @Override
-    public void apply(Run run) throws Exception {
-      var nodes = run.nodes();
-      var groups = (nodes.ask(Regroup::layout).groups().size() - 1 + shift) % MAX_GROUPS + 1;
-      run.underLoad(
-          clients -> {
-            nodes.ask(node -> await(RaftStore.get(node).placement().setGroups(groups)));
-            if (meanwhile.isPresent()) {
-              meanwhile.get().inject(nodes, clients);
-            }
-            nodes.awaitOnEach(
-                Regroup::layout,
-                layout -> layout.groups().size() == groups && layout.regrouping().isEmpty());
-          });
-    }
-
-    private static LayoutStatus layout(ActorSystem<?> node) throws Exception {
-      return await(RaftStore.get(node).placement().status()).layout();
     }
   }
 

@@ -128,37 +128,6 @@ final class ArchiveMutants {
             Story.ARCHIVE_LOCATION,
             in("OwnershipCheck", "if (newest.isEmpty() ||", "if (true ||")),
         mutant(
-            "the archive takes sealed groups for an idle store",
-            PREFIX,
-            Story.ARCHIVE_REGROUPING,
-            in("Archiver", "own.mayBeSealed = upload.endsWithSeal();", "own.mayBeSealed = false;")),
-        mutant(
-            "the archive's time advances with a regrouping segment",
-            PREFIX,
-            Story.ARCHIVE_REGROUPING,
-            in(
-                "UploadPlanner",
-                "change.to(), segment, Optional.empty())",
-                "change.to(), segment, Optional.of(clock.read()))")),
-        mutant(
-            "the archive's regrouping segment ends within an opening",
-            PREFIX,
-            Story.ARCHIVE_REGROUPING,
-            in("SegmentBuilder", "surveys, Integer.MAX_VALUE)", "surveys, 8 << 10)")),
-        mutant(
-            "the archive restores the keys without a slice of an earlier layout",
-            PREFIX,
-            Story.ARCHIVE_REGROUPING,
-            in(
-                "RollForward",
-                "if (layout.equals(target))",
-                "if (layout.groups().count() == groups())")),
-        mutant(
-            "the archive releases the old groups before it has reached the new ones",
-            STAYS,
-            Story.ARCHIVE_REGROUPING,
-            in("Archiver", "it.groups().equals(change.to())", "true")),
-        mutant(
             "the drill compares only the numbers of keys",
             DRILL,
             Story.DRILL,

@@ -13,7 +13,6 @@ import io.pekkoraft.testkit.LedgerChaos;
 import io.pekkoraft.testkit.LedgerStories;
 import io.pekkoraft.testkit.NotificationChaos;
 import io.pekkoraft.testkit.NotificationStories;
-import io.pekkoraft.testkit.RegroupingStories;
 import io.pekkoraft.testkit.TimerChaos;
 import io.pekkoraft.testkit.TimerStories;
 import io.pekkoraft.testkit.VersionStories;
@@ -135,12 +134,6 @@ enum Story implements LongFunction<String> {
   FEEDS(1, new UnitTests("eventstore.schema.FeedScanTest")),
   MISSING_DATA(1, new UnitTests("eventstore.schema.MissingDataTest")),
   REGROUPING(1, new UnitTests("eventstore.schema.RegroupingTest")),
-  SPLIT_AND_MERGE(5, RegroupingStories::withoutFaults),
-  CANCELLED_AT_SEAL(5, RegroupingStories::cancelledAtSeal),
-  OUTDATED_TABLE(12, RegroupingStories::successorWithOutdatedTable),
-  OUTDATED_LEADER(5, RegroupingStories::leaderWithOutdatedTable),
-  FORMER_REGROUPER(12, RegroupingStories::formerRegrouper),
-  CLOCKS_AT_SWITCH(5, RegroupingStories::clocksFallBackAtSwitch),
   VOTES(1, new UnitTests("eventstore.scrub.ComparisonTest")),
   HELD_EVENTS(1, new UnitTests("eventstore.schema.HeldEventsTest")),
   SWEEPER(1, new UnitTests("eventstore.writer.SweeperTest")),
@@ -148,7 +141,6 @@ enum Story implements LongFunction<String> {
   BACKUP_CUT(1, new UnitTests("backup.ConsistentCutTest")),
   ARCHIVE(6, seed -> ArchiveSimulation.run(seed, 3, Duration.ofHours(2))),
   ARCHIVE_LOCATION(1, new UnitTests("archive.ArchiveLocationTest")),
-  ARCHIVE_REGROUPING(1, new UnitTests("archive.ArchiveRegroupingTest")),
   ARCHIVE_TIMES(1, new UnitTests("archive.ArchiveTimeTest")),
   DRILL(1, new UnitTests("archive.DrillTest")),
   MOVE_STEPS(1, new UnitTests("placement.driver.ReplicaMoveTest")),

@@ -177,7 +177,7 @@ final class ShopPods implements AutoCloseable {
             pekko.coordinated-shutdown.exit-jvm = off
             pekko.loglevel = ERROR
             pekko.cluster.jmx.enabled = off
-            pekko-raft.event-store.min-groups = 4
+            pekko-raft.event-store.groups = 4
             pekko.cluster.seed-nodes = ["pekko://shop@%2$s:%1$d", "pekko://shop@%3$s:%1$d"]
             """
                 .formatted(nodePort, host(0), host(1)))

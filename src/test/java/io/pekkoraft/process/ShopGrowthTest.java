@@ -80,7 +80,7 @@ class ShopGrowthTest {
 
     cluster.set("shop.note-bytes = " + SIZE.noteBytes());
     cluster.set("pekko.cluster.sharding.rebalance-interval = 1h"); // A rebalance drops requests.
-    cluster.set("pekko-raft { archive.interval = 1s, event-store.regrouping.rate = 128 MiB }");
+    cluster.set("pekko-raft { archive.interval = 1s }");
     if (SIZE.isLarge()) {
       configureForLargeStore();
     } else {
@@ -297,29 +297,13 @@ class ShopGrowthTest {
     cluster.nodes(1, 2, 3).forEach(ShopNode::forbidExit);
     endStep("rest of the refill");
 
-    // The leader answers recoveries and queries, so the audit and the regrouping read the copy.
+    // The leader answers recoveries and queries, so the audit reads the copy.
     deliveries.await(
         () ->
             leader() == emptied
                 || leader().ctl("transfer", cluster.peerOf(emptied), GROUP).exitCode() == 0,
         Boolean::booleanValue);
     writeAndAudit();
-  }
-
-  @Test
-  @Order(6)
-  @DisplayName("one group becomes two, and stocks and view are exact")
-  void regroup() throws Exception {
-    deliveries.stop(); // This times the copy alone. ShopRegroupingTest has writes beside it.
-    // It is refused until the refilled node has replaced the lost one in all groups.
-    cluster.poll(() -> cluster.anyNode().ctl("groups", "2", "--no-wait"), it -> it.exitCode() == 0);
-    deliveries.await(this::layout, layout -> layout.hasNonNull("lastEnd"));
-    endStep("regrouping");
-
-    startLightLoad();
-    writeAndAudit();
-    var layout = layout();
-    assertThat(layout.get("groups")).as("%s", layout).hasSize(2);
   }
 
   @Test
@@ -429,10 +413,6 @@ class ShopGrowthTest {
 
   private long freeBytes() throws IOException {
     return Files.getFileStore(cluster.directory()).getUsableSpace();
-  }
-
-  private JsonNode layout() throws Exception {
-    return cluster.admin("/raft/placement").json().get("layout");
   }
 
   private ShopNode follower() throws Exception {

@@ -49,7 +49,7 @@ record StoreSize(long events, int noteBytes) {
   }
 
   /**
-   * A regrouping has two copies on each of three nodes. The archive takes up to three more, and
+   * A refill has up to two copies on each of three nodes. The archive takes up to three more, and
    * logs and compactions two. An event has about 200 bytes besides its note, and the nodes keep a
    * reserve.
    */

@@ -78,7 +78,7 @@ class DeletedEventsTest {
             """
             include "pekko-raft-persistence"
             include "pekko-raft-test"
-            pekko-raft.event-store.min-groups = %d
+            pekko-raft.event-store.groups = %d
             pekko.projection.restart-backoff { min-backoff = 1ms, max-backoff = 1ms, max-restarts = 2 }
             """
                 .formatted(GROUPS));

@@ -544,12 +544,11 @@ class RaftProjectionTest extends ProjectionFixture {
 
     @Override
     public GroupLayout layout() {
-      return new GroupLayout(0, 1);
+      return new GroupLayout(1);
     }
 
     @Override
-    public synchronized <R> CompletionStage<R> ask(
-        GroupLayout layout, EventRequest<R> request, Duration timeout) {
+    public synchronized <R> CompletionStage<R> ask(EventRequest<R> request, Duration timeout) {
       requests.add(request);
       return completedFuture(group.execute(request));
     }

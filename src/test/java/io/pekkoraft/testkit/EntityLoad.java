@@ -91,7 +91,7 @@ final class EntityLoad {
     }
   }
 
-  /** Makes many requests within the next milliseconds, which is all that a seal lasts. */
+  /** Makes many requests within the next milliseconds. */
   void burst() {
     for (var i = 0; i < ENTITIES && !isStopped; i++) {
       var within = hosts.anyOf(List.of(3_000_000, 10_000_000, 50_000_000));

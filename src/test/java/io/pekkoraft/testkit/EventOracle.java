@@ -3,6 +3,7 @@ package io.pekkoraft.testkit;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.pekkoraft.internal.common.util.Bytes;
+import io.pekkoraft.internal.common.util.GroupLayout;
 import io.pekkoraft.internal.eventstore.EventRecord;
 import io.pekkoraft.internal.eventstore.EventRequest.Append;
 import io.pekkoraft.internal.eventstore.EventRequest.Describe;
@@ -91,7 +92,7 @@ final class EventOracle {
     hosts.runFor(Duration.ofSeconds(1)); // The followers apply the last events.
     for (var group = 0; group < hosts.groups(); group++) {
       var id = ids.get(group);
-      var name = Placement.groupName(hosts.table().grouping().layout().numberOfId(id));
+      var name = Placement.groupName(new GroupLayout(hosts.groups()).numberOfId(id));
       for (var host : hosts.running()) {
         if (hosts.groupsOn(host).contains(name)) {
           requireAll(expected.get(group), id, host, name);

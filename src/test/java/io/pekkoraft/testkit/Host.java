@@ -24,7 +24,6 @@ import io.pekkoraft.internal.placement.ClusterPlacement;
 import io.pekkoraft.internal.placement.PlacementOperations;
 import io.pekkoraft.internal.placement.node.PlacementStorage;
 import io.pekkoraft.internal.placement.node.PlacementStorage.Saved;
-import io.pekkoraft.internal.placement.plan.Grouping;
 import io.pekkoraft.internal.placement.plan.PlacementRules;
 import io.pekkoraft.internal.placement.plan.PlacementTable;
 import io.pekkoraft.internal.placement.plan.PlacementTable.DataDir;
@@ -45,7 +44,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
 import java.util.function.Supplier;
-import java.util.function.UnaryOperator;
 import org.apache.pekko.actor.Address;
 import org.apache.pekko.actor.BootstrapSetup;
 import org.apache.pekko.actor.ExtendedActorSystem;
@@ -307,7 +305,7 @@ final class Host {
   }
 
   <R> CompletableFuture<R> ask(EventRequest<R> request) {
-    return request(() -> node.client().ask(node.client().layout(), request, REQUEST_TIMEOUT));
+    return request(() -> node.client().ask(request, REQUEST_TIMEOUT));
   }
 
   /** Passes a request to this host's own writer of a group, in the name of any sender. */
@@ -336,11 +334,6 @@ final class Host {
     return request(() -> Stages.all(node.groups().stream().map(it -> it.admin().leader()).toList()))
         .thenApply(
             all -> all.stream().allMatch(it -> it.filter(RaftStatus::quiescent).isPresent()));
-  }
-
-  /** Changes the grouping as the regrouper does. */
-  void changeGrouping(UnaryOperator<Grouping> change) {
-    request(() -> node.placement().changeGrouping(change));
   }
 
   /** Reads this host's own replica of a group. */

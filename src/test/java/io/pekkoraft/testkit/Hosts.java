@@ -61,7 +61,7 @@ final class Hosts {
     this.world = new World(seed, trace);
     this.random = world.random();
     this.network = new HostNetwork(world);
-    configure("pekko-raft.event-store.min-groups = " + groups);
+    configure("pekko-raft.event-store.groups = " + groups);
   }
 
   /** Runs a story with the default of one group. */
@@ -149,7 +149,7 @@ final class Hosts {
     } while (!checked.equals(machineGroups()));
     faults.allowDataLoss();
     assertThat(table.replicasToChange()).isZero();
-    if (table.grouping().layout().count() == 1) {
+    if (table.eventGroupCount() == 1) {
       var ofEventStore = new HashMap<>(table.groups());
       ofEventStore.keySet().removeIf(table::isMachineGroup);
       assertThat(Set.copyOf(ofEventStore.values())).as("the sets of voters").hasSize(1);

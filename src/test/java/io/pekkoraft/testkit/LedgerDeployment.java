@@ -80,7 +80,7 @@ final class LedgerDeployment {
             old.stop();
           });
     }
-    var slices = new GroupLayout(0, count);
+    var slices = new GroupLayout(count);
     for (var number : slices.numbers()) {
       var first = slices.firstSliceOf(number);
       var last = slices.lastSliceOf(number);

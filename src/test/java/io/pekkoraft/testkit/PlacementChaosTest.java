@@ -6,7 +6,6 @@ import io.pekkoraft.FullTier;
 import io.pekkoraft.Seeds;
 import io.pekkoraft.Slow;
 import io.pekkoraft.admin.health.HealthReport;
-import io.pekkoraft.internal.placement.PlacementOperations;
 import io.pekkoraft.internal.placement.plan.PlacementTable;
 import java.time.Duration;
 import java.util.List;
@@ -105,39 +104,6 @@ class PlacementChaosTest {
           assertThat(hosts.running())
               .hasSize(3)
               .allMatch(host -> host.cluster().isInClusterWith(hosts.host(3).cluster()));
-        });
-  }
-
-  @Test
-  @DisplayName(
-      "a node that has missed the end of its groups deletes them, but only while the others serve")
-  void deletesGroupsThatAreGone() {
-    Hosts.run(
-        1,
-        3,
-        hosts -> {
-          hosts.found();
-          var late = hosts.add();
-          hosts.settle();
-          hosts.host(1).operate(placement -> placement.regroup(4));
-          hosts
-              .world()
-              .runUntil(
-                  () -> late.table().orElseThrow().grouping().change().isPresent(),
-                  hosts.time().plus(HALF_A_MINUTE).toNanos());
-          late.kill();
-          hosts
-              .resultOf(hosts.host(1).operate(PlacementOperations::cancelRegrouping))
-              .orElseThrow();
-          hosts.all().forEach(Host::kill);
-
-          hosts.host(1).start();
-          late.start();
-          hosts.runFor(Duration.ofSeconds(15));
-          assertThat(late.removedReplicas()).as("while events-0 has no leader").hasSize(3);
-
-          hosts.settle();
-          assertThat(late.removedReplicas()).isEmpty();
         });
   }
 

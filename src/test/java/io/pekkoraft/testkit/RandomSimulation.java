@@ -30,7 +30,6 @@ enum RandomSimulation {
   HELD_DELETIONS(1, JournalStories::heldDeletions),
   PLACEMENT(4, PlacementChaos::run),
   MACHINE_GROUP(2, PlacementChaos::runWithMachine),
-  REGROUPING(4, seed -> RegroupingChaos.run(seed, 7, new Coverage())),
   VIEWS(4, ViewChaos::run),
   LEDGERS(4, LedgerChaos::run),
 

@@ -3,15 +3,13 @@ package io.pekkoraft.testkit;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.stream.IntStream;
 
 /**
  * A {@link ViewLoad} with failing handlers, of which some instances run twice. Each run has an
- * eviction, and then regroupings, a rebuild, lost replies, moves and the rollout of a new index in
- * a random order. A random fault follows each, and faults overlap.
+ * eviction, and then a rebuild, lost replies, moves and the rollout of a new index in a random
+ * order. A random fault follows each, and faults overlap.
  */
 final class ViewChaos {
-  private static final int MAX_GROUPS = 4;
 
   private final Hosts hosts;
   private final ViewLoad load;
@@ -42,8 +40,8 @@ final class ViewChaos {
     var steps =
         new ArrayList<Runnable>(
             List.of(
-                this::regroup,
-                this::regroup,
+                this::recoverFromDataLoss,
+                this::recoverFromDataLoss,
                 this::loseReply,
                 this::loseReply,
                 this::move,
@@ -61,7 +59,7 @@ final class ViewChaos {
       hosts.runFor(hosts.upTo(Duration.ofSeconds(2)));
     }
     load.oracle.onNextCommit(() -> {});
-    awaitRegrouped();
+    recoverFromDataLoss();
     load.finish();
     hosts.await("all events are published", load.oracle::hasPublishedAll);
   }
@@ -87,35 +85,18 @@ final class ViewChaos {
         () -> hosts.faults().inject(fault, load.leader(), hosts.upTo(Duration.ofSeconds(2))));
   }
 
+  /** Until the hosts have settled, no further fault may lose data. */
+  private void recoverFromDataLoss() {
+    if (hosts.faults().hasLostData()) {
+      load.oracle.onNextCommit(() -> {}); // No fault may begin while the hosts settle.
+      hosts.settle();
+    }
+  }
+
   private void move() {
     load.daemons.forEach(
         daemon ->
             hosts.later(
                 hosts.upTo(Duration.ofMillis(100)), () -> daemon.moveTo(hosts.anyOf(hosts.all()))));
-  }
-
-  private void regroup() {
-    awaitRegrouped();
-    var before = hosts.table().grouping();
-    int groups =
-        hosts.anyOf(
-            IntStream.rangeClosed(hosts.groups(), MAX_GROUPS)
-                .filter(it -> it != before.layout().count())
-                .boxed()
-                .toList());
-    hosts.onTable(load::burst);
-    hosts.repeat(
-        "a regrouping to " + groups + " groups has begun",
-        () -> hosts.anyOf(hosts.all()).operate(operations -> operations.regroup(groups)),
-        () -> hosts.table().grouping().nextNumber() > before.nextNumber());
-  }
-
-  private void awaitRegrouped() {
-    hosts.await("the regrouping has ended", () -> hosts.table().grouping().change().isEmpty());
-    hosts.onTable(() -> {});
-    if (hosts.faults().hasLostData()) {
-      load.oracle.onNextCommit(() -> {}); // No fault may begin while the hosts settle.
-      hosts.settle();
-    }
   }
 }

@@ -46,7 +46,7 @@ final class ViewLoad {
   static final int INSTANCES = 3;
   static final ProjectionId PUBLISHER = ProjectionId.of("publisher", "all");
 
-  private static final GroupLayout SLICE_RANGES = new GroupLayout(0, INSTANCES);
+  private static final GroupLayout SLICE_RANGES = new GroupLayout(INSTANCES);
   private static final String TYPE = "Booking";
   private static final String TAG = "booked";
   private static final int ROWS = 12;
@@ -164,7 +164,7 @@ final class ViewLoad {
   /** Of the view's group. */
   Host leader() {
     var group =
-        hosts.table().grouping().layout().numberOfId(ProjectionRequests.idOf(Booking.VIEW.name()));
+        new GroupLayout(hosts.groups()).numberOfId(ProjectionRequests.idOf(Booking.VIEW.name()));
     return hosts.lastLeaderOf(Placement.groupName(group));
   }
 

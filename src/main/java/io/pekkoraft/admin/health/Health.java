@@ -99,8 +99,8 @@ public class Health implements Extension {
   }
 
   /**
-   * Leaves out the groups that a regrouping founds or deletes. That happens on all nodes at once,
-   * so they would all fail the check.
+   * Leaves out the machine groups that wait for other nodes. They do so on all nodes at once, so
+   * these would all fail the check.
    */
   private CompletionStage<List<Explanation>> peers() {
     return Explanations.ofLocalPeers(system, timeout)

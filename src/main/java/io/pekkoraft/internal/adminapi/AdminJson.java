@@ -22,7 +22,6 @@ import io.pekkoraft.Term;
 import io.pekkoraft.admin.Cleanup;
 import io.pekkoraft.admin.ClusterStatus;
 import io.pekkoraft.admin.GroupId;
-import io.pekkoraft.admin.LayoutStatus;
 import io.pekkoraft.admin.NodeInfo;
 import io.pekkoraft.admin.PlacementStatus;
 import io.pekkoraft.admin.Problem;
@@ -147,8 +146,6 @@ public final class AdminJson {
       addWords(Problem.Severity.class);
       add(Problem.Kind.class, String.class, AdminJson::word, Scalars::kindOf);
       addWords(PlacementStatus.State.class);
-      addWords(LayoutStatus.Phase.class);
-      addWords(LayoutStatus.End.class);
       addWords(NodeInfo.Membership.class);
       addWords(ErasureApi.State.class);
       addWords(ProjectionStatus.State.class);

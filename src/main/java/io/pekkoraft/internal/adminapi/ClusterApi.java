@@ -9,8 +9,6 @@ public interface ClusterApi {
 
   record ReplicasRequest(int replicas) {}
 
-  record GroupsRequest(int groups) {}
-
   /**
    * @param inUse whether to delete the machine group even if nodes have initialized it
    */

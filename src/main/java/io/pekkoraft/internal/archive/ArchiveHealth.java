@@ -15,10 +15,6 @@ import java.util.Optional;
  * in {@code ctl status}, the console and the metrics.
  */
 final class ArchiveHealth {
-  private static final String REGROUPING_WAITS =
-      " Until the archive continues or is turned off, the regrouping can't end, and its old groups"
-          + " keep their disk space. After pekko-raft.archive.max-regrouping-delay they are"
-          + " deleted, which leaves a gap in the archive.";
 
   private ArchiveHealth() {}
 
@@ -59,11 +55,7 @@ final class ArchiveHealth {
         location,
         newest,
         age.truncatedTo(ChronoUnit.MILLIS),
-        problem.map(
-            it ->
-                archiver.filter(Archiver::delaysRegrouping).isPresent()
-                    ? it + REGROUPING_WAITS
-                    : it),
+        problem,
         status.flatMap(ArchiverStatus::lastDrill),
         catalog
             .map(

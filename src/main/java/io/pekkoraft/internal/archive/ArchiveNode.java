@@ -7,21 +7,18 @@ import io.pekkoraft.internal.common.clock.ClusterClock;
 import io.pekkoraft.internal.common.files.DataDirectory;
 import io.pekkoraft.internal.common.util.Causes;
 import io.pekkoraft.internal.common.util.ExtensionKey;
-import io.pekkoraft.internal.common.util.GroupLayout;
 import io.pekkoraft.internal.common.util.RaftDispatchers;
 import io.pekkoraft.internal.common.util.ShutdownPhases;
 import io.pekkoraft.internal.common.util.Throttle;
 import io.pekkoraft.internal.eventstore.client.EventClient;
 import io.pekkoraft.internal.eventstore.replica.BatchPosition;
 import io.pekkoraft.internal.placement.Placement;
-import io.pekkoraft.internal.placement.plan.Grouping;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.HexFormat;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CancellationException;
@@ -80,11 +77,7 @@ public final class ArchiveNode implements Extension {
   private volatile Optional<Archiver> archiver = Optional.empty();
 
   private record Running(
-      ArchiveSettings settings,
-      Archive archive,
-      RunningCluster cluster,
-      ArchiveReads reads,
-      RegroupingHold hold) {}
+      ArchiveSettings settings, Archive archive, RunningCluster cluster, ArchiveReads reads) {}
 
   private ArchiveNode(ActorSystem<?> system) {
     this.system = system;
@@ -103,9 +96,7 @@ public final class ArchiveNode implements Extension {
     var reads =
         new ArchiveReads(
             archive, client, cluster::broadcastDamage, RaftDispatchers.clients(system));
-    var own =
-        new Running(
-            settings, archive, cluster, reads, new RegroupingHold(settings, System::nanoTime));
+    var own = new Running(settings, archive, cluster, reads);
     running = Optional.of(own);
     system.classicSystem().registerOnTermination((Runnable) this::stop);
     ready.thenRun(() -> segments.start(() -> rounds(own, data), settings.interval(), 1));
@@ -303,8 +294,7 @@ public final class ArchiveNode implements Extension {
    * Whether a restore from a catalog has all applied writes. It may lack batches that hold only the
    * writer's bookkeeping, because the rounds themselves cause such batches.
    */
-  private boolean hasAllWrites(
-      Optional<Catalog> end, Map<GroupLayout, List<BatchPosition>> applied) {
+  private boolean hasAllWrites(Optional<Catalog> end, List<BatchPosition> applied) {
     return end.filter(catalog -> catalog.currentChain().isPresent())
         .filter(catalog -> running.orElseThrow().cluster().hasNoWrites(catalog, applied))
         .isPresent();
@@ -392,11 +382,6 @@ public final class ArchiveNode implements Extension {
   public boolean isFailing() {
     return segments.problem.isPresent()
         && archiver.map(it -> it.timeSinceProgress().compareTo(FAILING_AFTER) > 0).orElse(true);
-  }
-
-  /** Whether the old groups of a switched regrouping may be deleted. Does not block. */
-  public boolean releases(Grouping.Change change) {
-    return running.map(it -> it.hold().releases(change, archiver)).orElse(true);
   }
 
   /** Empty if the archive is off. Does not block. */

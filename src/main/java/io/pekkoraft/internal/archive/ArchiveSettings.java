@@ -18,7 +18,6 @@ public record ArchiveSettings(
     Duration retention,
     Duration scrubInterval,
     long maxBacklogBytes,
-    Duration maxRegroupingDelay,
     Duration machineInterval) {
   public ArchiveSettings {
     require(
@@ -31,7 +30,6 @@ public record ArchiveSettings(
         scrubInterval.compareTo(interval) >= 0, "scrub-interval must not be below the interval");
     require(machineInterval.toMillis() >= 100, "machine-interval must be at least 100 ms");
     require(maxBacklogBytes >= 1 << 20, "max-backlog-size must be at least 1 MiB");
-    require(!maxRegroupingDelay.isNegative(), "max-regrouping-delay must not be negative");
   }
 
   /**

@@ -1,32 +1,20 @@
 package io.pekkoraft.internal.archive;
 
 import io.pekkoraft.internal.backup.BackupContent;
-import io.pekkoraft.internal.common.util.GroupLayout;
-import io.pekkoraft.internal.eventstore.GroupState;
 import io.pekkoraft.internal.eventstore.replica.Backlog;
 import io.pekkoraft.internal.eventstore.replica.BatchPosition;
 import io.pekkoraft.internal.eventstore.replica.Fence;
-import io.pekkoraft.internal.placement.plan.Grouping;
 import java.util.List;
-import java.util.Optional;
 import java.util.stream.IntStream;
 
 /**
  * All that the archive needs from the cluster. {@link RunningCluster} implements it over the
- * network, and the tests with a model. A list for a layout has one element for each of its groups,
- * in their order. The methods that ask groups block, and throw if one does not answer.
+ * network, and the tests with a model. A list has one element for each group, in their order. The
+ * methods that ask groups block, and throw if one does not answer.
  */
 interface ArchivedCluster {
   /** The cluster's active format version. */
   int format();
-
-  /** The groups and any regrouping, by this node's placement table, which may be outdated. */
-  Grouping grouping();
-
-  /** The regrouping whose new groups serve, while its old ones are not deleted yet. */
-  default Optional<Grouping.Change> switched() {
-    return grouping().change().filter(it -> it.phase() == Grouping.Phase.SWITCHED);
-  }
 
   /**
    * Whether this node leads the first group, and so should write the archive. If two nodes think
@@ -38,7 +26,7 @@ interface ArchivedCluster {
   List<ArchiveReport> reports();
 
   /** Asks each replica how far it is. That bypasses Raft, so it wakes no quiescent group. */
-  List<Survey> survey(GroupLayout layout);
+  List<Survey> survey();
 
   /**
    * The answers of the replicas of one group.
@@ -62,10 +50,9 @@ interface ArchivedCluster {
   /**
    * Returns a watermark of all groups: an offset up to which all writes are committed, and no
    * further one will be. It is at least {@code atLeast}, and covers each write that was committed
-   * before the call. Only groups that serve answer, so a result also proves that no regrouping had
-   * replaced them.
+   * before the call.
    */
-  long awaitWatermark(GroupLayout layout, long atLeast);
+  long awaitWatermark(long atLeast);
 
   /** Joins the last batch of each group, from its fence, with the group's id, from its survey. */
   static List<BatchPosition> positionsAt(List<Fence> fences, List<Survey> surveys) {
@@ -75,12 +62,7 @@ interface ArchivedCluster {
   }
 
   /** Reads the fence of each group linearizably. It names the last batch and the running hash. */
-  List<Fence> fences(GroupLayout layout);
-
-  /**
-   * Reads each group's state in a regrouping linearizably. The groups must not have been replaced.
-   */
-  List<GroupState> states(GroupLayout layout);
+  List<Fence> fences();
 
   /** Removes archived batches from the backlog of this node. */
   void trimBacklog(List<BatchPosition> archived);

@@ -3,7 +3,6 @@ package io.pekkoraft.internal.archive;
 import io.pekkoraft.admin.backup.BackupException;
 import io.pekkoraft.internal.common.clock.ClusterClock;
 import io.pekkoraft.internal.common.util.Causes;
-import io.pekkoraft.internal.placement.plan.Grouping;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -118,9 +117,6 @@ final class Archiver {
      */
     Optional<UploadPlanner.Upload> unconfirmed = Optional.empty();
 
-    /** True before the first segment, and after one that {@link Segment#endsWithSeal}. */
-    boolean mayBeSealed = true;
-
     OwnGeneration(OwnershipCheck.Start start) {
       this.generation = start.generation();
       this.catalog = start.catalog();
@@ -171,7 +167,7 @@ final class Archiver {
         () -> {
           loadLastSeenOnce();
           if (cluster.isArchiver()) {
-            return writeOrRetryAfterRegrouping();
+            return write(UnaryOperator.identity());
           }
           endGeneration();
           status = status.withProblem(Optional.empty());
@@ -215,23 +211,6 @@ final class Archiver {
   }
 
   // A round of the archiver.
-
-  /**
-   * If a regrouping switches during a round, the requests to the old groups fail. That is no
-   * problem to report, so the next round follows at once.
-   */
-  private boolean writeOrRetryAfterRegrouping() {
-    var layout = cluster.grouping().layout();
-    try {
-      return write(UnaryOperator.identity());
-    } catch (IllegalStateException e) {
-      if (layout.equals(cluster.grouping().layout())) {
-        throw e;
-      }
-      status = status.withProblem(Optional.empty());
-      return true;
-    }
-  }
 
   /**
    * Takes all steps, and keeps a failure for the other nodes to show. Returns as {@link #round}.
@@ -301,7 +280,6 @@ final class Archiver {
 
     own.unconfirmed = Optional.empty();
     own.catalog = upload.catalog();
-    own.mayBeSealed = upload.endsWithSeal();
     confirm(own.catalog);
     status = status.withWriting(true);
     return isRetry || upload.isPartial();
@@ -310,7 +288,7 @@ final class Archiver {
   /** If the archive is not this cluster's history, the next round repeats the ownership check. */
   private UploadPlanner.Upload planUpload(OwnGeneration own, Catalog before) {
     try {
-      return uploads.next(own.generation, before, own.mayBeSealed);
+      return uploads.next(own.generation, before);
     } catch (RuntimeException e) {
       if (e instanceof SegmentBuilder.Diverged || Archive.isRefusal(e)) {
         endGeneration();
@@ -504,16 +482,6 @@ final class Archiver {
   /** The time since this node has last confirmed a segment, or else since its start. */
   Duration timeSinceProgress() {
     return Duration.ofNanos(nanoTime.getAsLong() - status.confirmedNanos());
-  }
-
-  /** Whether the archive has reached the new groups of a regrouping, so the old ones can go. */
-  boolean hasArchived(Grouping.Change change) {
-    return status.confirmed().filter(it -> it.groups().equals(change.to())).isPresent();
-  }
-
-  /** Whether a regrouping keeps its old groups because the archive still needs them. */
-  boolean delaysRegrouping() {
-    return cluster.switched().filter(it -> !hasArchived(it)).isPresent();
   }
 
   ArchiveReport report() {

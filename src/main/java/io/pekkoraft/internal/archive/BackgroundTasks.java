@@ -23,7 +23,6 @@ import java.util.function.IntConsumer;
  * do nothing. Not thread-safe.
  */
 final class BackgroundTasks {
-  private final ArchivedCluster cluster;
   private final Archiver archiver;
   private final List<Consumer<Catalog>> tasks;
 
@@ -40,7 +39,6 @@ final class BackgroundTasks {
       Archiver.Environment environment,
       IntConsumer throttle,
       int maxDrillKeys) {
-    this.cluster = cluster;
     this.archiver = archiver;
     var clock = environment.clock();
     var damageCheck = new DamageCheck(archive, archiver);
@@ -63,7 +61,6 @@ final class BackgroundTasks {
    * example when this node is no longer the archiver.
    */
   void run() {
-    var layout = cluster.grouping().layout();
     RuntimeException failure = null;
     for (var task : tasks) {
       try {
@@ -74,8 +71,7 @@ final class BackgroundTasks {
         failure = failure == null ? e : failure;
       }
     }
-    // A regrouping takes away the groups that a task reads. The next run reads the new ones.
-    if (failure != null && layout.equals(cluster.grouping().layout())) {
+    if (failure != null) {
       throw failure;
     }
   }

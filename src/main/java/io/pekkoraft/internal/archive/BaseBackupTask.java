@@ -83,7 +83,7 @@ final class BaseBackupTask {
     if (unrecorded.isPresent()) {
       addToCatalog(unrecorded.get());
       return;
-    } else if (archiver.delaysRegrouping() || archiver.status().problem().isPresent()) {
+    } else if (archiver.status().problem().isPresent()) {
       return;
     } else if (!isDue(catalog)) {
       limitGeneration(catalog.segmentId());
@@ -158,16 +158,11 @@ final class BaseBackupTask {
                     .filter(it -> it.generation().equals(generation))
                     .isPresent();
     try (var cut = cluster.openCut()) {
-      var layout = before.groups();
-      if (!cut.layout().equals(layout)) {
-        return; // A regrouping has switched, so the next segment would not continue this cut.
-      }
-      var offset = cluster.awaitWatermark(layout, before.end().offset());
+      var offset = cluster.awaitWatermark(before.end().offset());
       attempts = attemptsIn.equals(Optional.of(generation)) ? attempts + 1 : 1;
       attemptsIn = Optional.of(generation);
       var files = new LinkedHashMap<>(cut.files());
-      var positions =
-          AdminJson.write(ArchivedCluster.positionsAt(cut.fences(), cluster.survey(layout)));
+      var positions = AdminJson.write(ArchivedCluster.positionsAt(cut.fences(), cluster.survey()));
       files.put(Archive.POSITIONS, List.of(Bytes.wrap(positions)).iterator());
       var stored = upload(generation, files, isWanted);
       unrecorded =

@@ -32,8 +32,6 @@ import java.util.Optional;
  *     all archivers. It stands still while no node runs
  * @param generations those that have segments and have not expired, the oldest first. Empty only
  *     before the first segment
- * @param layouts the sets of groups that those segments have, the oldest first. Never empty; each
- *     regrouping adds one
  * @param times the times that a restore can rely on
  * @param inventory the base backups, the gaps, and the state of the background tasks
  */
@@ -45,25 +43,14 @@ record Catalog(
     long bytes,
     long elapsedMillis,
     List<GenerationStart> generations,
-    List<LayoutStart> layouts,
     @JsonProperty("timeline") TrustedTimes times,
     Inventory inventory) {
 
   /** A generation has the segments from {@code firstSegment} until the next generation starts. */
   record GenerationStart(@JsonProperty("claim") Generation generation, long firstSegment) {}
 
-  /**
-   * The segments from {@code firstSegment} on have the batches of these groups, until the next
-   * layout starts.
-   *
-   * @param clusterId see {@link #clusterIdOf}
-   */
-  record LayoutStart(
-      GroupLayout groups, @JsonProperty("cluster") long clusterId, long firstSegment) {}
-
   /** The catalog of a new archive. It is never stored; the first segment continues it. */
-  static Catalog empty(GroupLayout groups, List<BatchPosition> positions) {
-    var layouts = List.of(new LayoutStart(groups, clusterIdOf(positions), 0));
+  static Catalog empty(List<BatchPosition> positions) {
     return new Catalog(
         0,
         0,
@@ -72,15 +59,11 @@ record Catalog(
         0,
         0,
         List.of(),
-        layouts,
         TrustedTimes.EMPTY,
         Inventory.EMPTY);
   }
 
-  /**
-   * Group ids are random, and change with each restore or recovery. So they identify a cluster, for
-   * as long as it has these groups.
-   */
+  /** Group ids are random, and change with each restore or recovery. So they identify a cluster. */
   static long clusterIdOf(List<BatchPosition> positions) {
     return positions.stream().mapToLong(BatchPosition::group).sum();
   }
@@ -91,15 +74,7 @@ record Catalog(
 
   /** The groups of {@link #positions}. */
   GroupLayout groups() {
-    return layoutOf(end.segment()).groups();
-  }
-
-  LayoutStart layoutOf(long segment) {
-    var found = layouts.get(0);
-    for (var layout : layouts) {
-      found = layout.firstSegment() <= segment ? layout : found;
-    }
-    return found;
+    return new GroupLayout(positions.size());
   }
 
   long firstSegment() {
@@ -141,30 +116,12 @@ record Catalog(
 
   Catalog withOverrides(long count) {
     return new Catalog(
-        format,
-        count,
-        end,
-        positions,
-        bytes,
-        elapsedMillis,
-        generations,
-        layouts,
-        times,
-        inventory);
+        format, count, end, positions, bytes, elapsedMillis, generations, times, inventory);
   }
 
   Catalog with(Inventory changed) {
     return new Catalog(
-        format,
-        overrides,
-        end,
-        positions,
-        bytes,
-        elapsedMillis,
-        generations,
-        layouts,
-        times,
-        changed);
+        format, overrides, end, positions, bytes, elapsedMillis, generations, times, changed);
   }
 
   /** Records that the writes after this segment are lost to the archive. */
@@ -191,7 +148,6 @@ record Catalog(
   /**
    * Computes the catalog of the next segment, without what has expired.
    *
-   * @param groups the groups whose batches the segment has
    * @param size the compressed size of the segment in bytes
    * @param newTimes the trusted times, including those of the segment
    * @param passedMillis the {@link ElapsedTime} since this catalog
@@ -199,7 +155,6 @@ record Catalog(
   Catalog after(
       Generation generation,
       int newFormat,
-      GroupLayout groups,
       Segment segment,
       int size,
       TrustedTimes newTimes,
@@ -221,20 +176,8 @@ record Catalog(
         bytes + size,
         elapsed,
         List.copyOf(kept),
-        layoutsWith(new LayoutStart(groups, clusterIdOf(segment.positions()), number), first),
         newTimes.withoutRangesBefore(first),
         inventory.afterSegment(newEnd, elapsed));
-  }
-
-  private List<LayoutStart> layoutsWith(LayoutStart next, long firstKept) {
-    var kept = new ArrayList<>(layouts);
-    if (next.clusterId() != clusterId()) {
-      kept.add(next);
-    }
-    while (kept.size() > 1 && kept.get(1).firstSegment() <= firstKept) {
-      kept.remove(0);
-    }
-    return List.copyOf(kept);
   }
 
   /** The chain of each usable base backup, the oldest first. */

@@ -2,7 +2,6 @@ package io.pekkoraft.internal.archive;
 
 import io.pekkoraft.admin.backup.BackupException;
 import io.pekkoraft.internal.common.clock.ClusterClock;
-import io.pekkoraft.internal.common.util.GroupLayout;
 import io.pekkoraft.internal.common.values.RestoreDrillValue;
 import io.pekkoraft.internal.eventstore.replica.BatchPosition;
 import java.time.Instant;
@@ -54,10 +53,7 @@ final class Drill {
   private record Comparison(List<String> differences, double share) {}
 
   private record Expected(
-      BaseBackup base,
-      GroupLayout layout,
-      List<BatchPosition> positions,
-      Fingerprint fingerprint) {}
+      BaseBackup base, List<BatchPosition> positions, Fingerprint fingerprint) {}
 
   /**
    * @param maxKeys how many changed keys it holds in memory. With more, it reads in several passes,
@@ -90,8 +86,6 @@ final class Drill {
     if (due.isEmpty()) {
       return;
     }
-    // After a regrouping, a restore writes other groups than those that were read.
-    expected = expected.filter(it -> it.layout().first() >= catalog.groups().first());
     if (!expected.map(Expected::base).equals(due)) {
       expected = Optional.of(readStore(due.get()));
     }
@@ -104,7 +98,7 @@ final class Drill {
 
   private Expected readStore(BaseBackup base) {
     try (var cut = cluster.openCut()) {
-      var positions = ArchivedCluster.positionsAt(cut.fences(), cluster.survey(cut.layout()));
+      var positions = ArchivedCluster.positionsAt(cut.fences(), cluster.survey());
       // The seed differs for each base backup, so that partial drills compare different keys.
       var fingerprint = new Fingerprint(cut.layout(), base.offset());
       for (var group = 0; group < positions.size(); group++) {
@@ -113,7 +107,7 @@ final class Drill {
           throttleOrCancel(page.size());
         }
       }
-      return new Expected(base, cut.layout(), positions, fingerprint);
+      return new Expected(base, positions, fingerprint);
     }
   }
 
@@ -126,7 +120,6 @@ final class Drill {
 
   private static boolean hasReached(Catalog catalog, Expected store) {
     return catalog.currentChain().filter(it -> it.base().equals(store.base())).isPresent()
-        && catalog.groups().equals(store.layout())
         && IntStream.range(0, store.positions().size())
             .allMatch(
                 it -> catalog.positions().get(it).batch() >= store.positions().get(it).batch());

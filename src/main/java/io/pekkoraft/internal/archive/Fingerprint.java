@@ -2,7 +2,6 @@ package io.pekkoraft.internal.archive;
 
 import io.pekkoraft.internal.common.util.GroupLayout;
 import io.pekkoraft.internal.eventstore.replica.Mutations;
-import io.pekkoraft.internal.eventstore.replica.RegroupingKeys;
 import io.pekkoraft.internal.placement.Placement;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -17,8 +16,7 @@ import java.util.zip.CRC32C;
  * <p>An ordinary hash would need the keys in their order, but segments change them in any order. So
  * this class adds up a hash of each key with its value: to overwrite a key, it subtracts the old
  * hash and adds the new one. The keys of each group are divided into 256 buckets by their hash, so
- * that a part of them can be compared alone. It leaves out the {@link RegroupingKeys}, as a restore
- * does. Not thread-safe.
+ * that a part of them can be compared alone. Not thread-safe.
  */
 final class Fingerprint {
   static final int BUCKETS = 256;
@@ -58,26 +56,24 @@ final class Fingerprint {
    * @param isWanted gets the hash of each key
    */
   void add(int group, Mutations puts, LongPredicate isWanted) {
-    RegroupingKeys.removedFrom(puts)
-        .forEach(
-            (key, value) -> {
-              var hash = hash(seed + group, key);
-              if (isWanted.test(hash)) {
-                replace(group, hash, ChangedKeys.ABSENT, hash(hash, value));
-              }
-            },
-            key -> {});
+    puts.forEach(
+        (key, value) -> {
+          var hash = hash(seed + group, key);
+          if (isWanted.test(hash)) {
+            replace(group, hash, ChangedKeys.ABSENT, hash(hash, value));
+          }
+        },
+        key -> {});
   }
 
   /** Applies puts and deletes. They replace only keys that have come through this method. */
   void apply(int group, Mutations changes, ChangedKeys changed) {
-    RegroupingKeys.removedFrom(changes)
-        .forEach(
-            (key, value) -> {
-              var hash = hash(seed + group, key);
-              change(group, hash, hash(hash, value), changed);
-            },
-            key -> change(group, hash(seed + group, key), ChangedKeys.ABSENT, changed));
+    changes.forEach(
+        (key, value) -> {
+          var hash = hash(seed + group, key);
+          change(group, hash, hash(hash, value), changed);
+        },
+        key -> change(group, hash(seed + group, key), ChangedKeys.ABSENT, changed));
   }
 
   private void change(int group, long key, long entry, ChangedKeys changed) {
@@ -121,7 +117,7 @@ final class Fingerprint {
       var missing =
           Arrays.stream(store.keys[group], from, to).sum()
               - Arrays.stream(keys[group], from, to).sum();
-      var name = Placement.groupName(layout.numberAt(group));
+      var name = Placement.groupName(group);
       if (missing != 0) {
         differences.add(name + (missing > 0 ? " lacks keys" : " has further keys"));
       } else if (!Arrays.equals(sums[group], from, to, store.sums[group], from, to)) {

@@ -1,14 +1,10 @@
 package io.pekkoraft.internal.archive;
 
-import io.pekkoraft.internal.eventstore.GroupState;
 import io.pekkoraft.internal.eventstore.replica.BatchPosition;
 import io.pekkoraft.internal.eventstore.replica.Mutations;
 import io.pekkoraft.internal.eventstore.replica.Mutations.Stamp;
-import io.pekkoraft.internal.eventstore.replica.RegroupingKeys;
-import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
-import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.Stream;
 
 /**
@@ -20,22 +16,6 @@ import java.util.stream.Stream;
 record GroupBatches(BatchPosition start, List<Mutations> batches) {
   Stream<Stamp> stamps() {
     return batches.stream().flatMap(batch -> batch.stamps().stream());
-  }
-
-  boolean endsWithSeal() {
-    var isSealed = new AtomicBoolean();
-    if (!batches.isEmpty()) {
-      batches
-          .get(batches.size() - 1)
-          .forEach(
-              (key, value) -> {
-                if (Arrays.equals(key, RegroupingKeys.STATE)) {
-                  isSealed.set(GroupState.decode(value).kind() == GroupState.Kind.SEALED);
-                }
-              },
-              key -> {});
-    }
-    return isSealed.get();
   }
 
   /** The first batches, as long as no write that ends in them goes beyond the offset. */

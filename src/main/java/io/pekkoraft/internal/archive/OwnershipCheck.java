@@ -1,7 +1,6 @@
 package io.pekkoraft.internal.archive;
 
 import io.pekkoraft.admin.backup.BackupException;
-import io.pekkoraft.internal.common.util.GroupLayout;
 import io.pekkoraft.internal.eventstore.replica.Fence;
 import java.time.Duration;
 import java.util.Comparator;
@@ -135,24 +134,16 @@ final class OwnershipCheck {
     var found =
         Stream.concat(end.stream(), lastSeenCatalog.stream())
             .max(Comparator.comparing(Catalog::segmentId));
-    var grouping = cluster.grouping();
-    var layout =
-        found.map(Catalog::groups).filter(grouping.layouts()::contains).orElse(grouping.layout());
-    var fences = cluster.fences(layout);
-    var surveys = cluster.survey(layout);
+    var fences = cluster.fences();
+    var surveys = cluster.survey();
     var positions = ArchivedCluster.positionsAt(fences, surveys);
-    var foreignHistory =
-        found.flatMap(
-            it ->
-                it.groups().equals(layout)
-                    ? checkHistory(it, fences, surveys, reports)
-                    : checkUnknownGroups(it, layout, reports));
+    var foreignHistory = found.flatMap(it -> checkHistory(it, fences, surveys, reports));
     var objection =
         checkNothingLost(found, lastSeen)
             .or(() -> foreignHistory)
             .or(() -> found.flatMap(it -> checkDisksNotMoved(reports)));
     if (objection.isEmpty()) {
-      return found.orElse(Catalog.empty(layout, positions));
+      return found.orElse(Catalog.empty(positions));
     } else if (!isOverridden) {
       throw archive.refused(objection.get());
     }
@@ -167,31 +158,14 @@ final class OwnershipCheck {
     var overrides =
         Stream.concat(lastSeen.stream(), found.map(Catalog::segmentId).stream())
             .mapToLong(SegmentId::overrides);
-    return own.orElse(Catalog.empty(layout, positions))
-        .withOverrides(overrides.max().orElse(0) + 1);
+    return own.orElse(Catalog.empty(positions)).withOverrides(overrides.max().orElse(0) + 1);
   }
 
   /** Case 1, which no operator can override. */
   static BackupException belongsToAnotherCluster(Archive archive) {
     return archive.refused(
-        "belongs to another cluster, or to this one before a restore or a recovery, or before a"
-            + " regrouping that it has missed. Set pekko-raft.archive.location to a new location.");
-  }
-
-  /**
-   * Cases 1 and 3, if the archive ends with groups that this cluster does not have. It may have
-   * missed a regrouping. No ids or hashes can be compared, so only the nodes' records decide. Group
-   * numbers only grow, so higher ones come from a clone that has regrouped.
-   */
-  private Optional<String> checkUnknownGroups(
-      Catalog found, GroupLayout serving, List<ArchiveReport> reports) {
-    cluster.awaitWatermark(serving, 0); // Fails if this node's table is merely outdated.
-    if (ArchiveReport.newestSeen(reports).isEmpty()) {
-      throw belongsToAnotherCluster(archive);
-    }
-    return found.groups().first() > serving.first()
-        ? Optional.of(CLONE_HAS_WRITTEN)
-        : checkKnown(found, reports);
+        "belongs to another cluster, or to this one before a restore or a recovery."
+            + " Set pekko-raft.archive.location to a new location.");
   }
 
   /** Cases 1 and 3: compares the ids and running hashes of the groups with those in the archive. */

@@ -13,7 +13,6 @@ import io.pekkoraft.internal.common.values.BackupProgressValue;
 import io.pekkoraft.internal.eventstore.replica.BatchPosition;
 import io.pekkoraft.internal.eventstore.replica.Mutations;
 import io.pekkoraft.internal.eventstore.schema.EntityCopy;
-import io.pekkoraft.internal.eventstore.schema.Regrouping;
 import io.pekkoraft.internal.eventstore.schema.WriterHandover;
 import java.time.Instant;
 import java.util.List;
@@ -33,10 +32,7 @@ import java.util.function.LongConsumer;
  * ends with batch 910, and the first segment has batches 901 to 930. The hash after its batch 910
  * must equal that of the backup, and only 911 to 930 are applied.
  *
- * <p>If the cluster was regrouped since the base backup, the result has the groups of the last
- * segment. Earlier data goes straight to the group that has its slice of persistence ids in the
- * end. Earlier keys that belong to no slice are dropped, because the regrouping segment has their
- * merged values. For one use, by one thread.
+ * <p>For one use, by one thread.
  */
 public final class RollForward implements Increments {
   private final RestorePlanner planner;
@@ -46,9 +42,6 @@ public final class RollForward implements Increments {
 
   /** Where the restore ends. An atomic write that has this offset is included as a whole. */
   private final ArchivePosition end;
-
-  /** The groups at {@code end}, for which all data is passed on. */
-  private final Catalog.LayoutStart target;
 
   /** The compressed size of the segments to read, for the progress. */
   private final long bytes;
@@ -74,12 +67,11 @@ public final class RollForward implements Increments {
     this.segments = new ReadAhead(planner, end.segment());
     this.baseEntry = baseEntry;
     this.end = end;
-    this.target = planner.catalog().layoutOf(end.segment());
     try {
       this.base = planner.archive().base(baseEntry);
       var positions = AdminJson.read(base.readAll(Archive.POSITIONS), BatchPosition[].class);
       this.state = new State(baseEntry.startSegment(), 0, List.of(positions));
-      if (Catalog.clusterIdOf(state.positions()) != layoutOfBase().clusterId()) {
+      if (Catalog.clusterIdOf(state.positions()) != planner.catalog().clusterId()) {
         throw planner.archive().damaged(baseEntry.folder() + " belongs to another cluster");
       }
     } catch (BackupException e) {
@@ -96,11 +88,7 @@ public final class RollForward implements Increments {
     return new RollForward(new RestorePlanner(archive, catalog), base, end);
   }
 
-  private Catalog.LayoutStart layoutOfBase() {
-    return planner.catalog().layoutOf(baseEntry.startSegment() - 1);
-  }
-
-  /** Applies no batch of the last layout after these. */
+  /** Applies no batch after these. */
   RollForward endingAt(List<BatchPosition> positions) {
     limits = Optional.of(positions);
     return this;
@@ -157,12 +145,12 @@ public final class RollForward implements Increments {
 
   @Override
   public String id() {
-    return baseEntry.folder() + " " + end.offset() + " " + target.groups().first();
+    return baseEntry.folder() + " " + end.offset();
   }
 
   @Override
   public int groups() {
-    return target.groups().count();
+    return planner.catalog().groups().count();
   }
 
   @Override
@@ -172,31 +160,13 @@ public final class RollForward implements Increments {
 
   @Override
   public void readPages(int group, BiConsumer<Integer, Mutations> pages, LongConsumer progress) {
-    readBase(
-        backup ->
-            backup.readPages(group, page -> route(layoutOfBase(), group, page, pages), progress));
-  }
-
-  /** Passes the changes of a group of any layout to the groups of the target layout. */
-  private void route(
-      Catalog.LayoutStart layout,
-      int group,
-      Mutations changes,
-      BiConsumer<Integer, Mutations> receiver) {
-    if (layout.equals(target)) {
-      receiver.accept(group, changes);
-      return;
-    }
-    var from = layout.groups();
-    Regrouping.divideData(changes, from, from.numberAt(group), target.groups())
-        .forEach((number, part) -> receiver.accept(target.groups().indexOf(number), part));
+    readBase(backup -> backup.readPages(group, page -> pages.accept(group, page), progress));
   }
 
   /** Reads one entity instead of restoring all. */
   EntityCopy entity(String persistenceId, long maxBytes, Consumer<BackupProgress> progress) {
-    var inBase = Slices.groupOf(persistenceId, layoutOfBase().groups().count());
     var own = Slices.groupOf(persistenceId, groups());
-    var total = base.bytesOfGroups(inBase, inBase + 1) + bytes();
+    var total = base.bytesOfGroups(own, own + 1) + bytes();
     var done = new AtomicLong();
     LongConsumer read =
         size ->
@@ -205,8 +175,8 @@ public final class RollForward implements Increments {
     var copy = new EntityCopy(persistenceId, maxBytes);
     BiConsumer<Integer, Mutations> add =
         (group, changes) -> copy.add(group == own ? changes : Mutations.NONE);
-    readBase(backup -> backup.verifyGroup(inBase));
-    readPages(inBase, add, read);
+    readBase(backup -> backup.verifyGroup(own));
+    readPages(own, add, read);
     while (applyNext(add, read)) {}
     return copy;
   }
@@ -221,9 +191,8 @@ public final class RollForward implements Increments {
 
   @Override
   public boolean applyNext(BiConsumer<Integer, Mutations> receiver, LongConsumer progress) {
-    var layout = planner.catalog().layoutOf(state.segment());
     var stored = segments.read(state.segment());
-    var segment = linked(stored.segment(), layout);
+    var segment = linked(stored.segment());
     var isLast = state.segment() >= end.segment();
     var boundary = isLast ? segment.boundaryAtOrAfter(end.offset()) : segment.to();
     for (var group = 0; group < segment.perGroup().size(); group++) {
@@ -234,7 +203,7 @@ public final class RollForward implements Increments {
         batches.partThrough(boundary).ifPresent(part -> endWith(part, changes));
       }
       if (changes.size() > 0) {
-        route(layout, group, changes.build(), receiver);
+        receiver.accept(group, changes.build());
       }
     }
     progress.accept(stored.size());
@@ -263,9 +232,8 @@ public final class RollForward implements Increments {
   /**
    * Checks that a segment continues the batches so far, and drops those that are already applied.
    */
-  private Segment linked(Segment stored, Catalog.LayoutStart layout) {
+  private Segment linked(Segment stored) {
     return limits
-        .filter(it -> layout.equals(target))
         .map(stored::upTo)
         .orElse(stored)
         .after(state.positions())

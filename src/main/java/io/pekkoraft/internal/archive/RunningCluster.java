@@ -8,12 +8,9 @@ import io.pekkoraft.internal.backup.BackupNode;
 import io.pekkoraft.internal.backup.BackupSource;
 import io.pekkoraft.internal.backup.ConsistentCut;
 import io.pekkoraft.internal.backup.EventGroups;
-import io.pekkoraft.internal.common.util.GroupLayout;
 import io.pekkoraft.internal.common.util.RaftDispatchers;
-import io.pekkoraft.internal.eventstore.EventRequest.ReadState;
 import io.pekkoraft.internal.eventstore.EventRequest.Watch;
 import io.pekkoraft.internal.eventstore.GroupProgress;
-import io.pekkoraft.internal.eventstore.GroupState;
 import io.pekkoraft.internal.eventstore.Offsets;
 import io.pekkoraft.internal.eventstore.client.EventClient;
 import io.pekkoraft.internal.eventstore.replica.Backlog;
@@ -22,7 +19,6 @@ import io.pekkoraft.internal.eventstore.replica.Fence;
 import io.pekkoraft.internal.eventstore.replica.NodeStore;
 import io.pekkoraft.internal.eventstore.replica.ReplicaCommand;
 import io.pekkoraft.internal.placement.Placement;
-import io.pekkoraft.internal.placement.plan.Grouping;
 import io.pekkoraft.internal.transport.node.RaftNode;
 import io.pekkoraft.internal.transport.node.TypedService;
 import io.pekkoraft.internal.transport.node.TypedService.Empty;
@@ -32,7 +28,6 @@ import java.util.Collections;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -153,26 +148,21 @@ final class RunningCluster implements ArchivedCluster {
   }
 
   @Override
-  public Grouping grouping() {
-    return placement.grouping();
-  }
-
-  @Override
   public int format() {
     return placement.formatVersion();
   }
 
   @Override
   public boolean isArchiver() {
-    return data.writers().of(data.layout().first()).isLeading();
+    return data.writers().of(0).isLeading();
   }
 
   private boolean isThisNode(Optional<Address> node) {
     return node.equals(placement.node().map(RaftNode::address));
   }
 
-  private Stream<OwnPeer> ownPeers(List<Integer> numbers) {
-    return numbers.stream()
+  private Stream<OwnPeer> ownPeers() {
+    return placement.layout().numbers().stream()
         .flatMap(group -> placement.peers(group).stream().map(peer -> new OwnPeer(group, peer)))
         .filter(it -> isThisNode(placement.nodeOf(it.peer())));
   }
@@ -186,7 +176,7 @@ final class RunningCluster implements ArchivedCluster {
   /** Reads each position after the status of its peer, so it has all that was applied. Blocks. */
   private Replica[] ownReplicas() {
     var statuses = new LinkedHashMap<OwnPeer, CompletableFuture<Optional<RaftStatus>>>();
-    for (var own : ownPeers(grouping().numbers()).toList()) {
+    for (var own : ownPeers().toList()) {
       var status = placement.group(own.group()).admin().status(own.peer()).toCompletableFuture();
       status.completeOnTimeout(
           Optional.empty(), SURVEY_TIMEOUT.toMillis() / 2, TimeUnit.MILLISECONDS);
@@ -259,13 +249,9 @@ final class RunningCluster implements ArchivedCluster {
     return replies.stream().flatMap(CompletableFuture::join).toList();
   }
 
-  /**
-   * The other nodes that may be the archiver: those with a replica of the first group. During a
-   * regrouping, that is the first group of either layout.
-   */
+  /** The other nodes that may be the archiver: those with a replica of the first group. */
   private Stream<Optional<Address>> otherCandidates() {
-    return grouping().layouts().stream()
-        .flatMap(layout -> placement.peers(layout.first()).stream())
+    return placement.peers(0).stream()
         .map(placement::nodeOf)
         .filter(node -> node.isPresent() && !isThisNode(node))
         .distinct();
@@ -273,7 +259,7 @@ final class RunningCluster implements ArchivedCluster {
 
   /** Whether this node needs no other to write the archive. */
   boolean isAlone() {
-    return grouping().numbers().stream()
+    return placement.layout().numbers().stream()
         .allMatch(
             group -> data.writers().of(group).isLeading() && placement.peers(group).size() == 1);
   }
@@ -283,26 +269,17 @@ final class RunningCluster implements ArchivedCluster {
     isStopping = true;
   }
 
-  /** How far this node's replicas are, except those that a regrouping still fills. Blocks. */
-  Map<GroupLayout, List<BatchPosition>> ownPositions() {
-    var grouping = grouping();
-    return grouping.layouts().stream()
-        .filter(layout -> layout.first() <= grouping.layout().first())
-        .collect(
-            Collectors.toMap(
-                layout -> layout,
-                layout ->
-                    ownPeers(layout.numbers()).flatMap(own -> positionOf(own).stream()).toList()));
+  /** How far this node's replicas are. Blocks. */
+  List<BatchPosition> ownPositions() {
+    return ownPeers().flatMap(own -> positionOf(own).stream()).toList();
   }
 
   /**
    * Whether this node's backlog shows that no write lies between a catalog and some positions.
    * Blocks.
    */
-  boolean hasNoWrites(Catalog from, Map<GroupLayout, List<BatchPosition>> to) {
-    return to.keySet().stream()
-        .filter(layout -> layout.first() >= from.groups().first())
-        .flatMap(layout -> to.get(layout).stream())
+  boolean hasNoWrites(Catalog from, List<BatchPosition> to) {
+    return to.stream()
         .allMatch(
             end ->
                 from.positions().stream()
@@ -319,7 +296,8 @@ final class RunningCluster implements ArchivedCluster {
   }
 
   @Override
-  public List<Survey> survey(GroupLayout layout) {
+  public List<Survey> survey() {
+    var layout = placement.layout();
     var others =
         layout.numbers().stream()
             .flatMap(group -> placement.peers(group).stream())
@@ -366,50 +344,40 @@ final class RunningCluster implements ArchivedCluster {
   }
 
   @Override
-  public long awaitWatermark(GroupLayout layout, long atLeast) {
+  public long awaitWatermark(long atLeast) {
+    var layout = placement.layout();
     var highest =
-        ofAll(layout, group -> client.ask(layout, Watch.end(layout.firstSliceOf(group)), TIMEOUT))
-            .stream()
+        ofAll(group -> client.ask(Watch.end(layout.firstSliceOf(group)), TIMEOUT)).stream()
             .mapToLong(GroupProgress::lastOffset)
             .reduce(atLeast, Math::max);
     var target = Offsets.at(Offsets.microsOf(highest));
     var deadline = System.nanoTime() + TIMEOUT.toNanos();
-    ofAll(
-        layout,
-        group ->
-            watchUntilReached(layout, Watch.until(layout.firstSliceOf(group), target), deadline));
+    ofAll(group -> watchUntilReached(Watch.until(layout.firstSliceOf(group), target), deadline));
     return target;
   }
 
-  private CompletionStage<GroupProgress> watchUntilReached(
-      GroupLayout layout, Watch watch, long deadline) {
+  private CompletionStage<GroupProgress> watchUntilReached(Watch watch, long deadline) {
     return client
-        .ask(layout, watch, TIMEOUT)
+        .ask(watch, TIMEOUT)
         .thenCompose(
             progress -> {
               if (progress.watermark() >= watch.atLeast()) {
                 return CompletableFuture.completedStage(progress);
               }
               return System.nanoTime() - deadline < 0
-                  ? watchUntilReached(layout, watch, deadline)
+                  ? watchUntilReached(watch, deadline)
                   : CompletableFuture.failedStage(new TimeoutException());
             });
   }
 
   @Override
-  public List<Fence> fences(GroupLayout layout) {
-    return ofAll(layout, group -> placement.group(group).read(new ReplicaCommand.ReadFence()));
+  public List<Fence> fences() {
+    return ofAll(group -> placement.group(group).read(new ReplicaCommand.ReadFence()));
   }
 
-  @Override
-  public List<GroupState> states(GroupLayout layout) {
-    return ofAll(
-        layout, group -> client.ask(layout, new ReadState(layout.firstSliceOf(group)), TIMEOUT));
-  }
-
-  private static <T> List<T> ofAll(GroupLayout layout, IntFunction<CompletionStage<T>> request) {
+  private <T> List<T> ofAll(IntFunction<CompletionStage<T>> request) {
     return ConsistentCut.forAll(
-        layout, request, System.nanoTime() + TIMEOUT.toNanos(), "did not answer");
+        placement.layout(), request, System.nanoTime() + TIMEOUT.toNanos(), "did not answer");
   }
 
   @Override

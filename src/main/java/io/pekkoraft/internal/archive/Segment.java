@@ -16,22 +16,9 @@ import java.util.stream.IntStream;
  * Example: if {@code to} is 7000, and a batch has writes at 6990 and 7010, then this segment and
  * the next both have that batch. A restore applies it once.
  *
- * <p>The first segment after a regrouping is a <em>regrouping segment</em>. It links the old groups
- * to the new ones, so that no new base backup is needed. It has no write of the application, but
- * the batches with which each new group has opened. These merge the bookkeeping of the old groups.
- *
- * @param perGroup the batches of each group, in the order of the layout
- * @param oldGroupEnds in a regrouping segment, the last batch of each old group; otherwise empty
+ * @param perGroup the batches of each group, in the order of their numbers
  */
-record Segment(
-    long from,
-    long to,
-    @JsonProperty("tails") List<GroupBatches> perGroup,
-    @JsonProperty("replaced") List<BatchPosition> oldGroupEnds) {
-
-  Segment(long from, long to, List<GroupBatches> perGroup) {
-    this(from, to, perGroup, List.of());
-  }
+record Segment(long from, long to, @JsonProperty("tails") List<GroupBatches> perGroup) {
 
   /** A segment without batches. */
   static Segment empty(long offset, List<BatchPosition> positions) {
@@ -42,14 +29,6 @@ record Segment(
   /** For each group, the last batch that ends here as a whole. */
   List<BatchPosition> positions() {
     return perGroup.stream().map(group -> group.positionAt(to)).toList();
-  }
-
-  /**
-   * Whether the last batch of a group has sealed it. A regrouping seals the old groups, which stops
-   * their writes, before it switches to the new ones.
-   */
-  boolean endsWithSeal() {
-    return perGroup.stream().anyMatch(GroupBatches::endsWithSeal);
   }
 
   /** The offsets and the time of each write of this segment, in the order of the offsets. */
@@ -66,9 +45,6 @@ record Segment(
    * batches are missing in between, or a hash differs.
    */
   Optional<Segment> after(List<BatchPosition> positions) {
-    if (!oldGroupEnds.isEmpty()) {
-      return Optional.of(this).filter(it -> oldGroupEnds.equals(positions));
-    }
     var rest =
         IntStream.range(0, perGroup.size() == positions.size() ? perGroup.size() : 0)
             .mapToObj(group -> perGroup.get(group).after(positions.get(group)))
@@ -84,8 +60,7 @@ record Segment(
         to,
         IntStream.range(0, perGroup.size())
             .mapToObj(group -> perGroup.get(group).upTo(positions.get(group)))
-            .toList(),
-        oldGroupEnds);
+            .toList());
   }
 
   /** The lowest offset from {@code offset} on that divides no atomic write. */

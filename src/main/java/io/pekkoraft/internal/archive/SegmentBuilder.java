@@ -1,6 +1,5 @@
 package io.pekkoraft.internal.archive;
 
-import io.pekkoraft.internal.common.util.GroupLayout;
 import io.pekkoraft.internal.eventstore.replica.Backlog;
 import io.pekkoraft.internal.eventstore.replica.BatchPosition;
 import io.pekkoraft.internal.eventstore.replica.Fence;
@@ -12,7 +11,6 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.IntStream;
-import java.util.stream.Stream;
 
 /**
  * Builds one {@link Segment}: fetches the batches that the archive lacks from the backlogs of the
@@ -63,51 +61,13 @@ final class SegmentBuilder {
    * @param maxBytes a segment ends at about this size before compression
    */
   SegmentBuilder(Catalog catalog, List<ArchivedCluster.Survey> surveys, int maxBytes) {
-    this(catalog.groups(), catalog.end().offset(), catalog.positions(), surveys, maxBytes);
-  }
-
-  private SegmentBuilder(
-      GroupLayout layout,
-      long from,
-      List<BatchPosition> starts,
-      List<ArchivedCluster.Survey> surveys,
-      int maxBytes) {
-    this.from = from;
-    this.starts = starts;
+    this.from = catalog.end().offset();
+    this.starts = catalog.positions();
     this.maxBytes = maxBytes;
     this.cursors =
         IntStream.range(0, surveys.size())
-            .mapToObj(group -> new Cursor(group, layout.numberAt(group), surveys.get(group)))
+            .mapToObj(group -> new Cursor(group, surveys.get(group)))
             .toList();
-  }
-
-  /**
-   * Builds the segment that follows the last batches of the old groups. Its size has no limit,
-   * because a restore must get all of the batches that open a new group, or none.
-   *
-   * @param layout the new groups
-   */
-  static Segment regroupingSegment(Catalog catalog, ArchivedCluster cluster, GroupLayout layout) {
-    var offset = catalog.end().offset();
-    var openings = ofNewGroups(offset, cluster, layout).build(offset);
-    return new Segment(offset, offset, openings.perGroup(), catalog.positions());
-  }
-
-  /** Starts after the batches that copied the old data, which the archive already has. */
-  private static SegmentBuilder ofNewGroups(
-      long offset, ArchivedCluster cluster, GroupLayout layout) {
-    cluster.awaitWatermark(layout, 0); // Waits until they have opened.
-    var states = cluster.states(layout);
-    var fences = cluster.fences(layout);
-    var surveys = cluster.survey(layout);
-    var filled = new ArrayList<BatchPosition>();
-    for (var group = 0; group < layout.count(); group++) {
-      var state = states.get(group);
-      filled.add(
-          new BatchPosition(
-              surveys.get(group).newest().group(), state.filledBatch(), state.filledDigest()));
-    }
-    return new SegmentBuilder(layout, offset, filled, surveys, Integer.MAX_VALUE).upTo(fences);
   }
 
   private SegmentBuilder upTo(List<Fence> fences) {
@@ -116,23 +76,14 @@ final class SegmentBuilder {
   }
 
   /**
-   * The first write of each group that the archive lacks, also of the new groups of a regrouping.
+   * The first write of each group that the archive lacks.
    *
    * @throws MissingBatch if the backlogs can't tell
    */
   static List<Mutations.Stamp> firstWritesAfter(Catalog catalog, ArchivedCluster cluster) {
-    var layout = catalog.groups();
-    var fences = cluster.fences(layout);
-    var archived = new SegmentBuilder(catalog, cluster.survey(layout), MAX_PAGE_BYTES).upTo(fences);
-    var later =
-        cluster
-            .switched()
-            .filter(it -> it.from().equals(layout))
-            .map(it -> ofNewGroups(catalog.end().offset(), cluster, it.to()));
-    return Stream.concat(Stream.of(archived), later.stream())
-        .flatMap(builder -> builder.cursors.stream())
-        .flatMap(cursor -> cursor.firstWrite().stream())
-        .toList();
+    var fences = cluster.fences();
+    var builder = new SegmentBuilder(catalog, cluster.survey(), MAX_PAGE_BYTES).upTo(fences);
+    return builder.cursors.stream().flatMap(cursor -> cursor.firstWrite().stream()).toList();
   }
 
   /**
@@ -162,10 +113,7 @@ final class SegmentBuilder {
    *     committed
    */
   Segment build(long target, List<Fence> fences) {
-    return upTo(fences).build(target);
-  }
-
-  private Segment build(long target) {
+    upTo(fences);
     while (true) {
       var last = Collections.min(cursors, Comparator.comparingLong(Cursor::completeUpTo));
       if (last.completeUpTo() > target) {
@@ -202,11 +150,7 @@ final class SegmentBuilder {
 
   /** Reads the batches of one group. */
   private final class Cursor {
-    /** The group's index in the layout. */
     private final int group;
-
-    /** The number in the group's name. */
-    private final int number;
 
     private final ArchivedCluster.Survey survey;
     private final GroupBatches fetched;
@@ -220,9 +164,8 @@ final class SegmentBuilder {
     /** The group's last committed batch, after which nothing more is fetched. */
     private long lastBatch;
 
-    Cursor(int group, int number, ArchivedCluster.Survey survey) {
+    Cursor(int group, ArchivedCluster.Survey survey) {
       this.group = group;
-      this.number = number;
       this.survey = survey;
       this.end = starts.get(group);
       this.fetched = new GroupBatches(end, new ArrayList<>());
@@ -275,10 +218,10 @@ final class SegmentBuilder {
         }
       }
       throw survey.newest().batch() > end.batch()
-          ? new MissingBatch(number, end.batch() + 1, survey.isComplete())
+          ? new MissingBatch(group, end.batch() + 1, survey.isComplete())
           : new IllegalStateException(
               "No replica of "
-                  + Placement.groupName(number)
+                  + Placement.groupName(group)
                   + " that answers has its newest batch.");
     }
   }

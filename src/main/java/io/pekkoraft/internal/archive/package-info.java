@@ -6,8 +6,7 @@
  *
  * <p>The event store consists of one or more Raft groups. Each commits its writes in numbered
  * <em>batches</em>, and each write has an <em>offset</em> in one order over all groups. A node
- * keeps the committed batches in its <em>backlog</em> until the archive has them. A
- * <em>regrouping</em> replaces one set of groups, a <em>layout</em>, by another.
+ * keeps the committed batches in its <em>backlog</em> until the archive has them.
  *
  * <p>Read the classes in this order:
  *

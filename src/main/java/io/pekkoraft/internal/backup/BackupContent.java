@@ -15,7 +15,7 @@ import java.util.Map;
  * block.
  */
 public interface BackupContent extends AutoCloseable {
-  /** The event groups that served at the cut. A backup knows them only by their indexes. */
+  /** The event groups. */
   GroupLayout layout();
 
   /** The fence of each event group, which names its last batch, in the order of the layout. */

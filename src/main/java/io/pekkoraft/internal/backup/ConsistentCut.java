@@ -4,7 +4,6 @@ import io.pekkoraft.PeerId;
 import io.pekkoraft.admin.RaftStatus;
 import io.pekkoraft.internal.common.util.Causes;
 import io.pekkoraft.internal.common.util.GroupLayout;
-import io.pekkoraft.internal.eventstore.GroupState;
 import io.pekkoraft.internal.eventstore.replica.Fence;
 import io.pekkoraft.internal.eventstore.replica.ReplicaCommand;
 import io.pekkoraft.internal.eventstore.transfer.ViewService;
@@ -14,7 +13,6 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
@@ -38,8 +36,7 @@ import java.util.function.IntFunction;
  * states between the two passes. Otherwise the attempt fails. The pause only makes success likely,
  * so no clock, leader change or lost message can make a wrong cut pass.
  *
- * <p>The views also show whether a regrouping had replaced their groups, so an outdated placement
- * table can't make a wrong cut pass either. The methods block. Not thread-safe.
+ * <p>The methods block. Not thread-safe.
  */
 public final class ConsistentCut implements AutoCloseable {
   private static final Duration LOCATE_TIMEOUT = Duration.ofSeconds(10);
@@ -72,9 +69,8 @@ public final class ConsistentCut implements AutoCloseable {
     try {
       collectTwice(
           layout,
-          group -> cut.hold(data, group, leaders.get(layout.indexOf(group))),
+          group -> cut.hold(data, group, leaders.get(group)),
           group -> readFence(data, group).thenApply(fence -> cut.note(group, fence)));
-      requireServing(layout, group -> cut.views.get(group).join().state());
       cut.renew();
       return cut;
     } catch (RuntimeException e) {
@@ -98,32 +94,8 @@ public final class ConsistentCut implements AutoCloseable {
     for (var index = 0; index < layout.count(); index++) {
       if (!latest.get(index).equals(views.get(index))) {
         throw new IllegalStateException(
-            "Group "
-                + Placement.groupName(layout.numberAt(index))
-                + " has changed while it should pause.");
+            "Group " + Placement.groupName(index) + " has changed while it should pause.");
       }
-    }
-  }
-
-  /**
-   * A regrouping switches only when all old groups are sealed, and they then stay so. One open
-   * group therefore proves that no later layout has a write.
-   *
-   * @param stored the state in the view of the group with a number
-   * @throws IllegalStateException unless the views have all acknowledged writes
-   */
-  static void requireServing(GroupLayout layout, IntFunction<Optional<GroupState>> stored) {
-    var kinds =
-        layout.numbers().stream()
-            .map(
-                group ->
-                    stored
-                        .apply(group)
-                        .map(GroupState::kind)
-                        .orElse(GroupState.Kind.firstIn(layout)))
-            .toList();
-    if (kinds.contains(GroupState.Kind.FILLING) || !kinds.contains(GroupState.Kind.OPEN)) {
-      throw new IllegalStateException("A regrouping is switching to its new groups.");
     }
   }
 
@@ -183,7 +155,7 @@ public final class ConsistentCut implements AutoCloseable {
   }
 
   /**
-   * Asks all groups at once by their numbers, and returns their answers by their indexes.
+   * Asks all groups at once by their numbers, and returns their answers in that order.
    *
    * @param deadline a value of {@link System#nanoTime}
    * @throws IllegalStateException with the first group that fails, and {@code problem}
@@ -200,7 +172,7 @@ public final class ConsistentCut implements AutoCloseable {
                 .orTimeout(deadline - System.nanoTime(), TimeUnit.NANOSECONDS)
                 .join());
       } catch (CompletionException e) {
-        var group = Placement.groupName(layout.numberAt(results.size()));
+        var group = Placement.groupName(results.size());
         throw new IllegalStateException(
             "Group " + group + " " + problem + " (" + Causes.reasonOf(e) + ").", e);
       }
@@ -214,7 +186,7 @@ public final class ConsistentCut implements AutoCloseable {
     if (System.nanoTime() - renewedNanos > ViewService.LEASE.toNanos() / 6) {
       renew();
     }
-    return views.get(layout.numberAt(index)).join();
+    return views.get(index).join();
   }
 
   private void renew() {

@@ -11,9 +11,8 @@ import java.util.List;
 public record EventGroups(
     Placement placement, EventWriters writers, ViewService views, MachineSnapshots machines) {
 
-  /** The groups that serve, as far as this node knows. Read it once for each task. */
   public GroupLayout layout() {
-    return placement.grouping().layout();
+    return placement.layout();
   }
 
   public List<RaftGroup> groups() {

@@ -14,7 +14,7 @@ import java.util.function.LongConsumer;
 public interface Increments {
   BackupDirectory base();
 
-  /** The number of event groups at the instant. A regrouping may have changed it since the base. */
+  /** The number of event groups . */
   int groups();
 
   /** The format version at the instant. An upgrade may have raised it since the base. */

@@ -10,7 +10,6 @@ import io.pekkoraft.internal.common.util.EpochMicros;
 import io.pekkoraft.internal.common.util.OptionalDependency;
 import io.pekkoraft.internal.eventstore.replica.Mutations;
 import io.pekkoraft.internal.eventstore.replica.NewStore;
-import io.pekkoraft.internal.eventstore.replica.RegroupingKeys;
 import io.pekkoraft.internal.eventstore.replica.ReplicaStateMachine;
 import io.pekkoraft.internal.eventstore.replica.TableLoader;
 import io.pekkoraft.internal.eventstore.schema.TimeMark;
@@ -216,8 +215,7 @@ final class RestoredStore {
   }
 
   private static void write(List<NewStore> stores, int group, Mutations changes) {
-    var data = RegroupingKeys.removedFrom(changes);
-    stores.forEach(store -> store.write(Placement.groupName(group), data));
+    stores.forEach(store -> store.write(Placement.groupName(group), changes));
   }
 
   /**

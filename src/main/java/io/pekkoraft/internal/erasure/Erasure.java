@@ -6,9 +6,6 @@ import io.pekkoraft.internal.common.util.Causes;
 import io.pekkoraft.internal.common.util.ExtensionKey;
 import io.pekkoraft.internal.eventstore.client.EventClient;
 import io.pekkoraft.internal.eventstore.replica.NodeStore;
-import io.pekkoraft.internal.eventstore.replica.ReplicaCommand;
-import io.pekkoraft.internal.placement.Placement;
-import io.pekkoraft.internal.placement.plan.Grouping;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
@@ -59,15 +56,14 @@ public final class Erasure implements Extension {
   private final ErasureSchedule schedule;
   private final ClusterClock clock;
 
-  /** Ends a pause of the thread: for a request, the end of a regrouping, or the shutdown. */
+  /** Ends a pause of the thread: for a request, or the shutdown. */
   private final Semaphore wakeUps = new Semaphore(0);
 
   /**
-   * The latest requests by their ids, the oldest first. The value is empty while a request is open,
-   * and then has the groups that existed during its pass. A restart forgets them. Guarded by {@code
-   * this}.
+   * The latest requests by their ids, the oldest first. The value tells whether a pass has served
+   * the request. A restart forgets them. Guarded by {@code this}.
    */
-  private final Map<String, Optional<GroupSet>> requests = new LinkedHashMap<>();
+  private final Map<String, Boolean> requests = new LinkedHashMap<>();
 
   /** The open requests that wait for projections, by their ids. Guarded by {@code this}. */
   private final Map<String, Waiting> waiting = new LinkedHashMap<>();
@@ -80,9 +76,6 @@ public final class Erasure implements Extension {
   /** When the last pass has begun, unless it was requested. Only the erasure thread uses it. */
   private Optional<Instant> lastPass = Optional.empty();
 
-  /** Set before the first request. */
-  private volatile Placement placement;
-
   /**
    * The oldest deletion that was not erased at the last check. Only the erasure thread writes it.
    */
@@ -93,21 +86,11 @@ public final class Erasure implements Extension {
 
   private volatile boolean stopped;
 
-  /** Empty until a pass has succeeded in this process. Only the erasure thread uses it. */
-  private Optional<GroupSet> groupsOfLastPass = Optional.empty();
+  /** True until a pass has succeeded in this process. Only the erasure thread uses it. */
+  private boolean isFirstPass = true;
 
   /** Keeps the same obstacle from being logged twice in a row. Only the erasure thread uses it. */
   private String lastWarning = "";
-
-  /**
-   * The event groups that exist. With {@code nextNumber}, two values differ even if a regrouping
-   * has begun and was cancelled between them.
-   */
-  private record GroupSet(List<Integer> numbers, int nextNumber) {
-    static GroupSet of(Grouping grouping) {
-      return new GroupSet(grouping.numbers(), grouping.nextNumber());
-    }
-  }
 
   private Erasure(ActorSystem<?> system) {
     this.system = system;
@@ -123,14 +106,7 @@ public final class Erasure implements Extension {
   }
 
   /** Call it once, on a node whose event store has files. */
-  public void start(Placement started, EventClient client) {
-    placement = started;
-    started.onGrouping(
-        grouping -> {
-          if (grouping.change().isEmpty()) {
-            wakeUps.release();
-          }
-        });
+  public void start(EventClient client) {
     system
         .classicSystem()
         .registerOnTermination(
@@ -158,7 +134,7 @@ public final class Erasure implements Extension {
 
   /** Asks for a pass that begins after the first call with this id, and after the wait. */
   synchronized void request(String id, ProjectionWait projections) {
-    if (requests.putIfAbsent(id, Optional.empty()) == null) {
+    if (requests.putIfAbsent(id, false) == null) {
       waiting.put(id, new Waiting(projections, Optional.empty()));
     }
     if (requests.size() > MAX_REQUESTS) {
@@ -178,22 +154,14 @@ public final class Erasure implements Extension {
       return new ErasureApi.Progress(
           ErasureApi.State.ERASING, waiting.get(id).obstacle().orElse(activity));
     }
-    // A regrouping that began meanwhile may have brought data whose deletion was not finished.
-    if (requests
-        .get(id)
-        .filter(done -> !done.equals(GroupSet.of(placement.grouping())))
-        .isPresent()) {
-      requests.put(id, Optional.empty());
-      wakeUps.release();
-    }
-    return requests.get(id).isPresent()
+    return requests.get(id)
         ? ErasureApi.Progress.ERASED
         : new ErasureApi.Progress(ErasureApi.State.ERASING, activity);
   }
 
   private synchronized List<String> openRequests() {
     return requests.keySet().stream()
-        .filter(id -> requests.get(id).isEmpty() && !waiting.containsKey(id))
+        .filter(id -> !requests.get(id) && !waiting.containsKey(id))
         .toList();
   }
 
@@ -218,8 +186,8 @@ public final class Erasure implements Extension {
     }
   }
 
-  private synchronized void complete(List<String> ids, GroupSet groups) {
-    ids.forEach(id -> requests.replace(id, Optional.of(groups)));
+  private synchronized void complete(List<String> ids) {
+    ids.forEach(id -> requests.replace(id, true));
   }
 
   private void run(EventClient client) {
@@ -244,10 +212,7 @@ public final class Erasure implements Extension {
     checkProjections(client);
     var began = monotonicNow();
     var time = clock.read().instant();
-    var requested = servableRequests();
-    var grouping = placement.grouping();
-    var groups = GroupSet.of(grouping);
-    var isFirstPass = !groupsOfLastPass.equals(Optional.of(groups));
+    var requested = openRequests();
     readOldestDeletion();
     var isDue =
         oldestDeletion
@@ -259,14 +224,13 @@ public final class Erasure implements Extension {
                         isFirstPass,
                         began))
             .isPresent();
-    if (requested.isEmpty() && (!isDue || isTooSoon(isFirstPass, began))) {
+    if (requested.isEmpty() && (!isDue || isTooSoon(began))) {
       return false;
     }
     var oldest = oldestDeletion.map(DeletionAge::earliestDeletedAt).orElse(began);
     new ErasurePass(
             system,
             client,
-            new RegroupingWait(placement, client, this::lastBatch, clock::nanoTime),
             this::await,
             () -> schedule.keepLogsFor(oldest, began, !openRequests().isEmpty(), monotonicNow()))
         .run();
@@ -275,57 +239,17 @@ public final class Erasure implements Extension {
         time,
         Duration.between(began, monotonicNow()).toMillis());
     oldestDeletion = Optional.empty();
-    groupsOfLastPass = Optional.of(groups);
+    isFirstPass = false;
     lastPass = Optional.of(began).filter(it -> requested.isEmpty());
     lastWarning = "";
-    if (grouping.change().isEmpty()) {
-      complete(requested, groups);
-    }
+    complete(requested);
     return true;
   }
 
-  private boolean isTooSoon(boolean isFirstPass, Instant now) {
+  private boolean isTooSoon(Instant now) {
     var deletedAt = oldestDeletion.orElseThrow().earliestDeletedAt();
     return !isFirstPass
         && lastPass.filter(it -> schedule.isTooSoon(deletedAt, it, now)).isPresent();
-  }
-
-  /**
-   * Why a request can't be served now. During a regrouping, a node of a new group can't confirm an
-   * erasure, because it does not know which deletions the copy will still bring. This node's table
-   * may be outdated, so a change that changes nothing reads the committed one. Scheduled passes run
-   * in any case.
-   */
-  private Optional<String> obstacleToRequests() {
-    if (placement.operations().isEmpty()) {
-      return Optional.empty();
-    }
-    return placement
-        .changeGrouping(same -> same)
-        .thenApply(stored -> stored.change().map(it -> "It waits for the regrouping to end."))
-        .exceptionally(silent -> Optional.of("It waits for the placement group."))
-        .toCompletableFuture()
-        .join();
-  }
-
-  /** The open requests that a pass would complete if it began now. */
-  private List<String> servableRequests() {
-    var open = openRequests();
-    if (open.isEmpty()) {
-      return open;
-    }
-    var obstacle = obstacleToRequests();
-    obstacle.ifPresent(it -> activity = it);
-    return obstacle.isEmpty() ? open : List.of();
-  }
-
-  private long lastBatch(int group) {
-    return placement
-        .group(group)
-        .read(new ReplicaCommand.ReadFence())
-        .toCompletableFuture()
-        .join()
-        .lastBatch();
   }
 
   private void readOldestDeletion() {

@@ -18,8 +18,7 @@ import org.apache.pekko.actor.typed.ActorSystem;
  * each place that may still have such data:
  *
  * <ol>
- *   <li>It waits until the deletions have reached the groups of a regrouping, and until the local
- *       replicas have applied them completely.
+ *   <li>It waits until the local replicas have applied the deletions completely.
  *   <li>It has the quarantine emptied, where the files of a damaged RocksDB are kept.
  *   <li>It has each peer discard its Raft log, and then rewrites the files of the WAL.
  *   <li>It has RocksDB compact the replicas that have had deletions.
@@ -30,11 +29,7 @@ import org.apache.pekko.actor.typed.ActorSystem;
  * @param keepLogsFor is asked repeatedly, because the answer changes as the deadline nears
  */
 record ErasurePass(
-    ActorSystem<?> system,
-    EventClient client,
-    RegroupingWait regrouping,
-    Waiter waiter,
-    Supplier<KeepLogsFor> keepLogsFor) {
+    ActorSystem<?> system, EventClient client, Waiter waiter, Supplier<KeepLogsFor> keepLogsFor) {
   /**
    * The lagging followers for which a pass waits before it discards a log. Any other one then needs
    * a copy of its whole replica.
@@ -48,26 +43,16 @@ record ErasurePass(
   /** Blocks. */
   void run() throws IOException {
     var store = NodeStore.get(system);
-    // First, because the steps below fail while a new group has no leader.
-    awaitRegroupingCopy();
-    regrouping.untilUnusedGroupsAreDeleted(
-        waiter, () -> LocalPeer.allOf(system).stream().map(LocalPeer::number).toList());
     LocalPeer.allOf(system).forEach(this::awaitDeletions);
     emptyQuarantine(store);
     if (store.pendingErasure().isPresent()) {
       var erasure = store.beginErasure();
-      // Again, because this pass also covers the deletions since the first call.
-      awaitRegroupingCopy();
       discardLogs();
       WalExtension.eraseDeleted(system);
       erasure.rewrite(waiter);
       erasure.end();
     }
     emptyQuarantine(store); // An engine may have been moved aside before it was rewritten.
-  }
-
-  private void awaitRegroupingCopy() {
-    regrouping.untilDeletionsAreCopied(waiter, () -> keepLogsFor.get() == KeepLogsFor.NONE);
   }
 
   private void emptyQuarantine(NodeStore store) {

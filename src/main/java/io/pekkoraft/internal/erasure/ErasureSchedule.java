@@ -14,7 +14,7 @@ import java.util.List;
  * <pre>
  * day 0      the oldest deletion; later ones gather, so that they share a pass
  * day 3.5    events no longer wait for projections; the pass begins, but waits for followers that still need the Raft log
- * day 5.25   it no longer waits for followers, and cancels a regrouping that holds it up
+ * day 5.25   it no longer waits for followers
  * day 7      the erasure is overdue, which raises an alert
  * </pre>
  *
@@ -48,9 +48,8 @@ record ErasureSchedule(Duration eraseWithin) {
   /**
    * Whether a pass should begin.
    *
-   * @param isFirstPass whether the node has had no pass since its start, or since groups were
-   *     founded or deleted. It then does not know the age of the deletions that a dropped replica
-   *     has missed
+   * @param isFirstPass whether the node has had no pass since its start. It then does not know the
+   *     age of the deletions that a dropped replica has missed
    */
   boolean isDue(Instant deletedAt, boolean hasDroppedReplica, boolean isFirstPass, Instant now) {
     return now.isAfter(

@@ -43,10 +43,6 @@ record LocalPeer(ActorSystem<?> system, String group, PeerId id) {
         .toList();
   }
 
-  int number() {
-    return GroupLayout.numberIn(group, Placement.GROUP_PREFIX).orElseThrow();
-  }
-
   private GroupPeers peers() {
     return new GroupPeers(system, group, PeerId.setOf());
   }

@@ -27,10 +27,7 @@ public enum Workload {
   LARGE_WRITE,
   RECOVERY,
   QUERY,
-  DELETION,
-
-  /** Of a regrouping. It must pass the requests that wait for it. */
-  COPY;
+  DELETION;
 
   private static final int MAX_SMALL_BYTES = 256 << 10;
   private static final int MAX_SMALL_EVENTS = 256;
@@ -59,9 +56,7 @@ public enum Workload {
         || request instanceof Sweep) {
       return DELETION;
     }
-    return request instanceof IdRequest
-        ? WRITE
-        : request instanceof EventRequest.CopyRequest ? COPY : QUERY;
+    return request instanceof IdRequest ? WRITE : QUERY;
   }
 
   /** The threads that read the store. Each workload but the small writes gets half of the cores. */

@@ -72,7 +72,7 @@ public record Exporter(
     var check =
         new Fetch(Offsets.sliceOf(offset), any, SequenceRange.ALL, offset, offset, offset, 0);
     try {
-      await(client.inOneLayout(layout -> client.ask(layout, check, TIMEOUT)));
+      await(client.ask(check, TIMEOUT));
     } catch (SequenceConflict e) {
       throw new IllegalArgumentException(
           "The offset "

@@ -1,7 +1,6 @@
 package io.pekkoraft.internal.http;
 
 import io.pekkoraft.internal.adminapi.ClusterApi;
-import io.pekkoraft.internal.adminapi.ClusterApi.GroupsRequest;
 import io.pekkoraft.internal.adminapi.ClusterApi.NodeRequest;
 import io.pekkoraft.internal.adminapi.ClusterApi.PlanRequest;
 import io.pekkoraft.internal.adminapi.ClusterApi.RecoverRequest;
@@ -30,9 +29,6 @@ import org.apache.pekko.http.javadsl.server.Route;
  *   POST /raft/placement/drain    {"node": NAME} moves all replicas of a node to other nodes
  *   POST /raft/placement/undrain  {"node": NAME} lets the node have replicas again
  *   POST /raft/placement/replicas {"replicas": N} changes the number of replicas of all groups
- *   POST /raft/placement/groups   {"groups": N} begins a regrouping, and pins the number of groups
- *   POST /raft/placement/automatic-groups   lets that number change by itself again
- *   POST /raft/placement/cancel-regrouping  keeps the old groups, and pins their number
  *   POST /raft/placement/pause    prevents new moves and leadership transfers
  *   POST /raft/placement/resume   ends the pause
  *   POST /raft/placement/declare-lost   {"node": NAME} recreates the replicas of a dead node
@@ -69,9 +65,6 @@ final class PlacementRoute extends AdminDirectives {
                     "replicas",
                     ReplicasRequest.class,
                     body -> admin().setReplicas(body.replicas())),
-                change("groups", GroupsRequest.class, body -> admin().setGroups(body.groups())),
-                change("automatic-groups", PlacementAdmin::setGroupsAutomatically),
-                change("cancel-regrouping", PlacementAdmin::cancelRegrouping),
                 change(
                     "recover",
                     RecoverRequest.class,

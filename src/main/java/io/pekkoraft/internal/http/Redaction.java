@@ -31,15 +31,22 @@ record Redaction(boolean isActive) {
   /** The kinds of problems whose texts may quote something, and the texts that replace them. */
   private static final Map<Kind, String> QUOTING =
       Map.of(
-          Kind.PEER_FAILED, "has failed",
-          Kind.DATA_LOST, "has lost data",
-          Kind.APPLY_FAILING, "can't apply an entry",
-          Kind.SNAPSHOT_FAILED, "could not take or install a snapshot",
-          Kind.DATA_DAMAGED, "A node has damaged data.",
-          Kind.FILES_OUTVOTED, "A node keeps outvoted files.",
-          Kind.ARCHIVE, "The archive has a problem.",
-          Kind.REGROUPING_STUCK, "The regrouping is stuck.",
-          Kind.UNKNOWN, "A newer node reports a problem.");
+          Kind.PEER_FAILED,
+          "has failed",
+          Kind.DATA_LOST,
+          "has lost data",
+          Kind.APPLY_FAILING,
+          "can't apply an entry",
+          Kind.SNAPSHOT_FAILED,
+          "could not take or install a snapshot",
+          Kind.DATA_DAMAGED,
+          "A node has damaged data.",
+          Kind.FILES_OUTVOTED,
+          "A node keeps outvoted files.",
+          Kind.ARCHIVE,
+          "The archive has a problem.",
+          Kind.UNKNOWN,
+          "A newer node reports a problem.");
 
   /** The texts of these kinds are written for the health checks, and say what a node waits for. */
   private static final Set<Kind> QUOTING_IN_ADVICE = Set.of(Kind.NOT_STARTED, Kind.NOT_READY);
@@ -71,8 +78,6 @@ record Redaction(boolean isActive) {
         it.self(),
         it.nodes().stream().map(this::node).toList(),
         it.groups().stream().map(this::group).toList(),
-        it.inactiveGroups().stream().map(this::group).toList(),
-        it.layout(),
         it.moves(),
         it.paused(),
         it.traffic(),

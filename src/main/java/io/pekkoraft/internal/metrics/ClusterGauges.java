@@ -4,7 +4,6 @@ import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.Tags;
 import io.pekkoraft.admin.ClusterStatus;
 import io.pekkoraft.admin.ClusterStatus.GroupState;
-import io.pekkoraft.admin.LayoutStatus;
 import io.pekkoraft.admin.Problem;
 import io.pekkoraft.admin.ProjectionStatus;
 import io.pekkoraft.admin.ProjectionStatus.Instance;
@@ -53,11 +52,9 @@ final class ClusterGauges {
     gauges.set(RaftMeter.CLUSTER_PROBLEMS, problemsBySeverity(status));
     gauges.set(RaftMeter.CLUSTER_SPLIT, status.problems(Problem.Kind.CLUSTER_SPLIT).size());
     gauges.set(RaftMeter.CLUSTER_MOVES, status.moves().size());
-    set(RaftMeter.CLUSTER_EVENT_GROUPS, status.layout().map(it -> it.groups().size()));
-    set(
-        RaftMeter.REGROUPING_PROGRESS,
-        status.layout().flatMap(LayoutStatus::regrouping).map(it -> it.percent() / 100.0));
-    gauges.set(RaftMeter.REGROUPING_STUCK, status.problems(Problem.Kind.REGROUPING_STUCK).size());
+    gauges.set(
+        RaftMeter.CLUSTER_MORE_GROUPS_NEEDED,
+        status.problems(Problem.Kind.MORE_GROUPS_NEEDED).size());
     gauges.set(RaftMeter.CLUSTER_TOLERATED_FAILURES, status.toleratedFailures());
     set(
         RaftMeter.CLUSTER_BACKUP_TIME,

@@ -9,7 +9,6 @@ import io.micrometer.core.instrument.binder.jvm.JvmThreadMetrics;
 import io.micrometer.core.instrument.binder.system.FileDescriptorMetrics;
 import io.micrometer.core.instrument.binder.system.ProcessorMetrics;
 import io.micrometer.core.instrument.binder.system.UptimeMetrics;
-import io.micrometer.core.instrument.search.Search;
 import io.micrometer.prometheusmetrics.PrometheusConfig;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
 import io.pekkoraft.PeerId;
@@ -21,12 +20,10 @@ import io.pekkoraft.internal.raft.persistence.MemoryBudget;
 import io.pekkoraft.internal.transport.NodeCounters;
 import io.pekkoraft.internal.transport.node.RaftNode;
 import java.util.HashSet;
-import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.DoubleSupplier;
-import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.function.ToLongFunction;
 import org.apache.pekko.actor.typed.ActorSystem;
@@ -150,17 +147,6 @@ final class MeterRegistration implements Extension {
     return groupLimit.admit(group);
   }
 
-  /** Removes the meters of groups that never return, so that other groups can have theirs. */
-  void removeGroups(Predicate<String> isDeleted) {
-    for (var group : groupLimit.release(isDeleted)) {
-      Search.in(registry)
-          .name(it -> it.startsWith(RaftMeter.PREFIX))
-          .tag("group", group)
-          .meters()
-          .forEach(registry::remove);
-    }
-  }
-
   Tags tags(String group, PeerId peer) {
     return admit(group)
         ? Tags.of("group", group, "peer", peer.value())
@@ -177,13 +163,6 @@ final class MeterRegistration implements Extension {
 
     GroupLimit(int maxGroups) {
       this.maxGroups = maxGroups;
-    }
-
-    /** Returns the groups that have given up their places. */
-    synchronized List<String> release(Predicate<String> isDeleted) {
-      var released = admittedGroups.stream().filter(isDeleted).toList();
-      released.forEach(admittedGroups::remove);
-      return released;
     }
 
     synchronized boolean admit(String group) {

@@ -172,7 +172,6 @@ final class MetricsCollector {
                 () -> {
                   clusterGauges.update(status);
                   clusterGauges.updateClock(monitor.clock());
-                  meterRegistration.removeGroups(monitor::isDeleted);
                 });
   }
 

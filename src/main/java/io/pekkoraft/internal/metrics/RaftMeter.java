@@ -49,12 +49,8 @@ public enum RaftMeter {
       Unit.SECONDS,
       "Time until this node downs itself, unless its lease is renewed."),
   CLUSTER_MOVES("cluster.moves", "Replicas that are being moved."),
-  CLUSTER_EVENT_GROUPS("cluster.event.groups", "Event groups that serve."),
-  REGROUPING_PROGRESS(
-      "regrouping.progress",
-      "Share of the data that the regrouping has copied, from 0 to 1; NaN without one."),
-  REGROUPING_STUCK(
-      "regrouping.stuck", "1 while a regrouping keeps failing, has given up or lacks room."),
+  CLUSTER_MORE_GROUPS_NEEDED(
+      "cluster.more.groups.needed", "1 while a single replica takes more than half of a disk."),
   CLUSTER_PROBLEMS(
       "cluster.problems", "Problems of the cluster by severity, as this node sees them."),
   CLUSTER_SPLIT("cluster.split", "1 while the nodes are in more than one Pekko Cluster."),

@@ -3,7 +3,6 @@ package io.pekkoraft.internal.node;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.admin.RaftEvent.RoleChanged;
 import io.pekkoraft.admin.RaftStatus.Role;
-import io.pekkoraft.internal.placement.GroupingSource;
 import io.pekkoraft.internal.placement.plan.PlacementTable;
 import java.time.Duration;
 import java.util.HashMap;
@@ -26,7 +25,7 @@ final class LeadershipLog {
   private static final Duration INTERVAL = Duration.ofSeconds(5);
   private static final int MAX_NAMES = 8;
 
-  private final GroupingSource groups;
+  private final int groups;
   private final TimerScheduler<Object> timers;
   private final Map<String, PeerId> leaders = new HashMap<>();
   private final Set<String> gained = new TreeSet<>();
@@ -36,12 +35,12 @@ final class LeadershipLog {
     WRITE
   }
 
-  private LeadershipLog(GroupingSource groups, TimerScheduler<Object> timers) {
+  private LeadershipLog(int groups, TimerScheduler<Object> timers) {
     this.groups = groups;
     this.timers = timers;
   }
 
-  static Behavior<Object> create(GroupingSource groups) {
+  static Behavior<Object> create(int groups) {
     return Behaviors.setup(
         context -> {
           var subscribe =
@@ -74,13 +73,11 @@ final class LeadershipLog {
   }
 
   private Behavior<Object> write() {
-    var numbers = groups.grouping().numbers();
-    leaders.keySet().retainAll(numbers.stream().map(PlacementTable::groupName).toList());
     LOG.info(
         "This node leads {} of the {} event groups. In the last {} s, it was elected in {} and"
             + " stepped down in {}.",
         leaders.size(),
-        numbers.size(),
+        groups,
         INTERVAL.toSeconds(),
         describe(gained),
         describe(lost));

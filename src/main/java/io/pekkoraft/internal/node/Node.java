@@ -14,7 +14,6 @@ import io.pekkoraft.internal.common.settings.PeerSettings;
 import io.pekkoraft.internal.common.util.Ask;
 import io.pekkoraft.internal.common.util.ExtensionKey;
 import io.pekkoraft.internal.common.util.RaftDispatchers;
-import io.pekkoraft.internal.common.util.SystemClock;
 import io.pekkoraft.internal.downing.Downing;
 import io.pekkoraft.internal.downing.DowningConfigCheck;
 import io.pekkoraft.internal.erasure.ClusterErasure;
@@ -23,8 +22,6 @@ import io.pekkoraft.internal.erasure.OutvotedFiles;
 import io.pekkoraft.internal.eventstore.client.EventClient;
 import io.pekkoraft.internal.eventstore.client.EventRouter;
 import io.pekkoraft.internal.eventstore.client.EventServer;
-import io.pekkoraft.internal.eventstore.reader.ActorHost;
-import io.pekkoraft.internal.eventstore.regroup.Regrouper;
 import io.pekkoraft.internal.eventstore.replica.NodeStore;
 import io.pekkoraft.internal.eventstore.schema.WriteTime;
 import io.pekkoraft.internal.eventstore.scrub.Scrub;
@@ -39,7 +36,6 @@ import io.pekkoraft.internal.placement.PlacementOperations;
 import io.pekkoraft.internal.placement.StartupRequest;
 import io.pekkoraft.internal.placement.StoreSettings;
 import io.pekkoraft.internal.placement.cluster.MembershipView;
-import io.pekkoraft.internal.placement.node.LocalStore;
 import io.pekkoraft.internal.status.ClusterMonitor;
 import io.pekkoraft.internal.status.ProjectionMonitor;
 import io.pekkoraft.internal.status.RolloutLatch;
@@ -85,7 +81,6 @@ public final class Node implements Extension {
     this.system = system;
     reportStarting(system);
     var environment = NodeEnvironment.of(system);
-    var clock = SystemClock.of(system);
 
     // 1. The checks that need no open file.
     var raft = PeerSettings.forEventGroups(DataDirectory.settingsOf(system));
@@ -106,19 +101,9 @@ public final class Node implements Extension {
     }
 
     // 2. The data directory, and its scrub.
-    var store =
-        new LocalStore(
-            (group, peer) -> NodeStore.get(system).sizeOf(group, peer),
-            () -> NodeStore.get(system).spareBytes(),
-            () -> ArchiveNode.get(system).isFailing());
     var setup =
         new Placement.Setup(
-            settings.minGroups(),
-            settings.replicas(),
-            environment.replica,
-            WriteTime::of,
-            raft,
-            store);
+            settings.groups(), settings.replicas(), environment.replica, WriteTime::of, raft);
     this.placement =
         Placement.isClusterNode(system)
             ? environment.clusterPlacement.apply(system, setup)
@@ -146,7 +131,7 @@ public final class Node implements Extension {
     this.writers =
         EventWriters.start(
             system,
-            placement,
+            settings.groups(),
             Placement.GROUP_PREFIX,
             raft,
             ClusterClock.get(system),
@@ -164,7 +149,7 @@ public final class Node implements Extension {
     EventServer.start(system, placement, writers);
     this.removalGuard = new RemovalGuard(system, placement);
     system.systemActorOf(
-        LeadershipLog.create(placement), "raft-leadership-log", RaftDispatchers.PEERS);
+        LeadershipLog.create(settings.groups()), "raft-leadership-log", RaftDispatchers.PEERS);
 
     // 4. The peers.
     placement.start();
@@ -185,33 +170,17 @@ public final class Node implements Extension {
     var erasing =
         Optional.of(ownErasure)
             .filter(it -> Placement.hasDataDir(system) && NodeStore.get(system).hasFiles());
-    erasing.ifPresent(own -> own.start(placement, client));
+    erasing.ifPresent(own -> own.start(client));
     this.erasure = new ClusterErasure(placement, erasing);
     this.outvotedFiles =
         new OutvotedFiles(
             placement,
             scrub.flatMap(it -> NodeStore.get(system).quarantine()),
             RaftDispatchers.blocking(system));
-    var regrouper =
-        Regrouper.start(
-            placement,
-            client,
-            new ActorHost(system, "raft-regrouper", () -> clock.nanoTime() / 1_000_000),
-            RaftDispatchers.blocking(system),
-            settings.regroupingRate(),
-            List.of(
-                placement::haveAllReplicasOpened,
-                change ->
-                    CompletableFuture.completedStage(ArchiveNode.get(system).releases(change))));
     ClusterMonitor.get(system)
         .include(
             new ClusterMonitor.Placed(
-                placement::grouping,
-                () ->
-                    placement
-                        .operations()
-                        .flatMap(PlacementOperations::regroupingProblem)
-                        .or(regrouper::problem),
+                placement.layout(),
                 placement::replicas,
                 placement::roster,
                 placement.machines(),
@@ -316,25 +285,15 @@ public final class Node implements Extension {
    * recovery.
    */
   private CompletionStage<Done> whenGroupsAnswer() {
-    var layout = placement.grouping().layout();
-    var groups = layout.numbers().stream().map(placement::group).toList();
+    var groups = placement.groups();
     var requests =
         groups.stream()
             .map(group -> StartupRequest.untilAnswered(system, group.admin()::members))
             .toList();
-    // A node that was down during a regrouping begins with groups that no longer exist.
-    placement.onGrouping(
-        latest -> {
-          if (latest.hasEnded(layout)) {
-            requests.forEach(request -> request.complete(null));
-          }
-        });
     return StartupRequest.whileAnswersArrive(system, requests, START_PATIENCE)
-        .thenCompose(
+        .thenApply(
             silent -> {
-              if (placement.grouping().hasEnded(layout)) {
-                return whenGroupsAnswer();
-              } else if (silent > 0) {
+              if (silent > 0) {
                 LOG.warn(
                     "The event store has started, but {} of the {} groups do not answer yet. If"
                         + " this lasts, see `pekko-raft ctl placement` and `pekko-raft ctl"
@@ -347,7 +306,7 @@ public final class Node implements Extension {
                     groups.size(),
                     groups.size());
               }
-              return CompletableFuture.completedStage(Done.done());
+              return Done.done();
             });
   }
 
@@ -377,7 +336,7 @@ public final class Node implements Extension {
     return ready;
   }
 
-  /** The groups that serve, in the order of their slices. */
+  /** The event groups, in the order of their slices. */
   public List<RaftGroup> groups() {
     return placement.groups();
   }

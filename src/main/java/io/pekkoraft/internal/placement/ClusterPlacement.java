@@ -5,6 +5,7 @@ import io.pekkoraft.PeerId;
 import io.pekkoraft.admin.Problem;
 import io.pekkoraft.internal.common.files.DataDirectory;
 import io.pekkoraft.internal.common.util.FormatVersions;
+import io.pekkoraft.internal.common.util.GroupLayout;
 import io.pekkoraft.internal.common.util.RaftDispatchers;
 import io.pekkoraft.internal.group.PeerFactory;
 import io.pekkoraft.internal.placement.cluster.MembershipView;
@@ -23,7 +24,6 @@ import io.pekkoraft.internal.placement.node.PlacementSettings;
 import io.pekkoraft.internal.placement.node.PlacementStorage;
 import io.pekkoraft.internal.placement.node.PlacementView;
 import io.pekkoraft.internal.placement.plan.Eviction;
-import io.pekkoraft.internal.placement.plan.Grouping;
 import io.pekkoraft.internal.placement.plan.NodeIncarnation;
 import io.pekkoraft.internal.placement.plan.PlacementTable;
 import io.pekkoraft.internal.transport.node.RaftNode;
@@ -33,8 +33,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.TreeSet;
 import java.util.concurrent.CompletionStage;
-import java.util.function.Consumer;
-import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 import org.apache.pekko.Done;
 import org.apache.pekko.actor.Address;
@@ -48,12 +46,10 @@ public final class ClusterPlacement implements Placement {
   private final ActorSystem<?> system;
   private final RaftNode node;
   private final PlacementSettings settings;
-  private final StoreSettings storeSettings;
   private final PlacementView placementView;
   private final Placement.Setup setup;
   private final GroupClients groups;
   private final PekkoCluster cluster;
-  private final OpeningCheck openingCheck;
   private final MachineGroups machines;
 
   /** Empty on a node without a data directory. */
@@ -84,18 +80,18 @@ public final class ClusterPlacement implements Placement {
     this.system = system;
     this.setup = setup;
     this.cluster = cluster;
-    this.storeSettings = StoreSettings.of(system);
-    this.placementView =
-        new PlacementView(
-            directory
-                .flatMap(PlacementStorage::saved)
-                .map(saved -> saved.table().grouping())
-                .orElse(Grouping.first(setup.groups())));
+    var mismatch =
+        directory
+            .flatMap(PlacementStorage::saved)
+            .flatMap(saved -> saved.table().groupMismatch(setup.groups()));
+    if (mismatch.isPresent()) {
+      throw new IllegalArgumentException(mismatch.get());
+    }
+    this.placementView = new PlacementView();
     this.node = RaftNode.get(system);
     node.requireSupported(setup.raft());
     this.settings = PlacementSettings.create(configOf(system), node.address());
-    this.groups = new GroupClients(system, placementView, placementView::grouping, setup.raft());
-    this.openingCheck = new OpeningCheck(placementView, groups);
+    this.groups = new GroupClients(system, placementView, setup.groups(), setup.raft());
     this.machines =
         new ClusterMachineGroups(system, placementView, groups, () -> operations.orElseThrow());
     if (directory.isPresent()) {
@@ -133,7 +129,7 @@ public final class ClusterPlacement implements Placement {
 
   @Override
   public void start() {
-    onGrouping(grouping -> grouping.numbers().forEach(this::group));
+    layout().numbers().forEach(this::group);
     groups.of(PlacementTable.GROUP); // Tells the transport where the peers of this group are.
     var actor =
         system.systemActorOf(
@@ -142,9 +138,6 @@ public final class ClusterPlacement implements Placement {
                     settings,
                     setup.groups(),
                     setup.replicas(),
-                    storeSettings.groupCount(),
-                    storeSettings.regrouping(),
-                    setup.store(),
                     placementView,
                     ownDataDir,
                     groups,
@@ -156,7 +149,7 @@ public final class ClusterPlacement implements Placement {
     operations =
         Optional.of(
             new PlacementOperations(
-                system, placementView, groups, lastWrites, actor, storeSettings));
+                system, placementView, groups, lastWrites, actor, setup.replicas()));
   }
 
   @Override
@@ -170,28 +163,8 @@ public final class ClusterPlacement implements Placement {
   }
 
   @Override
-  public Grouping grouping() {
-    return placementView.grouping();
-  }
-
-  @Override
-  public void onGrouping(Consumer<Grouping> listener) {
-    placementView.onGrouping(listener);
-  }
-
-  @Override
-  public boolean leadsPlacement() {
-    return placementView.leadsPlacement();
-  }
-
-  @Override
-  public CompletionStage<Grouping> changeGrouping(UnaryOperator<Grouping> change) {
-    return operations.orElseThrow().changeGrouping(change);
-  }
-
-  @Override
-  public CompletionStage<Boolean> haveAllReplicasOpened(Grouping.Change change) {
-    return openingCheck.passes(change);
+  public GroupLayout layout() {
+    return new GroupLayout(setup.groups());
   }
 
   public PlacementView view() {
@@ -359,9 +332,7 @@ public final class ClusterPlacement implements Placement {
 
   private Optional<Problem> unreachableGroupProblem() {
     return QuorumCondition.problem(
-        grouping().layout().numbers().stream().map(this::peers).toList(),
-        this::isReachable,
-        this::nodeName);
+        layout().numbers().stream().map(this::peers).toList(), this::isReachable, this::nodeName);
   }
 
   private String nodeName(PeerId peer) {

@@ -8,12 +8,11 @@ import io.pekkoraft.internal.common.files.FormatMarker;
 import io.pekkoraft.internal.common.settings.LogSize;
 import io.pekkoraft.internal.common.util.Causes;
 import io.pekkoraft.internal.common.util.FormatVersions;
+import io.pekkoraft.internal.common.util.GroupLayout;
 import io.pekkoraft.internal.common.util.RaftDispatchers;
 import io.pekkoraft.internal.group.PeerStorage;
 import io.pekkoraft.internal.placement.driver.PlacementGroup;
 import io.pekkoraft.internal.placement.driver.PlacementStateMachine;
-import io.pekkoraft.internal.placement.node.CurrentGrouping;
-import io.pekkoraft.internal.placement.plan.Grouping;
 import io.pekkoraft.internal.placement.plan.PlacementRules;
 import io.pekkoraft.internal.placement.plan.PlacementTable;
 import io.pekkoraft.internal.transport.node.RaftNode;
@@ -26,21 +25,17 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.function.Consumer;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import org.apache.pekko.Done;
 import org.apache.pekko.actor.Address;
 import org.apache.pekko.actor.typed.ActorSystem;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Runs one replica of each event group in this actor system: more would share its disk, and protect
  * nothing. The placement group only stores the number of groups and the format version.
  */
 public final class LocalPlacement implements Placement {
-  private static final Logger LOG = LoggerFactory.getLogger(LocalPlacement.class);
 
   public static final PeerId PEER = peer(1);
 
@@ -51,7 +46,6 @@ public final class LocalPlacement implements Placement {
   private final Placement.Setup setup;
   private final List<PeerId> peers;
   private final Map<Integer, RaftGroup> groups = new ConcurrentHashMap<>();
-  private final CurrentGrouping grouping;
   private final CompletableFuture<Done> placed = new CompletableFuture<>();
   private final CompletableFuture<Throwable> refused = new CompletableFuture<>();
   private volatile int formatVersion = FormatVersions.SUPPORTED.oldest();
@@ -61,8 +55,6 @@ public final class LocalPlacement implements Placement {
   public LocalPlacement(ActorSystem<?> system, Placement.Setup setup) {
     this.system = system;
     this.setup = setup;
-    var found = groupsInJournal();
-    this.grouping = new CurrentGrouping(Grouping.first(found > 0 ? found : setup.groups()));
     var config = system.settings().config();
     var replicas = config.hasPath(TEST_REPLICAS) ? config.getInt(TEST_REPLICAS) : 1;
     this.peers = IntStream.rangeClosed(1, replicas).mapToObj(LocalPlacement::peer).toList();
@@ -72,7 +64,7 @@ public final class LocalPlacement implements Placement {
     return PeerId.of("r" + number);
   }
 
-  /** A guess for the number of groups, because the table can be read only when its group runs. */
+  /** The groups that can start at once, although the table can be read only when its group runs. */
   private int groupsInJournal() {
     var count = 0;
     while (PeerStorage.usesEmbeddedJournal(setup.raft())
@@ -117,26 +109,16 @@ public final class LocalPlacement implements Placement {
   }
 
   @Override
-  public Grouping grouping() {
-    return grouping.get();
+  public GroupLayout layout() {
+    return new GroupLayout(setup.groups());
   }
 
-  @Override
-  public void onGrouping(Consumer<Grouping> listener) {
-    grouping.listen(listener);
-  }
-
-  /** The guess is wrong if a crash has interrupted the first start, or with another journal. */
   private void follow(PlacementTable table) {
-    grouping.set(table.grouping());
-    spawnGroups(table.eventGroupCount());
-    if (table.eventGroupCount() < setup.groups()) {
-      LOG.warn(
-          "The event store keeps its {} groups, although pekko-raft.event-store.min-groups = {}:"
-              + " the number changes only in a Pekko Cluster.",
-          table.eventGroupCount(),
-          setup.groups());
+    var mismatch = table.groupMismatch(setup.groups());
+    if (mismatch.isPresent()) {
+      throw new IllegalStateException(mismatch.get());
     }
+    spawnGroups(table.eventGroupCount());
   }
 
   private void spawnGroups(int count) {
@@ -146,8 +128,7 @@ public final class LocalPlacement implements Placement {
   }
 
   private RaftSettings settings() {
-    return RaftSettings.create(
-        LogSize.sharedAmong(grouping().layout().count(), setup.raft().config()));
+    return RaftSettings.create(LogSize.sharedAmong(setup.groups(), setup.raft().config()));
   }
 
   /** Reads first: even a rejected table stays in the log, where it would prevent a rollback. */

@@ -4,12 +4,11 @@ import io.pekkoraft.PeerId;
 import io.pekkoraft.admin.Problem;
 import io.pekkoraft.internal.common.settings.LogSize;
 import io.pekkoraft.internal.common.settings.PeerSettings;
+import io.pekkoraft.internal.common.util.GroupLayout;
 import io.pekkoraft.internal.group.MovableStateMachine;
 import io.pekkoraft.internal.placement.cluster.MembershipView;
 import io.pekkoraft.internal.placement.cluster.NodeRoster;
-import io.pekkoraft.internal.placement.node.LocalStore;
 import io.pekkoraft.internal.placement.plan.Eviction;
-import io.pekkoraft.internal.placement.plan.Grouping;
 import io.pekkoraft.internal.placement.plan.NodeIncarnation;
 import io.pekkoraft.internal.placement.plan.PlacementTable;
 import io.pekkoraft.internal.raft.rules.log.LogEntry;
@@ -30,14 +29,14 @@ import org.apache.pekko.actor.typed.ActorSystem;
  * Runs the peers of the event groups, and tells where they are. Thread-safe. Callbacks on the
  * futures must not block.
  */
-public interface Placement extends GroupingSource {
+public interface Placement {
   /** The name of an event group is this prefix followed by the group's number. */
   String GROUP_PREFIX = PlacementTable.EVENT_GROUP_PREFIX;
 
   /**
    * The event groups that this node is configured for.
    *
-   * @param groups the least number of groups of a new store
+   * @param groups the number of groups, which an existing store must have too
    * @param replicas the number of peers of each group at the first start of a cluster
    * @param machine creates the state machine of a peer
    * @param timeOf when the data in a log entry was written, in milliseconds since 1970
@@ -48,8 +47,7 @@ public interface Placement extends GroupingSource {
       int replicas,
       Supplier<MovableStateMachine<?>> machine,
       Function<LogEntry, Optional<Long>> timeOf,
-      PeerSettings raft,
-      LocalStore store) {}
+      PeerSettings raft) {}
 
   /** Whether the actor system is a node of a Pekko Cluster. */
   static boolean isClusterNode(ActorSystem<?> system) {
@@ -69,6 +67,12 @@ public interface Placement extends GroupingSource {
     return PlacementTable.groupName(number);
   }
 
+  /**
+   * The configured event groups. A node whose store has others is {@link #refused}, so send no
+   * request before they are {@link #placed}.
+   */
+  GroupLayout layout();
+
   /** Starts the peers of this node. Call it once. */
   void start();
 
@@ -78,9 +82,9 @@ public interface Placement extends GroupingSource {
   /** The groups that run state machines of the application. Call it after {@link #start}. */
   MachineGroups machines();
 
-  /** The groups that serve, in the order of their slices. */
+  /** The event groups, in the order of their slices. */
   default List<RaftGroup> groups() {
-    return grouping().layout().numbers().stream().map(this::group).toList();
+    return layout().numbers().stream().map(this::group).toList();
   }
 
   /** Completes when this node may send commands: it knows the groups and their peers. */
@@ -128,14 +132,6 @@ public interface Placement extends GroupingSource {
    * cluster.
    */
   Optional<PlacementOperations> operations();
-
-  /**
-   * Whether all replicas of the new groups have applied their opening, except the lost ones. Call
-   * it only after each of these groups has committed it.
-   */
-  default CompletionStage<Boolean> haveAllReplicasOpened(Grouping.Change change) {
-    return CompletableFuture.completedStage(true);
-  }
 
   /** Whether this node of a cluster started with a data directory that had yet to be filled. */
   default boolean hasNewDataDir() {

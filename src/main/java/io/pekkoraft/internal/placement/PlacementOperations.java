@@ -1,15 +1,11 @@
 package io.pekkoraft.internal.placement;
 
-import io.pekkoraft.admin.LayoutStatus;
 import io.pekkoraft.admin.PlacementStatus;
 import io.pekkoraft.admin.PlacementStatus.State;
-import io.pekkoraft.admin.Problem;
 import io.pekkoraft.admin.RaftStatus;
 import io.pekkoraft.internal.common.util.Ask;
-import io.pekkoraft.internal.common.util.GroupLayout;
 import io.pekkoraft.internal.common.util.RaftDispatchers;
 import io.pekkoraft.internal.common.util.Stages;
-import io.pekkoraft.internal.common.values.LayoutStatusValue;
 import io.pekkoraft.internal.common.values.PlacementStatusValue;
 import io.pekkoraft.internal.common.values.PlacementStatusValue.DataDirValue;
 import io.pekkoraft.internal.common.values.PlacementStatusValue.MoveValue;
@@ -18,14 +14,12 @@ import io.pekkoraft.internal.placement.driver.PlacementGroup;
 import io.pekkoraft.internal.placement.node.PlacementActor;
 import io.pekkoraft.internal.placement.node.PlacementView;
 import io.pekkoraft.internal.placement.plan.Eviction;
-import io.pekkoraft.internal.placement.plan.Grouping;
 import io.pekkoraft.internal.placement.plan.MachinePlanner;
 import io.pekkoraft.internal.placement.plan.PlacementRules;
 import io.pekkoraft.internal.placement.plan.PlacementTable;
 import io.pekkoraft.internal.placement.plan.PlacementTable.DataDir;
 import io.pekkoraft.internal.placement.plan.PlacementTable.DataDirState;
 import io.pekkoraft.internal.placement.plan.PlacementTable.Move;
-import io.pekkoraft.internal.placement.plan.RegroupingPlanner;
 import io.pekkoraft.internal.transport.node.RaftNode;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -35,12 +29,12 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.SortedSet;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.function.UnaryOperator;
 import org.apache.pekko.Done;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.ActorSystem;
@@ -55,7 +49,7 @@ public final class PlacementOperations {
   private final LastWrites lastWrites;
   private final PlacementGroup placementGroup;
   private final ActorRef<PlacementActor.Message> actor;
-  private final StoreSettings settings;
+  private final int configuredReplicas;
 
   PlacementOperations(
       ActorSystem<?> system,
@@ -63,14 +57,14 @@ public final class PlacementOperations {
       GroupClients groups,
       LastWrites lastWrites,
       ActorRef<PlacementActor.Message> actor,
-      StoreSettings settings) {
+      int configuredReplicas) {
     this.system = system;
     this.placementView = placementView;
     this.groups = groups;
     this.lastWrites = lastWrites;
     this.placementGroup = new PlacementGroup(groups);
     this.actor = actor;
-    this.settings = settings;
+    this.configuredReplicas = configuredReplicas;
   }
 
   /**
@@ -91,56 +85,6 @@ public final class PlacementOperations {
     var moves = table.moves().stream().map(move -> moveStatus(table, move)).toList();
     return Stages.all(moves)
         .thenApplyAsync(all -> placementStatus(table, all), RaftDispatchers.clients(system));
-  }
-
-  /** See {@link RegroupingPlanner#problem}. */
-  public Optional<Problem> regroupingProblem() {
-    return placementView.table().flatMap(it -> planner(it, placementView.observation()).problem());
-  }
-
-  /** See {@link GroupingSource#changeGrouping}. */
-  CompletionStage<Grouping> changeGrouping(UnaryOperator<Grouping> change) {
-    return changeTable(table -> table.withGrouping(change.apply(table.grouping())));
-  }
-
-  private RegroupingPlanner planner(PlacementTable table, PlacementRules.Observation observation) {
-    return new RegroupingPlanner(settings.regrouping(), table, observation);
-  }
-
-  private CompletionStage<Grouping> changeTable(UnaryOperator<PlacementTable> change) {
-    return placementGroup
-        .change(change)
-        .thenCompose(table -> applyLocally(table).thenApply(done -> table.grouping()));
-  }
-
-  /**
-   * Begins a regrouping, and pins its number. The present number, and that of a regrouping under
-   * way, are only pinned.
-   *
-   * @return the stored grouping; fails with an {@link IllegalArgumentException} that has the reason
-   *     if the regrouping is refused
-   */
-  public CompletionStage<Grouping> regroup(int groups) {
-    if (groups < settings.minGroups()) {
-      return CompletableFuture.failedStage(
-          new IllegalArgumentException(
-              "The number of groups must be at least pekko-raft.event-store.min-groups = "
-                  + settings.minGroups()
-                  + ", but was "
-                  + groups
-                  + "."));
-    }
-    return changeTable(table -> planner(table, placementView.observation()).chosen(groups));
-  }
-
-  /** Lets the number of groups change by itself again. Completes with the stored grouping. */
-  public CompletionStage<Grouping> regroupAutomatically() {
-    return changeGrouping(it -> it.withPinned(false));
-  }
-
-  /** See {@link Grouping#cancelled(Grouping.End)}. Completes with the stored grouping. */
-  public CompletionStage<Grouping> cancelRegrouping() {
-    return changeGrouping(Grouping::cancelled);
   }
 
   private static Optional<String> nodeNameOf(PlacementTable table, int dataDir) {
@@ -184,12 +128,12 @@ public final class PlacementOperations {
               .map(number -> Collections.frequency(leaders.values(), number))
               .orElse(0));
     }
-    var planner = planner(table, observation);
+    var present = PlacementRules.dataDirNumbers(table, observation.dataDirs());
     var dataDirs = new ArrayList<PlacementStatus.DataDir>();
     table
         .dataDirs()
         .forEach(
-            (number, dataDir) -> dataDirs.add(dataDirStatus(table, number, leaderCounts, planner)));
+            (number, dataDir) -> dataDirs.add(dataDirStatus(table, number, leaderCounts, present)));
     dataDirs.sort(
         Comparator.comparing(PlacementStatus.DataDir::node)
             .thenComparing(PlacementStatus.DataDir::peer));
@@ -202,33 +146,12 @@ public final class PlacementOperations {
         table.paused(),
         table.replicas(),
         table.replicasToChange(),
-        settings.replicas(),
-        layoutStatus(table.grouping(), planner.whyWaiting()),
+        configuredReplicas,
+        table.eventGroupCount(),
         dataDirs,
         moves,
         isBalanced,
         RaftNode.get(system).hasJustStarted() ? List.of() : withoutQuorum(table, observation));
-  }
-
-  private static LayoutStatus layoutStatus(Grouping grouping, Optional<String> whyWaiting) {
-    return new LayoutStatusValue(
-        namesOf(grouping.layout()),
-        grouping.pinned(),
-        grouping
-            .change()
-            .map(
-                it ->
-                    new LayoutStatusValue.RegroupingValue(
-                        namesOf(it.from()),
-                        namesOf(it.to()),
-                        LayoutStatus.Phase.valueOf(it.phase().name()),
-                        it.percent())),
-        grouping.lastEnd().map(it -> LayoutStatus.End.valueOf(it.name())),
-        whyWaiting);
-  }
-
-  private static List<String> namesOf(GroupLayout layout) {
-    return layout.numbers().stream().map(PlacementTable::groupName).toList();
   }
 
   private static List<String> withoutQuorum(
@@ -244,10 +167,7 @@ public final class PlacementOperations {
   }
 
   private static PlacementStatus.DataDir dataDirStatus(
-      PlacementTable table,
-      int number,
-      Map<String, Integer> leaderCounts,
-      RegroupingPlanner planner) {
+      PlacementTable table, int number, Map<String, Integer> leaderCounts, Set<Integer> present) {
     var dataDir = table.dataDirs().get(number);
     var groups = table.groupsOn(number);
     return new DataDirValue(
@@ -257,7 +177,7 @@ public final class PlacementOperations {
         Optional.of(dataDir.zone()).filter(zone -> !zone.isEmpty()),
         eventGroups(groups).size(),
         leaderCounts.getOrDefault(dataDir.id(), 0),
-        planner.whyNoReplica(number));
+        PlacementRules.whyNoReplica(table, number, present));
   }
 
   /** The given groups without {@link PlacementTable#GROUP}. */

@@ -10,6 +10,7 @@ import io.pekkoraft.admin.Problem;
 import io.pekkoraft.admin.Problem.Kind;
 import io.pekkoraft.admin.backup.ArchiveStatus;
 import io.pekkoraft.admin.backup.RestoreDrill;
+import io.pekkoraft.internal.placement.plan.PlacementTable;
 import io.pekkoraft.internal.raft.rules.diagnosis.SameProblems;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -86,6 +87,7 @@ public final class ClusterDiagnosis {
       diagnosis.checkNodes();
       diagnosis.checkDisks();
       diagnosis.checkGroups();
+      diagnosis.checkGrowth();
       diagnosis.checkPeers();
     }
     return diagnosis.problems;
@@ -125,6 +127,40 @@ public final class ClusterDiagnosis {
       problems.add(
           Problem.of(Kind.NODES_FULL, "The disk is full on " + names(full) + ".").withNodes(full));
     }
+  }
+
+  /**
+   * Moves spread whole replicas, so they can't relieve a disk that has only one. The warning comes
+   * at half of the space, because a remedy takes days, and a refill needs room for a second copy.
+   */
+  private void checkGrowth() {
+    var crowded =
+        nodes(
+            node ->
+                eventReplicasOn(node) == 1
+                    && node.disk()
+                        .filter(it -> !it.full() && it.dataBytes() > it.freeBytes())
+                        .isPresent());
+    if (!crowded.isEmpty()) {
+      var text =
+          "A single replica takes more than half of the space on "
+              + names(crowded)
+              + ", so further nodes would not help.";
+      problems.add(
+          Problem.of(Kind.MORE_GROUPS_NEEDED, text)
+              .withNodes(crowded)
+              .withAdvice(
+                  "Enlarge the disks, or move to a store with more groups: see"
+                      + " docs/operations/growing.md."));
+    }
+  }
+
+  private long eventReplicasOn(Node node) {
+    return groups.stream()
+        .filter(group -> PlacementTable.numberOf(group.name()).isPresent())
+        .flatMap(group -> group.replicas().stream())
+        .filter(replica -> replica.node().equals(node.name()))
+        .count();
   }
 
   private void checkData(String node, Disk disk) {

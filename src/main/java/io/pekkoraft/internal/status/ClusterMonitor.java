@@ -6,6 +6,7 @@ import io.pekkoraft.admin.PlacementStatus;
 import io.pekkoraft.admin.Problem;
 import io.pekkoraft.internal.common.clock.ClusterClock;
 import io.pekkoraft.internal.common.util.ExtensionKey;
+import io.pekkoraft.internal.common.util.GroupLayout;
 import io.pekkoraft.internal.common.util.RaftDispatchers;
 import io.pekkoraft.internal.common.util.SystemClock;
 import io.pekkoraft.internal.eventstore.scrub.ScrubStatus;
@@ -13,7 +14,6 @@ import io.pekkoraft.internal.group.EntityTraffic;
 import io.pekkoraft.internal.group.Explanations;
 import io.pekkoraft.internal.placement.MachineGroups;
 import io.pekkoraft.internal.placement.cluster.NodeRoster;
-import io.pekkoraft.internal.placement.plan.Grouping;
 import io.pekkoraft.internal.transport.node.RaftNode;
 import java.time.Duration;
 import java.util.Collections;
@@ -44,14 +44,11 @@ public final class ClusterMonitor implements Extension {
   /**
    * The groups whose members the placement chooses.
    *
-   * @param regrouping the problem of the regrouping that this node drives, or of one that can't
-   *     begin
    * @param placement empty without a cluster, and while this node knows no placement
    */
   @InternalApi
   public record Placed(
-      Supplier<Grouping> grouping,
-      Supplier<Optional<Problem>> regrouping,
+      GroupLayout layout,
       IntSupplier replicas,
       Supplier<Map<String, NodeRoster.Entry>> roster,
       MachineGroups machines,
@@ -103,21 +100,16 @@ public final class ClusterMonitor implements Extension {
   }
 
   /**
-   * The event groups that exist, the placement group and the machine groups that serve; empty until
-   * they have started on this node.
+   * The event groups, the placement group and the machine groups that serve; empty until they have
+   * started on this node.
    */
   public List<String> placedGroups() {
     return placedNow().names();
   }
 
-  /** Whether this is the name of an event group that a regrouping has deleted. */
-  public boolean isDeleted(String group) {
-    return placedNow().isDeleted(group);
-  }
-
   private PlacedGroups placedNow() {
     return new PlacedGroups(
-        placed.map(it -> it.grouping().get()),
+        placed.map(Placed::layout),
         placed.map(it -> it.machines().states()).orElse(Collections.emptySortedMap()));
   }
 
@@ -155,14 +147,8 @@ public final class ClusterMonitor implements Extension {
   private CompletionStage<ClusterStatus> collect(CompletionStage<List<Problem>> ofProjections) {
     serveOtherNodes();
     var groups = placedNow();
-    // The groups that were asked as the serving ones may have been deleted before they answered.
     return new StatusCollector(system, placed, groups, this::usage)
-        .collect(groupNames(groups), ofProjections)
-        .thenCompose(
-            it ->
-                groups.hasSameGroupsAs(placedNow())
-                    ? CompletableFuture.completedStage(it)
-                    : collect(ofProjections));
+        .collect(groupNames(groups), ofProjections);
   }
 
   /** The transport may start after this extension, so this method is called repeatedly. */
@@ -189,7 +175,6 @@ public final class ClusterMonitor implements Extension {
                     QueryUsage.of(system),
                     isOpen,
                     clock(),
-                    placed.flatMap(it -> it.regrouping().get()),
                     ScrubStatus.get(system).disputed(),
                     ScrubStatus.get(system).late()));
   }

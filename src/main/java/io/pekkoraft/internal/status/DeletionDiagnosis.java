@@ -31,7 +31,7 @@ record DeletionDiagnosis(
     var byGroup =
         layout.numbers().stream()
             .map(group -> new ReadHeld(layout.firstSliceOf(group), 0, false))
-            .map(request -> client.ask(layout, request, timeout).thenApply(Held::holders))
+            .map(request -> client.ask(request, timeout).thenApply(Held::holders))
             .map(reply -> reply.exceptionally(silent -> List.of()))
             .toList();
     var holders = Stages.all(byGroup).thenApply(all -> all.stream().flatMap(List::stream).toList());

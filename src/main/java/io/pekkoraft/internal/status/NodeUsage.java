@@ -1,7 +1,6 @@
 package io.pekkoraft.internal.status;
 
 import io.pekkoraft.admin.ClusterStatus.Disk;
-import io.pekkoraft.admin.Problem;
 import io.pekkoraft.internal.adminapi.AdminJson;
 import java.util.List;
 import java.util.Optional;
@@ -17,7 +16,6 @@ record NodeUsage(
     List<QueryUsage> queries,
     boolean openToAnyone,
     Optional<ClockStatus> clock,
-    Optional<Problem> regrouping,
     List<String> disputedGroups,
     Optional<String> lateScrub) {
   byte[] encode() {

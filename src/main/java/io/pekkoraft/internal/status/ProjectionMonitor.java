@@ -95,7 +95,7 @@ public final class ProjectionMonitor {
       var request = new ListProjections(layout.firstSliceOf(group), /* mayBeStale= */ true);
       answers.add(
           client
-              .ask(layout, request, TIMEOUT)
+              .ask(request, TIMEOUT)
               .thenAccept(
                   states -> {
                     states.forEach(state -> stored.put(state.name(), state));

@@ -40,7 +40,6 @@ import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.apache.pekko.actor.Address;
@@ -55,7 +54,6 @@ final class StatusCollector {
   private final Optional<RaftNode> transport;
   private final Optional<Placed> placed;
   private final Set<String> placedGroups;
-  private final Predicate<String> isInactive;
   private final Supplier<CompletionStage<NodeUsage>> ownUsage;
   private final Address self;
   private final Map<String, NodeRoster.Entry> roster;
@@ -86,7 +84,6 @@ final class StatusCollector {
     this.transport = RaftNode.find(system);
     this.placed = placed;
     this.placedGroups = Set.copyOf(groups.names());
-    this.isInactive = groups::isInactive;
     this.ownUsage = ownUsage;
     this.roster = placed.map(it -> it.roster().get()).orElse(Map.of());
     this.self = transport.map(RaftNode::address).orElse(system.address());
@@ -169,29 +166,23 @@ final class StatusCollector {
     }
     var moves = placement.map(PlacementStatus::moves).orElse(List.of());
     var groups = new ArrayList<Group>();
-    var inactive = new ArrayList<Group>();
     var ofPeers = new ArrayList<Problem>();
     for (var request : asked) {
       var rules = rules(request, dataDirs);
       var group = rules.group(placedReplicas(request.group()));
-      if (isInactive.test(group.name())) {
-        inactive.add(group);
-      } else {
-        groups.add(group);
-        rules.problems().filter(it -> !isInTransit(it, group, moves)).forEach(ofPeers::add);
-      }
+      groups.add(group);
+      rules.problems().filter(it -> !isInTransit(it, group, moves)).forEach(ofPeers::add);
     }
     groups.forEach(group -> group.replicas().forEach(replica -> locate(group.name(), replica)));
-    var all = Stream.concat(groups.stream(), inactive.stream()).toList();
     var nodes =
         locations.entrySet().stream()
-            .map(it -> node(it.getKey(), it.getValue(), all, moves))
+            .map(it -> node(it.getKey(), it.getValue(), groups, moves))
             .toList();
     var ownName = names.getOrDefault(self, configuredName());
     var archive = ArchiveNode.get(system).status();
     var hasJustStarted = transport.filter(RaftNode::hasJustStarted).isPresent();
     var disputed = usages.values().stream().flatMap(it -> it.disputedGroups().stream()).toList();
-    var differing = all.stream().filter(group -> disputed.contains(group.name())).toList();
+    var differing = groups.stream().filter(group -> disputed.contains(group.name())).toList();
     var problems =
         new ArrayList<>(ClusterDiagnosis.of(nodes, groups, differing, ofPeers, hasJustStarted));
     placed.ifPresent(it -> problems.addAll(it.machines().problems()));
@@ -203,8 +194,6 @@ final class StatusCollector {
         ownName,
         nodes,
         groups,
-        inactive,
-        placement.map(PlacementStatus::layout),
         moves,
         placement.filter(PlacementStatus::paused).isPresent(),
         TrafficWindow.sum(usages.values().stream().map(NodeUsage::traffic).toList()),
@@ -240,7 +229,6 @@ final class StatusCollector {
     var clocks =
         byName.keySet().stream()
             .flatMap(name -> byName.get(name).clock().flatMap(it -> it.problem(name)).stream());
-    var regrouping = byName.values().stream().flatMap(it -> it.regrouping().stream()).limit(1);
     var scrubs =
         byName.keySet().stream()
             .flatMap(
@@ -250,8 +238,7 @@ final class StatusCollector {
                         .lateScrub()
                         .map(it -> ClusterDiagnosis.ofLateScrub(name, it))
                         .stream());
-    return Stream.of(ClusterDiagnosis.ofOpenPorts(open), clocks, scrubs, regrouping)
-        .flatMap(it -> it);
+    return Stream.of(ClusterDiagnosis.ofOpenPorts(open), clocks, scrubs).flatMap(it -> it);
   }
 
   private String nameOf(Address node, String ownName) {

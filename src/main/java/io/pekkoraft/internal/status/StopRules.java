@@ -4,7 +4,6 @@ import io.pekkoraft.admin.ClusterStatus;
 import io.pekkoraft.admin.ClusterStatus.Group;
 import io.pekkoraft.admin.ClusterStatus.GroupState;
 import io.pekkoraft.admin.ClusterStatus.Replica;
-import io.pekkoraft.admin.LayoutStatus;
 import io.pekkoraft.admin.Problem;
 import io.pekkoraft.admin.Problem.Kind;
 import io.pekkoraft.internal.raft.rules.diagnosis.SameProblems;
@@ -36,7 +35,7 @@ public final class StopRules {
     if (damage.isPresent() && !isDown) {
       return damage.map(Problem::description);
     }
-    var needing = counted(cluster).filter(group -> needs(group, node)).toList();
+    var needing = cluster.groups().stream().filter(group -> needs(group, node)).toList();
     return needing.isEmpty() || isDown
         ? Optional.empty()
         : Optional.of("Without " + node + ", " + describe(cluster, needing));
@@ -49,7 +48,7 @@ public final class StopRules {
    */
   static Optional<String> whyHoldRollout(ClusterStatus cluster) {
     var waiting =
-        counted(cluster)
+        cluster.groups().stream()
             .filter(group -> group.placed() && group.state() != GroupState.HEALTHY)
             .filter(group -> healthyNodes(group).noneMatch(cluster.self()::equals))
             .filter(
@@ -67,19 +66,6 @@ public final class StopRules {
         .filter(move -> move.from().equals(self))
         .findFirst()
         .map(move -> "A replica of " + move.group() + " is still being replaced.");
-  }
-
-  /** The new groups of a regrouping count, because they may begin to serve at any moment. */
-  private static Stream<Group> counted(ClusterStatus cluster) {
-    var coming =
-        cluster
-            .layout()
-            .flatMap(LayoutStatus::regrouping)
-            .map(LayoutStatus.Regrouping::newGroups)
-            .orElse(List.of());
-    return Stream.concat(
-        cluster.groups().stream(),
-        cluster.inactiveGroups().stream().filter(it -> coming.contains(it.name())));
   }
 
   /** None while the reporting node has just started, because a silent node may be running. */
@@ -115,7 +101,7 @@ public final class StopRules {
             .collect(Collectors.joining());
     return groups.size()
         + " of "
-        + counted(cluster).count()
+        + cluster.groups().size()
         + " groups would have no quorum."
         + causes
         + machines;

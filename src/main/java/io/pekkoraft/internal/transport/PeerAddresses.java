@@ -58,10 +58,6 @@ public final class PeerAddresses {
     }
   }
 
-  public synchronized void removeLocator(String group) {
-    locatorsByGroup.remove(group);
-  }
-
   public boolean hasLocator(String group) {
     return locatorsByGroup.containsKey(group);
   }

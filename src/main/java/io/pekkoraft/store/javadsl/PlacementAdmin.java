@@ -9,8 +9,8 @@ import java.util.concurrent.CompletionStage;
 import org.apache.pekko.Done;
 
 /**
- * Shows and controls the placement: how many event groups there are, and which nodes hold their
- * replicas. Obtain an instance from {@link RaftStore#placement} on any node. Thread-safe.
+ * Shows and controls the placement: which nodes hold the replicas of the event groups. Obtain an
+ * instance from {@link RaftStore#placement} on any node. Thread-safe.
  *
  * <pre>{@code
  * var placement = RaftStore.get(system).placement();
@@ -32,8 +32,7 @@ public final class PlacementAdmin {
   }
 
   /**
-   * The replicas and leaders on each node, the replicas that are being moved, and the progress of a
-   * regrouping.
+   * The replicas and leaders on each node, and the replicas that are being moved.
    *
    * @throws IllegalStateException if this node has not received the placement yet
    */
@@ -78,51 +77,6 @@ public final class PlacementAdmin {
    */
   public CompletionStage<Done> setReplicas(int replicas) {
     return operations.setReplicas(replicas);
-  }
-
-  /**
-   * Changes the number of event groups while they serve, and pins it: it no longer changes by
-   * itself until {@link #setGroupsAutomatically} is called.
-   *
-   * <p>The regrouping copies all data into new groups, at {@code
-   * pekko-raft.event-store.regrouping.rate}, so the disks need room for a second copy. Requests
-   * wait briefly while the new groups take over, and the old ones are then deleted. Offsets stay
-   * valid. The regrouping continues after any crash, also of this node. {@link
-   * PlacementStatus#layout} shows its progress, and how it has ended.
-   *
-   * <p>The call may be repeated: the present number, and that of a regrouping under way, are only
-   * pinned.
-   *
-   * @param groups from {@code pekko-raft.event-store.min-groups} to 1024
-   * @return completes when the regrouping has begun; fails with an {@link IllegalArgumentException}
-   *     that has the reason, and changes nothing, if the number is out of range, another regrouping
-   *     is under way, the cluster is degraded, or a disk lacks the room
-   */
-  public CompletionStage<Done> setGroups(int groups) {
-    return operations.regroup(groups).thenApply(stored -> Done.done());
-  }
-
-  /**
-   * Lets the number of event groups change by itself again, after {@link #setGroups} or {@link
-   * #cancelRegrouping} has pinned it. The settings in {@code pekko-raft.event-store.regrouping} say
-   * when it does. A regrouping under way continues.
-   *
-   * @return completes when the choice is stored, before a regrouping begins
-   */
-  public CompletionStage<Done> setGroupsAutomatically() {
-    return operations.regroupAutomatically().thenApply(stored -> Done.done());
-  }
-
-  /**
-   * Cancels the regrouping under way, and pins the present number of groups, so that it does not
-   * begin again by itself. The old groups keep serving, and the new ones are deleted. Does nothing
-   * without a regrouping.
-   *
-   * @return completes when the cancellation is stored; fails with an {@link
-   *     IllegalArgumentException} if the new groups serve already
-   */
-  public CompletionStage<Done> cancelRegrouping() {
-    return operations.cancelRegrouping().thenApply(stored -> Done.done());
   }
 
   /**

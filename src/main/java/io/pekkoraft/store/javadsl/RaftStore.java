@@ -135,9 +135,8 @@ public final class RaftStore implements Extension {
   }
 
   /**
-   * The event groups that serve now, in the order of their slices, for monitoring and
-   * administration. A regrouping replaces them all. Do not send commands to them, and do not change
-   * their members.
+   * The event groups, in the order of their slices, for monitoring and administration. Do not send
+   * commands to them, and do not change their members.
    */
   public List<RaftGroup> groups() {
     return Node.get(system).groups();
@@ -147,8 +146,7 @@ public final class RaftStore implements Extension {
    * The name of an event group, as it appears in logs, metrics and {@code ctl}: {@code events-0}
    * for the first.
    *
-   * @param number the number of the group. The groups of a new or restored store begin at 0, and
-   *     each regrouping takes the next unused numbers
+   * @param number from 0 to {@code pekko-raft.event-store.groups} - 1
    */
   public static String groupName(int number) {
     return Placement.groupName(number);

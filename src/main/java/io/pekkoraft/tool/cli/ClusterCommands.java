@@ -72,7 +72,6 @@ final class ClusterCommands {
     if (cluster.paused()) {
       ctl.println("Moves are paused. Continue with `ctl placement resume`.");
     }
-    cluster.layout().map(GroupsCommand::describe).ifPresent(ctl::println);
     ctl.println(
         "Nodes that may fail: "
             + cluster.toleratedFailures()

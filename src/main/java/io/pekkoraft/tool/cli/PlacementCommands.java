@@ -96,7 +96,7 @@ final class PlacementCommands {
       ctl.out().println();
       moves(placement.moves()).print(ctl.out());
     }
-    ctl.println(GroupsCommand.describe(placement.layout()));
+    ctl.println("The store has " + BackupCommand.count(placement.groups(), "event group") + ".");
     ctl.println(summary(placement));
     if (placement.replicas() != placement.configuredReplicas()) {
       ctl.println(

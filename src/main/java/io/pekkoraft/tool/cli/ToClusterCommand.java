@@ -41,8 +41,8 @@ final class ToClusterCommand extends JournalCommand.DirectoryCommand {
 
   @Override
   public Integer call() {
-    requireOnlyEventStore(verify());
-    var result = progress.of(this::convert);
+    var groups = countEventGroups(verify());
+    var result = progress.of(listener -> convert(groups, listener));
     println(
         String.format(
             Locale.ROOT,
@@ -54,7 +54,8 @@ final class ToClusterCommand extends JournalCommand.DirectoryCommand {
     return ExitCode.OK;
   }
 
-  private void requireOnlyEventStore(DataVerifier.Report report) {
+  /** Refuses a directory that has anything else. */
+  private int countEventGroups(DataVerifier.Report report) {
     if (!report.isIntact()) {
       throw VerifyCommand.damaged(this, report, "");
     }
@@ -73,6 +74,7 @@ final class ToClusterCommand extends JournalCommand.DirectoryCommand {
           "also has plain groups, or actors on the local journal, which this command would leave"
               + " behind. Use `ctl backup` and `backup restore`; they include plain groups.");
     }
+    return (int) names.stream().distinct().count();
   }
 
   private CommandException refusal(String problem) {
@@ -80,10 +82,10 @@ final class ToClusterCommand extends JournalCommand.DirectoryCommand {
         ExitCode.FAILED, "[" + directory + "] " + problem + " Nothing was changed.");
   }
 
-  private RestoreResult convert(Consumer<BackupProgress> listener) {
+  private RestoreResult convert(int groups, Consumer<BackupProgress> listener) {
     var backup = directory.resolve("to-cluster-" + UUID.randomUUID());
     try {
-      backUp(backup, listener);
+      backUp(groups, backup, listener);
       return Backups.restore(backup, RestoreTarget.of(targets).withCluster(true), listener);
     } finally {
       Stream.ofNullable(backup.toFile().listFiles()).flatMap(Stream::of).forEach(File::delete);
@@ -91,9 +93,15 @@ final class ToClusterCommand extends JournalCommand.DirectoryCommand {
     }
   }
 
-  private void backUp(Path backup, Consumer<BackupProgress> listener) {
+  private void backUp(int groups, Path backup, Consumer<BackupProgress> listener) {
     var settings =
-        Map.of("data-dir", directory.toString(), "snapshots.dir", snapshots().toString());
+        Map.of(
+            "data-dir",
+            directory.toString(),
+            "snapshots.dir",
+            snapshots().toString(),
+            "event-store.groups",
+            groups);
     try (var node = MigrationNode.start(ConfigFactory.parseMap(settings).atKey("pekko-raft"))) {
       Node.get(node.system()).ready().toCompletableFuture().join();
       new BackupWriter(backup, Long.MAX_VALUE, listener, () -> false)

@@ -50,9 +50,6 @@ public record MigrationNode(ActorSystem<Void> system) implements AutoCloseable {
         Map.of(
             Node.MIGRATING,
             true,
-            // The comparison at the end of a copy would take a regrouping for a write.
-            "pekko-raft.event-store.regrouping.automatic",
-            false,
             "pekko.cluster.configuration-compatibility-check.checkers.migration",
             JoinCheck.class.getName());
     return create(ConfigFactory.parseMap(own).withFallback(settings));
@@ -111,7 +108,7 @@ public record MigrationNode(ActorSystem<Void> system) implements AutoCloseable {
     var start = System.nanoTime();
     while (true) {
       var storing =
-          node.placement().grouping().numbers().stream()
+          node.placement().layout().numbers().stream()
               .flatMap(group -> node.placement().peers(group).stream())
               .map(
                   peer -> node.placement().nodeOf(peer).map(Address::hostPort).orElse(peer.value()))

@@ -56,7 +56,7 @@ class RaftManagementTest {
   private ActorSystem<?> start(String settings) {
     var kit =
         ActorTestKit.create(
-            ConfigFactory.parseString("pekko-raft.event-store.min-groups = 2\n" + settings)
+            ConfigFactory.parseString("pekko-raft.event-store.groups = 2\n" + settings)
                 .withFallback(ConfigFactory.load("in-memory.conf"))
                 .resolve());
     kits.add(kit);

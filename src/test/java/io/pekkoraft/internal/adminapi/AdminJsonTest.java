@@ -85,7 +85,6 @@ class AdminJsonTest {
                      "healthyReplicas": 1, "refusesWrites": false, "wantedReplicas": 3,
                      "leaderProgressing": true, "progressing": true,
                      "replicas": [{"peer": "s1", "node": "n1", "leader": true, "problem": null}]}],
-         "inactiveGroups": [], "layout": null,
          "moves": [{"group": "g", "from": "n1", "to": "n2", "progress": 0.5}],
          "readers": [{"node": "n1", "query": "all events", "readers": 2, "lagMillis": 5}],
          "traffic": [{"type": "Show", "perSecond": 2.5, "failuresPerSecond": 0.0,

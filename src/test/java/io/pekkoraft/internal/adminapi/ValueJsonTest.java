@@ -19,9 +19,7 @@ class ValueJsonTest {
           """
           {"version": 1, "paused": false, "replicas": 3, "replicasToChange": 0,
            "configuredReplicas": 3, "balanced": false, "withoutQuorum": [],
-           "layout": {"groups": ["a"], "pinned": true, "lastEnd": "out-of-space", "whyWaiting": null,
-                      "regrouping": {"oldGroups": ["a"], "newGroups": ["b"], "phase": "copying",
-                                     "percent": 40}},
+           "groups": 2,
            "dataDirs": [{"node": "a", "peer": "p1", "state": "up", "zone": null, "replicas": 1,
                          "leaders": 0, "whyNoReplica": null}],
            "moves": [{"group": "g", "from": "a", "to": null, "progress": 0.5}]}\

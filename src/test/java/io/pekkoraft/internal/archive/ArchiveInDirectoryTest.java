@@ -24,9 +24,6 @@ import io.pekkoraft.internal.eventstore.BitFlips;
 import io.pekkoraft.internal.eventstore.Offsets;
 import io.pekkoraft.internal.eventstore.replica.NewStore;
 import io.pekkoraft.internal.eventstore.schema.WriterHandover;
-import io.pekkoraft.internal.node.Node;
-import io.pekkoraft.internal.placement.plan.Grouping;
-import io.pekkoraft.persistence.javadsl.RaftReadJournal;
 import io.pekkoraft.store.javadsl.Backups;
 import io.pekkoraft.store.javadsl.RaftStore;
 import java.nio.file.Files;
@@ -36,15 +33,9 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
-import java.util.concurrent.Callable;
-import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.apache.pekko.actor.CoordinatedShutdown;
 import org.apache.pekko.actor.typed.ActorSystem;
-import org.apache.pekko.persistence.query.EventEnvelope;
-import org.apache.pekko.persistence.query.Offset;
-import org.apache.pekko.persistence.query.PersistenceQuery;
-import org.apache.pekko.stream.javadsl.Sink;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.DisplayName;
@@ -220,96 +211,20 @@ class ArchiveInDirectoryTest {
 
   @Test
   @FullTier
-  @DisplayName(
-      "one base restores the times before, during and after regroupings as prefixes of the order")
-  void regroupings() throws Exception {
+  @DisplayName("each node can ask for a base")
+  void baseRequests() throws Exception {
     var nodes =
         Stream.of("n1", "n2", "n3")
             .map(name -> systems.startNode(name, "store", archiving()))
             .toList();
-    var node = nodes.get(0);
-    var placement = Node.get(node).placement();
-    var notebooks =
-        IntStream.range(0, 6).mapToObj(it -> Notebook.spawn(node, "Note|" + it * 7919)).toList();
-    Callable<Grouping> write =
-        () -> {
-          for (var notebook : notebooks) {
-            await(Notebook.write(node, notebook, "a"));
-          }
-          return placement.grouping();
-        };
-    write.call();
-    var before = awaitArchived(node);
-    var first = placement.grouping().layout();
-    await(placement.changeGrouping(it -> it.begun(3)));
-    awaitValue(write, it -> !it.layout().equals(first));
-    var during = Instant.now();
-    awaitValue(write, it -> it.change().isEmpty());
-    await(placement.changeGrouping(it -> it.begun(2)));
-    awaitValue(write, it -> it.change().isEmpty());
-    var after = awaitArchived(node);
-    var order = allEvents(node);
-    assertThat(status(node).warnings()).isEmpty();
-    systems.close();
+    await(Notebook.write(nodes.get(0), ID, "a"));
+    awaitArchived(nodes.get(0));
 
-    for (var time : List.of(before, during, after)) {
-      var name = "at-" + time.toEpochMilli();
-      var target = RestoreTarget.of(List.of(directory.resolve(name))).withCluster(false);
-      Backups.restoreArchive(archive.toString(), Optional.of(time), target, progress -> {});
-      var system = systems.start(name, "pekko-raft.client.timeout = 60s");
-      assertThat(allEvents(system))
-          .isEqualTo(
-              order.stream().takeWhile(it -> it.timestamp() <= time.toEpochMilli()).toList());
-      assertThat(await(Notebook.write(system, "Note|0", "b"))).matches("a+b");
-      PersistenceSystems.stop(system);
-    }
-    var planner = Archive.at(archive.toString()).planner();
-    assertThat(planner.catalog().inventory().bases()).hasSize(1);
-    assertThat(planner.to(RestorePoint.at(before)).groups()).isEqualTo(first.count());
-    assertThat(planner.to(RestorePoint.newest()).groups()).isEqualTo(2);
-  }
-
-  @Test
-  @FullTier
-  @DisplayName(
-      "a regrouping ends without an archive that has failed, which then reports a gap; each node"
-          + " can ask for a base")
-  void failsDuringRegrouping() throws Exception {
-    var settings = archiving() + "pekko-raft.archive.max-regrouping-delay = 0s";
-    var nodes =
-        Stream.of("n1", "n2", "n3")
-            .map(name -> systems.startNode(name, "store", settings))
-            .toList();
-    var node = nodes.get(0);
-    awaitValue(() -> status(node).lastDrill(), Optional::isPresent);
-    var share = Files.move(archive.getParent(), directory.resolve("share"));
-    await(Notebook.write(node, ID, "a"));
-    var placement = Node.get(node).placement();
-    var first = placement.grouping().layout();
-    await(placement.changeGrouping(it -> it.begun(2)));
-    for (var each : nodes) {
-      awaitValue(
-          Node.get(each).placement()::grouping,
-          it -> it.change().isEmpty() && !it.layout().equals(first));
-    }
-    await(Notebook.write(node, ID, "b"));
-
-    Files.move(share, archive.getParent());
-    awaitArchived(node);
-    assertThat(status(node).warnings()).anyMatch(it -> it.contains("has a gap after"));
     for (var each : nodes) {
       var backups = RaftStore.get(each).backups();
       awaitUntil(() -> await(backups.requestBase().handle((status, failure) -> failure == null)));
     }
-    assertThat(restored(Optional.empty())).isEqualTo("ab");
-  }
-
-  private static List<EventEnvelope> allEvents(ActorSystem<?> system) throws Exception {
-    return await(
-        PersistenceQuery.get(system)
-            .getReadJournalFor(RaftReadJournal.class, RaftReadJournal.Identifier())
-            .currentAllEvents(Offset.noOffset())
-            .runWith(Sink.seq(), system));
+    assertThat(restored(Optional.empty())).isEqualTo("a");
   }
 
   @Test

@@ -13,8 +13,6 @@ import java.util.TreeMap;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
 
 /** The status is what a restore would find, whatever happens to the location. */
 class ArchiveLocationTest extends ArchiveFixture {
@@ -372,15 +370,11 @@ class ArchiveLocationTest extends ArchiveFixture {
     assertRefusedOnAllNodes(copy, "a copy of its disks has run");
   }
 
-  @ParameterizedTest
-  @ValueSource(booleans = {false, true})
+  @Test
   @DisplayName("the original does not continue the times that an idle copy has called complete")
-  void idleCopyMeanwhile(boolean regroups) {
+  void idleCopyMeanwhile() {
     writeAndArchive();
     var copy = cluster.copyAt("/data");
-    if (regroups) {
-      cluster.regroup(2);
-    }
     write();
     var time = copy.catchUp();
     copy.runFor(Duration.ofMinutes(3));

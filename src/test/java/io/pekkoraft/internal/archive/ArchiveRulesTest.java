@@ -55,7 +55,7 @@ class ArchiveRulesTest extends ArchiveFixture {
   void idle() {
     writeAndArchive();
     var now = Offsets.at(EpochMicros.of(cluster.now()));
-    cluster.archiver().awaitWatermark(cluster.grouping().layout(), now); // A reader's ceilings.
+    cluster.archiver().awaitWatermark(now); // A reader's ceilings.
     cluster.archiver().rounds();
     var wakings = cluster.wakings;
 

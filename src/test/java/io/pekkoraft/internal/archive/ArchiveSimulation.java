@@ -7,7 +7,6 @@ import io.pekkoraft.admin.backup.RestorableRange;
 import io.pekkoraft.internal.common.clock.ClusterClock;
 import io.pekkoraft.internal.eventstore.FeedPage;
 import io.pekkoraft.internal.eventstore.TestEvents;
-import io.pekkoraft.internal.placement.plan.Grouping;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
@@ -28,8 +27,8 @@ import java.util.TreeSet;
 
 /**
  * Runs the archive through episodes of faults, and judges it by true time. In each episode clocks
- * jump, the object store fails in several ways, archivers crash or are deposed, and the store
- * regroups; then it is calm.
+ * jump, the object store fails in several ways, and archivers crash or are deposed; then it is
+ * calm.
  *
  * <p>A jump of most clocks ends within the settling time, and while it lasts the nodes do not all
  * restart. No evidence would tell that from a correction.
@@ -87,12 +86,6 @@ public final class ArchiveSimulation {
     var end = cluster.catchUp().plus(time);
     store.hook = this::interfere;
     store.upload = this::upload;
-    cluster.beforeFences =
-        () -> {
-          if (isFaulty && !ArchiveFixture.isIn("openCut") && random.nextInt(200) == 0) {
-            advanceRegrouping();
-          }
-        };
     while (cluster.now().isBefore(end)) {
       isFaulty = true;
       stepFor(FAULTS);
@@ -115,9 +108,6 @@ public final class ArchiveSimulation {
   private void stepFor(Duration time) {
     for (var end = cluster.now().plus(time); cluster.now().isBefore(end); ) {
       var step = 1000 + random.nextInt(MAX_STEP_MILLIS);
-      if (random.nextInt(3) == 0) {
-        endSeal();
-      }
       if (isFaulty && random.nextInt(4) == 0) {
         beginFault();
       }
@@ -152,7 +142,6 @@ public final class ArchiveSimulation {
       member.rounds();
       member.runBackgroundTasks();
       member.status().newest().ifPresent(this::offer);
-      cluster.finishIfReleasedBy(member);
     } catch (Crash crash) {
       count("crash");
       member.restart();
@@ -184,7 +173,7 @@ public final class ArchiveSimulation {
   }
 
   private void beginFault() {
-    switch (random.nextInt(16)) {
+    switch (random.nextInt(14)) {
       case 0 -> {
         count("jump of one clock");
         anyMember().shift = anyJump();
@@ -218,39 +207,12 @@ public final class ArchiveSimulation {
             it -> it.believesItLeads = it == cluster.archiver() && random.nextBoolean());
         anyMember().lead(group, random.nextInt(3));
       }
-      case 13 -> advanceRegrouping();
-      case 14 -> {
-        count("outdated table");
-        cluster.members.forEach(it -> it.outdated = Optional.empty());
-        anyMember().outdated = Optional.of(cluster.grouping());
-      }
       default -> {
         if (areMostClocksRight() && random.nextInt(3) == 0) {
           count("restart of all nodes");
           cluster.restartAfter(Duration.ofSeconds(random.nextInt(90)));
         }
       }
-    }
-  }
-
-  private void advanceRegrouping() {
-    if (cluster.grouping().change().isEmpty()) {
-      cluster.seal(1 + random.nextInt(4));
-    }
-    if (random.nextBoolean()) {
-      endSeal();
-    }
-  }
-
-  private void endSeal() {
-    if (!cluster.grouping().isIn(Grouping.Phase.SEALING)) {
-      return;
-    } else if (random.nextInt(4) == 0) {
-      count("lifted seal");
-      cluster.cancel();
-    } else {
-      count("regrouping");
-      cluster.switchOver();
     }
   }
 
@@ -265,11 +227,9 @@ public final class ArchiveSimulation {
   private void endFaults() {
     isFaulty = false;
     endOutage();
-    endSeal();
     for (var member : cluster.members) {
       member.shift = Duration.ZERO;
       member.believesItLeads = false;
-      member.outdated = Optional.empty();
     }
   }
 
@@ -347,7 +307,6 @@ public final class ArchiveSimulation {
         .anyMatch(it -> it.contains(soon) && it.contains(cluster.now().minusSeconds(1)));
     assertThat(cluster.members)
         .allSatisfy(it -> assertThat(it.status().age()).isLessThan(Duration.ofSeconds(2)));
-    assertThat(cluster.grouping().change()).isEmpty();
     assertThat(cluster.archiver().status().lastDrill().orElseThrow().failure()).isEmpty();
   }
 

@@ -43,9 +43,6 @@ class ArchiveSimulationTest {
             "short or late listings",
             "late upload",
             "election",
-            "regrouping",
-            "lifted seal",
-            "outdated table",
             "crash");
   }
 }

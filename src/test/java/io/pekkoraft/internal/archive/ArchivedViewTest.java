@@ -55,15 +55,13 @@ class ArchivedViewTest {
   @Test
   @DisplayName(
       "a restore to any offset or instant has the fold of the restored events up to the view's"
-          + " offset, with skewed clocks, and across regroupings and a rebuild")
+          + " offset, with skewed clocks, and across a rebuild")
   void eachCut() {
     cluster.members.forEach(it -> it.shift = Duration.ofMillis(-random.nextInt(20)));
     cluster.catchUp();
     var instants = new ArrayList<>(project());
-    cluster.regroup(2);
     instants.addAll(project());
     cluster.run(new Clear(VIEW, 0, /* drops= */ false));
-    cluster.regroup(4);
     instants.addAll(project());
 
     var offsets = writes.stream().map(RestorePoint::atOffset).map(this::restoreAndCheck);
@@ -81,7 +79,7 @@ class ArchivedViewTest {
     for (var round = 0; round < ROUNDS; round++) {
       cluster.run(anyEvents());
       // Like a query by tag, it reads up to a watermark of all groups.
-      var watermark = cluster.archiver().awaitWatermark(cluster.grouping().layout(), 0);
+      var watermark = cluster.archiver().awaitWatermark(0);
       var commit = commitOf(eventsUpTo(watermark, cluster.data()));
       IntStream.range(0, 3).forEach(i -> cluster.submit(anyEvents()));
       var outcome = cluster.submit(commit);

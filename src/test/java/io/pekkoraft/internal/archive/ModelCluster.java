@@ -12,13 +12,10 @@ import io.pekkoraft.internal.common.clock.LogicalClock;
 import io.pekkoraft.internal.common.util.Bytes;
 import io.pekkoraft.internal.common.util.FormatVersions;
 import io.pekkoraft.internal.common.util.GroupLayout;
-import io.pekkoraft.internal.eventstore.CopyPosition;
 import io.pekkoraft.internal.eventstore.EventRequest;
 import io.pekkoraft.internal.eventstore.EventRequest.Watch;
-import io.pekkoraft.internal.eventstore.Exported;
 import io.pekkoraft.internal.eventstore.Feed;
 import io.pekkoraft.internal.eventstore.FeedPage;
-import io.pekkoraft.internal.eventstore.GroupState;
 import io.pekkoraft.internal.eventstore.Offsets;
 import io.pekkoraft.internal.eventstore.TestEvents;
 import io.pekkoraft.internal.eventstore.replica.Backlog;
@@ -28,13 +25,10 @@ import io.pekkoraft.internal.eventstore.replica.Fence;
 import io.pekkoraft.internal.eventstore.replica.Mutations;
 import io.pekkoraft.internal.eventstore.replica.StoreView;
 import io.pekkoraft.internal.eventstore.schema.InMemoryEventGroup;
-import io.pekkoraft.internal.eventstore.schema.Regrouping;
-import io.pekkoraft.internal.eventstore.schema.WriterHandover;
 import io.pekkoraft.internal.eventstore.writer.HybridClock;
 import io.pekkoraft.internal.eventstore.writer.LoggedGroup;
 import io.pekkoraft.internal.objectstore.ObjectStore;
 import io.pekkoraft.internal.placement.Placement;
-import io.pekkoraft.internal.placement.plan.Grouping;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.time.Instant;
@@ -73,7 +67,6 @@ final class ModelCluster {
           Duration.ofHours(3),
           Duration.ofHours(2),
           1 << 20,
-          Duration.ofMinutes(30),
           Duration.ofMinutes(5));
 
   /** So small that most rounds need several pages and segments. */
@@ -103,9 +96,9 @@ final class ModelCluster {
 
   private long id;
   private final World world;
-  private Grouping grouping;
+  private final GroupLayout layout;
 
-  /** By their numbers. The new groups of a regrouping exist from its switch on. */
+  /** By their numbers. */
   private final Map<Integer, Group> existing = new TreeMap<>();
 
   private final class Group {
@@ -143,17 +136,6 @@ final class ModelCluster {
       var result = logged.submit(request);
       commitUntil(result::isDone);
       return result.join();
-    }
-
-    WriterHandover stored() {
-      return WriterHandover.read(logged.data());
-    }
-
-    /** The scripted fence has no digest. */
-    GroupState state() {
-      var state = run(new EventRequest.ReadState(0));
-      var filled = position((int) state.filledBatch());
-      return new GroupState(state.kind(), state.step(), filled.batch(), filled.digest());
     }
 
     BatchPosition position(int batch) {
@@ -195,12 +177,12 @@ final class ModelCluster {
   }
 
   ModelCluster(long id, ObjectStore store, int nodes, int groupCount) {
-    this(id, new Archive(store), new World(), nodes, Grouping.first(groupCount));
-    found(grouping.layout());
+    this(id, new Archive(store), new World(), nodes, new GroupLayout(groupCount));
+    layout.numbers().forEach(it -> new Group(it, LoggedGroup::new));
   }
 
-  private ModelCluster(long id, Archive archive, World world, int nodes, Grouping grouping) {
-    this.grouping = grouping;
+  private ModelCluster(long id, Archive archive, World world, int nodes, GroupLayout layout) {
+    this.layout = layout;
     this.id = id;
     this.archive = archive;
     this.world = world;
@@ -210,98 +192,16 @@ final class ModelCluster {
     exchangeClocks();
   }
 
-  private void found(GroupLayout layout) {
-    layout.numbers().forEach(it -> new Group(it, clock -> new LoggedGroup(it, grouping, clock)));
+  private <T> List<T> each(Function<Group, T> ofGroup) {
+    return existing.values().stream().map(ofGroup).toList();
   }
 
-  Grouping grouping() {
-    return grouping;
-  }
-
-  private void store(Grouping next) {
-    grouping = next;
-    existing.values().forEach(group -> group.logged.follow(next));
-    existing.keySet().retainAll(next.numbers());
-  }
-
-  /** Begins a regrouping, and seals the old groups. */
-  void seal(int count) {
-    store(grouping.begun(count).sealing());
-    for (var group : groupsOf(grouping.layout())) {
-      group.commitUntil(
-          () -> group.stored().state().filter(it -> it.step() == grouping.step()).isPresent());
-    }
-  }
-
-  void cancel() {
-    store(grouping.cancelled());
-  }
-
-  /** Copies the sealed groups, and switches. The new groups have yet to commit their openings. */
-  void switchOver() {
-    var from = grouping.layout();
-    var to = grouping.change().orElseThrow().to();
-    var end = new CopyPosition(1, 1, 0, CopyPosition.END, grouping.step());
-    var floor = 0L;
-    found(to);
-    for (var source : groupsOf(from)) {
-      Regrouping.divide(keysOf(source.logged.data(), ""), from, source.number, to)
-          .forEach(
-              (target, part) -> {
-                var steps = List.of(new Exported.Step(part.bytes(), end));
-                existing
-                    .get(target)
-                    .run(new EventRequest.Import(0, source.number, CopyPosition.START, steps));
-              });
-      floor = Math.max(floor, Math.max(source.stored().lastOffset(), source.stored().ceiling()));
-    }
-    groupsOf(to).forEach(group -> group.trimmedTo = group.logged.log().size());
-    store(grouping.switched(floor));
-  }
-
-  void regroup(int count) {
-    seal(count);
-    switchOver();
-  }
-
-  /** Deletes the old groups, whatever the archive has. */
-  void finish() {
-    groupsOf(grouping.layout()).forEach(group -> group.run(Watch.end(0)));
-    store(grouping.finished());
-  }
-
-  /** As the regrouper does on a node. */
-  void finishIfReleasedBy(Member member) {
-    if (grouping.isIn(Grouping.Phase.SWITCHED)
-        && member.hold.releases(grouping.change().orElseThrow(), Optional.of(member.archiver))) {
-      finish();
-    }
-  }
-
-  private List<Group> groupsOf(GroupLayout layout) {
-    if (!existing.keySet().containsAll(layout.numbers())) {
-      throw new IllegalStateException("No replica of " + layout + " exists.");
-    }
-    return layout.numbers().stream().map(existing::get).toList();
-  }
-
-  private <T> List<T> each(GroupLayout layout, Function<Group, T> ofGroup) {
-    return groupsOf(layout).stream().map(ofGroup).toList();
-  }
-
-  private void requireServing(GroupLayout layout) {
-    if (!layout.equals(grouping.layout()) || grouping.isIn(Grouping.Phase.SEALING)) {
-      throw new IllegalStateException("No replica of " + layout + " serves.");
-    }
-  }
-
-  /** Those that serve. */
   List<LoggedGroup> groups() {
-    return each(grouping.layout(), it -> it.logged);
+    return each(it -> it.logged);
   }
 
   List<Long> trimmedTo() {
-    return each(grouping.layout(), it -> it.trimmedTo);
+    return each(it -> it.trimmedTo);
   }
 
   /** Gives the groups new ids while the nodes run, as {@code pekko-raft recover} does. */
@@ -312,7 +212,7 @@ final class ModelCluster {
 
   /** A cluster that starts on a copy of the disks. */
   ModelCluster copyAt(String path) {
-    var copy = new ModelCluster(id, archive, world, members.size(), grouping);
+    var copy = new ModelCluster(id, archive, world, members.size(), layout);
     for (var number = 0; number < members.size(); number++) {
       copy.members.get(number).saved = members.get(number).saved;
       copy.members.get(number).path = path;
@@ -339,13 +239,9 @@ final class ModelCluster {
     /** Whether it takes itself for the archiver although it was deposed. */
     boolean believesItLeads;
 
-    /** The table that it keeps although there are newer ones. */
-    Optional<Grouping> outdated = Optional.empty();
-
     ClusterClock clock;
     HybridClock offsets;
     Archiver archiver;
-    private RegroupingHold hold;
     private BackgroundTasks backgroundTasks;
     private long startMicros;
     private Optional<String> problem;
@@ -370,7 +266,6 @@ final class ModelCluster {
               saved,
               it -> saved = Optional.of(it));
       archiver = new Archiver(archive, this, lastSeen, settings.interval(), environment);
-      hold = new RegroupingHold(settings, nanoTime);
       backgroundTasks =
           new BackgroundTasks(
               archive, this, archiver, settings, environment, size -> {}, DRILL_KEYS);
@@ -386,7 +281,7 @@ final class ModelCluster {
     }
 
     void lead(int index, int surviving) {
-      groupsOf(grouping.layout()).get(index).elect(this, surviving);
+      existing.get(index).elect(this, surviving);
     }
 
     private Stream<Member> others() {
@@ -434,14 +329,8 @@ final class ModelCluster {
     }
 
     @Override
-    public Grouping grouping() {
-      return outdated.orElse(grouping);
-    }
-
-    @Override
     public boolean isArchiver() {
-      var first = existing.get(grouping().layout().first());
-      return first != null && first.leader == this || believesItLeads;
+      return archiver() == this || believesItLeads;
     }
 
     @Override
@@ -450,33 +339,27 @@ final class ModelCluster {
     }
 
     @Override
-    public List<Survey> survey(GroupLayout layout) {
-      return each(layout, it -> new Survey(it.end(), isConfirmed, doAllAnswer, List.of(it::page)));
+    public List<Survey> survey() {
+      return each(it -> new Survey(it.end(), isConfirmed, doAllAnswer, List.of(it::page)));
     }
 
     @Override
-    public long awaitWatermark(GroupLayout layout, long atLeast) {
+    public long awaitWatermark(long atLeast) {
       wakings++;
-      requireServing(layout);
       long highest =
-          each(layout, it -> it.run(Watch.end(0)).lastOffset()).stream().reduce(atLeast, Math::max);
+          each(it -> it.run(Watch.end(0)).lastOffset()).stream().reduce(atLeast, Math::max);
       var target = Offsets.at(Offsets.microsOf(highest));
-      for (var group : groupsOf(layout)) {
+      for (var group : existing.values()) {
         while (group.run(Watch.until(0, target)).watermark() < target) {}
       }
       return target;
     }
 
     @Override
-    public List<Fence> fences(GroupLayout layout) {
+    public List<Fence> fences() {
       wakings++;
       beforeFences.run();
-      return each(layout, it -> new Fence(0, it.end().batch(), it.end().digest(), List.of()));
-    }
-
-    @Override
-    public List<GroupState> states(GroupLayout layout) {
-      return each(layout, Group::state);
+      return each(it -> new Fence(0, it.end().batch(), it.end().digest(), List.of()));
     }
 
     @Override
@@ -495,13 +378,7 @@ final class ModelCluster {
 
     @Override
     public BackupContent openCut() {
-      var layout = grouping().layout();
-      requireServing(layout);
-      if (grouping.isIn(Grouping.Phase.SWITCHED)) {
-        awaitWatermark(layout, 0); // The real cut is repeated until the groups have opened.
-      }
-      return new ModelCut(
-          layout, fences(layout), each(layout, it -> pages.apply(keysOf(it.logged.data(), ""))));
+      return new ModelCut(layout, fences(), each(it -> pages.apply(keysOf(it.logged.data(), ""))));
     }
   }
 
@@ -563,7 +440,7 @@ final class ModelCluster {
   }
 
   Member archiver() {
-    return existing.get(grouping.layout().first()).leader;
+    return existing.get(0).leader;
   }
 
   /** No round runs meanwhile. */
@@ -597,7 +474,6 @@ final class ModelCluster {
     archiver().rounds();
     archiver().runBackgroundTasks();
     archiver().others().forEach(Member::rounds);
-    finishIfReleasedBy(members.get(0));
   }
 
   /** Takes steps of a minute. */
@@ -630,7 +506,7 @@ final class ModelCluster {
   }
 
   private Group groupOf(EventRequest<?> request) {
-    return existing.get(grouping.layout().numberOfSlice(request.slice()));
+    return existing.get(layout.numberOfSlice(request.slice()));
   }
 
   List<InMemoryEventGroup> data() {
@@ -679,9 +555,9 @@ final class ModelCluster {
     existing.values().forEach(group -> group.trimmedTo = group.end().batch());
   }
 
-  /** All keys but the ceiling, which each round may raise, and those of a regrouping. */
+  /** All keys but the ceiling, which each round may raise. */
   static Mutations content(StoreView view) {
-    return keysOf(view, "cm");
+    return keysOf(view, "c");
   }
 
   private static Mutations keysOf(StoreView view, String withoutKinds) {

@@ -176,13 +176,10 @@ class BackupAndRestoreTest {
   }
 
   @Test
-  @DisplayName(
-      "a restored store needs no setting for its groups, and plain groups can get other peers")
+  @DisplayName("plain groups can get other peers")
   void otherPeers() throws Exception {
     restore(backup, shared.resolve("other"), "--replicas", 1, "--peers", "x").exits(0);
-    var system =
-        systems.start(
-            "other", SETTINGS + "pekko-raft.event-store { min-groups = 1, replicas = 1 }");
+    var system = systems.start("other", SETTINGS + "pekko-raft.event-store { replicas = 1 }");
     assertThat(Node.get(system).groups()).hasSize(3);
     var sum = RaftGroup.spawn(system, "sum", PeerId.setOf("x"), SumMachine::new);
     assertThat(await(sum.read(new SumMachine.Get()))).isEqualTo(42);

@@ -113,7 +113,7 @@ class BackupOverNodesTest {
   @BeforeAll
   void start(@TempDir Path temporary) throws Exception {
     directory = temporary;
-    nodes = new ClusterNodes(directory, "pekko-raft.event-store.min-groups = " + GROUPS);
+    nodes = new ClusterNodes(directory, "pekko-raft.event-store.groups = " + GROUPS);
     nodes.startThree();
     nodes.initAll();
     awaitUntil(() -> await(RaftStore.get(nodes.system("n1")).placement().status()).balanced());
@@ -148,7 +148,13 @@ class BackupOverNodesTest {
     Backups.restore(backup, RestoreTarget.of(List.of(data)).withCluster(false).withReplicas(1));
     var config =
         ConfigFactory.parseMap(
-            Map.of("pekko-raft.data-dir", data.toString(), "pekko-raft.event-store.replicas", 1));
+            Map.of(
+                "pekko-raft.data-dir",
+                data.toString(),
+                "pekko-raft.event-store.replicas",
+                1,
+                "pekko-raft.event-store.groups",
+                GROUPS));
 
     var kit =
         ActorTestKit.create(

@@ -4,11 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.pekkoraft.internal.common.util.GroupLayout;
-import io.pekkoraft.internal.eventstore.GroupState;
-import io.pekkoraft.internal.eventstore.GroupState.Kind;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -19,7 +16,7 @@ import org.junit.jupiter.api.Test;
 
 class ConsistentCutTest {
   private static final int GROUPS = 3;
-  private static final GroupLayout LAYOUT = new GroupLayout(5, GROUPS);
+  private static final GroupLayout LAYOUT = new GroupLayout(GROUPS);
 
   /**
    * Before the cut's request with the given number, each group commits a batch, despite its pause.
@@ -35,29 +32,6 @@ class ConsistentCutTest {
         group -> lastBatch.apply(group).whenComplete((view, failure) -> views.add(view)),
         lastBatch);
     return views;
-  }
-
-  private static void requireServing(Kind... kinds) {
-    ConsistentCut.requireServing(
-        LAYOUT, group -> Optional.of(new GroupState(kinds[LAYOUT.indexOf(group)], 1, 0, 0)));
-  }
-
-  @Test
-  @DisplayName("a cut needs an open group, because sealed ones may have been replaced")
-  void sealed() {
-    requireServing(Kind.SEALED, Kind.OPEN, Kind.SEALED);
-    assertThatThrownBy(() -> requireServing(Kind.SEALED, Kind.SEALED, Kind.SEALED))
-        .hasMessageContaining("regrouping");
-  }
-
-  @Test
-  @DisplayName("a cut has no group that is being filled, even if that has stored no state yet")
-  void filling() {
-    assertThatThrownBy(() -> requireServing(Kind.OPEN, Kind.FILLING, Kind.OPEN))
-        .hasMessageContaining("regrouping");
-    assertThatThrownBy(() -> ConsistentCut.requireServing(LAYOUT, group -> Optional.empty()))
-        .hasMessageContaining("regrouping");
-    ConsistentCut.requireServing(new GroupLayout(0, GROUPS), group -> Optional.empty());
   }
 
   @Test

@@ -53,8 +53,6 @@ class RedactionTest {
         "n1",
         List.of(node),
         groups,
-        groups,
-        Optional.empty(),
         List.of(),
         false,
         List.of(),

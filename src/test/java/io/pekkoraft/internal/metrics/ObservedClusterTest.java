@@ -76,7 +76,7 @@ class ObservedClusterTest {
           pekko-raft.node.unreachable-after = 10s
           pekko-raft {
             data-dir = "%s"
-            event-store.min-groups = 16
+            event-store.groups = 16
             monitoring.metrics = micrometer
             metrics { max-groups = 2, interval = 500ms }
           }

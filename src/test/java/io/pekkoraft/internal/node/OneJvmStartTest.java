@@ -19,6 +19,7 @@ import io.pekkoraft.javadsl.RaftGroup;
 import io.pekkoraft.store.javadsl.RaftStore;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
@@ -58,7 +59,7 @@ class OneJvmStartTest {
   @DisplayName("a store has one event group beside the placement group, both quiescent at rest")
   void quiescentGroups() throws Exception {
     await(
-        start("pekko-raft { event-store.min-groups = 1, election-timeout { min = 1s, max = 2s } }")
+        start("pekko-raft { event-store.groups = 1, election-timeout { min = 1s, max = 2s } }")
             .ready());
     writeToEachGroup(1);
 
@@ -87,15 +88,20 @@ class OneJvmStartTest {
   }
 
   @Test
-  @DisplayName("a store of 16 groups keeps them if the minimum is lowered")
-  void keepsGroupsByDefault() throws Exception {
-    await(start("pekko-raft.event-store.min-groups = 16").ready());
+  @DisplayName("a store of 4 groups refuses a higher and a lower setting, and is unchanged by that")
+  void otherNumberOfGroups() throws Exception {
+    await(start("pekko-raft.event-store.groups = 4").ready());
     kit.shutdownTestKit();
 
-    var store = start("pekko-raft.event-store.min-groups = 1");
+    for (var groups : List.of(1, 5)) {
+      var store = start("pekko-raft.event-store.groups = " + groups);
+      assertThatThrownBy(() -> await(store.ready()))
+          .hasMessageContainingAll("Set it to 4", "restore --groups " + groups);
+      kit.shutdownTestKit();
+    }
 
-    await(store.ready());
-    assertThat(RaftStore.get(kit.system()).groups()).hasSize(16);
+    await(start("pekko-raft.event-store.groups = 4").ready());
+    writeToEachGroup(4);
   }
 
   @Test
@@ -112,7 +118,7 @@ class OneJvmStartTest {
     await(new PlacementGroup(placement).store(LocalPlacement.firstTable(3)));
     kit.shutdownTestKit();
 
-    var store = start("pekko-raft.event-store.min-groups = 5");
+    var store = start("pekko-raft.event-store.groups = 3");
     await(store.ready());
 
     assertThat(RaftStore.get(kit.system()).groups()).hasSize(3);

@@ -95,13 +95,6 @@ class StartChecksTest {
     assertThatThrownBy(() -> systems.startNode("one", "store", ""))
         .hasMessageContaining("journal to-cluster");
     assertThat(directory.resolve("one/placement")).doesNotExist();
-    var moreGroups = systems.start("one", "pekko-raft.event-store.min-groups = 4");
-    await(Node.get(moreGroups).ready());
-    systems.close();
-    var unnamed = Node.get(systems.start("one", "pekko-raft.event-store.min-groups = 1"));
-    await(unnamed.ready());
-    assertThat(unnamed.groups()).as("after a start with a higher minimum").hasSize(3);
-    systems.close();
 
     assertThat(journal("to-cluster", "one", "n1", "n2", "n3").exits(0).out())
         .contains("replicas = 3");
@@ -110,10 +103,7 @@ class StartChecksTest {
     assertThat(journal("to-cluster", "n1", "n4").exits(1).err()).contains("has no event store");
     assertThatThrownBy(() -> systems.start("n1", ""))
         .hasMessageContaining("include classpath(\"pekko-raft\")");
-    var cluster =
-        NODES.stream()
-            .map(name -> systems.startNode(name, "store", "pekko-raft.event-store.min-groups = 1"))
-            .toList();
+    var cluster = NODES.stream().map(name -> systems.startNode(name, "store", "")).toList();
     writeFifty(cluster.get(2), "a.bc", "c");
     assertThat(Node.get(cluster.get(2)).groups()).hasSize(3);
   }
@@ -218,7 +208,7 @@ class StartChecksTest {
   }
 
   @Test
-  @DisplayName("a plain group can't take a name that a regrouping may need")
+  @DisplayName("a plain group can't take the name of an event group")
   void reservedName() {
     var system = systems.start("one", "");
 

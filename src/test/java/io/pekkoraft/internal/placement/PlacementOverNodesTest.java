@@ -46,7 +46,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 @FullTier
 @FourEventLoops
 class PlacementOverNodesTest {
-  private static final String TWO_GROUPS = "pekko-raft.event-store.min-groups = 2";
+  private static final String TWO_GROUPS = "pekko-raft.event-store.groups = 2";
   private static final String ONE_REPLICA = TWO_GROUPS + ", pekko-raft.event-store.replicas = 1";
   private static final String SPLIT_BRAIN_RESOLVER =
       "pekko.cluster.downing-provider-class ="
@@ -170,17 +170,17 @@ class PlacementOverNodesTest {
 
   @Test
   @DisplayName(
-      "a copy of a data directory is refused, with or without its placement table, but a node"
-          + " without a disk may have another minimum of groups")
+      "a copy of a data directory is refused, with or without its placement table, and so is a"
+          + " node with another number of groups")
   void refusedNodes() throws Exception {
     startThree();
     startCopyOfN1("n4", "placement/data-dir-id", "placement/placement");
     startCopyOfN1("n5", "placement/data-dir-id");
 
-    nodes.configure("pekko-raft.event-store.min-groups = 5");
+    nodes.configure("pekko-raft.event-store.groups = 5");
     nodes.startWithoutDisk("web");
-    await(nodes.init("web"));
-    nodes.depositInEachAccount("web", 1);
+    assertThatThrownBy(() -> await(nodes.init("web"))).hasMessageContaining("groups = 5 on this");
+    nodes.awaitShutdown("web");
   }
 
   private void startCopyOfN1(String node, String... files) throws Exception {

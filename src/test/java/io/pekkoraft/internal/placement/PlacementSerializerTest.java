@@ -11,7 +11,6 @@ import io.pekkoraft.internal.placement.driver.PlacementStateMachine.State;
 import io.pekkoraft.internal.placement.gossip.NodeGossip.Gossip;
 import io.pekkoraft.internal.placement.gossip.SampleNode;
 import io.pekkoraft.internal.placement.plan.Eviction.Reason;
-import io.pekkoraft.internal.placement.plan.Grouping;
 import io.pekkoraft.internal.placement.plan.NodeIncarnation;
 import io.pekkoraft.internal.placement.plan.PlacementTable;
 import io.pekkoraft.internal.placement.plan.Recoveries;
@@ -52,7 +51,7 @@ class PlacementSerializerTest {
           new Recoveries(
               new TreeMap<>(Map.of("events-0", new Recoveries.RecoveryGeneration(5, 1))),
               new TreeSet<>(Set.of("d3"))),
-          Grouping.first(1).withEmptied(0).begun(2),
+          1,
           List.of(),
           List.of(),
           new TreeMap<>());

@@ -80,7 +80,7 @@ class RecoveryOverNodesTest {
       "after the loss of two of five disks, only the groups without a quorum are rebuilt; a third"
           + " dead node is replaced at once")
   void twoDisksLost() throws Exception {
-    try (var nodes = new ClusterNodes(directory, "pekko-raft.event-store.min-groups = 8")) {
+    try (var nodes = new ClusterNodes(directory, "pekko-raft.event-store.groups = 8")) {
       nodes.startThree();
       nodes.initAll();
       nodes.start("n4");
@@ -139,7 +139,7 @@ class RecoveryOverNodesTest {
           + " store")
   void allJournalsCut() throws Exception {
     var all = List.of("n1", "n2", "n3");
-    try (var nodes = new ClusterNodes(directory, "pekko-raft.event-store.min-groups = 2")) {
+    try (var nodes = new ClusterNodes(directory, "pekko-raft.event-store.groups = 2")) {
       nodes.startThree();
       nodes.initAll();
       nodes.depositInEachAccount("n1", 1);

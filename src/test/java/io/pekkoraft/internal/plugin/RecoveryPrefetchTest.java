@@ -76,11 +76,11 @@ class RecoveryPrefetchTest implements EventClient {
 
   @Override
   public GroupLayout layout() {
-    return new GroupLayout(0, 1);
+    return new GroupLayout(1);
   }
 
   @Override
-  public <R> CompletionStage<R> ask(GroupLayout layout, EventRequest<R> request, Duration timeout) {
+  public <R> CompletionStage<R> ask(EventRequest<R> request, Duration timeout) {
     requests.add(request.getClass().getSimpleName());
     return request instanceof Append
         ? mayAppend.thenApply(done -> execute(request))

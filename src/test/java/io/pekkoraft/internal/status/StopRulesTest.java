@@ -6,10 +6,8 @@ import io.pekkoraft.admin.ClusterStatus;
 import io.pekkoraft.admin.ClusterStatus.Group;
 import io.pekkoraft.admin.ClusterStatus.GroupState;
 import io.pekkoraft.admin.ClusterStatus.Replica;
-import io.pekkoraft.admin.LayoutStatus;
 import io.pekkoraft.admin.PlacementStatus;
 import io.pekkoraft.admin.Problem;
-import io.pekkoraft.internal.common.values.LayoutStatusValue.RegroupingValue;
 import io.pekkoraft.internal.common.values.PlacementStatusValue.MoveValue;
 import java.util.List;
 import java.util.Optional;
@@ -66,22 +64,6 @@ class StopRulesTest {
   @DisplayName("a node may stop if each of its groups has a healthy quorum without it")
   void mayStop(String groups, boolean mayStop) {
     assertThat(StopRules.whyNotStop(seenBy("B", groups), "A").isEmpty()).isEqualTo(mayStop);
-  }
-
-  @Test
-  @DisplayName("a group that is being filled may need a node, but one that is replaced does not")
-  void regrouping() {
-    var serving = List.of(group("ABC"));
-    var inactive = List.of(group("ADe"));
-    var filled =
-        new RegroupingValue(List.of("ABC"), List.of("ADe"), LayoutStatus.Phase.COPYING, 99);
-    var replaced =
-        new RegroupingValue(List.of("ADe"), List.of("ABC"), LayoutStatus.Phase.SWITCHED, 100);
-
-    assertThat(StopRules.whyNotStop(TestClusters.regrouping(serving, inactive, filled), "A"))
-        .isPresent();
-    assertThat(StopRules.whyNotStop(TestClusters.regrouping(serving, inactive, replaced), "A"))
-        .isEmpty();
   }
 
   @ParameterizedTest(name = "{0}")

@@ -46,7 +46,6 @@ class TrafficWindowTest {
             List.of(new QueryUsage("all events", 1, 2)),
             false,
             Optional.of(new ClockStatus(ClockStatus.Fault.JUMPED, -5000, false)),
-            Optional.empty(),
             List.of(),
             Optional.empty());
 

@@ -34,7 +34,7 @@ class EntityCommandsTest {
   @AutoClose("shutdownTestKit")
   private final ActorTestKit kit =
       ActorTestKit.create(
-          ConfigFactory.parseString("pekko-raft.event-store.min-groups = 2")
+          ConfigFactory.parseString("pekko-raft.event-store.groups = 2")
               .withFallback(ConfigFactory.parseString(LocalPlacement.TEST_REPLICAS + " = 3"))
               .withFallback(ConfigFactory.parseResources("pekko-raft-persistence.conf"))
               .withFallback(ConfigFactory.load("in-memory-long-timeouts.conf")));

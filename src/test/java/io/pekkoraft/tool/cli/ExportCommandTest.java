@@ -82,7 +82,7 @@ class ExportCommandTest {
   private static final int GROUPS = 4;
   private static final String SETTINGS =
       """
-      pekko-raft { event-store.min-groups = %s, http.admin-token = "%s" }
+      pekko-raft { event-store.groups = %s, http.admin-token = "%s" }
       pekko.actor {
         serializers.gzip = org.apache.pekko.serialization.jackson.JacksonJsonSerializer
         serializers.lz4 = org.apache.pekko.serialization.jackson.JacksonCborSerializer

@@ -77,7 +77,7 @@ class ProjectionCommandsTest {
       """
       pekko.cluster.downing-provider-class = org.apache.pekko.cluster.NoDowning
       pekko-raft {
-        event-store { replicas = 1, min-groups = 2 }
+        event-store { replicas = 1, groups = 2 }
         client.timeout = 30s
         http.admin-token = "%s"
       }

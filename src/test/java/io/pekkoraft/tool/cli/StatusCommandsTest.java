@@ -39,8 +39,6 @@ class StatusCommandsTest {
             List.of(),
             List.of(group, group),
             List.of(),
-            Optional.empty(),
-            List.of(),
             false,
             List.of(),
             List.of(),

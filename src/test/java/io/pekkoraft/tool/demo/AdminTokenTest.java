@@ -30,7 +30,7 @@ class AdminTokenTest {
       ActorTestKit.create(
           "admin-token",
           ConfigFactory.parseString(
-                  "pekko-raft.event-store.min-groups = 1, pekko-raft.http.admin-token = " + TOKEN)
+                  "pekko-raft.event-store.groups = 1, pekko-raft.http.admin-token = " + TOKEN)
               .withFallback(ConfigFactory.load("in-memory-long-timeouts.conf")));
 
   private HttpTestClient http;
@@ -62,9 +62,6 @@ class AdminTokenTest {
         "/raft/placement/drain",
         "/raft/placement/undrain",
         "/raft/placement/replicas",
-        "/raft/placement/groups",
-        "/raft/placement/automatic-groups",
-        "/raft/placement/cancel-regrouping",
         "/raft/placement/pause",
         "/raft/placement/resume",
         "/raft/placement/finalize",

@@ -454,7 +454,7 @@ class CassandraMigrationTest {
   private String[] command(String... options) throws Exception {
     var settings =
         """
-        pekko-raft.event-store.min-groups = 3
+        pekko-raft.event-store.groups = 3
         datastax-java-driver.basic.request.page-size = 100
         datastax-java-driver.advanced.auth-provider { username = reader, password = secret }
         """;

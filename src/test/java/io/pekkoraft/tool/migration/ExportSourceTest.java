@@ -113,7 +113,7 @@ class ExportSourceTest {
     <R> R ask(EventRequest<R> request) throws Exception {
       await(RaftStore.get(system).ready());
       var client = Node.get(system).client();
-      return await(client.inOneLayout(layout -> client.ask(layout, request, TIMEOUT)));
+      return await(client.ask(request, TIMEOUT));
     }
 
     void persist(String id, long number, String text, String tag, long millis) throws Exception {
@@ -158,7 +158,7 @@ class ExportSourceTest {
   /** The commands are small, so that the rows of a view need several. */
   private static String settings(int groups) {
     return """
-    pekko-raft.event-store.min-groups = %s
+    pekko-raft.event-store.groups = %s
     pekko-raft.proposals.max-command-size = 128 KiB
     pekko-raft.http.admin-token = "%s"
     """

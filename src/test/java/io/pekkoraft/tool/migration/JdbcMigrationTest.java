@@ -519,7 +519,7 @@ class JdbcMigrationTest {
     var settings =
         """
         include "pekko-raft-persistence"
-        pekko-raft.event-store.min-groups = 3
+        pekko-raft.event-store.groups = 3
         pekko.actor.serialization-bindings."com.example.Unknown" = jackson-cbor
         pekko-raft.monitoring.metrics = com.example.Metrics
         pekko-raft.persistence.journal.event-adapters.old = com.example.Adapter

@@ -35,7 +35,6 @@ import picocli.CommandLine.Spec;
     description = {
       "Compares Raft systems on this machine, or measures a scenario of Pekko Raft alone.",
       "`bench/run application --help` describes the main benchmark, which measures entities.",
-      "`bench/run regrouping --help` describes the measurements of several event groups.",
       "`bench/run views --help` describes the comparison of projections and views.",
       "`bench/run micro [OPTIONS OF JMH]` runs the benchmarks of single rules and formats."
     })

@@ -9,13 +9,10 @@ import java.util.stream.IntStream;
  * Says which Raft group stores which persistence ids. Pekko hashes each id to one of 1024 slices,
  * and each group of a layout has a contiguous block of them, which never changes.
  *
- * <p>A group's <em>number</em> names it, and is never used again in its cluster. Its <em>index in
- * the layout</em> counts from 0. For example, {@code GroupLayout(3, 2)} has the group {@code
- * events-3} at index 0 with the slices 0 to 511, and {@code events-4} at index 1 with the rest.
- *
- * @param first the number of the first group; the others follow it
+ * <p>Groups are numbered from 0. For example, {@code GroupLayout(2)} has the group {@code events-0}
+ * with the slices 0 to 511, and {@code events-1} with the rest.
  */
-public record GroupLayout(int first, int count) {
+public record GroupLayout(int count) {
 
   /** The name of an event group is this prefix followed by its number. */
   public static final String NAME_PREFIX = "events-";
@@ -23,7 +20,7 @@ public record GroupLayout(int first, int count) {
   private static final Pattern NUMBER = Pattern.compile("0|[1-9][0-9]{0,8}");
 
   public GroupLayout {
-    if (first < 0 || count < 1 || count > Slices.COUNT) {
+    if (count < 1 || count > Slices.COUNT) {
       throw new IllegalArgumentException(
           "The number of groups must be from 1 to " + Slices.COUNT + ", but was " + count + ".");
     }
@@ -39,23 +36,11 @@ public record GroupLayout(int first, int count) {
   }
 
   public List<Integer> numbers() {
-    return IntStream.range(first, first + count).boxed().toList();
-  }
-
-  public boolean contains(int number) {
-    return first <= number && number < first + count;
-  }
-
-  public int numberAt(int index) {
-    return first + index;
-  }
-
-  public int indexOf(int number) {
-    return number - first;
+    return IntStream.range(0, count).boxed().toList();
   }
 
   public int numberOfSlice(int slice) {
-    return numberAt(Slices.groupOfSlice(slice, count));
+    return Slices.groupOfSlice(slice, count);
   }
 
   public int numberOfId(String persistenceId) {
@@ -73,7 +58,7 @@ public record GroupLayout(int first, int count) {
   }
 
   public int firstSliceOf(int number) {
-    return Slices.firstSliceOf(indexOf(number), count);
+    return Slices.firstSliceOf(number, count);
   }
 
   public int lastSliceOf(int number) {

@@ -1,6 +1,5 @@
 package io.pekkoraft.internal.common.values;
 
-import io.pekkoraft.admin.LayoutStatus;
 import io.pekkoraft.admin.PlacementStatus;
 import java.util.List;
 import java.util.Optional;
@@ -11,7 +10,7 @@ public record PlacementStatusValue(
     int replicas,
     int replicasToChange,
     int configuredReplicas,
-    LayoutStatus layout,
+    int groups,
     List<DataDir> dataDirs,
     List<Move> moves,
     boolean balanced,

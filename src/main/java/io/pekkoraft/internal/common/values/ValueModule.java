@@ -1,7 +1,6 @@
 package io.pekkoraft.internal.common.values;
 
 import com.fasterxml.jackson.databind.module.SimpleModule;
-import io.pekkoraft.admin.LayoutStatus;
 import io.pekkoraft.admin.NodeInfo;
 import io.pekkoraft.admin.PlacementStatus;
 import io.pekkoraft.admin.RaftStatus;
@@ -20,8 +19,6 @@ public final class ValueModule extends SimpleModule {
     addAbstractTypeMapping(PlacementStatus.class, PlacementStatusValue.class);
     addAbstractTypeMapping(PlacementStatus.DataDir.class, PlacementStatusValue.DataDirValue.class);
     addAbstractTypeMapping(PlacementStatus.Move.class, PlacementStatusValue.MoveValue.class);
-    addAbstractTypeMapping(LayoutStatus.class, LayoutStatusValue.class);
-    addAbstractTypeMapping(LayoutStatus.Regrouping.class, LayoutStatusValue.RegroupingValue.class);
     addAbstractTypeMapping(NodeInfo.class, NodeInfoValue.class);
     addAbstractTypeMapping(NodeInfo.Eviction.class, NodeInfoValue.EvictionValue.class);
     addAbstractTypeMapping(RecoveryPlan.class, RecoveryPlanValue.class);

@@ -14,7 +14,6 @@ import io.pekkoraft.internal.eventstore.ProjectionRequests;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.function.BiConsumer;
-import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -32,7 +31,6 @@ public final class Call<R> implements WriterClient.Message {
   final long bytes;
 
   private final Duration timeout;
-  private final Consumer<Call<?>> reroute;
   private final BiConsumer<@Nullable R, @Nullable Throwable> callback;
 
   /**
@@ -45,15 +43,12 @@ public final class Call<R> implements WriterClient.Message {
 
   /**
    * @param nowNanos a reading of the client's monotonic clock
-   * @param reroute gets the call, unserved, if a regrouping replaces its group
    */
   public Call(
       EventRequest<R> request,
       long nowNanos,
       Duration timeout,
-      Consumer<Call<?>> reroute,
       BiConsumer<@Nullable R, @Nullable Throwable> callback) {
-    this.reroute = reroute;
     this.request = request;
     this.deadlineNanos = nowNanos + timeout.toNanos();
     this.bytes = bytesOf(request);
@@ -81,10 +76,6 @@ public final class Call<R> implements WriterClient.Message {
     return failure instanceof NotLeader
         || failure instanceof Overloaded
         || failure instanceof OutcomeUnknown;
-  }
-
-  void reroute() {
-    reroute.accept(this);
   }
 
   void attemptFailed(Throwable failure) {

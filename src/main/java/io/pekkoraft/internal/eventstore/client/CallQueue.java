@@ -43,10 +43,7 @@ final class CallQueue {
     this.maxListCalls = workload == Workload.WRITE ? MAX_LIST_CALLS : 1;
     this.maxLists = Math.max(1, NODE_LISTS / groups);
     this.maxBytes =
-        (workload == Workload.LARGE_WRITE || workload == Workload.COPY
-                ? NODE_LARGE_WRITE_BYTES
-                : NODE_BYTES)
-            / groups;
+        (workload == Workload.LARGE_WRITE ? NODE_LARGE_WRITE_BYTES : NODE_BYTES) / groups;
   }
 
   void add(Call<?> call) {

@@ -1,63 +1,48 @@
 package io.pekkoraft.internal.eventstore.client;
 
-import io.pekkoraft.internal.common.util.Causes;
 import io.pekkoraft.internal.common.util.GroupLayout;
 import io.pekkoraft.internal.common.util.Stages;
 import io.pekkoraft.internal.eventstore.EventRequest;
-import io.pekkoraft.internal.eventstore.EventRequest.IdRequest;
 import io.pekkoraft.internal.eventstore.EventRequest.Sweep;
 import io.pekkoraft.internal.eventstore.Holds;
 import io.pekkoraft.internal.eventstore.Positions.Position;
 import io.pekkoraft.internal.eventstore.ProjectionRequests.FindBacklog;
 import io.pekkoraft.internal.eventstore.ProjectionRequests.ListProjections;
 import io.pekkoraft.internal.eventstore.ProjectionState;
-import io.pekkoraft.internal.eventstore.Regrouped;
 import io.pekkoraft.internal.eventstore.SourceBacklog;
 import io.pekkoraft.internal.eventstore.SweepRequests.Swept;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.function.Function;
 import java.util.function.IntFunction;
 
 /** The event store as any node uses it. Thread-safe. */
 public interface EventClient {
 
-  /** The groups that serve, as far as this node knows. */
+  /** The event groups, which never change. */
   GroupLayout layout();
 
   /**
-   * Executes a request at the leader of its group in a layout. The request is repeated until the
-   * timeout, also after an unknown outcome, so an attempt may take effect twice or late. Requests
-   * that are under way at the same time have no order.
+   * Executes a request at the leader of its group. The request is repeated until the timeout, also
+   * after an unknown outcome, so an attempt may take effect twice or late. Requests that are under
+   * way at the same time have no order.
    *
    * @return fails with {@code OutcomeUnknown} if the request may have taken effect. After a {@code
-   *     SequenceConflict} or another {@code RaftException}, it has not. If the layout has ended, a
-   *     request for a persistence id goes on in the next one, and any other fails with {@link
-   *     Regrouped}. Callbacks must not block
+   *     SequenceConflict} or another {@code RaftException}, it has not. Callbacks must not block
    */
-  <R> CompletionStage<R> ask(GroupLayout layout, EventRequest<R> request, Duration timeout);
-
-  /** Executes a request in whichever group has its persistence id. */
-  default <R> CompletionStage<R> ask(IdRequest<R> request, Duration timeout) {
-    return ask(layout(), request, timeout);
-  }
+  <R> CompletionStage<R> ask(EventRequest<R> request, Duration timeout);
 
   /**
-   * Asks each group of one layout, and returns the replies in the order of the groups.
+   * Asks each group, and returns the replies in the order of the groups.
    *
    * @param request creates the request from the first slice of a group
    */
   default <R> CompletionStage<List<R>> askAllGroups(
       IntFunction<EventRequest<R>> request, Duration timeout) {
-    return inOneLayout(
-        layout -> {
-          var requests = layout.numbers().stream().map(layout::firstSliceOf).map(request::apply);
-          return Stages.all(requests.map(it -> ask(layout, it, timeout)).toList());
-        });
+    var requests = layout().numbers().stream().map(layout()::firstSliceOf).map(request::apply);
+    return Stages.all(requests.map(it -> ask(it, timeout)).toList());
   }
 
   /**
@@ -72,23 +57,21 @@ public interface EventClient {
         positions.stream()
             .filter(it -> it.processedTo() < SourceBacklog.targetOf(it, upTo))
             .toList();
-    return inOneLayout(
-        layout -> {
-          var answers = new ArrayList<CompletionStage<SourceBacklog>>();
-          for (var group : layout.numbers()) {
-            var first = layout.firstSliceOf(group);
-            var last = layout.lastSliceOf(group);
-            var own =
-                open.stream()
-                    .filter(it -> it.feed().minSlice() <= last && first <= it.feed().maxSlice())
-                    .toList();
-            // The result's end must cover all groups, also those that only later positions read.
-            if (!own.isEmpty() || upTo == SourceBacklog.NOW) {
-              answers.add(ask(layout, new FindBacklog(first, own, upTo, mayBeStale), timeout));
-            }
-          }
-          return Stages.all(answers).thenApply(SourceBacklog::union);
-        });
+    var layout = layout();
+    var answers = new ArrayList<CompletionStage<SourceBacklog>>();
+    for (var group : layout.numbers()) {
+      var first = layout.firstSliceOf(group);
+      var last = layout.lastSliceOf(group);
+      var own =
+          open.stream()
+              .filter(it -> it.feed().minSlice() <= last && first <= it.feed().maxSlice())
+              .toList();
+      // The result's end must cover all groups, also those that only later positions read.
+      if (!own.isEmpty() || upTo == SourceBacklog.NOW) {
+        answers.add(ask(new FindBacklog(first, own, upTo, mayBeStale), timeout));
+      }
+    }
+    return Stages.all(answers).thenApply(SourceBacklog::union);
   }
 
   /** The projections of all groups. */
@@ -106,16 +89,5 @@ public interface EventClient {
     return projections(/* mayBeStale= */ false, timeout)
         .thenApply(all -> Holds.of(all).within(Long.MAX_VALUE, expiredTo))
         .thenCompose(holds -> ask(new Sweep(persistenceId, Optional.of(holds)), timeout));
-  }
-
-  /** Runs requests to whole groups, and runs them again if their layout ends meanwhile. */
-  default <T> CompletionStage<T> inOneLayout(Function<GroupLayout, CompletionStage<T>> requests) {
-    return requests
-        .apply(layout())
-        .exceptionallyCompose(
-            failure ->
-                Causes.unwrapped(failure) instanceof Regrouped
-                    ? inOneLayout(requests)
-                    : CompletableFuture.failedStage(failure));
   }
 }

@@ -7,25 +7,20 @@ import io.pekkoraft.internal.common.util.Ask;
 import io.pekkoraft.internal.common.util.GroupLayout;
 import io.pekkoraft.internal.common.util.RaftDispatchers;
 import io.pekkoraft.internal.eventstore.EventRequest;
-import io.pekkoraft.internal.eventstore.EventRequest.IdRequest;
-import io.pekkoraft.internal.eventstore.Regrouped;
 import io.pekkoraft.internal.eventstore.writer.EventWriters;
 import io.pekkoraft.internal.group.GroupPeers;
 import io.pekkoraft.internal.group.client.ClientSetup;
 import io.pekkoraft.internal.placement.Placement;
-import io.pekkoraft.internal.placement.plan.Grouping;
 import io.pekkoraft.internal.placement.plan.NodeIncarnation;
 import java.time.Duration;
-import java.util.ArrayList;
-import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
-import java.util.Map;
+import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeoutException;
-import java.util.function.Consumer;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.jspecify.annotations.Nullable;
@@ -41,19 +36,13 @@ public final class EventRouter implements EventClient {
   private final PeerSettings raft;
   private final EventWriters writers;
 
-  /** The clients of each layout that has not ended, by the indexes of its groups. */
-  private volatile Map<GroupLayout, List<ActorRef<WriterClient.Message>>> clients = Map.of();
-
-  private final Consumer<Call<?>> reroute = this::reroute;
-
-  /** Makes the names unique: a guessed layout may have the same numbers as the true one. */
-  private int spawnedClients;
+  /** By the numbers of the groups. */
+  private final List<ActorRef<WriterClient.Message>> clients;
 
   /** The calls that wait for {@link Placement#clusterVerified}, in order. Guarded by this. */
-  private final Map<Call<?>, GroupLayout> held = new LinkedHashMap<>();
+  private final Set<Call<?>> held = new LinkedHashSet<>();
 
   private volatile boolean mayHold = true;
-  private volatile GroupLayout layout;
   private volatile boolean isPlaced;
   private volatile @Nullable Throwable refusal;
 
@@ -64,7 +53,7 @@ public final class EventRouter implements EventClient {
     this.placement = placement;
     this.raft = raft;
     this.writers = writers;
-    placement.onGrouping(this::follow);
+    this.clients = placement.layout().numbers().stream().map(this::spawnClient).toList();
     placement.placed().thenRun(() -> isPlaced = true);
     placement.clusterVerified().thenRun(this::releaseHeld);
     placement
@@ -76,42 +65,20 @@ public final class EventRouter implements EventClient {
             });
   }
 
-  /** The new layout is shown before the old one is taken away, so a request always finds one. */
-  private void follow(Grouping grouping) {
-    var before = clients;
-    var next = new LinkedHashMap<>(before);
-    grouping.layouts().stream()
-        .filter(it -> !grouping.hasEnded(it))
-        .forEach(it -> next.computeIfAbsent(it, this::spawnClients));
-    clients = Map.copyOf(next);
-    layout = grouping.layout();
-    var ended = next.keySet().stream().filter(grouping::hasEnded).toList();
-    ended.forEach(next::remove);
-    clients = next;
-    ended.forEach(it -> before.get(it).forEach(client -> client.tell(new WriterClient.Replaced())));
+  private ActorRef<WriterClient.Message> spawnClient(int number) {
+    var transport = new WriterLink(system, placement, number, writers);
+    return system.systemActorOf(
+        WriterClient.create(setupOf(number), transport, layout().count()),
+        Mailboxes.nameInGroup("raft-event-client", Placement.groupName(number)),
+        RaftDispatchers.PEERS);
   }
 
-  private List<ActorRef<WriterClient.Message>> spawnClients(GroupLayout of) {
-    var spawned = new ArrayList<ActorRef<WriterClient.Message>>();
-    for (var number : of.numbers()) {
-      var transport = new WriterLink(system, placement, number, writers);
-      spawned.add(
-          system.systemActorOf(
-              WriterClient.create(setupOf(of, number), transport, of.count()),
-              Mailboxes.nameInGroup(
-                  "raft-event-client-" + ++spawnedClients, Placement.groupName(number)),
-              RaftDispatchers.PEERS));
-    }
-    return spawned;
-  }
-
-  private ClientSetup setupOf(GroupLayout of, int number) {
+  private ClientSetup setupOf(int number) {
     var name = Placement.groupName(number);
     return new ClientSetup(
         name,
-        // Until the groups are placed, the layout is a guess, and this number may have other
-        // slices.
-        () -> isPlaced && clients.containsKey(of) ? placement.peers(number) : List.of(),
+        // Until the groups are placed, nothing has confirmed their configured number.
+        () -> isPlaced ? placement.peers(number) : List.of(),
         raft,
         new GroupPeers(system, name, new TreeSet<>()),
         ask::nanoTime,
@@ -121,11 +88,11 @@ public final class EventRouter implements EventClient {
 
   @Override
   public GroupLayout layout() {
-    return layout;
+    return placement.layout();
   }
 
   @Override
-  public <R> CompletionStage<R> ask(GroupLayout in, EventRequest<R> request, Duration timeout) {
+  public <R> CompletionStage<R> ask(EventRequest<R> request, Duration timeout) {
     if (refusal != null) {
       return CompletableFuture.failedStage(refusal);
     }
@@ -141,19 +108,19 @@ public final class EventRouter implements EventClient {
                         failure instanceof TimeoutException
                             ? new OutcomeUnknown(failure.getMessage())
                             : failure));
-    var call = new Call<>(request, ask.nanoTime(), timeout, reroute, callback);
-    if (mayHold && hold(in, call)) {
+    var call = new Call<>(request, ask.nanoTime(), timeout, callback);
+    if (mayHold && hold(call)) {
       result.whenComplete((value, failure) -> forget(call));
     } else {
-      route(in, call);
+      route(call);
     }
     return result;
   }
 
-  private synchronized boolean hold(GroupLayout in, Call<?> call) {
+  private synchronized boolean hold(Call<?> call) {
     var holds = mayHold && (!held.isEmpty() || placement.isInUnverifiedCluster());
     if (holds) {
-      held.put(call, in);
+      held.add(call);
     }
     return holds;
   }
@@ -164,31 +131,18 @@ public final class EventRouter implements EventClient {
 
   private synchronized void releaseHeld() {
     while (!held.isEmpty()) {
-      var call = held.keySet().iterator().next();
-      route(held.remove(call), call);
+      var call = held.iterator().next();
+      held.remove(call);
+      route(call);
     }
     mayHold = false;
   }
 
-  private void route(GroupLayout in, Call<?> call) {
-    var ofLayout = clients.get(in);
+  private void route(Call<?> call) {
     if (refusal != null) {
       call.complete(null, refusal);
-    } else if (ofLayout == null) {
-      reroute(call);
     } else {
-      ofLayout.get(in.indexOf(in.numberOfSlice(call.request.slice()))).tell(call);
-    }
-  }
-
-  /**
-   * The result of a request to a whole group depends on its slices, so only its caller can go on.
-   */
-  private void reroute(Call<?> call) {
-    if (call.request instanceof IdRequest) {
-      route(layout, call);
-    } else {
-      call.complete(null, new Regrouped());
+      clients.get(layout().numberOfSlice(call.request.slice())).tell(call);
     }
   }
 }

@@ -1,7 +1,6 @@
 package io.pekkoraft.internal.eventstore.client;
 
 import io.pekkoraft.RaftException;
-import io.pekkoraft.RaftException.NotLeader;
 import io.pekkoraft.internal.common.util.Causes;
 import io.pekkoraft.internal.common.util.RaftDispatchers;
 import io.pekkoraft.internal.common.util.Timers;
@@ -13,7 +12,6 @@ import io.pekkoraft.internal.transport.node.ClockedCalls;
 import io.pekkoraft.internal.transport.request.NodeService;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
@@ -45,7 +43,7 @@ public final class EventServer implements NodeService {
             (delay, task) -> Timers.once(system.scheduler(), delay, task, dispatcher));
   }
 
-  /** Serves once the groups are placed. Until then, this node only guesses their slices. */
+  /** Serves once the groups are placed. Until then, their configured number may be wrong. */
   public static void start(ActorSystem<?> system, Placement placement, EventWriters writers) {
     placement
         .node()
@@ -79,11 +77,11 @@ public final class EventServer implements NodeService {
       byte[] list, LongConsumer reservation, Consumer<byte[]> earlierParts) {
     var entries = ListFormat.readRequests(list);
     var group = entries.get(0).group();
-    var layout = placement.grouping().layoutOf(group);
+    var layout = placement.layout();
     var reply = new ListReply(entries.size(), earlierParts, peers);
     var requests = new ArrayList<WriterRequest>(entries.size());
     for (var entry : entries) {
-      if (layout.filter(it -> it.numberOfSlice(entry.request().slice()) != group).isPresent()) {
+      if (layout.numberOfSlice(entry.request().slice()) != group) {
         throw new IllegalArgumentException("A list has a request for another group.");
       }
       requests.add(
@@ -93,11 +91,7 @@ public final class EventServer implements NodeService {
               reservation,
               (result, failure) -> reply.ended(entry, result, failure)));
     }
-    if (layout.isPresent()) {
-      writers.of(group).submit(requests);
-    } else {
-      entries.forEach(entry -> reply.ended(entry, null, new NotLeader(Optional.empty())));
-    }
+    writers.of(group).submit(requests);
     return reply.lastPart;
   }
 }

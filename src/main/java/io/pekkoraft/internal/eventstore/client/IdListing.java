@@ -2,7 +2,6 @@ package io.pekkoraft.internal.eventstore.client;
 
 import static java.util.concurrent.CompletableFuture.completedStage;
 
-import io.pekkoraft.internal.common.util.GroupLayout;
 import io.pekkoraft.internal.common.util.Namespace;
 import io.pekkoraft.internal.common.util.Slices;
 import io.pekkoraft.internal.common.util.Stages;
@@ -58,16 +57,12 @@ public final class IdListing {
 
   /** The result of {@link ListNamespaces} over all groups, sorted. */
   public static CompletionStage<List<String>> namespaces(EventClient client, Duration timeout) {
-    return client
-        .inOneLayout(
-            layout ->
-                Stages.all(
-                    layout.numbers().stream()
-                        .map(
-                            it ->
-                                new ListNamespaces(layout.firstSliceOf(it), layout.lastSliceOf(it)))
-                        .map(request -> client.ask(layout, request, timeout))
-                        .toList()))
+    var layout = client.layout();
+    return Stages.all(
+            layout.numbers().stream()
+                .map(it -> new ListNamespaces(layout.firstSliceOf(it), layout.lastSliceOf(it)))
+                .map(request -> client.ask(request, timeout))
+                .toList())
         .thenApply(groups -> groups.stream().flatMap(List::stream).distinct().sorted().toList());
   }
 
@@ -105,12 +100,11 @@ public final class IdListing {
 
   private CompletionStage<Step> read(Optional<String> after, int limit, long maxRead) {
     int slice = after.map(Slices::sliceOf).orElse(0);
-    return client.inOneLayout(
-        layout -> fill(layout, new ArrayList<>(), slice, after.orElse(""), limit, maxRead));
+    return fill(new ArrayList<>(), slice, after.orElse(""), limit, maxRead);
   }
 
   private CompletionStage<Step> fill(
-      GroupLayout layout, List<IdSummary> page, int slice, String after, int limit, long maxRead) {
+      List<IdSummary> page, int slice, String after, int limit, long maxRead) {
     if (page.size() == limit) {
       return completedStage(new Step(page, Optional.of(page.get(limit - 1).persistenceId())));
     } else if (slice == Slices.COUNT) {
@@ -118,17 +112,18 @@ public final class IdListing {
     } else if (maxRead <= 0) {
       return completedStage(new Step(page, Optional.of(after)));
     }
+    var layout = client.layout();
     var nextGroup = layout.lastSliceOf(layout.numberOfSlice(slice)) + 1;
     return client
-        .ask(layout, new ListIds(slice, nextGroup - 1, prefix, after, MAX_IDS_PER_REQUEST), timeout)
+        .ask(new ListIds(slice, nextGroup - 1, prefix, after, MAX_IDS_PER_REQUEST), timeout)
         .thenCompose(
             ids -> {
               ids.stream().filter(filter).limit(limit - page.size()).forEach(page::add);
               if (ids.size() < MAX_IDS_PER_REQUEST) {
-                return fill(layout, page, nextGroup, "", limit, maxRead);
+                return fill(page, nextGroup, "", limit, maxRead);
               }
               var last = ids.get(ids.size() - 1).persistenceId();
-              return fill(layout, page, Slices.sliceOf(last), last, limit, maxRead - ids.size());
+              return fill(page, Slices.sliceOf(last), last, limit, maxRead - ids.size());
             });
   }
 }

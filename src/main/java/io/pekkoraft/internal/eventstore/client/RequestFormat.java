@@ -14,7 +14,6 @@ import com.fasterxml.jackson.databind.module.SimpleModule;
 import io.pekkoraft.RaftException.CommandRefused;
 import io.pekkoraft.internal.common.util.Bytes;
 import io.pekkoraft.internal.common.util.PrintableText;
-import io.pekkoraft.internal.eventstore.CopyPosition;
 import io.pekkoraft.internal.eventstore.EventRecord;
 import io.pekkoraft.internal.eventstore.EventRequest;
 import io.pekkoraft.internal.eventstore.EventRequest.Append;
@@ -23,20 +22,15 @@ import io.pekkoraft.internal.eventstore.EventRequest.DeleteEvents;
 import io.pekkoraft.internal.eventstore.EventRequest.DeleteSnapshots;
 import io.pekkoraft.internal.eventstore.EventRequest.DeleteState;
 import io.pekkoraft.internal.eventstore.EventRequest.Describe;
-import io.pekkoraft.internal.eventstore.EventRequest.Export;
 import io.pekkoraft.internal.eventstore.EventRequest.Fetch;
 import io.pekkoraft.internal.eventstore.EventRequest.FindTime;
-import io.pekkoraft.internal.eventstore.EventRequest.Import;
 import io.pekkoraft.internal.eventstore.EventRequest.Inspect;
-import io.pekkoraft.internal.eventstore.EventRequest.KeepBatches;
-import io.pekkoraft.internal.eventstore.EventRequest.LimitWrites;
 import io.pekkoraft.internal.eventstore.EventRequest.ListIds;
 import io.pekkoraft.internal.eventstore.EventRequest.ListNamespaces;
 import io.pekkoraft.internal.eventstore.EventRequest.LoadSnapshot;
 import io.pekkoraft.internal.eventstore.EventRequest.LoadState;
 import io.pekkoraft.internal.eventstore.EventRequest.Prune;
 import io.pekkoraft.internal.eventstore.EventRequest.Purge;
-import io.pekkoraft.internal.eventstore.EventRequest.ReadState;
 import io.pekkoraft.internal.eventstore.EventRequest.Recover;
 import io.pekkoraft.internal.eventstore.EventRequest.ReplaceEvent;
 import io.pekkoraft.internal.eventstore.EventRequest.Replay;
@@ -45,7 +39,6 @@ import io.pekkoraft.internal.eventstore.EventRequest.SaveSnapshot;
 import io.pekkoraft.internal.eventstore.EventRequest.SaveState;
 import io.pekkoraft.internal.eventstore.EventRequest.Undelete;
 import io.pekkoraft.internal.eventstore.EventRequest.Watch;
-import io.pekkoraft.internal.eventstore.Exported;
 import io.pekkoraft.internal.eventstore.ImportRequests.ImportHead;
 import io.pekkoraft.internal.eventstore.ImportRequests.ImportProjection;
 import io.pekkoraft.internal.eventstore.ImportRequests.ImportSlice;
@@ -90,9 +83,8 @@ import org.jspecify.annotations.Nullable;
  * format never changes, and with its sender. An append, rows and the page of a fetch are coded by
  * hand, because they are the hot paths. All else is CBOR.
  *
- * <p>Events, payloads and the steps of a copy are not part of the CBOR. They follow it as
- * <em>attachments</em>, in their order, because Jackson would copy them, and a snapshot may have 72
- * MiB.
+ * <p>Events and payloads are not part of the CBOR. They follow it as <em>attachments</em>, in their
+ * order, because Jackson would copy them, and a snapshot may have 72 MiB.
  */
 public final class RequestFormat {
   private static final ObjectMapper CBOR =
@@ -101,11 +93,6 @@ public final class RequestFormat {
           .registerModule(attached(Payload.class, RecordOutput::payload, RecordInput::payload))
           .registerModule(
               attached(Transaction.class, RowFormat::writeTransaction, RowFormat::readTransaction))
-          .registerModule(
-              attached(
-                  Exported.Step.class,
-                  (out, step) -> out.bytes(step.changes()).bytes(Bytes.wrap(step.to().encode())),
-                  in -> new Exported.Step(in.bytes(), CopyPosition.decode(in.bytes().toArray()))))
           .registerModule(attached(EventRecord.class, RecordOutput::event, RecordInput::event));
 
   /** The Jackson attribute with the output or input of the attachments. */
@@ -199,12 +186,7 @@ public final class RequestFormat {
           new Kind<>("sample-rows/1", SampleRows.class),
           new Kind<>("import-slice/2", ImportSlice.class, DONE),
           new Kind<>("import-head/1", ImportHead.class, DONE),
-          new Kind<>("import-projection/1", ImportProjection.class, DONE),
-          new Kind<>("read-state/1", ReadState.class),
-          new Kind<>("keep-batches/1", KeepBatches.class, DONE),
-          new Kind<>("limit-writes/1", LimitWrites.class, DONE),
-          new Kind<>("export/2", Export.class),
-          new Kind<>("import/2", Import.class));
+          new Kind<>("import-projection/1", ImportProjection.class, DONE));
 
   private RequestFormat() {}
 

@@ -10,11 +10,9 @@ import io.pekkoraft.internal.group.client.ClientSetup;
 import io.pekkoraft.internal.group.client.PendingRequest;
 import io.pekkoraft.internal.group.client.RequestRetrier;
 import java.time.Duration;
-import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 import java.util.function.Consumer;
 import org.apache.pekko.Done;
 import org.apache.pekko.actor.DeadLetterSuppression;
@@ -45,21 +43,11 @@ public final class WriterClient extends AbstractBehavior<WriterClient.Message> {
   private final RequestRetrier retrier;
   private final Map<Workload, CallQueue> queues;
 
-  /** The lists that the retrier has, in the order of their sending. */
-  private final Set<RequestList> lists = new LinkedHashSet<>();
-
-  /** Whether a regrouping has replaced the group. The retrier is then no longer used. */
-  private boolean isReplaced;
-
   private boolean isFlushQueued;
   private long expiryCheckedAt;
 
-  /** Other classes send only {@link Call}s and {@link Replaced}. */
-  public sealed interface Message extends DeadLetterSuppression
-      permits Call, Replaced, Answered, Due {}
-
-  /** From now on, each call is rerouted, unless an attempt that is under way serves it. */
-  record Replaced() implements Message {}
+  /** Other classes send only {@link Call}s. */
+  public sealed interface Message extends DeadLetterSuppression permits Call, Answered, Due {}
 
   private record Answered(PeerReply reply) implements Message {}
 
@@ -105,7 +93,6 @@ public final class WriterClient extends AbstractBehavior<WriterClient.Message> {
   public Receive<Message> createReceive() {
     return newReceiveBuilder()
         .onMessage(Call.class, this::onCall)
-        .onMessage(Replaced.class, replaced -> onReplaced())
         .onMessage(Answered.class, this::onAnswered)
         .onMessageEquals(Due.FLUSH, this::onFlush)
         .onMessageEquals(Due.TICK, this::onTick)
@@ -127,28 +114,11 @@ public final class WriterClient extends AbstractBehavior<WriterClient.Message> {
   }
 
   private Behavior<Message> onAnswered(Answered answered) {
-    if (!isReplaced) {
-      retrier.answered(answered.reply());
-    }
+    retrier.answered(answered.reply());
     return sendWaiting();
-  }
-
-  private Behavior<Message> onReplaced() {
-    isReplaced = true;
-    return sendWaiting();
-  }
-
-  /** The outcome of an attempt is awaited, because a repetition could not tell it any more. */
-  private Behavior<Message> rerouteUnserved() {
-    List.copyOf(lists).stream().filter(RequestList::isAtRest).forEach(RequestList::end);
-    queues.values().forEach(queue -> queue.drain(Call::reroute));
-    return this;
   }
 
   private Behavior<Message> onTick() {
-    if (isReplaced) {
-      return rerouteUnserved();
-    }
     queues.values().forEach(CallQueue::resume);
     retrier.tick();
     var now = now();
@@ -160,15 +130,10 @@ public final class WriterClient extends AbstractBehavior<WriterClient.Message> {
   }
 
   private Behavior<Message> sendWaiting() {
-    if (isReplaced) {
-      return rerouteUnserved();
-    }
     var now = now();
     for (var queue : queues.values()) {
       for (var calls = queue.takeList(now); !calls.isEmpty(); calls = queue.takeList(now)) {
-        var list = new RequestList(queue, calls);
-        lists.add(list);
-        retrier.add(list.toRequest());
+        retrier.add(new RequestList(queue, calls).toRequest());
       }
       if (!queue.isEmpty()) {
         tickSoon();
@@ -219,12 +184,7 @@ public final class WriterClient extends AbstractBehavior<WriterClient.Message> {
       return true;
     }
 
-    boolean isAtRest() {
-      return attempt == null || attempt.hasEnded();
-    }
-
     void end() {
-      lists.remove(this);
       queue.ended(calls, unserved());
     }
 

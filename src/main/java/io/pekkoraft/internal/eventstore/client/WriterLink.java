@@ -51,8 +51,7 @@ final class WriterLink implements EventTransport {
       submit(list);
     } else if (address.flatMap(node.orElseThrow()::uidOf).isEmpty()) {
       return false;
-    } else if (Workload.of(list.request(0)) == Workload.LARGE_WRITE
-        || list.request(0) instanceof EventRequest.Import) {
+    } else if (Workload.of(list.request(0)) == Workload.LARGE_WRITE) {
       executor.execute(() -> call(address.get(), list));
     } else {
       call(address.get(), list);

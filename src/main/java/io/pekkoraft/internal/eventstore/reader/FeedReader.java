@@ -8,7 +8,6 @@ import io.pekkoraft.internal.common.util.Causes;
 import io.pekkoraft.internal.eventstore.EventRequest;
 import io.pekkoraft.internal.eventstore.EventRequest.Fetch;
 import io.pekkoraft.internal.eventstore.EventRequest.Watch;
-import io.pekkoraft.internal.eventstore.Feed;
 import io.pekkoraft.internal.eventstore.FeedPage.Entry;
 import io.pekkoraft.internal.eventstore.Offsets;
 import java.time.Duration;
@@ -44,11 +43,6 @@ public final class FeedReader {
   private final Readers readers;
   private final FeedQuery query;
   private List<GroupWatch> groups = List.of();
-
-  /** Of the last entry that the consumer has got; 0 before the first. */
-  private long deliveredOffset;
-
-  private long deliveredNumber;
 
   private final List<Cursor> cursors = new ArrayList<>();
 
@@ -150,52 +144,24 @@ public final class FeedReader {
                 }));
   }
 
-  /** What is left of the query. A feed of one id is read by its numbers. */
-  private FeedQuery rest() {
-    if (deliveredOffset == 0) {
-      return query;
-    }
-    return query.feed().kind() == Feed.Kind.EVENTS_BY_ID
-        ? new FeedQuery(
-            query.feed(),
-            query.numbers().after(deliveredNumber),
-            query.after(),
-            deliveredOffset,
-            query.isLive())
-        : FeedQuery.resuming(query.feed(), deliveredOffset, query.isLive());
-  }
-
-  /** Forgets all but what it has delivered. The answers to its requests are dropped. */
-  void leaveGroups() {
-    dropBuffers();
-    cursors.forEach(Cursor::close);
-    cursors.clear();
-    awaited = null;
-    checks = 0;
-    alignedEnd = 0;
-  }
-
-  /** Begins to read, or continues after a regrouping. */
+  /** Begins to read. */
   void join(List<GroupWatch> ofFeed) {
-    var rest = rest();
-    // Once it has delivered, a current query keeps its end, so that it has each state once.
-    var hasEnd = deliveredOffset != 0;
     groups = ofFeed;
     for (var group : groups) {
-      var cursor = new Cursor(readers, this, rest, group);
+      var cursor = new Cursor(readers, this, query, group);
       cursors.add(cursor);
       group.subscribe(cursor);
       if (!query.isLive()) {
         check(
             new Watch(group.slice, group.lastOffset(), 0, false),
             progress -> {
-              end = hasEnd ? end : Math.max(end, progress.lastOffset());
+              end = Math.max(end, progress.lastOffset());
               group.learn(progress);
             });
       }
     }
     // An empty fetch, which only asks the group of that offset whether it is of this history.
-    var seen = rest.seen();
+    var seen = query.seen();
     if (!Offsets.isImported(seen)) {
       check(
           new Fetch(Offsets.sliceOf(seen), query.feed(), query.numbers(), seen, seen, seen, 0),
@@ -219,7 +185,7 @@ public final class FeedReader {
                 // The writer has not held the watch long enough: ask again.
                 alignedEnd = 0;
               }
-              end = deliveredOffset != 0 ? end : Math.max(end, progress.boundary());
+              end = Math.max(end, progress.boundary());
               group.learn(progress);
             });
       }
@@ -262,8 +228,6 @@ public final class FeedReader {
       if (chunk.isEmpty()) {
         requestMore();
       } else {
-        deliveredOffset = chunk.get(chunk.size() - 1).offset();
-        deliveredNumber = chunk.get(chunk.size() - 1).number();
         var written = chunk.get(0).timestamp(); // An id has none.
         behindSinceMillis = written > 0 ? written : readers.host.currentTimeMillis();
         cursors.forEach(Cursor::readAhead);

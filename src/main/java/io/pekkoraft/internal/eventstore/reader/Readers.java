@@ -7,7 +7,6 @@ import io.pekkoraft.internal.eventstore.Feed;
 import io.pekkoraft.internal.eventstore.GroupProgress;
 import io.pekkoraft.internal.eventstore.client.EventClient;
 import java.time.Duration;
-import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -41,12 +40,9 @@ public final class Readers {
 
   private final Set<FeedReader> open = ConcurrentHashMap.newKeySet();
 
-  /** The readers that have begun, in that order. */
-  private final Set<FeedReader> started = new LinkedHashSet<>();
+  private final GroupLayout layout;
 
-  private GroupLayout layout;
-
-  /** By the indexes in {@link #layout}. */
+  /** By their numbers. */
   private List<GroupWatch> groups;
 
   /**
@@ -58,30 +54,18 @@ public final class Readers {
     this.host = new GuardedHost(host);
     this.timeout = timeout;
     this.budget = new ReadBudget(maxBytes);
-    watch(client.layout());
+    this.layout = client.layout();
+    watchGroups();
   }
 
-  private void watch(GroupLayout next) {
-    var fetches = Math.max(MIN_FETCHES_PER_GROUP, MAX_FETCHES / next.count());
-    budget.divideAmong(next.count() * fetches);
-    layout = next;
+  private void watchGroups() {
+    var fetches = Math.max(MIN_FETCHES_PER_GROUP, MAX_FETCHES / layout.count());
+    budget.divideAmong(layout.count() * fetches);
     largeFetches = new FetchQueue(1);
     groups =
-        next.numbers().stream()
-            .map(group -> new GroupWatch(this, next.firstSliceOf(group), fetches))
+        layout.numbers().stream()
+            .map(group -> new GroupWatch(this, layout.firstSliceOf(group), fetches))
             .toList();
-  }
-
-  /**
-   * Lets all readers continue in the groups that serve now. Nothing of the old ones is used again.
-   */
-  private void followLayout() {
-    var next = client.layout();
-    if (!next.equals(layout)) {
-      started.forEach(FeedReader::leaveGroups);
-      watch(next);
-      List.copyOf(started).forEach(reader -> reader.join(groupsOf(reader.query().feed())));
-    }
   }
 
   /** The caller must close the reader. */
@@ -112,9 +96,7 @@ public final class Readers {
     open.add(reader);
     host.execute(
         () -> {
-          followLayout();
           if (!reader.hasEnded()) {
-            started.add(reader);
             reader.join(groupsOf(reader.query().feed()));
           }
         });
@@ -128,41 +110,35 @@ public final class Readers {
 
   /** An offset that separates the writes acknowledged before the call from those begun after it. */
   public CompletionStage<Long> currentOffset() {
-    return client.inOneLayout(this::currentOffset);
-  }
-
-  private CompletionStage<Long> currentOffset(GroupLayout in) {
     return highest(
-            in,
-            slice -> client.ask(in, Watch.end(slice), timeout).thenApply(GroupProgress::lastOffset))
+            slice -> client.ask(Watch.end(slice), timeout).thenApply(GroupProgress::lastOffset))
         .thenCompose(
             end ->
-                in.count() == 1
+                layout.count() == 1
                     ? CompletableFuture.completedStage(end)
-                    : highest(in, slice -> awaitWatermark(in, slice, end)));
+                    : highest(slice -> awaitWatermark(slice, end)));
   }
 
-  private static CompletionStage<Long> highest(
-      GroupLayout in, IntFunction<CompletionStage<Long>> ofSlice) {
-    return in.numbers().stream()
-        .map(group -> ofSlice.apply(in.firstSliceOf(group)))
+  private CompletionStage<Long> highest(IntFunction<CompletionStage<Long>> ofSlice) {
+    return layout.numbers().stream()
+        .map(group -> ofSlice.apply(layout.firstSliceOf(group)))
         .reduce((one, other) -> one.thenCombine(other, Math::max))
         .orElseThrow();
   }
 
-  private CompletionStage<Long> awaitWatermark(GroupLayout in, int slice, long offset) {
+  private CompletionStage<Long> awaitWatermark(int slice, long offset) {
     return client
-        .ask(in, Watch.until(slice, offset), timeout)
+        .ask(Watch.until(slice, offset), timeout)
         .thenCompose(
             progress ->
                 progress.watermark() >= offset
                     ? CompletableFuture.completedStage(offset)
-                    : awaitWatermark(in, slice, offset));
+                    : awaitWatermark(slice, offset));
   }
 
   private List<GroupWatch> groupsOf(Feed feed) {
     return layout.numbersOfSlices(feed.minSlice(), feed.maxSlice()).stream()
-        .map(group -> groups.get(layout.indexOf(group)))
+        .map(groups::get)
         .toList();
   }
 
@@ -173,18 +149,16 @@ public final class Readers {
 
   void closed(FeedReader reader) {
     open.remove(reader);
-    started.remove(reader);
   }
 
-  /** The callback runs as a task. It is dropped if the readers have left these groups meanwhile. */
+  /** The callback runs as a task. It is dropped after {@link #failAll}. */
   <R> void ask(EventRequest<R> request, BiConsumer<@Nullable R, @Nullable Throwable> callback) {
     var watched = groups;
     client
-        .ask(layout, request, timeout)
+        .ask(request, timeout)
         .whenComplete(
             host.asTask(
                 (result, failure) -> {
-                  followLayout();
                   if (watched == groups) {
                     callback.accept(result, failure);
                   }
@@ -201,7 +175,7 @@ public final class Readers {
    */
   private void failAll(RuntimeException cause) {
     LOG.error("The queries of this node have failed. Please report this error.", cause);
-    watch(layout);
+    watchGroups();
     var failure =
         new IllegalStateException("An internal error has ended the query. Run it again.", cause);
     List.copyOf(open).forEach(reader -> reader.failed(failure));

@@ -5,7 +5,6 @@ import io.pekkoraft.internal.eventstore.rocksdb.StorageEngine;
 import io.pekkoraft.internal.raft.persistence.DiskState;
 import io.pekkoraft.internal.raft.rules.snapshot.CopyCursor;
 import java.util.Map;
-import java.util.Optional;
 import java.util.TreeMap;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
@@ -18,8 +17,7 @@ import java.util.function.Supplier;
  * <ul>
  *   <li>The archive uploads the batches for point-in-time recovery.
  *   <li>A copy of a replica reads the keys in order while writes go on, and then needs the changes
- *       to the keys that it has passed. It goes to another node, or, in a regrouping, to the groups
- *       that replace this one.
+ *       to the keys that it has passed.
  * </ul>
  *
  * <p>The monitor of the {@link Database} guards both. {@link #keepForCopies} and the methods that
@@ -61,15 +59,9 @@ final class BatchRetention {
     return true;
   }
 
-  /**
-   * Retains a batch where it is needed, in the write that applies it.
-   *
-   * @param isFromRegrouping if so, the archive gets the same data from the group that first had it
-   */
-  void add(BatchQueue.Queued batch, boolean isFromRegrouping, StorageEngine.Changes changes) {
-    if (!isFromRegrouping) {
-      forArchive.add(batch, changes);
-    }
+  /** Retains a batch where it is needed, in the write that applies it. */
+  void add(BatchQueue.Queued batch, StorageEngine.Changes changes) {
+    forArchive.add(batch, changes);
     forCopies.add(batch, changes);
   }
 
@@ -101,7 +93,7 @@ final class BatchRetention {
   /** Returns whether the retention for the group's copies has just begun. */
   private boolean recordNeed(long group, long after) {
     synchronized (database) {
-      var holder = new CopyBacklog.Holder(group, /* isRegrouping= */ false);
+      var holder = new CopyBacklog.Holder(group);
       boolean wasKeeping = database.call(engine -> forCopies.isKeeping(holder));
       if (after == CopyCursor.KEEP_NONE) {
         if (wasKeeping) {
@@ -115,16 +107,6 @@ final class BatchRetention {
       forCopies.keep(holder, after);
       return !wasKeeping;
     }
-  }
-
-  /**
-   * Retains the batches that a regrouping asks for.
-   *
-   * @param keep the group's value of {@link RegroupingKeys#KEEP}; empty to retain none
-   */
-  void keepForRegrouping(GroupId group, Optional<byte[]> keep, StorageEngine.Changes changes) {
-    forCopies.keepForRegrouping(
-        group.value(), keep.map(value -> RegroupingKeys.Keep.decode(value).afterBatch()), changes);
   }
 
   /** Stops retaining batches for the copies of a replica that is being deleted. */

@@ -2,12 +2,9 @@ package io.pekkoraft.internal.eventstore.replica;
 
 import io.pekkoraft.internal.eventstore.rocksdb.StorageEngine;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.List;
-import java.util.Optional;
 import java.util.TreeSet;
 import java.util.concurrent.Executor;
-import java.util.function.BiConsumer;
 
 /**
  * Stores the committed batches of all replicas of a node in its {@link Database}.
@@ -97,11 +94,11 @@ final class BatchWriter {
       var stored = catalog.get(name);
       if (batch.source().isNext(batch.fence(), stored)) {
         var range = stored.lastBatch() == 0 ? ranges.allocate() : stored.range();
-        var isFromRegrouping = addMutations(batch, range, changes);
+        addMutations(batch, range, changes);
         catalog.putInMemory(
             name, new StoredReplica(range, batch.source().group(), batch.fence(), stored.isCopy()));
         changedReplicas.add(name);
-        retention.add(batch, isFromRegrouping, changes);
+        retention.add(batch, changes);
         for (var view : recordingViews) {
           view.record(batch);
         }
@@ -110,38 +107,15 @@ final class BatchWriter {
     changedReplicas.forEach(name -> catalog.addRecord(name, changes));
   }
 
-  /**
-   * Adds the puts and deletes of a batch. The keys mean nothing to a replica, except for two of the
-   * {@link RegroupingKeys}, which tell it what to retain while the number of groups changes.
-   *
-   * @return whether the batch has data that a regrouping has copied from another group
-   */
-  private boolean addMutations(BatchQueue.Queued batch, int range, StorageEngine.Changes changes) {
-    var isFromRegrouping = new boolean[1];
-    BiConsumer<byte[], Optional<byte[]>> onRegroupingKey =
-        (key, value) -> {
-          isFromRegrouping[0] |= Arrays.equals(key, RegroupingKeys.COPIED);
-          if (Arrays.equals(key, RegroupingKeys.KEEP)) {
-            retention.keepForRegrouping(batch.source().group(), value, changes);
-          }
-        };
+  private void addMutations(BatchQueue.Queued batch, int range, StorageEngine.Changes changes) {
     batch
         .mutations()
         .forEach(
-            (key, value) -> {
-              changes.put(range, key, value);
-              if (RegroupingKeys.contains(key)) {
-                onRegroupingKey.accept(key, Optional.of(value));
-              }
-            },
+            (key, value) -> changes.put(range, key, value),
             key -> {
               changes.delete(range, key);
               ranges.noteDeletion(range, key, batch.mutations(), changes);
-              if (RegroupingKeys.contains(key)) {
-                onRegroupingKey.accept(key, Optional.empty());
-              }
             });
-    return isFromRegrouping[0];
   }
 
   /**

@@ -5,16 +5,15 @@ import java.nio.ByteBuffer;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.TreeMap;
 import java.util.function.LongSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The latest batches of the groups that copy a replica to another node, or are regrouped. Each
- * replica of such a group keeps them, because it may be the leader that continues the copy. Guarded
- * by the monitor of its {@link Database}.
+ * The latest batches of the groups that copy a replica to another node. Each replica of such a
+ * group keeps them, because it may be the leader that continues the copy. Guarded by the monitor of
+ * its {@link Database}.
  *
  * <p>Beside the keys of a {@link Backlog}, its range has a key for each {@link Holder}. After a
  * crash, the batches that the log replays are therefore kept too.
@@ -30,16 +29,13 @@ final class CopyBacklog {
   private final Backlog batches;
   private final Map<Holder, Need> needs = new LinkedHashMap<>();
 
-  /** The copies of a group's replica, or its regrouping. Both may go on at once. */
-  record Holder(long group, boolean isRegrouping) {
+  /** The copies of a group's replica. */
+  record Holder(long group) {
 
     private static final int KEY_BYTES = Long.BYTES + 1;
 
     private byte[] key() {
-      return ByteBuffer.allocate(KEY_BYTES)
-          .putLong(group)
-          .put((byte) (isRegrouping ? 1 : 0))
-          .array();
+      return ByteBuffer.allocate(KEY_BYTES).putLong(group).put((byte) (0)).array();
     }
   }
 
@@ -58,7 +54,7 @@ final class CopyBacklog {
         RANGE,
         (key, value) -> {
           if (key.length == Holder.KEY_BYTES) {
-            keep(new Holder(ByteBuffer.wrap(key).getLong(), key[Long.BYTES] != 0), 0);
+            keep(new Holder(ByteBuffer.wrap(key).getLong()), 0);
           } else {
             batches.found(key, value);
           }
@@ -80,19 +76,6 @@ final class CopyBacklog {
   void end(Holder holder, StorageEngine.Changes changes) {
     changes.delete(RANGE, holder.key());
     needs.remove(holder);
-  }
-
-  /**
-   * @param after empty to keep none
-   */
-  void keepForRegrouping(long group, Optional<Long> after, StorageEngine.Changes changes) {
-    var holder = new Holder(group, /* isRegrouping= */ true);
-    if (after.isPresent()) {
-      begin(holder, changes);
-      keep(holder, after.get());
-    } else {
-      end(holder, changes);
-    }
   }
 
   /** Releases the batches of a replica that is deleted. */

@@ -90,7 +90,7 @@ final class Database {
     this.ranges = new KeyRanges(this, erasureMarks, reclaimer);
     this.retention = new BatchRetention(this, ranges, forArchive, environment.spareBytes());
     this.catalog = new ReplicaCatalog(this, ranges, retention);
-    this.partialCopies = new PartialCopies(this, environment.readers().apply(Workload.COPY));
+    this.partialCopies = new PartialCopies(this, environment.readers().apply(Workload.QUERY));
     this.batches = new BatchWriter(this, catalog, ranges, retention, partialCopies, environment);
   }
 

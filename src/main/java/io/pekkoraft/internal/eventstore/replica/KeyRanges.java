@@ -1,6 +1,5 @@
 package io.pekkoraft.internal.eventstore.replica;
 
-import io.pekkoraft.internal.common.util.Bytes;
 import io.pekkoraft.internal.eventstore.rocksdb.StorageEngine;
 import java.util.Collections;
 import java.util.Set;
@@ -83,24 +82,14 @@ final class KeyRanges {
     return database.call(engine -> engine.estimateSize(range));
   }
 
-  /** About how much of a range lies before a key, from 0 to 100. */
-  int percentBefore(int range, Bytes key) {
-    long before = database.call(engine -> engine.estimateSize(range, key.toArray()));
-    return (int) Math.min(100, 100 * before / Math.max(1, sizeOf(range)));
-  }
-
   /**
    * Records that the current write deletes a key. The engine only hides the old value, so the files
-   * must be rewritten later, to free the space and to erase the data. The bookkeeping keys of a
-   * regrouping are not worth that, except for a position, which may contain the key of a user's
-   * row.
+   * must be rewritten later, to free the space and to erase the data.
    */
   void noteDeletion(int range, byte[] key, Mutations batch, StorageEngine.Changes changes) {
-    if (!RegroupingKeys.contains(key) || RegroupingKeys.isPosition(key)) {
-      reclaimer.deletingIn(range);
-      erasureMarks.mark(range, batch, changes);
-      erasureMarks.backdate(range, batch, EarlierDeletion.ageIn(key), changes);
-    }
+    reclaimer.deletingIn(range);
+    erasureMarks.mark(range, batch, changes);
+    erasureMarks.backdate(range, batch, EarlierDeletion.ageIn(key), changes);
   }
 
   /**

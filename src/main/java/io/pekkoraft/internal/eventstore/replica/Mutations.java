@@ -5,14 +5,12 @@ import com.fasterxml.jackson.annotation.JsonValue;
 import io.pekkoraft.internal.common.clock.ClockReading;
 import io.pekkoraft.internal.common.util.Bytes;
 import java.nio.ByteBuffer;
-import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
-import java.util.function.Predicate;
 
 /**
  * Puts and deletes, which take effect in their order. They are held in serialized form, so that a
@@ -167,41 +165,6 @@ public record Mutations(Bytes bytes) {
     return stamps.isEmpty()
         ? NONE
         : new Mutations(new Bytes(bytes.array(), bytes.offset(), stamps.lastKey()));
-  }
-
-  /** Consecutive pieces, at least one. None exceeds {@code maxBytes}, unless one mutation does. */
-  public List<Mutations> dividedAt(int maxBytes) {
-    var pieces = new ArrayList<Mutations>();
-    var start = 0;
-    for (var buffer = bytes.buffer(); buffer.hasRemaining(); ) {
-      var at = buffer.position();
-      var end = at + OVERHEAD + buffer.getInt() + bodyBytes(buffer.getInt());
-      if (end - start > maxBytes && at > start) {
-        pieces.add(new Mutations(new Bytes(bytes.array(), bytes.offset() + start, at - start)));
-        start = at;
-      }
-      buffer.position(end);
-    }
-    pieces.add(new Mutations(new Bytes(bytes.array(), bytes.offset() + start, size() - start)));
-    return pieces;
-  }
-
-  /** Leaves out the puts and deletes of some keys. The stamps move to the end. */
-  Mutations without(Predicate<byte[]> isDropped) {
-    var kept = builder();
-    forEach(
-        (key, value) -> {
-          if (!isDropped.test(key)) {
-            kept.put(key, value);
-          }
-        },
-        key -> {
-          if (!isDropped.test(key)) {
-            kept.delete(key);
-          }
-        });
-    stamps().forEach(kept::stamp);
-    return kept.build();
   }
 
   private SortedMap<Integer, Stamp> stampsByEnd() {

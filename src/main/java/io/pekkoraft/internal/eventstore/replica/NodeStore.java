@@ -46,7 +46,6 @@ public final class NodeStore implements Extension, AutoCloseable {
   private final IncomingCopies incomingCopies;
   private Database database;
   private volatile long maxBacklogBytes;
-  private volatile ExportGuard exportGuard = ExportGuard.NONE;
 
   /** Guards the two fields below. It is held during I/O, and taken after a database's monitor. */
   private final Object openLock = new Object();
@@ -241,15 +240,6 @@ public final class NodeStore implements Extension, AutoCloseable {
 
   public ReplicaStore replica(String group, PeerId peer) {
     return find(group, peer);
-  }
-
-  /** Call it before the peers start. */
-  public void guardExports(ExportGuard guard) {
-    exportGuard = guard;
-  }
-
-  public ExportGuard exportGuard() {
-    return exportGuard;
   }
 
   /** Turns the {@link Backlog} on. Call it before the store opens, which otherwise drops it. */

@@ -1,8 +1,6 @@
 package io.pekkoraft.internal.eventstore.replica;
 
 import io.pekkoraft.PeerId;
-import io.pekkoraft.internal.eventstore.EventRequest.Export;
-import io.pekkoraft.internal.eventstore.Exported;
 import io.pekkoraft.internal.eventstore.Workload;
 import io.pekkoraft.internal.raft.rules.diagnosis.Diagnosis;
 import java.util.LinkedHashMap;
@@ -80,22 +78,6 @@ final class Replica implements ReplicaStore {
    */
   ReplicaBinding binding() {
     return attachment.orElseThrow(this::absent);
-  }
-
-  @Override
-  public CompletionStage<Exported> export(Export request) {
-    return CompletableFuture.supplyAsync(
-        () -> {
-          try (var view = binding().pin()) {
-            var range = view.stored().range();
-            return new ReplicaCopy(view)
-                .export(
-                    request.from(),
-                    request.newBytes(),
-                    key -> view.database().ranges().percentBefore(range, key));
-          }
-        },
-        environment.readers().apply(Workload.COPY));
   }
 
   private StoreException absent() {

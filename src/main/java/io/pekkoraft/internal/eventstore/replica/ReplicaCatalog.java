@@ -82,15 +82,11 @@ final class ReplicaCatalog {
       ranges.delete(copy.range(), changes -> {});
       return;
     }
-    // A regrouping asks the replicas to retain batches by writing this key. This replica skips the
-    // batch that wrote it, so it has to look for the key in the copy.
-    var keep = database.call(engine -> engine.get(copy.range(), RegroupingKeys.KEEP));
     ranges.delete(
         old.range(),
         changes -> {
           changes.put(CATALOG, StoredReplica.key(name), copy.encode());
           changes.delete(copy.range(), KeyRanges.DISPOSABLE);
-          retention.keepForRegrouping(copy.group(), keep, changes);
         });
     records.put(name, copy);
     replica.stored(copy.lastBatch());

@@ -1,14 +1,11 @@
 package io.pekkoraft.internal.eventstore.replica;
 
 import io.pekkoraft.internal.common.util.Bytes;
-import io.pekkoraft.internal.eventstore.CopyPosition;
-import io.pekkoraft.internal.eventstore.Exported;
 import io.pekkoraft.internal.eventstore.replica.CopyPart.Position;
 import io.pekkoraft.internal.eventstore.replica.CopyPart.Step;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
-import java.util.function.ToIntFunction;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -138,35 +135,6 @@ final class ReplicaCopy {
       pageBytes += size;
       pages++;
     }
-  }
-
-  /** Reads the part of a regrouping that follows a position. */
-  Exported export(CopyPosition position, int newBytes, ToIntFunction<Bytes> percentBefore) {
-    from =
-        new Position(
-            new BatchPosition(position.group(), position.batch(), position.digest()),
-            position.nextKey());
-    if (from.equals(Position.START)) {
-      // The batch is stored before any key, so that the deletions after it are not missed.
-      steps.add(new Step(Mutations.NONE, new Position(target, Bytes.EMPTY)));
-    } else if (!addBatches()) {
-      return new Exported(List.of(), false, /* isLost= */ true, 0, 0, 0);
-    }
-    if (position().history().equals(target)) {
-      addPages(newBytes);
-    }
-    var exported = new ArrayList<Exported.Step>();
-    for (var step : steps) {
-      var at = step.to().history();
-      var nextKey =
-          isLast && exported.size() == steps.size() - 1 ? CopyPosition.END : step.to().nextKey();
-      exported.add(
-          new Exported.Step(
-              step.changes().bytes(),
-              new CopyPosition(at.group(), at.batch(), at.digest(), nextKey, 0)));
-    }
-    var percent = isLast ? 100 : percentBefore.applyAsInt(position().nextKey());
-    return new Exported(exported, isLast, false, gainedBytes(), percent, 0);
   }
 
   /** The part still lacks its checkpoint. */

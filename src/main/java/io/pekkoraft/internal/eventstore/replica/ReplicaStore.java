@@ -1,7 +1,5 @@
 package io.pekkoraft.internal.eventstore.replica;
 
-import io.pekkoraft.internal.eventstore.EventRequest.Export;
-import io.pekkoraft.internal.eventstore.Exported;
 import io.pekkoraft.internal.eventstore.Workload;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -43,7 +41,4 @@ public interface ReplicaStore {
    * @param problem continues a sentence whose subject is the data of this replica
    */
   void markDamaged(String problem);
-
-  /** See {@link Export}. The part may end before batches that the peer has yet to apply. */
-  CompletionStage<Exported> export(Export request);
 }

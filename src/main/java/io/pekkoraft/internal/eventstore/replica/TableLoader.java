@@ -21,7 +21,7 @@ public final class TableLoader implements AutoCloseable {
   private final PipelineStage building = new PipelineStage("restore-build");
   private final PipelineStage ingesting = new PipelineStage("restore-ingest");
 
-  /** By group. The pages from before a regrouping are divided among several groups. */
+  /** By group. A restore into other groups divides each page among several. */
   private final Map<String, OpenTable> open = new TreeMap<>();
 
   public TableLoader(List<NewStore> stores, int tableBytes) {
@@ -30,7 +30,7 @@ public final class TableLoader implements AutoCloseable {
   }
 
   /**
-   * Adds a page without its {@link RegroupingKeys}.
+   * Adds a page .
    *
    * @param puts follow all keys that the group has got since the last {@link #finish}
    */
@@ -72,15 +72,7 @@ public final class TableLoader implements AutoCloseable {
 
     void add(Mutations puts) {
       bytes += puts.size();
-      table.add(
-          put ->
-              puts.forEach(
-                  (key, value) -> {
-                    if (!RegroupingKeys.contains(key)) {
-                      put.accept(key, value);
-                    }
-                  },
-                  deleted -> {}));
+      table.add(put -> puts.forEach(put::accept, deleted -> {}));
     }
 
     void ingest() {

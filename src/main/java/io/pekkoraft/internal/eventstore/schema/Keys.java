@@ -8,7 +8,6 @@ import io.pekkoraft.internal.eventstore.Offsets;
 import io.pekkoraft.internal.eventstore.RecordOutput;
 import io.pekkoraft.internal.eventstore.SizeLimit;
 import io.pekkoraft.internal.eventstore.replica.EarlierDeletion;
-import io.pekkoraft.internal.eventstore.replica.RegroupingKeys;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.List;
@@ -44,7 +43,7 @@ import java.util.zip.CRC32C;
  * t offset                a closed one
  * c                       the ceiling: no writer has promised a watermark above it and n
  * f                       the {@link FencedNodes}
- * m ...                   the state of a regrouping: see {@link RegroupingKeys}
+ * m group key             only during a restore: see {@link Opening}
  * n                       the last offset that the group has assigned
  * u slice id              the id has an unfinished change: see {@link Staging}
  * v                       the newest format version in which keys and values were written
@@ -63,6 +62,7 @@ final class Keys {
   static final byte[] FENCED_NODES = {'f'};
   static final byte[] LAST_OFFSET = {'n'};
   static final byte[] OPEN_TIME_MARK = {'t'};
+  static final byte[] SET_ASIDE = {'m'};
   static final byte[] STAGING_MARKS = {'u'};
   static final byte[] FORMAT_VERSION = {'v'};
   static final byte[] SWEEP_MARKS = {'g'};

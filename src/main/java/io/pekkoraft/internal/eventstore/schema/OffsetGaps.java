@@ -27,8 +27,8 @@ public final class OffsetGaps {
 
   /**
    * The offsets above {@code after}, up to {@code to}, of the slices in a range. A writer's gap
-   * names all slices, and means those of its group. So when slices move, both groups must limit
-   * their gaps with {@link #within}.
+   * names all slices, and means those of its group. So a {@link Regrouping} limits the gaps with
+   * {@link #within}.
    */
   record Gap(long after, long to, int firstSlice, int lastSlice) {
     Gap(long after, long to) {

@@ -1,29 +1,31 @@
 package io.pekkoraft.internal.eventstore.schema;
 
-import io.pekkoraft.internal.common.util.GroupLayout;
-import io.pekkoraft.internal.eventstore.CopyPosition;
 import io.pekkoraft.internal.eventstore.RecordInput;
 import io.pekkoraft.internal.eventstore.replica.Mutations;
-import io.pekkoraft.internal.eventstore.replica.RegroupingKeys;
 import io.pekkoraft.internal.eventstore.replica.StoreView;
 import io.pekkoraft.internal.eventstore.schema.OffsetGaps.Gap;
+import java.nio.ByteBuffer;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.function.ToLongFunction;
 import java.util.stream.Stream;
 
 /**
- * Prepares a new group of a regrouping for its first write. Some keys describe a whole group
- * instead of a persistence id: its last offset, its unused offsets, its time marks and the nodes
- * that it refuses. If two old groups merge, these keys would overwrite each other. So the copy sets
- * them aside for each old group, and this class combines them. Readers and nodes are then accepted
- * or refused as in the old groups.
+ * Prepares a new group of a {@link Regrouping} for its first write. Some keys describe a whole
+ * group instead of a persistence id: its last offset, its unused offsets, its time marks and the
+ * nodes that it refuses. If two old groups merge, these keys would overwrite each other. So they
+ * are set aside for each old group, and this class combines them. Readers and nodes are then
+ * accepted or refused as in the old groups.
  */
-public final class Opening {
+final class Opening {
 
-  private final Map<Integer, CopyPosition> positions = new TreeMap<>();
+  private static final int ORIGINAL_START = 1 + Integer.BYTES;
+
   private final Map<Integer, Source> sources = new TreeMap<>();
+  private final List<byte[]> setAsideKeys = new ArrayList<>();
 
   /** The keys without a slice of one old group. */
   private static final class Source {
@@ -31,6 +33,7 @@ public final class Opening {
     final List<TimeMark> marks = new ArrayList<>();
     List<Long> fenced = List.of();
     long lastOffset;
+    long ceiling;
     int formatVersion;
 
     void add(byte[] key, byte[] value) {
@@ -40,7 +43,8 @@ public final class Opening {
         case 'v' -> formatVersion = WriterHandover.supportedVersion(value);
         case 'l' -> gaps.add(Gap.decode(value));
         case 'f' -> fenced = new RecordInput(value).list(RecordInput::number);
-        default -> {} // The ceiling: the table has the highest of all old groups.
+        case 'c' -> ceiling = new RecordInput(value).number();
+        default -> throw new IllegalArgumentException("No key of kind " + key[0] + " is merged.");
       }
     }
 
@@ -52,70 +56,60 @@ public final class Opening {
     }
   }
 
-  /** Of a group that is not being filled. */
-  static final Opening NONE = new Opening();
-
   private Opening() {}
+
+  /** The key under which a new group keeps a key without a slice, until it is merged. */
+  static byte[] setAside(int source, byte[] key) {
+    return ByteBuffer.allocate(ORIGINAL_START + key.length)
+        .put(Keys.SET_ASIDE)
+        .putInt(source)
+        .put(key)
+        .array();
+  }
 
   static Opening read(StoreView view) {
     var read = new Opening();
     view.scan(
-        RegroupingKeys.POSITIONS,
-        Keys.endOf(RegroupingKeys.POSITIONS),
-        (key, value) -> {
-          read.positions.put(RegroupingKeys.sourceOf(key), CopyPosition.decode(value));
-          return true;
-        });
-    view.scan(
-        RegroupingKeys.SET_ASIDE,
-        Keys.endOf(RegroupingKeys.SET_ASIDE),
+        Keys.SET_ASIDE,
+        Keys.endOf(Keys.SET_ASIDE),
         (key, value) -> {
           read.sources
-              .computeIfAbsent(RegroupingKeys.sourceOf(key), number -> new Source())
-              .add(RegroupingKeys.originalOf(key), value);
-          return true;
+              .computeIfAbsent(ByteBuffer.wrap(key).getInt(1), number -> new Source())
+              .add(Arrays.copyOfRange(key, ORIGINAL_START, key.length), value);
+          return read.setAsideKeys.add(key);
         });
     return read;
   }
 
-  /** By the numbers of the old groups. */
-  public Map<Integer, CopyPosition> positions() {
-    return Map.copyOf(positions);
-  }
-
-  /**
-   * The steps that must precede the group's first write. They may be interrupted and repeated.
-   *
-   * @param number of this group in {@code to}
-   * @param floor no old group has assigned or promised a higher offset
-   */
-  public List<Mutations> steps(GroupLayout from, GroupLayout to, int number, long floor) {
-    var end = sources.values().stream().mapToLong(it -> it.lastOffset).max().orElse(0);
-    var steps = new ArrayList<Mutations.Builder>();
+  /** Replaces the keys that are set aside by those of the new group with a number. */
+  Mutations merge(Regrouping regrouping, int group) {
+    if (setAsideKeys.isEmpty()) {
+      return Mutations.NONE;
+    }
+    var end = highest(it -> it.lastOffset);
+    var changes = Mutations.builder();
     var fenced = FencedNodes.NONE;
-    var format = 0;
-    for (var old : from.overlapping(to, number)) {
+    for (var old : regrouping.sourcesOf(group)) {
       var source = sources.getOrDefault(old, new Source()); // It may never have had a write.
-
       source
           .gapsUpTo(end)
-          .flatMap(gap -> gap.within(from, old).stream())
-          .flatMap(gap -> gap.within(to, number).stream())
-          .forEach(gap -> gap.putIn(next(steps)));
-      source.marks.forEach(mark -> mark.putClosed(source.lastOffset, next(steps)));
+          .flatMap(gap -> gap.within(regrouping.from(), old).stream())
+          .flatMap(gap -> gap.within(regrouping.to(), group).stream())
+          .forEach(gap -> gap.putIn(changes));
+      source.marks.forEach(mark -> mark.putClosed(source.lastOffset, changes));
       fenced = fenced.with(source.fenced);
-      format = Math.max(format, source.formatVersion);
     }
+    var format = (int) highest(it -> it.formatVersion);
     if (format > 0) {
-      next(steps).addAll(WriterHandover.beginFormat(format));
+      changes.addAll(WriterHandover.beginFormat(format));
     }
-    next(steps).addAll(fenced.toStep());
-    WriterHandover.putLastOffset(next(steps).addAll(WriterHandover.raiseCeiling(floor)), end);
-    return steps.stream().map(Mutations.Builder::build).toList();
+    changes.addAll(fenced.toStep()).addAll(WriterHandover.raiseCeiling(highest(it -> it.ceiling)));
+    WriterHandover.putLastOffset(changes, end);
+    setAsideKeys.forEach(changes::delete);
+    return changes.build();
   }
 
-  private static Mutations.Builder next(List<Mutations.Builder> steps) {
-    steps.add(Mutations.builder());
-    return steps.get(steps.size() - 1);
+  private long highest(ToLongFunction<Source> number) {
+    return sources.values().stream().mapToLong(number).max().orElseThrow();
   }
 }

@@ -11,7 +11,7 @@ import java.util.Arrays;
 
 /**
  * The keys of one generation of a projection. All have one slice, so they lie in one group, and
- * regroupings, backups and the scrub treat them like those of an entity.
+ * restores, backups and the scrub treat them like those of an entity.
  *
  * <pre>
  * w slice name generation v                the numbers of the view

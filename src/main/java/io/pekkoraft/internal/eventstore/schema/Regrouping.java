@@ -2,118 +2,111 @@ package io.pekkoraft.internal.eventstore.schema;
 
 import io.pekkoraft.internal.common.util.GroupLayout;
 import io.pekkoraft.internal.common.util.Slices;
-import io.pekkoraft.internal.eventstore.CopyPosition;
 import io.pekkoraft.internal.eventstore.Offsets;
 import io.pekkoraft.internal.eventstore.RecordInput;
 import io.pekkoraft.internal.eventstore.replica.Mutations;
-import io.pekkoraft.internal.eventstore.replica.RegroupingKeys;
+import io.pekkoraft.internal.eventstore.replica.StoreView;
+import java.util.Collection;
+import java.util.List;
 import java.util.Map;
+import java.util.OptionalInt;
 import java.util.TreeMap;
-import java.util.function.BiConsumer;
-import java.util.function.Consumer;
-import java.util.function.UnaryOperator;
 
 /**
- * Divides the changes of an old group among the groups of another layout. Each key goes to the
- * group of its slice, and offsets stay as they are. {@link Opening} merges the keys without a
- * slice.
+ * Rewrites the keys of a store for another number of groups, as {@code backup restore --groups}
+ * does. Each key goes to the new group of its slice, and offsets stay as they are, so queries and
+ * projections continue.
+ *
+ * <p>A few keys describe a whole group, such as its last offset. They are set aside in each new
+ * group that shares a slice with their old one, until {@link #finish} merges them. So all progress
+ * is in the new groups, and the changes of an old group can be applied again after a crash.
+ *
+ * <p>For example, from two groups to three, the new group 1 has the slices 342 to 682. It gets
+ * their keys from both old groups, and ends at the higher of their last offsets.
  */
-public final class Regrouping {
+public record Regrouping(GroupLayout from, GroupLayout to) {
 
-  private static final int UNKNOWN = -1;
-
-  private final GroupLayout to;
-  private final UnaryOperator<byte[]> groupKey;
-  private final Map<Integer, Mutations.Builder> parts = new TreeMap<>();
-
-  /**
-   * @param groupKey returns the key under which a key without a slice is kept; an empty one drops
-   *     it
-   */
-  private Regrouping(GroupLayout from, int source, GroupLayout to, UnaryOperator<byte[]> groupKey) {
-    this.to = to;
-    this.groupKey = groupKey;
-    to.overlapping(from, source).forEach(target -> parts.put(target, Mutations.builder()));
+  /** The old groups from which a new group gets keys. */
+  public List<Integer> sourcesOf(int group) {
+    return from.overlapping(to, group);
   }
 
   /**
-   * For a running cluster: sets the keys without a slice aside.
+   * Divides the changes of an old group. Apply them in their order; the order between old groups
+   * does not matter.
    *
-   * @return by the numbers of all groups that share a slice with {@code source}
+   * @return by the numbers of all new groups that share a slice with {@code source}
    */
-  public static Map<Integer, Mutations> divide(
-      Mutations changes, GroupLayout from, int source, GroupLayout to) {
-    return new Regrouping(from, source, to, key -> RegroupingKeys.setAside(source, key))
-        .divide(changes);
-  }
-
-  /**
-   * Like {@link #divide}, but drops the keys without a slice, which the new groups' opening has.
-   */
-  public static Map<Integer, Mutations> divideData(
-      Mutations changes, GroupLayout from, int source, GroupLayout to) {
-    return new Regrouping(from, source, to, key -> new byte[0]).divide(changes);
-  }
-
-  private Map<Integer, Mutations> divide(Mutations changes) {
-    changes.forEach(this::put, this::delete);
+  public Map<Integer, Mutations> divide(Mutations changes, int source) {
+    var parts = new TreeMap<Integer, Mutations.Builder>();
+    to.overlapping(from, source).forEach(group -> parts.put(group, Mutations.builder()));
+    changes.forEach(
+        (key, value) -> {
+          var kept = keptAs(key, source);
+          targets(parts, sliceOf(key, value)).forEach(part -> part.put(kept, value));
+        },
+        key -> {
+          var kept = keptAs(key, source);
+          targets(parts, sliceOfDeleted(key)).forEach(part -> part.delete(kept));
+        });
     // The erasure of a new group counts from this time, which is not after any of the deletions.
     var stamp = changes.stamps().stream().findFirst();
     var divided = new TreeMap<Integer, Mutations>();
     parts.forEach(
-        (target, part) -> {
+        (group, part) -> {
           stamp.filter(it -> part.size() > 0).ifPresent(part::stamp);
-          divided.put(target, part.build());
+          divided.put(group, part.build());
         });
     return divided;
   }
 
-  private void put(byte[] key, byte[] value) {
-    if (isOfGroup(key)) {
-      toAll(key, (part, kept) -> part.put(kept, value));
-    } else if (isIndexEntry(key)) {
-      toSlice(Slices.sliceOf(new RecordInput(value).text()), part -> part.put(key, value));
-    } else if (!RegroupingKeys.contains(key)) {
-      toSlice(Keys.sliceOf(key), part -> part.put(key, value));
-    }
+  /**
+   * The changes that make a new group ready to serve, once it has all keys. Write them atomically.
+   * There are none if that has been done.
+   */
+  public Mutations finish(StoreView view, int group) {
+    return Opening.read(view).merge(this, group);
   }
 
-  private void delete(byte[] key) {
-    if (isOfGroup(key)) {
-      toAll(key, Mutations.Builder::delete);
-    } else if (isIndexEntry(key)) {
-      // Only the value names the id. An imported offset has no slice, but is unique in its index.
-      var offset = Keys.numberOf(key);
-      toSlice(Offsets.isImported(offset) ? UNKNOWN : Offsets.sliceOf(offset), it -> it.delete(key));
-    } else if (!RegroupingKeys.contains(key)) {
-      toSlice(Keys.sliceOf(key), part -> part.delete(key));
-    }
+  private static byte[] keptAs(byte[] key, int source) {
+    return isOfGroup(key) ? Opening.setAside(source, key) : key;
   }
 
-  private void toAll(byte[] key, BiConsumer<Mutations.Builder, byte[]> change) {
-    var kept = groupKey.apply(key);
-    if (kept.length > 0) {
-      parts.values().forEach(part -> change.accept(part, kept));
+  /**
+   * @param slice empty for a key that all parts get
+   */
+  private Collection<Mutations.Builder> targets(
+      Map<Integer, Mutations.Builder> parts, OptionalInt slice) {
+    if (slice.isEmpty()) {
+      return parts.values();
     }
-  }
-
-  private void toSlice(int slice, Consumer<Mutations.Builder> change) {
-    if (slice == UNKNOWN) {
-      parts.values().forEach(change);
-      return;
-    }
-    var part = parts.get(to.numberOfSlice(slice));
+    var part = parts.get(to.numberOfSlice(slice.getAsInt()));
     if (part == null) {
       throw new IllegalArgumentException(
-          "A group has a key of slice " + slice + ", which belongs to another group.");
+          "A group has a key of slice " + slice.getAsInt() + ", which belongs to another group.");
     }
-    change.accept(part);
+    return List.of(part);
   }
 
-  /** Whether a position may contain the key of a row, or an indexed value. */
-  public static boolean isInProjection(CopyPosition position) {
-    var key = position.nextKey().toArray();
-    return key.length > 0 && key[0] == 'w';
+  private static OptionalInt sliceOf(byte[] key, byte[] value) {
+    if (isOfGroup(key)) {
+      return OptionalInt.empty();
+    }
+    return OptionalInt.of(
+        isIndexEntry(key) ? Slices.sliceOf(new RecordInput(value).text()) : Keys.sliceOf(key));
+  }
+
+  private static OptionalInt sliceOfDeleted(byte[] key) {
+    if (isOfGroup(key)) {
+      return OptionalInt.empty();
+    } else if (!isIndexEntry(key)) {
+      return OptionalInt.of(Keys.sliceOf(key));
+    }
+    // Only the value names the id. An imported offset has no slice, but is unique in its index.
+    var offset = Keys.numberOf(key);
+    return Offsets.isImported(offset)
+        ? OptionalInt.empty()
+        : OptionalInt.of(Offsets.sliceOf(offset));
   }
 
   private static boolean isOfGroup(byte[] key) {
@@ -126,7 +119,7 @@ public final class Regrouping {
   /** Refuses an unknown kind, whose keys a regrouping would put into a wrong group. */
   private static boolean isIndexEntry(byte[] key) {
     return switch (key[0]) {
-      case 'h', 'e', 'd', 's', 'p', 'g', 'u', 'r', 'm', 'j', 'w', 'x', 'y', 'z', 'i', 'o' -> false;
+      case 'h', 'e', 'd', 's', 'p', 'g', 'u', 'r', 'j', 'w', 'x', 'y', 'z', 'i', 'o' -> false;
       case 'a', 'k', 'X' -> false;
       default -> {
         if (!Index.hasKind(key[0])) {

@@ -2,12 +2,10 @@ package io.pekkoraft.internal.eventstore.schema;
 
 import io.pekkoraft.internal.common.util.FormatVersions;
 import io.pekkoraft.internal.eventstore.EventRequest.Sweep;
-import io.pekkoraft.internal.eventstore.GroupState;
 import io.pekkoraft.internal.eventstore.Holds;
 import io.pekkoraft.internal.eventstore.RecordInput;
 import io.pekkoraft.internal.eventstore.RecordOutput;
 import io.pekkoraft.internal.eventstore.replica.Mutations;
-import io.pekkoraft.internal.eventstore.replica.RegroupingKeys;
 import io.pekkoraft.internal.eventstore.replica.StoreView;
 import java.util.ArrayList;
 import java.util.List;
@@ -21,7 +19,6 @@ import java.util.Optional;
  * @param cleanup deletes unfinished changes; these must be the writer's first steps
  * @param unswept the ids that need a {@link Sweep}
  * @param holdsEvents whether any id has {@link HeldEvents}
- * @param state empty until the group has taken part in a regrouping
  */
 public record WriterHandover(
     int formatVersion,
@@ -31,10 +28,7 @@ public record WriterHandover(
     List<String> unswept,
     boolean holdsEvents,
     FencedNodes fenced,
-    Optional<TimeMark> timeMark,
-    Optional<GroupState> state,
-    Optional<RegroupingKeys.Keep> keep,
-    Opening opening) {
+    Optional<TimeMark> timeMark) {
   /** The most that the last stamp and {@link #putLastOffset} add to a batch. */
   public static final int LAST_OFFSET_BYTES = Mutations.Stamp.BYTES + Mutations.OVERHEAD + 11;
 
@@ -50,22 +44,15 @@ public record WriterHandover(
         Keys.SWEEP_MARKS,
         Keys.endOf(Keys.SWEEP_MARKS),
         (key, value) -> unswept.add(Keys.idOf(key)));
-    var state = view.get(RegroupingKeys.STATE).map(GroupState::decode);
-    var opening = state.isPresent() ? Opening.NONE : Opening.read(view);
-    // The keys of a partial copy do not fit each other, and the group's first writer cleans up.
-    var isPartial = !opening.positions().isEmpty();
     return new WriterHandover(
         formatVersion,
         lastOffset(view),
         numberAt(Keys.CEILING, view),
-        isPartial ? List.of() : Staging.cleanup(view),
+        Staging.cleanup(view),
         unswept,
         !HeldEvents.find(view, "", 1, Holds.UNKNOWN).isEmpty(),
         FencedNodes.read(view),
-        TimeMark.readOpen(view),
-        state,
-        view.get(RegroupingKeys.KEEP).map(RegroupingKeys.Keep::decode),
-        opening);
+        TimeMark.readOpen(view));
   }
 
   static int supportedVersion(byte[] value) {

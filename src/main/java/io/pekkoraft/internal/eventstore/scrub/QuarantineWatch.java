@@ -5,13 +5,11 @@ import io.pekkoraft.admin.RaftStatus;
 import io.pekkoraft.internal.eventstore.replica.Quarantine;
 import io.pekkoraft.internal.group.GroupPeers;
 import io.pekkoraft.internal.placement.Placement;
-import io.pekkoraft.internal.placement.plan.Grouping;
 import io.pekkoraft.internal.transport.node.RaftNode;
 import java.time.Duration;
 import java.util.List;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
 import org.apache.pekko.actor.typed.ActorSystem;
 
 /**
@@ -34,15 +32,8 @@ final class QuarantineWatch {
     this.areAllSafe =
         isUrgent ->
             placement.placed().toCompletableFuture().isDone()
-                && groupsWithOwnData(placement.grouping())
+                && placement.layout().numbers().stream()
                     .allMatch(group -> isSafe(system, Placement.groupName(group), isUrgent));
-  }
-
-  /** A group that is still being filled has only data that the old groups have too. */
-  private static Stream<Integer> groupsWithOwnData(Grouping grouping) {
-    return grouping.numbers().stream()
-        .filter(
-            group -> grouping.isIn(Grouping.Phase.SWITCHED) || grouping.layout().contains(group));
   }
 
   /** Blocks. */

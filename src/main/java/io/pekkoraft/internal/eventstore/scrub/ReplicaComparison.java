@@ -103,14 +103,6 @@ final class ReplicaComparison {
         .findFirst();
   }
 
-  /** Whether the nodes of all peers of a group answer this one. */
-  boolean reachesAllPeers(int group) {
-    return placement.peers(group).stream()
-        .map(placement::nodeOf)
-        .allMatch(
-            it -> it.equals(Optional.of(node.address())) || it.flatMap(node::uidOf).isPresent());
-  }
-
   /** Whether this node's replica of a group is a copy that was not found sound yet. Blocks. */
   boolean hasCopy(int group) {
     return ownPeer(group).filter(own -> closedView(group, own).isCopy()).isPresent();

@@ -1,11 +1,9 @@
 package io.pekkoraft.internal.eventstore.scrub;
 
 import io.pekkoraft.PeerId;
-import io.pekkoraft.internal.common.util.GroupLayout;
 import io.pekkoraft.internal.common.util.SettingsReader;
 import io.pekkoraft.internal.common.util.Throttle;
 import io.pekkoraft.internal.eventstore.replica.NodeStore;
-import io.pekkoraft.internal.eventstore.replica.StoreException;
 import io.pekkoraft.internal.group.SnapshotExports;
 import io.pekkoraft.internal.placement.Placement;
 import io.pekkoraft.internal.raft.wal.WalExtension;
@@ -122,12 +120,6 @@ public final class Scrub {
     this.comparison =
         placement.node().map(node -> new ReplicaComparison(system, placement, node, threads));
     this.exporters = Executors.newCachedThreadPool(this::newThread);
-    comparison.ifPresent(
-        it ->
-            NodeStore.get(system)
-                .guardExports(
-                    new RegroupingCheck(it::compareSpan, it::reachesAllPeers, exporters)));
-    placement.onGrouping(grouping -> forgetDeletedGroups());
     settings.interval().ifPresent(interval -> startPasses(settings, interval));
     NodeStore.get(system)
         .quarantine()
@@ -209,17 +201,15 @@ public final class Scrub {
     var replicas = comparison.orElseThrow();
     while (true) {
       pause(soonNanos(interval));
-      for (var group : placement.grouping().numbers()) {
+      for (var group : placement.layout().numbers()) {
         hasResult(
-            whileExists(
-                group,
-                pace -> {
-                  if (!replicas.hasCopy(group)) {
-                    return true;
-                  }
-                  adjustRate(schedule); // The pass may have begun with an empty store.
-                  return judge(group, replicas.compare(group, pace));
-                }),
+            pace -> {
+              if (!replicas.hasCopy(group)) {
+                return true;
+              }
+              adjustRate(schedule); // The pass may have begun with an empty store.
+              return judge(group, replicas.compare(group, pace));
+            },
             throttle.andThen(status::read));
       }
     }
@@ -240,7 +230,7 @@ public final class Scrub {
 
   private void adjustRate(ScrubSchedule schedule) {
     try {
-      var groups = placement.grouping().numbers().stream().filter(group -> comparison.isPresent());
+      var groups = placement.layout().numbers().stream().filter(group -> comparison.isPresent());
       var replicas = groups.mapToInt(group -> placement.peers(group).size()).max().orElse(0);
       throttle.setRate(schedule.plan(NodeStore.get(system).scrubBytes(replicas)));
     } catch (RuntimeException e) {
@@ -278,7 +268,7 @@ public final class Scrub {
     return run(checks().keySet(), pace, name -> {});
   }
 
-  /** By their names, for the groups that exist now. */
+  /** By their names. */
   private Map<String, Check> checks() {
     var checks = new HashMap<String, Check>();
     checks.put("files", this::checkEngine);
@@ -286,41 +276,12 @@ public final class Scrub {
     checks.put("snapshots", this::checkSnapshots);
     comparison.ifPresent(
         replicas -> {
-          for (var group : placement.grouping().numbers()) {
+          for (var group : placement.layout().numbers()) {
             checks.put(
-                Placement.groupName(group),
-                whileExists(group, pace -> judge(group, replicas.compare(group, pace))));
+                Placement.groupName(group), pace -> judge(group, replicas.compare(group, pace)));
           }
         });
     return checks;
-  }
-
-  /** A group that a regrouping has deleted needs no result. */
-  private Check whileExists(int group, Check check) {
-    return pace -> {
-      try {
-        return !exists(group) || check.run(pace) || !exists(group);
-      } catch (StoreException e) {
-        if (exists(group)) {
-          throw e;
-        }
-        return true;
-      } finally {
-        forgetDeletedGroups();
-      }
-    };
-  }
-
-  private boolean exists(int group) {
-    return placement.grouping().layoutOf(group).isPresent();
-  }
-
-  private void forgetDeletedGroups() {
-    status.forget(
-        subject ->
-            GroupLayout.numberIn(subject, Placement.GROUP_PREFIX)
-                .filter(group -> !exists(group))
-                .isPresent());
   }
 
   /** A new check for a backup that reads a peer of this node; empty without a cluster. */

@@ -4,14 +4,12 @@ import io.pekkoraft.PeerId;
 import io.pekkoraft.internal.common.util.Bytes;
 import io.pekkoraft.internal.common.util.Causes;
 import io.pekkoraft.internal.common.util.RaftDispatchers;
-import io.pekkoraft.internal.eventstore.GroupState;
 import io.pekkoraft.internal.eventstore.replica.CompressedPage;
 import io.pekkoraft.internal.eventstore.replica.HeldViews;
 import io.pekkoraft.internal.eventstore.replica.Mutations;
 import io.pekkoraft.internal.eventstore.replica.NodeStore;
 import io.pekkoraft.internal.eventstore.replica.PinnedView;
 import io.pekkoraft.internal.eventstore.replica.PinnedView.Page;
-import io.pekkoraft.internal.eventstore.replica.RegroupingKeys;
 import io.pekkoraft.internal.eventstore.scrub.ExportCheck;
 import io.pekkoraft.internal.eventstore.scrub.Scrub;
 import io.pekkoraft.internal.eventstore.writer.EventWriters;
@@ -51,7 +49,7 @@ public final class ViewService {
 
   private record Open(int group, PeerId peer) {}
 
-  private record Opened(long view, long lastBatch, Optional<GroupState> state) {}
+  private record Opened(long view, long lastBatch) {}
 
   private record Read(long view, Bytes from, int maxBytes, Comparison comparison) {}
 
@@ -127,11 +125,6 @@ public final class ViewService {
 
     public long lastBatch() {
       return opened.lastBatch();
-    }
-
-    /** Empty if the group has stored none. */
-    public Optional<GroupState> state() {
-      return opened.state();
     }
 
     /**
@@ -215,8 +208,7 @@ public final class ViewService {
     var check = scrub.flatMap(it -> it.exportCheck(request.group(), request.peer()));
     var view = NodeStore.get(system).pin(Placement.groupName(request.group()), request.peer());
     var held = exports.hold(new Export(view, resumeWriter, check));
-    return new Opened(
-        held, view.lastBatch(), view.get(RegroupingKeys.STATE).map(GroupState::decode));
+    return new Opened(held, view.lastBatch());
   }
 
   /** A replica that is outvoted fails its reader. */

@@ -29,10 +29,6 @@ public final class EventWriter {
     actor.tell(new WriterMessage.LeadershipGained(leader));
   }
 
-  void groupingChanged() {
-    actor.tell(new WriterMessage.GroupingChanged());
-  }
-
   void leadershipLost() {
     leading = null;
     actor.tell(new WriterMessage.LeadershipLost());

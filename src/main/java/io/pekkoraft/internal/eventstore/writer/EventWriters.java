@@ -10,7 +10,6 @@ import io.pekkoraft.internal.common.settings.PeerSettings;
 import io.pekkoraft.internal.common.util.GroupLayout;
 import io.pekkoraft.internal.common.util.RaftDispatchers;
 import io.pekkoraft.internal.eventstore.replica.ReplicaStateMachine;
-import io.pekkoraft.internal.placement.GroupingSource;
 import io.pekkoraft.internal.placement.plan.Eviction;
 import io.pekkoraft.internal.placement.plan.PlacementTable;
 import io.pekkoraft.internal.raft.persistence.MemoryBudget;
@@ -46,12 +45,13 @@ public final class EventWriters {
    * Call it once for an actor system, before the peers start: a peer reports its election only
    * once.
    *
+   * @param groups how many there are
    * @param groupPrefix the name of a group is this prefix followed by its number
    * @param cores of this machine; a simulation passes a constant
    */
   public static EventWriters start(
       ActorSystem<?> system,
-      GroupingSource groups,
+      int groups,
       String groupPrefix,
       PeerSettings raft,
       ClusterClock time,
@@ -70,7 +70,7 @@ public final class EventWriters {
             system,
             new WriterSetup(
                 new HybridClock(LogicalClock.get(system), time),
-                groups::grouping,
+                groups,
                 cores,
                 budget,
                 memory.bytesFor(MemoryBudget.Share.HEADS),
@@ -98,11 +98,10 @@ public final class EventWriters {
     var actor = system.systemActorOf(listener, "raft-writers", RaftDispatchers.PEERS);
     // Unlike the typed event stream, the classic one has subscribed when the call returns.
     system.classicSystem().eventStream().subscribe(Adapter.toClassic(actor), RoleChanged.class);
-    groups.onGrouping(grouping -> started.writers.values().forEach(EventWriter::groupingChanged));
     return started;
   }
 
-  /** The writer of the group with a number. That of a deleted group stays, and refuses requests. */
+  /** The writer of the group with a number. */
   public EventWriter of(int number) {
     var writer = writers.get(number);
     return writer != null ? writer : spawn(number);
@@ -111,8 +110,7 @@ public final class EventWriters {
   private synchronized EventWriter spawn(int number) {
     if (!writers.containsKey(number)) {
       var name = Mailboxes.nameInGroup("raft-writer", PlacementTable.groupName(number));
-      var actor =
-          system.systemActorOf(WriterActor.create(number, setup), name, RaftDispatchers.PEERS);
+      var actor = system.systemActorOf(WriterActor.create(setup), name, RaftDispatchers.PEERS);
       var next = new TreeMap<>(writers);
       next.put(number, new EventWriter(actor));
       writers = next;

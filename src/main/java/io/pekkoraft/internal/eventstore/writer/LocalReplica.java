@@ -2,8 +2,6 @@ package io.pekkoraft.internal.eventstore.writer;
 
 import io.pekkoraft.Command;
 import io.pekkoraft.RaftException.CommandRefused;
-import io.pekkoraft.internal.eventstore.EventRequest.Export;
-import io.pekkoraft.internal.eventstore.Exported;
 import io.pekkoraft.internal.eventstore.Workload;
 import io.pekkoraft.internal.eventstore.replica.Fence;
 import io.pekkoraft.internal.eventstore.replica.ReplicaStore;
@@ -44,7 +42,4 @@ public interface LocalReplica {
 
   /** See {@link ReplicaStore#markDamaged}. */
   void markDamaged(String problem);
-
-  /** See {@link ReplicaStore#export}. */
-  void export(Export request, BiConsumer<@Nullable Exported, @Nullable Throwable> callback);
 }

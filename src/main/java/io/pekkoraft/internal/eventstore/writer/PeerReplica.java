@@ -4,8 +4,6 @@ import io.pekkoraft.Command;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.RaftException.NotLeader;
 import io.pekkoraft.internal.common.util.Ask;
-import io.pekkoraft.internal.eventstore.EventRequest.Export;
-import io.pekkoraft.internal.eventstore.Exported;
 import io.pekkoraft.internal.eventstore.Workload;
 import io.pekkoraft.internal.eventstore.replica.Fence;
 import io.pekkoraft.internal.eventstore.replica.NodeStore;
@@ -30,7 +28,6 @@ final class PeerReplica implements LocalReplica {
   private final PeerRegistry registry;
   private final Ask ask;
   private final ReplicaStore store;
-  private final NodeStore node;
   private final String group;
   private final PeerId peer;
   private final Duration timeout;
@@ -38,8 +35,7 @@ final class PeerReplica implements LocalReplica {
   PeerReplica(ActorSystem<?> system, String group, PeerId peer, Duration timeout) {
     this.registry = PeerRegistry.get(system);
     this.ask = Ask.in(system);
-    this.node = NodeStore.get(system);
-    this.store = node.replica(group, peer);
+    this.store = NodeStore.get(system).replica(group, peer);
 
     this.group = group;
     this.peer = peer;
@@ -101,13 +97,5 @@ final class PeerReplica implements LocalReplica {
   @Override
   public void markDamaged(String problem) {
     store.markDamaged(problem);
-  }
-
-  @Override
-  public void export(Export request, BiConsumer<@Nullable Exported, @Nullable Throwable> callback) {
-    store
-        .export(request)
-        .thenCompose(part -> node.exportGuard().pass(group, peer, request.from(), part))
-        .whenComplete(callback);
   }
 }

@@ -10,7 +10,6 @@ import io.pekkoraft.internal.eventstore.Workload;
  */
 public final class QueueBudget {
   private static final long MIN_BYTES = 4 << 20;
-  private static final int LARGE_WORKLOADS = 2;
 
   private final Pool small;
   private final Pool large;
@@ -21,16 +20,12 @@ public final class QueueBudget {
   }
 
   /**
-   * @param groups how many divide the budget. During a regrouping, both layouts have it
+   * @param groups how many divide the budget
    */
   Account open(Workload workload, int groups) {
-    return isLarge(workload)
-        ? new Account(large, groups * LARGE_WORKLOADS)
-        : new Account(small, groups * (Workload.values().length - LARGE_WORKLOADS));
-  }
-
-  private static boolean isLarge(Workload workload) {
-    return workload == Workload.LARGE_WRITE || workload == Workload.COPY;
+    return workload == Workload.LARGE_WRITE
+        ? new Account(large, groups)
+        : new Account(small, groups * (Workload.values().length - 1));
   }
 
   private static final class Pool {

@@ -11,18 +11,17 @@ import io.pekkoraft.internal.eventstore.writer.WriterMessage.BatchAnswered;
 import io.pekkoraft.internal.eventstore.writer.WriterMessage.BatchFailed;
 import io.pekkoraft.internal.eventstore.writer.WriterMessage.BeginSession;
 import io.pekkoraft.internal.eventstore.writer.WriterMessage.CheckClock;
+import io.pekkoraft.internal.eventstore.writer.WriterMessage.ClaimDue;
 import io.pekkoraft.internal.eventstore.writer.WriterMessage.ClaimFailed;
 import io.pekkoraft.internal.eventstore.writer.WriterMessage.ClaimStep;
 import io.pekkoraft.internal.eventstore.writer.WriterMessage.Claimed;
 import io.pekkoraft.internal.eventstore.writer.WriterMessage.Confirmed;
 import io.pekkoraft.internal.eventstore.writer.WriterMessage.Flush;
 import io.pekkoraft.internal.eventstore.writer.WriterMessage.GiveUp;
-import io.pekkoraft.internal.eventstore.writer.WriterMessage.GroupingChanged;
 import io.pekkoraft.internal.eventstore.writer.WriterMessage.HandoverRead;
 import io.pekkoraft.internal.eventstore.writer.WriterMessage.HeldFound;
 import io.pekkoraft.internal.eventstore.writer.WriterMessage.LeadershipGained;
 import io.pekkoraft.internal.eventstore.writer.WriterMessage.LeadershipLost;
-import io.pekkoraft.internal.eventstore.writer.WriterMessage.PartRead;
 import io.pekkoraft.internal.eventstore.writer.WriterMessage.Pause;
 import io.pekkoraft.internal.eventstore.writer.WriterMessage.Poll;
 import io.pekkoraft.internal.eventstore.writer.WriterMessage.PollFailed;
@@ -35,7 +34,6 @@ import io.pekkoraft.internal.eventstore.writer.WriterMessage.StoreRead;
 import io.pekkoraft.internal.eventstore.writer.WriterMessage.Submit;
 import io.pekkoraft.internal.eventstore.writer.WriterMessage.SweepDue;
 import io.pekkoraft.internal.eventstore.writer.WriterMessage.WatchesDue;
-import io.pekkoraft.internal.eventstore.writer.WriterMessage.WritesDue;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
@@ -73,8 +71,6 @@ final class WriterActor {
   /** Keeps a lasting error from filling the log with claims. A request causes a claim at once. */
   private static final Duration CLAIM_DELAY_AFTER_EXCEPTION = Duration.ofSeconds(1);
 
-  private final int number;
-  private final int groups;
   private final WriterSetup setup;
   private final WriterMailbox mailbox;
   private JobQueue jobs;
@@ -94,24 +90,18 @@ final class WriterActor {
 
   private boolean isFlushQueued;
 
-  private WriterActor(int number, WriterSetup setup, WriterMailbox mailbox) {
-    this.number = number;
+  private WriterActor(WriterSetup setup, WriterMailbox mailbox) {
     this.setup = setup;
     this.mailbox = mailbox;
-    this.groups = setup.shares(number);
-    this.jobs = new JobQueue(setup.budget(), groups);
+    this.jobs = new JobQueue(setup.budget(), setup.groups());
   }
 
-  /**
-   * @param number of the group
-   */
-  static Behavior<WriterMessage> create(int number, WriterSetup setup) {
+  static Behavior<WriterMessage> create(WriterSetup setup) {
     return Behaviors.setup(
         context ->
             Behaviors.withTimers(
                 timers -> {
-                  var writer =
-                      new WriterActor(number, setup, new WriterMailbox(context.getSelf(), timers));
+                  var writer = new WriterActor(setup, new WriterMailbox(context.getSelf(), timers));
                   return ResumeOnFailure.around(
                       WriterMessage.class, writer.idle(), writer::onException);
                 }));
@@ -128,14 +118,14 @@ final class WriterActor {
         new OutcomeUnknown(
             "The request may or may not have taken effect: its group's writer has failed with "
                 + cause));
-    jobs = new JobQueue(setup.budget(), groups);
+    jobs = new JobQueue(setup.budget(), setup.groups());
     lastSession.ifPresent(
         session -> {
           session.end(cause);
           mailbox.schedule(setup.doubtTimeout(), new GiveUp(session));
           pollLater(session);
         });
-    mailbox.schedule(CLAIM_DELAY_AFTER_EXCEPTION, new GroupingChanged());
+    mailbox.schedule(CLAIM_DELAY_AFTER_EXCEPTION, new ClaimDue());
     return idle();
   }
 
@@ -145,7 +135,7 @@ final class WriterActor {
     return withCommonRules(
         Behaviors.receive(WriterMessage.class)
             .onMessage(Flush.class, flush -> claimForRequests())
-            .onMessage(GroupingChanged.class, changed -> claimForGrouping())
+            .onMessage(ClaimDue.class, due -> replica.isEmpty() ? becomeIdle() : claim())
             // If the peer still leads, there is no later writer to wait for.
             .onMessage(Poll.class, poll -> poll(poll.session()) ? claim() : Behaviors.same()));
   }
@@ -191,9 +181,7 @@ final class WriterActor {
         .onMessage(StoreRead.class, thenFlush(reply -> reply.session().onStoreRead(reply)))
         .onMessage(Confirmed.class, thenFlush(reply -> reply.session().onConfirmed(reply)))
         .onMessage(ReadFailed.class, thenFlush(reply -> reply.session().end(reply.cause())))
-        .onMessage(PartRead.class, thenFlush(read -> read.copies().onPartRead(read)))
-        .onMessage(GroupingChanged.class, thenFlush(changed -> {}))
-        .onMessage(WritesDue.class, thenFlush(due -> {}))
+        .onMessage(ClaimDue.class, thenFlush(due -> {}))
         .onMessage(WatchesDue.class, thenFlush(due -> due.session().onWatchesDue()))
         .onMessage(SweepDue.class, thenFlush(due -> due.sweeper().beginRound()))
         .onMessage(
@@ -241,28 +229,8 @@ final class WriterActor {
     flushWithoutSession();
     if (replica.isEmpty()) {
       jobs.refuseReady(new NotLeader(Optional.empty()));
-    } else if (isReplaced()) {
-      jobs.refuseReady(replaced());
     }
     return jobs.hasReady() ? claim() : Behaviors.same();
-  }
-
-  /**
-   * Only a session follows the table. Without one, an idle group would stay sealed after a
-   * cancellation, and keep its batches, so that backups and erasures would wait for a request.
-   */
-  private Behavior<WriterMessage> claimForGrouping() {
-    return replica.isEmpty() || isReplaced() ? becomeIdle() : claim();
-  }
-
-  /** Its requests go to the groups that have its slices now. */
-  private boolean isReplaced() {
-    var grouping = setup.grouping().get();
-    return grouping.layoutOf(number).map(grouping::hasEnded).orElse(true);
-  }
-
-  private static NotLeader replaced() {
-    return new NotLeader("A regrouping has replaced the group.", Optional.empty());
   }
 
   /** Claims without waiting for a request, since a deposed writer may wait for the claim. */
@@ -361,16 +329,13 @@ final class WriterActor {
 
   private Behavior<WriterMessage> beginSession(Fence fence, WriterHandover handover) {
     requestFlush();
-    var session = new WriterSession(number, setup, fence, handover, replica(), mailbox, jobs);
+    var session = new WriterSession(setup, fence, handover, replica(), mailbox, jobs);
     lastSession = Optional.of(session);
     return writing(session);
   }
 
   private Behavior<WriterMessage> advance(WriterSession session) {
     isFlushQueued = false;
-    if (isReplaced()) {
-      session.end(replaced());
-    }
     if (session.hasEnded()) {
       return retire(session);
     }
@@ -393,9 +358,6 @@ final class WriterActor {
     if (session.isInDoubt()) {
       mailbox.schedule(setup.doubtTimeout(), new GiveUp(session));
       mailbox.self().tell(new Poll(session));
-    }
-    if (session.hasChangedGroupState()) {
-      mailbox.self().tell(new GroupingChanged());
     }
     return becomeIdle();
   }

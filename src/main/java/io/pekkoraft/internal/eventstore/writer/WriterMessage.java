@@ -1,6 +1,5 @@
 package io.pekkoraft.internal.eventstore.writer;
 
-import io.pekkoraft.internal.eventstore.Exported;
 import io.pekkoraft.internal.eventstore.ProjectionState;
 import io.pekkoraft.internal.eventstore.replica.Fence;
 import io.pekkoraft.internal.eventstore.schema.HeldEvents;
@@ -10,7 +9,6 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import org.apache.pekko.actor.DeadLetterSuppression;
-import org.jspecify.annotations.Nullable;
 
 /** The protocol of a {@link WriterActor}. */
 sealed interface WriterMessage extends DeadLetterSuppression {
@@ -20,8 +18,8 @@ sealed interface WriterMessage extends DeadLetterSuppression {
 
   record LeadershipLost() implements WriterMessage {}
 
-  /** The table has changed, or a session has ended with a step towards it. */
-  record GroupingChanged() implements WriterMessage {}
+  /** The writer has failed a while ago, and should claim its group even without a request. */
+  record ClaimDue() implements WriterMessage {}
 
   /** See {@link EventWriter#pause}. Two pauses are never equal. */
   final class Pause implements WriterMessage {
@@ -83,19 +81,6 @@ sealed interface WriterMessage extends DeadLetterSuppression {
 
   /** A read of the store or of the fence has failed. */
   record ReadFailed(WriterSession session, Throwable cause) implements WriterMessage {}
-
-  /**
-   * @param part null after a failure
-   */
-  record PartRead(
-      CopyRequests copies,
-      WriterRequest request,
-      @Nullable Exported part,
-      @Nullable Throwable failure)
-      implements WriterMessage {}
-
-  /** A write has waited as long as the {@link WriteLimit} may delay it. */
-  record WritesDue() implements WriterMessage {}
 
   record WatchesDue(WriterSession session) implements WriterMessage {}
 

@@ -5,11 +5,9 @@ import io.pekkoraft.RaftException.CommandRefused;
 import io.pekkoraft.RaftException.NotLeader;
 import io.pekkoraft.RaftException.OutcomeUnknown;
 import io.pekkoraft.RaftException.Overloaded;
-import io.pekkoraft.internal.eventstore.EventRequest.CopyRequest;
 import io.pekkoraft.internal.eventstore.EventRequest.Fetch;
 import io.pekkoraft.internal.eventstore.EventRequest.IdRequest;
 import io.pekkoraft.internal.eventstore.EventRequest.Sweep;
-import io.pekkoraft.internal.eventstore.GroupState;
 import io.pekkoraft.internal.eventstore.SequenceConflict;
 import io.pekkoraft.internal.eventstore.SweepRequests.ReadHeld;
 import io.pekkoraft.internal.eventstore.replica.Fence;
@@ -27,13 +25,10 @@ import io.pekkoraft.internal.eventstore.writer.WriterMessage.Confirmed;
 import io.pekkoraft.internal.eventstore.writer.WriterMessage.StoreRead;
 import io.pekkoraft.internal.eventstore.writer.WriterMessage.WatchesDue;
 import io.pekkoraft.internal.placement.plan.Eviction;
-import io.pekkoraft.internal.placement.plan.Grouping;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.LoggerFactory;
 
 /**
  * Executes the requests to one group of the event store, such as appends and recoveries, for as
@@ -61,15 +56,13 @@ import org.slf4j.LoggerFactory;
  * queue is in exactly one of these fields, where {@link #end} or {@link #settle} finds it:
  *
  * <pre>
- * jobs ─┬─▶ (limit) ─▶ decider ─┬─ write ─▶ (snapshots) ─▶ pipeline ─▶ reply after the commit
- *       │                       └─ read or refusal ─▶ confirmations ─▶ reply
- *       ├─▶ watches   live queries that wait for a write
- *       ├─▶ copies    the requests of a regrouping
- *       └─▶ held      requests that the state does not allow
+ * jobs ─┬─▶ decider ─┬─ write ─▶ (snapshots) ─▶ pipeline ─▶ reply after the commit
+ *       │            ├─ write during a pause ─▶ held
+ *       │            └─ read or refusal ─▶ confirmations ─▶ reply
+ *       └─▶ watches   live queries that wait for a write
  * </pre>
  */
 final class WriterSession {
-  private static final long NO_BATCH = Long.MAX_VALUE;
 
   private final long epoch;
   private final LocalReplica replica;
@@ -87,43 +80,21 @@ final class WriterSession {
   private final Watermark watermark;
   private final Watches watches;
 
-  /** Tells which groups exist, and how far a regrouping is, by this node's placement table. */
-  private final Supplier<Grouping> grouping;
-
-  private final RegroupingRules regrouping;
-  private final CopyRequests copies;
-  private final WriteLimit limit;
   private final Sweeper sweeper;
 
-  /** {@link SessionState} lists the transitions. */
-  private SessionState state;
+  private SessionState state = SessionState.SERVING;
 
-  /**
-   * The jobs that wait for another state, the oldest first. They have had no effect. Empty in
-   * SERVING. In PAUSED they are writes, which are decided again after the pause. In HOLDING and
-   * CLOSING they are any requests, which return to the queue when the session ends.
-   */
+  /** The writes that are decided again after the pause, the oldest first. They had no effect. */
   private final List<WriterRequest> held = new ArrayList<>();
-
-  /**
-   * The last batch of a session that changes the {@link GroupState}. It is {@link #NO_BATCH} until
-   * CLOSING begins, and keeps its value in ENDED, where that batch may still be committed.
-   */
-  private long closingBatch = NO_BATCH;
 
   /** The error for jobs that had no effect and are not tried again. Null except in ENDED. */
   private @Nullable RaftException endReason;
 
-  /** The last grouping that the session has acted on. The object changes only with its content. */
-  private @Nullable Grouping followedGrouping;
-
   /**
-   * @param number of the group
    * @param claimed the fence right after the claim
    * @param handover what the earlier sessions have stored for this one
    */
   WriterSession(
-      int number,
       WriterSetup setup,
       Fence claimed,
       WriterHandover handover,
@@ -134,19 +105,13 @@ final class WriterSession {
     this.replica = replica;
     this.mailbox = mailbox;
     this.jobs = jobs;
-    this.grouping = setup.grouping();
-    this.regrouping = new RegroupingRules(number, grouping.get(), claimed, handover);
     this.pipeline = new BatchPipeline<>(claimed, setup.maxBatchBytes());
     this.snapshots = new LargeSnapshots(pipeline);
     this.watermark = new Watermark(setup.clock(), handover);
     this.sequencer = new WriteSequencer(setup, handover, pipeline, snapshots, watermark);
     this.fencing = new NodeFencing(handover.fenced(), sequencer, snapshots, pipeline);
     this.confirmations = new ReadConfirmations(this, replica, mailbox, jobs);
-    this.limit = new WriteLimit(setup.clock().time()::nanoTime, mailbox);
-    this.copies =
-        new CopyRequests(
-            regrouping, sequencer, pipeline, confirmations, limit, replica, mailbox, jobs);
-    var groups = setup.shares(number);
+    var groups = setup.groups();
     Runnable startTimer = () -> mailbox.schedule(Watches.MAX_HOLD, new WatchesDue(this));
     var heads = new HeadCache(setup.headCacheBytes() / groups);
     var reads = new StoreReads(setup.cores(), groups, replica, mailbox, this);
@@ -155,15 +120,11 @@ final class WriterSession {
     this.decider = new RequestDecider(heads, reads, watches, this::execute);
     this.sweeper = new Sweeper(this, setup, replica, mailbox, jobs, pipeline::lastCommitted);
 
-    var isOpen = regrouping.state().kind() == GroupState.Kind.OPEN;
-    this.state = isOpen ? SessionState.SERVING : SessionState.HOLDING;
-    if (isOpen) {
-      // Removes what the interrupted large writes and deletions of earlier sessions have left.
-      handover.cleanup().forEach(pipeline::addStep);
-      handover.unswept().forEach(id -> jobs.sweep(new Sweep(id)));
-      if (handover.holdsEvents()) {
-        sweeper.heldBackAt(handover.lastOffset());
-      }
+    // Removes what the interrupted large writes and deletions of earlier sessions have left.
+    handover.cleanup().forEach(pipeline::addStep);
+    handover.unswept().forEach(id -> jobs.sweep(new Sweep(id)));
+    if (handover.holdsEvents()) {
+      sweeper.heldBackAt(handover.lastOffset());
     }
   }
 
@@ -181,14 +142,9 @@ final class WriterSession {
     return pipeline.hasInFlight() || watermark.hasUncommitted();
   }
 
-  /** Whether the session has committed a new {@link GroupState}, which needs a new session. */
-  boolean hasChangedGroupState() {
-    return pipeline.lastCommitted() >= closingBatch;
-  }
-
   /** Refuses the requests of these nodes from now on. See {@link NodeFencing}. */
   void learnEvictions(List<Eviction> evictions) {
-    if (state.decidesRequests()) {
+    if (!hasEnded()) {
       fencing.learn(evictions);
     }
   }
@@ -202,46 +158,9 @@ final class WriterSession {
    * @param mayWrite false while a backup pauses the writes; see {@link SessionState#PAUSED}
    */
   void advance(boolean mayWrite) {
-    if (state.decidesRequests()) {
+    if (!hasEnded()) {
       state = mayWrite ? SessionState.SERVING : SessionState.PAUSED;
-    }
-    if (mayWrite && (state == SessionState.SERVING || state == SessionState.HOLDING)) {
-      followRegrouping(grouping.get());
-    }
-    if (hasChangedGroupState()) {
-      end(new NotLeader("The group is being regrouped.", Optional.empty()));
-    }
-    switch (state) {
-      case SERVING, PAUSED -> serveRequests();
-      case HOLDING, CLOSING -> holdRequests();
-      case ENDED -> {}
-    }
-  }
-
-  /** Begins to close if a regrouping needs the group to stop serving, or to start. */
-  private void followRegrouping(Grouping latest) {
-    if (latest == followedGrouping) {
-      return;
-    }
-    followedGrouping = latest;
-    if (latest.change().isEmpty()) {
-      limit.lift();
-    }
-    var stepsToNewState = regrouping.transition(latest);
-    if (stepsToNewState.isPresent()) {
-      // The writes in the pipeline precede the new state. None may follow it, because the copy of
-      // a stopped group ends there. So the large snapshots, which are only partly in it, must wait.
-      state = SessionState.CLOSING;
-      snapshots.drain(held::add);
-      stepsToNewState.get().forEach(pipeline::addStep);
-      closingBatch = pipeline.lastAdded();
-    } else if (state == SessionState.SERVING) {
-      // After a cancelled regrouping, the replicas can stop retaining batches for it.
-      regrouping.release(latest).ifPresent(sequencer::addStep);
-    } else {
-      regrouping
-          .whyNeverOpens(latest)
-          .ifPresent(LoggerFactory.getLogger(WriterSession.class)::error);
+      serveRequests();
     }
   }
 
@@ -252,17 +171,14 @@ final class WriterSession {
     }
     while (jobs.hasReady() && fencing.ensureFenced(jobs.peekReady().sender.evicted())) {
       var job = jobs.takeReady();
-      if (job.request instanceof CopyRequest) {
-        copies.execute(job, grouping.get());
-      } else if (job.request instanceof ReadHeld read) {
+      if (job.request instanceof ReadHeld read) {
         execute(job, change -> sweeper.answer(read));
       } else if (mayWaitForWrites(job)) {
         watches.hold(job);
-      } else if (!limit.delays(job)) {
+      } else {
         decider.decide(job);
       }
     }
-    limit.release(decider::decide);
     watches.advance(sequencer::addStep);
     if (state == SessionState.SERVING) {
       snapshots.advance();
@@ -284,19 +200,6 @@ final class WriterSession {
     return job.request.waits() && replica.isRunning() && !fencing.isFenced(job.sender);
   }
 
-  private void holdRequests() {
-    while (jobs.hasReady()) {
-      var job = jobs.takeReady();
-      if (job.request instanceof CopyRequest && state == SessionState.HOLDING) {
-        copies.execute(job, grouping.get());
-      } else {
-        held.add(job);
-      }
-    }
-    pipeline.send(this::propose);
-    confirmations.start();
-  }
-
   void onStoreRead(StoreRead read) {
     decider.onStoreRead(read);
   }
@@ -307,10 +210,6 @@ final class WriterSession {
 
   /** Carries out the decision about a job, which amounts to a refusal, an answer or a write. */
   private void execute(WriterRequest job, Decision<?> decision) {
-    if (!state.decidesRequests()) {
-      held.add(job); // The session has begun to close while the store was read.
-      return;
-    }
     var draft = sequencer.draft(job);
     Object result;
     List<Mutations> steps;
@@ -346,7 +245,6 @@ final class WriterSession {
   // Proposing batches, and learning their outcome.
 
   private void propose(ReplicaCommand.Batch batch) {
-    limit.proposed(batch.mutations().size());
     var batchNumber = batch.number(); // The callback must not keep the batch's bytes in memory.
     replica.propose(
         batch,
@@ -391,7 +289,6 @@ final class WriterSession {
   void settle(Fence fence) {
     pipeline.takeCommitted(fence).forEach(this::onCommitted);
     watermark.batchCommitted(pipeline.lastCommitted());
-    copies.answerCommitted();
     if (fence.epoch() > epoch) {
       end(superseded());
       // The fence remembers the last batch of a few earlier epochs. If this epoch is among them,
@@ -439,9 +336,6 @@ final class WriterSession {
       decider.drain(this::retry);
       watches.drain(this::retry);
       held.forEach(this::retry);
-      limit.lift();
-      limit.release(this::retry);
-      copies.drain(this::retry);
     }
   }
 

@@ -1,8 +1,6 @@
 package io.pekkoraft.internal.eventstore.writer;
 
-import io.pekkoraft.internal.common.util.GroupLayout;
 import io.pekkoraft.internal.placement.plan.Eviction;
-import io.pekkoraft.internal.placement.plan.Grouping;
 import java.time.Duration;
 import java.util.List;
 import java.util.function.IntSupplier;
@@ -11,7 +9,7 @@ import java.util.function.Supplier;
 /**
  * What the writers of a node share.
  *
- * @param grouping returns that of this node's table; the same object until it changes
+ * @param groups among how many groups the caches and threads of the node are divided
  * @param headCacheBytes the memory for the cached heads of all writers
  * @param maxBatchBytes the maximum size of the mutations of a batch, at least 63 KiB
  * @param doubtTimeout how long a writer tries to learn the outcome of a batch that has failed
@@ -20,7 +18,7 @@ import java.util.function.Supplier;
  */
 record WriterSetup(
     HybridClock clock,
-    Supplier<Grouping> grouping,
+    int groups,
     int cores,
     QueueBudget budget,
     long headCacheBytes,
@@ -28,10 +26,4 @@ record WriterSetup(
     Duration doubtTimeout,
     IntSupplier activeFormat,
     Supplier<List<Eviction>> evictions,
-    SweepSetup sweeps) {
-
-  /** Among how many groups the node's caches and threads are divided, for the one with a number. */
-  int shares(int number) {
-    return grouping.get().layoutOf(number).map(GroupLayout::count).orElse(1);
-  }
-}
+    SweepSetup sweeps) {}

@@ -6,30 +6,25 @@ import io.pekkoraft.admin.VersionedConfiguration;
 import io.pekkoraft.internal.common.files.DataDirectory;
 import io.pekkoraft.internal.common.settings.LogSize;
 import io.pekkoraft.internal.common.settings.PeerSettings;
-import io.pekkoraft.internal.common.util.GroupLayout;
 import io.pekkoraft.internal.group.GroupNames;
 import io.pekkoraft.internal.group.GroupPeers;
 import io.pekkoraft.internal.group.PeerRegistry;
-import io.pekkoraft.internal.placement.plan.Grouping;
 import io.pekkoraft.internal.placement.plan.PlacementTable;
 import io.pekkoraft.internal.transport.PeerLocator;
-import io.pekkoraft.internal.transport.node.RaftNode;
 import io.pekkoraft.javadsl.RaftGroup;
 import io.pekkoraft.javadsl.RaftSettings;
 import java.util.Collection;
 import java.util.Optional;
-import java.util.Set;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentMap;
-import java.util.function.Supplier;
 import org.apache.pekko.actor.typed.ActorSystem;
 
 /** This node's clients for the groups of the placement. Thread-safe. */
 public final class GroupClients {
   private final ActorSystem<?> system;
   private final PeerLocator locator;
-  private final Supplier<Grouping> grouping;
+  private final int eventGroups;
   private final PeerSettings eventGroupSettings;
   private final ConcurrentMap<Integer, PeerSettings> settingsByCount = new ConcurrentHashMap<>();
   private final PeerSettings placementSettings;
@@ -38,9 +33,9 @@ public final class GroupClients {
   public GroupClients(
       ActorSystem<?> system,
       PeerLocator locator,
-      Supplier<Grouping> grouping,
+      int eventGroups,
       PeerSettings eventGroupSettings) {
-    this.grouping = grouping;
+    this.eventGroups = eventGroups;
     this.system = system;
     this.locator = locator;
     this.eventGroupSettings = eventGroupSettings;
@@ -59,36 +54,13 @@ public final class GroupClients {
     if (group.equals(PlacementTable.GROUP)) {
       return placementSettings;
     }
-    var layout = PlacementTable.numberOf(group).flatMap(grouping.get()::layoutOf);
     return settingsByCount.computeIfAbsent(
-        layout.map(GroupLayout::count).orElse(1),
+        PlacementTable.numberOf(group).isPresent() ? eventGroups : 1,
         count -> PeerSettings.create(LogSize.sharedAmong(count, eventGroupSettings.config())));
   }
 
   public RaftGroup of(String group) {
     return groups.computeIfAbsent(group, name -> newClient(name, settingsOf(name)));
-  }
-
-  /** Forgets the event groups that no longer exist, unless a peer of theirs still runs here. */
-  public void forgetDeleted(Set<String> running) {
-    for (var group : groups.keySet()) {
-      // Within the map's lock, so that a client that is created meanwhile keeps its locator.
-      groups.computeIfPresent(
-          group,
-          (name, client) -> {
-            if (running.contains(name) || !isDeleted(name)) {
-              return client;
-            }
-            RaftNode.get(system).removeLocator(name);
-            return null;
-          });
-    }
-  }
-
-  private boolean isDeleted(String group) {
-    return PlacementTable.numberOf(group)
-        .filter(number -> grouping.get().layoutOf(number).isEmpty())
-        .isPresent();
   }
 
   private RaftGroup newClient(String group, PeerSettings settings) {

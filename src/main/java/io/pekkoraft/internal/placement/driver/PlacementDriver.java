@@ -5,14 +5,12 @@ import io.pekkoraft.internal.common.util.Causes;
 import io.pekkoraft.internal.common.util.LogLevels;
 import io.pekkoraft.internal.common.util.Stopwatches;
 import io.pekkoraft.internal.placement.driver.ThrottledLog.Topic;
-import io.pekkoraft.internal.placement.plan.Grouping;
 import io.pekkoraft.internal.placement.plan.LeaderPlanner;
 import io.pekkoraft.internal.placement.plan.LeaderPlanner.Transfer;
 import io.pekkoraft.internal.placement.plan.PlacementRules;
 import io.pekkoraft.internal.placement.plan.PlacementRules.Observation;
 import io.pekkoraft.internal.placement.plan.PlacementTable;
 import io.pekkoraft.internal.placement.plan.PlacementTable.Move;
-import io.pekkoraft.internal.placement.plan.RegroupingPlanner;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -96,7 +94,6 @@ public final class PlacementDriver extends AbstractBehavior<PlacementDriver.Mess
    */
   public record Setup(
       PlacementRules rules,
-      RegroupingPlanner.Settings regrouping,
       GroupClients groups,
       PlacementTable ownTable,
       Supplier<Observation> observation,
@@ -214,7 +211,6 @@ public final class PlacementDriver extends AbstractBehavior<PlacementDriver.Mess
     if (!table.equals(result.table())) {
       logDataDirChanges(next);
       logMoves(next);
-      table.ifPresent(before -> logRegrouping(before.grouping(), next.grouping()));
       table = result.table();
       endedMoves.tableChanged(next, /* isOwn= */ table.equals(proposed));
       firstVersions.keySet().retainAll(next.moves());
@@ -234,10 +230,7 @@ public final class PlacementDriver extends AbstractBehavior<PlacementDriver.Mess
 
     var current = endedMoves.applyTo(table.get());
     var observation = setup.observation().get();
-    var next =
-        new RegroupingPlanner(
-                setup.regrouping(), setup.rules().next(current, observation), observation)
-            .next();
+    var next = setup.rules().next(current, observation);
     var newMoves = next.moves().stream().filter(move -> !current.moves().contains(move)).toList();
     for (var move : newMoves) {
       // A cancelled move may be planned again before it has left the table.
@@ -284,27 +277,6 @@ public final class PlacementDriver extends AbstractBehavior<PlacementDriver.Mess
       if (!before.contains(move)) {
         log.info("{} is under way.", describe(move, next));
       }
-    }
-  }
-
-  private void logRegrouping(Grouping before, Grouping next) {
-    var log = getContext().getLog();
-    var end = next.lastEnd().filter(it -> before.change().isPresent());
-    if (next.change().isPresent() && !next.layouts().equals(before.layouts())) {
-      log.info(
-          "A regrouping from {} to {} groups is under way.",
-          next.layouts().get(0).count(),
-          next.targetCount());
-    } else if (end.equals(Optional.of(Grouping.End.OUT_OF_SPACE))) {
-      log.warn(
-          "The regrouping to {} groups has cancelled itself, because a disk was nearly full."
-              + " Enlarge the disks or add nodes, and run `pekko-raft ctl groups`.",
-          before.targetCount());
-    } else if (end.isPresent()) {
-      log.info(
-          "The regrouping to {} groups is {}.",
-          before.targetCount(),
-          end.get() == Grouping.End.FINISHED ? "complete" : "cancelled");
     }
   }
 

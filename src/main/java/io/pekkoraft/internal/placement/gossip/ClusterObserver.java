@@ -5,11 +5,8 @@ import io.pekkoraft.internal.placement.plan.PlacementRules;
 import io.pekkoraft.internal.placement.plan.PlacementRules.Observation;
 import io.pekkoraft.internal.placement.plan.PlacementTable;
 import io.pekkoraft.internal.placement.plan.PlacementTable.DataDir;
-import io.pekkoraft.internal.placement.plan.PlacementTable.DataDirState;
-import io.pekkoraft.internal.placement.plan.StoreReport;
 import java.time.Duration;
 import java.util.HashMap;
-import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
@@ -24,16 +21,7 @@ public final class ClusterObserver {
   /** How long a node outside the Pekko Cluster is away before it counts as departed. */
   private static final Duration DEPARTED_AFTER = Duration.ofSeconds(5);
 
-  /** A node that has failed is likely to return or be replaced, which would undo a regrouping. */
-  static final Duration PATIENCE_AFTER_LOSS = Duration.ofDays(1);
-
-  private Set<Integer> lastStoring = Set.of();
-
-  /** Whether the last change of the storing nodes was that one went away without a drain. */
-  private boolean isAfterLoss;
-
   private final Stopwatches<Integer> awayTimes = new Stopwatches<>();
-  private final Stopwatches<Set<Integer>> stableTimes = new Stopwatches<>();
 
   /**
    * The uid of the process that has each data directory, by the directory's number. The entry of a
@@ -72,32 +60,8 @@ public final class ClusterObserver {
     absent.stream()
         .filter(number -> hasDeparted(table.dataDirs().get(number), away.get(number), members))
         .forEach(departed::add);
-    var reports = new TreeMap<String, StoreReport>();
-    nodes.forEach((id, node) -> node.store().ifPresent(report -> reports.put(id, report)));
-    var storing = PlacementRules.storing(table, present);
     return new Observation(
-        dataDirs,
-        away,
-        departed,
-        directory.leaders(table),
-        reports,
-        storing,
-        stableFor(storing, table, nowNanos),
-        directory.machineHosts(table));
-  }
-
-  private Duration stableFor(Set<Integer> storing, PlacementTable table, long nowNanos) {
-    if (!storing.equals(lastStoring)) {
-      isAfterLoss =
-          lastStoring.stream()
-              .filter(number -> !storing.contains(number))
-              .map(table.dataDirs()::get)
-              .anyMatch(gone -> gone != null && gone.state() != DataDirState.DRAINING);
-      lastStoring = storing;
-    }
-    var unchanged = stableTimes.update(List.of(storing), nowNanos).get(storing);
-    var counted = isAfterLoss ? unchanged.minus(PATIENCE_AFTER_LOSS) : unchanged;
-    return counted.isNegative() ? Duration.ZERO : counted;
+        dataDirs, away, departed, directory.leaders(table), directory.machineHosts(table));
   }
 
   private static boolean hasDeparted(DataDir dataDir, Duration away, Set<Address> members) {

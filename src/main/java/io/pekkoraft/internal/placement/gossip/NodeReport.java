@@ -5,7 +5,6 @@ import io.pekkoraft.internal.common.util.FormatVersions;
 import io.pekkoraft.internal.placement.plan.NodeIncarnation;
 import io.pekkoraft.internal.placement.plan.PlacementTable;
 import io.pekkoraft.internal.placement.plan.PlacementTable.DataDir;
-import io.pekkoraft.internal.placement.plan.StoreReport;
 import java.util.Collections;
 import java.util.Optional;
 import java.util.SortedMap;
@@ -24,7 +23,6 @@ import org.apache.pekko.actor.Address;
  * @param presentDataDirs the addresses of the open directories that the node reaches, including its
  *     own, by directory id
  * @param membership the node's place in a Pekko Cluster
- * @param store empty unless the node's data directory is open
  * @param machines the machines that the application has initialized on the node
  */
 public record NodeReport(
@@ -38,7 +36,6 @@ public record NodeReport(
     SortedMap<String, Address> presentDataDirs,
     ClusterMembership membership,
     Label label,
-    Optional<StoreReport> store,
     @JsonInclude(JsonInclude.Include.NON_EMPTY) SortedSet<String> machines) {
   public NodeReport {
     machines =

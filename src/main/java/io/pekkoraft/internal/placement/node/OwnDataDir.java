@@ -4,8 +4,6 @@ import io.pekkoraft.PeerId;
 import io.pekkoraft.admin.Configuration;
 import io.pekkoraft.admin.RaftStatus;
 import io.pekkoraft.internal.common.util.Causes;
-import io.pekkoraft.internal.common.util.GroupLayout;
-import io.pekkoraft.internal.common.util.Stages;
 import io.pekkoraft.internal.group.GroupNames;
 import io.pekkoraft.internal.group.MovableStateMachine;
 import io.pekkoraft.internal.group.PeerFactory;
@@ -64,10 +62,6 @@ public final class OwnDataDir {
 
   /** The peers that are being deleted. */
   private final Map<RemovedPeer, CompletionStage<Boolean>> deletions = new HashMap<>();
-
-  /** Gives the layout if each of its groups has a leader. Deletions that overlap share it. */
-  private CompletableFuture<Optional<GroupLayout>> layoutCheck =
-      CompletableFuture.completedFuture(Optional.empty());
 
   /**
    * @param machine creates the state machine of an event group
@@ -179,8 +173,7 @@ public final class OwnDataDir {
 
   /**
    * Stops and deletes the peers that have been moved away. A peer is deleted only when its group
-   * confirms that the peer is no longer a member. A group that a regrouping has given up can't
-   * confirm anything, so then all groups that serve must have a leader.
+   * confirms that the peer is no longer a member.
    *
    * @param onEnded called on any thread when an attempt to delete a peer has ended
    */
@@ -191,9 +184,10 @@ public final class OwnDataDir {
         ThreadLocalRandom.current()); // Groups that do not answer must not hold up the others.
     var table = placementView.table().orElseThrow();
     for (var peer : removed) {
-      var isGroupGone = !table.groups().containsKey(peer.group());
+      var isGroupGone =
+          !PlacementTable.isOfEventStore(peer.group()) && !table.groups().containsKey(peer.group());
       if (deletions.size() < MAX_CONCURRENT_DELETIONS && !deletions.containsKey(peer)) {
-        var deletion = isGroupGone ? deleteWithGroup(peer, table) : delete(peer);
+        var deletion = isGroupGone ? deleteWithGroup(peer) : delete(peer);
         deletions.put(peer, deletion);
         deletion.whenComplete(
             (isDeleted, failure) ->
@@ -268,36 +262,11 @@ public final class OwnDataDir {
         .thenCompose(removed -> removed ? erase(group, peer) : notDeleted());
   }
 
-  private CompletionStage<Boolean> deleteWithGroup(RemovedPeer removed, PlacementTable table) {
-    if (!PlacementTable.isOfEventStore(removed.group())) {
-      // An operator has deleted this machine group, or it has never served.
-      return replicas
-          .stop(removed.dataDir(), removed.group())
-          .thenCompose(done -> erase(removed.group(), PlacementTable.peerOn(removed.dataDir())));
-    }
-    if (layoutCheck.isDone()) {
-      var configurations =
-          table.grouping().layout().numbers().stream()
-              .map(number -> groups.committedConfiguration(PlacementTable.groupName(number)))
-              .toList();
-      layoutCheck =
-          Stages.all(configurations)
-              .thenApply(
-                  all ->
-                      all.stream().allMatch(Optional::isPresent)
-                          ? Optional.of(table.grouping().layout())
-                          : Optional.empty());
-    }
-    var check = layoutCheck;
+  /** An operator has deleted this machine group, or it has never served. */
+  private CompletionStage<Boolean> deleteWithGroup(RemovedPeer removed) {
     return replicas
         .stop(removed.dataDir(), removed.group())
-        .thenCompose(done -> check)
-        .thenCompose(
-            led ->
-                led.equals(Optional.of(placementView.grouping().layout()))
-                        && placementView.peers(removed.group()).isEmpty()
-                    ? erase(removed.group(), PlacementTable.peerOn(removed.dataDir()))
-                    : notDeleted());
+        .thenCompose(done -> erase(removed.group(), PlacementTable.peerOn(removed.dataDir())));
   }
 
   private CompletionStage<Boolean> erase(String group, PeerId peer) {

@@ -29,12 +29,10 @@ import io.pekkoraft.internal.placement.gossip.NodeGossip;
 import io.pekkoraft.internal.placement.gossip.NodeReport;
 import io.pekkoraft.internal.placement.gossip.NodeReport.ClusterMembership;
 import io.pekkoraft.internal.placement.gossip.NodeReport.TableSummary;
-import io.pekkoraft.internal.placement.plan.GroupCountRule;
 import io.pekkoraft.internal.placement.plan.PlacementRules;
 import io.pekkoraft.internal.placement.plan.PlacementTable;
 import io.pekkoraft.internal.placement.plan.PlacementTable.DataDir;
 import io.pekkoraft.internal.placement.plan.PlacementTable.DataDirState;
-import io.pekkoraft.internal.placement.plan.RegroupingPlanner;
 import io.pekkoraft.internal.transport.node.RaftNode;
 import java.io.UncheckedIOException;
 import java.time.Duration;
@@ -118,7 +116,6 @@ public final class PlacementActor extends AbstractBehavior<PlacementActor.Messag
   private final NodeGossip gossip;
   private final ClusterJoiner joiner;
   private final NodeRoster roster;
-  private final StoreReporter storeReporter;
   private final ClusterObserver observer = new ClusterObserver();
   private final DataDirOwners owners = new DataDirOwners();
 
@@ -156,7 +153,7 @@ public final class PlacementActor extends AbstractBehavior<PlacementActor.Messag
   private Optional<ActorRef<PlacementDriver.Message>> driver = Optional.empty();
 
   /**
-   * @param groupCount the least number of event groups of a new cluster
+   * @param groupCount the configured number of event groups
    * @param replicas the configured number of replicas of each group
    * @param ownDataDir empty on a node that only sends commands
    */
@@ -164,9 +161,6 @@ public final class PlacementActor extends AbstractBehavior<PlacementActor.Messag
       PlacementSettings settings,
       int groupCount,
       int replicas,
-      GroupCountRule groupCountRule,
-      RegroupingPlanner.Settings regrouping,
-      LocalStore store,
       PlacementView view,
       Optional<OwnDataDir> ownDataDir,
       GroupClients groups,
@@ -209,9 +203,6 @@ public final class PlacementActor extends AbstractBehavior<PlacementActor.Messag
     var clock = ClusterClock.get(context.getSystem());
     this.joiner = new ClusterJoiner(setup.cluster(), () -> clock.read().millis(), this::storeTable);
     this.roster = new NodeRoster(setup.cluster());
-    this.storeReporter =
-        new StoreReporter(
-            setup.store(), setup.groupCountRule(), RaftDispatchers.blocking(context.getSystem()));
     this.table = setup.ownDataDir().flatMap(OwnDataDir::savedTable);
     this.firstTableAtNanos = nanoTime();
     table.ifPresent(this::warnIfReplicaCountDiffers);
@@ -282,12 +273,7 @@ public final class PlacementActor extends AbstractBehavior<PlacementActor.Messag
       var dataDir = setup.ownDataDir().orElseThrow();
       dataDir.deleteRemovedPeers(result -> self.tell(new DeletionEnded(result)));
       log.warnIfLasting(Topic.REMOVED_PEERS, dataDir.deletionWarning());
-      view.ownDataDir()
-          .ifPresent(number -> storeReporter.update(table.orElseThrow(), number, nanoTime()));
     }
-    setup
-        .groups()
-        .forgetDeleted(setup.ownDataDir().map(OwnDataDir::runningGroups).orElse(Set.of()));
     return Behaviors.same();
   }
 
@@ -376,7 +362,6 @@ public final class PlacementActor extends AbstractBehavior<PlacementActor.Messag
                 membership,
                 new NodeReport.Label(
                     settings.nodeName(), Release.VERSION, setup.cluster().appVersion()),
-                isDataDirOpen ? Optional.of(storeReporter.report()) : Optional.empty(),
                 view.machines().names()),
             gossip.reached(nanoTime()));
     // This completes the report above, which holds this map and not a copy of it.
@@ -491,7 +476,10 @@ public final class PlacementActor extends AbstractBehavior<PlacementActor.Messag
     if (isRefused() || !shouldAdopt(TableSummary.of(next))) {
       return false;
     }
-    var refusal = FormatVersions.SUPPORTED.refusal("The cluster", next.formatVersion());
+    var refusal =
+        FormatVersions.SUPPORTED
+            .refusal("The cluster", next.formatVersion())
+            .or(() -> next.groupMismatch(setup.groupCount()));
     if (refusal.isPresent()) {
       refuse(new IllegalStateException(refusal.get()));
       return false;
@@ -506,7 +494,6 @@ public final class PlacementActor extends AbstractBehavior<PlacementActor.Messag
               + next.version()
               + " of the placement table, so it does not use this version yet. "
               + e.getMessage());
-      transferLeadershipsIfOutdated(next);
       return false;
     }
     latestTableAtNanos = nanoTime();
@@ -523,17 +510,6 @@ public final class PlacementActor extends AbstractBehavior<PlacementActor.Messag
     table = Optional.of(next);
     ledGroups.retainAll(next.groups().keySet()); // A leader that is stopped reports no new role.
     return true;
-  }
-
-  /**
-   * Gives up leading if this node can't save a table that advances a regrouping. A leader follows
-   * the table of its own node, so it might otherwise hold its group's requests forever, waiting for
-   * a phase that has already begun.
-   */
-  private void transferLeadershipsIfOutdated(PlacementTable unsaved) {
-    if (!unsaved.grouping().equals(view.grouping())) {
-      ledGroups.forEach(group -> setup.groups().of(group).admin().transferLeadership());
-    }
   }
 
   private void warnIfReplicaCountDiffers(PlacementTable current) {
@@ -614,13 +590,11 @@ public final class PlacementActor extends AbstractBehavior<PlacementActor.Messag
     var event = message.event();
     if (event.leader().isPresent()) {
       setup.ownDataDir().ifPresent(own -> own.leaderFound(event.group()));
-      storeReporter.leaderFound(event.group());
     }
     return setLeadership(event.group(), isDataDirOpen && event.role() == RaftStatus.Role.LEADER);
   }
 
   private Behavior<Message> onPeerFailed(PeerHasFailed failed) {
-    storeReporter.peerFailed(failed.event().group());
     return setLeadership(failed.event().group(), false);
   }
 
@@ -631,7 +605,6 @@ public final class PlacementActor extends AbstractBehavior<PlacementActor.Messag
       ledGroups.remove(group);
     }
     if (group.equals(PlacementTable.GROUP)) {
-      view.setLeadsPlacement(leads);
       driver.ifPresent(getContext()::stop);
       driver = leads ? Optional.of(spawnDriver()) : Optional.empty();
     }
@@ -645,7 +618,6 @@ public final class PlacementActor extends AbstractBehavior<PlacementActor.Messag
             PlacementDriver.create(
                 new PlacementDriver.Setup(
                     rules,
-                    setup.regrouping(),
                     setup.groups(),
                     table.orElseThrow(),
                     view::observation,

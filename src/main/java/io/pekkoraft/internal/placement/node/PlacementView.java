@@ -5,7 +5,6 @@ import io.pekkoraft.admin.Problem;
 import io.pekkoraft.internal.placement.cluster.NodeRoster;
 import io.pekkoraft.internal.placement.gossip.NodeDirectory;
 import io.pekkoraft.internal.placement.gossip.NodeReport;
-import io.pekkoraft.internal.placement.plan.Grouping;
 import io.pekkoraft.internal.placement.plan.PlacementRules.Observation;
 import io.pekkoraft.internal.placement.plan.PlacementTable;
 import io.pekkoraft.internal.transport.PeerLocator;
@@ -17,7 +16,6 @@ import java.util.Set;
 import java.util.SortedSet;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.apache.pekko.Done;
@@ -42,16 +40,7 @@ public final class PlacementView implements PeerLocator {
   private final CompletableFuture<Done> clusterVerified = new CompletableFuture<>();
   private final CompletableFuture<Throwable> refused = new CompletableFuture<>();
 
-  private final CurrentGrouping grouping;
   private final InitializedMachines machines = new InitializedMachines();
-  private volatile boolean leadsPlacement;
-
-  /**
-   * @param guess stands for the grouping until there is a table
-   */
-  public PlacementView(Grouping guess) {
-    this.grouping = new CurrentGrouping(guess);
-  }
 
   private record State(
       Optional<PlacementTable> table,
@@ -84,28 +73,10 @@ public final class PlacementView implements PeerLocator {
                 .flatMap(node -> withItsDataDirs(node, table))
                 .collect(Collectors.toSet()),
             contacts);
-    table.map(PlacementTable::grouping).ifPresent(grouping::set);
   }
 
   public InitializedMachines machines() {
     return machines;
-  }
-
-  public Grouping grouping() {
-    return grouping.get();
-  }
-
-  /** See {@code GroupingSource.onGrouping}. */
-  public void onGrouping(Consumer<Grouping> listener) {
-    grouping.listen(listener);
-  }
-
-  void setLeadsPlacement(boolean leads) {
-    leadsPlacement = leads;
-  }
-
-  public boolean leadsPlacement() {
-    return leadsPlacement;
   }
 
   /**
@@ -246,8 +217,7 @@ public final class PlacementView implements PeerLocator {
 
   @Override
   public boolean isInactive(String group) {
-    return PlacementTable.isInactive(group, grouping())
-        || table().filter(it -> waitsForOtherNodes(it, group)).isPresent();
+    return table().filter(it -> waitsForOtherNodes(it, group)).isPresent();
   }
 
   /**

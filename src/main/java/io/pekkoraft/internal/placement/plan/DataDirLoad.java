@@ -15,12 +15,9 @@ final class DataDirLoad {
 
   /**
    * The number of replicas. The replica of {@link PlacementTable#GROUP} does not count, because it
-   * needs hardly any resources. Neither do the old groups of a regrouping.
+   * needs hardly any resources.
    */
   int replicas;
-
-  /** How many replicas fit on the disk, if that is known. */
-  int maxReplicas = Integer.MAX_VALUE;
 
   /** The number of moves from or to this data directory that are in progress or planned. */
   int moves;
@@ -33,10 +30,6 @@ final class DataDirLoad {
 
   boolean canReceive() {
     return isPresent && dataDir.state() == DataDirState.UP;
-  }
-
-  boolean hasRoom() {
-    return replicas < maxReplicas;
   }
 
   /** Compares how full two data directories are, relative to their capacity. */

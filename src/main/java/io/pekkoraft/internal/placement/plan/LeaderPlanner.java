@@ -55,9 +55,7 @@ public final class LeaderPlanner {
     this.readyDataDirs = readyDataDirs;
     this.leaders = new TreeMap<>(leaders);
     // The reports may be older or newer than the table.
-    this.leaders
-        .keySet()
-        .removeIf(group -> !table.groups().containsKey(group) || table.isBeingReplaced(group));
+    this.leaders.keySet().removeIf(group -> !table.groups().containsKey(group));
     this.excludedGroups =
         table.moves().stream().map(Move::group).collect(Collectors.toCollection(HashSet::new));
     table.dataDirs().keySet().stream()
@@ -99,9 +97,6 @@ public final class LeaderPlanner {
   }
 
   private List<Transfer> transfers(int max) {
-    if (table.grouping().isIn(Grouping.Phase.SEALING)) {
-      return List.of(); // All requests would wait for the transfer.
-    }
     var transfers = new ArrayList<Transfer>();
     for (var chain = nextChain(); !chain.isEmpty(); chain = nextChain()) {
       if (transfers.size() + chain.size() > max && !transfers.isEmpty()) {

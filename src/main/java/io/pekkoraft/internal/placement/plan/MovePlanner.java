@@ -36,10 +36,10 @@ final class MovePlanner {
   private static final Comparator<DataDirLoad> BY_NUMBER =
       Comparator.comparingInt(dataDir -> dataDir.number);
 
-  private final PlacementTable table;
+  /** The placement group follows this group, if there is no other. */
+  private static final String FIRST_GROUP = PlacementTable.groupName(0);
 
-  /** The first group that serves, which the placement group follows if there is no other. */
-  private final String firstGroup;
+  private final PlacementTable table;
 
   private final boolean hasOneGroup;
 
@@ -117,10 +117,9 @@ final class MovePlanner {
         .forEach(
             group -> table.groups().get(group).forEach(number -> add(group, dataDirs.get(number))));
     this.movesPerNode = movesPerNode;
-    firstGroup = PlacementTable.groupName(table.grouping().layout().first());
     hasOneGroup =
         table.eventGroupCount() == 1
-            && members.containsKey(firstGroup)
+            && members.containsKey(FIRST_GROUP)
             && members.containsKey(PlacementTable.GROUP);
     movesInProgress = table.moves().stream().filter(move -> isPlanned.test(move.group())).toList();
     movesInProgress.forEach(this::apply);
@@ -150,12 +149,6 @@ final class MovePlanner {
     return this;
   }
 
-  /** Limits the number of replicas on these data directories. */
-  MovePlanner withRoom(Map<Integer, Integer> maxReplicas) {
-    maxReplicas.forEach((number, max) -> dataDirs.get(number).maxReplicas = max);
-    return this;
-  }
-
   private void add(String group, DataDirLoad dataDir) {
     if (members.computeIfAbsent(group, first -> new TreeSet<>(BY_NUMBER)).add(dataDir)) {
       dataDir.groups.add(group);
@@ -164,7 +157,7 @@ final class MovePlanner {
   }
 
   private void countReplica(String group, DataDirLoad dataDir, int change) {
-    if (!group.equals(PlacementTable.GROUP) && !table.isBeingReplaced(group)) {
+    if (!group.equals(PlacementTable.GROUP)) {
       dataDir.replicas += change;
     }
   }
@@ -227,15 +220,9 @@ final class MovePlanner {
         .or(() -> moveOffDataDirs(DataDirState::isLost))
         .or(() -> moveOffDataDirs(DataDirState.DRAINING::equals))
         .or(() -> resize(this::grow))
-        .or(this::improve)
+        .or(this::spreadOverZones)
+        .or(this::balance)
         .or(this::follow);
-  }
-
-  /** Not during a regrouping, which needs the disks, and places its new groups evenly. */
-  private Optional<Move> improve() {
-    return table.grouping().change().isPresent()
-        ? Optional.empty()
-        : spreadOverZones().or(this::balance);
   }
 
   private boolean follows(String group) {
@@ -245,7 +232,7 @@ final class MovePlanner {
   /** Whether a replica of the group on this directory would be apart from the only other group. */
   private boolean isApart(String group, DataDirLoad dataDir) {
     return hasOneGroup
-        && !dataDir.groups.contains(follows(group) ? firstGroup : PlacementTable.GROUP);
+        && !dataDir.groups.contains(follows(group) ? FIRST_GROUP : PlacementTable.GROUP);
   }
 
   /** Moves a replica of the placement group to a directory of the only other group. */
@@ -258,7 +245,7 @@ final class MovePlanner {
         .filter(from -> isApart(group, from) && !isBusy(from) && canMove(group, from))
         .flatMap(
             from ->
-                members.get(firstGroup).stream()
+                members.get(FIRST_GROUP).stream()
                     .filter(to -> canTake(group, to) && !isBusy(to))
                     .map(to -> move(group, from, to)))
         .findFirst();
@@ -321,7 +308,7 @@ final class MovePlanner {
   private boolean isIdle(String group) {
     return !leaderless.contains(group)
         && !hasMove(group)
-        && !(follows(group) && hasMove(firstGroup));
+        && !(follows(group) && hasMove(FIRST_GROUP));
   }
 
   private boolean hasMove(String group) {
@@ -406,7 +393,7 @@ final class MovePlanner {
       for (var to : byLoad) {
         // Try all targets: one more replica may overfill a small data directory, while a larger
         // one later in the order still has capacity.
-        if (from.exceedsLoadAfterAdding(to) && to.hasRoom() && !isBusy(from) && !isBusy(to)) {
+        if (from.exceedsLoadAfterAdding(to) && !isBusy(from) && !isBusy(to)) {
           var group = groupToMove(from, to);
           if (group.isPresent()) {
             return Optional.of(move(group.get(), from, to));
@@ -450,7 +437,6 @@ final class MovePlanner {
   private boolean canTake(String group, DataDirLoad dataDir) {
     return dataDir.canReceive()
         && canRun.test(group, dataDir.number)
-        && dataDir.hasRoom()
         && !dataDir.groups.contains(group)
         && !removals.contains(Move.removing(group, dataDir.number));
   }

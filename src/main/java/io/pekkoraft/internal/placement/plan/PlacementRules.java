@@ -8,6 +8,7 @@ import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
@@ -36,9 +37,6 @@ public record PlacementRules(Duration lostAfter, int movesPerNode) {
    * @param departed the directories that are lost or whose nodes have left the cluster, and the
    *     drained directories whose nodes have restarted
    * @param leaders the number of the directory that leads each group, if the group has a leader
-   * @param reports of the present directories, by their ids
-   * @param storing the present directories that may have replicas, by the observer's table
-   * @param stableFor for how long {@code storing} has not changed
    * @param machines what the application has initialized on the present directories
    */
   public record Observation(
@@ -46,18 +44,15 @@ public record PlacementRules(Duration lostAfter, int movesPerNode) {
       Map<Integer, Duration> away,
       Set<Integer> departed,
       Map<String, Integer> leaders,
-      Map<String, StoreReport> reports,
-      Set<Integer> storing,
-      Duration stableFor,
       MachineHosts machines) {
 
-    /** Without the facts that only a {@link RegroupingPlanner} needs. */
+    /** Without machines. */
     public Observation(
         Collection<DataDir> dataDirs,
         Map<Integer, Duration> away,
         Set<Integer> departed,
         Map<String, Integer> leaders) {
-      this(dataDirs, away, departed, leaders, Map.of(), Set.of(), Duration.ZERO, MachineHosts.NONE);
+      this(dataDirs, away, departed, leaders, MachineHosts.NONE);
     }
   }
 
@@ -70,8 +65,7 @@ public record PlacementRules(Duration lostAfter, int movesPerNode) {
    */
   public static PlacementTable firstTable(
       String id, List<DataDir> dataDirs, int groups, int replicas) {
-    var table =
-        PlacementTable.create(id).withReplicas(replicas).withGrouping(Grouping.first(groups));
+    var table = PlacementTable.create(id).withReplicas(replicas).withEventGroupCount(groups);
     for (var dataDir : byName(dataDirs)) {
       table = table.withNewDataDir(dataDir);
     }
@@ -181,10 +175,36 @@ public record PlacementRules(Duration lostAfter, int movesPerNode) {
   }
 
   /** Those of the present data directories that may have replicas. */
-  public static Set<Integer> storing(PlacementTable table, Set<Integer> present) {
+  static Set<Integer> storing(PlacementTable table, Set<Integer> present) {
     return present.stream()
         .filter(number -> table.dataDirs().get(number).state() == DataDirState.UP)
         .collect(Collectors.toSet());
+  }
+
+  /** Why a data directory that is up has no replica, as sentences; empty for any other. */
+  public static Optional<String> whyNoReplica(
+      PlacementTable table, int dataDir, Set<Integer> present) {
+    var up =
+        table.dataDirs().keySet().stream()
+            .filter(number -> table.dataDirs().get(number).state() == DataDirState.UP)
+            .toList();
+    if (!up.contains(dataDir)
+        || !present.contains(dataDir)
+        || !table.groupsOn(dataDir).stream().allMatch(PlacementTable.GROUP::equals)) {
+      return Optional.empty();
+    }
+    var replicas = table.eventGroupCount() * table.replicas();
+    if (replicas < up.size()) {
+      return Optional.of(
+          "The store has only "
+              + replicas
+              + " replicas, which other nodes hold. To spread it over more nodes, restore it with"
+              + " more groups: see docs/operations/growing.md.");
+    }
+    return Optional.of(
+        table.paused() || !present.containsAll(up)
+            ? "Replicas may not move to it while moves are paused, or nodes are down."
+            : "By the zones and capacities of the nodes, no replica has had to move to it.");
   }
 
   /**
@@ -201,7 +221,6 @@ public record PlacementRules(Duration lostAfter, int movesPerNode) {
             .flatMap(dataDir -> table.dataDirNumberOf(dataDir).stream())
             .collect(Collectors.toSet());
     return table.moves().isEmpty()
-        && table.grouping().change().isEmpty()
         && table.replicasToChange() == 0
         && presentNumbers.size() == presentIds.size()
         && table.dataDirs().entrySet().stream()

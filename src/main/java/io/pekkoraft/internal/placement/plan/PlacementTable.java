@@ -43,7 +43,7 @@ import org.apache.pekko.actor.AddressFromURIString;
  * @param moves the replicas that are being moved; the target directory of a move is not in {@code
  *     groups} yet
  * @param recoveries the results of loss-of-quorum recoveries
- * @param grouping which event groups serve, and the regrouping that replaces them
+ * @param eventGroupCount the number of event groups, which never changes
  * @param evictions the last {@link Eviction#MAX_KEPT} evictions, the oldest first
  * @param members the members of the one Pekko Cluster, or the node that may found it; recorded only
  *     with the library's downing provider
@@ -61,7 +61,7 @@ public record PlacementTable(
     SortedMap<String, SortedSet<Integer>> groups,
     List<Move> moves,
     Recoveries recoveries,
-    Grouping grouping,
+    int eventGroupCount,
     @JsonInclude(JsonInclude.Include.NON_EMPTY) List<Eviction> evictions,
     @JsonInclude(JsonInclude.Include.NON_EMPTY) List<NodeIncarnation> members,
     @JsonInclude(JsonInclude.Include.NON_EMPTY) SortedMap<String, MachineState> machines)
@@ -188,7 +188,7 @@ public record PlacementTable(
         new TreeMap<>(),
         List.of(),
         Recoveries.NONE,
-        Grouping.first(1),
+        1,
         List.of(),
         List.of(),
         new TreeMap<>());
@@ -214,9 +214,23 @@ public record PlacementTable(
         .toList();
   }
 
-  /** The number of event groups that serve. */
-  public int eventGroupCount() {
-    return grouping.layout().count();
+  /**
+   * Why a node that is configured for so many event groups must not use this table; empty if it
+   * may. It would send requests to the wrong groups.
+   */
+  public Optional<String> groupMismatch(int configured) {
+    return configured == eventGroupCount
+        ? Optional.empty()
+        : Optional.of(
+            "pekko-raft.event-store.groups = "
+                + configured
+                + " on this node, but the store was created with "
+                + eventGroupCount
+                + ". Set it to "
+                + eventGroupCount
+                + ". Only a restore changes the number: `pekko-raft backup restore --groups "
+                + configured
+                + "`.");
   }
 
   public static String groupName(int number) {
@@ -231,16 +245,6 @@ public record PlacementTable(
   /** Whether this is the name of the placement group, or of any event group. */
   public static boolean isOfEventStore(String group) {
     return group.equals(GROUP) || numberOf(group).isPresent();
-  }
-
-  /** Whether this is the name of an event group that does not serve yet, or no longer. */
-  public static boolean isInactive(String group, Grouping grouping) {
-    return numberOf(group).filter(number -> !grouping.layout().contains(number)).isPresent();
-  }
-
-  /** Whether this is an old group of a regrouping. */
-  boolean isBeingReplaced(String group) {
-    return grouping.change().flatMap(it -> numberOf(group).filter(it.from()::contains)).isPresent();
   }
 
   public boolean isMachineGroup(String group) {
@@ -385,7 +389,7 @@ public record PlacementTable(
     final SortedMap<String, SortedSet<Integer>> groups;
     final List<Move> moves;
     Recoveries recoveries;
-    Grouping grouping;
+    int eventGroupCount;
     final List<Eviction> evictions;
     List<NodeIncarnation> members;
     final SortedMap<String, MachineState> machines;
@@ -400,7 +404,7 @@ public record PlacementTable(
       groups = new TreeMap<>(table.groups);
       moves = new ArrayList<>(table.moves);
       recoveries = table.recoveries;
-      grouping = table.grouping;
+      eventGroupCount = table.eventGroupCount;
       evictions = new ArrayList<>(table.evictions);
       members = table.members;
       machines = new TreeMap<>(table.machines);
@@ -421,7 +425,7 @@ public record PlacementTable(
         it.groups,
         it.moves,
         it.recoveries,
-        it.grouping,
+        it.eventGroupCount,
         it.evictions,
         it.members,
         it.machines);
@@ -521,17 +525,8 @@ public record PlacementTable(
     return with(it -> it.moves.remove(move));
   }
 
-  /** Also removes the groups that it no longer has. {@link NewGroups} places its new ones. */
-  public PlacementTable withGrouping(Grouping next) {
-    return with(
-        it -> {
-          grouping.numbers().stream()
-              .filter(number -> next.layoutOf(number).isEmpty())
-              .forEach(number -> it.groups.remove(groupName(number)));
-          it.moves.removeIf(move -> !it.groups.containsKey(move.group()));
-          it.recoveries = recoveries.of(it.groups.keySet());
-          it.grouping = next;
-        });
+  PlacementTable withEventGroupCount(int next) {
+    return with(it -> it.eventGroupCount = next);
   }
 
   PlacementTable withRecoveries(Recoveries next) {

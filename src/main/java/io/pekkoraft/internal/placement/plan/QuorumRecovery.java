@@ -47,7 +47,7 @@ public record QuorumRecovery(
   public List<Choice> choices() {
     var withoutQuorum =
         table.groups().keySet().stream()
-            .filter(group -> !isFilling(group) && !table.isForming(group) && !mayElect(group))
+            .filter(group -> !table.isForming(group) && !mayElect(group))
             .toList();
     var urgent = withoutQuorum.stream().filter(group -> !mayWait(group)).toList();
     return (urgent.isEmpty() ? withoutQuorum : urgent).stream().map(this::choose).toList();
@@ -60,13 +60,6 @@ public record QuorumRecovery(
   private boolean mayWait(String group) {
     return table.isMachineGroup(group)
         && remaining(group).stream().anyMatch(dataDir -> status(group, dataDir).isEmpty());
-  }
-
-  /** A new group has nothing to recover before the switch. */
-  private boolean isFilling(String group) {
-    return PlacementTable.isInactive(group, table.grouping())
-        && table.grouping().change().isPresent()
-        && !table.isBeingReplaced(group);
   }
 
   private List<Integer> remaining(String group) {
@@ -160,17 +153,12 @@ public record QuorumRecovery(
 
   /**
    * The table after the recovery, with an unchanged version. Each recovered group has its founder
-   * and lost data directories, which ordinary moves then replace. A regrouping that has not
-   * switched is cancelled: its copy may be ahead of a recovered group.
+   * and lost data directories, which ordinary moves then replace.
    *
    * @param current {@link #table}, or a later version of it
-   * @throws IllegalArgumentException if a chosen group was recovered or moved in the meantime, or
-   *     other groups serve
+   * @throws IllegalArgumentException if a chosen group was recovered or moved in the meantime
    */
   public PlacementTable applyTo(PlacementTable current) {
-    if (!current.grouping().layout().equals(table.grouping().layout())) {
-      throw outdatedPlan();
-    }
     var next = current;
     for (var dataDir : lost) {
       next =
@@ -183,22 +171,6 @@ public record QuorumRecovery(
           current.isMachineGroup(choice.group()) && choice.survivor().isEmpty()
               ? next.withMachineReset(choice.group())
               : withRecoveryGeneration(next, choice);
-    }
-    return next.withGrouping(recovered(current.grouping()));
-  }
-
-  private Grouping recovered(Grouping current) {
-    var next =
-        current.isIn(Grouping.Phase.SWITCHED)
-            ? current
-            : current.cancelled(Grouping.End.QUORUM_LOST);
-    for (var choice : choices()) {
-      var number = PlacementTable.numberOf(choice.group());
-      if (choice.group().equals(PlacementTable.GROUP)) {
-        next = next.skippedAhead();
-      } else if (choice.survivor().isEmpty() && number.isPresent()) {
-        next = next.withEmptied(number.get());
-      }
     }
     return next;
   }

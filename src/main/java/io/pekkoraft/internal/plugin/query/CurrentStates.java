@@ -1,14 +1,11 @@
 package io.pekkoraft.internal.plugin.query;
 
-import io.pekkoraft.internal.common.util.Causes;
-import io.pekkoraft.internal.common.util.GroupLayout;
 import io.pekkoraft.internal.common.util.Namespace;
 import io.pekkoraft.internal.eventstore.EventRequest.Fetch;
 import io.pekkoraft.internal.eventstore.EventRequest.LoadState;
 import io.pekkoraft.internal.eventstore.Feed;
 import io.pekkoraft.internal.eventstore.FeedPage;
 import io.pekkoraft.internal.eventstore.FeedPage.Entry;
-import io.pekkoraft.internal.eventstore.Regrouped;
 import io.pekkoraft.internal.eventstore.StateRecord;
 import io.pekkoraft.internal.eventstore.client.EventClient;
 import io.pekkoraft.internal.eventstore.reader.FeedQuery;
@@ -21,9 +18,6 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import org.apache.pekko.NotUsed;
 import org.apache.pekko.japi.Pair;
-import org.apache.pekko.japi.pf.PFBuilder;
-import org.apache.pekko.stream.Graph;
-import org.apache.pekko.stream.SourceShape;
 import org.apache.pekko.stream.javadsl.Source;
 
 /**
@@ -76,7 +70,6 @@ final class CurrentStates {
         .mapConcat(found -> found);
   }
 
-  /** Begins again after a regrouping, and so may repeat entries. */
   private Source<Entry, NotUsed> changed() {
     var layout = client.layout();
     return Source.from(layout.numbersOfSlices(feed.minSlice(), feed.maxSlice()))
@@ -84,24 +77,16 @@ final class CurrentStates {
             group ->
                 Source.unfoldAsync(
                     Optional.of(new Fetch(layout.firstSliceOf(group), feed, readTo)),
-                    next -> nextPage(layout, next)))
-        .mapConcat(FeedPage::entries)
-        .recoverWithRetries(
-            1,
-            new PFBuilder<Throwable, Graph<SourceShape<Entry>, NotUsed>>()
-                .match(
-                    Throwable.class,
-                    failure -> Causes.unwrapped(failure) instanceof Regrouped,
-                    failure -> changed())
-                .build());
+                    this::nextPage))
+        .mapConcat(FeedPage::entries);
   }
 
   private CompletionStage<Optional<Pair<Optional<Fetch>, FeedPage>>> nextPage(
-      GroupLayout layout, Optional<Fetch> next) {
+      Optional<Fetch> next) {
     return next.isEmpty()
         ? CompletableFuture.completedFuture(Optional.empty())
         : client
-            .ask(layout, next.get(), timeout)
+            .ask(next.get(), timeout)
             .thenApply(page -> Optional.of(Pair.create(next.get().next(page), page)));
   }
 

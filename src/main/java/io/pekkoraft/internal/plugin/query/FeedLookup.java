@@ -1,6 +1,5 @@
 package io.pekkoraft.internal.plugin.query;
 
-import io.pekkoraft.internal.common.util.GroupLayout;
 import io.pekkoraft.internal.common.util.Stages;
 import io.pekkoraft.internal.eventstore.EventRequest.Fetch;
 import io.pekkoraft.internal.eventstore.Feed;
@@ -32,10 +31,7 @@ public record FeedLookup(ClassicActorSystemProvider system, List<Feed> feeds) {
 
   /** The entry with an offset; empty if it is deleted, or a state that was written again. */
   public CompletionStage<Optional<Entry>> at(long offset) {
-    return PluginStore.get(system).client().inOneLayout(layout -> at(offset, layout));
-  }
-
-  private CompletionStage<Optional<Entry>> at(long offset, GroupLayout layout) {
+    var layout = PluginStore.get(system).client().layout();
     var found = new ArrayList<CompletionStage<Optional<Entry>>>();
     for (var feed : feeds) {
       for (var group : layout.numbersOfSlices(feed.minSlice(), feed.maxSlice())) {
@@ -43,22 +39,22 @@ public record FeedLookup(ClassicActorSystemProvider system, List<Feed> feeds) {
           var slice = layout.firstSliceOf(group);
           var request =
               new Fetch(slice, feed, SequenceRange.ALL, 0, offset - 1, offset, FeedPage.MAX_BYTES);
-          found.add(fetch(request, layout));
+          found.add(fetch(request));
         }
       }
     }
     return earliest(found);
   }
 
-  private CompletionStage<Optional<Entry>> fetch(Fetch request, GroupLayout layout) {
+  private CompletionStage<Optional<Entry>> fetch(Fetch request) {
     var store = PluginStore.get(system);
     return store
         .client()
-        .ask(layout, request, store.timeout())
+        .ask(request, store.timeout())
         .thenCompose(
             page ->
                 page.entries().isEmpty() && page.nextBytes() > 0
-                    ? fetch(request.next(page).orElseThrow(), layout)
+                    ? fetch(request.next(page).orElseThrow())
                     : CompletableFuture.completedStage(page.entries().stream().findFirst()));
   }
 

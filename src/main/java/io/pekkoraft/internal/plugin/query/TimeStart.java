@@ -19,13 +19,11 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.function.Function;
 
 /**
  * Where a query from a time begins, and which entries it has.
  *
- * @param ranges of the groups of the feed, by their numbers. They stay true after a regrouping,
- *     whose offsets are above their ends
+ * @param ranges of the groups of the feed, by their numbers
  */
 record TimeStart(
     long millis, boolean isOfFuture, GroupLayout layout, Map<Integer, TimeRanges> ranges) {
@@ -34,23 +32,14 @@ record TimeStart(
 
   static CompletionStage<TimeStart> find(
       Feed feed, Instant time, ClusterClock.Moment now, EventClient client, Duration timeout) {
-    return client.inOneLayout(
-        layout -> find(feed, time, now, layout, request -> client.ask(layout, request, timeout)));
-  }
-
-  private static CompletionStage<TimeStart> find(
-      Feed feed,
-      Instant time,
-      ClusterClock.Moment now,
-      GroupLayout layout,
-      Function<FindTime, CompletionStage<TimeRanges>> ask) {
+    var layout = client.layout();
     var micros = Math.max(0, Math.min(EpochMicros.of(time), MAX_MICROS));
     var present = Math.max(now.micros(), now.baselineMicros());
 
     var replies = new HashMap<Integer, CompletableFuture<TimeRanges>>();
     for (var group : layout.numbersOfSlices(feed.minSlice(), feed.maxSlice())) {
       var request = new FindTime(layout.firstSliceOf(group), micros, present, now.baselineStart());
-      replies.put(group, ask.apply(request).toCompletableFuture());
+      replies.put(group, client.ask(request, timeout).toCompletableFuture());
     }
     var start = new TimeStart(micros / 1000, micros > present, layout, new HashMap<>());
     return CompletableFuture.allOf(replies.values().toArray(CompletableFuture<?>[]::new))

@@ -206,20 +206,15 @@ public record Gaps(StoredProjection stored, long generation) {
   /** Asks only the groups of these feeds, so that no other can hold a projection up. */
   private CompletionStage<List<FeedOffset>> lastSwept(List<FeedOffset> starts, boolean mayBeStale) {
     var client = stored.client();
-    return client
-        .inOneLayout(
-            layout ->
-                Stages.all(
-                    starts.stream()
-                        .map(FeedOffset::feed)
-                        .flatMap(
-                            it -> layout.numbersOfSlices(it.minSlice(), it.maxSlice()).stream())
-                        .distinct()
-                        .map(
-                            group ->
-                                new FindDeletions(layout.firstSliceOf(group), starts, mayBeStale))
-                        .map(request -> client.ask(layout, request, stored.timeout()))
-                        .toList()))
+    var layout = client.layout();
+    return Stages.all(
+            starts.stream()
+                .map(FeedOffset::feed)
+                .flatMap(it -> layout.numbersOfSlices(it.minSlice(), it.maxSlice()).stream())
+                .distinct()
+                .map(group -> new FindDeletions(layout.firstSliceOf(group), starts, mayBeStale))
+                .map(request -> client.ask(request, stored.timeout()))
+                .toList())
         .thenApply(byGroup -> byGroup.stream().flatMap(List::stream).toList());
   }
 

@@ -37,7 +37,7 @@ public record StoredProjection(String name, EventClient client, Duration timeout
   }
 
   public <R> CompletionStage<R> read(ProjectionRead<R> request) {
-    return client.inOneLayout(layout -> client.ask(layout, request, timeout));
+    return client.ask(request, timeout);
   }
 
   /**

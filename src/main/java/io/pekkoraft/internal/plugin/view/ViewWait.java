@@ -58,7 +58,7 @@ final class ViewWait {
     var client = stored.client();
     CompletionStage<WaitGoal> goal =
         client
-            .inOneLayout(layout -> client.ask(layout, request, stored.timeout()))
+            .ask(request, stored.timeout())
             .thenApply(
                 place -> {
                   if (sequenceNr > place.highest()) {

@@ -352,11 +352,6 @@ public final class RaftNode implements Extension {
     peerDiscovery.add(group);
   }
 
-  /** Forgets a group whose locator other groups still use. */
-  public void removeLocator(String group) {
-    peerAddresses.removeLocator(group);
-  }
-
   /**
    * Announces a peer of this node periodically to all other nodes. Nodes whose {@link PeerLocator}
    * does not list the peer accept the announcement if their setting {@code accept-newcomers} is on.

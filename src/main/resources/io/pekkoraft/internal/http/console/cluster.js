@@ -1,4 +1,4 @@
-// The verdict, the nodes, the groups, the regrouping and the moves of the front page.
+// The verdict, the nodes, the groups and the moves of the front page.
 
 import { $, attribute, el, number, redraw, text } from './dom.js';
 import { UNKNOWN, age, bytes, elapsed, millis, plural } from './units.js';
@@ -8,17 +8,6 @@ const MAX_RISKS = 6;
 const NEARLY_FULL = 0.9;
 const MARKS = { healthy: '\u2713', degraded: '!', unavailable: '\u2715', split: '\u2715' };
 const MEMBERSHIP_STATES = { member: 'healthy', joining: 'degraded', unreachable: 'degraded', evicted: 'unavailable', 'second-cluster': 'split' };
-const PHASES = {
-  copying: 'The old groups serve while their data is copied. ctl groups --cancel keeps them.',
-  sealing: 'Requests wait briefly while the new groups take over.',
-  switched: 'The new groups serve. The old ones are deleted as soon as nothing needs them.',
-};
-const CANCELLATIONS = {
-  cancelled: 'The last regrouping was cancelled.',
-  'out-of-space': 'The last regrouping was cancelled, because a disk was nearly full.',
-  'erasure-due': 'The last regrouping was cancelled, because it stood still until an erasure was due.',
-  'quorum-lost': 'The last regrouping was cancelled by the recovery of a lost quorum.',
-};
 
 export function drawCluster(status) {
   verdict(status);
@@ -27,10 +16,8 @@ export function drawCluster(status) {
   $('nodes').classList.toggle('plain', !status.nodes.some((node) => node.info));
   redraw($('evictions'), evictions(status), (lines) => lines.map((line) => el('li', {}, line)));
   redraw($('spares'), spares(status.nodes), (lines) => lines.map((line) => el('li', {}, line)));
-  regrouping(status.layout?.regrouping);
-  redraw($('groups'), parts(status), (all) => all.flatMap(({ title, groups }) => [...(title ? [el('h3', {}, title)] : []), ...groups.map(tile)]));
-  $('groups').classList.toggle('dense', status.groups.length + status.inactiveGroups.length > MAX_LABELED_GROUPS);
-  text($('layout'), status.layout ? layoutNote(status.layout) : '');
+  redraw($('groups'), status.groups, (groups) => groups.map(tile));
+  $('groups').classList.toggle('dense', status.groups.length > MAX_LABELED_GROUPS);
   text($('groups-sum'), 'select one to see its peers');
   redraw($('risks'), risks(status.problems), (lines) => lines.map((line) => el('li', {}, line)));
   $('moves-card').hidden = !status.moves.length && !status.paused;
@@ -153,21 +140,6 @@ function meter(fraction, label, state = '') {
   return el('span', { class: `meter ${state}`, role: 'img', 'aria-label': label, title: label }, filled);
 }
 
-function regrouping(change) {
-  $('regrouping').hidden = !change;
-  if (change) {
-    text($('h-regrouping'), `Changing from ${change.oldGroups.length} to ${plural(change.newGroups.length, 'event group')}: ${change.percent} %`);
-    redraw($('regrouping-progress'), change.percent, (percent) => [meter(percent / 100, `${percent} %`)]);
-    text($('regrouping-phase'), PHASES[change.phase]);
-  }
-}
-
-function layoutNote({ groups, pinned, regrouping: change, lastEnd, whyWaiting }) {
-  const stays = pinned && !change
-    ? [CANCELLATIONS[lastEnd], `The store keeps ${plural(groups.length, 'event group')} until you run ctl groups auto.`] : [];
-  return [...stays, whyWaiting].filter(Boolean).join(' ');
-}
-
 /** Nodes with the same reason share a line. */
 function spares(nodes) {
   const reasons = new Set(nodes.map((node) => node.whyNoReplica).filter(Boolean));
@@ -177,28 +149,12 @@ function spares(nodes) {
   });
 }
 
-/** During a regrouping, the old and the new groups are shown apart. */
-function parts({ groups, inactiveGroups, layout }) {
-  if (!layout?.regrouping) {
-    return [{ groups }];
-  }
-  const { oldGroups, newGroups, phase } = layout.regrouping;
-  const all = [...groups, ...inactiveGroups.map((group) => ({ ...group, inactive: true }))];
-  const named = (names) => all.filter(({ name }) => names.includes(name));
-  const switched = phase === 'switched';
-  return [
-    { title: switched ? 'Old, to be deleted' : 'Old, serving', groups: named(oldGroups) },
-    { title: switched ? 'New, serving' : 'New, being filled', groups: named(newGroups) },
-    { title: 'Others', groups: groups.filter(({ name }) => !oldGroups.includes(name) && !newGroups.includes(name)) },
-  ];
-}
-
 function tile(group) {
   const numbered = group.placed && /^events-(\d+)$/.exec(group.name);
   const leader = group.replicas.find((replica) => replica.leader);
   const words = `${group.name}: ${group.state}, ${group.healthyReplicas} of ${plural(group.wantedReplicas, 'replica')}${leader ? `, led by ${leader.node}` : ''}`;
   return el('a', {
-    class: `${group.inactive ? 'inactive' : group.state}${numbered ? '' : ' named'}`,
+    class: `${ group.state}${numbered ? '' : ' named'}`,
     href: `#group=${encodeURIComponent(group.name)}`,
     title: words,
     'aria-label': words,

@@ -11,7 +11,7 @@ let asking = false;
 const selected = () => groups.find(({ name }) => location.hash === `#group=${encodeURIComponent(name)}`);
 
 export function drawGroup(status) {
-  groups = [...status.groups, ...status.inactiveGroups];
+  groups = status.groups;
   refresh();
 }
 

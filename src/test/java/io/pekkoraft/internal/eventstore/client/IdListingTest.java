@@ -25,12 +25,11 @@ class IdListingTest {
       new EventClient() {
         @Override
         public GroupLayout layout() {
-          return new GroupLayout(0, 2);
+          return new GroupLayout(2);
         }
 
         @Override
-        public <R> CompletionStage<R> ask(
-            GroupLayout layout, EventRequest<R> request, Duration timeout) {
+        public <R> CompletionStage<R> ask(EventRequest<R> request, Duration timeout) {
           return CompletableFuture.completedStage(group.execute(request));
         }
       };

@@ -87,7 +87,6 @@ class WriterClientTest implements EventTransport, PeerTransport {
   private final List<PeerId> searched = new ArrayList<>();
   private final List<Sent> lists = new ArrayList<>();
   private final List<byte[]> parts = new ArrayList<>();
-  private final List<Call<?>> rerouted = new ArrayList<>();
   private boolean isHolding;
   private final List<PeerId> asked = new ArrayList<>();
   private final List<PeerId> unreachable = new ArrayList<>();
@@ -151,7 +150,7 @@ class WriterClientTest implements EventTransport, PeerTransport {
 
   private <R> CompletableFuture<R> ask(EventRequest<R> request, Duration timeout) {
     var result = new CompletableFuture<R>();
-    client.tell(new Call<>(request, now(), timeout, rerouted::add, Ask.completing(result)));
+    client.tell(new Call<>(request, now(), timeout, Ask.completing(result)));
     return result;
   }
 
@@ -335,27 +334,6 @@ class WriterClientTest implements EventTransport, PeerTransport {
             .bytes(Bytes.wrap(list.content))
             .bytes(Bytes.wrap(list.reply.lastPart.join().toArray()))
             .toArray());
-  }
-
-  @Test
-  @DisplayName("once the group is replaced, each call gets its outcome or is rerouted, never both")
-  void replaced() {
-    var writes = holdWrites(2);
-    client.tell(new WriterClient.Replaced());
-    ask(append("B|1", 1, 1));
-    host.runTasks();
-    assertThat(rerouted).hasSize(1);
-
-    lists.get(0).end(0, null);
-    lists.get(0).end(1, new NotLeader(Optional.empty()));
-    host.pass(Duration.ofSeconds(1));
-
-    assertThat(writes.get(0)).isCompleted();
-    assertThat(writes.get(1)).isNotDone();
-    assertThat(rerouted)
-        .extracting(call -> ((EventRequest.Append) call.request).persistenceId())
-        .containsExactly("B|1", "A|1");
-    assertThat(lists).hasSize(1);
   }
 
   @Test

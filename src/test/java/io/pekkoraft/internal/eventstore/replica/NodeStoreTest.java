@@ -780,15 +780,4 @@ class NodeStoreTest {
       assertThat(real.pendingErasure()).isPresent();
     }
   }
-
-  @Test
-  @DisplayName("of the keys of a regrouping, only a deleted position needs an erasure")
-  void erasureOfPosition() {
-    var run = new Run("p1");
-    run.apply(Mutations.builder().delete(RegroupingKeys.KEEP).build()).content();
-    assertThat(store.pendingErasure()).isEmpty();
-
-    run.apply(Mutations.builder().delete(RegroupingKeys.position(3)).build()).content();
-    assertThat(store.pendingErasure()).isPresent();
-  }
 }

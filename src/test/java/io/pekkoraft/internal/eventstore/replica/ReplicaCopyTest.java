@@ -8,9 +8,6 @@ import io.pekkoraft.admin.GroupId;
 import io.pekkoraft.internal.common.clock.ClockReading;
 import io.pekkoraft.internal.common.util.Bytes;
 import io.pekkoraft.internal.eventstore.BitFlips;
-import io.pekkoraft.internal.eventstore.CopyPosition;
-import io.pekkoraft.internal.eventstore.EventRequest;
-import io.pekkoraft.internal.eventstore.Exported;
 import io.pekkoraft.internal.eventstore.replica.ReplicaCommand.Batch;
 import io.pekkoraft.internal.eventstore.rocksdb.RocksEngine;
 import io.pekkoraft.internal.eventstore.rocksdb.RocksFiles;
@@ -166,66 +163,6 @@ class ReplicaCopyTest {
   private void commit(Mutations batch) {
     first.apply(batch);
     second.apply(batch);
-  }
-
-  @Test
-  @DisplayName(
-      "a regrouping's batches stay through a restart and beside a copy, until it releases them")
-  void keptForRegrouping() {
-    keepBatches();
-    var position = endOf(export(first, CopyPosition.START));
-    commit(delete(0));
-    second.disk.keepChanges(CopyCursor.KEEP_NONE);
-    second.restart();
-    second.store.reclaimSpace(() -> 0);
-
-    assertThat(export(second, position).isLost()).isFalse();
-
-    commit(Mutations.builder().delete(RegroupingKeys.KEEP).build());
-    second.store.reclaimSpace(() -> 0);
-    assertThat(export(second, position).isLost()).isTrue();
-  }
-
-  @Test
-  @DisplayName("a replica that is copied during a regrouping keeps its batches from then on")
-  void keptByNewReplica() {
-    keepBatches();
-    finish(first);
-    var position = endOf(export(first, CopyPosition.START));
-    receiver.fence = first.fence;
-    receiver.apply(delete(0));
-
-    assertThat(export(receiver, position).isLost()).isFalse();
-  }
-
-  @Test
-  @DisplayName("an export has the deletions beyond its position, where a page may be half stored")
-  void deletionsBeyondPosition() {
-    keepBatches();
-    var position = endOf(export(first, CopyPosition.START));
-    commit(delete(KEYS - 1));
-
-    var deleted = new ArrayList<byte[]>();
-    Mutations.parse(export(first, position).steps().get(0).changes())
-        .forEach((key, value) -> {}, deleted::add);
-    assertThat(deleted).containsExactly(new byte[] {KEYS - 1});
-  }
-
-  private void keepBatches() {
-    var keep = new RegroupingKeys.Keep(0, 1);
-    commit(Mutations.builder().put(RegroupingKeys.KEEP, keep.encode()).build());
-  }
-
-  private static CopyPosition endOf(Exported part) {
-    return part.steps().get(part.steps().size() - 1).to();
-  }
-
-  private static Exported export(Node from, CopyPosition position) {
-    return from.store
-        .replica("g", PEER)
-        .export(new EventRequest.Export(0, position, PART_BYTES))
-        .toCompletableFuture()
-        .join();
   }
 
   private Bytes read(Node leader) {

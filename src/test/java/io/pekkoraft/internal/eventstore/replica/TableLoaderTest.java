@@ -69,7 +69,7 @@ class TableLoaderTest {
     loader.add("g0", page("a", "b"));
     loader.add("g1", page("c"));
     loader.add("g0", page("d"));
-    loader.add("g1", page(new String(RegroupingKeys.STATE, UTF_8), "x"));
+    loader.add("g1", page("x"));
     loader.finish();
 
     assertThat(content()).containsExactly(List.of("abd"), List.of("abd", "cx"), List.of("cx"));

@@ -52,7 +52,7 @@ class ImportsTest {
   void regrouping() {
     var end = Mutations.builder().put(Keys.lastImportedOffset(1023), new byte[1]).build();
 
-    var parts = Regrouping.divide(end, new GroupLayout(0, 1), 0, new GroupLayout(1, 2));
+    var parts = new Regrouping(new GroupLayout(1), new GroupLayout(2)).divide(end, 0);
     assertThat(parts.values()).map(Mutations::size).containsExactly(0, end.size());
   }
 

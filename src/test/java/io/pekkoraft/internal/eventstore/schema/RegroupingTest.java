@@ -8,6 +8,7 @@ import static io.pekkoraft.internal.eventstore.TestEvents.state;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.pekkoraft.internal.common.util.Bytes;
+import io.pekkoraft.internal.common.util.GroupLayout;
 import io.pekkoraft.internal.common.util.Slices;
 import io.pekkoraft.internal.eventstore.EventRequest;
 import io.pekkoraft.internal.eventstore.EventRequest.DeleteEntity;
@@ -26,6 +27,7 @@ import io.pekkoraft.internal.eventstore.SequenceRange;
 import io.pekkoraft.internal.eventstore.TestEvents;
 import io.pekkoraft.internal.eventstore.replica.Mutations;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
@@ -146,6 +148,59 @@ class RegroupingTest {
       WriterHandover.read(group).cleanup().forEach(group::write);
       assertThat(keyKinds(group)).isEqualTo("cfn");
     }
+  }
+
+  @Test
+  @DisplayName("changes that are divided one by one, twice, give the keys of a division of the end")
+  void followsChanges() {
+    var old = new Groups(3);
+    var regrouping = new Regrouping(new GroupLayout(3), new GroupLayout(2));
+    var followed = new Groups(2);
+    for (var round = 1; round <= 3; round++) {
+      var before = old.all().stream().map(RegroupingTest::content).toList();
+      old.writeRound(round);
+      for (var source : List.of(2, 0, 1, 0)) {
+        var changes = Mutations.builder();
+        before.get(source).keySet().forEach(key -> changes.delete(key.toArray()));
+        content(old.all().get(source))
+            .forEach((key, value) -> changes.put(key.toArray(), value.toArray()));
+        regrouping
+            .divide(changes.build(), source)
+            .forEach((group, part) -> followed.all().get(group).write(part));
+      }
+    }
+
+    var atOnce = old.regrouped(2);
+    for (var number : regrouping.to().numbers()) {
+      var group = followed.all().get(number);
+      group.write(regrouping.finish(group, number));
+      assertThat(content(group)).isEqualTo(content(atOnce.all().get(number)));
+      assertThat(regrouping.finish(group, number).size()).as("a repetition").isZero();
+    }
+  }
+
+  private static Map<Bytes, Bytes> content(InMemoryEventGroup group) {
+    var content = new HashMap<Bytes, Bytes>();
+    group.scan(
+        new byte[0],
+        new byte[] {-1},
+        (key, value) -> content.put(Bytes.wrap(key), Bytes.wrap(value)) == null);
+    return content;
+  }
+
+  @Test
+  @DisplayName("a merged group keeps the promises of all old ones, and refuses their fenced nodes")
+  void handover() {
+    var old = new Groups(2);
+    old.all().get(0).write(WriterHandover.raiseCeiling(offset(9, 0)));
+    old.all().get(1).write(WriterHandover.raiseCeiling(offset(5, 0)));
+    old.all().get(0).write(FencedNodes.NONE.with(List.of(7L)).toStep());
+    old.all().get(1).write(FencedNodes.NONE.with(List.of(8L)).toStep());
+
+    var merged = WriterHandover.read(old.regrouped(1).all().get(0));
+
+    assertThat(merged.ceiling()).isEqualTo(offset(9, 0));
+    assertThat(merged.fenced()).isEqualTo(FencedNodes.NONE.with(List.of(7L, 8L)));
   }
 
   @Test

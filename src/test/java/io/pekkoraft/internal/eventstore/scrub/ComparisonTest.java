@@ -6,8 +6,6 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.pekkoraft.GoldenFile;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.internal.common.util.Bytes;
-import io.pekkoraft.internal.eventstore.CopyPosition;
-import io.pekkoraft.internal.eventstore.Exported;
 import io.pekkoraft.internal.eventstore.replica.Mutations;
 import io.pekkoraft.internal.eventstore.replica.PinnedView;
 import java.util.ArrayList;
@@ -20,11 +18,9 @@ import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
-import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 class ComparisonTest {
-  private boolean areAllNodesUp = true;
 
   @ParameterizedTest
   @DisplayName(
@@ -130,14 +126,14 @@ class ComparisonTest {
               return new ReplicaComparison.Span(
                   key == outvoted ? Verdict.OUTVOTED : Verdict.SOUND,
                   1,
-                  Optional.of(at(key + keysPerSpan).nextKey()));
+                  Optional.of(at(key + keysPerSpan)));
             },
             Runnable::run);
     var puts = Mutations.builder().put(new byte[1], new byte[ExportCheck.SPAN_BYTES / 2]).build();
     for (var key = 1; key <= 5; key++) {
-      check.add(new PinnedView.Page(puts, at(key).nextKey()));
+      check.add(new PinnedView.Page(puts, at(key)));
     }
-    check.add(new PinnedView.Page(Mutations.NONE, at(5).nextKey()));
+    check.add(new PinnedView.Page(Mutations.NONE, at(5)));
     return compared;
   }
 
@@ -158,53 +154,8 @@ class ComparisonTest {
     assertThatThrownBy(() -> comparedForBackup(1, key)).hasMessageContaining("differs");
   }
 
-  private static CopyPosition at(int key) {
-    return new CopyPosition(1, 1, 1, Bytes.wrap(new byte[] {(byte) key}), 0);
-  }
-
-  /** Each key is a span. The data ends at the key 9. */
-  private List<Integer> comparedForRegrouping(int from, int to, Verdict ofKeyFive) {
-    var compared = new ArrayList<Integer>();
-    var check =
-        new RegroupingCheck(
-            (group, own, start, maxBytes) -> {
-              int key = start.toArray()[0];
-              compared.add(key);
-              return new ReplicaComparison.Span(
-                  key == 5 ? ofKeyFive : Verdict.SOUND,
-                  1,
-                  Optional.of(at(key + 1).nextKey()).filter(next -> key < 9));
-            },
-            group -> areAllNodesUp,
-            Runnable::run);
-    var part = new Exported(List.of(new Exported.Step(Bytes.EMPTY, at(to))), false, false, 0, 0, 0);
-    check.pass("events-3", PeerId.of("s1"), at(from), part).toCompletableFuture().join();
-    return compared;
-  }
-
-  @Test
-  @DisplayName(
-      "a regrouping compares the keys that a part adds, and with the last page all that follow")
-  void regrouping() {
-    var end = CopyPosition.END.toArray()[0];
-    assertThat(comparedForRegrouping(2, 5, Verdict.OUTVOTED)).containsExactly(2, 3, 4);
-    assertThat(comparedForRegrouping(7, end, Verdict.SOUND)).containsExactly(7, 8, 9);
-    assertThat(comparedForRegrouping(end, end, Verdict.SOUND)).isEmpty();
-  }
-
-  @ParameterizedTest
-  @EnumSource(names = "SOUND", mode = EnumSource.Mode.EXCLUDE)
-  @DisplayName(
-      "a regrouping copies no key that a majority has not confirmed, and asks for a start only if a"
-          + " node is down")
-  void unconfirmed(Verdict verdict) {
-    assertThatThrownBy(() -> comparedForRegrouping(4, 7, verdict))
-        .hasMessageContaining("does not copy events-3")
-        .hasMessageNotContaining("Start");
-
-    areAllNodesUp = false;
-    assertThatThrownBy(() -> comparedForRegrouping(4, 7, verdict))
-        .hasMessageContaining("Start the nodes that are down.");
+  private static Bytes at(int key) {
+    return Bytes.wrap(new byte[] {(byte) key});
   }
 
   @Test

@@ -19,8 +19,8 @@ import io.pekkoraft.admin.ClusterStatus;
 import io.pekkoraft.admin.Problem;
 import io.pekkoraft.admin.RaftStatus;
 import io.pekkoraft.admin.health.Health;
+import io.pekkoraft.internal.common.util.Bytes;
 import io.pekkoraft.internal.eventstore.BitFlips;
-import io.pekkoraft.internal.eventstore.CopyPosition;
 import io.pekkoraft.internal.eventstore.EventRequest;
 import io.pekkoraft.internal.eventstore.SnapshotCriteria;
 import io.pekkoraft.internal.eventstore.TestEvents;
@@ -212,7 +212,7 @@ class SelfHealingTest {
       return "has terminated";
     }
     var lines = new ArrayList<String>();
-    for (var group : Node.get(node).placement().grouping().numbers()) {
+    for (var group : Node.get(node).placement().layout().numbers()) {
       var peers = new GroupPeers(node, Placement.groupName(group), PeerId.setOf());
       for (var peer : peers.all()) {
         var status = await(peers.status(peer, Duration.ofSeconds(2)));
@@ -426,8 +426,8 @@ class SelfHealingTest {
         Node.get(nodes.get("n1")).scrub().orElseThrow().exportCheck(0, peerOf("n1")).orElseThrow();
     var outdated = Mutations.builder().put(new byte[1], new byte[ExportCheck.SPAN_BYTES]).build();
 
-    check.add(new PinnedView.Page(outdated, CopyPosition.END));
-    check.add(new PinnedView.Page(Mutations.NONE, CopyPosition.END));
+    check.add(new PinnedView.Page(outdated, Bytes.wrap(new byte[] {-1})));
+    check.add(new PinnedView.Page(Mutations.NONE, Bytes.wrap(new byte[] {-1})));
 
     assertThat(engines()).isEqualTo(engines);
   }

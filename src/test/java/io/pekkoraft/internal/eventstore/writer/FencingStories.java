@@ -37,7 +37,6 @@ import io.pekkoraft.internal.group.GroupPeers;
 import io.pekkoraft.internal.group.client.ClientSetup;
 import io.pekkoraft.internal.group.client.PeerTransport;
 import io.pekkoraft.internal.placement.plan.Eviction;
-import io.pekkoraft.internal.placement.plan.Grouping;
 import io.pekkoraft.protocol.ClientMessage.Request;
 import io.pekkoraft.testkit.Cluster;
 import io.pekkoraft.testkit.PeerProcess;
@@ -67,7 +66,6 @@ import org.apache.pekko.pattern.StatusReply;
  * crash.
  */
 public final class FencingStories {
-  private static final Grouping ONE_GROUP = Grouping.first(1);
   private static final Duration LENGTH = Duration.ofMinutes(2);
   private static final Duration TIMEOUT = Duration.ofSeconds(3);
   private static final Duration ATTEMPT_TIMEOUT = Duration.ofSeconds(1);
@@ -110,7 +108,7 @@ public final class FencingStories {
       this.writer =
           EventWriters.start(
                   system,
-                  () -> ONE_GROUP,
+                  /* groups= */ 1,
                   self.group().replaceAll("0$", ""),
                   PeerSettings.create(system),
                   new ClusterClock(
@@ -173,12 +171,7 @@ public final class FencingStories {
       process.self.run(
           () ->
               client.tell(
-                  new Call<>(
-                      request,
-                      process.self.nanoTime(),
-                      TIMEOUT,
-                      call -> {},
-                      Ask.completing(result))));
+                  new Call<>(request, process.self.nanoTime(), TIMEOUT, Ask.completing(result))));
       return result;
     }
 

@@ -4,7 +4,6 @@ import io.pekkoraft.internal.eventstore.EventRequest;
 import io.pekkoraft.internal.eventstore.replica.Mutations;
 import io.pekkoraft.internal.eventstore.schema.InMemoryEventGroup;
 import io.pekkoraft.internal.node.Node;
-import io.pekkoraft.internal.placement.plan.Grouping;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -14,23 +13,13 @@ import java.util.concurrent.CompletableFuture;
 public final class LoggedGroup {
   private final ScriptedGroup group = new ScriptedGroup();
 
-  private Grouping grouping;
-
   public LoggedGroup(HybridClock clock) {
-    this(0, Grouping.first(1), clock);
-  }
-
-  public LoggedGroup(int number, Grouping grouping, HybridClock clock) {
-    this.grouping = grouping;
-    group.number = number;
     elect(clock, 0);
     group.settle();
   }
 
   /** A group that starts on a copy of the disks of another. */
   public LoggedGroup(LoggedGroup original, HybridClock clock) {
-    grouping = original.grouping;
-    group.number = original.group.number;
     original.log().forEach(group.data::write);
     group.log.addAll(original.log());
     group.fence = original.group.fence;
@@ -44,17 +33,7 @@ public final class LoggedGroup {
    * @param surviving how many of the uncommitted proposals it has
    */
   public void elect(HybridClock clock, int surviving) {
-    var node = group.new Node(Optional.of(clock));
-    node.grouping = grouping;
-    group.elect(node, surviving);
-  }
-
-  /** Gives the writer a newer table. Commits nothing. */
-  public void follow(Grouping latest) {
-    grouping = latest;
-    group.leader.grouping = latest;
-    group.leader.writer.groupingChanged();
-    group.decide();
+    group.elect(group.new Node(Optional.of(clock)), surviving);
   }
 
   /** Commits nothing. */

@@ -9,11 +9,8 @@ import io.pekkoraft.RaftException.Overloaded;
 import io.pekkoraft.internal.common.clock.ClusterClock;
 import io.pekkoraft.internal.common.clock.LogicalClock;
 import io.pekkoraft.internal.common.util.Ask;
-import io.pekkoraft.internal.common.util.Bytes;
 import io.pekkoraft.internal.common.util.FormatVersions;
-import io.pekkoraft.internal.eventstore.CopyPosition;
 import io.pekkoraft.internal.eventstore.EventRequest;
-import io.pekkoraft.internal.eventstore.Exported;
 import io.pekkoraft.internal.eventstore.ManualHost;
 import io.pekkoraft.internal.eventstore.Sender;
 import io.pekkoraft.internal.eventstore.TestEvents;
@@ -24,7 +21,6 @@ import io.pekkoraft.internal.eventstore.replica.ReplicaCommand;
 import io.pekkoraft.internal.eventstore.replica.StoreView;
 import io.pekkoraft.internal.eventstore.schema.InMemoryEventGroup;
 import io.pekkoraft.internal.placement.plan.Eviction;
-import io.pekkoraft.internal.placement.plan.Grouping;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -54,14 +50,12 @@ final class ScriptedGroup {
   int fenceReads;
   int proposalsToRefuse;
   Node leader;
-  int number;
 
   record Proposal(Command<Fence> command, BiConsumer<Fence, Throwable> callback) {}
 
   final class Node implements LocalReplica {
     int activeFormat = FormatVersions.SUPPORTED.newest();
     List<Eviction> evictions = List.of();
-    Grouping grouping = Grouping.first(1);
     final HybridClock clock;
 
     final EventWriter writer;
@@ -91,10 +85,9 @@ final class ScriptedGroup {
           new EventWriter(
               host.spawn(
                   WriterActor.create(
-                      number,
                       new WriterSetup(
                           clock,
-                          () -> grouping,
+                          /* groups= */ 1,
                           /* cores= */ 2,
                           new QueueBudget(QUEUE_BYTES, QUEUE_BYTES),
                           /* headCacheBytes= */ 1 << 20,
@@ -118,21 +111,6 @@ final class ScriptedGroup {
     @Override
     public void markDamaged(String problem) {
       isDamaged = true;
-    }
-
-    @Override
-    public void export(EventRequest.Export request, BiConsumer<Exported, Throwable> callback) {
-      callback.accept(
-          new Exported(
-              List.of(
-                  new Exported.Step(
-                      Bytes.EMPTY, new CopyPosition(1, fence.lastBatch(), 0, CopyPosition.END, 0))),
-              true,
-              false,
-              0,
-              100,
-              0),
-          null);
     }
 
     @Override

@@ -40,12 +40,11 @@ public final class ScriptedStore implements EventClient {
 
   @Override
   public GroupLayout layout() {
-    return new GroupLayout(0, groups.size());
+    return new GroupLayout(groups.size());
   }
 
   @Override
-  public synchronized <R> CompletableFuture<R> ask(
-      GroupLayout layout, EventRequest<R> request, Duration timeout) {
+  public synchronized <R> CompletableFuture<R> ask(EventRequest<R> request, Duration timeout) {
     beforeRequest.accept(request);
     requests++;
     var number = Slices.groupOfSlice(request.slice(), groups.size());
@@ -70,7 +69,7 @@ public final class ScriptedStore implements EventClient {
   }
 
   public void write(EventRequest<?> request) {
-    ask(layout(), request, Duration.ZERO).join();
+    ask(request, Duration.ZERO).join();
   }
 
   public synchronized void pass(Duration time) {

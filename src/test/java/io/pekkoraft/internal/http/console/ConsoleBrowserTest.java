@@ -122,7 +122,7 @@ class ConsoleBrowserTest {
                       httpPort,
                       "pekko-raft.http.admin-token",
                       TOKEN,
-                      "pekko-raft.event-store.min-groups",
+                      "pekko-raft.event-store.groups",
                       16,
                       "pekko-raft.event-store.node-name",
                       name,
@@ -325,29 +325,9 @@ class ConsoleBrowserTest {
 
   @Test
   @Order(2)
-  @DisplayName("the page shows a regrouping with its old and new groups, and why a node is empty")
-  void regrouping() {
-    // The later tests need this cluster's groups, so the test adds the regrouping to its status.
-    browser.run(
-        """
-        const fetchOriginal = window.fetch;
-        window.fetch = async (url, options) => {
-          const response = await fetchOriginal(url, options);
-          if (!String(url).endsWith('raft/cluster')) return response;
-          const status = await response.json();
-          const newGroups = [16, 17, 18, 19].map((number) => `events-${number}`);
-          status.inactiveGroups = newGroups.map((name) => ({ ...status.groups[0], name, state: 'unavailable' }));
-          status.layout.regrouping = { oldGroups: status.layout.groups, newGroups, phase: 'copying', percent: 40 };
-          return Response.json(status);
-        };
-        """);
-
-    awaitText("#regrouping", "Changing from 16 to 4 event groups: 40 %");
+  @DisplayName("the page says why a node is empty")
+  void spareNode() {
     awaitText("#spares", "n4 has no replica. Only nodes with the role");
-    assertThat(browser.text("#groups"))
-        .containsPattern("(?s)Old, serving.*15.*New, being filled\\s+16");
-    assertThat(browser.count("#groups .inactive")).isEqualTo(4);
-    assertSaysFirst("regrouping", HEALTHY);
   }
 
   @Test

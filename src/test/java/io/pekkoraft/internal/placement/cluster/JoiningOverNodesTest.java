@@ -40,7 +40,7 @@ class JoiningOverNodesTest {
   }
 
   private void startThree(String settings) throws Exception {
-    nodes = new ClusterNodes(directory, "pekko-raft.event-store.min-groups = 2");
+    nodes = new ClusterNodes(directory, "pekko-raft.event-store.groups = 2");
     nodes.configure(settings);
     nodes.configureSeedNodes();
     nodes.startThree();

@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.typesafe.config.ConfigFactory;
 import io.pekkoraft.internal.common.settings.PeerSettings;
 import io.pekkoraft.internal.placement.node.PlacementView;
-import io.pekkoraft.internal.placement.plan.Grouping;
 import io.pekkoraft.internal.placement.plan.PlacementTable;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
 import org.junit.jupiter.api.AutoClose;
@@ -23,10 +22,7 @@ class GroupClientsTest {
     var system = kit.system();
     var groups =
         new GroupClients(
-            system,
-            new PlacementView(Grouping.first(1)),
-            () -> Grouping.first(1),
-            PeerSettings.create(system));
+            system, new PlacementView(), /* eventGroups= */ 1, PeerSettings.create(system));
 
     assertThat(groups.settingsOf("events-0").quiescence().isOn()).isTrue();
     assertThat(groups.settingsOf(PlacementTable.GROUP).quiescence().isOn()).isFalse();

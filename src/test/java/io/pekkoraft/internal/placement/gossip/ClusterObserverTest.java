@@ -49,30 +49,6 @@ class ClusterObserverTest {
   }
 
   @Test
-  @DisplayName(
-      "the storing nodes are stable from their last change, to which a draining node adds none")
-  void stable() {
-    table = table.withDataDir(3, dataDir -> dataDir.withState(DataDirState.DRAINING));
-    observeForAMinute(node(1).seeing(node(2), node(3)));
-
-    assertThat(observeForAMinute(node(1).seeing(node(2))).stableFor())
-        .isEqualTo(MINUTE.multipliedBy(2));
-  }
-
-  @Test
-  @DisplayName(
-      "after a node has failed, the others count as stable only a day later, or when it is back")
-  void afterLoss() {
-    observeForAMinute(node(1).seeing(node(2), node(3)));
-    assertThat(observeForAMinute(node(1).seeing(node(2))).stableFor()).isZero();
-
-    now += ClusterObserver.PATIENCE_AFTER_LOSS.toNanos();
-    assertThat(observeForAMinute(node(1).seeing(node(2))).stableFor())
-        .isEqualTo(MINUTE.multipliedBy(2));
-    assertThat(observeForAMinute(node(1).seeing(node(2), node(3))).stableFor()).isEqualTo(MINUTE);
-  }
-
-  @Test
   @DisplayName("a data directory that is away has departed only when its node has left the cluster")
   void departed() {
     var directory = node(1).seeing(node(2));

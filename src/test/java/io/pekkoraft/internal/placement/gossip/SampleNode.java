@@ -6,11 +6,9 @@ import static io.pekkoraft.internal.placement.plan.SamplePlacement.dataDir;
 import io.pekkoraft.internal.common.util.FormatVersions;
 import io.pekkoraft.internal.placement.gossip.NodeReport.ClusterMembership;
 import io.pekkoraft.internal.placement.gossip.NodeReport.TableSummary;
-import io.pekkoraft.internal.placement.plan.GroupCountRule;
 import io.pekkoraft.internal.placement.plan.PlacementTable.DataDir;
 import io.pekkoraft.internal.placement.plan.PlacementTable.DataDirState;
 import io.pekkoraft.internal.placement.plan.SamplePlacement;
-import io.pekkoraft.internal.placement.plan.StoreReport;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.SortedSet;
@@ -108,9 +106,6 @@ public final class SampleNode {
         presentDataDirs,
         new ClusterMembership(number, members),
         new NodeReport.Label("n" + number, Optional.of("1.0.0"), Optional.empty()),
-        Optional.of(
-            new StoreReport(
-                new GroupCountRule(true, 1, 30), Optional.of(1L << 20), 1L << 32, false, false)),
         new TreeSet<>());
   }
 

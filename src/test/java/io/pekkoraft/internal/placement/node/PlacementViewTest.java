@@ -6,13 +6,10 @@ import static io.pekkoraft.internal.placement.plan.SamplePlacement.dataDir;
 import static io.pekkoraft.internal.placement.plan.SamplePlacement.recoveredTable;
 import static io.pekkoraft.internal.placement.plan.SamplePlacement.tableWithDataDirs;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.pekkoraft.PeerId;
-import io.pekkoraft.internal.placement.plan.Grouping;
 import io.pekkoraft.internal.placement.plan.PlacementTable;
 import io.pekkoraft.internal.placement.plan.PlacementTable.Move;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -25,7 +22,7 @@ class PlacementViewTest {
   private static final PeerId S1 = PeerId.of("s1");
   private static final PeerId S4 = PeerId.of("s4");
 
-  private final PlacementView view = new PlacementView(Grouping.first(1));
+  private final PlacementView view = new PlacementView();
 
   private static PlacementTable table() {
     return tableWithDataDirs(4)
@@ -84,46 +81,5 @@ class PlacementViewTest {
         Set.of());
 
     assertThat(view.of("g", PeerId.of("s2"))).isEmpty();
-  }
-
-  @Test
-  @DisplayName("each listener hears of new groups once, also if an earlier one adds a listener")
-  void listenerAddsListener() {
-    var next = table().grouping();
-    var guessing = new PlacementView(Grouping.first(7));
-    var added = new ArrayList<Grouping>();
-    var later = new ArrayList<Grouping>();
-    guessing.onGrouping(
-        latest -> {
-          if (latest.equals(next)) {
-            guessing.onGrouping(added::add);
-          }
-        });
-    guessing.onGrouping(later::add);
-
-    guessing.update(Optional.of(table()), Map.of(), List.of(), Set.of());
-
-    assertThat(added).containsExactly(next);
-    assertThat(later).containsExactly(Grouping.first(7), next);
-  }
-
-  @Test
-  @DisplayName("each listener hears of new groups, also if an earlier one throws")
-  void listenerThrows() {
-    var next = table().grouping();
-    var guessing = new PlacementView(Grouping.first(7));
-    var later = new ArrayList<Grouping>();
-    guessing.onGrouping(
-        latest -> {
-          if (latest.equals(next)) {
-            throw new IllegalStateException("a bug");
-          }
-        });
-    guessing.onGrouping(later::add);
-
-    assertThatThrownBy(() -> guessing.update(Optional.of(table()), Map.of(), List.of(), Set.of()))
-        .hasMessage("a bug");
-
-    assertThat(later).endsWith(next);
   }
 }

@@ -35,14 +35,7 @@ class MachinePlannerTest {
         .forEach(host -> reports.put(host, new MachineHosts.Report(version, Set.of("m"))));
     var present = table.dataDirs().values().stream().filter(it -> !it.state().isLost()).toList();
     return new Observation(
-        present,
-        Map.of(),
-        Set.of(),
-        SamplePlacement.leadersOf(table),
-        Map.of(),
-        Set.of(),
-        Duration.ZERO,
-        new MachineHosts(reports));
+        present, Map.of(), Set.of(), SamplePlacement.leadersOf(table), new MachineHosts(reports));
   }
 
   private static PlacementTable next(PlacementTable table, Integer... hosts) {

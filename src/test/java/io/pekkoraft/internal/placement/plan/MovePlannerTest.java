@@ -39,7 +39,7 @@ class MovePlannerTest {
 
   private static PlacementTable withGroups(
       PlacementTable table, Set<Integer> dataDirs, int groups, int replicas) {
-    table = table.withGrouping(Grouping.first(Math.max(1, groups)));
+    table = table.withEventGroupCount(Math.max(1, groups));
     var planner = new MovePlanner(table, dataDirs, 1);
     for (var number = 0; number < groups; number++) {
       var group = PlacementTable.EVENT_GROUP_PREFIX + number;

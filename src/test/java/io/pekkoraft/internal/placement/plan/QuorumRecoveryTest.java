@@ -28,8 +28,6 @@ class QuorumRecoveryTest {
   private static final PlacementTable TABLE =
       SamplePlacement.tableWithDataDirs(5).withGroup("g", new TreeSet<>(Set.of(1, 2, 3)));
 
-  private static final Grouping SEALING = Grouping.first(1).begun(2).sealing();
-
   private static RaftStatusValue replica(int dataDir, long lastIndex) {
     return RaftStatusValue.recovering(PlacementTable.peerOn(dataDir), "g")
         .withRole(RaftStatus.Role.FOLLOWER)
@@ -115,68 +113,6 @@ class QuorumRecoveryTest {
                 .get("g")
                 .founder())
         .isZero();
-  }
-
-  /** The groups of the grouping and the placement group are on the directories 1 to 3. */
-  private static QuorumRecovery during(
-      Grouping grouping, Set<Integer> lost, RaftStatus... replicas) {
-    var voters = new TreeSet<>(Set.of(1, 2, 3));
-    var table =
-        SamplePlacement.tableWithDataDirs(5)
-            .withGrouping(grouping)
-            .withGroup(PlacementTable.GROUP, voters);
-    for (var number : grouping.numbers()) {
-      table = table.withGroup(PlacementTable.groupName(number), voters);
-    }
-    var statuses = after(lost, replicas).statuses().get("g");
-    return new QuorumRecovery(
-        table,
-        new TreeSet<>(lost),
-        table.groups().keySet().stream()
-            .collect(Collectors.toMap(group -> group, group -> statuses)));
-  }
-
-  @Test
-  @DisplayName(
-      "a recovery before the switch cancels the regrouping, far ahead of all that the lost tables"
-          + " had")
-  void beforeSwitch() {
-    var recovery = during(SEALING, Set.of(2, 3), replica(1, 5));
-    var next = recovery.applyTo(recovery.table());
-    var missed = SEALING.switched(0).finished().begun(1024).sealing();
-
-    assertThat(recovery.choices())
-        .extracting(Choice::group)
-        .containsExactly("events-0", PlacementTable.GROUP);
-    assertThat(next.groups()).containsOnlyKeys("events-0", PlacementTable.GROUP);
-    assertThat(next.grouping().lastEnd()).contains(Grouping.End.QUORUM_LOST);
-    assertThat(next.grouping().step()).isGreaterThan(missed.step());
-    assertThat(next.grouping().nextNumber()).isGreaterThan(missed.nextNumber());
-    assertThatThrownBy(() -> recovery.applyTo(recovery.table().withGrouping(SEALING.switched(0))))
-        .hasMessageContaining("outdated");
-  }
-
-  @Test
-  @DisplayName(
-      "a recovery after the switch keeps both layouts, and the seal by which the new groups open")
-  void afterSwitch() {
-    var switched = SEALING.switched(7);
-    var recovery = during(switched, Set.of(2, 3), replica(1, 5));
-    var next = recovery.applyTo(recovery.table());
-
-    assertThat(next.recoveries().generations()).hasSize(4);
-    assertThat(next.grouping().change()).isEqualTo(switched.change());
-    assertThat(next.grouping().step()).isGreaterThan(switched.finished().begun(1).sealing().step());
-    assertThat(next.withGrouping(next.grouping().finished()).recoveries().generations())
-        .doesNotContainKey("events-0");
-  }
-
-  @Test
-  @DisplayName("the groups of a later layout also start empty if no replica is left")
-  void noReplicaAfterRegrouping() {
-    var recovery = during(SEALING.switched(0).finished(), Set.of(1, 2, 3));
-
-    assertThat(recovery.applyTo(recovery.table()).grouping().emptied()).containsExactly(1, 2);
   }
 
   @Test

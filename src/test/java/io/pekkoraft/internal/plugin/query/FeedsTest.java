@@ -149,15 +149,14 @@ class FeedsTest {
         new EventClient() {
           @Override
           public GroupLayout layout() {
-            return new GroupLayout(0, 1);
+            return new GroupLayout(1);
           }
 
           @Override
-          public <R> CompletionStage<R> ask(
-              GroupLayout layout, EventRequest<R> request, Duration timeout) {
+          public <R> CompletionStage<R> ask(EventRequest<R> request, Duration timeout) {
             return request instanceof Watch watch && watch.atLeast() > 0
                 ? CompletableFuture.failedStage(new AssertionError(watch))
-                : group.ask(layout, request, timeout);
+                : group.ask(request, timeout);
           }
         };
     var ownReaders = new Readers(client, HOST, Duration.ZERO, 1 << 20);

@@ -85,7 +85,7 @@ class ConsequencesTest {
   }
 
   private void catchUp() throws Exception {
-    var end = await(store.ask(store.layout(), Watch.end(0), Duration.ZERO)).lastOffset();
+    var end = await(store.ask(Watch.end(0), Duration.ZERO)).lastOffset();
     var value = Optional.of(codec.encodeAsync(new Sequence(end)).join());
     var offset = new StoredOffset("1", false, Commit.ANY_REVISION, 0, value);
     store.write(new Commit("carts", 0, List.of(offset), Optional.empty()));

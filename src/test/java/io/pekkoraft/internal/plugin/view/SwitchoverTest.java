@@ -35,12 +35,11 @@ class SwitchoverTest {
       new EventClient() {
         @Override
         public GroupLayout layout() {
-          return new GroupLayout(0, 1);
+          return new GroupLayout(1);
         }
 
         @Override
-        public <R> CompletionStage<R> ask(
-            GroupLayout layout, EventRequest<R> request, Duration timeout) {
+        public <R> CompletionStage<R> ask(EventRequest<R> request, Duration timeout) {
           return completedStage(group.execute(request));
         }
       };

@@ -57,11 +57,9 @@ class ViewWaitTest implements EventClient {
 
   /** The replies arrive in {@link #settle}, outside of the writers. */
   @Override
-  public <R> CompletionStage<R> ask(GroupLayout layout, EventRequest<R> request, Duration timeout) {
+  public <R> CompletionStage<R> ask(EventRequest<R> request, Duration timeout) {
     var reply = new CompletableFuture<R>();
-    store
-        .ask(layout, request, timeout)
-        .thenAccept(result -> replies.add(() -> reply.complete(result)));
+    store.ask(request, timeout).thenAccept(result -> replies.add(() -> reply.complete(result)));
     return reply;
   }
 
@@ -72,7 +70,7 @@ class ViewWaitTest implements EventClient {
   }
 
   private <R> R execute(EventRequest<R> request) {
-    var result = store.ask(layout(), request, Duration.ZERO).join();
+    var result = store.ask(request, Duration.ZERO).join();
     settle();
     return result;
   }

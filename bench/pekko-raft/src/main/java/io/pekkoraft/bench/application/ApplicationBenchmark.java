@@ -104,7 +104,7 @@ public final class ApplicationBenchmark implements Callable<Integer> {
       paramLabel = "OPTION",
       description =
           "For the nodes, such as --jvm=-XX:StartFlightRecording or"
-              + " --jvm=-Dpekko-raft.event-store.min-groups=8")
+              + " --jvm=-Dpekko-raft.event-store.groups=8")
   private List<String> jvmOptions = List.of();
 
   @Option(

@@ -9,7 +9,6 @@ import java.lang.management.ManagementFactory;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.Arrays;
-import java.util.List;
 import java.util.Map;
 import java.util.Scanner;
 import java.util.concurrent.CompletableFuture;
@@ -42,10 +41,6 @@ public final class Node {
     BEGIN_LOAD,
     /** Ends that load, and answers when each command has its outcome. */
     END_LOAD,
-    /** Begins the change to {@code count} groups. */
-    REGROUP,
-    /** Answers with the {@link Store}. */
-    DESCRIBE,
     /** Reads {@code count} events of the tag, and answers with the nanoseconds. */
     REBUILD,
     FOLLOW,
@@ -93,16 +88,7 @@ public final class Node {
       long cents) {}
 
   /**
-   * @param groups those that serve
-   * @param percent of the data that a regrouping has copied
-   * @param replicas on each node
-   */
-  record Store(
-      int groups, boolean regrouping, int percent, boolean balanced, List<Integer> replicas) {}
-
-  /**
    * @param sent null unless the request has ended a load
-   * @param store null unless it was asked for
    * @param ofTask null unless the request had a task
    * @param threads what they have used since the previous outcome
    * @param elections won by the peers of this node since then, including transfers of leadership
@@ -111,7 +97,6 @@ public final class Node {
   record Outcome(
       long pid,
       Sent sent,
-      Store store,
       Views.Result ofTask,
       long answer,
       Map<String, ThreadUsage.Used> threads,
@@ -151,7 +136,6 @@ public final class Node {
     for (var lines = new Scanner(System.in); lines.hasNextLine(); ) {
       var request = json.readValue(lines.nextLine(), Request.class);
       Sent sent = null;
-      Store store = null;
       Views.Result ofTask = null;
       var answer = 0L;
       switch (request.action()) {
@@ -170,13 +154,6 @@ public final class Node {
           running.end();
           sent = result.get();
         }
-        case REGROUP ->
-            RaftStore.get(system)
-                .placement()
-                .setGroups((int) request.count())
-                .toCompletableFuture()
-                .join();
-        case DESCRIBE -> store = describe(system);
         case REBUILD -> answer = projections.rebuild(request.count());
         case FOLLOW -> projections.follow();
         case CATCH_UP -> answer = projections.catchUp(request.count());
@@ -196,7 +173,6 @@ public final class Node {
               new Outcome(
                   ProcessHandle.current().pid(),
                   sent,
-                  store,
                   ofTask,
                   answer,
                   usage.since(earlier),
@@ -239,17 +215,6 @@ public final class Node {
         permits.tryAcquire()
             ? bank.ask(id, command).whenComplete((balance, failure) -> permits.release())
             : CompletableFuture.failedFuture(new Overloaded("MAX_ASKS are in flight."));
-  }
-
-  private static Store describe(ActorSystem<?> system) {
-    var status = RaftStore.get(system).placement().status().toCompletableFuture().join();
-    var regrouping = status.layout().regrouping();
-    return new Store(
-        status.layout().groups().size(),
-        regrouping.isPresent(),
-        regrouping.map(it -> it.percent()).orElse(0),
-        status.balanced(),
-        status.dataDirs().stream().map(it -> it.replicas()).toList());
   }
 
   /** The nodes are named n1, n2 and so on. */

@@ -145,15 +145,6 @@ final class Trial implements AutoCloseable {
     return timeUnderLoad;
   }
 
-  /** Begins a regrouping. */
-  void regroup(int groups) throws IOException {
-    nodes.ask(0, Request.of(Action.REGROUP, groups));
-  }
-
-  Node.Store store() throws IOException {
-    return nodes.ask(0, Request.of(Action.DESCRIBE, 0)).store();
-  }
-
   Window measure(Case measured, Load load) throws Exception {
     return measure(measured, load, () -> nodes.askAll(Request.of(Action.LOAD, load)));
   }
