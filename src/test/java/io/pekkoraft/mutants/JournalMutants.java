@@ -145,7 +145,7 @@ final class JournalMutants {
             Story.BACKUP_CUT,
             edit(
                 "internal/backup/ConsistentCut.java",
-                "!latest.get(index).equals(views.get(index))",
+                "latest.get(group).lastBatch() != views.get(group)",
                 "false")),
         mutant(
             "a backup checks a view before all views exist",
@@ -153,10 +153,13 @@ final class JournalMutants {
             Story.BACKUP_CUT,
             edit(
                 "internal/backup/ConsistentCut.java",
-                "var views = forAll(layout, hold, deadline, \"did not pause\"); var latest ="
-                    + " forAll(layout, read,",
-                "var views = new ArrayList<Long>(); var latest = forAll(layout, g ->"
-                    + " hold.apply(g).thenAccept(views::add).thenCompose(held ->"
-                    + " read.apply(g)),")));
+                "return forAll(groups, hold, \"did not pause\")",
+                "var early = new java.util.ArrayList<CompletionStage<Fence>>(); return"
+                    + " forAll(groups, g -> hold.apply(g).whenComplete((v, f) ->"
+                    + " early.add(read.apply(g))), \"\")"),
+            edit(
+                "internal/backup/ConsistentCut.java",
+                "forAll(groups, read,",
+                "forAll(groups, early::get,")));
   }
 }

@@ -27,7 +27,7 @@ import java.util.zip.GZIPInputStream;
  * <pre>
  *   claims/G                    the marker of {@link Generation} G; it contains the random ID
  *   generation-G/ID/segment-N   length of the catalog (4 bytes), {@link Catalog}, {@link Segment}
- *   generation-G/ID/base-N/     an ordinary backup, and its positions.json
+ *   generation-G/ID/base-N/     an ordinary backup
  *   generation-G/ID/machines-N/ a backup of only the machine groups; see {@link ArchivedMachines}
  * </pre>
  *
@@ -39,9 +39,6 @@ import java.util.zip.GZIPInputStream;
  * each a checksum. The methods block, and throw a {@link BackupException}.
  */
 public record Archive(ObjectStore store) implements AutoCloseable {
-  /** The file of a base backup that names the last batch that it has of each group. */
-  static final String POSITIONS = "positions.json";
-
   static final String MARKERS = "claims/";
 
   private static final int MAX_CATALOG_BYTES = 64 << 20;
@@ -229,9 +226,7 @@ public record Archive(ObjectStore store) implements AutoCloseable {
 
   /** Compares each file that a restore needs of a base backup with its checksum. */
   void verifyBase(BaseBackup base, LongConsumer progress) {
-    var files = base(base);
-    files.readAll(POSITIONS);
-    files.verifyFiles(progress);
+    base(base).verifyFiles(progress);
   }
 
   /**

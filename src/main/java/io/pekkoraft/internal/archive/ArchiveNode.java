@@ -2,6 +2,7 @@ package io.pekkoraft.internal.archive;
 
 import io.pekkoraft.admin.backup.ArchiveStatus;
 import io.pekkoraft.admin.backup.BackupException;
+import io.pekkoraft.internal.backup.ConsistentCut;
 import io.pekkoraft.internal.backup.EventGroups;
 import io.pekkoraft.internal.common.clock.ClusterClock;
 import io.pekkoraft.internal.common.files.DataDirectory;
@@ -9,6 +10,8 @@ import io.pekkoraft.internal.common.util.Causes;
 import io.pekkoraft.internal.common.util.ExtensionKey;
 import io.pekkoraft.internal.common.util.RaftDispatchers;
 import io.pekkoraft.internal.common.util.ShutdownPhases;
+import io.pekkoraft.internal.common.util.Stages;
+import io.pekkoraft.internal.common.util.SystemClock;
 import io.pekkoraft.internal.common.util.Throttle;
 import io.pekkoraft.internal.eventstore.client.EventClient;
 import io.pekkoraft.internal.eventstore.replica.BatchPosition;
@@ -152,6 +155,7 @@ public final class ArchiveNode implements Extension {
             own.settings(),
             environment,
             throttle(),
+            () -> Stages.await(ConsistentCut.take(data, SystemClock.of(system))),
             (int) Long.highestOneBit(Math.min(drillKeys, 1 << 24)));
     archiver = Optional.of(opened);
     bases.start(backgroundTasks::run, interval, MAX_BASE_BACKOFF);

@@ -3,15 +3,13 @@ package io.pekkoraft.internal.archive;
 import io.pekkoraft.admin.backup.BackupException;
 import io.pekkoraft.internal.adminapi.AdminJson;
 import io.pekkoraft.internal.backup.BackupDirectory;
+import io.pekkoraft.internal.backup.BackupFiles;
+import io.pekkoraft.internal.backup.BackupUpload;
 import io.pekkoraft.internal.backup.MachineCopies;
 import io.pekkoraft.internal.backup.SavedMachines;
-import io.pekkoraft.internal.common.util.Bytes;
 import java.time.Instant;
 import java.util.ArrayList;
-import java.util.Iterator;
-import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.function.IntConsumer;
 import java.util.function.Predicate;
@@ -37,11 +35,13 @@ record ArchivedMachines(Archive archive) {
    * @param latest the newest catalog after the snapshots were taken
    * @param files see {@link MachineCopies#files}
    */
-  void store(Catalog latest, Map<String, Iterator<Bytes>> files, IntConsumer throttle) {
+  void store(Catalog latest, BackupFiles files, IntConsumer throttle) {
     var folder = latest.generation().machines(lastBegun(latest.generation()) + 1);
-    var all = new LinkedHashMap<>(files);
-    all.put(SEGMENT, List.of(Bytes.wrap(AdminJson.write(latest.end().segment()))).iterator());
-    BackupDirectory.write(archive.store(), folder, all, throttle);
+    try (var upload = new BackupUpload(archive.store(), folder)) {
+      upload.putAll(files, throttle);
+      upload.put(SEGMENT, AdminJson.write(latest.end().segment()));
+      upload.finish();
+    }
     new BackupDirectory(archive.store(), folder).verifyFiles(size -> throttle.accept((int) size));
   }
 
@@ -124,9 +124,7 @@ record ArchivedMachines(Archive archive) {
   void verify(Generation generation) {
     for (var folder : foldersOf(generation)) {
       if (archive.has(folder + BackupDirectory.CHECKSUMS)) {
-        var files = new BackupDirectory(archive.store(), folder);
-        files.readAll(SEGMENT);
-        files.verifyFiles(size -> {});
+        new BackupDirectory(archive.store(), folder).verifyFiles(size -> {});
       }
     }
   }

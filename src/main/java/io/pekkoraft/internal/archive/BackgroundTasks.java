@@ -1,9 +1,11 @@
 package io.pekkoraft.internal.archive;
 
+import io.pekkoraft.internal.backup.GroupViews;
 import java.util.List;
 import java.util.concurrent.CancellationException;
 import java.util.function.Consumer;
 import java.util.function.IntConsumer;
+import java.util.function.Supplier;
 
 /**
  * Runs the archiver's slow work, which may take hours, on another thread than the uploads of
@@ -38,6 +40,7 @@ final class BackgroundTasks {
       ArchiveSettings settings,
       Archiver.Environment environment,
       IntConsumer throttle,
+      Supplier<GroupViews> views,
       int maxDrillKeys) {
     this.archiver = archiver;
     var clock = environment.clock();
@@ -49,7 +52,7 @@ final class BackgroundTasks {
             new MissingObjectCheck(archive, archiver, damageCheck, environment.nanoTime())
                 ::runIfDue,
             new BaseBackupTask(archive, cluster, archiver, settings, clock, throttle)::takeIfDue,
-            new Drill(archive, cluster, archiver, damageCheck, clock, throttle, maxDrillKeys)
+            new Drill(archive, views, archiver, damageCheck, clock, throttle, maxDrillKeys)
                 ::advance,
             new Expiry(archive, archiver, damageCheck, settings, throttle)::runIfDue,
             scrub::advance);

@@ -2,15 +2,13 @@ package io.pekkoraft.internal.archive;
 
 import io.pekkoraft.admin.backup.BackupException;
 import io.pekkoraft.admin.backup.BackupInfo;
-import io.pekkoraft.internal.adminapi.AdminJson;
 import io.pekkoraft.internal.backup.BackupDirectory;
+import io.pekkoraft.internal.backup.BackupFiles;
+import io.pekkoraft.internal.backup.BackupUpload;
 import io.pekkoraft.internal.common.clock.ClusterClock;
-import io.pekkoraft.internal.common.util.Bytes;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.HashMap;
-import java.util.Iterator;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -161,10 +159,7 @@ final class BaseBackupTask {
       var offset = cluster.awaitWatermark(before.end().offset());
       attempts = attemptsIn.equals(Optional.of(generation)) ? attempts + 1 : 1;
       attemptsIn = Optional.of(generation);
-      var files = new LinkedHashMap<>(cut.files());
-      var positions = AdminJson.write(ArchivedCluster.positionsAt(cut.fences(), cluster.survey()));
-      files.put(Archive.POSITIONS, List.of(Bytes.wrap(positions)).iterator());
-      var stored = upload(generation, files, isWanted);
+      var stored = upload(generation, cut, isWanted);
       unrecorded =
           Optional.of(
               new BaseBackup(
@@ -190,13 +185,10 @@ final class BaseBackupTask {
   }
 
   /** Writes the files, and reads them back. */
-  private BackupInfo upload(
-      Generation generation, Map<String, Iterator<Bytes>> files, BooleanSupplier isWanted) {
+  private BackupInfo upload(Generation generation, BackupFiles files, BooleanSupplier isWanted) {
     var folder = generation.base(attempts);
-    try {
-      BackupDirectory.write(
-          archive.store(),
-          folder,
+    try (var upload = new BackupUpload(archive.store(), folder)) {
+      upload.putAll(
           files,
           size -> {
             if (!isWanted.getAsBoolean()) {
@@ -205,6 +197,7 @@ final class BaseBackupTask {
             }
             throttle.accept(size);
           });
+      upload.finish();
       var stored = new BackupDirectory(archive.store(), folder);
       stored.verifyFiles(size -> throttle.accept((int) size));
       if (!archive.has(generation)) { // The files may have gone to the disk under a missing mount.
@@ -212,13 +205,13 @@ final class BaseBackupTask {
       }
       return stored.info();
     } catch (RuntimeException e) {
-      discard(folder, files.keySet(), e);
+      discard(folder, files.files(), e);
       throw e;
     }
   }
 
   /** Deletes a failed backup. Its manifest stays, so that {@link Expiry} can find what remains. */
-  private void discard(String folder, Set<String> files, RuntimeException failure) {
+  private void discard(String folder, List<String> files, RuntimeException failure) {
     try {
       archive.store().delete(folder + BackupDirectory.CHECKSUMS);
       files.stream()

@@ -1,7 +1,9 @@
 package io.pekkoraft.internal.archive;
 
 import io.pekkoraft.admin.backup.BackupException;
+import io.pekkoraft.internal.backup.GroupViews;
 import io.pekkoraft.internal.common.clock.ClusterClock;
+import io.pekkoraft.internal.common.util.GroupLayout;
 import io.pekkoraft.internal.common.values.RestoreDrillValue;
 import io.pekkoraft.internal.eventstore.replica.BatchPosition;
 import java.time.Instant;
@@ -10,6 +12,7 @@ import java.util.Optional;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.IntConsumer;
+import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -39,7 +42,7 @@ final class Drill {
   private static final int MAX_PASSES = 4;
 
   private final Archive archive;
-  private final ArchivedCluster cluster;
+  private final Supplier<GroupViews> views;
   private final Archiver archiver;
   private final DamageCheck damageCheck;
   private final ClusterClock clock;
@@ -61,14 +64,14 @@ final class Drill {
    */
   Drill(
       Archive archive,
-      ArchivedCluster cluster,
+      Supplier<GroupViews> views,
       Archiver archiver,
       DamageCheck damageCheck,
       ClusterClock clock,
       IntConsumer throttle,
       int maxKeys) {
     this.archive = archive;
-    this.cluster = cluster;
+    this.views = views;
     this.archiver = archiver;
     this.damageCheck = damageCheck;
     this.clock = clock;
@@ -97,22 +100,25 @@ final class Drill {
   }
 
   private Expected readStore(BaseBackup base) {
-    try (var cut = cluster.openCut()) {
-      var positions = ArchivedCluster.positionsAt(cut.fences(), cluster.survey());
+    try (var cut = views.get()) {
+      var positions = cut.positions();
       // The seed differs for each base backup, so that partial drills compare different keys.
-      var fingerprint = new Fingerprint(cut.layout(), base.offset());
-      for (var group = 0; group < positions.size(); group++) {
-        for (var page = cut.nextPage(group); page.size() > 0; page = cut.nextPage(group)) {
-          fingerprint.add(group, page, key -> true);
-          throttleOrCancel(page.size());
-        }
+      var fingerprint = new Fingerprint(new GroupLayout(positions.size()), base.offset());
+      for (var index = 0; index < positions.size(); index++) {
+        var group = index;
+        cut.readPages(
+            group,
+            page -> {
+              fingerprint.add(group, page, key -> true);
+              throttleOrCancel(page.size());
+            });
       }
       return new Expected(base, positions, fingerprint);
     }
   }
 
   private void throttleOrCancel(long bytes) {
-    if (!cluster.isArchiver()) {
+    if (archiver.catalogIfWriting().isEmpty()) {
       throw new CancellationException("The restore drill is no longer needed from this node.");
     }
     throttle.accept((int) bytes);

@@ -124,7 +124,7 @@ final class Expiry {
               LongPredicate isBegun =
                   it -> archive.has(generation.base(it) + BackupDirectory.MANIFEST);
               for (var base = NewestSegment.lastExisting(isBegun, 0); base > 0; base--) {
-                BackupDirectory.delete(store, generation.base(base), List.of(Archive.POSITIONS));
+                BackupDirectory.delete(store, generation.base(base), List.of());
               }
               new ArchivedMachines(archive).delete(generation);
               LongPredicate isWritten = it -> archive.has(generation.segment(it));

@@ -69,8 +69,7 @@ public final class RollForward implements Increments {
     this.end = end;
     try {
       this.base = planner.archive().base(baseEntry);
-      var positions = AdminJson.read(base.readAll(Archive.POSITIONS), BatchPosition[].class);
-      this.state = new State(baseEntry.startSegment(), 0, List.of(positions));
+      this.state = new State(baseEntry.startSegment(), 0, base.positions());
       if (Catalog.clusterIdOf(state.positions()) != planner.catalog().clusterId()) {
         throw planner.archive().damaged(baseEntry.folder() + " belongs to another cluster");
       }
@@ -166,7 +165,7 @@ public final class RollForward implements Increments {
   /** Reads one entity instead of restoring all. */
   EntityCopy entity(String persistenceId, long maxBytes, Consumer<BackupProgress> progress) {
     var own = Slices.groupOf(persistenceId, groups());
-    var total = base.bytesOfGroups(own, own + 1) + bytes();
+    var total = base.bytesOfGroup(own) + bytes();
     var done = new AtomicLong();
     LongConsumer read =
         size ->
@@ -175,7 +174,6 @@ public final class RollForward implements Increments {
     var copy = new EntityCopy(persistenceId, maxBytes);
     BiConsumer<Integer, Mutations> add =
         (group, changes) -> copy.add(group == own ? changes : Mutations.NONE);
-    readBase(backup -> backup.verifyGroup(own));
     readPages(own, add, read);
     while (applyNext(add, read)) {}
     return copy;

@@ -9,6 +9,8 @@ import io.pekkoraft.internal.backup.BackupSource;
 import io.pekkoraft.internal.backup.ConsistentCut;
 import io.pekkoraft.internal.backup.EventGroups;
 import io.pekkoraft.internal.common.util.RaftDispatchers;
+import io.pekkoraft.internal.common.util.Stages;
+import io.pekkoraft.internal.common.util.SystemClock;
 import io.pekkoraft.internal.eventstore.EventRequest.Watch;
 import io.pekkoraft.internal.eventstore.GroupProgress;
 import io.pekkoraft.internal.eventstore.Offsets;
@@ -376,8 +378,13 @@ final class RunningCluster implements ArchivedCluster {
   }
 
   private <T> List<T> ofAll(IntFunction<CompletionStage<T>> request) {
-    return ConsistentCut.forAll(
-        placement.layout(), request, System.nanoTime() + TIMEOUT.toNanos(), "did not answer");
+    return Stages.await(
+        ConsistentCut.forAll(
+            placement.layout().count(),
+            group ->
+                SystemClock.of(system)
+                    .orTimeout(request.apply(group).toCompletableFuture(), TIMEOUT),
+            "did not answer"));
   }
 
   @Override
@@ -394,11 +401,12 @@ final class RunningCluster implements ArchivedCluster {
 
   @Override
   public BackupContent openCut() {
-    return new BackupSource(
-        system,
-        BackupNode.get(system),
-        Optional.of(data),
-        /* isForArchive= */ true,
-        () -> !isArchiver());
+    return Stages.await(
+        BackupSource.open(
+            system,
+            BackupNode.get(system),
+            Optional.of(data),
+            /* isForArchive= */ true,
+            () -> !isArchiver()));
   }
 }

@@ -1,7 +1,6 @@
 package io.pekkoraft.internal.backup;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
-import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.pekkoraft.LogIndex;
 import io.pekkoraft.admin.backup.BackupException;
@@ -10,6 +9,7 @@ import io.pekkoraft.admin.backup.BackupProgress;
 import io.pekkoraft.internal.common.util.Bytes;
 import io.pekkoraft.internal.common.util.Sha256;
 import io.pekkoraft.internal.common.values.BackupProgressValue;
+import io.pekkoraft.internal.eventstore.replica.BatchPosition;
 import io.pekkoraft.internal.eventstore.replica.CompressedPage;
 import io.pekkoraft.internal.eventstore.replica.Mutations;
 import io.pekkoraft.internal.objectstore.DirectoryStore;
@@ -24,9 +24,12 @@ import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.DigestInputStream;
+import java.security.MessageDigest;
+import java.util.Arrays;
 import java.util.HashMap;
 import java.util.HexFormat;
 import java.util.Iterator;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -34,21 +37,21 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
-import java.util.function.IntConsumer;
 import java.util.function.LongConsumer;
 import java.util.regex.Pattern;
-import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
- * Writes and reads a backup: the {@link BackupManifest}, its data files, and {@code SHA256SUMS} in
- * the format of {@code sha256sum}. The methods block, and throw a {@link BackupException}.
+ * Reads a backup: the {@link BackupManifest}, its data files, and {@code SHA256SUMS} in the format
+ * of {@code sha256sum}. The methods block, and throw a {@link BackupException}.
  */
 public final class BackupDirectory {
   public static final String CHECKSUMS = "SHA256SUMS";
 
   public static final String MANIFEST = BackupManifest.FILE;
-  private static final Pattern CHECKSUM_LINE = Pattern.compile("([0-9a-f]{64})  ([^\\s/\\\\]+)");
+  private static final Pattern CHECKSUM_LINE =
+      Pattern.compile("([0-9a-f]{64})  ((?:[\\w-]+/)?[^\\s/\\\\]+)");
   private static final String CHECKSUM_OF_NOTHING =
       HexFormat.of().formatHex(Sha256.newDigest().digest());
   private static final int BUFFER_BYTES = 256 << 10;
@@ -56,17 +59,18 @@ public final class BackupDirectory {
   /** A page that claims more may have a damaged length, which must not fill the heap. */
   private static final int PLAUSIBLE_PAGE_BYTES = 32 << 20;
 
+  /** With more files, one listing replaces the requests for their sizes. */
+  private static final int FEW_FILES = 50;
+
   private final ObjectStore store;
   private final String folder;
   private final Map<String, Long> sizes = new HashMap<>();
-  private final Map<String, String> checksums = new HashMap<>();
+  private final Map<String, String> checksums = new LinkedHashMap<>();
   private final BackupManifest manifest;
   private final long bytes;
 
-  /** Takes the content of a file piece by piece. */
-  private interface Reader {
-    /** Returns the next piece; an empty one at the end. */
-    byte[] next(InputStream in) throws IOException;
+  private interface Reader<T> {
+    T read(InputStream in) throws IOException;
   }
 
   /**
@@ -89,22 +93,27 @@ public final class BackupDirectory {
         throw damaged("is damaged: " + CHECKSUMS + " has an invalid line");
       }
       checksums.put(match.group(2), match.group(1));
-      store
-          .size(folder + match.group(2))
-          .ifPresent(size -> sizes.put(folder + match.group(2), size));
     }
-
+    if (checksums.size() > FEW_FILES) {
+      sizes.putAll(store.list(folder));
+    }
+    for (var file : checksums.keySet()) {
+      if (!sizes.containsKey(folder + file)) { // A listing may leave objects out.
+        store.size(folder + file).ifPresent(size -> sizes.put(folder + file, size));
+      }
+    }
     try {
       this.manifest = BackupManifest.parse(readAll(BackupManifest.FILE));
     } catch (IllegalArgumentException e) {
       throw damaged("has an invalid " + BackupManifest.FILE + ": " + e.getMessage());
     }
-    var total = 0L;
-    for (var file : manifest.files()) {
-      total += sizes.get(require(file));
-    }
-    checksums.keySet().forEach(this::require);
-    this.bytes = total;
+    manifest.files().forEach(this::require);
+    this.bytes = dataFiles().stream().mapToLong(file -> sizes.get(require(file))).sum();
+  }
+
+  /** All files but the manifest. The archive adds files that the manifest does not name. */
+  private List<String> dataFiles() {
+    return checksums.keySet().stream().filter(file -> !file.equals(MANIFEST)).toList();
   }
 
   public static BackupDirectory open(Path path) {
@@ -136,39 +145,6 @@ public final class BackupDirectory {
     } catch (IllegalArgumentException | BackupException unreadable) {
       return Stream.empty();
     }
-  }
-
-  /**
-   * Writes the files of a backup in their order. The checksums come last, and so mark it as
-   * complete.
-   *
-   * @param onChunk gets the size of each chunk, and may pause or throw
-   */
-  public static void write(
-      ObjectStore store, String folder, Map<String, Iterator<Bytes>> files, IntConsumer onChunk) {
-    var lines = new StringBuilder();
-    for (var file : files.entrySet()) {
-      var digest = Sha256.newDigest();
-      var content = file.getValue();
-      store.put(
-          folder + file.getKey(),
-          new Iterator<>() {
-            @Override
-            public boolean hasNext() {
-              return content.hasNext();
-            }
-
-            @Override
-            public Bytes next() {
-              var chunk = content.next();
-              digest.update(chunk.array(), chunk.offset(), chunk.size());
-              onChunk.accept(chunk.size());
-              return chunk;
-            }
-          });
-      lines.append(HexFormat.of().formatHex(digest.digest()) + "  " + file.getKey() + "\n");
-    }
-    store.put(folder + CHECKSUMS, lines.toString().getBytes(UTF_8));
   }
 
   /** The directory of the backup, or of its archive; empty in S3. */
@@ -206,21 +182,57 @@ public final class BackupDirectory {
    * @param progress gets the size of each read
    */
   public void verifyFiles(LongConsumer progress) {
-    manifest.files().forEach(file -> readChunks(file, chunk -> progress.accept(chunk.length)));
+    try (var verification = verification()) {
+      for (var size = verification.next(); size >= 0; size = verification.next()) {
+        progress.accept(size);
+      }
+    }
   }
 
-  /** Like {@link #verifyFiles}, for one event group. */
-  public void verifyGroup(int group) {
-    readChunks(BackupManifest.eventGroupFile(group), chunk -> {});
+  public Verification verification() {
+    return new Verification();
   }
 
-  /**
-   * @param to exclusive
-   */
-  public long bytesOfGroups(int from, int to) {
-    return IntStream.range(from, to)
-        .mapToLong(group -> sizes.get(folder + BackupManifest.eventGroupFile(group)))
-        .sum();
+  /** Compares all files with their checksums, one chunk at a time. Not thread-safe. */
+  public final class Verification implements AutoCloseable {
+
+    private final Iterator<String> files = dataFiles().iterator();
+    private final byte[] buffer = new byte[BUFFER_BYTES];
+
+    /** Null between two files. */
+    private @Nullable OpenFile current;
+
+    /** Returns how many bytes it has read; -1 when all files are verified. */
+    public int next() {
+      if (current == null && !files.hasNext()) {
+        return -1;
+      } else if (current == null) {
+        current = new OpenFile(files.next());
+      }
+      var size = current.read(in -> in.readNBytes(buffer, 0, buffer.length));
+      if (size < buffer.length) {
+        current.requireMatch();
+        close();
+      }
+      return size;
+    }
+
+    @Override
+    public void close() {
+      if (current != null) {
+        current.close();
+        current = null;
+      }
+    }
+  }
+
+  /** The last batch that the backup has of each event group. */
+  public List<BatchPosition> positions() {
+    return manifest.checkpoints().stream().map(BackupManifest.EventGroup::position).toList();
+  }
+
+  public long bytesOfGroup(int group) {
+    return manifest.filesOf(group).stream().mapToLong(file -> sizes.get(folder + file)).sum();
   }
 
   public byte[] readAll(String file) {
@@ -231,7 +243,7 @@ public final class BackupDirectory {
 
   /** Passes on the bytes of a file, and compares its checksum at the end. */
   void readChunks(String file, Consumer<byte[]> chunks) {
-    read(file, in -> in.readNBytes(BUFFER_BYTES), chunks);
+    read(file, BackupDirectory::nextChunk, chunks);
   }
 
   /** Whether a file matches its checksum. */
@@ -249,7 +261,7 @@ public final class BackupDirectory {
 
   /** See {@link SnapshotContent#copyAsRestored}. */
   void copyAsRestored(String file, LogIndex restoredAt, OutputStream out) {
-    Reader copyAll =
+    Reader<byte[]> copyAll =
         in -> {
           SnapshotContent.copyAsRestored(in, restoredAt, out);
           return new byte[0];
@@ -263,7 +275,7 @@ public final class BackupDirectory {
    * @param progress gets the size of each page in the file
    */
   public void readPages(int group, Consumer<Mutations> pages, LongConsumer progress) {
-    var file = BackupManifest.eventGroupFile(group);
+    var file = manifest.filesOf(group).get(1);
     var nextKey = new AtomicReference<>(Bytes.EMPTY);
     var isVerified = new AtomicBoolean();
     read(
@@ -272,7 +284,7 @@ public final class BackupDirectory {
           var header = in.readNBytes(Integer.BYTES);
           var length = header.length < Integer.BYTES ? 0 : ByteBuffer.wrap(header).getInt();
           if (length > PLAUSIBLE_PAGE_BYTES && !isVerified.getAndSet(true)) {
-            verifyGroup(group);
+            readChunks(file, chunk -> {});
           }
           return in.readNBytes(Math.max(0, length));
         },
@@ -289,21 +301,60 @@ public final class BackupDirectory {
         });
   }
 
-  private void read(String file, Reader reader, Consumer<byte[]> pieces) {
-    var digest = Sha256.newDigest();
-    try (var in =
-        new BufferedInputStream(
-            new DigestInputStream(
-                store.open(require(file)).orElseThrow(() -> missing(file)), digest),
-            BUFFER_BYTES)) {
-      for (var piece = reader.next(in); piece.length > 0; piece = reader.next(in)) {
+  /** Unlike {@link InputStream#readNBytes(int)}, it does not read in pieces of 8 KiB. */
+  private static byte[] nextChunk(InputStream in) throws IOException {
+    var chunk = new byte[BUFFER_BYTES];
+    var size = in.readNBytes(chunk, 0, chunk.length);
+    return size == chunk.length ? chunk : Arrays.copyOf(chunk, size);
+  }
+
+  /**
+   * @param reader returns the next piece; an empty one at the end
+   */
+  private void read(String file, Reader<byte[]> reader, Consumer<byte[]> pieces) {
+    try (var open = new OpenFile(file)) {
+      for (var piece = open.read(reader); piece.length > 0; piece = open.read(reader)) {
         pieces.accept(piece);
       }
-    } catch (IOException e) {
-      throw store.failure(folder + file, e);
+      open.requireMatch();
     }
-    if (!HexFormat.of().formatHex(digest.digest()).equals(checksums.get(file))) {
-      throw mismatch(file);
+  }
+
+  /** A file whose checksum is computed while it is read. */
+  private final class OpenFile implements AutoCloseable {
+
+    private final String file;
+    private final MessageDigest digest = Sha256.newDigest();
+    private final InputStream in;
+
+    OpenFile(String file) {
+      var stored = store.open(require(file)).orElseThrow(() -> missing(file));
+      this.file = file;
+      this.in = new BufferedInputStream(new DigestInputStream(stored, digest));
+    }
+
+    <T> T read(Reader<T> reader) {
+      try {
+        return reader.read(in);
+      } catch (IOException e) {
+        throw store.failure(folder + file, e);
+      }
+    }
+
+    /** Call it at the end of the file. */
+    void requireMatch() {
+      if (!HexFormat.of().formatHex(digest.digest()).equals(checksums.get(file))) {
+        throw mismatch(file);
+      }
+    }
+
+    @Override
+    public void close() {
+      try {
+        in.close();
+      } catch (IOException ignored) {
+        // It was only read.
+      }
     }
   }
 

@@ -6,20 +6,20 @@ import com.fasterxml.jackson.databind.JsonNode;
 import io.pekkoraft.admin.backup.BackupException;
 import io.pekkoraft.admin.backup.BackupInfo;
 import io.pekkoraft.internal.adminapi.AdminJson;
-import io.pekkoraft.internal.common.util.Bytes;
 import io.pekkoraft.internal.common.util.FormatVersions;
 import io.pekkoraft.internal.common.util.NameRule;
 import io.pekkoraft.internal.common.util.Slices;
 import io.pekkoraft.internal.common.values.BackupInfoValue;
-import io.pekkoraft.internal.eventstore.replica.CompressedPage;
+import io.pekkoraft.internal.eventstore.replica.BatchPosition;
 import io.pekkoraft.internal.placement.Placement;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
-import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
+import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
@@ -28,7 +28,7 @@ import java.util.stream.Stream;
  *
  * @param format the format version of the data
  * @param time when the backup began, in ISO 8601
- * @param eventGroups 0 without an event store
+ * @param checkpoints one for each event group; none without an event store
  * @param cluster whether the event store ran on Pekko Cluster
  * @param missingMachineGroups the machine groups that gave no snapshot; only the archive accepts
  *     that
@@ -37,7 +37,7 @@ record BackupManifest(
     int format,
     String id,
     String time,
-    int eventGroups,
+    List<EventGroup> checkpoints,
     int replicas,
     boolean cluster,
     List<PlainGroup> plainGroups,
@@ -47,6 +47,37 @@ record BackupManifest(
   static final String FILE = "manifest.json";
 
   private static final NameRule GROUP_NAME = new NameRule("A group name", 128);
+
+  private static final Pattern FILE_NAME = Pattern.compile("\\w[\\w.-]*");
+
+  /**
+   * An event group. Its folder has the files of a checkpoint, and the file {@code batches} with the
+   * batches from there to the instant of the backup.
+   *
+   * @param position the last of these batches
+   * @param lastScrub when the scrub last compared the source with the other replicas
+   * @param erasureMark the time of the oldest deletion that the source had not erased from its
+   *     files
+   */
+  record EventGroup(
+      BatchPosition position,
+      List<CheckpointFile> files,
+      Optional<Instant> lastScrub,
+      Optional<Instant> erasureMark) {
+
+    long bytes() {
+      return files.stream().mapToLong(CheckpointFile::bytes).sum();
+    }
+  }
+
+  record CheckpointFile(String name, long bytes) {
+
+    CheckpointFile {
+      if (!FILE_NAME.matcher(name).matches()) {
+        throw new IllegalArgumentException("a checkpoint can't have a file [" + name + "]");
+      }
+    }
+  }
 
   /**
    * A group whose file is the content of a snapshot.
@@ -80,47 +111,47 @@ record BackupManifest(
 
   BackupManifest {
     Instant.parse(time);
-    Objects.checkIndex(eventGroups, Slices.COUNT + 1);
+    Objects.checkIndex(checkpoints.size(), Slices.COUNT + 1);
+    checkpoints = List.copyOf(checkpoints);
     plainGroups = List.copyOf(plainGroups);
     machineGroups = List.copyOf(machineGroups);
     missingMachineGroups = List.copyOf(missingMachineGroups);
   }
 
-  /**
-   * The file of an event group: compressed pages of keys and values, each after its length (4
-   * bytes).
-   */
-  static String eventGroupFile(int group) {
-    return Placement.groupName(group) + ".data";
+  int eventGroups() {
+    return checkpoints.size();
   }
 
-  /** A page with its length. */
-  static Bytes encodePage(CompressedPage page) {
-    var content = page.bytes();
-    var buffer = ByteBuffer.allocate(Integer.BYTES + content.size()).putInt(content.size());
-    content.copyTo(buffer);
-    return Bytes.wrap(buffer.array());
+  static String fileOf(int group, CheckpointFile file) {
+    return Placement.groupName(group) + "/" + file.name();
+  }
+
+  /** The file with the batches after a group's checkpoint, each after its length (4 bytes). */
+  static String batchesOf(int group) {
+    return Placement.groupName(group) + "/batches";
+  }
+
+  /** The names of the files of an event group, in the order of the stream. */
+  List<String> filesOf(int group) {
+    var checkpoint = checkpoints.get(group).files().stream().map(file -> fileOf(group, file));
+    return Stream.concat(Stream.of(batchesOf(group)), checkpoint).toList();
   }
 
   /** The names of the data files, in the order of the stream. */
   List<String> files() {
     return Stream.of(
-            IntStream.range(0, eventGroups).mapToObj(BackupManifest::eventGroupFile),
+            IntStream.range(0, eventGroups()).boxed().flatMap(group -> filesOf(group).stream()),
             plainGroups.stream().map(PlainGroup::file),
             machineGroups.stream().map(MachineGroup::file))
         .flatMap(names -> names)
         .toList();
   }
 
-  /**
-   * The size of a snapshot's file.
-   *
-   * @param index counts the files after those of the event groups
-   */
-  long snapshotBytes(int index) {
-    return index < plainGroups.size()
-        ? plainGroups.get(index).bytes()
-        : machineGroups.get(index - plainGroups.size()).bytes();
+  /** The size of the data files, without the few batches after the checkpoints. */
+  long expectedBytes() {
+    return checkpoints.stream().mapToLong(EventGroup::bytes).sum()
+        + plainGroups.stream().mapToLong(PlainGroup::bytes).sum()
+        + machineGroups.stream().mapToLong(MachineGroup::bytes).sum();
   }
 
   BackupInfo describe(Path directory, long bytes) {
@@ -133,7 +164,7 @@ record BackupManifest(
         Instant.parse(time),
         bytes,
         location,
-        eventGroups,
+        eventGroups(),
         plainGroups.stream().map(PlainGroup::name).toList(),
         machineGroups.stream().map(MachineGroup::name).toList());
   }

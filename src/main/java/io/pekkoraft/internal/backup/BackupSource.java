@@ -2,15 +2,13 @@ package io.pekkoraft.internal.backup;
 
 import io.pekkoraft.PeerId;
 import io.pekkoraft.admin.backup.BackupInfo;
-import io.pekkoraft.internal.adminapi.AdminJson;
 import io.pekkoraft.internal.common.clock.ClusterClock;
 import io.pekkoraft.internal.common.files.DataDirectory;
 import io.pekkoraft.internal.common.util.Bytes;
 import io.pekkoraft.internal.common.util.FormatVersions;
-import io.pekkoraft.internal.common.util.GroupLayout;
-import io.pekkoraft.internal.eventstore.replica.CompressedPage;
-import io.pekkoraft.internal.eventstore.replica.Fence;
-import io.pekkoraft.internal.eventstore.replica.Mutations;
+import io.pekkoraft.internal.common.util.RaftDispatchers;
+import io.pekkoraft.internal.common.util.SystemClock;
+import io.pekkoraft.internal.eventstore.replica.BatchPosition;
 import io.pekkoraft.internal.eventstore.rocksdb.StorageEngine;
 import io.pekkoraft.internal.group.GroupNames;
 import io.pekkoraft.internal.group.SnapshotExports;
@@ -19,110 +17,78 @@ import io.pekkoraft.internal.placement.plan.PlacementTable;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
-import java.util.Iterator;
-import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
-import java.util.stream.Stream;
 import org.apache.pekko.actor.typed.ActorSystem;
 
 /**
  * Provides the content of one backup: a snapshot of each plain group on this node and of each
- * machine group, and a {@link ConsistentCut} of the event groups. The constructor takes them, and
- * they stay readable until {@link #close}, while the cluster goes on writing. The methods block.
- * Not thread-safe.
+ * machine group, and the {@link EventGroupFiles}. They stay readable until {@link #close}, while
+ * the cluster goes on writing. For one reader.
  */
 public final class BackupSource implements BackupContent {
-  private static final int CHUNK_BYTES = 256 << 10;
-
-  /** For how long a step is repeated, for example during an election. */
-  private static final Duration PATIENCE = Duration.ofSeconds(20);
-
-  /** Lets the writers work off the requests that a failed attempt has held up. */
-  private static final Duration CUT_BACKOFF = Duration.ofSeconds(1);
 
   /** For how long the archive waits for a machine group, before it goes on without it. */
   public static final Duration ARCHIVE_PATIENCE = Duration.ofSeconds(5);
 
+  private static final int CHUNK_BYTES = 256 << 10;
   private static final Duration SNAPSHOT_BACKOFF = Duration.ofMillis(100);
 
+  private final ActorSystem<?> system;
   private final BackupNode node;
   private final BooleanSupplier isCancelled;
+  private final Instant began;
   private final List<SnapshotExports.Export> snapshots = new ArrayList<>();
-  private final BackupManifest manifest;
-
-  /** Empty if the node has no event store. */
-  private Optional<ConsistentCut> cut = Optional.empty();
-
+  private final List<BackupManifest.PlainGroup> plainGroups = new ArrayList<>();
   private MachineCopies machines = MachineCopies.NONE;
 
-  /** The number of bytes that were read of the current snapshot. */
-  private long snapshotOffset;
+  /** Empty if the node has no event store. */
+  private Optional<EventGroupFiles> eventFiles = Optional.empty();
+
+  private final PendingFiles files = new PendingFiles();
+
+  private BackupSource(ActorSystem<?> system, BackupNode node, BooleanSupplier isCancelled) {
+    this.system = system;
+    this.node = node;
+    this.isCancelled = isCancelled;
+    this.began = ClusterClock.get(system).read().instant();
+  }
 
   /**
+   * Takes the snapshots and the checkpoints. Does not block. Fails with the reason if no backup can
+   * be made, after it has repeated the failed step for 20 s.
+   *
    * @param isForArchive whether a machine group that gives no snapshot is only noted as missing.
    *     The archive must go on with the event store, and reports such a group itself
-   * @throws RuntimeException with the reason if no backup can be made
    */
-  public BackupSource(
+  public static CompletableFuture<BackupSource> open(
       ActorSystem<?> system,
       BackupNode node,
       Optional<EventGroups> eventGroups,
       boolean isForArchive,
       BooleanSupplier isCancelled) {
-    this.node = node;
-    this.isCancelled = isCancelled;
-    var began = ClusterClock.get(system).read().instant();
-    var exports = SnapshotExports.get(system);
-    var names = exports.groups();
-    if (eventGroups.isPresent()) {
-      names.removeIf(name -> !isPlain(system, name));
-    } else if (names.contains(PlacementTable.GROUP) || hasEventStore(system)) {
-      throw new IllegalStateException("This node has an event store, but has not started it yet.");
-    } else if (names.isEmpty()) {
-      throw new IllegalStateException("This node has not started an event store or any group yet.");
-    }
-    var plainGroups = new ArrayList<BackupManifest.PlainGroup>();
-    try {
-      for (var name : names) {
-        plainGroups.add(takeSnapshot(exports, name));
-      }
-      if (eventGroups.isPresent()) {
-        copyMachines(eventGroups.get(), isForArchive, isCancelled);
-      }
-      cut = eventGroups.map(data -> awaitCut(data, isCancelled));
-    } catch (RuntimeException e) {
-      close();
-      throw e;
-    }
-    this.manifest =
-        new BackupManifest(
-            eventGroups
-                .map(data -> data.placement().formatVersion())
-                .orElse(FormatVersions.SUPPORTED.oldest()),
-            UUID.randomUUID().toString(),
-            began.toString(),
-            cut.map(it -> it.layout().count()).orElse(0),
-            eventGroups.map(data -> data.placement().replicas()).orElse(0),
-            eventGroups.isPresent() && Placement.isClusterNode(system),
-            plainGroups,
-            machines.groups(),
-            machines.missing());
-  }
-
-  private void copyMachines(EventGroups data, boolean isForArchive, BooleanSupplier isCancelled) {
-    patiently(() -> requirePlaced(data), CUT_BACKOFF, isCancelled);
-    machines = data.machines().copyAll(isForArchive ? ARCHIVE_PATIENCE : PATIENCE, isCancelled);
-    if (!isForArchive && machines.problem().isPresent()) {
-      throw new IllegalStateException(machines.problem().get());
-    }
+    var source = new BackupSource(system, node, isCancelled);
+    return CompletableFuture.runAsync(
+            () -> source.takeSnapshots(eventGroups.isPresent()), RaftDispatchers.clients(system))
+        .thenCompose(
+            done ->
+                eventGroups
+                    .map(data -> source.takeEventStore(data, isForArchive))
+                    .orElse(CompletableFuture.completedFuture(null)))
+        .thenApply(done -> source.describe(eventGroups))
+        .whenComplete(
+            (opened, failure) -> {
+              if (failure != null) {
+                source.close();
+              }
+            });
   }
 
   /** Whether a backup from this node has groups that the placement does not run. */
@@ -134,43 +100,91 @@ public final class BackupSource implements BackupContent {
     return !PlacementTable.isOfEventStore(group) && !GroupNames.get(system).isOfMachineGroup(group);
   }
 
-  private static boolean hasEventStore(ActorSystem<?> system) {
-    var directory = DataDirectory.of(system);
-    return Files.isDirectory(Path.of(directory, StorageEngine.DIRECTORY));
-  }
-
-  /** Repeats the attempt to take a cut, and asks {@code isCancelled} after each failure. */
-  public static ConsistentCut awaitCut(EventGroups data, BooleanSupplier isCancelled) {
-    return patiently(() -> ConsistentCut.take(requirePlaced(data)), CUT_BACKOFF, isCancelled);
-  }
-
-  /** Before it is placed, this node does not know which groups the cluster has. */
-  private static EventGroups requirePlaced(EventGroups data) {
-    if (!data.placement().placed().toCompletableFuture().isDone()) {
-      throw new IllegalStateException("The event store on this node has not started.");
+  /** Blocks if there are plain groups. */
+  private void takeSnapshots(boolean hasEventGroups) {
+    var exports = SnapshotExports.get(system);
+    var names = exports.groups();
+    if (hasEventGroups) {
+      names.removeIf(name -> !isPlain(system, name));
+    } else if (names.contains(PlacementTable.GROUP) || hasEventStore()) {
+      throw new IllegalStateException("This node has an event store, but has not started it yet.");
+    } else if (names.isEmpty()) {
+      throw new IllegalStateException("This node has not started an event store or any group yet.");
     }
-    return data;
+    names.forEach(name -> takeSnapshot(exports, name));
   }
 
-  private BackupManifest.PlainGroup takeSnapshot(SnapshotExports exports, String group) {
-    var barrier =
-        patiently(() -> exports.confirmedLeader(group).lastIndex(), SNAPSHOT_BACKOFF, isCancelled);
-    var snapshot = patiently(() -> exports.export(group, barrier), SNAPSHOT_BACKOFF, isCancelled);
+  private boolean hasEventStore() {
+    return Files.isDirectory(Path.of(DataDirectory.of(system), StorageEngine.DIRECTORY));
+  }
+
+  private void takeSnapshot(SnapshotExports exports, String group) {
+    var barrier = patiently(() -> exports.confirmedLeader(group).lastIndex());
+    var snapshot = patiently(() -> exports.export(group, barrier));
     snapshots.add(snapshot);
-    return new BackupManifest.PlainGroup(
-        group,
-        snapshot.meta().position().term().value(),
-        snapshot.meta().position().index().value(),
-        snapshot.meta().length(),
-        snapshot.voters().stream().map(PeerId::value).toList(),
-        snapshot.isLocal());
+    plainGroups.add(
+        new BackupManifest.PlainGroup(
+            group,
+            snapshot.meta().position().term().value(),
+            snapshot.meta().position().index().value(),
+            snapshot.meta().length(),
+            snapshot.voters().stream().map(PeerId::value).toList(),
+            snapshot.isLocal()));
   }
 
-  private static <T> T patiently(
-      Supplier<T> attempt, Duration backoff, BooleanSupplier isCancelled) {
-    return patiently(attempt, PATIENCE, backoff, isCancelled);
+  private CompletableFuture<Void> takeEventStore(EventGroups data, boolean isForArchive) {
+    var clock = SystemClock.of(system);
+    return ConsistentCut.patiently(() -> machineGroups(data), clock, isCancelled)
+        .thenAcceptAsync(
+            names -> copyMachines(data, names, isForArchive), RaftDispatchers.clients(system))
+        .thenCompose(
+            done ->
+                ConsistentCut.patiently(
+                    () -> EventGroupFiles.attempt(data, clock), clock, isCancelled))
+        .thenAccept(taken -> eventFiles = Optional.of(taken));
   }
 
+  private static CompletableFuture<List<String>> machineGroups(EventGroups data) {
+    data.requirePlaced();
+    return data.placement().machines().servingNow().toCompletableFuture();
+  }
+
+  /** Blocks if there are machine groups. */
+  private void copyMachines(EventGroups data, List<String> names, boolean isForArchive) {
+    var patience = isForArchive ? ARCHIVE_PATIENCE : ConsistentCut.PATIENCE;
+    machines = data.machines().copy(names, patience, isCancelled);
+    if (!isForArchive && machines.problem().isPresent()) {
+      throw new IllegalStateException(machines.problem().get());
+    }
+  }
+
+  private BackupSource describe(Optional<EventGroups> eventGroups) {
+    var placement = eventGroups.map(EventGroups::placement);
+    files.add(
+        new BackupManifest(
+            placement.map(Placement::formatVersion).orElse(FormatVersions.SUPPORTED.oldest()),
+            UUID.randomUUID().toString(),
+            began.toString(),
+            savedGroups(),
+            placement.map(Placement::replicas).orElse(0),
+            placement.isPresent() && Placement.isClusterNode(system),
+            plainGroups,
+            machines.groups(),
+            machines.missing()));
+    eventFiles.ifPresent(it -> it.addTo(files));
+    for (var index = 0; index < snapshots.size(); index++) {
+      var content = snapshots.get(index).content();
+      files.addLocal(plainGroups.get(index).file(), offset -> content.read(offset, CHUNK_BYTES));
+    }
+    machines.addTo(files);
+    return this;
+  }
+
+  private <T> T patiently(Supplier<T> attempt) {
+    return patiently(attempt, ConsistentCut.PATIENCE, SNAPSHOT_BACKOFF, isCancelled);
+  }
+
+  /** Repeats a step that blocks. */
   static <T> T patiently(
       Supplier<T> attempt, Duration patience, Duration backoff, BooleanSupplier isCancelled) {
     var start = System.nanoTime();
@@ -189,58 +203,23 @@ public final class BackupSource implements BackupContent {
     }
   }
 
-  BackupManifest manifest() {
-    return manifest;
+  @Override
+  public List<BatchPosition> positions() {
+    return savedGroups().stream().map(BackupManifest.EventGroup::position).toList();
   }
 
-  /**
-   * The next bytes of a file; empty at its end. Read the files one after the other.
-   *
-   * @param file an index into {@link BackupManifest#files}
-   */
-  Bytes next(int file) {
-    if (file < manifest.eventGroups()) {
-      return cut.orElseThrow()
-          .view(file)
-          .nextPage()
-          .map(BackupManifest::encodePage)
-          .orElse(Bytes.EMPTY);
-    }
-    var index = file - manifest.eventGroups();
-    var chunk =
-        index < snapshots.size()
-            ? snapshots.get(index).content().read(snapshotOffset, CHUNK_BYTES)
-            : machines.read(index - snapshots.size(), snapshotOffset);
-    snapshotOffset = chunk.size() == 0 ? 0 : snapshotOffset + chunk.size();
-    return chunk;
+  private List<BackupManifest.EventGroup> savedGroups() {
+    return eventFiles.map(EventGroupFiles::groups).orElse(List.of());
   }
 
   @Override
-  public GroupLayout layout() {
-    return cut.orElseThrow().layout();
+  public List<String> files() {
+    return files.files();
   }
 
   @Override
-  public Mutations nextPage(int index) {
-    var page = cut.orElseThrow().view(index).nextPage();
-    return page.map(CompressedPage::decompress).orElse(Mutations.NONE);
-  }
-
-  @Override
-  public List<Fence> fences() {
-    return cut.orElseThrow().fences();
-  }
-
-  @Override
-  public Map<String, Iterator<Bytes>> files() {
-    var files = new LinkedHashMap<String, Iterator<Bytes>>();
-    files.put(BackupManifest.FILE, List.of(Bytes.wrap(AdminJson.write(manifest))).iterator());
-    for (var name : manifest.files()) {
-      var file = files.size() - 1;
-      files.put(
-          name, Stream.generate(() -> next(file)).takeWhile(chunk -> chunk.size() > 0).iterator());
-    }
-    return files;
+  public CompletableFuture<Bytes> next(String file) {
+    return files.next(file);
   }
 
   @Override
@@ -250,7 +229,7 @@ public final class BackupSource implements BackupContent {
 
   @Override
   public void close() {
-    cut.ifPresent(ConsistentCut::close);
+    eventFiles.ifPresent(EventGroupFiles::close);
     machines.close();
     snapshots.forEach(snapshot -> snapshot.content().close());
   }

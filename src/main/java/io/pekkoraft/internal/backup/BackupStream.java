@@ -1,14 +1,13 @@
 package io.pekkoraft.internal.backup;
 
-import io.pekkoraft.internal.adminapi.AdminJson;
 import io.pekkoraft.internal.backup.Frame.Kind;
 import io.pekkoraft.internal.common.util.Bytes;
 import io.pekkoraft.internal.common.util.Causes;
-import io.pekkoraft.internal.common.util.RaftDispatchers;
 import java.io.InputStream;
 import java.nio.ByteBuffer;
-import java.nio.charset.StandardCharsets;
 import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.Deque;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -19,7 +18,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A backup as {@link Frame}s. Each page is fetched when the reader asks for it, so the reader sets
+ * A backup as {@link Frame}s. Each chunk is fetched when the reader asks for it, so the reader sets
  * the pace for all nodes. A failure becomes the last frame. For one thread at a time.
  */
 final class BackupStream extends InputStream {
@@ -41,10 +40,9 @@ final class BackupStream extends InputStream {
   /** The part of the current frame that is not read yet. */
   private ByteBuffer frame = ByteBuffer.allocate(0);
 
-  /** The index of the current file in the manifest; at most {@code files}. */
-  private int file;
+  /** The files that have not ended yet; the first is the current one. */
+  private final Deque<String> files = new ArrayDeque<>();
 
-  private int files;
   private int restarts;
   private boolean hasEnded;
   private volatile boolean isClosed;
@@ -52,16 +50,12 @@ final class BackupStream extends InputStream {
   BackupStream(ActorSystem<?> system, BackupNode node, Optional<EventGroups> eventGroups) {
     this.opener =
         () ->
-            CompletableFuture.supplyAsync(
-                () ->
-                    new BackupSource(
-                        system,
-                        node,
-                        eventGroups,
-                        /* isForArchive= */ false,
-                        () ->
-                            isClosed || system.getWhenTerminated().toCompletableFuture().isDone()),
-                RaftDispatchers.clients(system));
+            BackupSource.open(
+                system,
+                node,
+                eventGroups,
+                /* isForArchive= */ false,
+                () -> isClosed || system.getWhenTerminated().toCompletableFuture().isDone());
   }
 
   @Override
@@ -105,15 +99,14 @@ final class BackupStream extends InputStream {
     if (source == null) {
       return Frame.of(Kind.WAITING);
     }
-    files = source.manifest().files().size();
-    var manifest = AdminJson.tree(source.manifest()).toPrettyString();
-    return new Frame(Kind.MANIFEST, Bytes.wrap(manifest.getBytes(StandardCharsets.UTF_8)));
+    files.addAll(source.files());
+    return new Frame(Kind.MANIFEST, source.next(files.remove()).join());
   }
 
   private Frame nextOfFile() {
     Bytes content;
     try {
-      content = source.next(file);
+      content = source.next(files.element()).join();
     } catch (RuntimeException e) {
       if (++restarts > MAX_RESTARTS) {
         throw e;
@@ -124,7 +117,8 @@ final class BackupStream extends InputStream {
     if (content.size() > 0) {
       return new Frame(Kind.DATA, content);
     }
-    hasEnded = ++file == files;
+    files.remove();
+    hasEnded = files.isEmpty();
     return Frame.of(Kind.END_OF_FILE);
   }
 
@@ -136,7 +130,7 @@ final class BackupStream extends InputStream {
     source.close();
     source = null;
     opening = null;
-    file = 0;
+    files.clear();
     return Frame.of(Kind.RESTART);
   }
 

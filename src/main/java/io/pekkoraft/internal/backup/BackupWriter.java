@@ -5,7 +5,6 @@ import io.pekkoraft.admin.backup.BackupInfo;
 import io.pekkoraft.admin.backup.BackupProgress;
 import io.pekkoraft.internal.backup.Frame.Kind;
 import io.pekkoraft.internal.common.files.DataDirectory;
-import io.pekkoraft.internal.common.util.Bytes;
 import io.pekkoraft.internal.common.util.Throttle;
 import io.pekkoraft.internal.common.values.BackupProgressValue;
 import io.pekkoraft.internal.objectstore.DirectoryStore;
@@ -13,19 +12,14 @@ import java.io.DataInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.FileAlreadyExistsException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
-import java.util.Iterator;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.concurrent.CancellationException;
-import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
-import java.util.stream.Stream;
 
 /** Stores a stream of {@link Frame}s as a {@link BackupDirectory}. For one use. */
 public final class BackupWriter {
@@ -98,7 +92,7 @@ public final class BackupWriter {
 
   private void discard() throws IOException {
     for (var file : written) {
-      Files.deleteIfExists(file);
+      DataDirectory.deleteTree(file);
     }
     written.clear();
 
@@ -113,41 +107,34 @@ public final class BackupWriter {
     if (!store.create(BackupManifest.FILE, json.array())) {
       throw new FileAlreadyExistsException(BackupManifest.FILE);
     }
-    var files = new LinkedHashMap<String, Iterator<Bytes>>();
-    files.put(BackupManifest.FILE, List.of(json).iterator());
-    for (var name : manifest.files()) {
-      files.put(name, chunksOf(in, manifest, files.size() - 1));
-    }
     written.add(directory.resolve(BackupDirectory.CHECKSUMS));
-    files.keySet().forEach(name -> written.add(directory.resolve(name)));
-    BackupDirectory.write(store, "", files, throttle);
+    written.add(directory.resolve(BackupManifest.FILE));
+    manifest.files().stream()
+        .map(file -> directory.resolve(Path.of(file).getName(0)))
+        .distinct()
+        .forEach(written::add);
+    var expectedBytes = Math.max(1, manifest.expectedBytes());
+    try (var upload = new BackupUpload(store, "")) {
+      upload.put(BackupManifest.FILE, json.array());
+      for (var file : manifest.files()) {
+        copyFile(in, upload, file, expectedBytes);
+      }
+      upload.finish();
+    }
     progress.accept(new BackupProgressValue(bytes, 1));
     return manifest.describe(directory, bytes);
   }
 
-  /** Reads the frames of a file when they are asked for, and reports the progress. */
-  private Iterator<Bytes> chunksOf(DataInputStream in, BackupManifest manifest, int file) {
-    var fileBytes = new AtomicLong();
-    return Stream.generate(() -> next(in, Kind.DATA, Kind.END_OF_FILE))
-        .takeWhile(frame -> frame.kind() == Kind.DATA)
-        .map(
-            frame -> {
-              bytes += frame.content().size();
-              var fraction =
-                  fractionOf(manifest, file, fileBytes.addAndGet(frame.content().size()));
-              progress.accept(new BackupProgressValue(bytes, fraction));
-              return frame.content();
-            })
-        .iterator();
-  }
-
-  /** Assumes that an event group is as large as the average of those before it. */
-  private double fractionOf(BackupManifest manifest, int file, long fileBytes) {
-    var snapshot = file - manifest.eventGroups();
-    double expected =
-        snapshot >= 0 ? manifest.snapshotBytes(snapshot) : (bytes - fileBytes) / Math.max(1, file);
-    var share = expected == 0 ? 0 : Math.min(0.99, fileBytes / expected);
-    return (file + share) / manifest.files().size();
+  private void copyFile(DataInputStream in, BackupUpload upload, String file, long expectedBytes) {
+    var frame = next(in, Kind.DATA, Kind.END_OF_FILE);
+    for (; frame.kind() == Kind.DATA; frame = next(in, Kind.DATA, Kind.END_OF_FILE)) {
+      upload.append(file, frame.content());
+      bytes += frame.content().size();
+      progress.accept(
+          new BackupProgressValue(bytes, Math.min(0.99, (double) bytes / expectedBytes)));
+      throttle.accept(frame.content().size());
+    }
+    upload.endFile(file);
   }
 
   private Frame next(DataInputStream in, Kind... expected) {

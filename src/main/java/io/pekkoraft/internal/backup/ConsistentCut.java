@@ -2,29 +2,32 @@ package io.pekkoraft.internal.backup;
 
 import io.pekkoraft.PeerId;
 import io.pekkoraft.admin.RaftStatus;
+import io.pekkoraft.internal.common.util.Bytes;
 import io.pekkoraft.internal.common.util.Causes;
-import io.pekkoraft.internal.common.util.GroupLayout;
+import io.pekkoraft.internal.common.util.Stages;
+import io.pekkoraft.internal.common.util.SystemClock;
+import io.pekkoraft.internal.eventstore.replica.BatchPosition;
 import io.pekkoraft.internal.eventstore.replica.Fence;
+import io.pekkoraft.internal.eventstore.replica.Mutations;
+import io.pekkoraft.internal.eventstore.replica.PinnedView;
 import io.pekkoraft.internal.eventstore.replica.ReplicaCommand;
 import io.pekkoraft.internal.eventstore.transfer.ViewService;
 import io.pekkoraft.internal.eventstore.transfer.ViewService.RemoteView;
 import io.pekkoraft.internal.placement.Placement;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.ConcurrentSkipListMap;
-import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.IntFunction;
+import java.util.function.Supplier;
+import java.util.stream.IntStream;
 
 /**
- * Read-only views of all event groups that show one instant, for a backup or an export. The node of
- * each group's leader holds its view.
+ * The last batch of each event group at one instant, and read-only views of the groups at these
+ * batches. A backup needs only the batches; an export and the restore drill read the views. The
+ * node of each group's leader holds its view.
  *
  * <p>Views that are taken one after the other would not do. If an order is written to group 0 just
  * after its view, and the payment to group 1 just before its view, the backup has a payment without
@@ -36,107 +39,148 @@ import java.util.function.IntFunction;
  * states between the two passes. Otherwise the attempt fails. The pause only makes success likely,
  * so no clock, leader change or lost message can make a wrong cut pass.
  *
- * <p>The methods block. Not thread-safe.
+ * <p>For one reader.
  */
-public final class ConsistentCut implements AutoCloseable {
+public final class ConsistentCut implements GroupViews {
+
+  /** For how long attempts are repeated, for example during an election. */
+  static final Duration PATIENCE = Duration.ofSeconds(20);
+
+  /** Lets the writers work off the requests that a failed attempt has held up. */
+  private static final Duration BACKOFF = Duration.ofSeconds(1);
+
   private static final Duration LOCATE_TIMEOUT = Duration.ofSeconds(10);
 
-  private final GroupLayout layout;
-
-  /** The view of each group, by its number. */
-  private final Map<Integer, CompletableFuture<RemoteView>> views = new ConcurrentHashMap<>();
-
-  /** What the second pass has read of each group, by its number. */
-  private final Map<Integer, Fence> fences = new ConcurrentSkipListMap<>();
+  private final List<RemoteView> views;
+  private final List<Fence> fences;
+  private final SystemClock clock;
 
   /** When the views were last renewed. Their nodes close them unless that happens regularly. */
   private long renewedNanos;
 
-  private ConsistentCut(GroupLayout layout) {
-    this.layout = layout;
+  private ConsistentCut(List<RemoteView> views, List<Fence> fences, SystemClock clock) {
+    this.views = views;
+    this.fences = fences;
+    this.clock = clock;
+    renew();
+  }
+
+  /** Does not block. Fails with an {@link IllegalStateException} if no attempt succeeds in 20 s. */
+  public static CompletableFuture<ConsistentCut> take(EventGroups data, SystemClock clock) {
+    return patiently(
+        () -> leaders(data, clock).thenCompose(leaders -> attempt(data, leaders, clock)),
+        clock,
+        () -> false);
+  }
+
+  /** Repeats an attempt for {@link #PATIENCE}, and asks {@code isCancelled} after each failure. */
+  static <T> CompletableFuture<T> patiently(
+      Supplier<CompletableFuture<T>> attempt, SystemClock clock, BooleanSupplier isCancelled) {
+    var deadline = clock.nanoTime() + PATIENCE.toNanos();
+    return repeat(
+        attempt, clock, () -> isCancelled.getAsBoolean() || clock.nanoTime() - deadline > 0);
+  }
+
+  private static <T> CompletableFuture<T> repeat(
+      Supplier<CompletableFuture<T>> attempt, SystemClock clock, BooleanSupplier givesUp) {
+    return CompletableFuture.completedFuture(attempt)
+        .thenCompose(Supplier::get)
+        .exceptionallyCompose(
+            failure ->
+                clock
+                    .orTimeout(new CompletableFuture<T>(), BACKOFF)
+                    .exceptionallyCompose(
+                        backoffEnded ->
+                            givesUp.getAsBoolean()
+                                ? CompletableFuture.failedFuture(failure)
+                                : repeat(attempt, clock, givesUp)));
+  }
+
+  /** The leader of each group. No writer should pause unless all groups have one. */
+  static CompletableFuture<List<PeerId>> leaders(EventGroups data, SystemClock clock) {
+    data.requirePlaced();
+    return forAll(
+        data.layout().count(),
+        group -> clock.orTimeout(locate(data, group), LOCATE_TIMEOUT),
+        "has no leader");
+  }
+
+  static CompletableFuture<ConsistentCut> attempt(
+      EventGroups data, List<PeerId> leaders, SystemClock clock) {
+    var views =
+        IntStream.range(0, leaders.size())
+            .mapToObj(
+                group -> {
+                  var leader = leaders.get(group);
+                  return data.views().open(group, leader, data.placement().nodeOf(leader));
+                })
+            .toList();
+    var limit = ViewService.MAX_PAUSE;
+    return collectTwice(
+            leaders.size(),
+            group -> clock.orTimeout(views.get(group).thenApply(RemoteView::lastBatch), limit),
+            group -> clock.orTimeout(readFence(data, group).copy(), limit))
+        .thenCompose(
+            fences -> Stages.all(views).thenApply(all -> new ConsistentCut(all, fences, clock)))
+        .whenComplete(
+            (cut, failure) -> {
+              if (failure != null) {
+                // A view that opens only after the attempt has failed is closed then.
+                views.forEach(view -> view.thenAccept(RemoteView::close));
+              }
+            });
   }
 
   /**
-   * Makes one attempt. No writer pauses unless all groups have a leader.
+   * Fails with an {@link IllegalStateException} unless the views show one instant.
    *
-   * @throws IllegalStateException with the reason if the attempt fails
+   * @param hold takes the view of a group, and returns its last batch
+   * @param read returns the present fence of a group
    */
-  static ConsistentCut take(EventGroups data) {
-    var layout = data.layout();
-    var leaders =
-        forAll(layout, group -> locate(data, group), deadline(LOCATE_TIMEOUT), "has no leader");
-    var cut = new ConsistentCut(layout);
-    try {
-      collectTwice(
-          layout,
-          group -> cut.hold(data, group, leaders.get(group)),
-          group -> readFence(data, group).thenApply(fence -> cut.note(group, fence)));
-      cut.renew();
-      return cut;
-    } catch (RuntimeException e) {
-      cut.close();
-      throw e;
-    }
+  static CompletableFuture<List<Fence>> collectTwice(
+      int groups,
+      IntFunction<CompletionStage<Long>> hold,
+      IntFunction<CompletionStage<Fence>> read) {
+    return forAll(groups, hold, "did not pause")
+        .thenCompose(
+            views ->
+                forAll(groups, read, "did not answer")
+                    .thenApply(latest -> requireUnchanged(views, latest)));
   }
 
-  /**
-   * @param hold takes the view of the group with a number, and returns its last batch
-   * @param read returns the last batch of a group
-   * @throws IllegalStateException unless the views show one instant
-   */
-  static void collectTwice(
-      GroupLayout layout,
-      IntFunction<CompletionStage<Long>> hold,
-      IntFunction<CompletionStage<Long>> read) {
-    var deadline = deadline(ViewService.MAX_PAUSE);
-    var views = forAll(layout, hold, deadline, "did not pause");
-    var latest = forAll(layout, read, deadline, "did not answer");
-    for (var index = 0; index < layout.count(); index++) {
-      if (!latest.get(index).equals(views.get(index))) {
+  private static List<Fence> requireUnchanged(List<Long> views, List<Fence> latest) {
+    for (var group = 0; group < views.size(); group++) {
+      if (latest.get(group).lastBatch() != views.get(group)) {
         throw new IllegalStateException(
-            "Group " + Placement.groupName(index) + " has changed while it should pause.");
+            "Group " + Placement.groupName(group) + " has changed while it should pause.");
       }
     }
+    return latest;
   }
 
-  public GroupLayout layout() {
-    return layout;
-  }
-
-  private long note(int group, Fence fence) {
-    fences.put(group, fence);
-    return fence.lastBatch();
-  }
-
-  List<Fence> fences() {
-    return List.copyOf(fences.values());
-  }
-
-  private static CompletionStage<Fence> readFence(EventGroups data, int group) {
-    return data.placement().group(group).read(new ReplicaCommand.ReadFence());
+  private static CompletableFuture<Fence> readFence(EventGroups data, int group) {
+    return data.placement().group(group).read(new ReplicaCommand.ReadFence()).toCompletableFuture();
   }
 
   /**
    * The read waits for a leader, and wakes a quiescent group. The first peer that claims to lead is
    * taken, because a silent one would delay the cut. If it is deposed, the second pass shows that.
    */
-  private static CompletionStage<PeerId> locate(EventGroups data, int group) {
+  private static CompletableFuture<PeerId> locate(EventGroups data, int group) {
     return readFence(data, group)
         .thenCompose(
             fence -> {
               var leader = new CompletableFuture<PeerId>();
               var admin = data.placement().group(group).admin();
               Consumer<RaftStatus> found = status -> leader.complete(status.id());
-              CompletableFuture.allOf(
+              Stages.all(
                       admin.peers().stream()
                           .map(admin::status)
                           .map(
                               reply ->
-                                  reply
-                                      .thenAccept(
-                                          it -> it.filter(RaftStatus::isLeader).ifPresent(found))
-                                      .toCompletableFuture())
-                          .toArray(CompletableFuture<?>[]::new))
+                                  reply.thenAccept(
+                                      it -> it.filter(RaftStatus::isLeader).ifPresent(found)))
+                          .toList())
                   .thenRun(
                       () ->
                           leader.completeExceptionally(new IllegalStateException("no peer leads")));
@@ -144,59 +188,72 @@ public final class ConsistentCut implements AutoCloseable {
             });
   }
 
-  private CompletionStage<Long> hold(EventGroups data, int group, PeerId leader) {
-    var view = data.views().open(group, leader, data.placement().nodeOf(leader));
-    views.put(group, view);
-    return view.thenApply(RemoteView::lastBatch);
-  }
-
-  private static long deadline(Duration timeout) {
-    return System.nanoTime() + timeout.toNanos();
-  }
-
   /**
-   * Asks all groups at once by their numbers, and returns their answers in that order.
-   *
-   * @param deadline a value of {@link System#nanoTime}
-   * @throws IllegalStateException with the first group that fails, and {@code problem}
+   * Asks all groups at once, and returns their answers in their order. If one fails, the result
+   * fails with an {@link IllegalStateException} that names the group and the {@code problem}.
    */
-  public static <T> List<T> forAll(
-      GroupLayout layout, IntFunction<CompletionStage<T>> request, long deadline, String problem) {
-    var replies = layout.numbers().stream().map(request::apply).toList();
-    var results = new ArrayList<T>();
-    for (var reply : replies) {
-      try {
-        results.add(
-            reply
-                .toCompletableFuture()
-                .orTimeout(deadline - System.nanoTime(), TimeUnit.NANOSECONDS)
-                .join());
-      } catch (CompletionException e) {
-        var group = Placement.groupName(results.size());
-        throw new IllegalStateException(
-            "Group " + group + " " + problem + " (" + Causes.reasonOf(e) + ").", e);
-      }
+  public static <T> CompletableFuture<List<T>> forAll(
+      int groups, IntFunction<? extends CompletionStage<T>> request, String problem) {
+    return Stages.all(
+        IntStream.range(0, groups)
+            .mapToObj(
+                group ->
+                    request
+                        .apply(group)
+                        .exceptionally(
+                            failure -> {
+                              throw failureOf(group, problem, failure);
+                            }))
+            .toList());
+  }
+
+  static IllegalStateException failureOf(int group, String problem, Throwable cause) {
+    return new IllegalStateException(
+        "Group "
+            + Placement.groupName(group)
+            + " "
+            + problem
+            + " ("
+            + Causes.reasonOf(cause)
+            + ").",
+        cause);
+  }
+
+  @Override
+  public List<BatchPosition> positions() {
+    return IntStream.range(0, views.size())
+        .mapToObj(group -> BatchPosition.of(views.get(group).groupId(), fences.get(group)))
+        .toList();
+  }
+
+  @Override
+  public void readPages(int group, Consumer<Mutations> pages) {
+    var page = page(group, Bytes.EMPTY);
+    for (; page.puts().size() > 0; page = page(group, page.nextKey())) {
+      pages.accept(page.puts());
     }
-    return results;
+  }
+
+  private PinnedView.Page page(int group, Bytes from) {
+    return view(group).page(from, PinnedView.PAGE_BYTES, /* isCompared= */ false);
   }
 
   /** The view of a group. Get it anew for each page. */
-  public RemoteView view(int index) {
+  public RemoteView view(int group) {
     // Keeps the views of the groups whose turn comes later.
-    if (System.nanoTime() - renewedNanos > ViewService.LEASE.toNanos() / 6) {
+    if (clock.nanoTime() - renewedNanos > ViewService.LEASE.toNanos() / 6) {
       renew();
     }
-    return views.get(index).join();
+    return views.get(group);
   }
 
   private void renew() {
-    renewedNanos = System.nanoTime();
-    views.values().forEach(view -> view.join().renew());
+    renewedNanos = clock.nanoTime();
+    views.forEach(RemoteView::renew);
   }
 
-  /** A view that opens only after the attempt has failed is closed then. */
   @Override
   public void close() {
-    views.values().forEach(view -> view.thenAccept(RemoteView::close));
+    views.forEach(RemoteView::close);
   }
 }

@@ -1,19 +1,12 @@
 package io.pekkoraft.internal.backup;
 
 import io.pekkoraft.LogIndex;
-import io.pekkoraft.internal.adminapi.AdminJson;
-import io.pekkoraft.internal.common.util.Bytes;
 import java.time.Instant;
-import java.util.Iterator;
-import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.UUID;
-import java.util.concurrent.atomic.AtomicLong;
-import java.util.stream.Stream;
 
 /** The snapshots of the machine groups that one backup has taken. Not thread-safe. */
 public final class MachineCopies implements AutoCloseable {
@@ -51,36 +44,25 @@ public final class MachineCopies implements AutoCloseable {
     return indexes;
   }
 
-  /**
-   * @param index into {@link #groups}
-   */
-  Bytes read(int index, long offset) {
-    return copies.get(index).read(offset);
+  void addTo(PendingFiles files) {
+    copies.forEach(copy -> files.addLocal(copy.group().file(), copy::read));
   }
 
-  /** The files of a backup that has nothing but these snapshots, by their names. */
-  public Map<String, Iterator<Bytes>> files(int format, Instant time) {
-    var manifest =
+  /** The files of a backup that has nothing but these snapshots. */
+  public BackupFiles files(int format, Instant time) {
+    var files = new PendingFiles();
+    files.add(
         new BackupManifest(
             format,
             UUID.randomUUID().toString(),
             time.toString(),
-            0,
+            List.of(),
             0,
             false,
             List.of(),
             groups(),
-            missing());
-    var files = new LinkedHashMap<String, Iterator<Bytes>>();
-    files.put(BackupManifest.FILE, List.of(Bytes.wrap(AdminJson.write(manifest))).iterator());
-    for (var copy : copies) {
-      var offset = new AtomicLong();
-      files.put(
-          copy.group().file(),
-          Stream.generate(() -> copy.read(offset.get()))
-              .takeWhile(chunk -> offset.getAndAdd(chunk.size()) < copy.group().bytes())
-              .iterator());
-    }
+            missing()));
+    addTo(files);
     return files;
   }
 

@@ -144,9 +144,15 @@ public final class MachineSnapshots {
    * @param patience for how long a failed step is repeated, before its group counts as missing
    */
   public MachineCopies copyAll(Duration patience, BooleanSupplier isCancelled) {
+    var groups = placement.machines().servingNow().toCompletableFuture().join();
+    return copy(groups, patience, isCancelled);
+  }
+
+  /** Like {@link #copyAll}, for the groups that the caller has asked the placement for. */
+  MachineCopies copy(List<String> groups, Duration patience, BooleanSupplier isCancelled) {
     var copies = new ArrayList<Copy>();
     var missing = new TreeMap<String, String>();
-    for (var group : placement.machines().servingNow().toCompletableFuture().join()) {
+    for (var group : groups) {
       try {
         copies.add(
             BackupSource.patiently(() -> copy(group, isCancelled), patience, BACKOFF, isCancelled));

@@ -181,7 +181,7 @@ final class RestoredStore {
   void fillStores(Increments increments, RestoreProgress notes, LongConsumer progress) {
     var first = notes.note().groups();
     var inBase = increments.base().info().eventGroups();
-    progress.accept(increments.base().bytesOfGroups(0, first));
+    progress.accept(IntStream.range(0, first).mapToLong(increments.base()::bytesOfGroup).sum());
     increments.resume(notes.note().resumeToken(), progress);
     withStores(
         increments.highestOffset(),

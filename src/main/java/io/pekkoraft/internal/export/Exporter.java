@@ -3,12 +3,12 @@ package io.pekkoraft.internal.export;
 import com.fasterxml.jackson.core.StreamWriteFeature;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.pekkoraft.internal.backup.BackupNode;
-import io.pekkoraft.internal.backup.BackupSource;
 import io.pekkoraft.internal.backup.ConsistentCut;
 import io.pekkoraft.internal.common.clock.ClusterClock;
 import io.pekkoraft.internal.common.util.Bytes;
 import io.pekkoraft.internal.common.util.Causes;
 import io.pekkoraft.internal.common.util.Stages;
+import io.pekkoraft.internal.common.util.SystemClock;
 import io.pekkoraft.internal.eventstore.EventRequest;
 import io.pekkoraft.internal.eventstore.EventRequest.Fetch;
 import io.pekkoraft.internal.eventstore.EventRequest.Watch;
@@ -56,10 +56,11 @@ public record Exporter(
       selection.after().ifPresent(this::requireOfThisHistory);
       var lines = new Lines(selection, settledOffset(), this::write);
       var data = BackupNode.get(system).eventGroups().orElseThrow();
-      try (var cut = BackupSource.awaitCut(data, () -> false)) {
+      try (var cut = Stages.await(ConsistentCut.take(data, SystemClock.of(system)))) {
         lines.write(
             ClusterClock.get(system).read().instant(),
-            () -> IntStream.range(0, cut.layout().count()).mapToObj(index -> content(cut, index)));
+            () ->
+                IntStream.range(0, cut.positions().size()).mapToObj(index -> content(cut, index)));
       }
     } catch (RuntimeException e) {
       write(Map.of(FAILURE, Causes.reasonOf(e)));

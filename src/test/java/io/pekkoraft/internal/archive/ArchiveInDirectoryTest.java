@@ -268,7 +268,7 @@ class ArchiveInDirectoryTest {
     var job = systems.startNode("job", "store", archiving());
     var drill = awaitValue(() -> status(job).lastDrill(), Optional::isPresent);
     var first = Archive.at(archive.toString()).planner().catalog().inventory().bases().get(0);
-    BitFlips.flipMiddle(archive.resolve(first.folder() + Archive.POSITIONS));
+    BitFlips.flipMiddle(archive.resolve(first.folder() + "manifest.json"));
 
     var reads = ArchiveNode.get(job).reads().orElseThrow();
     awaitUntil(

@@ -161,7 +161,7 @@ class ArchiveRulesTest extends ArchiveFixture {
   @DisplayName("a base whose file is missing is not offered, until the file returns")
   void baseReturns() {
     var first = writeAndArchive();
-    var name = store.named(".data").get(0);
+    var name = store.named(".sst").get(0);
     var content = store.objects.remove(name);
     cluster.runFor(MissingObjectCheck.INTERVAL);
     assertThat(eventsAt(cluster.catchUp())).isOne();

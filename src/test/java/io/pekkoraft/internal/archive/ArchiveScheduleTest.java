@@ -206,6 +206,6 @@ class ArchiveScheduleTest extends ArchiveFixture {
   @DisplayName("despite restarts and short passes, the scrub finds damage in a base within a week")
   void fullPass() {
     start(HOURLY, 200_000);
-    assertFindsFlipWithinDays(7, store.named(".data").get(0));
+    assertFindsFlipWithinDays(7, store.named(".sst").get(0));
   }
 }

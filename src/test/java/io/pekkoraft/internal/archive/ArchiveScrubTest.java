@@ -45,7 +45,7 @@ class ArchiveScrubTest extends ArchiveFixture {
   @DisplayName("an emptied file of a base is noticed as soon as a missing one")
   void emptied() {
     var lost = writeAndArchive();
-    store.objects.put(objectOf(".data"), new byte[0]);
+    store.objects.put(objectOf(".sst"), new byte[0]);
     cluster.runFor(MissingObjectCheck.INTERVAL);
 
     assertWarns();
@@ -54,7 +54,7 @@ class ArchiveScrubTest extends ArchiveFixture {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"segment", ".data", Archive.POSITIONS})
+  @ValueSource(strings = {"segment", ".sst"})
   @DisplayName(
       "the next pass finds a flipped bit in an old object, withdraws its instants and starts a"
           + " base")
@@ -72,7 +72,7 @@ class ArchiveScrubTest extends ArchiveFixture {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"segment", ".data", Archive.POSITIONS})
+  @ValueSource(strings = {"segment", ".sst", "manifest.json"})
   @DisplayName(
       "damage that a verification finds is acted on at once, and a repaired object counts again")
   void reported(String kind) {
@@ -98,9 +98,9 @@ class ArchiveScrubTest extends ArchiveFixture {
   @DisplayName("a report that the archiver can't confirm withdraws nothing")
   void falseAlarm() {
     var time = writeAndArchive();
-    flipBit(objectOf(".data"));
+    flipBit(objectOf(".sst"));
     failVerification();
-    flipBit(objectOf(".data"));
+    flipBit(objectOf(".sst"));
 
     assertThat(cluster.work().warnings()).isEmpty();
     assertThat(eventsAt(time)).isOne();
@@ -153,7 +153,7 @@ class ArchiveScrubTest extends ArchiveFixture {
   void expiry() {
     var first = writeAndArchive();
     cluster.runFor(Duration.ofMinutes(235));
-    flipBit(store.named(Archive.POSITIONS).get(1));
+    flipBit(store.named("manifest.json").get(1));
     cluster.runFor(Duration.ofMinutes(30));
 
     assertThat(eventsAt(first.plus(Duration.ofMinutes(100)))).isOne();

@@ -4,14 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.pekkoraft.admin.backup.BackupException;
-import io.pekkoraft.internal.adminapi.AdminJson;
+import io.pekkoraft.internal.backup.ModelBackup;
 import io.pekkoraft.internal.backup.SavedMachines;
-import io.pekkoraft.internal.common.util.Bytes;
-import io.pekkoraft.internal.common.util.FormatVersions;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.Iterator;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.BeforeEach;
@@ -35,27 +31,7 @@ class ArchivedMachinesTest extends ArchiveFixture {
   private Instant storeSet(List<String> groups, List<String> missing) {
     cluster.pass(Duration.ofSeconds(1));
     var time = cluster.now();
-    var described =
-        groups.stream().map(name -> Map.of("name", name, "term", 1, "index", 1, "bytes", 1));
-    var manifest =
-        Map.of(
-            "format",
-            FormatVersions.SUPPORTED.newest(),
-            "id",
-            "",
-            "time",
-            time,
-            "plainGroups",
-            List.of(),
-            "machineGroups",
-            described.toList(),
-            "missingMachineGroups",
-            missing);
-    var files = new LinkedHashMap<String, Iterator<Bytes>>();
-    files.put("manifest.json", List.of(Bytes.wrap(AdminJson.write(manifest))).iterator());
-    for (var name : groups) {
-      files.put(name + ".snapshot", List.of(Bytes.wrap(new byte[1])).iterator());
-    }
+    var files = ModelBackup.ofMachines(time, groups, missing);
     new ArchivedMachines(cluster.archive).store(catalog(), files, size -> {});
     writeAndArchive();
     return time;

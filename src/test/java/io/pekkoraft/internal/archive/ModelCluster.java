@@ -4,12 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.pekkoraft.admin.backup.ArchiveStatus;
 import io.pekkoraft.admin.backup.BackupException;
-import io.pekkoraft.admin.backup.BackupInfo;
-import io.pekkoraft.internal.adminapi.AdminJson;
-import io.pekkoraft.internal.backup.BackupContent;
+import io.pekkoraft.internal.backup.ModelBackup;
 import io.pekkoraft.internal.common.clock.ClusterClock;
 import io.pekkoraft.internal.common.clock.LogicalClock;
-import io.pekkoraft.internal.common.util.Bytes;
 import io.pekkoraft.internal.common.util.FormatVersions;
 import io.pekkoraft.internal.common.util.GroupLayout;
 import io.pekkoraft.internal.eventstore.EventRequest;
@@ -20,7 +17,6 @@ import io.pekkoraft.internal.eventstore.Offsets;
 import io.pekkoraft.internal.eventstore.TestEvents;
 import io.pekkoraft.internal.eventstore.replica.Backlog;
 import io.pekkoraft.internal.eventstore.replica.BatchPosition;
-import io.pekkoraft.internal.eventstore.replica.CompressedPage;
 import io.pekkoraft.internal.eventstore.replica.Fence;
 import io.pekkoraft.internal.eventstore.replica.Mutations;
 import io.pekkoraft.internal.eventstore.replica.StoreView;
@@ -28,15 +24,11 @@ import io.pekkoraft.internal.eventstore.schema.InMemoryEventGroup;
 import io.pekkoraft.internal.eventstore.writer.HybridClock;
 import io.pekkoraft.internal.eventstore.writer.LoggedGroup;
 import io.pekkoraft.internal.objectstore.ObjectStore;
-import io.pekkoraft.internal.placement.Placement;
-import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.Comparator;
-import java.util.Iterator;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -268,7 +260,14 @@ final class ModelCluster {
       archiver = new Archiver(archive, this, lastSeen, settings.interval(), environment);
       backgroundTasks =
           new BackgroundTasks(
-              archive, this, archiver, settings, environment, size -> {}, DRILL_KEYS);
+              archive,
+              this,
+              archiver,
+              settings,
+              environment,
+              size -> {},
+              this::openCut,
+              DRILL_KEYS);
       problem = Optional.empty();
       believesItLeads = false;
     }
@@ -377,61 +376,13 @@ final class ModelCluster {
     }
 
     @Override
-    public BackupContent openCut() {
-      return new ModelCut(layout, fences(), each(it -> pages.apply(keysOf(it.logged.data(), ""))));
+    public ModelBackup openCut() {
+      wakings++;
+      beforeFences.run();
+      var positions = each(Group::end);
+      return new ModelBackup(
+          now(), positions, each(it -> pages.apply(keysOf(it.logged.data(), ""))));
     }
-  }
-
-  private final class ModelCut implements BackupContent {
-    final GroupLayout layout;
-    final List<Fence> fences;
-    final List<Mutations> unread;
-
-    ModelCut(GroupLayout layout, List<Fence> fences, List<Mutations> pages) {
-      this.layout = layout;
-      this.fences = fences;
-      this.unread = new ArrayList<>(pages);
-    }
-
-    @Override
-    public List<Fence> fences() {
-      return fences;
-    }
-
-    @Override
-    public GroupLayout layout() {
-      return layout;
-    }
-
-    @Override
-    public Mutations nextPage(int group) {
-      return unread.set(group, Mutations.NONE);
-    }
-
-    @Override
-    public Map<String, Iterator<Bytes>> files() {
-      var manifest =
-          Map.of(
-              "format", FormatVersions.SUPPORTED.newest(),
-              "id", "",
-              "time", now(),
-              "eventGroups", layout.count(),
-              "plainGroups", List.of());
-      var files = new LinkedHashMap<String, Iterator<Bytes>>();
-      files.put("manifest.json", List.of(Bytes.wrap(AdminJson.write(manifest))).iterator());
-      for (var group = 0; group < layout.count(); group++) {
-        var page = CompressedPage.of(unread.get(group)).bytes();
-        var length = Bytes.wrap(ByteBuffer.allocate(Integer.BYTES).putInt(page.size()).array());
-        files.put(Placement.groupName(group) + ".data", List.of(length, page).iterator());
-      }
-      return files;
-    }
-
-    @Override
-    public void stored(BackupInfo backup) {}
-
-    @Override
-    public void close() {}
   }
 
   /** The true time. */

@@ -280,9 +280,16 @@ class BackupAndRestoreTest {
     }
   }
 
+  private static List<Path> filesOfBackup() throws IOException {
+    try (var files = Files.walk(backup)) {
+      return files.filter(Files::isRegularFile).map(backup::relativize).toList();
+    }
+  }
+
   private Path copyOfBackup(String name) throws IOException {
-    var copy = Files.createDirectory(directory.resolve(name));
-    for (var file : backup.toFile().list()) {
+    var copy = directory.resolve(name);
+    for (var file : filesOfBackup()) {
+      Files.createDirectories(copy.resolve(file).getParent());
       Files.copy(backup.resolve(file), copy.resolve(file));
     }
     return copy;
@@ -293,8 +300,8 @@ class BackupAndRestoreTest {
   @DisplayName("verify and restore refuse a backup with any damaged file, and nothing is created")
   void damaged(Damage damage) throws IOException {
     assertThat(backup.toFile().list()).hasSize(6);
-    for (var file : backup.toFile().list()) {
-      var copy = copyOfBackup(file);
+    for (var file : filesOfBackup()) {
+      var copy = copyOfBackup(file.toString().replace('/', '-'));
       damage.applyTo(copy.resolve(file));
 
       Shell.run("backup", "verify", copy.toString()).exits(5);

@@ -4,10 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.pekkoraft.admin.backup.BackupException;
-import io.pekkoraft.internal.adminapi.AdminJson;
-import io.pekkoraft.internal.common.util.Bytes;
-import io.pekkoraft.internal.common.util.FormatVersions;
-import io.pekkoraft.internal.eventstore.replica.CompressedPage;
+import io.pekkoraft.internal.eventstore.replica.BatchPosition;
 import io.pekkoraft.internal.eventstore.replica.Mutations;
 import io.pekkoraft.internal.objectstore.DirectoryStore;
 import java.io.IOException;
@@ -16,15 +13,14 @@ import java.nio.file.Path;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 class BackupDirectoryTest {
-  private static final String FILE = BackupManifest.eventGroupFile(0);
-  private static final List<Mutations> PAGES = List.of(page(2), page(3));
+  private static final String FILE = "events-0/pages.sst";
+  private static final List<Mutations> PAGES = List.of(page(2));
 
   @TempDir Path directory;
 
@@ -33,17 +29,10 @@ class BackupDirectoryTest {
   }
 
   private BackupDirectory write() {
-    var format = FormatVersions.SUPPORTED.newest();
-    var manifest =
-        new BackupManifest(
-            format, "", Instant.EPOCH.toString(), 1, 1, false, List.of(), List.of(), List.of());
-    var files =
-        Map.of(
-            BackupManifest.FILE,
-            List.of(Bytes.wrap(AdminJson.write(manifest))).iterator(),
-            FILE,
-            PAGES.stream().map(CompressedPage::of).map(BackupManifest::encodePage).iterator());
-    BackupDirectory.write(new DirectoryStore(directory), "", files, size -> {});
+    var upload = new BackupUpload(new DirectoryStore(directory), "");
+    upload.putAll(
+        new ModelBackup(Instant.EPOCH, List.of(new BatchPosition(1, 1, 1)), PAGES), size -> {});
+    upload.finish();
     return BackupDirectory.open(directory);
   }
 

@@ -38,7 +38,7 @@ class BackupWriterTest {
             FormatVersions.SUPPORTED.newest(),
             "id",
             "2026-01-01T00:00:00Z",
-            0,
+            List.of(),
             0,
             false,
             List.of(group),

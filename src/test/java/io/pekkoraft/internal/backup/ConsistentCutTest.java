@@ -3,7 +3,7 @@ package io.pekkoraft.internal.backup;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.pekkoraft.internal.common.util.GroupLayout;
+import io.pekkoraft.internal.eventstore.replica.Fence;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -16,7 +16,6 @@ import org.junit.jupiter.api.Test;
 
 class ConsistentCutTest {
   private static final int GROUPS = 3;
-  private static final GroupLayout LAYOUT = new GroupLayout(GROUPS);
 
   /**
    * Before the cut's request with the given number, each group commits a batch, despite its pause.
@@ -28,9 +27,10 @@ class ConsistentCutTest {
             CompletableFuture.completedStage(requests.getAndIncrement() < request ? 1000L : 1001L);
     var views = new ArrayList<Long>();
     ConsistentCut.collectTwice(
-        LAYOUT,
-        group -> lastBatch.apply(group).whenComplete((view, failure) -> views.add(view)),
-        lastBatch);
+            GROUPS,
+            group -> lastBatch.apply(group).whenComplete((view, failure) -> views.add(view)),
+            group -> lastBatch.apply(group).thenApply(batch -> new Fence(1, batch, 0, List.of())))
+        .join();
     return views;
   }
 

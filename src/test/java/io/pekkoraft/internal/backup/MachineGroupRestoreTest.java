@@ -22,7 +22,6 @@ import io.pekkoraft.admin.backup.ArchiveStatus;
 import io.pekkoraft.admin.backup.RestoreTarget;
 import io.pekkoraft.cluster.javadsl.ClusterRaft;
 import io.pekkoraft.internal.adminapi.AdminJson;
-import io.pekkoraft.internal.common.util.Bytes;
 import io.pekkoraft.internal.common.util.FormatVersions;
 import io.pekkoraft.internal.common.util.Stages;
 import io.pekkoraft.internal.objectstore.DirectoryStore;
@@ -40,7 +39,6 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
 import org.apache.pekko.stream.javadsl.Sink;
@@ -191,22 +189,17 @@ class MachineGroupRestoreTest {
             FormatVersions.SUPPORTED.newest(),
             "id",
             Instant.now().plus(Duration.ofDays(1)).toString(),
-            0,
+            List.of(),
             0,
             false,
             List.of(new BackupManifest.PlainGroup("plain", 1, 1, 0, List.of("p1"), true)),
             List.of(),
             List.of());
     var backup = Files.createDirectory(directory.resolve("backup"));
-    BackupDirectory.write(
-        new DirectoryStore(backup),
-        "",
-        Map.of(
-            BackupManifest.FILE,
-            List.of(Bytes.wrap(AdminJson.write(manifest))).iterator(),
-            "plain.snapshot",
-            Collections.emptyIterator()),
-        size -> {});
+    var upload = new BackupUpload(new DirectoryStore(backup), "");
+    upload.put(BackupManifest.FILE, AdminJson.write(manifest));
+    upload.put("plain.snapshot", new byte[0]);
+    upload.finish();
 
     assertThatThrownBy(() -> Backups.restore(backup, target("restored")))
         .hasMessageContainingAll("clock of this machine", "fencing tokens");

@@ -4,6 +4,7 @@ import io.pekkoraft.PeerId;
 import io.pekkoraft.internal.common.util.Bytes;
 import io.pekkoraft.internal.common.util.Causes;
 import io.pekkoraft.internal.common.util.RaftDispatchers;
+import io.pekkoraft.internal.common.util.SystemClock;
 import io.pekkoraft.internal.eventstore.replica.CompressedPage;
 import io.pekkoraft.internal.eventstore.replica.HeldViews;
 import io.pekkoraft.internal.eventstore.replica.Mutations;
@@ -23,7 +24,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
-import java.util.concurrent.TimeUnit;
 import org.apache.pekko.actor.Address;
 import org.apache.pekko.actor.typed.ActorSystem;
 
@@ -49,7 +49,7 @@ public final class ViewService {
 
   private record Open(int group, PeerId peer) {}
 
-  private record Opened(long view, long lastBatch) {}
+  private record Opened(long view, long groupId, long lastBatch) {}
 
   private record Read(long view, Bytes from, int maxBytes, Comparison comparison) {}
 
@@ -123,6 +123,10 @@ public final class ViewService {
       this.opened = opened;
     }
 
+    public long groupId() {
+      return opened.groupId();
+    }
+
     public long lastBatch() {
       return opened.lastBatch();
     }
@@ -193,8 +197,8 @@ public final class ViewService {
   private CompletionStage<Opened> onOpen(Open request) {
     var drained = new CompletableFuture<Void>();
     var resume = writers.of(request.group()).pause(MAX_PAUSE, () -> drained.complete(null));
-    return drained
-        .orTimeout(MAX_PAUSE.toMillis(), TimeUnit.MILLISECONDS)
+    return SystemClock.of(system)
+        .orTimeout(drained, MAX_PAUSE)
         .thenApplyAsync(done -> pin(request, resume), blocking)
         .whenComplete(
             (opened, failure) -> {
@@ -208,7 +212,7 @@ public final class ViewService {
     var check = scrub.flatMap(it -> it.exportCheck(request.group(), request.peer()));
     var view = NodeStore.get(system).pin(Placement.groupName(request.group()), request.peer());
     var held = exports.hold(new Export(view, resumeWriter, check));
-    return new Opened(held, view.lastBatch());
+    return new Opened(held, view.group().value(), view.lastBatch());
   }
 
   /** A replica that is outvoted fails its reader. */
