@@ -97,7 +97,7 @@ nav:
       - Operate a cluster:
           - Point-in-time recovery: docs/operations/restore.md
           - Replace a disk or a node: docs/operations/nodes.md
-          - Change the number of groups: docs/operations/regrouping.md
+          - Grow beyond one disk: docs/operations/growing.md
           - Upgrade: docs/operations/upgrades.md
           - Evolve a schema: docs/operations/schema-evolution.md
           - Manage projections: docs/operations/projections.md

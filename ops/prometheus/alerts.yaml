@@ -60,7 +60,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "A single replica takes more than half of a disk. The store needs larger disks or more groups."
-          runbook_url: https://repository.invalid/pekko-raft/blob/main/docs/operations/growing.md
+          runbook_url: https://repository.invalid/pekko-raft/blob/main/docs/operations/growing.md#know-when-it-is-time
       - alert: RaftArchiveBehind
         # The maximum also finds a node that does not reach the archive, and could not take it over.
         expr: max by (job) (pekko_raft_archive_age_seconds) > 60

@@ -27,7 +27,7 @@ final class MoveMutants {
             Story.MOVE_PLANS,
             edit(
                 "internal/placement/plan/MovePlanner.java",
-                "&& !(follows(group) && hasMove(firstGroup))",
+                "&& !(follows(group) && hasMove(FIRST_GROUP))",
                 "")),
         mutant(
             "a move promotes a learner that has not caught up",

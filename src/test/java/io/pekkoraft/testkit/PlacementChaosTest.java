@@ -9,6 +9,7 @@ import io.pekkoraft.admin.health.HealthReport;
 import io.pekkoraft.internal.placement.plan.PlacementTable;
 import java.time.Duration;
 import java.util.List;
+import java.util.stream.IntStream;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Tag;
@@ -104,6 +105,31 @@ class PlacementChaosTest {
           assertThat(hosts.running())
               .hasSize(3)
               .allMatch(host -> host.cluster().isInClusterWith(hosts.host(3).cluster()));
+        });
+  }
+
+  @Test
+  @DisplayName("under load, two groups spread from three nodes to six, which get one replica each")
+  void spreadsOverAddedNodes() {
+    Hosts.run(
+        1,
+        3,
+        2,
+        hosts -> {
+          hosts.settle();
+          var load = new EntityLoad(hosts);
+          load.expectFaults(); // Requests also go to hosts that are starting.
+          load.start(Duration.ofMillis(500));
+
+          IntStream.range(0, 3).forEach(i -> hosts.add().start());
+          load.finish();
+
+          assertThat(hosts.all())
+              .allSatisfy(
+                  host ->
+                      assertThat(hosts.groupsOn(host))
+                          .filteredOn(group -> !group.equals(PlacementTable.GROUP))
+                          .hasSize(1));
         });
   }
 

@@ -13,6 +13,8 @@ import java.util.TreeMap;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** The status is what a restore would find, whatever happens to the location. */
 class ArchiveLocationTest extends ArchiveFixture {
@@ -435,12 +437,14 @@ class ArchiveLocationTest extends ArchiveFixture {
     assertThat(eventsAt(first)).isOne();
   }
 
-  @Test
-  @DisplayName("another cluster writes nothing here, even with an override")
-  void otherCluster() {
+  @ParameterizedTest
+  @ValueSource(ints = {1, ModelCluster.GROUPS, 4})
+  @DisplayName(
+      "another cluster with any number of groups writes nothing here, even with an override")
+  void otherCluster(int groups) {
     writeAndArchive();
     var before = new TreeMap<>(store.objects);
-    var intruder = new ModelCluster(200, store, 3);
+    var intruder = new ModelCluster(200, store, 3, groups);
     intruder.archiver().archiver.overrideOwnershipCheck();
 
     assertRefusedOnAllNodes(intruder, "belongs to another cluster");

@@ -103,7 +103,9 @@ class StartChecksTest {
     assertThat(journal("to-cluster", "n1", "n4").exits(1).err()).contains("has no event store");
     assertThatThrownBy(() -> systems.start("n1", ""))
         .hasMessageContaining("include classpath(\"pekko-raft\")");
-    var cluster = NODES.stream().map(name -> systems.startNode(name, "store", "")).toList();
+    assertThatThrownBy(() -> systems.startNode("n1", "store", "pekko-raft.event-store.groups = 1"))
+        .hasMessageContaining("Set it to 3");
+    var cluster = startCluster();
     writeFifty(cluster.get(2), "a.bc", "c");
     assertThat(Node.get(cluster.get(2)).groups()).hasSize(3);
   }

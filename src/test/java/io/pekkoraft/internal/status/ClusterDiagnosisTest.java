@@ -12,6 +12,7 @@ import io.pekkoraft.admin.ClusterStatus.GroupState;
 import io.pekkoraft.admin.Explanation;
 import io.pekkoraft.admin.GroupId;
 import io.pekkoraft.admin.NodeInfo.Membership;
+import io.pekkoraft.admin.PlacementStatus;
 import io.pekkoraft.admin.Problem;
 import io.pekkoraft.admin.Problem.Kind;
 import io.pekkoraft.admin.RaftStatus;
@@ -244,5 +245,37 @@ class ClusterDiagnosisTest {
 
   private static String summaryOf(Group... groups) {
     return TestClusters.status("p1", List.of(), List.of(groups), List.of()).summary();
+  }
+
+  @ParameterizedTest
+  @CsvSource({"1, 501, true", "1, 500, false", "2, 900, false", "0, 900, false"})
+  @DisplayName("more groups are needed when a node's only replica takes more than half of its disk")
+  void moreGroupsNeeded(int replicas, long dataBytes, boolean isNeeded) {
+    var disk =
+        new ClusterStatus.Disk(dataBytes, 1000 - dataBytes, 1000, false, List.of(), List.of());
+    var node =
+        new ClusterStatus.Node(
+            "n1",
+            PlacementStatus.State.UP,
+            false,
+            Optional.empty(),
+            replicas,
+            0,
+            Optional.empty(),
+            Optional.of(disk),
+            Optional.empty());
+    var replica = List.of(new ClusterStatus.Replica("s1", "n1", true, Optional.empty()));
+    var groups =
+        Stream.of("raft-placement", "events-0", "events-1")
+            .limit(1 + replicas)
+            .map(
+                name ->
+                    new ClusterStatus.Group(
+                        name, ClusterStatus.GroupState.HEALTHY, true, 1, replica, true))
+            .toList();
+
+    assertThat(ClusterDiagnosis.of(List.of(node), groups, List.of(), List.of(), false))
+        .map(it -> it.kind())
+        .isEqualTo(isNeeded ? List.of(Kind.MORE_GROUPS_NEEDED) : List.of());
   }
 }

@@ -261,11 +261,6 @@ public record PlacementTable(
     return machines.get(group) == MachineState.SERVING;
   }
 
-  /** Whether a group of this table stores events. */
-  boolean isEventGroup(String group) {
-    return !group.equals(GROUP) && !isMachineGroup(group);
-  }
-
   /** The number of the data directory with this id. */
   public Optional<Integer> dataDirNumberOf(String id) {
     return dataDirs.entrySet().stream()

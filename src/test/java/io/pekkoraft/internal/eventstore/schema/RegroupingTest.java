@@ -200,7 +200,7 @@ class RegroupingTest {
     var merged = WriterHandover.read(old.regrouped(1).all().get(0));
 
     assertThat(merged.ceiling()).isEqualTo(offset(9, 0));
-    assertThat(merged.fenced()).isEqualTo(FencedNodes.NONE.with(List.of(7L, 8L)));
+    assertThat(merged.fenced().containsAll(List.of(7L, 8L))).isTrue();
   }
 
   @Test

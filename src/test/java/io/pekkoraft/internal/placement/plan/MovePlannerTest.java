@@ -238,6 +238,31 @@ class MovePlannerTest {
   }
 
   /** One group and the placement group on the same three of five directories. */
+  @Test
+  @DisplayName("the placement group has five voters with several groups on five nodes, else three")
+  void fiveVoters() {
+    var table =
+        afterAllMoves(
+            PlacementRules.firstTable(
+                TABLE_ID, List.copyOf(oneGroupOnFive().dataDirs().values()), 5, 3));
+    assertThat(table.groups().get(PlacementTable.GROUP)).hasSize(5);
+
+    table = afterAllMoves(table.withDataDir(1, it -> it.withState(DataDirState.DRAINING)));
+    assertThat(table.groups().get(PlacementTable.GROUP)).hasSize(3).doesNotContain(1);
+  }
+
+  @Test
+  @DisplayName("a node without a replica is told whether the store has too few groups for it")
+  void whyNoReplica() {
+    var table = oneGroupOnFive();
+    var present = table.dataDirs().keySet();
+
+    assertThat(present)
+        .flatMap(it -> PlacementRules.whyNoReplica(table, it, present).stream().toList())
+        .hasSize(2)
+        .allMatch(it -> it.toString().contains("restore it with more groups"));
+  }
+
   private static PlacementTable oneGroupOnFive() {
     return PlacementRules.firstTable(
         TABLE_ID, List.copyOf(table(0, 5, "", "", "", "", "").dataDirs().values()), 1, 3);
