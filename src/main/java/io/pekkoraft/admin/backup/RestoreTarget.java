@@ -19,17 +19,23 @@ public final class RestoreTarget {
   private final Optional<Integer> replicas;
   private final Optional<Boolean> cluster;
   private final List<PeerId> peers;
+  private final Optional<Integer> groups;
+  private final List<String> zones;
 
   private RestoreTarget(
       List<Path> directories,
       Optional<Integer> replicas,
       Optional<Boolean> cluster,
-      List<PeerId> peers) {
+      List<PeerId> peers,
+      Optional<Integer> groups,
+      List<String> zones) {
     this.directories = List.copyOf(directories);
 
     this.replicas = replicas;
     this.cluster = cluster;
     this.peers = List.copyOf(peers);
+    this.groups = groups;
+    this.zones = List.copyOf(zones);
     if (directories.isEmpty()) {
       throw new IllegalArgumentException("directories must not be empty");
     }
@@ -42,7 +48,8 @@ public final class RestoreTarget {
    * @throws IllegalArgumentException if the list is empty
    */
   public static RestoreTarget of(List<Path> directories) {
-    return new RestoreTarget(directories, Optional.empty(), Optional.empty(), List.of());
+    return new RestoreTarget(
+        directories, Optional.empty(), Optional.empty(), List.of(), Optional.empty(), List.of());
   }
 
   /**
@@ -51,7 +58,7 @@ public final class RestoreTarget {
    * lowers the default.
    */
   public RestoreTarget withReplicas(int count) {
-    return new RestoreTarget(directories, Optional.of(count), cluster, peers);
+    return new RestoreTarget(directories, Optional.of(count), cluster, peers, groups, zones);
   }
 
   /**
@@ -59,7 +66,7 @@ public final class RestoreTarget {
    * system. Several directories are always a cluster.
    */
   public RestoreTarget withCluster(boolean isCluster) {
-    return new RestoreTarget(directories, replicas, Optional.of(isCluster), peers);
+    return new RestoreTarget(directories, replicas, Optional.of(isCluster), peers, groups, zones);
   }
 
   /**
@@ -67,7 +74,23 @@ public final class RestoreTarget {
    * for a single directory. The default is each group's former voters, sorted by id.
    */
   public RestoreTarget withPeers(List<PeerId> ids) {
-    return new RestoreTarget(directories, replicas, cluster, ids);
+    return new RestoreTarget(directories, replicas, cluster, ids, groups, zones);
+  }
+
+  /**
+   * Sets the number of event groups, from 1 to 1024. The default is the former number. Another one
+   * makes the restore rewrite all keys, which takes longer. Offsets, views and queries continue.
+   */
+  public RestoreTarget withGroups(int count) {
+    return new RestoreTarget(directories, replicas, cluster, peers, Optional.of(count), zones);
+  }
+
+  /**
+   * Sets the zone of each node, in the order of the directories, so that the replicas of a group
+   * are restored into different zones. Otherwise the new cluster may first have to move them.
+   */
+  public RestoreTarget withZones(List<String> names) {
+    return new RestoreTarget(directories, replicas, cluster, peers, groups, names);
   }
 
   /** The data directory of each node. */
@@ -88,5 +111,15 @@ public final class RestoreTarget {
   /** The value of {@link #withPeers}; empty if it is not set. */
   public List<PeerId> peers() {
     return peers;
+  }
+
+  /** The value of {@link #withGroups}; empty if it is not set. */
+  public Optional<Integer> groups() {
+    return groups;
+  }
+
+  /** The value of {@link #withZones}; empty if it is not set. */
+  public List<String> zones() {
+    return zones;
   }
 }

@@ -158,6 +158,14 @@ public final class BackupDirectory {
     return folder.isEmpty() ? store.toString() : store + "/" + folder;
   }
 
+  ObjectStore store() {
+    return store;
+  }
+
+  String folder() {
+    return folder;
+  }
+
   BackupManifest manifest() {
     return manifest;
   }

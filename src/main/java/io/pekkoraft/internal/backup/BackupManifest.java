@@ -19,6 +19,7 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -152,6 +153,13 @@ record BackupManifest(
     return checkpoints.stream().mapToLong(EventGroup::bytes).sum()
         + plainGroups.stream().mapToLong(PlainGroup::bytes).sum()
         + machineGroups.stream().mapToLong(MachineGroup::bytes).sum();
+  }
+
+  /** The manifest of a backup with nothing but the snapshots of these groups. */
+  BackupManifest withOnly(Set<String> groups) {
+    var plain = plainGroups.stream().filter(it -> groups.contains(it.name())).toList();
+    var machines = machineGroups.stream().filter(it -> groups.contains(it.name())).toList();
+    return new BackupManifest(format, id, time, List.of(), 0, false, plain, machines, List.of());
   }
 
   BackupInfo describe(Path directory, long bytes) {

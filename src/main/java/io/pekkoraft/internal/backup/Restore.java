@@ -11,16 +11,18 @@ import io.pekkoraft.internal.common.util.Causes;
 import io.pekkoraft.internal.common.util.PipelineStage;
 import io.pekkoraft.internal.common.values.BackupInfoValue;
 import io.pekkoraft.internal.common.values.BackupProgressValue;
-import io.pekkoraft.internal.group.NewGroup;
-import io.pekkoraft.internal.group.OfflineNode;
+import io.pekkoraft.internal.common.values.RestoreResultValue;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collections;
-import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.UUID;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import java.util.function.LongConsumer;
@@ -38,7 +40,12 @@ public final class Restore {
   private final Optional<Increments> increments;
   private final Optional<RestoreProgress> notes;
   private final boolean isResumed;
-  private final SavedMachines machines;
+  private final SavedSnapshots snapshots;
+  private final NewCluster cluster;
+
+  /** The id of each directory, in the order of the targets. */
+  private final List<String> ids;
+
   private final RestoreResult plan;
   private final List<NewDirectory> targets;
 
@@ -75,19 +82,33 @@ public final class Restore {
       SavedMachines machines,
       RestoreTarget target) {
     var info = increments.map(it -> describe(it, machines)).orElseGet(backup::info);
-    this.machines = machines;
+    this.snapshots = SavedSnapshots.of(machines, backup);
     this.backup = backup;
     this.increments = increments;
-    this.plan = RestorePlan.of(backup.manifest(), info, machines, target);
-    if (!info.plainGroups().isEmpty() || !info.machineGroups().isEmpty()) {
-      RestoredSnapshot.requireClockAfter(info.time());
+    var shape = RestorePlan.shapeOf(backup, target, target.directories().size());
+    this.plan =
+        new RestoreResultValue(
+            info,
+            shape.groups(),
+            shape.replicas(),
+            shape.isCluster(),
+            shape.peers(),
+            machines.times(),
+            machines.missing());
+    var now = Instant.now();
+    snapshots.requireClock(now, info.time());
+    var directories = new ArrayList<NewCluster.Directory>();
+    for (var zone : RestorePlan.zonesOf(target)) {
+      var name = "restored-" + (directories.size() + 1);
+      directories.add(new NewCluster.Directory(UUID.randomUUID().toString(), name, zone));
     }
-
+    this.ids = directories.stream().map(NewCluster.Directory::id).toList();
+    this.cluster = NewCluster.draw(shape, format(), now, directories, directories, snapshots);
     var staged =
         target.directories().stream()
             .map(it -> it.toAbsolutePath().normalize().resolve(DataDirectory.UNFINISHED_RESTORE))
             .toList();
-    this.notes = increments.map(it -> new RestoreProgress(staged, it, plan));
+    this.notes = increments.map(it -> new RestoreProgress(staged, it, shape, target.zones()));
     this.isResumed = notes.filter(RestoreProgress::isResumed).isPresent();
     this.targets =
         target.directories().stream().map(it -> new NewDirectory(it, isResumed)).toList();
@@ -183,49 +204,29 @@ public final class Restore {
     return new BackupProgressValue(bytes, verified + (1 - verified) * share);
   }
 
-  private void write(List<Path> directories, LongConsumer progress) throws IOException {
-    if (plan.groups() > 0) {
-      var restored = machines.found().stream().map(RestoredSnapshot::of).toList();
-      writeEventStore(new RestoredStore(plan, format(), directories, restored), progress);
-      backup.manifest().machineGroups().forEach(group -> progress.accept(group.bytes()));
-    }
-    if (!backup.manifest().plainGroups().isEmpty()) {
-      writePlainGroups(directories, progress);
-    }
-  }
-
-  private void writeEventStore(RestoredStore store, LongConsumer progress) {
+  private void write(List<Path> directories, LongConsumer progress) {
+    var opened = snapshots.open(backup.store());
     try (var peers = new PipelineStage("restore-peers")) {
-      peers.start(store::addPeers); // The start of their actor systems takes seconds.
-      increments.ifPresentOrElse(
-          it -> store.fillStores(it, notes.orElseThrow(), progress),
-          () -> store.fillStores(backup, progress));
+      peers.start(() -> writePeers(directories, opened)); // Their actor systems take seconds.
+      if (plan.groups() > 0) {
+        var store = new RestoredStore(cluster, ids, directories);
+        increments.ifPresentOrElse(
+            it -> store.fillStores(it, notes.orElseThrow(), progress),
+            () -> store.fillStores(backup, progress));
+      }
       peers.await();
     }
-  }
-
-  private void writePlainGroups(List<Path> directories, LongConsumer progress) throws IOException {
-    var plainGroups = new LinkedHashMap<RestoredSnapshot, NewGroup>();
-    for (var group : backup.manifest().plainGroups()) {
-      plainGroups.put(
-          RestoredSnapshot.of(backup, group),
-          NewGroup.of(group.name(), plan.peers().get(group.name())));
-    }
-    for (var index = 0; index < directories.size(); index++) {
-      try (var node = new OfflineNode(directories.get(index))) {
-        for (var group : plainGroups.entrySet()) {
-          addPlainPeers(index, node, group.getValue(), group.getKey());
-        }
-      }
-    }
+    backup.manifest().machineGroups().forEach(group -> progress.accept(group.bytes()));
     backup.manifest().plainGroups().forEach(group -> progress.accept(group.bytes()));
   }
 
-  private void addPlainPeers(int index, OfflineNode node, NewGroup group, RestoredSnapshot snapshot)
-      throws IOException {
-    var all = plan.peers().get(group.name());
-    for (var peer : targets.size() == 1 ? all : List.of(all.get(index))) {
-      snapshot.addFounder(node, group, peer);
+  private void writePeers(List<Path> directories, Map<String, RestoredSnapshot> opened) {
+    try {
+      for (var node = 0; node < directories.size(); node++) {
+        RestoredPeers.write(cluster, ids.get(node), directories.get(node), opened);
+      }
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
     }
   }
 

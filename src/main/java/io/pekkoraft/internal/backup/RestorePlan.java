@@ -3,40 +3,38 @@ package io.pekkoraft.internal.backup;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.admin.Configuration;
 import io.pekkoraft.admin.backup.BackupException;
-import io.pekkoraft.admin.backup.BackupInfo;
-import io.pekkoraft.admin.backup.RestoreResult;
 import io.pekkoraft.admin.backup.RestoreTarget;
-import io.pekkoraft.internal.common.values.RestoreResultValue;
+import io.pekkoraft.internal.common.util.Slices;
 import io.pekkoraft.internal.placement.plan.PlacementRules;
+import java.util.Collections;
 import java.util.List;
-import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 
 /** Completes a {@link RestoreTarget} with the defaults of a backup, and checks that they fit. */
-final class RestorePlan {
+public final class RestorePlan {
 
   private static final int REPLICAS_OF_FIRST_CLUSTER = 3;
 
   private RestorePlan() {}
 
   /**
+   * @param nodes how many data directories the cluster gets
    * @throws BackupException if the target does not suit the backup
    */
-  static RestoreResult of(
-      BackupManifest manifest, BackupInfo backup, SavedMachines machines, RestoreTarget target) {
+  public static NewCluster.Shape shapeOf(BackupDirectory backup, RestoreTarget target, int nodes) {
+    var manifest = backup.manifest();
     var peers = new TreeMap<String, List<PeerId>>();
-    manifest.plainGroups().forEach(group -> peers.put(group.name(), peersOf(group, target)));
+    manifest.plainGroups().forEach(group -> peers.put(group.name(), peersOf(group, target, nodes)));
     require(
         !peers.isEmpty() || target.peers().isEmpty(),
         "The backup has no plain groups, so no peers can be set.");
     if (manifest.eventGroups() == 0) {
       require(
-          target.replicas().isEmpty(),
-          "The backup has no event store, so no number of replicas can be set.");
-      return new RestoreResultValue(backup, 0, 0, false, peers, Map.of(), List.of());
+          target.replicas().isEmpty() && target.groups().isEmpty(),
+          "The backup has no event store, so no number of replicas or groups can be set.");
+      return new NewCluster.Shape(0, 0, false, peers);
     }
-    var nodes = target.directories().size();
     boolean isCluster = target.cluster().orElse(nodes > 1 || manifest.cluster());
     require(isCluster || nodes == 1, "Without a cluster, there is only one data directory.");
 
@@ -46,20 +44,30 @@ final class RestorePlan {
     require(
         replicas >= 1 && replicas <= maxReplicas,
         "The number of replicas must be from 1 to " + maxReplicas + ", but was " + replicas + ".");
-    return new RestoreResultValue(
-        backup,
-        backup.eventGroups(),
-        replicas,
-        isCluster,
-        peers,
-        machines.times(),
-        machines.missing());
+    int groups = target.groups().orElse(manifest.eventGroups());
+    require(
+        groups >= 1 && groups <= Slices.COUNT,
+        "The number of groups must be from 1 to " + Slices.COUNT + ", but was " + groups + ".");
+    require(groups == manifest.eventGroups(), "The number of groups can't be changed yet.");
+    return new NewCluster.Shape(groups, replicas, isCluster, peers);
   }
 
-  private static List<PeerId> peersOf(BackupManifest.PlainGroup group, RestoreTarget target) {
+  /**
+   * The zone of each directory of a target; an empty text if it has none.
+   *
+   * @throws BackupException if the target has zones, but not one for each directory
+   */
+  public static List<String> zonesOf(RestoreTarget target) {
+    var nodes = target.directories().size();
+    var zones = target.zones().isEmpty() ? Collections.nCopies(nodes, "") : target.zones();
+    require(zones.size() == nodes, "Name one zone for each data directory, or none.");
+    return zones;
+  }
+
+  private static List<PeerId> peersOf(
+      BackupManifest.PlainGroup group, RestoreTarget target, int nodes) {
     var isGiven = !target.peers().isEmpty();
     var peers = isGiven ? target.peers() : group.voters().stream().map(PeerId::of).toList();
-    var nodes = target.directories().size();
     require(
         peers.size() == nodes || nodes == 1 && (isGiven || group.local()),
         "Group "

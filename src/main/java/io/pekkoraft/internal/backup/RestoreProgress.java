@@ -2,13 +2,11 @@ package io.pekkoraft.internal.backup;
 
 import com.fasterxml.jackson.annotation.JsonProperty;
 import io.pekkoraft.admin.backup.BackupException;
-import io.pekkoraft.admin.backup.RestoreResult;
 import io.pekkoraft.internal.common.files.DataDirectory;
 import io.pekkoraft.internal.common.files.DirectoryLock;
 import io.pekkoraft.internal.common.files.FormatMarker;
 import io.pekkoraft.internal.common.util.FormatVersions;
 import io.pekkoraft.internal.eventstore.rocksdb.StorageEngine;
-import io.pekkoraft.internal.placement.node.PlacementSettings;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;
@@ -60,12 +58,12 @@ final class RestoreProgress implements AutoCloseable {
    *
    * @throws BackupException if a directory has another unfinished restore
    */
-  RestoreProgress(List<Path> staged, Increments increments, RestoreResult plan) {
+  RestoreProgress(
+      List<Path> staged, Increments increments, NewCluster.Shape shape, List<String> zones) {
     this.staged = staged;
     // Another release may give the groups other key ranges, so its restore can't be resumed.
     var format = FormatVersions.SUPPORTED.newest();
-    var restore =
-        List.of(format, increments.id(), plan.replicas(), plan.cluster(), staged).toString();
+    var restore = List.of(format, increments.id(), shape, zones, staged).toString();
     var found = staged.stream().flatMap(directory -> read(directory).stream()).toList();
     this.isResumed = !found.isEmpty();
     this.note =
@@ -121,8 +119,7 @@ final class RestoreProgress implements AutoCloseable {
           Set.of(
               directory.resolve(DIRECTORY),
               directory.resolve(StorageEngine.DIRECTORY),
-              directory.resolve(FormatMarker.FILE),
-              Path.of(PlacementSettings.directoryIn(directory.toString())));
+              directory.resolve(FormatMarker.FILE));
       for (var entry : NewDirectory.entriesOf(directory)) {
         if (!kept.contains(entry)) {
           DataDirectory.deleteTree(entry);

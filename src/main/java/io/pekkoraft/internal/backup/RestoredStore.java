@@ -1,163 +1,37 @@
 package io.pekkoraft.internal.backup;
 
-import io.pekkoraft.LogIndex;
-import io.pekkoraft.PeerId;
-import io.pekkoraft.Term;
-import io.pekkoraft.admin.LogPosition;
-import io.pekkoraft.admin.backup.RestoreResult;
-import io.pekkoraft.internal.common.files.FormatMarker;
+import io.pekkoraft.admin.GroupId;
 import io.pekkoraft.internal.common.util.EpochMicros;
 import io.pekkoraft.internal.common.util.OptionalDependency;
 import io.pekkoraft.internal.eventstore.replica.Mutations;
 import io.pekkoraft.internal.eventstore.replica.NewStore;
-import io.pekkoraft.internal.eventstore.replica.ReplicaStateMachine;
 import io.pekkoraft.internal.eventstore.replica.TableLoader;
 import io.pekkoraft.internal.eventstore.schema.TimeMark;
 import io.pekkoraft.internal.eventstore.schema.WriterHandover;
-import io.pekkoraft.internal.group.NewGroup;
-import io.pekkoraft.internal.group.OfflineNode;
-import io.pekkoraft.internal.placement.LocalPlacement;
 import io.pekkoraft.internal.placement.Placement;
-import io.pekkoraft.internal.placement.driver.PlacementStateMachine;
-import io.pekkoraft.internal.placement.node.PlacementFiles;
-import io.pekkoraft.internal.placement.node.PlacementSettings;
-import io.pekkoraft.internal.placement.node.PlacementStorage;
-import io.pekkoraft.internal.placement.plan.PlacementRules;
-import io.pekkoraft.internal.placement.plan.PlacementTable;
-import io.pekkoraft.internal.placement.plan.PlacementTable.DataDir;
-import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Comparator;
-import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
-import java.util.TreeSet;
-import java.util.UUID;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.LongConsumer;
 import java.util.stream.IntStream;
 
-/**
- * Places the event groups and machine groups of a new cluster on its data directories, and fills
- * them. Blocks.
- */
+/** Fills the event groups of a new cluster in all its data directories. Blocks. */
 final class RestoredStore {
-  private static final LogPosition FIRST_ENTRY = new LogPosition(Term.of(1), LogIndex.of(1));
-
-  private static final int DEFAULT_CAPACITY = 100;
-
-  private final RestoreResult plan;
+  private final NewCluster cluster;
+  private final List<String> ids;
   private final List<Path> directories;
-  private final PlacementTable table;
 
-  /** The peer that each directory has of the groups that are placed there. */
-  private final List<PeerId> peerOfNode = new ArrayList<>();
-
-  private final List<NewGroup> groups = new ArrayList<>();
-  private final Map<NewGroup, RestoredSnapshot> machineGroups = new LinkedHashMap<>();
-
-  /** Without a cluster there is one directory. */
-  RestoredStore(
-      RestoreResult plan,
-      int formatVersion,
-      List<Path> directories,
-      List<RestoredSnapshot> machines) {
-    this.plan = plan;
+  /**
+   * @param ids of the directories, in the same order
+   */
+  RestoredStore(NewCluster cluster, List<String> ids, List<Path> directories) {
+    this.cluster = cluster;
+    this.ids = ids;
     this.directories = directories;
-    if (plan.cluster()) {
-      this.table = placeOnDataDirs(formatVersion);
-    } else {
-      var local = LocalPlacement.firstTable(plan.groups()).withFormatVersion(formatVersion);
-      for (var name : plan.machineGroups().keySet()) {
-        local = local.withMachine(name, PlacementTable.MachineState.SERVING);
-      }
-      this.table = local;
-      FormatMarker.claim(directories.get(0), FormatMarker.Mode.ONE_JVM);
-      peerOfNode.add(LocalPlacement.PEER);
-    }
-    table.groups().keySet().stream()
-        .filter(name -> !table.isMachineGroup(name))
-        .forEach(name -> groups.add(newGroup(name)));
-    machines.forEach(snapshot -> machineGroups.put(newGroup(snapshot.group()), snapshot));
-  }
-
-  private NewGroup newGroup(String name) {
-    return NewGroup.of(
-        name,
-        plan.cluster()
-            ? table.groups().get(name).stream().map(PlacementTable::peerOn).toList()
-            : peerOfNode);
-  }
-
-  /** A data directory gets its name, zone, capacity and address when its node starts. */
-  private PlacementTable placeOnDataDirs(int formatVersion) {
-    var files =
-        directories.stream()
-            .map(path -> PlacementFiles.in(PlacementSettings.directoryIn(path.toString())))
-            .toList();
-    var dataDirs = new ArrayList<DataDir>();
-    for (var store : files) {
-      var name = "restored-" + (dataDirs.size() + 1);
-      dataDirs.add(
-          new DataDir(store.id(), name, "", DEFAULT_CAPACITY, "", PlacementTable.DataDirState.UP));
-    }
-    var placed =
-        PlacementRules.firstTable(
-                UUID.randomUUID().toString(), dataDirs, plan.groups(), plan.replicas())
-            .withVersion(1)
-            .withFormatVersion(formatVersion);
-    for (var name : plan.machineGroups().keySet()) {
-      placed = PlacementRules.withRestoredMachine(placed, name);
-    }
-    for (var store : files) {
-      store.save(new PlacementStorage.Saved(placed, new TreeSet<>()));
-      peerOfNode.add(PlacementTable.peerOn(placed.dataDirNumberOf(store.id()).orElseThrow()));
-    }
-    return placed;
-  }
-
-  private boolean isOn(int node, NewGroup group) {
-    return group.founders().contains(peerOfNode.get(node));
-  }
-
-  private static boolean isPlacementGroup(NewGroup group) {
-    return group.name().equals(PlacementTable.GROUP);
-  }
-
-  /** Writes the logs and checkpoints of all peers. It may run while the stores are filled. */
-  void addPeers() {
-    for (var node = 0; node < directories.size(); node++) {
-      try (var target = new OfflineNode(directories.get(node))) {
-        addPeers(node, target);
-      } catch (IOException e) {
-        throw new UncheckedIOException(e);
-      }
-    }
-  }
-
-  private void addPeers(int node, OfflineNode target) throws IOException {
-    for (var group : groups) {
-      if (isOn(node, group)) {
-        var content =
-            isPlacementGroup(group)
-                ? NewGroup.contentOf(
-                    target.system(),
-                    new PlacementStateMachine(),
-                    new PlacementStateMachine.State(Optional.of(table)))
-                : NewGroup.contentOf(
-                    target.system(), new ReplicaStateMachine(), NewStore.fenceOf(group.id()));
-        target.addFounder(group, peerOfNode.get(node), FIRST_ENTRY, content);
-      }
-    }
-    for (var group : machineGroups.keySet()) {
-      if (isOn(node, group)) {
-        machineGroups.get(group).addFounder(target, group, peerOfNode.get(node));
-      }
-    }
   }
 
   /**
@@ -169,7 +43,7 @@ final class RestoredStore {
     withStores(
         0,
         stores -> {
-          for (var group : IntStream.range(0, plan.backup().eventGroups()).toArray()) {
+          for (var group : IntStream.range(0, cluster.shape().groups()).toArray()) {
             load(
                 stores,
                 target -> backup.readPages(group, page -> target.accept(group, page), progress));
@@ -228,10 +102,10 @@ final class RestoredStore {
       for (var node = 0; node < directories.size(); node++) {
         var store = new NewStore(directories.get(node));
         stores.add(store);
-        for (var group : groups) {
-          if (!isPlacementGroup(group) && isOn(node, group)) {
-            store.addReplica(group.name(), groups.indexOf(group), peerOfNode.get(node), group.id());
-          }
+        for (var number : cluster.eventGroupsIn(ids.get(node))) {
+          var group = cluster.eventGroup(number);
+          var peer = group.peersIn(ids.get(node)).get(0);
+          store.addReplica(Placement.groupName(number), number, peer, GroupId.of(group.id()));
         }
       }
       filler.accept(stores);
@@ -262,7 +136,7 @@ final class RestoredStore {
             .orElse(0L);
     var ceiling = WriterHandover.raiseCeiling(Math.max(highest, discarded));
     for (var store : stores) {
-      groups.forEach(group -> store.write(group.name(), ceiling));
+      cluster.groups().keySet().forEach(group -> store.write(group, ceiling));
     }
   }
 }

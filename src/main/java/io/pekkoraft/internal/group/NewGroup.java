@@ -23,10 +23,8 @@ import io.pekkoraft.internal.raft.rules.snapshot.SnapshotStorage;
 import io.pekkoraft.internal.raft.snapshotfile.SnapshotOutputStream;
 import java.io.IOException;
 import java.security.SecureRandom;
-import java.util.Collection;
 import java.util.List;
 import java.util.Optional;
-import java.util.TreeMap;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.serialization.SerializationExtension;
 
@@ -43,14 +41,6 @@ public record NewGroup(String name, GroupId id, Configuration founders, GroupId 
   /** The content of a snapshot. */
   public interface Content {
     void writeTo(SnapshotOutputStream out) throws IOException;
-  }
-
-  /** A group whose founders have new data directories. */
-  public static NewGroup of(String name, Collection<PeerId> peers) {
-    var incarnations = new TreeMap<PeerId, Incarnation>();
-    peers.forEach(peer -> incarnations.put(peer, Incarnation.of(RANDOM.nextLong())));
-    return new NewGroup(
-        name, randomId(), Configuration.of(peers).withIncarnations(incarnations), GroupId.NONE);
   }
 
   /** A group whose only founder has survived the former group, and keeps its incarnation. */

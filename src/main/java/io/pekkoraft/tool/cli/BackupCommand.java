@@ -190,6 +190,19 @@ final class BackupCommand {
     private Optional<Integer> replicas = Optional.empty();
 
     @Option(
+        names = "--groups",
+        paramLabel = "N",
+        description = "The number of event groups. Default: as before, which is faster.")
+    private Optional<Integer> groups = Optional.empty();
+
+    @Option(
+        names = "--zone",
+        paramLabel = "ZONE",
+        split = ",",
+        description = "The zone of each DIR, so that a group's replicas get different ones.")
+    private List<String> zones = new ArrayList<>();
+
+    @Option(
         names = "--cluster",
         negatable = true,
         description =
@@ -205,7 +218,8 @@ final class BackupCommand {
 
     @Override
     public void run() {
-      var target = RestoreTarget.of(targets).withPeers(peers);
+      var target = RestoreTarget.of(targets).withPeers(peers).withZones(zones);
+      target = groups.map(target::withGroups).orElse(target);
 
       target = replicas.map(target::withReplicas).orElse(target);
       restore(isCluster == null ? target : target.withCluster(isCluster));

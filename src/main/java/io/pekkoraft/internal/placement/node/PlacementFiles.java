@@ -69,6 +69,11 @@ public final class PlacementFiles implements PlacementStorage {
     return read(file).orElseThrow();
   }
 
+  /** Gives a directory that a restore writes the id by which the other nodes know it. */
+  public void assignId(String id) {
+    writeAtomically(directory.resolve(DATA_DIR_ID_FILE), id);
+  }
+
   /**
    * Reads the placement that {@link #save} has written last.
    *

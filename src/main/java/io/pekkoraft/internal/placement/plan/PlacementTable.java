@@ -438,7 +438,7 @@ public record PlacementTable(
     return with(it -> it.paused = next);
   }
 
-  PlacementTable withReplicas(int next) {
+  public PlacementTable withReplicas(int next) {
     return with(it -> it.replicas = next);
   }
 
