@@ -20,17 +20,17 @@ final class RegroupingMutants {
             "regrouping omits deletions",
             SAME_DATA,
             Story.REGROUPING,
-            edit(DIVISION, "part -> part.delete(kept)", "part -> {}")),
+            edit(DIVISION, "part -> part.delete(key)", "part -> {}")),
         mutant(
             "regrouping forgets the fenced nodes",
             SAME_DATA,
             Story.REGROUPING,
             edit(OPENING, "fenced = fenced.with(source.fenced);", "")),
         mutant(
-            "regrouping keeps what it has set aside",
+            "regrouping passes on what an earlier one has set aside",
             SAME_DATA,
             Story.REGROUPING,
-            edit(OPENING, "setAsideKeys.forEach(changes::delete);", "")),
+            edit(DIVISION, "!Opening.isSetAside(key)", "true")),
         mutant(
             "regrouping forgets the promised watermarks",
             ONE_ORDER,

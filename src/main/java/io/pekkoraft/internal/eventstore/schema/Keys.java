@@ -43,7 +43,7 @@ import java.util.zip.CRC32C;
  * t offset                a closed one
  * c                       the ceiling: no writer has promised a watermark above it and n
  * f                       the {@link FencedNodes}
- * m group key             only during a restore: see {@link Opening}
+ * m group key             a key of a group before the last regrouping: see {@link Opening}
  * n                       the last offset that the group has assigned
  * u slice id              the id has an unfinished change: see {@link Staging}
  * v                       the newest format version in which keys and values were written

@@ -25,7 +25,6 @@ final class Opening {
   private static final int ORIGINAL_START = 1 + Integer.BYTES;
 
   private final Map<Integer, Source> sources = new TreeMap<>();
-  private final List<byte[]> setAsideKeys = new ArrayList<>();
 
   /** The keys without a slice of one old group. */
   private static final class Source {
@@ -58,13 +57,18 @@ final class Opening {
 
   private Opening() {}
 
-  /** The key under which a new group keeps a key without a slice, until it is merged. */
+  /** The key under which a new group keeps a key without a slice. */
   static byte[] setAside(int source, byte[] key) {
     return ByteBuffer.allocate(ORIGINAL_START + key.length)
         .put(Keys.SET_ASIDE)
         .putInt(source)
         .put(key)
         .array();
+  }
+
+  /** Such a key of an old group is left from an earlier regrouping, and is dropped. */
+  static boolean isSetAside(byte[] key) {
+    return key[0] == Keys.SET_ASIDE[0];
   }
 
   static Opening read(StoreView view) {
@@ -76,14 +80,14 @@ final class Opening {
           read.sources
               .computeIfAbsent(ByteBuffer.wrap(key).getInt(1), number -> new Source())
               .add(Arrays.copyOfRange(key, ORIGINAL_START, key.length), value);
-          return read.setAsideKeys.add(key);
+          return true;
         });
     return read;
   }
 
-  /** Replaces the keys that are set aside by those of the new group with a number. */
+  /** Combines the keys that are set aside into those of the new group with a number. */
   Mutations merge(Regrouping regrouping, int group) {
-    if (setAsideKeys.isEmpty()) {
+    if (sources.isEmpty()) {
       return Mutations.NONE;
     }
     var end = highest(it -> it.lastOffset);
@@ -105,7 +109,6 @@ final class Opening {
     }
     changes.addAll(fenced.toStep()).addAll(WriterHandover.raiseCeiling(highest(it -> it.ceiling)));
     WriterHandover.putLastOffset(changes, end);
-    setAsideKeys.forEach(changes::delete);
     return changes.build();
   }
 

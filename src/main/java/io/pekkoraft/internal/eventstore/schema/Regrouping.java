@@ -9,7 +9,6 @@ import io.pekkoraft.internal.eventstore.replica.StoreView;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
-import java.util.OptionalInt;
 import java.util.TreeMap;
 
 /**
@@ -18,8 +17,8 @@ import java.util.TreeMap;
  * projections continue.
  *
  * <p>A few keys describe a whole group, such as its last offset. They are set aside in each new
- * group that shares a slice with their old one, until {@link #finish} merges them. So all progress
- * is in the new groups, and the changes of an old group can be applied again after a crash.
+ * group that shares a slice with their old one, and {@link #finish} merges them. They stay there,
+ * so all progress is in the new groups, and any step can be repeated after a crash.
  *
  * <p>For example, from two groups to three, the new group 1 has the slices 342 to 682. It gets
  * their keys from both old groups, and ends at the higher of their last offsets.
@@ -31,23 +30,48 @@ public record Regrouping(GroupLayout from, GroupLayout to) {
     return from.overlapping(to, group);
   }
 
+  /** The new groups that get keys from an old group. */
+  public List<Integer> targetsOf(int source) {
+    return to.overlapping(from, source);
+  }
+
   /**
    * Divides the changes of an old group. Apply them in their order; the order between old groups
    * does not matter.
    *
-   * @return by the numbers of all new groups that share a slice with {@code source}
+   * @return by the numbers of all its {@linkplain #targetsOf targets}
    */
   public Map<Integer, Mutations> divide(Mutations changes, int source) {
+    var setAside = Mutations.builder();
+    var parts = divideData(changes, source, setAside);
+    parts.replaceAll(
+        (group, part) -> Mutations.builder().addAll(setAside.build()).addAll(part).build());
+    return parts;
+  }
+
+  /**
+   * Like {@link #divide}, but sorted keys stay sorted, as a table needs them.
+   *
+   * @param setAside gets the changes that all targets need besides
+   */
+  public Map<Integer, Mutations> divideData(
+      Mutations changes, int source, Mutations.Builder setAside) {
     var parts = new TreeMap<Integer, Mutations.Builder>();
-    to.overlapping(from, source).forEach(group -> parts.put(group, Mutations.builder()));
+    targetsOf(source).forEach(group -> parts.put(group, Mutations.builder()));
     changes.forEach(
         (key, value) -> {
-          var kept = keptAs(key, source);
-          targets(parts, sliceOf(key, value)).forEach(part -> part.put(kept, value));
+          if (isOfGroup(key)) {
+            setAside.put(Opening.setAside(source, key), value);
+          } else if (!Opening.isSetAside(key)) {
+            partOf(sliceOf(key, value), parts).put(key, value);
+          }
         },
         key -> {
-          var kept = keptAs(key, source);
-          targets(parts, sliceOfDeleted(key)).forEach(part -> part.delete(kept));
+          if (isOfGroup(key)) {
+            setAside.delete(Opening.setAside(source, key));
+          } else {
+            partsWith(key, parts).forEach(part -> part.delete(key));
+          }
         });
     // The erasure of a new group counts from this time, which is not after any of the deletions.
     var stamp = changes.stamps().stream().findFirst();
@@ -60,53 +84,35 @@ public record Regrouping(GroupLayout from, GroupLayout to) {
     return divided;
   }
 
-  /**
-   * The changes that make a new group ready to serve, once it has all keys. Write them atomically.
-   * There are none if that has been done.
-   */
+  /** The changes that make a new group ready to serve, once it has all keys. */
   public Mutations finish(StoreView view, int group) {
     return Opening.read(view).merge(this, group);
   }
 
-  private static byte[] keptAs(byte[] key, int source) {
-    return isOfGroup(key) ? Opening.setAside(source, key) : key;
+  private static int sliceOf(byte[] key, byte[] value) {
+    return isIndexEntry(key) ? Slices.sliceOf(new RecordInput(value).text()) : Keys.sliceOf(key);
   }
 
-  /**
-   * @param slice empty for a key that all parts get
-   */
-  private Collection<Mutations.Builder> targets(
-      Map<Integer, Mutations.Builder> parts, OptionalInt slice) {
-    if (slice.isEmpty()) {
-      return parts.values();
+  /** The parts that may have a key whose value is not known. */
+  private Collection<Mutations.Builder> partsWith(
+      byte[] key, Map<Integer, Mutations.Builder> parts) {
+    if (!isIndexEntry(key)) {
+      return List.of(partOf(Keys.sliceOf(key), parts));
     }
-    var part = parts.get(to.numberOfSlice(slice.getAsInt()));
-    if (part == null) {
-      throw new IllegalArgumentException(
-          "A group has a key of slice " + slice.getAsInt() + ", which belongs to another group.");
-    }
-    return List.of(part);
-  }
-
-  private static OptionalInt sliceOf(byte[] key, byte[] value) {
-    if (isOfGroup(key)) {
-      return OptionalInt.empty();
-    }
-    return OptionalInt.of(
-        isIndexEntry(key) ? Slices.sliceOf(new RecordInput(value).text()) : Keys.sliceOf(key));
-  }
-
-  private static OptionalInt sliceOfDeleted(byte[] key) {
-    if (isOfGroup(key)) {
-      return OptionalInt.empty();
-    } else if (!isIndexEntry(key)) {
-      return OptionalInt.of(Keys.sliceOf(key));
-    }
-    // Only the value names the id. An imported offset has no slice, but is unique in its index.
+    // An imported offset has no slice, but is unique in its index.
     var offset = Keys.numberOf(key);
     return Offsets.isImported(offset)
-        ? OptionalInt.empty()
-        : OptionalInt.of(Offsets.sliceOf(offset));
+        ? parts.values()
+        : List.of(partOf(Offsets.sliceOf(offset), parts));
+  }
+
+  private Mutations.Builder partOf(int slice, Map<Integer, Mutations.Builder> parts) {
+    var part = parts.get(to.numberOfSlice(slice));
+    if (part == null) {
+      throw new IllegalArgumentException(
+          "A group has a key of slice " + slice + ", which belongs to another group.");
+    }
+    return part;
   }
 
   private static boolean isOfGroup(byte[] key) {

@@ -126,7 +126,7 @@ class RegroupingTest {
 
     IDS.forEach(id -> regrouped.execute(new Purge(id)));
     assertThat(regrouped.all())
-        .allSatisfy(group -> assertThat(keyKinds(group)).matches("X*cfl*nx*"));
+        .allSatisfy(group -> assertThat(keyKinds(group)).matches("X*cfl*m+nx*"));
   }
 
   @Test
@@ -146,7 +146,7 @@ class RegroupingTest {
     for (var group : old.regrouped(2).all()) {
       FEEDS.forEach(feed -> assertThat(TestEvents.entries(group, feed)).isEmpty());
       WriterHandover.read(group).cleanup().forEach(group::write);
-      assertThat(keyKinds(group)).isEqualTo("cfn");
+      assertThat(keyKinds(group)).isEqualTo("cfmn");
     }
   }
 
@@ -174,8 +174,8 @@ class RegroupingTest {
     for (var number : regrouping.to().numbers()) {
       var group = followed.all().get(number);
       group.write(regrouping.finish(group, number));
+      group.write(regrouping.finish(group, number));
       assertThat(content(group)).isEqualTo(content(atOnce.all().get(number)));
-      assertThat(regrouping.finish(group, number).size()).as("a repetition").isZero();
     }
   }
 
