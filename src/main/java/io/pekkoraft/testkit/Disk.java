@@ -171,6 +171,8 @@ public final class Disk {
 
   /** Data that a state machine keeps on this disk, beside the journal and the snapshots. */
   interface Store {
+    void losePower();
+
     void endFaults();
   }
 
@@ -386,6 +388,9 @@ public final class Disk {
    */
   int losePower() {
     snapshots.losePower(random);
+    if (store != null) {
+      store.losePower();
+    }
     cached.addAll(inProgress);
     inProgress.clear();
     syncCached(randomPrefixLength(cached));

@@ -12,10 +12,8 @@ final class StoreMutants {
   private static final String EVIDENCE =
       "own: no data is lost silently, or on one piece of evidence";
   private static final String HISTORY = "own: an offset of a discarded history is refused";
-  private static final String COPY = "own: a partial copy is exact up to its position";
   private static final String RESUME = "own: any leader can continue a copy";
   private static final String CHECKPOINT = "thesis §5.2";
-  private static final String PARTIAL_COPY = "internal/eventstore/replica/PartialCopy.java";
 
   private StoreMutants() {}
 
@@ -42,60 +40,6 @@ final class StoreMutants {
                 "internal/eventstore/schema/Deletion.java",
                 "else if (head.exists())",
                 "else if (false)")),
-        mutant(
-            "a copy misses the deletions of keys that it has",
-            COPY,
-            Story.COPIES,
-            edit("internal/eventstore/replica/ReplicaCopy.java", "changes::delete", "key -> {}")),
-        mutant(
-            "a copy continues with another history",
-            COPY,
-            Story.COPIES,
-            edit("internal/eventstore/replica/ReplicaCopy.java", "? at.equals(target)", "? true")),
-        mutant(
-            "a part is stored although an earlier one is missing",
-            COPY,
-            Story.COPIES,
-            edit(PARTIAL_COPY, "!received.equals(from)", "false")),
-        mutant(
-            "the changes of a copy are stored before the table that they concern",
-            COPY,
-            Story.INTERRUPTED_COPY,
-            edit(PARTIAL_COPY, "database.run(store -> table.ingest());", ""),
-            edit(PARTIAL_COPY, "database.flush();", "table.ingest(); database.flush();")),
-        mutant(
-            "a deletion in a copy hits a key that a later page has brought",
-            COPY,
-            Story.INTERRUPTED_COPY,
-            edit(PARTIAL_COPY, "Bytes.wrap(key).compareTo(step.to().nextKey()) < 0", "true")),
-        mutant(
-            "a table that a crash has left beyond the position of a copy stays",
-            COPY,
-            Story.INTERRUPTED_COPY,
-            edit(PARTIAL_COPY, "!Arrays.equals(key, KeyRanges.DISPOSABLE)", "false")),
-        mutant(
-            "a table is ingested before the mark of its copy is durable",
-            COPY,
-            Story.COPIES,
-            edit("internal/eventstore/replica/PartialCopies.java", "database.flush();", "")),
-        mutant(
-            "the last part of a copy is read before its checkpoint",
-            COPY,
-            Story.COPIES,
-            edit("internal/eventstore/replica/CopySender.java", "!it.part().isLast()", "true")),
-        mutant(
-            "an erasure does not wait for the batches that are kept for a copy",
-            "own: an erasure reaches all files",
-            Story.COPIES,
-            edit(
-                "internal/eventstore/replica/StoreErasure.java",
-                "forCopies.releaseOfKeptWrites()",
-                "store -> true")),
-        mutant(
-            "batches are released before the receiver has flushed them",
-            RESUME,
-            Story.COPIES,
-            edit(PARTIAL_COPY, "durable.history().batch()", "received.history().batch()")),
         mutant(
             "only the leader keeps the batches for a copy",
             RESUME,
@@ -206,8 +150,8 @@ final class StoreMutants {
             CHECKPOINT,
             Story.CRASHES_AFTER_CHECKPOINTS,
             edit(
-                "internal/eventstore/replica/Database.java",
-                "batches.writeQueued(); var needed",
-                "var needed")));
+                "internal/eventstore/replica/Replica.java",
+                "locked(this::upToDate).ifPresent",
+                "locked(this::existing).ifPresent")));
   }
 }

@@ -13,7 +13,6 @@ import io.pekkoraft.internal.common.util.SystemClock;
 import io.pekkoraft.internal.downing.DowningActor;
 import io.pekkoraft.internal.eventstore.EventRequest;
 import io.pekkoraft.internal.eventstore.replica.NodeStore;
-import io.pekkoraft.internal.eventstore.replica.SimulatedStoreRuntime;
 import io.pekkoraft.internal.eventstore.replica.StoreException;
 import io.pekkoraft.internal.eventstore.replica.StoreView;
 import io.pekkoraft.internal.eventstore.writer.WriterRequest;
@@ -195,7 +194,7 @@ final class Host {
         .scheduleWithFixedDelay(
             RECLAIM_INTERVAL,
             RECLAIM_INTERVAL,
-            () -> SimulatedStoreRuntime.reclaimSpace(NodeStore.get(system), own::nanoTime),
+            () -> NodeStore.get(system).reclaimSpace(),
             system.executionContext());
   }
 

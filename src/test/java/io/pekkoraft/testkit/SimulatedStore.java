@@ -2,6 +2,7 @@ package io.pekkoraft.testkit;
 
 import io.pekkoraft.internal.eventstore.replica.NodeStore;
 import io.pekkoraft.internal.eventstore.replica.ReplicaStateMachine;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.SplittableRandom;
 import java.util.concurrent.Executor;
@@ -9,10 +10,13 @@ import org.apache.pekko.actor.setup.ActorSystemSetup;
 
 /** The event store on a simulated {@link Disk}, and its faults. */
 public final class SimulatedStore implements Disk.Store {
+  /** Where its files are. */
+  public static final Path DIRECTORY = Path.of("/data/state");
+
   private final Disk disk;
   private final World world;
   private final SplittableRandom random;
-  private SimulatedEngine engine;
+  private SimulatedFiles files;
   private Node user;
   private long nearlyFullUntilNanos;
   private long writesLeft = Long.MAX_VALUE;
@@ -46,27 +50,38 @@ public final class SimulatedStore implements Disk.Store {
     writesLeft = writes;
   }
 
+  public SimulatedFiles files() {
+    return files;
+  }
+
   /** Empties the store of a stopped process. Its journal and snapshots stay. */
   public void lose() {
-    engine =
-        new SimulatedEngine(
+    files =
+        new SimulatedFiles(
             random,
-            () -> disk.storeFails(user, writesLeft-- == 0 || disk.isFull()),
+            () -> !user.isAlive() || disk.storeFails(user, writesLeft-- == 0 || disk.isFull()),
             () -> disk.storeFails(user, false));
   }
 
   /** Opens the store for a process. Its queue may be so short that peers often wait. */
   NodeStore open(Node node) {
     user = node;
+    files.kill();
     Executor blocking = work -> disk.runBlocking(node, work);
     return new NodeStore(
-        engine::open,
+        files,
+        DIRECTORY,
         new NodeStore.Environment(
             blocking,
             workload -> blocking,
             1L << random.nextInt(12, 22),
             () -> world.now() < nearlyFullUntilNanos ? -1 : Long.MAX_VALUE,
-            bytes -> {}));
+            node));
+  }
+
+  @Override
+  public void losePower() {
+    files.losePower();
   }
 
   @Override

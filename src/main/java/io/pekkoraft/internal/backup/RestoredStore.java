@@ -6,6 +6,8 @@ import io.pekkoraft.internal.common.util.OptionalDependency;
 import io.pekkoraft.internal.eventstore.replica.Mutations;
 import io.pekkoraft.internal.eventstore.replica.NewStore;
 import io.pekkoraft.internal.eventstore.replica.TableLoader;
+import io.pekkoraft.internal.eventstore.rocksdb.LocalFiles;
+import io.pekkoraft.internal.eventstore.rocksdb.StorageEngine;
 import io.pekkoraft.internal.eventstore.schema.TimeMark;
 import io.pekkoraft.internal.eventstore.schema.WriterHandover;
 import io.pekkoraft.internal.placement.Placement;
@@ -13,11 +15,14 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.TreeMap;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.LongConsumer;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 
 /** Fills the event groups of a new cluster in all its data directories. Blocks. */
 final class RestoredStore {
@@ -60,7 +65,7 @@ final class RestoredStore {
     withStores(
         increments.highestOffset(),
         stores -> {
-          Runnable flush = () -> stores.forEach(NewStore::flush);
+          Runnable flush = () -> all(stores).forEach(NewStore::flush);
           try {
             for (var group : IntStream.range(first, inBase).toArray()) {
               load(stores, target -> increments.readPages(group, target, progress));
@@ -81,38 +86,48 @@ final class RestoredStore {
    *
    * @param file passes on each page with its group's index, which is its number in the new cluster
    */
-  private static void load(List<NewStore> stores, Consumer<BiConsumer<Integer, Mutations>> file) {
-    try (var loader = new TableLoader(stores, TableLoader.TABLE_BYTES)) {
+  private static void load(
+      Map<String, List<NewStore>> stores, Consumer<BiConsumer<Integer, Mutations>> file) {
+    try (var loader = new TableLoader(stores::get, TableLoader.TABLE_BYTES)) {
       file.accept((group, page) -> loader.add(Placement.groupName(group), page));
       loader.finish();
     }
   }
 
-  private static void write(List<NewStore> stores, int group, Mutations changes) {
-    stores.forEach(store -> store.write(Placement.groupName(group), changes));
+  private static void write(Map<String, List<NewStore>> stores, int group, Mutations changes) {
+    stores.get(Placement.groupName(group)).forEach(store -> store.write(changes));
+  }
+
+  private static Stream<NewStore> all(Map<String, List<NewStore>> stores) {
+    return stores.values().stream().flatMap(List::stream);
   }
 
   /**
    * @param assigned an offset that the old cluster is known to have reached
    */
-  private void withStores(long assigned, Consumer<List<NewStore>> filler) {
+  private void withStores(long assigned, Consumer<Map<String, List<NewStore>>> filler) {
     OptionalDependency.ROCKSDB.requireFor("The replicas of the event store");
-    var stores = new ArrayList<NewStore>();
+    var stores = new TreeMap<String, List<NewStore>>();
+    var adoptions = new ArrayList<Runnable>();
+    var files = new LocalFiles(64 << 20);
     try {
       for (var node = 0; node < directories.size(); node++) {
-        var store = new NewStore(directories.get(node));
-        stores.add(store);
+        var directory = directories.get(node);
         for (var number : cluster.eventGroupsIn(ids.get(node))) {
+          var name = Placement.groupName(number);
           var group = cluster.eventGroup(number);
           var peer = group.peersIn(ids.get(node)).get(0);
-          store.addReplica(Placement.groupName(number), number, peer, GroupId.of(group.id()));
+          var store = new NewStore(files, directory.resolve(StorageEngine.DIRECTORY).resolve(name));
+          stores.computeIfAbsent(name, absent -> new ArrayList<>()).add(store);
+          adoptions.add(() -> store.adoptAs(directory, name, peer, GroupId.of(group.id())));
         }
       }
       filler.accept(stores);
       raiseCeilings(stores, assigned);
-      stores.forEach(NewStore::flush);
+      adoptions.forEach(Runnable::run);
     } finally {
-      stores.forEach(NewStore::close);
+      all(stores).forEach(NewStore::close);
+      files.close();
     }
   }
 
@@ -121,22 +136,20 @@ final class RestoredStore {
    * backup. Otherwise a projection that resumes from an old offset would skip new events. The clock
    * alone does not ensure that, because offsets may be ahead of it.
    */
-  private void raiseCeilings(List<NewStore> stores, long assigned) {
+  private void raiseCeilings(Map<String, List<NewStore>> stores, long assigned) {
     var highest =
-        stores.stream()
-            .flatMap(store -> store.readAll(WriterHandover::read).stream())
+        all(stores)
+            .map(store -> store.read(WriterHandover::read))
             .mapToLong(it -> Math.max(it.lastOffset(), it.ceiling()))
             .reduce(assigned, Math::max);
     long discarded =
-        stores.stream()
-            .flatMap(store -> store.readAll(TimeMark::readLast).stream())
+        all(stores)
+            .map(store -> store.read(TimeMark::readLast))
             .flatMap(Optional::stream)
             .max(Comparator.comparingLong(TimeMark::last))
             .map(mark -> mark.boundAt(EpochMicros.now()))
             .orElse(0L);
     var ceiling = WriterHandover.raiseCeiling(Math.max(highest, discarded));
-    for (var store : stores) {
-      cluster.groups().keySet().forEach(group -> store.write(group, ceiling));
-    }
+    all(stores).forEach(store -> store.write(ceiling));
   }
 }

@@ -56,12 +56,12 @@ record ErasurePass(
   }
 
   private void emptyQuarantine(NodeStore store) {
-    var quarantine = store.quarantine().orElseThrow();
+    var quarantine = store.quarantine();
     waiter.until(
         "its damaged event store to be refilled",
         () -> {
           quarantine.release("An erasure");
-          return quarantine.names().isEmpty();
+          return quarantine.entries().isEmpty();
         });
   }
 

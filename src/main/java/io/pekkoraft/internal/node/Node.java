@@ -113,7 +113,7 @@ public final class Node implements Extension {
     }
     if (Placement.hasDataDir(system)) {
       archive.ifPresent(it -> NodeStore.get(system).keepBacklog(it.maxBacklogBytes()));
-      NodeStore.get(system).quarantine().ifPresent(it -> it.enableIf(this::hasOtherReplicas));
+      NodeStore.get(system).quarantine().enableIf(this::hasOtherReplicas);
       NodeStore.get(system).open();
     }
     if (environment.isReal && !system.settings().config().hasPath(MIGRATING)) {
@@ -175,7 +175,7 @@ public final class Node implements Extension {
     this.outvotedFiles =
         new OutvotedFiles(
             placement,
-            scrub.flatMap(it -> NodeStore.get(system).quarantine()),
+            scrub.map(it -> NodeStore.get(system).quarantine()),
             RaftDispatchers.blocking(system));
     ClusterMonitor.get(system)
         .include(

@@ -4,20 +4,22 @@ import io.pekkoraft.internal.common.files.FormatMarker;
 import io.pekkoraft.internal.eventstore.replica.CheckpointFormat;
 import io.pekkoraft.internal.eventstore.replica.Fence;
 import io.pekkoraft.internal.eventstore.replica.StoredReplica;
-import io.pekkoraft.internal.eventstore.rocksdb.RocksEngine;
-import io.pekkoraft.internal.eventstore.rocksdb.RocksFiles;
+import io.pekkoraft.internal.eventstore.rocksdb.LocalFiles;
 import io.pekkoraft.internal.eventstore.rocksdb.StorageEngine;
 import io.pekkoraft.internal.raft.persistence.SnapshotContent;
 import io.pekkoraft.internal.raft.rules.membership.PeerIdentity;
 import io.pekkoraft.internal.raft.snapshotfile.SnapshotDirectory;
 import io.pekkoraft.internal.raft.snapshotfile.SnapshotInputStream;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Map;
 import java.util.Optional;
 
 /** Checks the event store of a data directory, and compares it with the journal. */
 final class EventStoreVerifier {
+  private static final long MEMORY_BYTES = 16 << 20;
+
   /** Empty if the store is damaged. */
   private Optional<Map<String, StoredReplica>> replicas = Optional.of(Map.of());
 
@@ -28,16 +30,16 @@ final class EventStoreVerifier {
   Optional<String> read(Path dataDirectory) {
     isOnlyReplica = FormatMarker.isOfOneJvm(dataDirectory);
     var directory = dataDirectory.resolve(StorageEngine.DIRECTORY);
-    if (RocksFiles.hasTables(directory)) {
-      try (var store = RocksEngine.openReadOnly(directory)) {
-        store.verify(bytes -> {});
-        replicas = Optional.of(StoredReplica.listAll(store));
-      } catch (StorageEngine.Failure e) {
-        replicas = Optional.empty();
-        return Optional.of(e.getMessage());
-      }
+    if (!Files.isDirectory(directory)) {
+      return Optional.empty();
     }
-    return Optional.empty();
+    try (var files = new LocalFiles(MEMORY_BYTES)) {
+      replicas = Optional.of(StoredReplica.verifyAll(files, directory));
+      return Optional.empty();
+    } catch (StorageEngine.Failure e) {
+      replicas = Optional.empty();
+      return Optional.of(e.getMessage());
+    }
   }
 
   /** The damage of a peer whose journal and snapshot are intact: its data does not match them. */

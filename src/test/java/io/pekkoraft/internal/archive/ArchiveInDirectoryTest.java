@@ -22,7 +22,7 @@ import io.pekkoraft.internal.common.clock.LogicalClock;
 import io.pekkoraft.internal.common.util.EpochMicros;
 import io.pekkoraft.internal.eventstore.BitFlips;
 import io.pekkoraft.internal.eventstore.Offsets;
-import io.pekkoraft.internal.eventstore.replica.NewStore;
+import io.pekkoraft.internal.eventstore.replica.StoreDamage;
 import io.pekkoraft.internal.eventstore.schema.WriterHandover;
 import io.pekkoraft.store.javadsl.Backups;
 import io.pekkoraft.store.javadsl.RaftStore;
@@ -173,9 +173,8 @@ class ArchiveInDirectoryTest {
     var target = RestoreTarget.of(List.of(directory.resolve("new")));
     Backups.restoreArchive(archive.toString(), Optional.of(time), target, progress -> {});
 
-    try (var store = new NewStore(directory.resolve("new"))) {
-      assertThat(store.readAll(WriterHandover::read)).allMatch(it -> it.ceiling() > ahead);
-    }
+    assertThat(StoreDamage.readAll(directory.resolve("new"), WriterHandover::read))
+        .allMatch(it -> it.ceiling() > ahead);
   }
 
   @Test

@@ -21,7 +21,7 @@ import io.pekkoraft.internal.common.util.EpochMicros;
 import io.pekkoraft.internal.common.util.Sha256;
 import io.pekkoraft.internal.eventstore.Offsets;
 import io.pekkoraft.internal.eventstore.TestEvents;
-import io.pekkoraft.internal.eventstore.replica.NewStore;
+import io.pekkoraft.internal.eventstore.replica.StoreDamage;
 import io.pekkoraft.internal.eventstore.schema.WriterHandover;
 import io.pekkoraft.internal.node.Node;
 import io.pekkoraft.internal.raft.wal.WalExtension;
@@ -229,14 +229,12 @@ class BackupAndRestoreTest {
   void ceilings() {
     restore(backup, directory).exits(0);
 
-    try (var store = new NewStore(directory)) {
-      var groups = store.readAll(WriterHandover::read);
-      var highest = groups.stream().mapToLong(WriterHandover::lastOffset).max().orElseThrow();
-      assertThat(groups)
-          .hasSize(3)
-          .allMatch(
-              group -> group.ceiling() >= highest && group.ceiling() == groups.get(0).ceiling());
-    }
+    var groups = StoreDamage.readAll(directory, WriterHandover::read);
+    var highest = groups.stream().mapToLong(WriterHandover::lastOffset).max().orElseThrow();
+    assertThat(groups)
+        .hasSize(3)
+        .allMatch(
+            group -> group.ceiling() >= highest && group.ceiling() == groups.get(0).ceiling());
   }
 
   @Test
@@ -254,10 +252,8 @@ class BackupAndRestoreTest {
 
     restore(directory.resolve("backup"), directory.resolve("data")).exits(0);
 
-    try (var store = new NewStore(directory.resolve("data"))) {
-      assertThat(store.readAll(WriterHandover::read))
-          .allMatch(group -> group.ceiling() > discarded.value());
-    }
+    assertThat(StoreDamage.readAll(directory.resolve("data"), WriterHandover::read))
+        .allMatch(group -> group.ceiling() > discarded.value());
   }
 
   private enum Damage {

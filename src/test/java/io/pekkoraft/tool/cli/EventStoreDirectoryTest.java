@@ -8,12 +8,11 @@ import io.pekkoraft.LogIndex;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.Slow;
 import io.pekkoraft.internal.common.settings.PeerSettings;
+import io.pekkoraft.internal.eventstore.BitFlips;
 import io.pekkoraft.internal.eventstore.replica.Mutations;
 import io.pekkoraft.internal.eventstore.replica.NodeStore;
 import io.pekkoraft.internal.eventstore.replica.ReplicaCommand.Batch;
 import io.pekkoraft.internal.eventstore.replica.ReplicaStateMachine;
-import io.pekkoraft.internal.eventstore.replica.StoredReplica;
-import io.pekkoraft.internal.eventstore.rocksdb.RocksEngine;
 import io.pekkoraft.internal.group.PeerStorage;
 import io.pekkoraft.javadsl.RaftGroup;
 import java.io.IOException;
@@ -25,7 +24,6 @@ import java.util.SortedSet;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BiConsumer;
-import java.util.stream.Stream;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.junit.jupiter.api.BeforeEach;
@@ -104,25 +102,21 @@ class EventStoreDirectoryTest {
                   new ReplicaStateMachine()));
         });
 
-    try (var store = RocksEngine.openReadOnly(data.resolve("state"))) {
-      assertThat(StoredReplica.listAll(store)).containsOnlyKeys("stored/p2", "stored/p3");
-      assertThat(store.ranges()).as("the catalog, two replicas and the erasure marks").hasSize(4);
-    }
+    assertThat(data.resolve("state").toFile().list((parent, name) -> name.startsWith(GROUP)))
+        .containsExactlyInAnyOrder("stored.p2", "stored.p3");
   }
 
   @Test
   @DisplayName("dump shows batches, and verify finds a damaged and a missing event store")
   void tools() throws IOException {
     var state = data.resolve("state");
-    var files = state.toFile().list();
+    var files = BitFlips.files(state, ".*");
     assertThat(Shell.run("journal", "dump", "--commands", data.toString()).out())
         .contains("Batch[epoch=0, number=2, mutations=11 bytes]");
     assertThat(verify()).contains("is intact");
-    assertThat(state.toFile().list()).containsExactlyInAnyOrder(files);
+    assertThat(BitFlips.files(state, ".*")).isEqualTo(files);
 
-    var table =
-        state.resolve(
-            Stream.of(files).filter(name -> name.endsWith(".sst")).findAny().orElseThrow());
+    var table = BitFlips.files(state, ".*[.]sst").get(0);
     var bytes = Files.readAllBytes(table);
     bytes[5] ^= 1;
     Files.write(table, bytes);

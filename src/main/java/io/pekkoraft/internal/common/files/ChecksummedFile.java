@@ -17,7 +17,7 @@ import java.util.zip.CRC32C;
 
 /** A small text file that is replaced atomically. Its last line is the checksum of the text. */
 public record ChecksummedFile(Path path) {
-  private static final String UNFINISHED_SUFFIX = ".new";
+  public static final String UNFINISHED_SUFFIX = ".new";
   private static final int LAST_LINE_BYTES = lastLine(new byte[0]).length;
 
   /** The text of a file does not match its checksum. */
@@ -49,19 +49,23 @@ public record ChecksummedFile(Path path) {
     if (Files.notExists(path)) {
       return Optional.empty();
     }
-    var content = Files.readAllBytes(path);
-    var text = Arrays.copyOf(content, Math.max(0, content.length - LAST_LINE_BYTES));
-    if (!Arrays.equals(lastLine(text), Arrays.copyOfRange(content, text.length, content.length))) {
-      throw new Damaged(path);
-    }
+    var text = withoutChecksum(Files.readAllBytes(path)).orElseThrow(() -> new Damaged(path));
     return Optional.of(new String(text, UTF_8));
+  }
+
+  /** The content of a file without its last line; empty if that is not its checksum. */
+  public static Optional<byte[]> withoutChecksum(byte[] content) {
+    var text = Arrays.copyOf(content, Math.max(0, content.length - LAST_LINE_BYTES));
+    return Optional.of(text).filter(it -> Arrays.equals(withChecksum(it), content));
+  }
+
+  public static byte[] withChecksum(byte[] text) {
+    return ByteBuffer.allocate(text.length + LAST_LINE_BYTES).put(text).put(lastLine(text)).array();
   }
 
   /** Replaces the text, and returns when it is on disk. A crash leaves the old or the new text. */
   public void write(String text) throws IOException {
-    var bytes = text.getBytes(UTF_8);
-    var content =
-        ByteBuffer.allocate(bytes.length + LAST_LINE_BYTES).put(bytes).put(lastLine(bytes)).flip();
+    var content = ByteBuffer.wrap(withChecksum(text.getBytes(UTF_8)));
     var unfinished = path.resolveSibling(path.getFileName() + UNFINISHED_SUFFIX);
     try (var channel =
         DataDirectory.openPrivate(

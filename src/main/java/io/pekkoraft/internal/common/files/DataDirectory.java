@@ -48,6 +48,11 @@ public final class DataDirectory {
     return settingsOf(system).getString("data-dir");
   }
 
+  /** A data directory that is deleted when the actor system terminates. */
+  public static String temporaryOf(ActorSystem<?> system) {
+    return TemporaryDataDir.ID.get(system).settings().getString("data-dir");
+  }
+
   /**
    * The section {@code pekko-raft}, with the directories and the journal that the actor system
    * really uses. With the journal of Pekko's test kit, the snapshots must end with the actor system

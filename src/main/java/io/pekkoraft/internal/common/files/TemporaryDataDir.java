@@ -42,7 +42,7 @@ record TemporaryDataDir(Config settings) implements Extension {
         "{}, so all data in [{}] is deleted when the actor system terminates.",
         system.settings().config().getBoolean(DataDirectory.TEMPORARY)
             ? DataDirectory.TEMPORARY + " is on"
-            : "Raft peers use the journal of Pekko's persistence test kit",
+            : "Raft peers use a journal in memory",
         directory);
     // Pekko runs these callbacks in reverse order, so the users of the directory close it first.
     system.registerOnTermination(() -> delete(directory));

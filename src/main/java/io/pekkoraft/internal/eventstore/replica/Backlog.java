@@ -1,54 +1,45 @@
 package io.pekkoraft.internal.eventstore.replica;
 
+import static io.pekkoraft.internal.eventstore.rocksdb.StorageEngine.KeySpace.BATCHES;
+
 import io.pekkoraft.internal.common.util.Bytes;
 import io.pekkoraft.internal.eventstore.rocksdb.StorageEngine;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
-import java.util.TreeMap;
-import java.util.function.LongSupplier;
-import java.util.function.Predicate;
+import java.util.stream.LongStream;
 
 /**
- * Keeps committed batches on this node's disk until a slower reader has fetched them. A node has
- * two: one for the continuous archive, and one inside the {@link CopyBacklog}, for replicas that
- * are copied to other nodes.
+ * The retained batches of a replica. Its data shows only the latest state, and the Raft log is soon
+ * compacted. But the archive needs each change, and so does the reader of a {@link Checkpoint},
+ * which must catch up afterwards. So a batch is also stored here, in the same atomic write as its
+ * data, until no reader needs it.
  *
- * <p>The Raft log has the same batches, but it could not be compacted during an outage of the
- * archive. So each replica stores a batch here, in the same atomic write as its data, and any
- * replica can provide it after a failover. Example: the archive ends with batch 900, and the group
- * is at 930. The backlog has 901 to 930, and deletes them when the node has seen them archived.
- *
- * <p>A backlog that exceeds its limit is dropped as a whole, so that it can't fill the disk. Its
- * reader must then start again from a full copy of the data. Guarded by the monitor of its {@link
- * Database}.
+ * <p>Example: the archive ends with batch 900, a checkpoint was made at 880, and the replica is at
+ * 930. The backlog has 881 to 930. When the checkpoint is deleted, it releases 881 to 900.
  *
  * <pre>
- *   group id (8 bytes), batch number (8 bytes)  ->  digest after the batch (8 bytes), mutations
+ *   batch number (8 bytes)  ->  digest after the batch (8 bytes), offset (8 bytes), mutations
  * </pre>
+ *
+ * The offset is the size of all earlier values, so the size of the backlog follows from its first
+ * and last batch. Not thread-safe.
  */
 public final class Backlog {
-  /** The key range of the archive's backlog in the storage engine. */
-  static final int RANGE = Integer.MAX_VALUE - 1;
+  private static final int HEADER_BYTES = 2 * Long.BYTES;
 
-  /** Bounds the time for which a release delays the writes. */
-  private static final int MAX_RELEASED_BYTES = 256 << 10;
+  /** More batches are released by one deletion of their range, so that no write waits for long. */
+  private static final int MAX_SINGLE_DELETIONS = 8192;
 
-  private final int range;
-  private final LongSupplier limit;
+  private static final long NO_BATCH = Long.MAX_VALUE;
 
-  /**
-   * The lowest and highest kept batch of each group id. Batches in between are missing if the
-   * replica has skipped them by installing a copy.
-   */
-  private final Map<Long, Span> spans = new TreeMap<>();
+  /** The lowest kept batch. Later ones are missing if no reader wanted them at their time. */
+  private long first = NO_BATCH;
 
-  /** The size of all kept values. */
-  private long bytes;
-
-  private record Span(long first, long last) {}
+  private long last;
+  private long firstOffset;
+  private long endOffset;
 
   /**
    * Consecutive batches. Whatever its limit, a page is empty only if the next batch is not kept.
@@ -57,134 +48,103 @@ public final class Backlog {
    */
   public record Page(List<Mutations> batches, long digest) {}
 
-  /**
-   * @param limit in bytes; nothing is kept unless it is positive
-   */
-  Backlog(int range, LongSupplier limit) {
-    this.range = range;
-    this.limit = limit;
-  }
-
-  private static byte[] key(long group, long batch) {
-    return ByteBuffer.allocate(2 * Long.BYTES).putLong(group).putLong(batch).array();
-  }
-
-  private static long batchOf(byte[] key) {
-    return ByteBuffer.wrap(key).getLong(Long.BYTES);
-  }
-
-  void load(StorageEngine store) {
-    store.forEach(range, this::found);
-  }
-
-  /** Counts a batch that was kept before the store was opened. */
-  void found(byte[] key, byte[] value) {
-    count(ByteBuffer.wrap(key).getLong(), batchOf(key), value.length);
-  }
-
-  int range() {
-    return range;
-  }
-
-  /** Returns false for a batch that an earlier replica on this node has stored. */
-  private boolean count(long group, long batch, int size) {
-    var span = spans.getOrDefault(group, new Span(batch, 0));
-    if (batch <= span.last()) {
-      return false;
-    }
-    spans.put(group, new Span(span.first(), batch));
-    bytes += size;
-    return true;
-  }
-
-  void add(BatchQueue.Queued batch, StorageEngine.Changes changes) {
-    var group = batch.source().group().value();
-    var size = Long.BYTES + batch.mutations().size();
-    if (limit.getAsLong() > 0 && count(group, batch.fence().lastBatch(), size)) {
-      var value = ByteBuffer.allocate(size).putLong(batch.fence().digest());
-      batch.mutations().bytes().copyTo(value);
-      changes.put(range, key(group, batch.fence().lastBatch()), value.array());
+  Backlog(StorageEngine engine) {
+    try (var view = engine.view()) {
+      view.scanBackward(
+          BATCHES,
+          key(0),
+          key(NO_BATCH),
+          (key, value) -> {
+            last = numberOf(key);
+            endOffset = offsetIn(value) + value.length;
+            return false;
+          });
+      beginAt(view, 0);
     }
   }
 
-  /**
-   * Forgets all batches if they exceed the limit. If it returns true, the caller must delete their
-   * keys.
-   */
-  boolean clearIfTooLarge() {
-    if (bytes == 0 || bytes <= limit.getAsLong()) {
-      return false;
-    }
-    spans.clear();
-    bytes = 0;
-    return true;
+  private static byte[] key(long batch) {
+    return ByteBuffer.allocate(Long.BYTES).putLong(batch).array();
   }
 
-  /**
-   * Deletes some archived batches, and returns their size; 0 if none is left.
-   *
-   * @param archived the last archived batch of each group id. Other ids are no longer in use
-   */
-  long releaseSome(StorageEngine store, Map<Long, Long> archived) {
-    var before = bytes;
-    for (var entry : spans.entrySet()) {
-      long group = entry.getKey();
-      var span = entry.getValue();
-      var end = Math.min(span.last(), archived.getOrDefault(group, span.last())) + 1;
-      if (span.first() < end && bytes == before) {
-        var keys = new ArrayList<byte[]>();
-        try (var view = store.view()) {
-          view.scan(
-              range,
-              key(group, span.first()),
-              Optional.of(key(group, end)),
-              (key, value) -> {
-                keys.add(key);
-                bytes -= value.length;
-                return before - bytes < MAX_RELEASED_BYTES;
-              });
-        }
-        store.write(changes -> keys.forEach(key -> changes.delete(range, key)));
-        entry.setValue(
-            new Span(keys.isEmpty() ? end : batchOf(keys.get(keys.size() - 1)) + 1, span.last()));
-      }
-    }
-    return before - bytes;
+  private static long numberOf(byte[] key) {
+    return ByteBuffer.wrap(key).getLong();
   }
 
-  /**
-   * Returns a thread-safe test of whether all writes that are kept now have left the backlog. An
-   * erasure waits for that, because they may have deleted payloads. Batches without a write don't
-   * count.
-   */
-  Predicate<StorageEngine> releaseOfKeptWrites() {
-    var kept = Map.copyOf(spans);
-    return store ->
-        kept.keySet().stream().noneMatch(group -> hasWrite(store, group, kept.get(group)));
-  }
-
-  private boolean hasWrite(StorageEngine store, long group, Span span) {
-    var stamps = new ArrayList<Mutations.Stamp>();
-    try (var view = store.view()) {
-      view.scan(
-          range,
-          key(group, span.first()),
-          Optional.of(key(group, span.last() + 1)),
-          (key, value) -> !stamps.addAll(batchIn(value).stamps()));
-    }
-    return !stamps.isEmpty();
+  private static long offsetIn(byte[] value) {
+    return ByteBuffer.wrap(value).getLong(Long.BYTES);
   }
 
   private static Mutations batchIn(byte[] value) {
-    return new Mutations(new Bytes(value, Long.BYTES, value.length - Long.BYTES));
+    return new Mutations(new Bytes(value, HEADER_BYTES, value.length - HEADER_BYTES));
   }
 
-  static Page read(StorageEngine.View view, int range, BatchPosition after, int maxBytes) {
+  private void beginAt(StorageEngine.View view, long batch) {
+    var found = view.ceiling(BATCHES, key(batch));
+    first = found.map(entry -> numberOf(entry.getKey())).orElse(NO_BATCH);
+    firstOffset = found.map(entry -> offsetIn(entry.getValue())).orElse(endOffset);
+  }
+
+  long bytes() {
+    return endOffset - firstOffset;
+  }
+
+  /** Whether it keeps this batch or an earlier one. */
+  boolean hasAnyThrough(long batch) {
+    return first != NO_BATCH && first <= batch;
+  }
+
+  /** Keeps the batch that has led to {@code fence}. */
+  void add(Fence fence, Mutations batch, StorageEngine.Changes changes) {
+    var value = ByteBuffer.allocate(HEADER_BYTES + batch.size());
+    batch.bytes().copyTo(value.putLong(fence.digest()).putLong(endOffset));
+    changes.put(BATCHES, key(fence.lastBatch()), value.array());
+    last = fence.lastBatch();
+    first = Math.min(first, last);
+    endOffset += value.capacity();
+  }
+
+  /** Deletes the batches up to this one. */
+  void release(StorageEngine engine, long batch) {
+    if (!hasAnyThrough(batch)) {
+      return;
+    }
+    var end = Math.min(batch, last) + 1;
+    engine.write(
+        changes -> {
+          if (end - first > MAX_SINGLE_DELETIONS) {
+            changes.deleteBefore(BATCHES, key(end));
+          } else {
+            LongStream.range(first, end).forEach(number -> changes.delete(BATCHES, key(number)));
+          }
+        });
+    try (var view = engine.view()) {
+      beginAt(view, end);
+    }
+  }
+
+  /** Whether a kept batch up to this one has a write, and thus maybe a payload. */
+  static boolean hasWriteThrough(StorageEngine.View view, long batch) {
+    var stamps = new ArrayList<Mutations.Stamp>();
+    view.scan(
+        BATCHES,
+        key(0),
+        Optional.of(key(batch + 1)),
+        (key, value) -> !stamps.addAll(batchIn(value).stamps()));
+    return !stamps.isEmpty();
+  }
+
+  static Page read(StorageEngine engine, BatchPosition after, int maxBytes) {
+    try (var view = engine.view()) {
+      return read(view, after, maxBytes);
+    }
+  }
+
+  private static Page read(StorageEngine.View view, BatchPosition after, int maxBytes) {
     var batches = new ArrayList<Mutations>();
     var digest = after.digest();
     for (var size = 0; batches.isEmpty() || size < maxBytes; ) {
-      var value =
-          view.get(range, key(after.group(), after.batch() + batches.size() + 1)).orElse(null);
+      var value = view.get(BATCHES, key(after.batch() + batches.size() + 1)).orElse(null);
       if (value == null) {
         break;
       }

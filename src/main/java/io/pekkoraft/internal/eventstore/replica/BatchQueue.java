@@ -4,13 +4,14 @@ import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.function.LongSupplier;
 
-/** The applied batches of all groups of a node that wait for the disk. Thread-safe. */
+/** The applied batches of a replica that wait for the disk. Thread-safe. */
 final class BatchQueue {
   /** About the heap that a batch takes besides its mutations. */
   private static final int BATCH_OVERHEAD = 200;
 
-  private final long maxBytes;
+  private final LongSupplier maxBytes;
   private final Set<ReplicaBinding> paused = new LinkedHashSet<>();
   private List<Queued> batches = new ArrayList<>();
   private volatile long bytes;
@@ -18,7 +19,7 @@ final class BatchQueue {
   /** A batch, and the fence after it. */
   record Queued(ReplicaBinding source, Fence fence, Mutations mutations) {}
 
-  BatchQueue(long maxBytes) {
+  BatchQueue(LongSupplier maxBytes) {
     this.maxBytes = maxBytes;
   }
 
@@ -31,11 +32,11 @@ final class BatchQueue {
 
   /** Whether the queue is full. If so, {@code source} is notified when it is emptied. */
   boolean isFullFor(ReplicaBinding source) {
-    return bytes >= maxBytes && pause(source);
+    return bytes >= maxBytes.getAsLong() && pause(source);
   }
 
   private synchronized boolean pause(ReplicaBinding source) {
-    if (bytes < maxBytes) {
+    if (bytes < maxBytes.getAsLong()) {
       return false;
     }
     paused.add(source);

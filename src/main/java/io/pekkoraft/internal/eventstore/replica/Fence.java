@@ -60,7 +60,11 @@ public record Fence(long epoch, long lastBatch, long digest, List<Long> ended) {
   }
 
   Fence after(Batch batch) {
-    return new Fence(epoch, batch.number(), digestAfter(digest, batch.mutations()), ended);
+    return after(batch.mutations());
+  }
+
+  Fence after(Mutations batch) {
+    return new Fence(epoch, lastBatch + 1, digestAfter(digest, batch), ended);
   }
 
   static long digestAfter(long digest, Mutations batch) {

@@ -2,97 +2,148 @@ package io.pekkoraft.internal.eventstore.replica;
 
 import io.pekkoraft.PeerId;
 import io.pekkoraft.admin.GroupId;
-import io.pekkoraft.internal.eventstore.rocksdb.RocksEngine;
+import io.pekkoraft.internal.common.util.Bytes;
+import io.pekkoraft.internal.common.util.SystemClock;
 import io.pekkoraft.internal.eventstore.rocksdb.StorageEngine;
+import io.pekkoraft.internal.eventstore.rocksdb.StoreFiles;
 import java.nio.file.Path;
-import java.util.ArrayList;
-import java.util.HashMap;
+import java.time.Duration;
 import java.util.List;
-import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 
 /**
- * Fills the event store of a node that has never run. All data of a replica counts as its first
- * batch. The methods block, and throw a {@link StorageEngine.Failure} if the disk fails.
+ * The database of a replica for a node that has never run, while a restore or a standby fills it.
+ * It may lie in any directory on the node's disk, and gets its ids only at the end.
+ *
+ * <p>Thread-safe. The methods block, and throw a {@link StorageEngine.Failure} if the disk fails.
  */
 public final class NewStore implements AutoCloseable {
-  private static final long MEMORY_BYTES = 64 << 20;
+  private static final long POLL_NANOS = Duration.ofMillis(10).toNanos();
 
-  private final RocksEngine store;
-  private final Map<String, Integer> ranges = new HashMap<>();
-  private final ErasureMarks marks = new ErasureMarks();
+  private final StoreFiles files;
+  private final Path directory;
+
+  /** Guarded by the monitor, except for its engine. */
+  private final Database database;
 
   /**
-   * @param dataDirectory the node's data directory
+   * @param directory has the files of a {@link Checkpoint}, those of an earlier run, or none
    */
-  public NewStore(Path dataDirectory) {
-    this.store = RocksEngine.open(dataDirectory.resolve(StorageEngine.DIRECTORY), MEMORY_BYTES);
+  public NewStore(StoreFiles files, Path directory) {
+    this.files = files;
+    this.directory = directory;
+    this.database = new Database(files, directory, SystemClock.JDK);
+    try {
+      database.release(Long.MAX_VALUE);
+      if (database.record().equals(StoredReplica.NONE)) {
+        // A table is durable at once, and without a record it would count as damage.
+        database.replace(StoredReplica.NONE);
+        flush();
+      }
+    } catch (RuntimeException e) {
+      database.close();
+      throw e;
+    }
   }
 
-  /** The state that the checkpoint of each new replica of a group must hold. */
+  /** The state of each new replica of a group. All its data counts as its first batch. */
   public static Fence fenceOf(GroupId group) {
     return new Fence(0, 1, group.value(), List.of());
   }
 
+  public synchronized StoredReplica stored() {
+    return database.record();
+  }
+
+  /** Changes the data atomically. */
+  public synchronized void write(Mutations mutations) {
+    write(mutations, stored().position());
+  }
+
+  /** Like {@link #write(Mutations)}, and records in the same write how far the data has got. */
+  public synchronized void write(Mutations mutations, BatchPosition after) {
+    var fence = new Fence(0, after.batch(), after.digest(), List.of());
+    var batch = new Database.Batch(GroupId.of(after.group()), fence, mutations);
+    database.append(List.of(batch), /* isRetained= */ false);
+  }
+
+  StorageEngine engine() {
+    return database.engine();
+  }
+
+  private ReplicaView view() {
+    return new ReplicaView(engine(), 0, failure -> {});
+  }
+
   /**
-   * @param index of the group, from 0. It gives the group the same range in all stores, so that
-   *     they can ingest the same tables
+   * @throws StoreException if the disk fails
    */
-  public void addReplica(String group, int index, PeerId peer, GroupId id) {
-    var range = StoredReplica.NONE.range() + 1 + index;
-    var replica = new StoredReplica(range, id, fenceOf(id), /* isCopy= */ false);
-    ranges.put(group, range);
-    store.write(
-        changes ->
-            changes.put(
-                StoredReplica.CATALOG, StoredReplica.key(group + "/" + peer), replica.encode()));
-  }
-
-  boolean has(String group) {
-    return ranges.containsKey(group);
-  }
-
-  RocksEngine.RocksTable newTable(String group) {
-    return store.newTable(ranges.get(group));
-  }
-
-  void ingestCopyOf(RocksEngine.RocksTable table) {
-    table.copyTo(store);
-  }
-
-  /** Changes the replica of a group, if this store has one. */
-  public void write(String group, Mutations mutations) {
-    var range = ranges.get(group);
-    if (range != null) {
-      store.write(
-          changes ->
-              mutations.forEach(
-                  (key, value) -> changes.put(range, key, value),
-                  key -> {
-                    changes.delete(range, key);
-                    marks.mark(range, mutations, changes);
-                  }));
+  public <T> T read(Function<StoreView, T> reader) {
+    try (var view = view()) {
+      return reader.apply(view);
     }
   }
 
-  /** Applies {@code reader} to each replica. */
-  public <T> List<T> readAll(Function<StoreView, T> reader) {
-    var results = new ArrayList<T>();
-    for (var name : StoredReplica.listAll(store).keySet()) {
-      try (var view = new ReplicaView(store.view(), name, failure -> {})) {
-        results.add(reader.apply(view));
-      }
+  /** See {@link PinnedView#page}. */
+  public PinnedView.Page page(Bytes from, int maxBytes) {
+    var page = new PinnedView.PageBuilder(from.toArray(), maxBytes);
+    try (var view = view()) {
+      view.scan(
+          from.toArray(),
+          Optional.empty(),
+          (key, value) -> {
+            page.add(key, value);
+            return !page.isFull();
+          });
     }
-    return results;
+    return page.build();
   }
 
   /** Makes all writes durable. */
   public void flush() {
-    store.flush();
+    engine().flush();
+  }
+
+  /**
+   * Removes the data that is deleted by now from the files, and then its erasure mark. That takes
+   * long, but writes go on, and {@link #close} ends it with an exception. One at a time.
+   */
+  public void eraseDeleted() {
+    synchronized (this) {
+      database.beginErasure();
+    }
+    await(engine().whenViewsEnd());
+    await(engine().rewrite());
+    synchronized (this) {
+      database.endErasure();
+    }
+    flush();
+  }
+
+  private static void await(BooleanSupplier condition) {
+    while (!condition.getAsBoolean()) {
+      LockSupport.parkNanos(POLL_NANOS);
+    }
+  }
+
+  /**
+   * Closes the database, and durably makes it the replica of a peer in a new group. It keeps its
+   * erasure mark. The directory must be on the file system of the data directory.
+   */
+  public synchronized void adoptAs(Path dataDirectory, String group, PeerId peer, GroupId id) {
+    database.replace(stored().at(id, fenceOf(id)).withCopy(false));
+    flush();
+    close();
+    var store = dataDirectory.resolve(StorageEngine.DIRECTORY);
+    new ReplicaDirectory(files, store, group, peer, SystemClock.JDK).promote(directory);
+    files.sync(directory.getParent());
   }
 
   @Override
   public void close() {
-    store.close();
+    database.close();
   }
 }

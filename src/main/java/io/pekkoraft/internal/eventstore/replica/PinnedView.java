@@ -13,15 +13,15 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * The data of a replica after one batch, to be read in pages. Backups, bases of the archive, copies
- * and the scrub all read through it. While it is open, the engine keeps the values that later
- * batches replace, and an erasure waits. It outlasts the deletion of its replica. Thread-safe.
+ * The data of a replica after one batch, to be read in pages by an export, the scrub or a drill.
+ * While it is open, the engine keeps the values that later batches replace, and an erasure waits.
+ * Its reads fail once the replica is removed, or replaced by a copy. Thread-safe.
  *
  * <p>A view may also <em>record</em> the batches that are stored after it. It can then be read at
  * any of them, so replicas can be compared at the same batch while no write waits.
  *
- * <p>The monitor of a view is taken before that of its {@link Database}. So {@link #record}, which
- * runs under the latter, must not be synchronized.
+ * <p>The monitor of a view is held during its reads. So {@link #record}, which runs under the lock
+ * of the {@link Replica}, must not take it.
  */
 public final class PinnedView implements AutoCloseable {
   /** With its last value, a page fits the smallest {@code max-frame-size}. */
@@ -37,10 +37,10 @@ public final class PinnedView implements AutoCloseable {
   private final ReplicaView view;
   private final List<Mutations> recorded = Collections.synchronizedList(new ArrayList<>());
 
-  /** Guarded by the monitor of the database. */
+  /** Guarded by the lock of the replica. */
   private long recordedBytes;
 
-  private boolean isClosed;
+  private volatile boolean isClosed;
 
   /**
    * Consecutive keys with their values.
@@ -86,8 +86,13 @@ public final class PinnedView implements AutoCloseable {
     this.view = view;
   }
 
-  StoredReplica stored() {
-    return view.stored();
+  /** See {@link Replica#generation}. */
+  public long generation() {
+    return view.generation();
+  }
+
+  boolean isClosed() {
+    return isClosed;
   }
 
   public GroupId group() {
@@ -97,24 +102,6 @@ public final class PinnedView implements AutoCloseable {
   /** See {@link StoredReplica#isCopy}. */
   public boolean isCopy() {
     return view.stored().isCopy();
-  }
-
-  /**
-   * Records that all data of the pinned copy was compared, and is sound. The view may be closed.
-   * Blocks.
-   */
-  public void confirmCopy() {
-    database().catalog().confirmCopy(source.replica().name(), view.stored().range());
-  }
-
-  /** Where the comparison of the pinned copy continues. The view may be closed. */
-  public Bytes soundBefore() {
-    return database().scrubPosition().nextKey(stored().range());
-  }
-
-  /** Records that all smaller keys of the pinned copy are sound. The view may be closed. */
-  public void setSoundBefore(Bytes key) {
-    database().scrubPosition().setNextKey(stored().range(), key);
   }
 
   /** The last batch at the time of pinning. */
@@ -213,24 +200,14 @@ public final class PinnedView implements AutoCloseable {
     return changes;
   }
 
-  /** See {@link ReplicaView#keptForCopies}. */
-  List<Mutations> keptForCopies(BatchPosition after) {
-    return view.keptForCopies(after);
-  }
-
-  Database database() {
-    return source.database();
-  }
-
   @Override
   public synchronized void close() {
     isClosed = true;
-    database().batches().stopRecording(this);
     view.close();
     recorded.clear();
   }
 
-  private static final class PageBuilder {
+  static final class PageBuilder {
     private final Mutations.Builder puts;
     private final int maxBytes;
     private byte[] lastKey;

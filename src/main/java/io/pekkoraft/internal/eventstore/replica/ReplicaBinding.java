@@ -5,10 +5,10 @@ import io.pekkoraft.admin.GroupId;
 import io.pekkoraft.internal.common.util.Bytes;
 import io.pekkoraft.internal.raft.persistence.DiskState;
 import io.pekkoraft.internal.raft.rules.snapshot.CopyCursor;
-import io.pekkoraft.internal.raft.serialization.RaftCbor;
 import java.io.IOException;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.LongSupplier;
 
 /**
  * Connects one run of a peer to the data of its replica. After a failure it refuses everything, so
@@ -16,13 +16,16 @@ import java.util.Set;
  */
 final class ReplicaBinding implements DiskState {
   private final Replica replica;
-  private final Database database;
-  private final NodeStore.Environment environment;
-  private final IncomingCopies incomingCopies;
-  private final CopySender sender;
+  private final LongSupplier spareBytes;
+
+  /** Fails when the replica may have lost writes. */
+  private final FailureLatch database;
+
+  /** Fails with the database, and also when only this run must end. */
+  private final FailureLatch failure = new FailureLatch();
+
   private volatile GroupId group = GroupId.NONE;
   private volatile Optional<Listener> listener = Optional.empty();
-  private volatile Optional<StoreException> failure = Optional.empty();
   private volatile Set<PeerId> fullVoters = Set.of();
   private volatile boolean stopped;
   private volatile boolean hasMissedData;
@@ -31,27 +34,15 @@ final class ReplicaBinding implements DiskState {
   /** Whether the log has reached the stored batch, with the same digest. */
   private volatile boolean matchesLog;
 
-  /** No checkpoint of this run includes a later batch. */
-  private volatile long checkpointBatch;
-
-  ReplicaBinding(
-      Replica replica,
-      Database database,
-      NodeStore.Environment environment,
-      IncomingCopies incomingCopies) {
+  ReplicaBinding(Replica replica, FailureLatch database, LongSupplier spareBytes) {
     this.replica = replica;
     this.database = database;
-    this.environment = environment;
-    this.incomingCopies = incomingCopies;
-    this.sender = new CopySender(this, environment.copyThrottle());
+    this.spareBytes = spareBytes;
+    database.onFailure(failure::fail);
   }
 
   Replica replica() {
     return replica;
-  }
-
-  Database database() {
-    return database;
   }
 
   GroupId group() {
@@ -62,7 +53,7 @@ final class ReplicaBinding implements DiskState {
   public void start(GroupId groupId, Listener peer) {
     group = groupId;
     listener = Optional.of(peer);
-    failure.ifPresent(peer::failed);
+    failure.onFailure(cause -> listener.ifPresent(it -> it.failed(cause)));
     // Stores nothing, but compares the stored data with the group and wakes the readers.
     enqueue(Fence.INITIAL, Mutations.NONE);
   }
@@ -70,34 +61,38 @@ final class ReplicaBinding implements DiskState {
   @Override
   public void stop() {
     stopped = true;
-    copyEnded();
     listener = Optional.empty();
     fullVoters = Set.of();
   }
 
   void fail(StoreException cause) {
-    if (failure.isEmpty()) {
-      failure = Optional.of(cause);
-      listener.ifPresent(peer -> peer.failed(cause));
-    }
+    failure.fail(cause);
   }
 
-  private void requireWorking() {
-    if (failure.isPresent()) {
-      throw new StoreException(failure.get().getMessage(), failure.get());
-    }
+  /** Whether the database has failed during this run, so that its batches must not continue it. */
+  boolean hasLostWrites() {
+    return database.hasFailed();
+  }
+
+  private boolean hasFailed() {
+    return failure.hasFailed() || hasLostWrites();
+  }
+
+  void requireWorking() {
+    failure.requireWorking();
+    database.requireWorking();
   }
 
   // Batches.
 
   /** Queues the batch that has led to {@code fence}. */
   void enqueue(Fence fence, Mutations mutations) {
-    database.batches().enqueue(new BatchQueue.Queued(this, fence, mutations));
+    replica.enqueue(new BatchQueue.Queued(this, fence, mutations));
   }
 
   @Override
   public boolean isLagging() {
-    return database.batches().isQueueFullFor(this);
+    return replica.isQueueFullFor(this);
   }
 
   void caughtUp() {
@@ -109,6 +104,9 @@ final class ReplicaBinding implements DiskState {
    * replayed is not. Fails if the stored data does not result from this peer's log.
    */
   boolean isNext(Fence applied, StoredReplica stored) {
+    if (hasLostWrites()) {
+      return false;
+    }
     checkGroup(stored);
     if (applied.lastBatch() > stored.lastBatch() + 1) {
       mismatch(
@@ -118,7 +116,7 @@ final class ReplicaBinding implements DiskState {
               + applied.lastBatch());
     }
     compareDigests(applied, stored);
-    return failure.isEmpty() && applied.lastBatch() > stored.lastBatch();
+    return !hasFailed() && applied.lastBatch() > stored.lastBatch();
   }
 
   /**
@@ -126,7 +124,7 @@ final class ReplicaBinding implements DiskState {
    * batch shows that they are the same batches.
    */
   private void compareDigests(Fence applied, StoredReplica stored) {
-    if (applied.lastBatch() != stored.lastBatch() || failure.isPresent()) {
+    if (applied.lastBatch() != stored.lastBatch() || hasFailed()) {
       return;
     }
     matchesLog = applied.digest() == stored.fence().digest();
@@ -139,15 +137,12 @@ final class ReplicaBinding implements DiskState {
     }
   }
 
-  /** A rebuild does not start its peer, and keeps the data, which may be the last copy. */
-  void markIfDiverged() {
-    if (!group.equals(GroupId.NONE)) {
-      divergence.ifPresent(this::markDamaged);
-    }
-  }
-
-  void markDamaged(String problem) {
-    database.markDamaged("the data of " + replica.name() + " " + problem);
+  /**
+   * Why the data must be given up. A rebuild does not start its peer, and keeps the data, which may
+   * be the last copy.
+   */
+  Optional<String> divergence() {
+    return divergence.filter(problem -> !group.equals(GroupId.NONE));
   }
 
   private void checkGroup(StoredReplica stored) {
@@ -174,40 +169,28 @@ final class ReplicaBinding implements DiskState {
   ReplicaView view(boolean withQueued) {
     // Until the log has confirmed the data, the queue may hold the batch that refutes it.
     if (withQueued || !matchesLog) {
-      database.batches().writeQueued();
+      replica.writeQueued();
     }
-    var view = new ReplicaView(database.view(), replica.name(), this::readFailed);
+    var view = replica.view(this);
     checkGroup(view.stored());
-    if (failure.isPresent()) {
+    if (hasFailed()) {
       view.close();
       requireWorking();
     }
     return view;
   }
 
-  /** A view of all batches that the peer has applied. */
-  PinnedView pin() {
-    return new PinnedView(this, view(true));
-  }
-
-  /**
-   * A failed read loses no write, so it stops only this peer, unless the shared files are wrong.
-   */
-  private void readFailed(StoreException cause) {
-    fail(cause);
-    if (cause.isDamage()) {
-      database.fail(cause.getCause());
-    }
-  }
-
-  private StoredReplica stored() {
-    try (var view = view(true)) {
-      return view.stored();
-    }
+  /** The record after all batches that the peer has applied. */
+  StoredReplica stored() {
+    requireWorking();
+    var stored = replica.stored();
+    checkGroup(stored);
+    requireWorking();
+    return stored;
   }
 
   Optional<BatchPosition> position() {
-    return stopped || failure.isPresent() || group.equals(GroupId.NONE)
+    return stopped || hasFailed() || group.equals(GroupId.NONE)
         ? Optional.empty()
         : Optional.of(BatchPosition.of(group.value(), stored().fence()));
   }
@@ -216,9 +199,9 @@ final class ReplicaBinding implements DiskState {
 
   @Override
   public void flush() {
-    database.flush();
+    requireWorking();
+    replica.flush();
     requireWorking(); // A batch that this run has refused is not in the flush.
-    checkpointBatch = Math.max(checkpointBatch, replica.lastStored());
   }
 
   /** Whether this run has found less data than its checkpoint promises. */
@@ -229,7 +212,6 @@ final class ReplicaBinding implements DiskState {
   /** Checks the promise of a checkpoint. */
   void requireStored(Fence checkpoint) throws IOException {
     var stored = stored();
-    checkpointBatch = Math.max(checkpointBatch, checkpoint.lastBatch());
     compareDigests(checkpoint, stored);
     if (stored.lastBatch() < checkpoint.lastBatch()) {
       hasMissedData = true;
@@ -245,54 +227,34 @@ final class ReplicaBinding implements DiskState {
   }
 
   @Override
-  public void keepChanges(long after) {
-    if (after == CopyCursor.KEEP_NONE) {
-      sender.forget();
-    }
-    database.retention().keepForCopies(group.value(), after);
-  }
+  public void keepChanges(long after) {}
 
   @Override
   public Bytes readPart(Bytes checkpoint, Optional<CopyCursor> cursor, int newBytes) {
-    requireWorking();
-    var part = sender.next(cursor.map(it -> CopyPart.Position.decode(it.position())), newBytes);
-    return Bytes.wrap(RaftCbor.write(part.withCheckpoint(checkpoint, checkpointBatch)));
+    throw new StoreException("A replica is not copied in parts.");
   }
 
   @Override
-  public void readAhead(int newBytes) {
-    sender.readAhead(newBytes);
-  }
+  public void readAhead(int newBytes) {}
 
   @Override
   public Copy storePart(Bytes content) {
-    var part = RaftCbor.read(content, CopyPart.class);
-    // A replica that has the batches of the checkpoint needs no keys: data may be ahead of it.
-    if (stored().lastBatch() < part.checkpointBatch()) {
-      var cursor = database.partialCopies().receive(replica, part);
-      if (cursor.isPresent()) {
-        return new Copy.Partial(cursor.get());
-      }
-    }
-    flush(); // The peer now commits the checkpoint, which promises that the data is durable.
-    return new Copy.Complete(part.checkpoint());
+    throw new StoreException("A replica is not copied in parts.");
   }
+
+  @Override
+  public boolean admitCopy(long bytes, long nowNanos) {
+    return true;
+  }
+
+  @Override
+  public void copyEnded() {}
 
   // Disk space.
 
   @Override
-  public boolean admitCopy(long bytes, long nowNanos) {
-    return incomingCopies.admit(replica.name(), bytes, nowNanos);
-  }
-
-  @Override
-  public void copyEnded() {
-    incomingCopies.ended(replica.name());
-  }
-
-  @Override
   public long spareBytes() {
-    return environment.spareBytes().getAsLong();
+    return spareBytes.getAsLong();
   }
 
   @Override

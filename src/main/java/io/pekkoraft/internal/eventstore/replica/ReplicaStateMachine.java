@@ -25,7 +25,6 @@ public final class ReplicaStateMachine extends MovableStateMachine<Fence> {
   private static final int MAX_HEADER_BYTES = 1024;
 
   private ReplicaBinding data;
-  private Optional<Quarantine> quarantine;
 
   /** The largest {@link Mutations#size} of a batch. */
   public static int maxBatchBytes(PeerSettings settings) {
@@ -43,8 +42,7 @@ public final class ReplicaStateMachine extends MovableStateMachine<Fence> {
 
   /** Attaches this state machine to a store that need not be that of an actor system. */
   public DiskState attach(NodeStore store, String group, PeerId peer) {
-    data = store.attach(group, peer);
-    quarantine = store.quarantine();
+    data = store.replica(group, peer).attach();
     return data;
   }
 
@@ -60,12 +58,7 @@ public final class ReplicaStateMachine extends MovableStateMachine<Fence> {
 
   @Override
   public Fence reassignTo(GroupId group) {
-    if (data.hasMissedData()) {
-      quarantine.ifPresent(it -> it.requireEmpty(data.replica().name()));
-    }
-    var stored = data.database().reassign(data.replica().name(), group);
-    data.database().flush();
-    return stored.inNewGroup();
+    return data.replica().reassign(group, data.hasMissedData()).inNewGroup();
   }
 
   @Override

@@ -36,7 +36,7 @@ public interface ReplicaStore {
   Optional<String> writeRefusal();
 
   /**
-   * Stops the node's store for good, so that it is refilled or refused. Does not block.
+   * Stops this replica for good, so that it is refilled or refused. Does not block.
    *
    * @param problem continues a sentence whose subject is the data of this replica
    */

@@ -1,31 +1,36 @@
 package io.pekkoraft.internal.eventstore.replica;
 
+import static io.pekkoraft.internal.eventstore.rocksdb.StorageEngine.KeySpace.DATA;
+
 import io.pekkoraft.internal.eventstore.rocksdb.StorageEngine;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.BiPredicate;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 
-/** One replica's part of a view of the key-value store. */
+/** The data and the record of a replica at one moment. */
 final class ReplicaView implements StoreView, AutoCloseable {
-
   private final StorageEngine.View view;
+  private final long generation;
   private final Consumer<StoreException> onFailure;
   private final StoredReplica stored;
 
-  ReplicaView(StorageEngine.View view, String name, Consumer<StoreException> onFailure) {
-    this.view = view;
+  ReplicaView(StorageEngine engine, long generation, Consumer<StoreException> onFailure) {
+    this.generation = generation;
     this.onFailure = onFailure;
+    this.view = reporting(engine::view);
     try {
-      // From the view itself, so that the range and the last batch belong to the same moment.
-      this.stored =
-          get(StoredReplica.CATALOG, StoredReplica.key(name))
-              .map(StoredReplica::decode)
-              .orElse(StoredReplica.NONE);
+      // From the view itself, so that the data and the last batch belong to the same moment.
+      this.stored = reporting(() -> StoredReplica.in(view)).orElse(StoredReplica.NONE);
     } catch (RuntimeException e) {
       view.close();
       throw e;
     }
+  }
+
+  long generation() {
+    return generation;
   }
 
   StoredReplica stored() {
@@ -39,24 +44,12 @@ final class ReplicaView implements StoreView, AutoCloseable {
 
   @Override
   public Optional<byte[]> get(byte[] key) {
-    return get(stored.range(), key);
-  }
-
-  private Optional<byte[]> get(int range, byte[] key) {
-    try {
-      return view.get(range, key);
-    } catch (StorageEngine.Failure e) {
-      throw report(e);
-    }
+    return reporting(() -> view.get(DATA, key));
   }
 
   @Override
   public List<Optional<byte[]>> multiGet(List<byte[]> keys) {
-    try {
-      return view.multiGet(stored.range(), keys);
-    } catch (StorageEngine.Failure e) {
-      throw report(e);
-    }
+    return reporting(() -> view.multiGet(DATA, keys));
   }
 
   @Override
@@ -67,7 +60,7 @@ final class ReplicaView implements StoreView, AutoCloseable {
   @Override
   public void scanBackward(byte[] from, byte[] to, BiPredicate<byte[], byte[]> visitor) {
     try {
-      view.scanBackward(stored.range(), from, to, visitor);
+      view.scanBackward(DATA, from, to, visitor);
     } catch (StorageEngine.Failure e) {
       throw report(e);
     }
@@ -76,32 +69,27 @@ final class ReplicaView implements StoreView, AutoCloseable {
   @Override
   public boolean tryScan(
       byte[] from, byte[] to, int maxSkipped, BiPredicate<byte[], byte[]> visitor) {
-    try {
-      return view.tryScan(stored.range(), from, to, maxSkipped, visitor);
-    } catch (StorageEngine.Failure e) {
-      throw report(e);
-    }
+    return reporting(() -> view.tryScan(DATA, from, to, maxSkipped, visitor));
   }
 
   void scan(byte[] from, Optional<byte[]> to, BiPredicate<byte[], byte[]> visitor) {
     try {
-      view.scan(stored.range(), from, to, visitor);
+      view.scan(DATA, from, to, visitor);
     } catch (StorageEngine.Failure e) {
       throw report(e);
     }
   }
 
-  /** About one page of the batches in the {@link CopyBacklog}; empty if it lacks the next one. */
-  List<Mutations> keptForCopies(BatchPosition after) {
+  private <T> T reporting(Supplier<T> read) {
     try {
-      return Backlog.read(view, CopyBacklog.RANGE, after, PinnedView.PAGE_BYTES).batches();
+      return read.get();
     } catch (StorageEngine.Failure e) {
       throw report(e);
     }
   }
 
   private StoreException report(StorageEngine.Failure cause) {
-    var failure = new StoreException(cause.getMessage(), cause);
+    var failure = StoreException.of(cause);
     onFailure.accept(failure);
     return failure;
   }

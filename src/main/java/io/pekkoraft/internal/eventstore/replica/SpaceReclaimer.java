@@ -1,85 +1,62 @@
 package io.pekkoraft.internal.eventstore.replica;
 
 import java.time.Duration;
-import java.util.LinkedHashSet;
+import java.util.Collection;
 import java.util.OptionalLong;
-import java.util.Set;
-import java.util.TreeSet;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
-import java.util.stream.IntStream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
- * Decides when ranges are compacted. An LSM tree frees deleted data only while it merges new data,
- * so without this a quiet node would keep it, and so would a node that refuses writes.
+ * Decides when the replicas of a node are compacted. An LSM tree frees deleted data only while it
+ * merges new data, so without this a quiet node would keep it, and so would a node that refuses
+ * writes. Not thread-safe.
  */
 final class SpaceReclaimer {
+  private static final Logger LOG = LoggerFactory.getLogger(NodeStore.class);
+
   /** While the disk has space, compactions after deletions take about 1 % of the time. */
   private static final int PAUSE_FACTOR = 100;
 
   private static final long MIN_PAUSE_NANOS = Duration.ofSeconds(30).toNanos();
 
   private final LongSupplier spareBytes;
-  private final Set<Integer> dropped = new TreeSet<>();
-  private final Set<Integer> withDeletions = new TreeSet<>();
-
-  /** The ranges in which the current write deletes keys. Used by one writer at a time. */
-  private final Set<Integer> deleting = new TreeSet<>();
-
-  /** The ranges that may hold deletions from before the store was opened. */
-  private final Set<Integer> unknown = new TreeSet<>();
-
+  private final LongSupplier nanoTime;
   private OptionalLong pausedUntil = OptionalLong.empty();
 
-  SpaceReclaimer(LongSupplier spareBytes) {
+  SpaceReclaimer(LongSupplier spareBytes, LongSupplier nanoTime) {
     this.spareBytes = spareBytes;
+    this.nanoTime = nanoTime;
   }
 
-  synchronized void opened(int lastRange) {
-    IntStream.rangeClosed(0, lastRange).forEach(unknown::add);
-  }
-
-  synchronized void dropped(int range) {
-    dropped.add(range);
-  }
-
-  /** A dropped range still takes space, so it is compacted again after the pause. */
-  synchronized void notFreed(int range) {
-    withDeletions.add(range);
-  }
-
-  void deletingIn(int range) {
-    deleting.add(range);
-  }
-
-  /** Called after each write, because only then would a compaction see its deletions. */
-  synchronized void written() {
-    withDeletions.addAll(deleting);
-    deleting.clear();
-  }
-
-  /** Compacts the ranges that are due. Called regularly, by one thread at a time. */
-  void compactDue(Consumer<Set<Integer>> compact, LongSupplier nanoTime) {
-    compact.accept(take(dropped));
+  /** Called regularly. */
+  void reclaim(Collection<Replica> replicas) {
+    forEach(replicas, Replica::deleteUnneeded);
     var start = nanoTime.getAsLong();
     var isUrgent = spareBytes.getAsLong() < 0;
     if (!isUrgent && start - pausedUntil.orElse(start) < 0) {
       return;
     }
-    var due = take(withDeletions);
-    if (isUrgent) {
-      due.addAll(take(unknown));
-    }
-    if (!due.isEmpty()) {
-      compact.accept(due);
-      var end = nanoTime.getAsLong();
-      pausedUntil = OptionalLong.of(end + Math.max(MIN_PAUSE_NANOS, PAUSE_FACTOR * (end - start)));
-    }
+    forEach(
+        replicas,
+        replica -> {
+          if (replica.compactDeletions(isUrgent)) {
+            var end = nanoTime.getAsLong();
+            var pause = Math.max(MIN_PAUSE_NANOS, PAUSE_FACTOR * (end - start));
+            pausedUntil = OptionalLong.of(end + pause);
+          }
+        });
   }
 
-  private synchronized Set<Integer> take(Set<Integer> ranges) {
-    var taken = new LinkedHashSet<>(ranges);
-    ranges.clear();
-    return taken;
+  /** The failure of one replica must not keep the others from freeing space. */
+  private static void forEach(Collection<Replica> replicas, Consumer<Replica> task) {
+    for (var replica : replicas) {
+      try {
+        task.accept(replica);
+      } catch (StoreException e) {
+        LOG.debug("The disk space of {} can't be freed now.", replica.name(), e);
+      }
+    }
   }
 }

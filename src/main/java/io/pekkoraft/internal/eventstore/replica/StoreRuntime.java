@@ -5,25 +5,24 @@ import io.pekkoraft.internal.common.files.FormatMarker;
 import io.pekkoraft.internal.common.settings.PeerSettings;
 import io.pekkoraft.internal.common.settings.TestPlugins;
 import io.pekkoraft.internal.common.util.OptionalDependency;
-import io.pekkoraft.internal.common.util.Throttle;
+import io.pekkoraft.internal.common.util.SystemClock;
 import io.pekkoraft.internal.eventstore.Workload;
-import io.pekkoraft.internal.eventstore.rocksdb.RocksEngine;
+import io.pekkoraft.internal.eventstore.rocksdb.LocalFiles;
 import io.pekkoraft.internal.eventstore.rocksdb.StorageEngine;
 import io.pekkoraft.internal.raft.persistence.MemoryBudget;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
-import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.locks.LockSupport;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -32,7 +31,6 @@ import org.slf4j.LoggerFactory;
 final class StoreRuntime {
   private static final Logger LOG = LoggerFactory.getLogger(NodeStore.class);
   private static final String MIN_FREE_SPACE = "pekko-raft.event-store.min-free-space";
-  private static final String COPY_RATE = "pekko-raft.event-store.copy-rate";
   private static final long MIB = 1 << 20;
   private static final long CHECK_INTERVAL_MILLIS = 250;
 
@@ -43,7 +41,8 @@ final class StoreRuntime {
   private static final long LINGER_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
 
   private final ActorSystem<?> system;
-  private final Optional<Path> directory;
+  private final boolean isTemporary;
+  private final Path directory;
   private final OptionalLong minFreeBytes;
   private final List<ExecutorService> pools = new ArrayList<>();
   private volatile long spareBytes = Long.MAX_VALUE;
@@ -52,10 +51,11 @@ final class StoreRuntime {
     var config = system.settings().config();
     this.system = system;
     // The store must not outlive a journal whose content ends with the actor system.
-    this.directory =
-        TestPlugins.JOURNALS_IN_MEMORY.contains(PeerSettings.create(system).wal().journalPluginId())
-            ? Optional.empty()
-            : Optional.of(Path.of(DataDirectory.of(system), StorageEngine.DIRECTORY));
+    this.isTemporary =
+        TestPlugins.JOURNALS_IN_MEMORY.contains(
+            PeerSettings.create(system).wal().journalPluginId());
+    var dataDirectory = isTemporary ? DataDirectory.temporaryOf(system) : DataDirectory.of(system);
+    this.directory = Path.of(dataDirectory, StorageEngine.DIRECTORY).toAbsolutePath();
     this.minFreeBytes =
         config.getString(MIN_FREE_SPACE).equals("auto")
             ? OptionalLong.empty()
@@ -68,30 +68,28 @@ final class StoreRuntime {
   }
 
   private NodeStore start() {
-    directory.ifPresent(path -> FormatMarker.check(path.toAbsolutePath().getParent()));
-    var copyRate = system.settings().config().getBytes(COPY_RATE);
-    if (copyRate < MIB) {
-      throw new IllegalArgumentException(
-          COPY_RATE + " = " + copyRate + " bytes: it must be at least 1 MiB.");
-    }
+    FormatMarker.check(directory.getParent());
     var budget = Math.max(16 * MIB, MemoryBudget.get(system).max());
     var memory = NativeMemory.ofThisProcess();
     var nativeBytes = memory.bytesFor(budget, MemoryBudget.isAuto(system.settings().config()));
     memory.warning(nativeBytes).ifPresent(LOG::warn);
     var readers = Workload.each(this::readerPool);
-    var quarantine = directory.map(path -> new Quarantine(path, () -> spareBytes));
     var store =
         new NodeStore(
-            () -> open(quarantine, nativeBytes),
-            quarantine,
+            new LocalFiles(nativeBytes),
+            directory,
             new NodeStore.Environment(
-                lingering(pool("writer", 1)),
+                lingeringWriter(),
                 readers::get,
                 Math.min(budget / 32, 4 * MIB),
                 () -> spareBytes,
-                new Throttle(copyRate, System::nanoTime, LockSupport::parkNanos)));
-    repeat("space", this::measureSpace);
-    repeat("reclaimer", () -> reclaimSpace(store));
+                SystemClock.of(system)),
+            isTemporary);
+    if (!isTemporary) {
+      measureSpace();
+      repeat("space", this::measureSpace);
+    }
+    repeat("reclaimer", store::reclaimSpace);
     system
         .classicSystem()
         .registerOnTermination(
@@ -100,16 +98,6 @@ final class StoreRuntime {
                   store.close();
                   pools.forEach(ExecutorService::shutdown);
                 });
-    return store;
-  }
-
-  private StorageEngine open(Optional<Quarantine> quarantine, long memoryBytes) {
-    directory.ifPresent(path -> FormatMarker.checkOrCreate(path.toAbsolutePath().getParent()));
-    var store =
-        quarantine
-            .map(it -> it.open(path -> RocksEngine.open(path, memoryBytes)))
-            .orElseGet(() -> RocksEngine.inMemory(memoryBytes));
-    measureSpace();
     return store;
   }
 
@@ -134,13 +122,10 @@ final class StoreRuntime {
     return pool;
   }
 
-  private static Executor lingering(Executor writer) {
-    return write ->
-        writer.execute(
-            () -> {
-              LockSupport.parkNanos(LINGER_NANOS);
-              write.run();
-            });
+  private Executor lingeringWriter() {
+    var writer = new ScheduledThreadPoolExecutor(1, threads("writer"), (task, stopped) -> {});
+    pools.add(writer);
+    return write -> writer.schedule(write, LINGER_NANOS, TimeUnit.NANOSECONDS);
   }
 
   private void repeat(String name, Runnable task) {
@@ -157,20 +142,18 @@ final class StoreRuntime {
     };
   }
 
-  private static void reclaimSpace(NodeStore store) {
-    try {
-      store.reclaimSpace(System::nanoTime);
-    } catch (StoreException e) {
-      LOG.debug("A compaction failed, which the peers report when they stop.", e);
+  /** For one thread at a time. */
+  private void measureSpace() {
+    // A new node has no directory yet.
+    var volume = directory.toFile();
+    while (!volume.exists() && volume.getParentFile() != null) {
+      volume = volume.getParentFile();
     }
-  }
-
-  private synchronized void measureSpace() {
-    var total = directory.map(path -> path.toFile().getTotalSpace()).orElse(0L);
+    var total = volume.getTotalSpace();
     if (total == 0) {
-      return; // There is no directory yet.
+      return; // The file system does not tell.
     }
-    var free = directory.get().toFile().getUsableSpace();
+    var free = volume.getUsableSpace();
     var reserve = minFreeBytes.orElse(Math.min(2048 * MIB, total / 4));
     var wasFull = spareBytes < 0;
     // The margin keeps the state from changing with each file that is written or deleted.
@@ -180,14 +163,14 @@ final class StoreRuntime {
           "The disk of [{}] is nearly full: {} MiB are free, and {} is {} MiB. Its replicas fall"
               + " behind, and groups without a quorum that has room refuse writes. Enlarge the"
               + " disk.",
-          directory.get(),
+          directory,
           free / MIB,
           MIN_FREE_SPACE,
           reserve / MIB);
     } else if (spareBytes >= 0 && wasFull) {
       LOG.info(
           "The disk of [{}] has {} MiB free, so this node accepts writes again.",
-          directory.get(),
+          directory,
           free / MIB);
     }
   }

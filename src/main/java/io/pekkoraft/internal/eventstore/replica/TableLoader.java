@@ -1,10 +1,11 @@
 package io.pekkoraft.internal.eventstore.replica;
 
 import io.pekkoraft.internal.common.util.PipelineStage;
-import io.pekkoraft.internal.eventstore.rocksdb.RocksEngine.RocksTable;
+import io.pekkoraft.internal.eventstore.rocksdb.StorageEngine;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.function.Function;
 
 /**
  * Fills the replicas in {@link NewStore}s with sorted pages. It builds each table once, and the
@@ -16,7 +17,7 @@ public final class TableLoader implements AutoCloseable {
   /** Before compression. The files are then about as large as those of a compaction. */
   public static final int TABLE_BYTES = 64 << 20;
 
-  private final List<NewStore> stores;
+  private final Function<String, List<NewStore>> replicasOf;
   private final int tableBytes;
   private final PipelineStage building = new PipelineStage("restore-build");
   private final PipelineStage ingesting = new PipelineStage("restore-ingest");
@@ -24,17 +25,23 @@ public final class TableLoader implements AutoCloseable {
   /** By group. A restore into other groups divides each page among several. */
   private final Map<String, OpenTable> open = new TreeMap<>();
 
-  public TableLoader(List<NewStore> stores, int tableBytes) {
-    this.stores = stores;
+  /**
+   * @param replicasOf by the name of their group; the pages of a group without one are ignored
+   */
+  public TableLoader(Function<String, List<NewStore>> replicasOf, int tableBytes) {
+    this.replicasOf = replicasOf;
     this.tableBytes = tableBytes;
   }
 
   /**
-   * Adds a page .
+   * Adds a page.
    *
    * @param puts follow all keys that the group has got since the last {@link #finish}
    */
   public void add(String group, Mutations puts) {
+    if (replicasOf.apply(group).isEmpty()) {
+      return;
+    }
     building.start(
         () -> {
           var table = open.computeIfAbsent(group, OpenTable::new);
@@ -62,12 +69,12 @@ public final class TableLoader implements AutoCloseable {
 
   private final class OpenTable {
     private final List<NewStore> replicas;
-    private final RocksTable table;
+    private final StorageEngine.Table table;
     private long bytes;
 
     OpenTable(String group) {
-      this.replicas = stores.stream().filter(store -> store.has(group)).toList();
-      this.table = replicas.get(0).newTable(group);
+      this.replicas = replicasOf.apply(group);
+      this.table = replicas.get(0).engine().newTable();
     }
 
     void add(Mutations puts) {
@@ -76,7 +83,7 @@ public final class TableLoader implements AutoCloseable {
     }
 
     void ingest() {
-      replicas.stream().skip(1).forEach(store -> store.ingestCopyOf(table));
+      replicas.stream().skip(1).forEach(store -> table.copyTo(store.engine()));
       table.ingest();
     }
   }

@@ -1,28 +1,26 @@
 package io.pekkoraft.internal.eventstore.rocksdb;
 
-import io.pekkoraft.internal.common.files.DataDirectory;
-import io.pekkoraft.internal.common.files.DirectoryLock;
-import io.pekkoraft.internal.common.util.Waiter;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.Collections;
+import java.util.Comparator;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
-import java.util.TreeSet;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.ReadWriteLock;
 import java.util.concurrent.locks.ReentrantReadWriteLock;
 import java.util.function.BiConsumer;
 import java.util.function.BiPredicate;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
-import java.util.function.IntConsumer;
-import java.util.function.LongConsumer;
+import java.util.stream.Collectors;
 import java.util.stream.IntStream;
-import org.rocksdb.CompactRangeOptions;
+import org.rocksdb.LiveFileMetaData;
 import org.rocksdb.Range;
 import org.rocksdb.ReadOptions;
 import org.rocksdb.RocksDB;
@@ -34,20 +32,20 @@ import org.rocksdb.TableProperties;
 import org.rocksdb.WriteBatch;
 
 /**
- * A key-value store on RocksDB. A key begins with the 4 bytes of its range. All keys are in one
- * column family, because without a write-ahead log only that keeps writes atomic in a crash.
+ * A database on RocksDB. A key begins with the byte of its key space. All keys are in one column
+ * family, because without a write-ahead log only that keeps writes atomic in a crash.
  *
- * <p>Lock order: the monitor, which only {@link #close} takes, then {@link #usage}, then the
- * monitor of a table. The visitor of a scan runs under the read lock, so it must not wait for a
- * lock that is held during other calls of the engine.
+ * <p>Lock order: {@link #usage}, then the monitor of a table or of the {@link RocksFiles}. The
+ * visitor of a scan runs under the read lock, so it must not wait for a lock that is held during
+ * other calls of the engine.
  */
-public final class RocksEngine implements StorageEngine {
+final class RocksEngine implements StorageEngine {
   private static final byte[] FIRST = new byte[0];
+  private static final Comparator<String> BY_NUMBER =
+      Comparator.comparingInt(String::length).thenComparing(Comparator.naturalOrder());
 
-  private static final Path NO_DIRECTORY = Path.of("/in-memory");
-
+  private final LocalFiles disk;
   private final Path directory;
-  private final Optional<DirectoryLock> directoryLock;
   private final RocksOptions options;
   private final RocksDB db;
   private final RocksFiles files;
@@ -60,73 +58,25 @@ public final class RocksEngine implements StorageEngine {
 
   private final Set<RocksTable> tables = ConcurrentHashMap.newKeySet();
   private final AtomicLong lastTable = new AtomicLong();
+  private final AtomicBoolean isClosing = new AtomicBoolean();
   private boolean closed;
 
-  private enum Mode {
-    READ_WRITE,
-    READ_ONLY,
-    IN_MEMORY
-  }
-
-  private RocksEngine(Path directory, long memoryBytes, Mode mode) {
+  RocksEngine(LocalFiles disk, Path directory, boolean isWritable) {
+    this.disk = disk;
     this.directory = directory;
-    this.files = new RocksFiles(directory, mode == Mode.READ_WRITE);
-    Optional<DirectoryLock> lock = Optional.empty();
-    RocksOptions created = null;
+    this.files = new RocksFiles(directory, isWritable);
+    this.options = disk.newOptions(isWritable);
     try {
-      if (mode == Mode.READ_WRITE) {
-        DataDirectory.create(directory);
-        DataDirectory.makePrivate(directory);
-        lock = Optional.of(DirectoryLock.take(directory).orElseThrow(this::inUse));
-        NativeLibrary.loadThrough(directory);
-      } else {
-        NativeLibrary.load();
-      }
-      NativeLibrary.requireVersion();
       // Before RocksDB opens: with a damaged MANIFEST it would delete tables that are sound.
       files.checkBeforeOpening();
-      created = new RocksOptions(memoryBytes, mode == Mode.IN_MEMORY);
-      created.database.setCreateIfMissing(mode != Mode.READ_ONLY);
       this.db =
-          mode == Mode.READ_ONLY
-              ? RocksDB.openReadOnly(created.database, directory.toString())
-              : RocksDB.open(created.database, directory.toString());
+          isWritable
+              ? RocksDB.open(options.database, directory.toString())
+              : RocksDB.openReadOnly(options.database, directory.toString());
     } catch (IOException | RocksDBException | Failure e) {
-      var failure = files.failure(e);
-      Optional.ofNullable(created).ifPresent(RocksOptions::close);
-      lock.ifPresent(DirectoryLock::close);
-      throw failure;
+      options.close();
+      throw files.failure(e);
     }
-    this.options = created;
-    this.directoryLock = lock;
-  }
-
-  /**
-   * Opens and locks a directory, and creates it if necessary.
-   *
-   * @param memoryBytes the limit for the native memory of buffers and caches
-   */
-  public static RocksEngine open(Path directory, long memoryBytes) {
-    return new RocksEngine(directory, memoryBytes, Mode.READ_WRITE);
-  }
-
-  /** Opens the directory of a stopped node without changing it. */
-  public static RocksEngine openReadOnly(Path directory) {
-    return new RocksEngine(directory, 16 << 20, Mode.READ_ONLY);
-  }
-
-  /** Creates a store whose files are in native memory, until it is closed. */
-  public static RocksEngine inMemory(long memoryBytes) {
-    return new RocksEngine(NO_DIRECTORY, memoryBytes, Mode.IN_MEMORY);
-  }
-
-  private Failure inUse() {
-    return new Failure(
-        "The event store in ["
-            + directory
-            + "] is in use by another actor system. Give each node its own pekko-raft.data-dir; in"
-            + " tests, include classpath(\"pekko-raft-test\").",
-        null);
   }
 
   private interface Call<T> {
@@ -161,8 +111,16 @@ public final class RocksEngine implements StorageEngine {
         });
   }
 
-  private static byte[] key(int range, byte[] key) {
-    return ByteBuffer.allocate(Integer.BYTES + key.length).putInt(range).put(key).array();
+  private static byte[] key(KeySpace space, byte[] key) {
+    var stored = new byte[1 + key.length];
+    stored[0] = (byte) space.ordinal();
+    System.arraycopy(key, 0, stored, 1, key.length);
+    return stored;
+  }
+
+  /** The smallest key after those of a key space. */
+  private static byte[] end(KeySpace space) {
+    return new byte[] {(byte) (space.ordinal() + 1)};
   }
 
   @Override
@@ -171,22 +129,28 @@ public final class RocksEngine implements StorageEngine {
       content.accept(
           new Changes() {
             @Override
-            public void put(int range, byte[] key, byte[] value) {
-              run(() -> batch.put(key(range, key), value));
+            public void put(KeySpace space, byte[] key, byte[] value) {
+              run(() -> batch.put(key(space, key), value));
             }
 
             @Override
-            public void delete(int range, byte[] key) {
-              run(() -> batch.delete(key(range, key)));
+            public void delete(KeySpace space, byte[] key) {
+              run(() -> batch.delete(key(space, key)));
+            }
+
+            @Override
+            public void deleteBefore(KeySpace space, byte[] end) {
+              run(() -> batch.deleteRange(key(space, FIRST), key(space, end)));
             }
           });
+      run(() -> options.adaptShare(db));
       run(() -> db.write(options.write, batch));
     }
   }
 
   @Override
-  public RocksTable newTable(int range) {
-    return call(() -> new RocksTable(range));
+  public Table newTable() {
+    return call(RocksTable::new);
   }
 
   @Override
@@ -195,42 +159,27 @@ public final class RocksEngine implements StorageEngine {
   }
 
   @Override
-  public List<Integer> ranges() {
-    return call(
-        () -> {
-          var ranges = new ArrayList<Integer>();
-          try (var iterator = db.newIterator()) {
-            iterator.seekToFirst();
-            while (iterator.isValid()) {
-              var range = ByteBuffer.wrap(iterator.key()).getInt();
-              ranges.add(range);
-              iterator.seek(key(range + 1, FIRST));
-            }
-            // An error also ends the iteration, and would pass for the last range.
-            iterator.status();
-          }
-          return ranges;
-        });
-  }
-
-  @Override
   public void flush() {
     run(() -> db.flush(options.flush));
   }
 
   @Override
-  public long estimateSize(int range) {
-    return sizeUpTo(range, key(range + 1, FIRST));
+  public List<StoredFile> checkpoint(Path target) {
+    return call(
+        () -> {
+          db.disableFileDeletions();
+          try {
+            return files.linkInto(target, liveFiles(), disk);
+          } finally {
+            db.enableFileDeletions();
+          }
+        });
   }
 
   @Override
-  public long estimateSize(int range, byte[] end) {
-    return sizeUpTo(range, key(range, end));
-  }
-
-  private long sizeUpTo(int range, byte[] end) {
-    try (var from = new Slice(key(range, FIRST));
-        var to = new Slice(end)) {
+  public long estimateSize(KeySpace space) {
+    try (var from = new Slice(key(space, FIRST));
+        var to = new Slice(end(space))) {
       return call(
           () ->
               db.getApproximateSizes(
@@ -241,58 +190,39 @@ public final class RocksEngine implements StorageEngine {
   }
 
   @Override
-  public void drop(int range) {
-    run(() -> db.deleteRange(options.write, key(range, FIRST), key(range + 1, FIRST)));
+  public void compact(KeySpace space) {
+    // Nothing newer ever reaches the released batches in the last level, which a view has kept.
+    var how = space == KeySpace.BATCHES ? options.rewrite : options.compact;
+    run(() -> db.compactRange(db.getDefaultColumnFamily(), key(space, FIRST), end(space), how));
   }
 
   @Override
-  public void compact(Set<Integer> ranges) {
-    if (ranges.isEmpty()) {
-      return;
-    }
-    // Nothing newer would ever reach the last level of a dropped range, where a view has kept data.
-    var dropped = new TreeSet<>(ranges);
-    ranges().forEach(dropped::remove);
-    var live = new TreeSet<>(ranges);
-    live.removeAll(dropped);
-    compact(dropped, options.rewrite);
-    compact(live, options.compact);
-  }
-
-  /**
-   * Adjacent ranges share a compaction, because each also rewrites the newest data of all ranges.
-   */
-  private void compact(Set<Integer> ranges, CompactRangeOptions how) {
-    var first = 0;
-    for (int range : new TreeSet<>(ranges)) {
-      first = ranges.contains(range - 1) ? first : range;
-      if (!ranges.contains(range + 1)) {
-        var from = key(first, FIRST);
-        run(() -> db.compactRange(db.getDefaultColumnFamily(), from, key(range + 1, FIRST), how));
-      }
-    }
-  }
-
-  /**
-   * The order matters. A compaction keeps a value while an older view can see it. It works on
-   * files, so the deletions are flushed first. The replaced files disappear some time after it.
-   */
-  @Override
-  public void eraseDeleted(Set<Integer> ranges, Waiter waiter) {
+  public BooleanSupplier whenViewsEnd() {
     var older = List.copyOf(views);
-    waiter.until("a backup to end", () -> Collections.disjoint(views, older));
+    return () -> Collections.disjoint(views, older);
+  }
+
+  /**
+   * The order matters. A compaction works on files, so the deletions are flushed first. RocksDB
+   * deletes a replaced table only after the scans and compactions that began before.
+   */
+  @Override
+  public BooleanSupplier rewrite() {
     flush();
-    compact(ranges, options.rewrite);
-    var before = files.tablesAndManifests();
+    run(() -> db.compactRange(db.getDefaultColumnFamily(), null, null, options.rewrite));
+    var obsolete = new HashSet<>(files.tablesAndManifests());
     run(this::startNewManifest);
-    files.awaitDeletion(before, () -> call(this::deleteObsoleteFiles), waiter);
+    return () -> {
+      call(this::deleteObsoleteFiles).tables().forEach(table -> obsolete.remove(table.name()));
+      return Collections.disjoint(files.tablesAndManifests(), obsolete);
+    };
   }
 
   /** The MANIFEST has the first and the last key of each table that has existed since its start. */
   private void startNewManifest() throws RocksDBException {
     try {
       db.setDBOptions(RocksOptions.shortestManifest());
-      db.delete(options.write, FIRST); // A flush needs a change, and no range has this key.
+      db.delete(options.write, FIRST); // A flush needs a change, and no key space has this key.
       db.flush(options.flush);
     } finally {
       db.setDBOptions(RocksOptions.usualManifest());
@@ -312,10 +242,18 @@ public final class RocksEngine implements StorageEngine {
   }
 
   @Override
-  public void verify(long lastTable, LongConsumer onVerified, IntConsumer throttle) {
-    if (!directory.equals(NO_DIRECTORY)) {
-      files.verify(() -> call(this::liveFiles), lastTable, onVerified, throttle);
-    }
+  public List<StoredFile> tables() {
+    return call(this::liveFiles).tables();
+  }
+
+  @Override
+  public void verify(StoredFile table) {
+    files.verify(table, () -> call(this::liveFiles));
+  }
+
+  @Override
+  public void verifyManifest() {
+    files.verifyManifest(() -> call(this::liveFiles));
   }
 
   @Override
@@ -328,31 +266,42 @@ public final class RocksEngine implements StorageEngine {
         tables.stream().mapToLong(TableProperties::getNumEntries).sum());
   }
 
-  @Override
-  public Optional<String> scrubPosition() {
-    return call(files::scrubPosition);
-  }
-
-  @Override
-  public void saveScrubPosition(String text) {
-    run(() -> files.saveScrubPosition(text));
-  }
-
+  /**
+   * One call of RocksDB names the files, and another has their checksums. A compaction may end
+   * between the two, and then both are repeated.
+   */
   private RocksFiles.Live liveFiles() throws RocksDBException {
-    var live = db.getLiveFiles(false);
-    var manifest = live.files.stream().filter(name -> name.startsWith("/MANIFEST")).findFirst();
-    return new RocksFiles.Live(
-        manifest.orElseThrow().substring(1), live.manifestFileSize, db.getLiveFilesMetaData());
+    while (true) {
+      var live = db.getLiveFiles(false);
+      var names = live.files.stream().map(name -> name.substring(1)).collect(Collectors.toSet());
+      var tables =
+          db.getLiveFilesMetaData().stream()
+              .map(RocksEngine::storedFile)
+              .filter(table -> names.contains(table.name()))
+              .sorted(Comparator.comparing(StoredFile::name, BY_NUMBER))
+              .toList();
+      if (tables.size() == names.stream().filter(name -> name.endsWith(".sst")).count()) {
+        var manifest = names.stream().filter(name -> name.startsWith("MANIFEST")).findFirst();
+        return new RocksFiles.Live(manifest.orElseThrow(), live.manifestFileSize, tables);
+      }
+    }
+  }
+
+  private static StoredFile storedFile(LiveFileMetaData table) {
+    return new StoredFile(
+        table.fileName().substring(1),
+        table.size(),
+        ByteBuffer.wrap(table.fileChecksum()).getInt());
   }
 
   @Override
-  public void markDamaged(String reason) {
-    run(() -> files.damaged(reason));
+  public Damaged markDamaged(String reason) {
+    return call(() -> files.damaged(reason));
   }
 
   @Override
-  public synchronized void close() {
-    if (closed) {
+  public void close() {
+    if (isClosing.getAndSet(true)) {
       return;
     }
     // A running compaction holds the read lock, and could delay the closing for long.
@@ -361,25 +310,21 @@ public final class RocksEngine implements StorageEngine {
     usage.writeLock().lock();
     try {
       closed = true;
-      // A view refers to the database, and the database to its options. The directory is unlocked
-      // last, so that no other process opens it while RocksDB still writes.
+      // A view refers to the database, and the database to its options.
       views.forEach(RocksView::close);
       tables.forEach(RocksTable::closeQuietly);
       db.close();
       options.close();
-      directoryLock.ifPresent(DirectoryLock::close);
     } finally {
       usage.writeLock().unlock();
     }
   }
 
   /** Takes its monitor after the read lock, so that the store can close it. */
-  public final class RocksTable implements Table {
-    private final int range;
+  private final class RocksTable implements Table {
     private final TableFile file = new TableFile(directory, lastTable.incrementAndGet(), options);
 
-    private RocksTable(int range) {
-      this.range = range;
+    private RocksTable() {
       tables.add(this);
     }
 
@@ -401,16 +346,17 @@ public final class RocksEngine implements StorageEngine {
 
     private void put(byte[] key, byte[] value) {
       try {
-        file.put(key(range, key), value);
+        file.put(key(KeySpace.DATA, key), value);
       } catch (RocksDBException e) {
         throw files.failure(e);
       }
     }
 
-    /** Lets another store on disk ingest a copy of the file. No keys can be added afterwards. */
-    public void copyTo(RocksEngine other) {
+    @Override
+    public void copyTo(StorageEngine target) {
+      var other = (RocksEngine) target;
       ifOpen(() -> file.finishAndVerify(options));
-      ifOpen(() -> other.run(() -> file.ingestInto(other.db, other.options.copy)));
+      other.run(() -> ifOpen(() -> file.ingestInto(other.db, other.options.copy)));
     }
 
     @Override
@@ -457,47 +403,51 @@ public final class RocksEngine implements StorageEngine {
     }
 
     @Override
-    public Optional<byte[]> get(int range, byte[] key) {
+    public Optional<byte[]> get(KeySpace space, byte[] key) {
       return call(
           () -> {
             requireOpen();
-            return Optional.ofNullable(db.get(read, key(range, key)));
+            return Optional.ofNullable(db.get(read, key(space, key)));
           });
     }
 
     @Override
-    public List<Optional<byte[]>> multiGet(int range, List<byte[]> keys) {
+    public List<Optional<byte[]>> multiGet(KeySpace space, List<byte[]> keys) {
       return call(
           () -> {
             requireOpen();
-            var found = db.multiGetAsList(read, keys.stream().map(it -> key(range, it)).toList());
+            var found = db.multiGetAsList(read, keys.stream().map(it -> key(space, it)).toList());
             // RocksJava also returns null for a key that it can't read. A single lookup throws.
             return IntStream.range(0, keys.size())
-                .mapToObj(i -> Optional.ofNullable(found.get(i)).or(() -> get(range, keys.get(i))))
+                .mapToObj(i -> Optional.ofNullable(found.get(i)).or(() -> get(space, keys.get(i))))
                 .toList();
           });
     }
 
     @Override
     public void scan(
-        int range, byte[] from, Optional<byte[]> to, BiPredicate<byte[], byte[]> visitor) {
-      // A scan to the end of a range reads each block once, so it does not fill the cache.
-      var end = to.isPresent() ? key(range, to.get()) : key(range + 1, FIRST);
-      scan(new RocksScan(key(range, from), end, to.isPresent(), RocksScan.NO_LIMIT), visitor);
+        KeySpace space, byte[] from, Optional<byte[]> to, BiPredicate<byte[], byte[]> visitor) {
+      // A scan to the end of a key space reads each block once, so it does not fill the cache.
+      var end = to.isPresent() ? key(space, to.get()) : end(space);
+      scan(new RocksScan(key(space, from), end, to.isPresent(), RocksScan.NO_LIMIT), visitor);
     }
 
     @Override
     public void scanBackward(
-        int range, byte[] from, byte[] to, BiPredicate<byte[], byte[]> visitor) {
+        KeySpace space, byte[] from, byte[] to, BiPredicate<byte[], byte[]> visitor) {
       scan(
-          new RocksScan(key(range, from), key(range, to), true, RocksScan.NO_LIMIT).backward(),
+          new RocksScan(key(space, from), key(space, to), true, RocksScan.NO_LIMIT).backward(),
           visitor);
     }
 
     @Override
     public boolean tryScan(
-        int range, byte[] from, byte[] to, int maxSkipped, BiPredicate<byte[], byte[]> visitor) {
-      return scan(new RocksScan(key(range, from), key(range, to), true, maxSkipped), visitor);
+        KeySpace space,
+        byte[] from,
+        byte[] to,
+        int maxSkipped,
+        BiPredicate<byte[], byte[]> visitor) {
+      return scan(new RocksScan(key(space, from), key(space, to), true, maxSkipped), visitor);
     }
 
     private boolean scan(RocksScan scan, BiPredicate<byte[], byte[]> visitor) {

@@ -3,38 +3,25 @@ package io.pekkoraft.internal.eventstore.rocksdb;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.pekkoraft.internal.common.files.ChecksummedFile;
-import io.pekkoraft.internal.common.files.DataDirectory;
-import io.pekkoraft.internal.common.util.Waiter;
+import io.pekkoraft.internal.common.util.Bytes;
 import io.pekkoraft.internal.eventstore.rocksdb.StorageEngine.Damaged;
 import io.pekkoraft.internal.eventstore.rocksdb.StorageEngine.Failure;
 import java.io.IOException;
-import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.ArrayList;
-import java.util.Collections;
-import java.util.Comparator;
-import java.util.HashSet;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
-import java.util.function.IntConsumer;
-import java.util.function.LongConsumer;
 import java.util.function.Supplier;
 import java.util.zip.CRC32C;
-import org.rocksdb.LiveFileMetaData;
 import org.rocksdb.RocksDBException;
 import org.rocksdb.Status;
 
-/**
- * Checks the files of a RocksDB, and keeps the mark of their damage and the position of the scrub.
- * Thread-safe.
- */
-public final class RocksFiles {
-  private static final String MARK = "DAMAGED";
-  private static final String SCRUB = "SCRUB";
-  private static final String SCRUB_OR_UNFINISHED = SCRUB + ".*";
+/** Checks the files of a RocksDB, and keeps the mark of their damage. Thread-safe. */
+final class RocksFiles {
   private static final String CURRENT = "CURRENT";
   private static final String MANIFEST = "MANIFEST-\\d+";
   private static final String TABLE = ".*[.]sst";
@@ -45,48 +32,29 @@ public final class RocksFiles {
   private volatile Optional<String> damage = Optional.empty();
 
   /** The files that an open RocksDB relies on at one moment. */
-  record Live(String manifest, long manifestBytes, List<LiveFileMetaData> tables) {}
+  record Live(String manifest, long manifestBytes, List<StoredFile> tables) {}
 
   RocksFiles(Path directory, boolean isWritable) {
     this.directory = directory;
     this.isWritable = isWritable;
   }
 
-  /** Whether a directory holds flushed data. */
-  public static boolean hasTables(Path directory) {
-    return !filesIn(directory, TABLE).isEmpty();
-  }
-
-  private static Set<String> filesIn(Path directory, String regex) {
+  private Set<String> filesIn(String regex) {
     var names = directory.toFile().list((parent, name) -> name.matches(regex));
     return Set.copyOf(names == null ? List.of() : List.of(names));
   }
 
   Set<String> tablesAndManifests() {
-    return filesIn(directory, TABLE + "|" + MANIFEST);
+    return filesIn(TABLE + "|" + MANIFEST);
   }
 
-  /**
-   * Waits until only live tables are left of some files. RocksDB deletes a replaced table only
-   * after the scans and compactions that began before.
-   */
-  void awaitDeletion(Set<String> names, Supplier<Live> live, Waiter waiter) {
-    var obsolete = new HashSet<>(names);
-    waiter.until(
-        "RocksDB to delete its old files",
-        () -> {
-          live.get().tables().forEach(table -> obsolete.remove(table.fileName().substring(1)));
-          return Collections.disjoint(tablesAndManifests(), obsolete);
-        });
-  }
-
-  /** Why a directory is marked as damaged; empty if it is not. */
-  public static Optional<String> mark(Path directory) {
-    var file = directory.resolve(MARK);
+  /** Why the directory is marked as damaged; empty if it is not. */
+  private Optional<String> mark() {
+    var file = directory.resolve(StorageEngine.DAMAGE_MARK);
     try {
       return Files.exists(file) ? new ChecksummedFile(file).read() : Optional.empty();
     } catch (IOException e) {
-      return Optional.of("it has the file " + MARK);
+      return Optional.of("it has the file " + StorageEngine.DAMAGE_MARK);
     }
   }
 
@@ -99,9 +67,9 @@ public final class RocksFiles {
     damage = damage.or(() -> Optional.of(reason));
     var failure =
         new Damaged("The event store in [" + directory + "] is damaged: " + damage.get() + ".");
-    if (isFirst && isWritable && mark(directory).isEmpty()) {
+    if (isFirst && isWritable && mark().isEmpty()) {
       try {
-        new ChecksummedFile(directory.resolve(MARK)).write(reason);
+        new ChecksummedFile(directory.resolve(StorageEngine.DAMAGE_MARK)).write(reason);
       } catch (IOException e) {
         failure.addSuppressed(e);
       }
@@ -123,20 +91,24 @@ public final class RocksFiles {
             && rocks.getStatus() != null
             && rocks.getStatus().getCode() == Status.Code.Corruption
         ? damaged(cause.getMessage())
-        : new Failure(
-            "The event store in ["
-                + directory
-                + "] failed: "
-                + cause
-                + ". Check the disk, its free space and the permissions.",
-            cause);
+        : diskFailure(directory, cause);
+  }
+
+  static Failure diskFailure(Path path, Exception cause) {
+    return new Failure(
+        "The event store in ["
+            + path
+            + "] failed: "
+            + cause
+            + ". Check the disk, its free space and the permissions.",
+        cause);
   }
 
   /** Finds the damage with which RocksDB would delete sound tables, or blame the disk. */
   void checkBeforeOpening() throws IOException {
-    damage = mark(directory);
+    damage = mark();
     requireSound();
-    if (hasTables(directory) || Files.exists(directory.resolve(CURRENT))) {
+    if (!filesIn(TABLE).isEmpty() || Files.exists(directory.resolve(CURRENT))) {
       var manifest = currentManifest().orElseThrow(this::noManifest);
       if (new ManifestCheck(read(manifest)).hasWrongLength()) {
         throw damaged("a record of " + manifest + " has a wrong length");
@@ -164,69 +136,70 @@ public final class RocksFiles {
     }
   }
 
-  Optional<String> scrubPosition() {
-    try {
-      return new ChecksummedFile(directory.resolve(SCRUB))
-          .read()
-          .or(() -> filesIn(directory, SCRUB_OR_UNFINISHED).stream().findAny().map(name -> ""));
-    } catch (IOException e) {
-      return Optional.of("");
-    }
-  }
-
-  void saveScrubPosition(String text) {
-    try {
-      if (isWritable) {
-        new ChecksummedFile(directory.resolve(SCRUB)).write(text);
-      }
-    } catch (IOException e) {
-      deleteScrubPosition(); // The old text must not stay, and this works on a full disk too.
-    }
-  }
-
-  private void deleteScrubPosition() {
-    try {
-      for (var name : filesIn(directory, SCRUB_OR_UNFINISHED)) {
-        DataDirectory.deleteTree(directory.resolve(name));
-      }
-      DataDirectory.sync(directory);
-    } catch (IOException e) {
-      throw failure(e);
-    }
-  }
-
   /** RocksDB replaces files meanwhile, so a finding counts only if its file is still live. */
-  void verify(Supplier<Live> live, long lastTable, LongConsumer onVerified, IntConsumer throttle) {
+  void verifyManifest(Supplier<Live> live) {
     var before = live.get();
     try {
-      var isValid =
-          new ManifestCheck(read(before.manifest())).validBytes() >= before.manifestBytes();
+      var isValid = isValid(read(before.manifest()), before);
       var isNamed = currentManifest().isPresent();
       if (!(isValid && isNamed) && isMounted() && live.get().manifest().equals(before.manifest())) {
-        throw isNamed ? damaged(before.manifest() + " has a wrong checksum or size") : noManifest();
-      }
-      throttle.accept(Math.toIntExact(before.manifestBytes()));
-      var tables = new ArrayList<>(before.tables());
-      tables.removeIf(table -> numberOf(table) >= lastTable);
-      tables.sort(Comparator.comparingLong(RocksFiles::numberOf).reversed());
-      for (var table : tables) {
-        var name = Path.of(table.fileName()).getFileName();
-        var problem = problemOf(directory.resolve(name), table.fileChecksum(), throttle);
-        if (problem.isPresent()
-            && isMounted()
-            && live.get().tables().stream()
-                .anyMatch(it -> it.fileName().equals(table.fileName()))) {
-          throw damaged(name + " " + problem.get());
-        }
-        onVerified.accept(numberOf(table));
+        throw isNamed ? wrongManifest(before) : noManifest();
       }
     } catch (IOException e) {
       throw failure(e);
     }
   }
 
-  private static long numberOf(LiveFileMetaData table) {
-    return Long.parseLong(table.fileName().replaceAll("\\D", ""));
+  private static boolean isValid(byte[] manifest, Live live) {
+    return new ManifestCheck(manifest).validBytes() >= live.manifestBytes();
+  }
+
+  private Damaged wrongManifest(Live live) {
+    return damaged(live.manifest() + " has a wrong checksum or size");
+  }
+
+  void verify(StoredFile table, Supplier<Live> live) {
+    try {
+      var problem = problemOf(table);
+      if (problem.isPresent() && isMounted() && live.get().tables().contains(table)) {
+        throw damaged(table.name() + " " + problem.get());
+      }
+    } catch (IOException e) {
+      throw failure(e);
+    }
+  }
+
+  /**
+   * Links the tables into another directory, and copies the part of the MANIFEST that describes
+   * them. RocksDB must delete no file meanwhile.
+   */
+  List<StoredFile> linkInto(Path target, Live live, StoreFiles disk) {
+    byte[] manifest;
+    try {
+      manifest = Arrays.copyOf(read(live.manifest()), Math.toIntExact(live.manifestBytes()));
+    } catch (IOException e) {
+      throw failure(e);
+    }
+    if (!isValid(manifest, live) && isMounted()) {
+      throw wrongManifest(live);
+    }
+    var linked = new ArrayList<>(live.tables());
+    for (var table : live.tables()) {
+      if (disk.size(directory.resolve(table.name())).orElse(-1) != table.size() && isMounted()) {
+        throw damaged(table.name() + " is missing or has a wrong size");
+      }
+      disk.link(directory.resolve(table.name()), target.resolve(table.name()));
+    }
+    linked.add(write(disk, target.resolve(live.manifest()), manifest));
+    linked.add(write(disk, target.resolve(CURRENT), (live.manifest() + "\n").getBytes(UTF_8)));
+    disk.sync(target);
+    return linked;
+  }
+
+  private static StoredFile write(StoreFiles disk, Path file, byte[] content) {
+    disk.append(file, Bytes.wrap(content));
+    disk.sync(file);
+    return StoredFile.of(file.getFileName().toString(), content);
   }
 
   /** If the whole directory is gone, the missing files say nothing about the data. */
@@ -234,18 +207,13 @@ public final class RocksFiles {
     return Files.isDirectory(directory);
   }
 
-  /**
-   * @param checksum empty for a table that was written without one
-   */
-  private static Optional<String> problemOf(Path table, byte[] checksum, IntConsumer throttle)
-      throws IOException {
+  private Optional<String> problemOf(StoredFile table) throws IOException {
     var crc = new CRC32C();
     var buffer = new byte[READ_BYTES];
-    try (var in = Files.newInputStream(table)) {
+    try (var in = Files.newInputStream(directory.resolve(table.name()))) {
       try {
         for (var size = in.read(buffer); size >= 0; size = in.read(buffer)) {
           crc.update(buffer, 0, size);
-          throttle.accept(size);
         }
       } catch (IOException badSector) {
         return Optional.of("can't be read: " + badSector);
@@ -253,7 +221,7 @@ public final class RocksFiles {
     } catch (NoSuchFileException e) {
       return Optional.of("is missing");
     }
-    return checksum.length == 0 || ByteBuffer.wrap(checksum).getInt() == (int) crc.getValue()
+    return table.checksum() == (int) crc.getValue()
         ? Optional.empty()
         : Optional.of("has a wrong checksum");
   }

@@ -11,17 +11,16 @@ import org.rocksdb.ColumnFamilyOptions;
 import org.rocksdb.CompactRangeOptions;
 import org.rocksdb.CompressionType;
 import org.rocksdb.DBOptions;
-import org.rocksdb.Env;
 import org.rocksdb.EnvOptions;
 import org.rocksdb.FlushOptions;
 import org.rocksdb.IndexType;
 import org.rocksdb.InfoLogLevel;
 import org.rocksdb.IngestExternalFileOptions;
-import org.rocksdb.LRUCache;
+import org.rocksdb.MutableColumnFamilyOptions;
 import org.rocksdb.MutableDBOptions;
 import org.rocksdb.Options;
-import org.rocksdb.RocksMemEnv;
-import org.rocksdb.WriteBufferManager;
+import org.rocksdb.RocksDB;
+import org.rocksdb.RocksDBException;
 import org.rocksdb.WriteOptions;
 
 /** The configuration of RocksDB, and the native objects that it consists of. */
@@ -38,6 +37,10 @@ final class RocksOptions implements AutoCloseable {
 
   /** The newest first, so that each is closed before those that it refers to. */
   private final Deque<AbstractNativeReference> owned = new ArrayDeque<>();
+
+  private final SharedMemory memory;
+  private final boolean isWritable;
+  private SharedMemory.Share share;
 
   final Options database;
 
@@ -61,18 +64,19 @@ final class RocksOptions implements AutoCloseable {
           .setCanceled(false)
           .setBottommostLevelCompaction(CompactRangeOptions.BottommostLevelCompaction.kForce);
 
-  /**
-   * @param memoryBytes the limit for write buffers, indexes, filters and cached data together
-   */
-  RocksOptions(long memoryBytes, boolean isInMemory) {
-    var cache = own(new LRUCache(memoryBytes, 4, false, 0.5));
-    var bufferBytes = Math.min(memoryBytes / 4, 64 * MIB);
+  RocksOptions(SharedMemory memory, boolean isWritable) {
+    this.memory = memory;
+    this.isWritable = isWritable;
+    if (isWritable) {
+      memory.opened();
+    }
+    this.share = memory.share();
     var tables =
         new BlockBasedTableConfig()
             // A newer RocksDB may have defaults that the previous release can't read.
             .setFormatVersion(7)
             .setChecksumType(ChecksumType.kXXH3)
-            .setBlockCache(cache)
+            .setBlockCache(memory.cache)
             .setBlockSize(8 * 1024)
             .setFilterPolicy(own(new BloomFilter(10)))
             // Indexes and filters grow with the data, so they are cached in small parts as well.
@@ -80,24 +84,23 @@ final class RocksOptions implements AutoCloseable {
             .setIndexType(IndexType.kTwoLevelIndexSearch)
             .setPartitionFilters(true)
             .setPinTopLevelIndexAndFilter(true);
-    var env = isInMemory ? own(new RocksMemEnv(Env.getDefault())) : Env.getDefault();
-    // Charges the write buffers to the cache, so that one limit covers both.
-    var buffers = own(new WriteBufferManager(3 * bufferBytes, cache));
     // Block checksums leave parts of a table out. Java has no setter for checksums of whole files.
     var checksums = new Properties();
     checksums.setProperty("file_checksum_gen_factory", "FileChecksumGenCrc32cFactory");
-    // Each insert searches from the last one with the same range, kind of key, and slice.
+    // Each insert searches from the last one with the same key space, kind of key, and slice.
     var hints = new Properties();
-    hints.setProperty("memtable_insert_with_hint_prefix_extractor", "rocksdb.CappedPrefix.7");
+    hints.setProperty("memtable_insert_with_hint_prefix_extractor", "rocksdb.CappedPrefix.4");
     database =
         own(new Options(
                 own(DBOptions.getDBOptionsFromProps(checksums)),
                 own(ColumnFamilyOptions.getColumnFamilyOptionsFromProps(hints))))
-            .setEnv(env)
+            .setCreateIfMissing(isWritable)
             .setTableFormatConfig(tables)
             .setCompressionType(CompressionType.LZ4_COMPRESSION)
-            .setWriteBufferManager(buffers)
-            .setWriteBufferSize(bufferBytes)
+            .setWriteBufferManager(memory.buffers)
+            .setWriteBufferSize(share.bufferBytes())
+            // An idle database is charged one block, which is 1 MiB by default.
+            .setArenaBlockSize(64 * 1024)
             .setMaxWriteBufferNumber(3)
             // RocksDB does not use the hints for concurrent inserts.
             .setAllowConcurrentMemtableWrite(false)
@@ -105,7 +108,7 @@ final class RocksOptions implements AutoCloseable {
             .setMemtableWholeKeyFiltering(true)
             .setMemtablePrefixBloomSizeRatio(0.02)
             .setMaxBackgroundJobs(Math.max(2, Runtime.getRuntime().availableProcessors() / 2))
-            // Checkpoints flush small files; more of them share the cost of one merge.
+            // Snapshots flush small files; more of them share the cost of one merge.
             .setLevel0FileNumCompactionTrigger(8)
             .setTargetFileSizeBase(FILE_BYTES)
             // A compaction must fit into the reserve of a disk that is nearly full.
@@ -115,7 +118,7 @@ final class RocksOptions implements AutoCloseable {
             // The journal shares the disk; one large sync would delay its small ones.
             .setBytesPerSync(MIB)
             // The time to open the store must not grow with the number of its files.
-            .setMaxOpenFiles(2048)
+            .setMaxOpenFiles(share.openFiles())
             .setSkipStatsUpdateOnDbOpen(true)
             .setMaxManifestFileSize(MANIFEST_BYTES)
             // The level INFO logs keys, which no erasure would remove.
@@ -123,6 +126,17 @@ final class RocksOptions implements AutoCloseable {
             .setMaxLogFileSize(MIB)
             .setKeepLogFileNum(3)
             .setStatsDumpPeriodSec(0);
+  }
+
+  /** Follows the number of databases on the node. For one thread at a time. */
+  void adaptShare(RocksDB db) throws RocksDBException {
+    var current = memory.share();
+    if (!current.equals(share)) {
+      db.setOptions(
+          MutableColumnFamilyOptions.builder().setWriteBufferSize(current.bufferBytes()).build());
+      db.setDBOptions(MutableDBOptions.builder().setMaxOpenFiles(current.openFiles()).build());
+      share = current;
+    }
   }
 
   /** Makes each flush start a new MANIFEST. That lists all tables, so it is too costly to keep. */
@@ -159,5 +173,8 @@ final class RocksOptions implements AutoCloseable {
   @Override
   public void close() {
     owned.forEach(AbstractNativeReference::close);
+    if (isWritable) {
+      memory.closed();
+    }
   }
 }

@@ -8,7 +8,7 @@ import org.rocksdb.RocksDBException;
 import org.rocksdb.Slice;
 import org.rocksdb.Status;
 
-/** One pass of an iterator. The bounds include the number of the range; the visited keys do not. */
+/** One pass of an iterator. The bounds begin with their key space; the visited keys do not. */
 record RocksScan(byte[] from, byte[] to, boolean fillsCache, int maxSkipped, boolean isBackward) {
   static final int NO_LIMIT = 0;
 
@@ -47,9 +47,7 @@ record RocksScan(byte[] from, byte[] to, boolean fillsCache, int maxSkipped, boo
       var buffer = new byte[BUFFER_BYTES];
       for (; iterator.isValid(); step.run()) {
         var keySize = iterator.key(buffer);
-        var key =
-            Arrays.copyOfRange(
-                keySize > BUFFER_BYTES ? iterator.key() : buffer, Integer.BYTES, keySize);
+        var key = Arrays.copyOfRange(keySize > BUFFER_BYTES ? iterator.key() : buffer, 1, keySize);
         var valueSize = iterator.value(buffer);
         var value = valueSize > BUFFER_BYTES ? iterator.value() : Arrays.copyOf(buffer, valueSize);
         if (!visitor.test(key, value)) {

@@ -1,115 +1,112 @@
 package io.pekkoraft.internal.eventstore.rocksdb;
 
-import io.pekkoraft.internal.common.util.Waiter;
+import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 import java.util.function.BiConsumer;
 import java.util.function.BiPredicate;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
-import java.util.function.IntConsumer;
-import java.util.function.LongConsumer;
 
 /**
- * Numbered ranges, each a map of bytes that is sorted as unsigned bytes. The store has no
- * write-ahead log: a crash keeps the writes and drops up to some moment at or after the start of
- * the last completed {@link #flush}.
+ * The database of one replica: three maps of bytes, each sorted as unsigned bytes. It has no
+ * write-ahead log: a crash keeps the writes up to some moment at or after the start of the last
+ * completed {@link #flush}.
  *
- * <p>Thread-safe. All methods block, and throw a {@link Failure} if the disk fails or the store is
- * closed.
+ * <p>Thread-safe. All methods block, and throw a {@link Failure} if the disk fails or the database
+ * is closed.
  */
 public interface StorageEngine extends AutoCloseable {
   /** The name of the store's directory within the data directory. */
   String DIRECTORY = "state";
 
-  /** Atomically writes the changes that {@code content} makes. */
+  /** The file in a database's directory that says why it is {@link Damaged}. */
+  String DAMAGE_MARK = "DAMAGED";
+
+  /** The ordinal of a key space is stored, as the first byte of its keys. */
+  enum KeySpace {
+    /** One key, which says to which group and batch the data belongs. */
+    RECORD,
+
+    /** The state of the group. */
+    DATA,
+
+    /** The latest batches, for readers that need each change. */
+    BATCHES
+  }
+
+  /** Atomically writes the changes that {@code content} makes. For one thread at a time. */
   void write(Consumer<Changes> content);
 
-  /** Begins a table with keys of a range. Close it in any case. */
-  Table newTable(int range);
+  /** Begins a table with keys of {@link KeySpace#DATA}. Close it in any case. */
+  Table newTable();
 
   /** The current content, which later writes do not change. */
   View view();
 
-  /** The current value of a key. */
-  default Optional<byte[]> get(int range, byte[] key) {
-    try (var view = view()) {
-      return view.get(range, key);
-    }
-  }
-
-  /** Visits all keys of a range with their values, in ascending order. */
-  default void forEach(int range, BiConsumer<byte[], byte[]> visitor) {
-    try (var view = view()) {
-      view.scan(
-          range,
-          new byte[0],
-          Optional.empty(),
-          (key, value) -> {
-            visitor.accept(key, value);
-            return true;
-          });
-    }
-  }
-
-  /** The ranges that have a key, in ascending order. */
-  List<Integer> ranges();
-
   /** Makes all earlier writes durable. */
   void flush();
 
-  /** About how many bytes of the disk a range takes. Reads none of its data. */
-  long estimateSize(int range);
-
-  /** Like {@link #estimateSize(int)}, for the keys before {@code end}; 0 if that is not known. */
-  default long estimateSize(int range, byte[] end) {
-    return 0;
-  }
-
-  /** Deletes all keys of a range. */
-  void drop(int range);
-
-  /** Frees the disk space of the deleted keys of these ranges that no view needs. */
-  void compact(Set<Integer> ranges);
-
   /**
-   * Returns when no file has a key or value of these ranges that was deleted or replaced before the
-   * call. Rewrites the ranges, and waits for the views that are open now.
-   */
-  void eraseDeleted(Set<Integer> ranges, Waiter waiter);
-
-  /**
-   * Reads all files, past the engine's cache, and compares their checksums.
+   * Fills an empty directory with a database that has all flushed writes, and syncs it. The tables
+   * are hard links, so it takes no longer for much data than for little. Writes go on meanwhile.
    *
-   * @param throttle gets the size of each read, and may pause or throw
+   * @return all its files. The checksum of a table is the one from the time when it was written
    */
-  default void verify(IntConsumer throttle) {
-    verify(Long.MAX_VALUE, table -> {}, throttle);
-  }
+  List<StoredFile> checkpoint(Path target);
 
-  /**
-   * Like {@link #verify(IntConsumer)}, for the tables with a number below {@code lastTable}. It
-   * reads the newest first, so new tables can't keep interrupted calls from ending.
-   *
-   * @param onVerified gets the number of each table that it has passed
-   */
-  default void verify(long lastTable, LongConsumer onVerified, IntConsumer throttle) {}
+  /** About how many bytes of the disk a key space takes. Reads none of its data. */
+  long estimateSize(KeySpace space);
 
   /** What all tables hold, including values that await a compaction. Opens each table. */
-  default Size size() {
-    return new Size(0, 0, 0);
+  Size size();
+
+  /** Frees the disk space of the deleted keys that no view needs. */
+  void compact(KeySpace space);
+
+  /** Returns a test of whether all views that are open now have been closed. */
+  BooleanSupplier whenViewsEnd();
+
+  /**
+   * Rewrites all files without the keys and values that are deleted or replaced, unless an open
+   * view can see them. That takes as long as a compaction of all data.
+   *
+   * @return a test of whether the former files are gone
+   */
+  BooleanSupplier rewrite();
+
+  /** The tables that the database relies on now, the oldest first. */
+  List<StoredFile> tables();
+
+  /**
+   * Reads a table, past the cache, and compares its checksum. Does nothing if it is not one of the
+   * {@link #tables}.
+   *
+   * @throws Damaged if it is wrong
+   */
+  void verify(StoredFile table);
+
+  /**
+   * Checks the files that list the tables.
+   *
+   * @throws Damaged if they are wrong
+   */
+  void verifyManifest();
+
+  /** Checks all files. */
+  default void verify() {
+    verifyManifest();
+    tables().forEach(this::verify);
   }
 
-  /** The saved text, if there is one. It is "" if it can't be read. */
-  default Optional<String> scrubPosition() {
-    return Optional.empty();
-  }
-
-  /** Durably replaces that text, or else deletes it. An engine without files does not keep it. */
-  default void saveScrubPosition(String text) {}
-
-  /** Records damage that checksums can't show. All later calls fail with {@link Damaged}. */
-  void markDamaged(String reason);
+  /**
+   * Records damage that checksums can't show. All later calls fail.
+   *
+   * @return the exception for the caller to throw
+   */
+  Damaged markDamaged(String reason);
 
   /** Waits for running calls and ends all views. Unflushed writes may be lost. Idempotent. */
   @Override
@@ -119,14 +116,17 @@ public interface StorageEngine extends AutoCloseable {
 
   /** Puts and deletes, which take effect in their order. */
   interface Changes {
-    void put(int range, byte[] key, byte[] value);
+    void put(KeySpace space, byte[] key, byte[] value);
 
-    void delete(int range, byte[] key);
+    void delete(KeySpace space, byte[] key);
+
+    /** Deletes the keys before {@code end}. Each such deletion slows the reads until a flush. */
+    void deleteBefore(KeySpace space, byte[] end);
   }
 
   /**
-   * A sorted table: a file that is built beside the store, and then joins it as it is. That spares
-   * bulk data the write buffer and the compactions. A crash deletes an unfinished table.
+   * A sorted table: a file that is built beside the database, and then joins it as it is. That
+   * spares bulk data the write buffer and the compactions. A crash deletes an unfinished table.
    *
    * <p>Any thread may close it, after which the other methods do nothing.
    */
@@ -134,8 +134,11 @@ public interface StorageEngine extends AutoCloseable {
     /** Appends the keys and values that {@code content} passes on. All keys must ascend. */
     void add(Consumer<BiConsumer<byte[], byte[]>> content);
 
+    /** Puts all keys into another database of the same kind. No keys can be added afterwards. */
+    void copyTo(StorageEngine other);
+
     /**
-     * Atomically puts all keys into the store, and closes the table. They are durable at once,
+     * Atomically puts all keys into the database, and closes the table. They are durable at once,
      * although a crash may still lose earlier writes.
      */
     void ingest();
@@ -147,23 +150,24 @@ public interface StorageEngine extends AutoCloseable {
 
   /** The content at one moment. For one thread at a time. */
   interface View extends AutoCloseable {
-    Optional<byte[]> get(int range, byte[] key);
+    Optional<byte[]> get(KeySpace space, byte[] key);
 
     /** The values in the order of their keys. */
-    default List<Optional<byte[]>> multiGet(int range, List<byte[]> keys) {
-      return keys.stream().map(key -> get(range, key)).toList();
+    default List<Optional<byte[]>> multiGet(KeySpace space, List<byte[]> keys) {
+      return keys.stream().map(key -> get(space, key)).toList();
     }
 
     /**
      * Visits keys in ascending order, while {@code visitor} returns true.
      *
-     * @param to the first key that is not visited; empty for a bulk read to the end of the range,
-     *     which does not displace cached data
+     * @param to the first key that is not visited; empty for a bulk read to the end of the key
+     *     space, which does not displace cached data
      */
-    void scan(int range, byte[] from, Optional<byte[]> to, BiPredicate<byte[], byte[]> visitor);
+    void scan(
+        KeySpace space, byte[] from, Optional<byte[]> to, BiPredicate<byte[], byte[]> visitor);
 
     /** Like {@link #scan}, in descending order. */
-    void scanBackward(int range, byte[] from, byte[] to, BiPredicate<byte[], byte[]> visitor);
+    void scanBackward(KeySpace space, byte[] from, byte[] to, BiPredicate<byte[], byte[]> visitor);
 
     /**
      * Like {@link #scan}, but may give up, and then returns false.
@@ -172,9 +176,20 @@ public interface StorageEngine extends AutoCloseable {
      *     a row; at least 1
      */
     default boolean tryScan(
-        int range, byte[] from, byte[] to, int maxSkipped, BiPredicate<byte[], byte[]> visitor) {
-      scan(range, from, Optional.of(to), visitor);
+        KeySpace space,
+        byte[] from,
+        byte[] to,
+        int maxSkipped,
+        BiPredicate<byte[], byte[]> visitor) {
+      scan(space, from, Optional.of(to), visitor);
       return true;
+    }
+
+    /** The first key that is not smaller than {@code from}, with its value. */
+    default Optional<Map.Entry<byte[], byte[]>> ceiling(KeySpace space, byte[] from) {
+      var found = new ArrayList<Map.Entry<byte[], byte[]>>();
+      scan(space, from, Optional.empty(), (key, value) -> !found.add(Map.entry(key, value)));
+      return found.stream().findFirst();
     }
 
     @Override
@@ -190,7 +205,7 @@ public interface StorageEngine extends AutoCloseable {
     }
   }
 
-  /** The stored data is wrong. The engine stays unusable, also after a restart. */
+  /** The stored data is wrong. The database stays unusable, also after a restart. */
   final class Damaged extends Failure {
     private static final long serialVersionUID = 1L;
 

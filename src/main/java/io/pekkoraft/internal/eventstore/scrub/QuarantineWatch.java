@@ -38,10 +38,17 @@ final class QuarantineWatch {
 
   /** Blocks. */
   void check() {
-    var names = quarantine.names();
-    var outvoted = quarantine.outvoted();
+    var entries = quarantine.entries();
+    var names = entries.stream().map(Quarantine.Entry::name).toList();
+    var outvoted =
+        entries.stream().filter(Quarantine.Entry::isOutvoted).map(Quarantine.Entry::name).toList();
     status.setOutvoted(outvoted);
-    status.update("engine", quarantine.problem(without(names, refilled)));
+    status.update(
+        "engine",
+        entries.stream()
+            .filter(it -> !refilled.contains(it.name()))
+            .findAny()
+            .map(Quarantine.Entry::problem));
     if (!refilled.containsAll(outvoted) && areAllSafe.test(false)) {
       refilled = names;
     }

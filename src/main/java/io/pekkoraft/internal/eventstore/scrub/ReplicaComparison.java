@@ -1,7 +1,6 @@
 package io.pekkoraft.internal.eventstore.scrub;
 
 import io.pekkoraft.PeerId;
-import io.pekkoraft.internal.common.clock.ClusterClock;
 import io.pekkoraft.internal.common.util.Bytes;
 import io.pekkoraft.internal.eventstore.replica.HeldViews;
 import io.pekkoraft.internal.eventstore.replica.NodeStore;
@@ -127,12 +126,14 @@ final class ReplicaComparison {
     var atStart = closedView(group, own.get());
     var verdict =
         compareFrom(
-            atStart.soundBefore(),
+            Bytes.EMPTY,
             from -> compareSpan(group, own.get(), from, SPAN_BYTES),
             throttle,
-            atStart::setSoundBefore);
+            key -> {});
     if (verdict == Verdict.SOUND) {
-      atStart.confirmCopy();
+      NodeStore.get(system)
+          .replica(Placement.groupName(group), own.get())
+          .confirm(atStart.generation(), Instant.now());
     }
     return verdict;
   }
@@ -227,15 +228,17 @@ final class ReplicaComparison {
       // A follower that lags would delay each span until the timeout.
       var verdict = judge.apply(digest, await(calls, confirm).values());
       if (verdict == Verdict.OUTVOTED) {
-        store.markOutvoted(
-            view,
-            "the data of "
-                + name
-                + "/"
-                + own
-                + " differs from that of the majority at batch "
-                + batch,
-            Instant.ofEpochMilli(ClusterClock.get(system).baselineMicros() / 1000));
+        store
+            .replica(name, own)
+            .markDamaged(
+                view.generation(),
+                "the data of "
+                    + name
+                    + "/"
+                    + own
+                    + " differs from that of the majority at batch "
+                    + batch,
+                true);
       }
       // This node may have to read as much for each of the others.
       return new Span(verdict, digest.cost() * (pins.size() + 1), digest.nextKey());

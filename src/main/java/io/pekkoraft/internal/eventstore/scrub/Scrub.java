@@ -121,10 +121,8 @@ public final class Scrub {
         placement.node().map(node -> new ReplicaComparison(system, placement, node, threads));
     this.exporters = Executors.newCachedThreadPool(this::newThread);
     settings.interval().ifPresent(interval -> startPasses(settings, interval));
-    NodeStore.get(system)
-        .quarantine()
-        .map(it -> new QuarantineWatch(system, placement, it))
-        .ifPresent(watch -> threads.execute(() -> repeatWatch(watch::check, this::pause)));
+    var watch = new QuarantineWatch(system, placement, NodeStore.get(system).quarantine());
+    threads.execute(() -> repeatWatch(watch::check, this::pause));
     // No interrupts: they would close the file channels that a thread is using.
     system
         .classicSystem()

@@ -1,6 +1,6 @@
 package io.pekkoraft.internal.eventstore.replica;
 
-import static io.pekkoraft.Futures.awaitUntil;
+import static io.pekkoraft.internal.eventstore.rocksdb.StorageEngine.KeySpace.RECORD;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -9,36 +9,23 @@ import io.pekkoraft.PeerId;
 import io.pekkoraft.admin.GroupId;
 import io.pekkoraft.internal.common.clock.ClockReading;
 import io.pekkoraft.internal.common.util.Bytes;
+import io.pekkoraft.internal.common.util.SystemClock;
 import io.pekkoraft.internal.eventstore.BitFlips;
 import io.pekkoraft.internal.eventstore.Offsets;
 import io.pekkoraft.internal.eventstore.replica.ReplicaCommand.Batch;
-import io.pekkoraft.internal.eventstore.rocksdb.RocksEngine;
-import io.pekkoraft.internal.eventstore.rocksdb.RocksFiles;
+import io.pekkoraft.internal.eventstore.rocksdb.LocalFiles;
 import io.pekkoraft.internal.raft.persistence.DiskState;
 import io.pekkoraft.internal.raft.rules.snapshot.Checksum;
-import io.pekkoraft.internal.raft.rules.snapshot.CopyCursor;
-import io.pekkoraft.testkit.SimulatedEngine;
+import io.pekkoraft.testkit.SimulatedFiles;
+import io.pekkoraft.testkit.SimulatedStore;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
-import java.util.Base64;
 import java.util.List;
-import java.util.Optional;
 import java.util.Queue;
-import java.util.Random;
-import java.util.Set;
-import java.util.concurrent.ArrayBlockingQueue;
-import java.util.concurrent.FutureTask;
-import java.util.function.LongSupplier;
-import java.util.function.Supplier;
-import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.DisplayName;
-import org.junit.jupiter.api.Nested;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -51,17 +38,35 @@ class NodeStoreTest {
 
   private boolean failsWrites;
   private boolean failsReads;
-  private final SimulatedEngine files =
-      new SimulatedEngine(() -> 0, () -> failsWrites, () -> failsReads);
+  private final SimulatedFiles files =
+      new SimulatedFiles(() -> 0, () -> failsWrites, () -> failsReads);
   private final Queue<Runnable> writerThread = new ArrayDeque<>();
+  private long spareBytes = 1;
   private NodeStore store = restart();
 
   private NodeStore restart() {
     writerThread.clear();
+    files.losePower();
     return new NodeStore(
-        files::open,
+        files,
+        SimulatedStore.DIRECTORY,
         new NodeStore.Environment(
-            writerThread::add, workload -> Runnable::run, 10_000, () -> 1, bytes -> {}));
+            writerThread::add,
+            workload -> Runnable::run,
+            10_000,
+            () -> spareBytes,
+            SystemClock.JDK));
+  }
+
+  private static NodeStore realStore(Path dataDirectory) {
+    return new NodeStore(
+        new LocalFiles(16 << 20),
+        dataDirectory.resolve("state"),
+        NodeStore.Environment.on(Runnable::run));
+  }
+
+  private Replica replica(String peer) {
+    return store.replica("g", PeerId.of(peer));
   }
 
   private void runWriter() {
@@ -82,7 +87,7 @@ class NodeStoreTest {
     }
 
     Run(String peer, GroupId group) {
-      disk = store.attach("g", PeerId.of(peer));
+      disk = replica(peer).attach();
       replica = store.replica("g", PeerId.of(peer));
       disk.start(group, this);
     }
@@ -157,22 +162,23 @@ class NodeStoreTest {
   }
 
   @Test
-  @DisplayName(
-      "a failed write stops all peers, and no checkpoint or read relies on the lost batches")
+  @DisplayName("a failed write stops its peer, and no snapshot or read relies on the lost batches")
   void failedWrite() {
     var p1 = new Run("p1").put("a", 1);
     runWriter();
     var p2 = new Run("p2").put("b", 1);
+    runWriter();
+    p1.put("a", 2);
     failsWrites = true;
     runWriter();
     failsWrites = false;
     var restarted = new Run("p1");
 
-    assertThat(p1.notifications)
-        .containsExactly("The simulated event store failed.")
-        .isEqualTo(p2.notifications);
+    assertThat(p1.notifications).containsExactly("The simulated event store failed.");
+    assertThat(p2.notifications).isEmpty();
+    assertThat(p2.content()).containsExactly("b=1");
     assertThatThrownBy(p1.disk::flush).isInstanceOf(StoreException.class);
-    assertThatThrownBy(p1::content).hasMessageContaining("not yet batch 1");
+    assertThatThrownBy(p1::content).hasMessageContaining("not yet batch 2");
     assertThat(restarted.put("a", 1).content()).containsExactly("a=1");
     assertThat(restarted.notifications).isEmpty();
   }
@@ -209,31 +215,36 @@ class NodeStoreTest {
 
     assertThatThrownBy(new Run("p1", GroupId.of(8))::content)
         .hasMessageContaining("belongs to the group");
+    assertThat(new Run("p1").content()).containsExactly("a=1");
     assertThatThrownBy(new Run("p1").put("b", 1).put("c", 1)::content)
         .hasMessageContaining("other batches");
-    assertThat(new Run("p1").content()).containsExactly("a=1");
+    assertThat(replica("p1").problem()).as("of the data, which stays in place").isPresent();
   }
 
-  @Test
-  @DisplayName("a store with other batches than its log or checkpoint is damaged before any read")
-  void divergedData() throws IOException {
+  @ParameterizedTest
+  @ValueSource(strings = {"log", "snapshot"})
+  @DisplayName("a store with other batches than its log or snapshot is damaged before any read")
+  void divergedData(String refutedBy) throws IOException {
     new Run("p1").put("a", 1).disk.flush();
-    var other = new Run("p1");
+    var run = new Run("p1");
     runWriter();
-    assertThatThrownBy(other.put("b", 1)::content).hasMessageContaining("is damaged");
+    if (refutedBy.equals("log")) {
+      run.put("b", 1);
+    } else {
+      run.fence = new Run("p2").put("b", 1).fence;
+      run.disk.requireStored(run.fence);
+    }
 
-    var restarted = new Run("p1");
-    restarted.disk.requireStored(other.fence);
-    restarted.fence = other.fence;
-    assertThatThrownBy(restarted.put("c", 1)::content).hasMessageContaining("is damaged");
+    assertThatThrownBy(run.put("c", 1)::content).hasMessageContaining("other batches");
+    assertThatThrownBy(() -> restart().open()).hasMessageContaining("is damaged");
   }
 
   @Test
-  @DisplayName("peers pause while the queue is full, and are told when it is not")
+  @DisplayName("peers pause while their share of the queue is full, and are told when it is not")
   void backPressure() {
     var p1 = new Run("p1").put("a", 5000);
     assertThat(p1.disk.isLagging()).isFalse();
-    new Run("p2").put("a", 5000);
+    new Run("p2");
     assertThat(p1.disk.isLagging()).isTrue();
 
     runWriter();
@@ -258,7 +269,7 @@ class NodeStoreTest {
     store.erase("g", PeerId.of("p1"));
 
     assertThat(second).isCompletedExceptionally();
-    assertThat(files.open().ranges()).containsExactly(ErasureMarks.RANGE);
+    assertThat(files.listDirectories(SimulatedStore.DIRECTORY)).isEmpty();
   }
 
   @Test
@@ -320,360 +331,150 @@ class NodeStoreTest {
     assertThatThrownBy(() -> view.page(Bytes.EMPTY, 50)).hasMessageContaining("is closed");
   }
 
-  @ParameterizedTest
-  @ValueSource(booleans = {false, true})
-  @DisplayName(
-      "a quiet node frees the space of an erased replica that a backup has held, also after a"
-          + " restart")
-  void freesHeldSpace(boolean restarts, @TempDir Path directory) throws IOException {
-    Supplier<NodeStore> open =
-        () ->
-            new NodeStore(
-                () -> RocksEngine.open(directory, 16 << 20),
-                NodeStore.Environment.on(Runnable::run));
-    var value = new byte[1 << 20];
-    new Random(1).nextBytes(value);
-    store = open.get();
-    try {
-      var p1 = new Run("p1");
-      for (byte key = 0; key < 4; key++) {
-        p1.apply(Mutations.builder().put(new byte[] {key}, value).build());
-      }
-      new Run("p2").put("a", 1).disk.flush();
-      try (var backup = store.pin("g", PeerId.of("p2"))) {
-        store.erase("g", PeerId.of("p1"));
-        store.reclaimSpace(() -> 0);
-        assertThat(tableBytes(directory))
-            .as("while %s is open", backup)
-            .isGreaterThan(value.length);
-      }
-      if (restarts) {
-        store.close();
-        store = open.get();
-        store.open();
-      }
-
-      store.reclaimSpace(Duration.ofMinutes(1)::toNanos);
-    } finally {
-      store.close();
-    }
-    assertThat(tableBytes(directory)).isLessThan(value.length);
-  }
-
-  private static long tableBytes(Path directory) throws IOException {
-    return BitFlips.files(directory, ".*sst").stream()
-        .mapToLong(file -> file.toFile().length())
-        .sum();
-  }
-
-  @ParameterizedTest
-  @ValueSource(strings = {"read", "compaction"})
-  @DisplayName(
-      "damage stops all peers and backups, and the files stay, in place if they are the only copy")
-  void damage(String finder, @TempDir Path directory) throws IOException {
-    var quarantine = new Quarantine(directory.resolve("state"), () -> 0);
-    try (var real = storeWith(quarantine)) {
+  @Test
+  @DisplayName("the space of an erased replica is free at once, also if a view of it is open")
+  void freesSpace(@TempDir Path directory) {
+    try (var real = realStore(directory)) {
       store = real;
-      var p1 = new Run("p1").put("a", 10_000).put("b", 5_000_000);
+      var run = new Run("p1").put("a", 1);
+      run.disk.flush();
+      var view = store.pin("g", PeerId.of("p1"));
+
+      store.erase("g", PeerId.of("p1"));
+
+      assertThatThrownBy(() -> view.page(Bytes.EMPTY, 1)).hasMessageContaining("is closed");
+      assertThatThrownBy(() -> run.put("b", 1).disk.view(true)).isInstanceOf(StoreException.class);
+      assertThat(BitFlips.files(directory, "g.p1")).isEmpty();
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"read", "compaction", "scrub"})
+  @DisplayName(
+      "damage stops only its replica, whose files stay, in place if they are the only copy")
+  void damage(String finder, @TempDir Path directory) throws IOException {
+    try (var real = realStore(directory)) {
+      store = real;
+      var p1 = new Run("p1").put("a", 10_000).put("b", 1_000_000);
       var p2 = new Run("p2").put("a", 1);
-      new Run("p3").put("a", 1).disk.flush();
-      var backup = store.pin("g", PeerId.of("p2"));
-      BitFlips.flipMiddle(BitFlips.files(directory, ".*sst").get(0));
-      store.erase("g", PeerId.of("p3"));
+      replica("p1").createCheckpoint(Checkpoint.Purpose.COPY);
+      var export = store.pin("g", PeerId.of("p1"));
+      var table = replica("p1").tables().get(0);
+      BitFlips.flipMiddle(BitFlips.files(directory, table.name()).get(0));
+      p1.deleteAt(DELETED);
 
-      assertThatThrownBy(finder.equals("read") ? p1::content : () -> store.reclaimSpace(() -> 0))
+      assertThatThrownBy(
+              () -> {
+                switch (finder) {
+                  case "read" -> p1.content();
+                  case "compaction" -> replica("p1").compactDeletions(false);
+                  default -> replica("p1").verify(table);
+                }
+              })
           .hasMessageContaining("is damaged");
-      assertThat(p2.notifications).singleElement().asString().contains("is damaged");
-      assertThatThrownBy(() -> backup.page(Bytes.EMPTY, 1)).hasMessageContaining("is damaged");
-      assertThatThrownBy(store::open).hasMessageContainingAll("No other node", "Restore a backup");
-      assertThat(quarantine.names()).isEmpty();
 
-      quarantine.enableIf(() -> true);
+      assertThat(p1.notifications).singleElement().asString().contains("is damaged");
+      assertThat(p2.put("b", 1).content()).hasSize(2);
+      assertThatThrownBy(() -> export.page(Bytes.EMPTY, 1)).hasMessageContaining("is damaged");
+      assertThatThrownBy(store::open).hasMessageContainingAll("No other node", "Restore a backup");
+      assertThat(store.quarantine().entries()).isEmpty();
+
+      store.quarantine().enableIf(() -> true);
       var machine = new ReplicaStateMachine();
       var restarted = (ReplicaBinding) machine.attach(store, "g", PeerId.of("p1"));
       assertThatThrownBy(() -> restarted.requireStored(p1.fence))
           .hasMessageContaining("has lost data");
-      assertThat(RocksFiles.hasTables(directory.resolve(quarantine.names().get(0)))).isTrue();
+      var kept = store.quarantine().entries().get(0);
+      assertThat(directory.resolve(kept.name()).resolve(table.name())).exists();
+      assertThat(kept.isOutvoted()).isFalse();
+      assertThat(BitFlips.files(directory, "checkpoint-.*")).as("which share the files").isEmpty();
       assertThatThrownBy(() -> machine.reassignTo(GroupId.of(8))).hasMessageContaining("last copy");
     }
   }
 
   @Test
-  @DisplayName(
-      "an outvoted engine is kept with its pending erasure, across restarts, until it is released")
-  void outvoted(@TempDir Path directory) {
-    var quarantine = new Quarantine(directory.resolve("state"), () -> 0);
-    quarantine.enableIf(() -> true);
-    try (var real = storeWith(quarantine)) {
-      store = real;
-      new Run("p1").put("a", 1);
-      new Run("p2").put("a", 1);
-      store.erase("g", PeerId.of("p2"));
-      var since = store.pendingErasure().orElseThrow().since();
-      try (var view = store.pin("g", PeerId.of("p1"))) {
-        store.markOutvoted(view, "it differs", Instant.now());
-      }
-
-      var pending = store.pendingErasure().orElseThrow();
-      assertThat(pending.since()).isEqualTo(since);
-      assertThat(pending.hasDroppedReplica()).as("which would be due within minutes").isFalse();
-      var restarted = new Quarantine(directory.resolve("state"), () -> 0);
-      assertThat(restarted.outvoted()).hasSize(1).isEqualTo(restarted.release("A test"));
-      assertThat(restarted.outvoted()).isEmpty();
-    }
-  }
-
-  @Test
-  @DisplayName("the slower of two verdicts does not mark the engine that replaces the outvoted one")
-  void outvotedTwice(@TempDir Path directory) throws Exception {
-    var quarantine = new Quarantine(directory.resolve("state"), () -> 0);
-    quarantine.enableIf(() -> true);
-    try (var real = storeWith(quarantine)) {
-      store = real;
-      new Run("p1").put("a", 1);
-      var view = closedView("p1");
-      Runnable verdict = () -> store.markOutvoted(view, "it differs", DELETED);
-      var slower = new FutureTask<Void>(verdict, null);
-      var thread = new Thread(slower);
-
-      synchronized (view.database()) {
-        thread.start();
-        awaitUntil(() -> thread.getState() == Thread.State.BLOCKED);
-        verdict.run();
-        store.open();
-      }
-
-      assertThatThrownBy(slower::get).hasCauseInstanceOf(StoreException.class);
-      assertThat(quarantine.outvoted()).hasSize(1);
-      assertThat(directory.resolve("state/OUTVOTED")).doesNotExist();
-    }
-  }
-
-  @Test
-  @DisplayName("a verdict leaves no mark in a directory that the store has closed")
-  void outvotedAfterClosing(@TempDir Path directory) {
-    PinnedView view;
-    try (var real = storeWith(new Quarantine(directory.resolve("state"), () -> 0))) {
-      store = real;
-      new Run("p1").put("a", 1);
-      view = closedView("p1");
-    }
-
-    assertThatThrownBy(() -> store.markOutvoted(view, "it differs", DELETED))
-        .hasMessageContaining("is closed");
-
-    assertThat(directory.resolve("state/OUTVOTED")).doesNotExist();
-  }
-
-  private static NodeStore storeWith(Quarantine quarantine) {
-    return new NodeStore(
-        () -> quarantine.open(path -> RocksEngine.open(path, 16 << 20)),
-        Optional.of(quarantine),
-        NodeStore.Environment.on(Runnable::run));
-  }
-
-  @Test
-  @DisplayName(
-      "a copy stays one across batches and restarts, until a comparison of that copy confirms it")
-  void copyHasNoVote() {
-    var source = new Run("p1").put("a", 1);
-    copy(source, new Run("p2"));
-    var compared = closedView("p2");
-    copy(source.put("b", 1), new Run("p2"));
-    compared.confirmCopy();
-    var follower = new Run("p2").put("a", 1).put("b", 1).put("c", 1);
-    follower.disk.flush();
-
+  @DisplayName("an outvoted database is kept across restarts, until it is released")
+  void outvoted() {
+    new Run("p1").put("a", 1).disk.flush();
+    replica("p1").markDamaged(replica("p1").generation(), "it differs", true);
     store = restart();
-    new Run("p1");
-    new Run("p2");
-    assertThat(closedView("p1").isCopy()).isFalse();
-    assertThat(closedView("p2").isCopy()).isTrue();
-    closedView("p2").confirmCopy();
-    assertThat(closedView("p2").isCopy()).isFalse();
+    store.quarantine().enableIf(() -> true);
+    store.open();
+    store = restart();
+
+    var kept = store.quarantine().entries().get(0);
+    assertThat(kept.problem()).contains("it differs", "state/g.p1/damaged-");
+    assertThat(store.quarantine().release("A test")).containsExactly(kept.name());
+    assertThat(store.quarantine().entries()).singleElement().matches(it -> !it.isOutvoted());
+    store.quarantine().delete(kept.name());
+    assertThat(store.quarantine().entries()).isEmpty();
+  }
+
+  @Test
+  @DisplayName("a late verdict marks neither the next database, nor one that the store has closed")
+  void lateVerdict() {
+    store.quarantine().enableIf(() -> true);
+    new Run("p1").put("a", 1).content();
+    var outvoted = replica("p1").generation();
+    replica("p1").markDamaged(outvoted, "it differs", true);
+    var next = new Run("p1").put("a", 1);
+    next.content();
+
+    replica("p1").markDamaged(outvoted, "it differs", true);
+    var current = replica("p1").generation();
+    store.close();
+
+    assertThatThrownBy(() -> replica("p1").markDamaged(current, "it differs", true))
+        .hasMessageContaining("is closed");
+    assertThat(next.notifications).isEmpty();
+    assertThat(files.allFiles().keySet()).filteredOn(it -> it.endsWith("OUTVOTED")).hasSize(1);
   }
 
   @Test
   @DisplayName(
-      "a replica whose record is missing is not taken for an interrupted copy, and keeps its data")
+      "a replica whose record is missing is not taken for an empty one, and keeps its data")
   void missingRecord() {
     new Run("p1").put("a", 1).disk.flush();
-    var engine = files.open();
-    var range = StoredReplica.listAll(engine).get("g/p1").range();
-    engine.write(changes -> changes.delete(StoredReplica.CATALOG, StoredReplica.key("g/p1")));
+    var engine = StoreDamage.engineOf(replica("p1"));
+    engine.write(changes -> changes.delete(RECORD, new byte[0]));
     engine.flush();
+    var before = files.allFiles().keySet();
 
-    assertThatThrownBy(() -> restart().open()).hasMessageContaining("names no replica");
-    assertThat(files.open().ranges()).contains(range);
+    assertThatThrownBy(() -> restart().open()).hasMessageContaining("no record");
+    assertThat(files.allFiles()).containsKeys(before.toArray(Path[]::new));
   }
 
-  private static void copy(Run source, Run target) {
-    source.disk.flush();
-    var cursor = Optional.<CopyCursor>empty();
-    while (target.disk.storePart(source.disk.readPart(Bytes.EMPTY, cursor, 1000))
-        instanceof DiskState.Copy.Partial partial) {
-      cursor = Optional.of(partial.cursor());
-    }
-  }
-
-  @Nested
-  class PositionOfTheScrub {
-    private static final ScrubPosition.Pass PASS = new ScrubPosition.Pass(5, List.of("files"));
-
-    @TempDir Path directory;
-
-    @BeforeEach
-    void reopen() {
-      store.close();
-      store =
-          new NodeStore(
-              () -> RocksEngine.open(directory, 16 << 20), NodeStore.Environment.on(Runnable::run));
-      store.open();
-    }
-
-    @AfterEach
-    void close() {
-      store.close();
-    }
-
-    private void saveAfter(String peer, String key) {
-      closedView(peer).setSoundBefore(Bytes.wrap((key + "\0").getBytes(UTF_8)));
-      store.scrubPosition().save(PASS);
-    }
-
-    private String positionAfterRestart(String peer) {
-      reopen();
-      new Run(peer);
-      return new String(closedView(peer).soundBefore().toArray(), UTF_8);
-    }
-
-    @Test
-    @DisplayName("after a restart, the scrub reads only the tables that it had left, and then all")
-    void tables(@TempDir Path other) {
-      try (var engine = RocksEngine.open(other, 16 << 20)) {
-        for (var range : List.of(2, 3, 4)) {
-          // Ingested, because RocksDB may rewrite a flushed table whenever a view closes.
-          var table = engine.newTable(range);
-          table.add(put -> put.accept(new byte[1], new byte[1]));
-          table.ingest();
-        }
-        var position = new ScrubPosition(engine, Set.of());
-        var twoReads = new ArrayBlockingQueue<Integer>(2); // The MANIFEST, and one table.
-        assertThatThrownBy(() -> position.verifyFiles(twoReads::add)).hasMessage("Queue full");
-        position.save(PASS);
-      }
-
-      try (var engine = RocksEngine.open(other, 16 << 20)) {
-        var position = new ScrubPosition(engine, Set.of());
-        assertThat(position.pass()).isEqualTo(PASS);
-        for (var tables : List.of(2, 3)) {
-          var reads = new ArrayList<Integer>();
-          position.verifyFiles(reads::add);
-          assertThat(reads).hasSize(1 + tables);
-        }
-      }
-    }
-
-    @Test
-    @DisplayName("a pass counts the compressed files, and the uncompressed data of each replica")
-    void size() {
+  @Test
+  @DisplayName("the size of a replica counts its compressed files, and its uncompressed data")
+  void size(@TempDir Path directory) {
+    try (var real = realStore(directory)) {
+      store = real;
       new Run("p1").put("a", 300_000).disk.flush();
 
-      assertThat(store.scrubBytes(0)).isBetween(1_000L, 10_000L);
-      assertThat(store.scrubBytes(3)).isBetween(900_000L, 910_000L);
-    }
-
-    @Test
-    @DisplayName("an erasure moves the position back from a deleted key, which no save brings back")
-    void erasure() throws IOException {
-      var secret = "secret".getBytes(UTF_8);
-      var encoded = Base64.getEncoder().encodeToString(secret);
-      var run = new Run("p1").put("a", 1).put("b", 1).put("secret", 1).put("z", 1);
-      saveAfter("p1", "secret");
-      assertThat(directory.resolve("SCRUB")).content().contains(encoded);
-      run.apply(Mutations.builder().delete(secret).build());
-
-      store.beginErasure().rewrite((subject, condition) -> condition.getAsBoolean());
-
-      assertThat(directory.resolve("SCRUB")).content().doesNotContain(encoded);
-      store.scrubPosition().save(PASS);
-      assertThat(directory.resolve("SCRUB")).content().doesNotContain(encoded);
-      assertThat(positionAfterRestart("p1")).isBetween("a", "b");
-    }
-
-    @ParameterizedTest
-    @ValueSource(booleans = {false, true})
-    @DisplayName("a copy is compared from its first key, also in the range of an earlier replica")
-    void refill(boolean reusesRange) {
-      var source = new Run("p1").put("a", 1).put("b", 1).put("c", 1);
-      copy(source, new Run("p2"));
-      var range = closedView("p2").stored().range();
-      saveAfter("p2", "c");
-      if (reusesRange) {
-        store.erase("g", PeerId.of("p2"));
-        reopen();
-        source = new Run("p1").put("a", 1).put("b", 1).put("c", 1);
-      }
-
-      var target = new Run("p2");
-      copy(source.put("d", 1), target);
-      target.disk.flush();
-
-      assertThat(closedView("p2").stored().range() == range).isEqualTo(reusesRange);
-      assertThat(closedView("p2").soundBefore()).isEqualTo(Bytes.EMPTY);
-      assertThat(positionAfterRestart("p2")).isEmpty();
-    }
-
-    @ParameterizedTest
-    @ValueSource(strings = {"damaged", "unfinished", "unwritable"})
-    @DisplayName("an unusable file of the position is replaced, and the scrub begins again")
-    void unusable(String fault) throws IOException {
-      new Run("p1").put("a", 1).put("b", 1).disk.flush();
-      saveAfter("p1", "b");
-      var file = directory.resolve("SCRUB");
-      var unfinished = directory.resolve("SCRUB.new");
-      switch (fault) {
-        case "damaged" -> BitFlips.flipMiddle(file);
-        case "unfinished" -> Files.move(file, unfinished);
-        default -> {
-          Files.createDirectory(unfinished);
-          store.scrubPosition().save(PASS);
-        }
-      }
-
-      assertThat(positionAfterRestart("p1")).isEmpty();
-      assertThat(store.scrubPosition().pass()).isEqualTo(ScrubPosition.Pass.NONE);
-      assertThat(unfinished).doesNotExist();
+      assertThat(replica("p1").size().fileBytes()).isBetween(1_000L, 10_000L);
+      assertThat(replica("p1").size().uncompressedBytes()).isBetween(300_000L, 301_000L);
     }
   }
 
-  private PinnedView closedView(String peer) {
-    var view = store.pin("g", PeerId.of(peer));
-    view.close();
-    return view;
-  }
-
-  private void restartWithBacklog(long maxBytes, LongSupplier spareBytes) {
-    writerThread.clear();
-    store =
-        new NodeStore(
-            files::open,
-            new NodeStore.Environment(
-                writerThread::add, workload -> Runnable::run, 10_000, spareBytes, bytes -> {}));
+  private void restartWithBacklog(long maxBytes, long spare) {
+    spareBytes = spare;
+    store = restart();
     store.keepBacklog(maxBytes);
   }
 
   private List<Mutations> backlogAfter(long batch) {
-    return store.backlog(new BatchPosition(GROUP.value(), batch, 0), Integer.MAX_VALUE).batches();
+    return replica("p1")
+        .batchesAfter(new BatchPosition(GROUP.value(), batch, 0), Integer.MAX_VALUE)
+        .batches();
   }
 
   @Test
   @DisplayName(
       "the backlog survives a restart, until its batches are released or the archive is turned off")
   void backlog() {
-    restartWithBacklog(1000, () -> 1000);
+    restartWithBacklog(1000, 1000);
     new Run("p1").put("a", 400).put("b", 400).disk.flush();
-    restartWithBacklog(1000, () -> 1000);
+    restartWithBacklog(1000, 1000);
     assertThat(backlogAfter(0)).hasSize(2);
 
     store.release(List.of(new BatchPosition(GROUP.value() + 1, 9, 0)));
@@ -685,13 +486,15 @@ class NodeStoreTest {
     assertThat(backlogAfter(1)).hasSize(2);
 
     store = restart();
+    store.open();
+    store.reclaimSpace();
     assertThat(backlogAfter(1)).isEmpty();
   }
 
   @Test
   @DisplayName("the smallest page of the backlog has a batch, because an empty one means a gap")
   void smallestBacklogPage() {
-    restartWithBacklog(1000, () -> 1000);
+    restartWithBacklog(1000, 1000);
     new Run("p1").put("a", 400).put("b", 400);
 
     assertThat(store.backlog(new BatchPosition(GROUP.value(), 0, 0), 0).batches()).hasSize(1);
@@ -702,7 +505,7 @@ class NodeStoreTest {
   @DisplayName(
       "the backlog is dropped at its limit, and before it fills the disk; the writes go on")
   void backlogLimit(long maxBytes, long spareBytes) {
-    restartWithBacklog(maxBytes, () -> spareBytes);
+    restartWithBacklog(maxBytes, spareBytes);
     var run = new Run("p1").put("a", 600).put("b", 600);
 
     assertThat(backlogAfter(0)).isEmpty();
@@ -725,59 +528,63 @@ class NodeStoreTest {
     var run = new Run("p1").put("a", 1);
     assertThat(store.pendingErasure()).isEmpty();
     run.deleteAt(DELETED).deleteAt(DELETED.plusSeconds(1)).disk.flush();
-    store.beginErasure();
+    replica("p1").beginErasure();
     store = restart();
-    assertThat(store.pendingErasure()).contains(new PendingErasure(DELETED, DELETED, false));
+    assertThat(replica("p1").pendingErasure()).contains(PendingErasure.at(DELETED));
 
-    var erasure = store.beginErasure();
+    var erasure = replica("p1").beginErasure().orElseThrow();
     var restarted = new Run("p1");
     restarted.fence = run.fence;
     restarted.deleteAt(DELETED.plusSeconds(2)).content();
     erasure.end();
     store = restart();
-    assertThat(store.pendingErasure())
-        .contains(new PendingErasure(DELETED.plusSeconds(2), DELETED.plusSeconds(2), false));
+    assertThat(replica("p1").pendingErasure()).contains(PendingErasure.at(DELETED.plusSeconds(2)));
 
-    store.beginErasure().end();
+    replica("p1").beginErasure().orElseThrow().end();
     store = restart();
-    assertThat(store.pendingErasure()).isEmpty();
-    store.erase("g", PeerId.of("p1"));
-    assertThat(store.pendingErasure().orElseThrow().hasDroppedReplica()).isTrue();
+    assertThat(replica("p1").pendingErasure()).isEmpty();
+  }
+
+  @Test
+  @DisplayName("an erasure that began before a failure does not end the mark of later deletions")
+  void erasureAcrossFailure() {
+    var run = new Run("p1").deleteAt(DELETED);
+    var erasure = replica("p1").beginErasure().orElseThrow();
+    run.deleteAt(DELETED.plusSeconds(1)).disk.flush();
+    failsWrites = true;
+    assertThatThrownBy(run.put("a", 1).disk::flush).isInstanceOf(StoreException.class);
+    failsWrites = false;
+    store.open();
+
+    assertThatThrownBy(erasure::end).isInstanceOf(StoreException.class);
+    assertThat(replica("p1").pendingErasure()).isPresent();
   }
 
   @Test
   @DisplayName("an erasure waits until the archive has the earlier writes, and not for later ones")
   void erasureOfBacklog() {
-    restartWithBacklog(1000, () -> 1000);
+    restartWithBacklog(1000, 1000);
     var run = new Run("p1").put("a", 1).deleteAt(DELETED);
-    var erasure = store.beginErasure();
+    var erasure = replica("p1").beginErasure().orElseThrow();
     run.deleteAt(DELETED).content();
-    var answers = new ArrayList<Boolean>();
 
-    erasure.rewrite(
-        (subject, isArchived) -> {
-          for (var batch = 1; batch <= 2 && subject.contains("archive"); batch++) {
-            store.release(List.of(new BatchPosition(GROUP.value(), batch, 0)));
-            answers.add(isArchived.getAsBoolean());
-          }
-        });
-
-    assertThat(answers).containsExactly(false, true);
+    store.release(List.of(new BatchPosition(GROUP.value(), 1, 0)));
+    assertThat(erasure.hasRetainedWrites()).isTrue();
+    store.release(List.of(new BatchPosition(GROUP.value(), 2, 0)));
+    assertThat(erasure.hasRetainedWrites()).isFalse();
   }
 
   @Test
   @DisplayName("the deletions that a restore replays are still to be erased")
-  void erasureAfterRestore(@TempDir Path directory) {
-    try (var restored = new NewStore(directory)) {
-      restored.addReplica("g", 0, PeerId.of("p1"), GROUP);
-      restored.write("g", Mutations.builder().delete(new byte[1]).build());
-      restored.flush();
+  void erasureAfterRestore() {
+    try (var restored = new NewStore(files, Path.of("/data/staged"))) {
+      restored.write(Mutations.builder().delete(new byte[1]).build());
+      restored.adoptAs(Path.of("/data"), "g", PeerId.of("p1"), GROUP);
     }
-    try (var real =
-        new NodeStore(
-            () -> RocksEngine.open(directory.resolve("state"), 16 << 20),
-            NodeStore.Environment.on(Runnable::run))) {
-      assertThat(real.pendingErasure()).isPresent();
-    }
+    store = restart();
+
+    assertThat(replica("p1").pendingErasure()).isPresent();
+    assertThat(replica("p1").stored().position())
+        .isEqualTo(BatchPosition.of(GROUP.value(), NewStore.fenceOf(GROUP)));
   }
 }

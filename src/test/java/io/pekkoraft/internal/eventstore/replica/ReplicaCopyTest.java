@@ -2,87 +2,83 @@ package io.pekkoraft.internal.eventstore.replica;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.catchThrowable;
 
 import io.pekkoraft.PeerId;
 import io.pekkoraft.admin.GroupId;
 import io.pekkoraft.internal.common.clock.ClockReading;
 import io.pekkoraft.internal.common.util.Bytes;
+import io.pekkoraft.internal.common.util.SystemClock;
 import io.pekkoraft.internal.eventstore.BitFlips;
-import io.pekkoraft.internal.eventstore.replica.ReplicaCommand.Batch;
-import io.pekkoraft.internal.eventstore.rocksdb.RocksEngine;
-import io.pekkoraft.internal.eventstore.rocksdb.RocksFiles;
+import io.pekkoraft.internal.eventstore.rocksdb.LocalFiles;
 import io.pekkoraft.internal.eventstore.rocksdb.StorageEngine;
+import io.pekkoraft.internal.eventstore.rocksdb.StoreFiles;
 import io.pekkoraft.internal.raft.persistence.DiskState;
-import io.pekkoraft.internal.raft.rules.snapshot.CopyCursor;
-import io.pekkoraft.internal.raft.serialization.RaftCbor;
-import io.pekkoraft.testkit.SimulatedEngine;
-import java.io.IOException;
+import io.pekkoraft.testkit.SimulatedFiles;
+import io.pekkoraft.testkit.SimulatedStore;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
-import java.util.Optional;
-import java.util.Random;
-import java.util.TreeMap;
-import java.util.function.Supplier;
+import java.util.SplittableRandom;
+import java.util.random.RandomGenerator;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
 
-/** Copies between the stores of three nodes. Each key of the initial data fills one part. */
+/** Checkpoints and copies on the disks of three nodes, without Raft and without a network. */
 class ReplicaCopyTest {
   private static final PeerId PEER = PeerId.of("p");
-  private static final int KEYS = 40;
-  private static final int PART_BYTES = 100;
+  private static final GroupId GROUP = GroupId.of(7);
+  private static final int KEYS = 6;
   private static final Instant WRITTEN = Instant.parse("2026-01-01T00:00:00Z");
-  private static final Bytes CHECKPOINT = Bytes.wrap(new byte[] {7});
 
-  private final Node first = new Node();
-  private final Node second = new Node();
-  private final Node receiver = new Node();
-  private Optional<CopyCursor> cursor = Optional.empty();
+  private final Node first = new Node(0);
+  private final Node second = new Node(0);
+  private Node receiver = new Node(0);
 
-  private static class Node implements DiskState.Listener {
+  private static final class Node implements DiskState.Listener {
+    final List<Mutations> log = new ArrayList<>();
+    final List<Throwable> failures = new ArrayList<>();
+    final SimulatedFiles simulated;
+
     /** The disk fails after so many further writes. */
     int writesLeft = Integer.MAX_VALUE;
 
-    final SimulatedEngine files =
-        new SimulatedEngine(() -> 0, () -> writesLeft-- <= 0, () -> false);
-    final List<Mutations> log = new ArrayList<>();
-    final Supplier<StorageEngine> opener;
     long spareBytes = Long.MAX_VALUE;
-    long throttledBytes;
+    long archiveBytes;
     NodeStore store;
-    ReplicaBinding disk;
+    Replica replica;
+    ReplicaBinding run;
     Fence fence;
 
-    Node() {
-      opener = files::open;
+    /**
+     * @param seed decides what a power cut keeps; with 0, nothing that is not synced
+     */
+    Node(long seed) {
+      RandomGenerator random = seed == 0 ? () -> 0 : new SplittableRandom(seed);
+      simulated = new SimulatedFiles(random, () -> writesLeft-- <= 0, () -> false);
       restart();
     }
 
-    /** A node with real files. */
-    Node(Path directory) {
-      opener = () -> RocksEngine.open(directory, 16 << 20);
-      restart();
-    }
-
-    /** Loses all that was not flushed, and replays the log. */
+    /** Cuts the power, and replays the log. */
     void restart() {
+      simulated.losePower();
+      start(simulated, SimulatedStore.DIRECTORY);
+    }
+
+    void start(StoreFiles files, Path directory) {
       writesLeft = Integer.MAX_VALUE;
       var environment =
           new NodeStore.Environment(
-              Runnable::run,
-              workload -> Runnable::run,
-              Long.MAX_VALUE,
-              () -> spareBytes,
-              bytes -> throttledBytes += bytes);
-      store = new NodeStore(opener, environment);
-      disk = store.attach("g", PEER);
-      disk.start(GroupId.of(7), this);
+              Runnable::run, workload -> Runnable::run, 1 << 30, () -> spareBytes, SystemClock.JDK);
+      store = new NodeStore(files, directory, environment);
+      store.keepBacklog(archiveBytes);
+      store.quarantine().enableIf(() -> true);
+      replica = store.replica("g", PEER);
+      run = replica.attach();
+      run.start(GROUP, this);
       fence = Fence.INITIAL;
       log.forEach(this::enqueue);
     }
@@ -93,39 +89,23 @@ class ReplicaCopyTest {
     }
 
     private void enqueue(Mutations batch) {
-      fence = fence.after(new Batch(0, fence.lastBatch() + 1, batch));
-      disk.enqueue(fence, batch);
+      fence = fence.after(batch);
+      run.enqueue(fence, batch);
     }
 
-    /** The size of the value of each key. */
-    Map<Bytes, Integer> content() {
-      var content = new TreeMap<Bytes, Integer>((a, b) -> a.buffer().compareTo(b.buffer()));
-      try (var view = disk.view(true)) {
-        view.scan(
-            new byte[0],
-            Optional.empty(),
-            (key, value) -> content.put(Bytes.wrap(key), value.length) == null);
-      }
-      return content;
+    Checkpoint checkpoint() {
+      return replica.createCheckpoint(Checkpoint.Purpose.COPY);
     }
 
-    PinnedView.Digest digest() {
-      try (var view = disk.pin()) {
-        return view.digest(view.lastBatch(), Bytes.EMPTY, Integer.MAX_VALUE);
+    /** All keys and values. */
+    Mutations content() {
+      try (var view = replica.pin()) {
+        return view.page(Bytes.EMPTY, Integer.MAX_VALUE).puts();
       }
     }
 
-    long keptBytes() {
-      return disk.database().ranges().sizeOf(CopyBacklog.RANGE);
-    }
-
-    boolean hasPartialCopy() {
-      return store.partialCopy("g", PEER).isPresent();
-    }
-
-    void idle() {
-      store.reclaimSpace(() -> 0);
-      store.reclaimSpace(() -> CopyTimeout.MAX_IDLE.toNanos() + 1);
+    List<String> directories() {
+      return simulated.listDirectories(SimulatedStore.DIRECTORY.resolve("g.p"));
     }
 
     @Override
@@ -133,18 +113,17 @@ class ReplicaCopyTest {
 
     @Override
     public void failed(Throwable cause) {
-      if (writesLeft >= 0) {
-        throw new AssertionError(cause);
-      }
+      failures.add(cause);
     }
   }
 
+  /** Both sources have a table for each key. */
   ReplicaCopyTest() {
     for (var key = 0; key < KEYS; key++) {
-      commit(put(key, PART_BYTES));
+      commit(put(key, 100));
+      first.replica.flush();
+      second.replica.flush();
     }
-    first.disk.flush();
-    second.disk.flush();
   }
 
   private static Mutations stamped(Mutations.Builder changes) {
@@ -165,376 +144,416 @@ class ReplicaCopyTest {
     second.apply(batch);
   }
 
-  private Bytes read(Node leader) {
-    return leader.disk.readPart(CHECKPOINT, cursor, PART_BYTES);
-  }
-
-  /** Returns whether the copy is complete. */
-  private boolean store(Bytes part) {
-    var copy = receiver.disk.storePart(part);
-    cursor =
-        copy instanceof DiskState.Copy.Partial partial
-            ? Optional.of(partial.cursor())
-            : Optional.empty();
-    var after = cursor.map(CopyCursor::keepAfter).orElse(CopyCursor.KEEP_NONE);
-    first.disk.keepChanges(after);
-    second.disk.keepChanges(after);
-    return copy.equals(new DiskState.Copy.Complete(CHECKPOINT));
-  }
-
-  /** Begins a transfer, and sends so many parts with data. */
-  private void send(Node leader, int parts) {
-    cursor = Optional.empty();
-    for (var i = 0; i <= parts; i++) {
-      assertThat(store(read(leader))).isFalse();
-    }
-  }
-
-  /** Begins a transfer, completes the copy, and returns the number of parts. */
-  private int finish(Node leader) {
-    cursor = Optional.empty();
-    var parts = 1;
-    while (!store(read(leader))) {
-      assertThat(parts++).isLessThan(10 * KEYS);
-    }
-    assertThat(receiver.content()).isEqualTo(leader.content());
-    assertThat(receiver.disk.position()).isEqualTo(leader.disk.position());
-    return parts;
-  }
-
-  @Test
-  @DisplayName("another leader continues a copy, with the changes since it has stopped")
-  void otherLeader() {
-    send(first, 30);
-    List.of(delete(1), put(2, 5), put(35, 5), delete(35), put(36, 200)).forEach(this::commit);
-
-    assertThat(finish(second)).isLessThan(15);
-    assertThat(second.keptBytes()).isZero();
-    receiver.restart();
-    assertThat(receiver.content()).isEqualTo(first.content());
-  }
-
-  @Test
-  @DisplayName("a copy continues from the receiver's last flush after all nodes have crashed")
-  void crashes() {
-    send(first, 20);
-    commit(delete(1));
-    send(first, 5);
-    first.disk.flush();
-    commit(delete(2));
-    List.of(first, second, receiver).forEach(Node::restart);
-    first.disk.flush();
-
-    assertThat(finish(first)).isLessThan(30);
-  }
-
-  @ParameterizedTest
-  @ValueSource(ints = {0, 1, 2, 3, 17, 18, 19})
-  @DisplayName(
-      "a power cut around an ingestion leaves no key that is deleted before the copy goes on")
-  void powerCut(int writes) {
-
-    send(first, 20);
-    commit(delete(18));
-    send(first, 11);
-    receiver.writesLeft = writes;
-    assertThatThrownBy(() -> store(read(first))).isInstanceOf(StoreException.class);
-    receiver.restart();
-    commit(delete(25));
-
-    assertThat(finish(second)).isLessThan(30);
-    assertThat(receiver.store.pendingErasure().orElseThrow().since()).isEqualTo(WRITTEN);
-  }
-
-  @Test
-  @DisplayName("a power cut after the first ingestion does not look like damage")
-  void powerCutAfterFirstTable() {
-
-    send(first, 15);
-    receiver.writesLeft = 2;
-    assertThatThrownBy(() -> store(read(first))).isInstanceOf(StoreException.class);
-    receiver.restart();
-
-    finish(first);
-  }
-
-  @Test
-  @DisplayName(
-      "changes reach the keys of an unfinished table, and spare those that come after them")
-  void changesBesideTable() {
-
-    send(first, 5);
-    List.of(delete(1), put(2, 5), delete(8), put(8, 5)).forEach(this::commit);
-
-    finish(first);
-  }
-
-  @Test
-  @DisplayName("a part is read ahead once, but the last part has all batches of its checkpoint")
-  void readingAhead() {
-
-    send(first, KEYS - 2);
-    first.disk.readAhead(PART_BYTES);
-    var bytesRead = first.throttledBytes;
-    store(read(first));
-    assertThat(first.throttledBytes).isEqualTo(bytesRead);
-    store(read(first));
-    first.disk.readAhead(PART_BYTES);
-    commit(delete(1));
-    first.disk.flush();
-
-    assertThat(store(read(first))).isTrue();
-    assertThat(receiver.content()).isEqualTo(first.content());
-  }
-
-  @Test
-  @DisplayName("a part with a damaged, repeated or deleting page is refused, and changes nothing")
-  void damagedPage() {
-
-    send(first, 20);
-    var part = RaftCbor.read(read(first), CopyPart.class);
-    var sound = part.pages().get(0);
-    var flipped = sound.bytes().toArray();
-    flipped[flipped.length - 1] ^= 1;
-
-    for (var pages :
-        List.of(
-            List.of(new CompressedPage(Bytes.wrap(flipped))),
-            List.of(sound, sound),
-            List.of(CompressedPage.of(delete(30))))) {
-      var bad =
-          new CopyPart(CHECKPOINT, KEYS, part.source(), 0, part.from(), List.of(), pages, false);
-      assertThatThrownBy(() -> store(Bytes.wrap(RaftCbor.write(bad))))
-          .isInstanceOf(IllegalArgumentException.class);
-    }
-    assertThat(finish(first)).isLessThan(25);
-  }
-
-  @ParameterizedTest
-  @ValueSource(booleans = {false, true})
-  @DisplayName("a sender stops at a damaged block of its table, and another one continues the copy")
-  void damagedSender(boolean readsAhead, @TempDir Path directory) throws IOException {
-    var random = new Random(1);
-    for (var key = 0; key < KEYS; key++) {
-      var block = new byte[16 << 10];
-      random.nextBytes(block);
-      commit(stamped(Mutations.builder().put(new byte[] {(byte) key}, block)));
-    }
-    var failures = new ArrayList<Throwable>();
-    var sender =
-        new Node(directory) {
-          @Override
-          public void failed(Throwable cause) {
-            failures.add(cause);
-          }
-        };
-    try {
-      first.log.forEach(sender::apply);
-      sender.disk.flush();
-      send(sender, 5);
-
-      BitFlips.flipMiddle(BitFlips.files(directory, ".*[.]sst").get(0));
-
-      assertThatThrownBy(
-              () -> {
-                while (!store(read(sender))) {
-                  if (readsAhead) {
-                    sender.disk.readAhead(PART_BYTES);
-                  }
-                }
-              })
-          .isInstanceOf(StoreException.class)
-          .hasMessageContaining("is damaged");
-      assertThat(failures).hasSize(1);
-      assertThat(RocksFiles.mark(directory)).isPresent();
-      assertThatThrownBy(() -> read(sender)).isInstanceOf(StoreException.class);
-    } finally {
-      sender.store.close();
-    }
-    assertThat(receiver.content()).isEmpty();
-    assertThat(finish(second)).isLessThan(25);
-    assertThat(receiver.digest()).isEqualTo(second.digest());
-  }
-
-  @Test
-  @DisplayName("a copy has no keys of another group, and counts as unconfirmed")
-  void otherGroup() {
-
-    var neighbor = first.store.attach("h", PEER);
-    neighbor.start(GroupId.of(8), first);
-    neighbor.enqueue(Fence.INITIAL.after(new Batch(0, 1, put(99, 1))), put(99, 1));
-
-    finish(first);
-
-    assertThat(receiver.content()).hasSize(KEYS);
-    try (var view = receiver.disk.pin()) {
-      assertThat(view.isCopy()).isTrue();
-      assertThat(receiver.files.open().ranges())
-          .containsExactly(StoredReplica.CATALOG, view.stored().range(), ErasureMarks.RANGE);
-    }
-  }
-
-  @Test
-  @DisplayName("no reader sees a partial copy, and the replica keeps its data meanwhile")
-  void invisible() {
-    receiver.apply(first.log.get(0));
-    receiver.disk.flush();
-    send(first, KEYS);
-    assertThat(receiver.content()).hasSize(1);
-
-    receiver.restart();
-    assertThat(receiver.content()).hasSize(1);
-  }
-
-  @Test
-  @DisplayName("a last part does not complete a copy that lacks an earlier one")
-  void missingPart() {
-    send(first, KEYS - 1);
-    var missing = read(first);
-    store(missing);
-    var last = read(first);
-    receiver.restart();
-
-    assertThat(store(missing)).isFalse();
-    assertThat(store(last)).isFalse();
-    finish(first);
-  }
-
-  @Test
-  @DisplayName("a copy begins again with a leader that has other batches")
-  void otherHistory() {
-    send(first, 10);
-    first.apply(put(1, 1));
-    second.apply(put(2, 2));
-    send(first, 1);
-
-    assertThat(finish(second)).isGreaterThan(KEYS);
-  }
-
-  @Test
-  @DisplayName("a copy waits for a leader that has applied less than the last one")
-  void leaderIsBehind() {
-    send(first, 30);
-    first.apply(delete(1));
-    send(first, 1);
-    send(second, 3);
-    second.apply(delete(1));
-
-    assertThat(finish(second)).isLessThan(15);
-  }
-
-  @Test
-  @DisplayName("a copy ends although the writes add keys faster than its rate allows")
-  void growingIndex() {
-    for (var parts = 0; !store(read(first)); parts++) {
-      assertThat(parts).isLessThan(2 * KEYS);
-      for (var i = 0; i < 5; i++) {
-        var key = new byte[] {KEYS, (byte) parts, (byte) i};
-        commit(Mutations.builder().put(key, new byte[PART_BYTES]).build());
+  /** Pulls at most so many files, and returns how many it has pulled. */
+  private int pull(Node source, Checkpoint checkpoint, int maxFiles) {
+    var copy = receiver.replica.beginCopy(checkpoint);
+    var files = copy.missing().stream().limit(maxFiles).toList();
+    for (var file : files) {
+      var sink = copy.receive(file);
+      var isComplete = false;
+      while (!isComplete) {
+        isComplete =
+            sink.append(
+                source.replica.readCheckpoint(checkpoint.id(), file.name(), sink.offset(), 150));
       }
     }
+    return files.size();
+  }
 
-    assertThat(receiver.content()).isEqualTo(first.content());
-    assertThat(first.throttledBytes).isLessThan(2 * KEYS * PART_BYTES);
+  /** Completes a copy, and returns how many files that has taken. */
+  private int finish(Node source, Checkpoint checkpoint) {
+    var pulled = pull(source, checkpoint, Integer.MAX_VALUE);
+    receiver.replica.switchToCopy();
+    var at = receiver.replica.stored().position();
+    assertThat(receiver.replica.catchUp(at, source.replica.batchesAfter(at, 1 << 30))).isTrue();
+    receiver.replica.discardCopy();
+    assertThat(receiver.content()).isEqualTo(source.content());
+    assertThat(receiver.replica.position()).isEqualTo(source.replica.position());
+    return pulled;
   }
 
   @Test
-  @DisplayName("the rate does not count what was written while the parts only caught up")
-  void rateAfterCatchingUp() {
-    send(first, 1);
-    for (var key = KEYS; key < KEYS + 5; key++) {
-      first.apply(put(key, 4 << 20));
+  @DisplayName("a copy of RocksDB's files, and the batches after them, equal the source")
+  void realFiles(@TempDir Path directory) {
+    first.start(new LocalFiles(16 << 20), directory.resolve("first/state"));
+    receiver.start(new LocalFiles(16 << 20), directory.resolve("receiver/state"));
+    try {
+      var checkpoint = first.checkpoint();
+      List.of(delete(1), put(2, 5)).forEach(this::commit);
+      first.replica.compactDeletions(true);
+
+      finish(first, checkpoint);
+      first.replica.deleteCheckpoint(checkpoint.id());
+
+      receiver.replica.tables().forEach(receiver.replica::verify);
+      assertThat(BitFlips.files(directory, "CURRENT")).as("one for each node").hasSize(2);
+    } finally {
+      first.store.close();
+      receiver.store.close();
     }
-    while (!store(read(first))) {
-      assertThat(first.throttledBytes).isLessThan(2 * KEYS * PART_BYTES);
-    }
   }
 
   @Test
-  @DisplayName("data that is as new as the checkpoint needs no copy")
-  void noCopyNeeded() {
-    finish(first);
-    commit(put(1, 1));
-
-    assertThat(receiver.disk.storePart(read(second))).isInstanceOf(DiskState.Copy.Complete.class);
-  }
-
-  @Test
-  @DisplayName("a node that is short of space drops the batches, and the copy begins again")
-  void limit() {
-    send(first, 30);
-    first.spareBytes = 0;
-    first.apply(put(1, 40 << 20));
-    assertThat(first.keptBytes()).isPositive();
-    first.apply(put(1, 40 << 20));
-    assertThat(first.keptBytes()).isZero();
-
-    assertThat(finish(first)).isGreaterThan(KEYS);
-  }
-
-  @Test
-  @DisplayName("an abandoned copy leaves nothing behind on any node")
-  void abandoned() {
-    send(first, 10);
-    commit(put(1, 1));
-    List.of(first, receiver).forEach(Node::idle);
-    commit(put(1, 2));
-
-    assertThat(first.keptBytes()).isZero();
-    assertThat(receiver.hasPartialCopy()).isFalse();
-    assertThat(receiver.store.pendingErasure().orElseThrow().hasDroppedReplica()).isTrue();
-  }
-
-  @Test
-  @DisplayName("a partial copy is dropped when the log overtakes it, and with its replica")
-  void dropped() {
-    send(first, 10);
-    first.log.forEach(receiver::apply);
-    assertThat(receiver.hasPartialCopy()).isFalse();
-
-    commit(put(1, 1));
-    first.disk.flush();
-    send(first, 10);
-    receiver.store.erase("g", PEER);
-    assertThat(receiver.files.open().ranges()).containsExactly(ErasureMarks.RANGE);
-  }
-
-  @Test
-  @DisplayName("an erasure finds a partial copy, and a rewritten history drops it")
-  void notForgotten() {
-    send(first, 10);
-    assertThat(receiver.store.replicaNames()).containsExactly("g/p");
-
-    receiver.disk.database().reassign("g/p", GroupId.of(8));
-
-    assertThat(receiver.hasPartialCopy()).isFalse();
-    assertThat(receiver.store.pendingErasure()).isPresent();
-  }
-
-  @Test
-  @DisplayName(
-      "an erasure waits for the batches that a copy needs, not for its end, and the receiver"
-          + " learns of the deletion")
-  void erasure() {
-    send(first, 10);
-    commit(put(1, 1));
+  @DisplayName("a copy and the batches that it needs survive a power cut of both nodes")
+  void powerCuts() {
+    var checkpoint = first.checkpoint();
+    pull(first, checkpoint, 3);
+    receiver.replica.beginCopy(checkpoint); // Syncs the names of the files.
     commit(delete(1));
+    first.replica.flush();
+    commit(delete(2));
 
-    var answers = new ArrayList<Boolean>();
-    second
-        .store
-        .beginErasure()
-        .rewrite(
-            (subject, isDone) -> {
-              if (subject.contains("copy")) {
-                answers.add(isDone.getAsBoolean());
-                send(first, 16);
-                answers.add(isDone.getAsBoolean());
-              }
-            });
+    first.restart();
+    receiver.restart();
 
-    assertThat(answers).containsExactly(false, true);
-    assertThat(receiver.store.pendingErasure())
-        .contains(new PendingErasure(WRITTEN, WRITTEN, false));
+    assertThat(first.replica.checkpoints()).containsExactly(checkpoint);
+    assertThat(receiver.replica.unfinishedCopy()).contains(checkpoint);
+    assertThat(finish(first, checkpoint)).isEqualTo(checkpoint.files().size() - 3);
+  }
+
+  @Test
+  @DisplayName("a power cut at any write of a copy leaves the old data or the new, and it goes on")
+  void powerCutAtEachWrite() {
+    var checkpoint = first.checkpoint();
+    for (var seed = 0; seed < 6; seed++) {
+      var isSwitched = false;
+      for (var writes = 0; !isSwitched; writes++) {
+        receiver = new Node(seed);
+        receiver.apply(first.log.get(0));
+        receiver.replica.flush();
+        receiver.log.clear();
+        var old = receiver.content();
+        receiver.writesLeft = writes;
+        try {
+          pull(first, checkpoint, Integer.MAX_VALUE);
+          isSwitched = receiver.replica.switchToCopy();
+        } catch (StoreException | StorageEngine.Failure e) {
+          assertThat(receiver.writesLeft).isNegative();
+        }
+
+        receiver.restart();
+
+        assertThat(receiver.content()).isIn(isSwitched ? first.content() : old, first.content());
+        assertThat(receiver.replica.stored().isCopy()).isEqualTo(!old.equals(receiver.content()));
+        finish(first, checkpoint);
+        assertThat(receiver.directories()).hasSize(1);
+      }
+    }
+  }
+
+  @Test
+  @DisplayName("a switch that was killed before its sync survives a power cut after the restart")
+  void killThenPowerCut() {
+    var checkpoint = first.checkpoint();
+    var isSwitched = false;
+    for (var writes = 0; !isSwitched; writes++) {
+      receiver = new Node(0);
+      pull(first, checkpoint, Integer.MAX_VALUE);
+      receiver.writesLeft = writes;
+      isSwitched = catchThrowable(receiver.replica::switchToCopy) == null;
+      receiver.simulated.kill();
+      receiver.start(receiver.simulated, SimulatedStore.DIRECTORY);
+      var seen = receiver.content();
+
+      receiver.restart();
+
+      assertThat(receiver.content()).isEqualTo(seen);
+    }
+  }
+
+  @Test
+  @DisplayName("a power cut at any write of a removal leaves all data or none, and no older one")
+  void powerCutDuringRemoval() {
+    var checkpoint = first.checkpoint();
+    for (var seed = 0; seed < 6; seed++) {
+      var isRemoved = false;
+      for (var writes = 0; !isRemoved; writes++) {
+        receiver = new Node(seed);
+        finish(first, checkpoint);
+        receiver.writesLeft = writes;
+        isRemoved = catchThrowable(() -> receiver.store.erase("g", PEER)) == null;
+
+        receiver.restart();
+
+        assertThat(receiver.content())
+            .isIn(Mutations.NONE, isRemoved ? Mutations.NONE : first.content());
+        assertThat(receiver.directories()).as("nothing is left, or taken for damage").hasSize(1);
+      }
+    }
+  }
+
+  @Test
+  @DisplayName("another source has files of equal name and size, so only equal checksums are kept")
+  void otherSource() {
+    var checkpoint = second.checkpoint();
+    var other = new Node(0);
+    for (var key = 0; key < KEYS; key++) {
+      other.apply(put(key < 2 ? key : key + 10, 100));
+      other.replica.flush();
+    }
+    pull(other, other.checkpoint(), KEYS);
+
+    assertThat(pull(second, checkpoint, 0)).isZero();
+
+    assertThat(receiver.simulated.list(SimulatedStore.DIRECTORY.resolve("g.p/copy")))
+        .as("two equal tables, and the manifest")
+        .hasSize(3);
+    assertThat(finish(second, checkpoint)).isEqualTo(checkpoint.files().size() - 2);
+  }
+
+  @Test
+  @DisplayName("a flipped bit in the source is noticed by the receiver, and then by the source")
+  void damagedSource() {
+    var checkpoint = first.checkpoint();
+    var table = checkpoint.files().get(2);
+    var database = SimulatedStore.DIRECTORY.resolve("g.p/" + first.replica.generation());
+    first.simulated.flipBit(database.resolve(table.name()), 400);
+
+    assertThatThrownBy(() -> pull(first, checkpoint, KEYS)).hasMessageContaining("wrong checksum");
+    assertThatThrownBy(receiver.replica::switchToCopy).isInstanceOf(StoreException.class);
+    assertThatThrownBy(() -> first.replica.verify(table)).hasMessageContaining("is damaged");
+
+    assertThat(first.failures).hasSize(1);
+    assertThat(first.replica.checkpoints()).isEmpty();
+    assertThat(receiver.content()).isEqualTo(Mutations.NONE);
+    finish(second, second.checkpoint());
+  }
+
+  @Test
+  @DisplayName("files that are not those of their manifest's batch are refused")
+  void wrongManifest() {
+    var real = first.checkpoint();
+    commit(put(1, 1));
+    var claimed =
+        new Checkpoint("g", PEER, real.id(), real.purpose(), first.replica.stored(), real.files());
+    pull(first, claimed, Integer.MAX_VALUE);
+
+    assertThatThrownBy(receiver.replica::switchToCopy).hasMessageContaining("don't match");
+    assertThat(receiver.directories()).hasSize(1);
+    assertThat(receiver.failures).isEmpty();
+  }
+
+  @Test
+  @DisplayName("no reader sees an unfinished copy, and a replica that is as new stays as it is")
+  void overtaken() {
+    receiver.apply(first.log.get(0));
+    var old = receiver.content();
+    pull(first, first.checkpoint(), Integer.MAX_VALUE);
+    assertThat(receiver.content()).isEqualTo(old);
+    commit(delete(1));
+    first.log.stream().skip(1).forEach(receiver::apply);
+
+    assertThat(receiver.replica.switchToCopy()).isFalse();
+    assertThat(receiver.content()).isEqualTo(first.content());
+  }
+
+  @Test
+  @DisplayName("a copy of another group is refused")
+  void otherGroup() {
+    var checkpoint = first.checkpoint();
+    receiver.replica.attach().start(GroupId.of(8), receiver);
+
+    assertThatThrownBy(() -> receiver.replica.beginCopy(checkpoint))
+        .hasMessageContaining("takes no copy");
+  }
+
+  @Test
+  @DisplayName("pulled batches are refused after a gap, from another history, and with a wrong bit")
+  void wrongBatches() {
+    var at = first.checkpoint().position();
+    finish(second, second.checkpoint());
+    first.apply(put(1, 1));
+    var next = first.replica.stored().position();
+    first.apply(put(2, 2));
+    var page = first.replica.batchesAfter(at, 1);
+    var flipped = new Backlog.Page(List.of(put(3, 1)), page.digest());
+
+    assertThat(receiver.replica.catchUp(next, first.replica.batchesAfter(next, 1))).isFalse();
+    assertThatThrownBy(() -> receiver.replica.catchUp(at, flipped)).hasMessageContaining("digest");
+    receiver.replica.catchUp(
+        at, new Backlog.Page(flipped.batches(), at.after(flipped.batches()).digest()));
+    assertThat(receiver.replica.catchUp(next, first.replica.batchesAfter(next, 1))).isFalse();
+  }
+
+  @Test
+  @DisplayName("a view of the data that a copy replaces fails, and does not stop the peer")
+  void viewAcrossSwitch() {
+    receiver.apply(first.log.get(0));
+    try (var view = receiver.replica.pin()) {
+      finish(first, first.checkpoint());
+
+      assertThatThrownBy(() -> view.page(Bytes.EMPTY, 1)).isInstanceOf(StoreException.class);
+      assertThat(receiver.failures).isEmpty();
+    }
+  }
+
+  @Test
+  @DisplayName("a copy stays one across batches and restarts, until a comparison of it confirms it")
+  void copyHasNoVote() {
+    first.replica.confirm(first.replica.generation(), WRITTEN);
+    finish(first, first.checkpoint());
+    var compared = receiver.replica.generation();
+    commit(put(1, 1));
+    finish(first, first.checkpoint());
+    receiver.replica.confirm(compared, WRITTEN);
+    commit(put(1, 2));
+    first.log.forEach(receiver::apply);
+    receiver.restart();
+
+    assertThat(first.checkpoint().replica().lastScrub()).contains(WRITTEN);
+    assertThat(first.replica.stored().isCopy()).isFalse();
+    assertThat(receiver.replica.stored().isCopy()).isTrue();
+    receiver.replica.confirm(receiver.replica.generation(), WRITTEN);
+    assertThat(receiver.replica.stored().isCopy()).isFalse();
+  }
+
+  @Test
+  @DisplayName("a copy inherits the erasure mark, which an erasure of the former data does not end")
+  void inheritedErasure() {
+    commit(delete(1));
+    first.log.forEach(receiver::apply);
+    var erasure = receiver.replica.beginErasure().orElseThrow();
+    commit(put(1, 1));
+
+    finish(first, first.checkpoint());
+    assertThat(erasure.rewrite().getAsBoolean()).isTrue();
+    erasure.end();
+
+    assertThat(receiver.replica.pendingErasure()).contains(PendingErasure.at(WRITTEN));
+    assertThat(receiver.failures).isEmpty();
+  }
+
+  @Test
+  @DisplayName("an erasure waits for the batches that a checkpoint retains, which bring the mark")
+  void erasureOfRetainedBatches() {
+    var checkpoint = first.checkpoint();
+    commit(delete(1));
+    var erasure = first.replica.beginErasure().orElseThrow();
+    assertThat(erasure.hasRetainedWrites()).isTrue();
+
+    finish(first, checkpoint);
+    first.replica.deleteCheckpoint(checkpoint.id());
+
+    assertThat(erasure.hasRetainedWrites()).isFalse();
+    assertThat(receiver.replica.pendingErasure()).contains(PendingErasure.at(WRITTEN));
+  }
+
+  @Test
+  @DisplayName("the oldest checkpoint decides what is retained, and the last leaves nothing behind")
+  void retention() {
+    var older = first.checkpoint();
+    commit(put(1, 1000));
+    var newer = first.checkpoint();
+    commit(put(2, 1));
+    assertThat(first.replica.retainedBytes()).isBetween(1000L, 1200L);
+
+    first.replica.deleteCheckpoint(older.id());
+    assertThat(first.replica.batchesAfter(older.position(), 1).batches()).isEmpty();
+    assertThat(first.replica.batchesAfter(newer.position(), 1).batches()).hasSize(1);
+    first.replica.deleteCheckpoint(newer.id());
+    commit(put(3, 1));
+
+    assertThat(first.replica.retainedBytes()).isZero();
+    assertThatThrownBy(() -> pull(first, newer, 1)).hasMessageContaining("no longer has");
+    first.restart();
+    assertThat(first.directories()).hasSize(1);
+  }
+
+  @Test
+  @DisplayName("what only a checkpoint retains does not count against the limit of the archive")
+  void archiveBesideCheckpoint() {
+    first.archiveBytes = 1000;
+    first.restart();
+    var checkpoint = first.checkpoint();
+    commit(put(1, 600));
+    var archived = first.replica.stored().position();
+    first.store.release(List.of(archived));
+    commit(put(2, 600));
+
+    assertThat(first.replica.batchesAfter(checkpoint.position(), 9000).batches()).hasSize(2);
+    first.replica.deleteCheckpoint(checkpoint.id());
+    assertThat(first.store.backlog(archived, 9000).batches()).hasSize(1);
+  }
+
+  @Test
+  @DisplayName("many batches are released at once, and the size of the rest survives a restart")
+  void largeRelease() {
+    first.archiveBytes = 1 << 30;
+    first.restart();
+    IntStream.range(0, 9000).forEach(i -> first.apply(Mutations.NONE));
+    var archived = first.replica.stored().position();
+    first.apply(put(1, 1000));
+
+    first.store.release(List.of(archived));
+    var retained = first.replica.retainedBytes();
+    first.replica.flush();
+    first.log.clear();
+    first.restart();
+
+    assertThat(first.replica.retainedBytes()).isEqualTo(retained).isBetween(1000L, 1100L);
+    assertThat(first.store.backlog(archived, 9000).batches()).hasSize(1);
+  }
+
+  @Test
+  @DisplayName("a node that is short of space drops the batches, and keeps the files")
+  void limit() {
+    var checkpoint = first.checkpoint();
+    first.spareBytes = 0;
+    first.apply(put(1, 33 << 20));
+    assertThat(first.replica.retainedBytes()).isPositive();
+
+    first.apply(put(1, 33 << 20));
+
+    assertThat(first.replica.retainedBytes()).isZero();
+    assertThat(pull(first, checkpoint, 1)).isOne();
+  }
+
+  @Test
+  @DisplayName("the checkpoint of a backup outlasts its replica, but not its process")
+  void checkpointOfBackup() {
+    var checkpoint = first.replica.createCheckpoint(Checkpoint.Purpose.BACKUP);
+    first.store.erase("g", PEER);
+    assertThat(pull(first, checkpoint, 1)).isOne();
+
+    first.restart();
+
+    assertThat(first.replica.checkpoints()).isEmpty();
+    assertThat(first.replica.checkpointIds()).as("for an erasure").containsExactly(checkpoint.id());
+    first.store.reclaimSpace();
+    assertThat(first.replica.checkpointIds()).isEmpty();
+    assertThat(first.directories()).hasSize(1);
+  }
+
+  @Test
+  @DisplayName("a checkpoint that fails at any write leaves no file, and retains no batch")
+  void failedCheckpoint() {
+    for (var writes = 0; ; writes++) {
+      first.writesLeft = writes;
+      if (catchThrowable(first::checkpoint) == null) {
+        break;
+      }
+      first.writesLeft = Integer.MAX_VALUE;
+      first.store.reclaimSpace();
+      first.restart();
+      commit(put(1, 1));
+
+      assertThat(first.directories()).as("after %d writes", writes).hasSize(1);
+      assertThat(first.replica.retainedBytes()).isZero();
+    }
+  }
+
+  @Test
+  @DisplayName("an unfinished copy goes with its replica, and when that founds a new group")
+  void notForgotten() {
+    var checkpoint = first.checkpoint();
+    pull(first, checkpoint, 2);
+    assertThat(receiver.store.replicaNames()).containsExactly("g/p");
+    receiver.replica.reassign(GroupId.of(8), false);
+    assertThat(receiver.directories()).doesNotContain("copy");
+
+    pull(first, checkpoint, 2);
+    receiver.store.erase("g", PEER);
+    assertThat(receiver.directories()).isEmpty();
+    assertThatThrownBy(() -> pull(first, checkpoint, 1)).hasMessageContaining("does not run");
   }
 }

@@ -2,58 +2,90 @@ package io.pekkoraft.internal.eventstore.replica;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import java.util.ArrayList;
-import java.util.List;
+import io.pekkoraft.PeerId;
+import io.pekkoraft.internal.common.util.SystemClock;
+import io.pekkoraft.testkit.SimulatedFiles;
+import io.pekkoraft.testkit.SimulatedStore;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
 class SpaceReclaimerTest {
-  private long seconds;
-  private long spareBytes = 1;
-  private final SpaceReclaimer reclaimer = new SpaceReclaimer(() -> spareBytes);
+  private static final byte[] KEY = {1};
 
-  /** Each compaction takes a second. */
-  private List<Integer> compacted() {
-    var ranges = new ArrayList<Integer>();
-    reclaimer.compactDue(
-        due -> {
-          ranges.addAll(due);
-          seconds += due.size();
-        },
-        () -> seconds * 1_000_000_000);
-    return ranges;
+  private final SimulatedFiles files = new SimulatedFiles(() -> 0, this::passTime, () -> false);
+  private long seconds;
+  private long secondsPerWrite;
+  private long spareBytes = 1;
+  private NodeStore store = restart();
+  private Fence fence = Fence.INITIAL;
+
+  private boolean passTime() {
+    seconds += secondsPerWrite;
+    return false;
   }
 
-  private void deleteIn(int range) {
-    reclaimer.deletingIn(range);
-    reclaimer.written();
+  private NodeStore restart() {
+    files.kill();
+    var clock =
+        new SystemClock() {
+          @Override
+          public long nanoTime() {
+            return seconds * 1_000_000_000;
+          }
+        };
+    return new NodeStore(
+        files,
+        SimulatedStore.DIRECTORY,
+        new NodeStore.Environment(
+            Runnable::run, workload -> Runnable::run, Long.MAX_VALUE, () -> spareBytes, clock));
+  }
+
+  private Replica replica() {
+    return store.replica("g", PeerId.of("p1"));
+  }
+
+  private void delete() {
+    var batch = Mutations.builder().put(KEY, KEY).delete(KEY).build();
+    fence = fence.after(batch);
+    var run = replica().attach();
+    run.enqueue(fence, batch);
+    run.flush();
+  }
+
+  /** A compaction takes a second. */
+  private boolean compacts() {
+    var before = replica().tables();
+    secondsPerWrite = 1;
+    store.reclaimSpace();
+    secondsPerWrite = 0;
+    return !replica().tables().equals(before);
   }
 
   @Test
-  @DisplayName(
-      "compactions after deletions take 1 % of the time, but a dropped range does not wait")
+  @DisplayName("compactions after deletions take 1 % of the time")
   void pauses() {
-    deleteIn(2);
-    assertThat(compacted()).containsExactly(2);
-    deleteIn(2);
-    reclaimer.dropped(3);
+    delete();
+    assertThat(compacts()).isTrue();
+    delete();
 
-    seconds += 98;
-    assertThat(compacted()).containsExactly(3);
+    seconds += 99;
+    assertThat(compacts()).isFalse();
     seconds++;
-    assertThat(compacted()).containsExactly(2);
+    assertThat(compacts()).isTrue();
   }
 
   @Test
   @DisplayName("on a nearly full disk nothing waits, and deletions from before a restart count too")
   void urgent() {
-    reclaimer.opened(2);
-    assertThat(compacted()).isEmpty();
+    delete();
+    store = restart();
+    assertThat(compacts()).isFalse();
 
     spareBytes = -1;
-    assertThat(compacted()).containsExactly(0, 1, 2);
-    deleteIn(2);
-    assertThat(compacted()).containsExactly(2);
-    assertThat(compacted()).isEmpty();
+
+    assertThat(compacts()).isTrue();
+    delete();
+    assertThat(compacts()).isTrue();
+    assertThat(compacts()).isFalse();
   }
 }

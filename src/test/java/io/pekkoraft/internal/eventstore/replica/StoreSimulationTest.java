@@ -162,28 +162,6 @@ class StoreSimulationTest {
   }
 
   @Test
-  @DisplayName("a copy waits while its node receives a large one, and then makes way for the next")
-  void copiesTakeTurns() {
-    StoreStories.run(
-        1,
-        StoreStories.SHORT_LOG,
-        (cluster, story) -> {
-          var follower = cluster.others(cluster.awaitLeader()).get(0);
-          cluster.isolate(follower);
-          story.write(100);
-          var copies = story.store(follower).incomingCopies();
-          copies.admit("other", 1L << 30, story.nanoTime(follower));
-          cluster.heal();
-          cluster.runFor(Duration.ofSeconds(3));
-          assertThat(story.replica(follower).whenStored(100)).isNotDone();
-
-          copies.ended("other");
-          cluster.awaitAgreement();
-          assertThat(copies.admit("next", 1L << 30, story.nanoTime(follower))).isTrue();
-        });
-  }
-
-  @Test
   @DisplayName(
       "a copy ends under writes that far exceed the kept log, and resumes after its leader, its"
           + " connection and its receiver have failed")

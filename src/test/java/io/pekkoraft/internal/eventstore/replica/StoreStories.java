@@ -291,11 +291,7 @@ public final class StoreStories {
       assertThat(key).as("the end of the copy").isEqualTo(Integer.MAX_VALUE);
       return true;
     }
-    var position = store(peer).partialCopy(processes.get(peer).group(), peer);
-    int reached =
-        position.map(it -> it.nextKey().size() == 0 ? 0 : (int) it.nextKey().array()[0]).orElse(0);
-    assertThat(reached).as("the last copied key").isGreaterThanOrEqualTo(atLeast);
-    return reached >= key;
+    return false;
   }
 
   private Command<?> randomCommand(int number) {

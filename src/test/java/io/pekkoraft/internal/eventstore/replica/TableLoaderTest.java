@@ -4,46 +4,46 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.pekkoraft.PeerId;
-import io.pekkoraft.admin.GroupId;
 import io.pekkoraft.internal.eventstore.BitFlips;
-import io.pekkoraft.internal.eventstore.rocksdb.RocksEngine;
+import io.pekkoraft.internal.eventstore.rocksdb.LocalFiles;
 import io.pekkoraft.internal.eventstore.rocksdb.StorageEngine;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
 import java.util.StringJoiner;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Three stores have two replicas of each of the groups g0 and g1. Two keys fill a table. */
+/** The groups g0 and g1 have two replicas each. Two keys fill a table. */
 class TableLoaderTest {
   @TempDir Path directory;
+  private LocalFiles files;
   private List<NewStore> stores;
   private TableLoader loader;
 
   @BeforeEach
   void open() {
-    stores = List.of(storeWith("n1", 0), storeWith("n2", 0, 1), storeWith("n3", 1));
-    loader = new TableLoader(stores, page("a", "b").size());
+    files = new LocalFiles(16 << 20);
+    stores =
+        Stream.of("a", "b", "c", "d")
+            .map(it -> new NewStore(files, directory.resolve(it)))
+            .toList();
+    var replicas = Map.of("g0", stores.subList(0, 2), "g1", stores.subList(2, 4));
+    loader =
+        new TableLoader(group -> replicas.getOrDefault(group, List.of()), page("a", "b").size());
   }
 
   @AfterEach
   void close() {
     loader.close();
     stores.forEach(NewStore::close);
-  }
-
-  private NewStore storeWith(String node, int... groups) {
-    var store = new NewStore(directory.resolve(node));
-    for (var group : groups) {
-      store.addReplica("g" + group, group, PeerId.of(node), new GroupId(group + 1));
-    }
-    return store;
+    files.close();
   }
 
   private static Mutations page(String... keys) {
@@ -59,8 +59,8 @@ class TableLoaderTest {
     return keys.toString();
   }
 
-  private List<List<String>> content() {
-    return stores.stream().map(store -> store.readAll(TableLoaderTest::keysOf)).toList();
+  private List<String> content() {
+    return stores.stream().map(store -> store.read(TableLoaderTest::keysOf)).toList();
   }
 
   @Test
@@ -70,18 +70,16 @@ class TableLoaderTest {
     loader.add("g1", page("c"));
     loader.add("g0", page("d"));
     loader.add("g1", page("x"));
+    loader.add("elsewhere", page("y"));
     loader.finish();
 
-    assertThat(content()).containsExactly(List.of("abd"), List.of("abd", "cx"), List.of("cx"));
+    assertThat(content()).containsExactly("abd", "abd", "cx", "cx");
     var tables = BitFlips.files(directory, ".*sst");
-    assertThat(tables).hasSize(6);
+    assertThat(tables).as("beside one with each record").hasSize(6 + 4);
     for (var table : tables) {
       assertThat(Files.getAttribute(table, "unix:nlink")).isEqualTo(1);
     }
-    close();
-    try (var engine = RocksEngine.open(directory.resolve("n2/state"), 16 << 20)) {
-      engine.verify(size -> {});
-    }
+    stores.forEach(store -> store.engine().verify());
   }
 
   @Test
@@ -93,7 +91,7 @@ class TableLoaderTest {
     loader.add("g0", page("b"));
     loader.finish();
 
-    assertThat(content().get(0)).containsExactly("abcd");
+    assertThat(content().get(0)).isEqualTo("abcd");
   }
 
   @Test
@@ -108,15 +106,15 @@ class TableLoaderTest {
     loader.add("g1", page("a", "b"));
     loader.add("g1", page("c"));
     loader.finish();
-    stores.get(2).write("g1", Mutations.builder().delete("a".getBytes(UTF_8)).build());
+    stores.get(3).write(Mutations.builder().delete("a".getBytes(UTF_8)).build());
 
-    assertThat(content()).containsExactly(List.of(""), List.of("", "abc"), List.of("bc"));
+    assertThat(content()).containsExactly("", "", "abc", "bc");
   }
 
   @Test
   @DisplayName("a copy that fails in the background fails the load, even if later ones would pass")
   void failedCopy() {
-    stores.get(2).close();
+    stores.get(3).close();
     loader.add("g1", page("a", "b"));
     loader.add("g0", page("c"));
 

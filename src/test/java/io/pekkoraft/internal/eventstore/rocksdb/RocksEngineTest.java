@@ -1,6 +1,9 @@
 package io.pekkoraft.internal.eventstore.rocksdb;
 
 import static io.pekkoraft.Futures.awaitUntil;
+import static io.pekkoraft.internal.eventstore.rocksdb.StorageEngine.KeySpace.BATCHES;
+import static io.pekkoraft.internal.eventstore.rocksdb.StorageEngine.KeySpace.DATA;
+import static io.pekkoraft.internal.eventstore.rocksdb.StorageEngine.KeySpace.RECORD;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -14,10 +17,9 @@ import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.Collections;
 import java.util.List;
-import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.RepeatedTest;
@@ -32,9 +34,16 @@ class RocksEngineTest extends StorageEngineContract {
   @TempDir Path directory;
   @TempDir Path other;
 
+  private final LocalFiles disk = new LocalFiles(16 * MIB);
+
   @Override
-  StorageEngine open() {
-    return RocksEngine.open(directory, 16 * MIB);
+  StoreFiles disk() {
+    return disk;
+  }
+
+  @Override
+  Path directory(String name) {
+    return name.equals("db") ? directory : other.resolve(name);
   }
 
   @Override
@@ -43,7 +52,7 @@ class RocksEngineTest extends StorageEngineContract {
       Files.copy(file, other.resolve(file.getFileName()));
     }
     store.close();
-    return RocksEngine.open(other, 16 * MIB);
+    return disk.open(other);
   }
 
   private static List<Path> files(Path parent, String part) throws IOException {
@@ -56,30 +65,32 @@ class RocksEngineTest extends StorageEngineContract {
     return files(directory, ".sst").stream().mapToLong(file -> file.toFile().length()).sum();
   }
 
-  private void putOneMib(int range) {
-    var random = new SplittableRandom(range);
+  private void putOneMib(StorageEngine.KeySpace space) {
+    var random = new SplittableRandom(space.ordinal());
     store.write(
         changes -> {
           for (var i = 0; i < 256; i++) {
             var value = new byte[4096];
             random.nextBytes(value);
-            changes.put(range, new byte[] {(byte) i}, value);
+            changes.put(space, new byte[] {(byte) i}, value);
           }
         });
     store.flush();
   }
 
   @Test
-  @DisplayName("a compaction frees the disk space of deleted keys and of a dropped range")
+  @DisplayName("a compaction frees the disk space of deleted keys and of released batches")
   void freesSpace() throws IOException {
-    putOneMib(2);
-    putOneMib(3);
+    putOneMib(DATA);
+    putOneMib(BATCHES);
     assertThat(bytesOnDisk()).isGreaterThan(2 * MIB);
 
     store.write(
-        changes -> IntStream.range(1, 256).forEach(i -> changes.delete(2, new byte[] {(byte) i})));
-    store.drop(3);
-    store.compact(Set.of(2, 3));
+        changes ->
+            IntStream.range(1, 256).forEach(i -> changes.delete(DATA, new byte[] {(byte) i})));
+    store.write(changes -> changes.deleteBefore(BATCHES, hex("ffff")));
+    store.compact(DATA);
+    store.compact(BATCHES);
 
     store.close(); // Waits until obsolete files are deleted.
     assertThat(bytesOnDisk()).isLessThan(MIB / 50);
@@ -90,18 +101,18 @@ class RocksEngineTest extends StorageEngineContract {
       "a damaged file fails a scan and the verification, and does not look like the end of the"
           + " data")
   void damage() throws IOException {
-    putOneMib(2);
+    putOneMib(DATA);
     store.close();
     var file = files(directory, ".sst").get(0);
     var bytes = Files.readAllBytes(file);
     bytes[MIB / 2] ^= 1;
     Files.write(file, bytes);
 
-    try (var readOnly = RocksEngine.openReadOnly(directory)) {
-      assertThatThrownBy(() -> readOnly.verify(size -> {})).hasMessageContaining("is damaged");
+    try (var readOnly = disk.openReadOnly(directory)) {
+      assertThatThrownBy(() -> readOnly.verify()).hasMessageContaining("is damaged");
     }
     store = open();
-    assertThatThrownBy(() -> keys(2)).isInstanceOf(StorageEngine.Damaged.class);
+    assertThatThrownBy(() -> keys(DATA)).isInstanceOf(StorageEngine.Damaged.class);
     assertThatThrownBy(store::view).isInstanceOf(StorageEngine.Damaged.class);
     store.close();
     assertThatThrownBy(this::open)
@@ -112,12 +123,12 @@ class RocksEngineTest extends StorageEngineContract {
   @DisplayName(
       "a damaged value fails a lookup of several keys, and does not look like a missing one")
   void damageAmongKeys() throws IOException {
-    putOneMib(2);
+    putOneMib(DATA);
     BitFlips.flipMiddle(files(directory, ".sst").get(0));
     var keys = IntStream.range(0, 256).mapToObj(i -> new byte[] {(byte) i}).toList();
 
     try (var view = store.view()) {
-      assertThatThrownBy(() -> view.multiGet(2, keys)).isInstanceOf(StorageEngine.Damaged.class);
+      assertThatThrownBy(() -> view.multiGet(DATA, keys)).isInstanceOf(StorageEngine.Damaged.class);
     }
   }
 
@@ -125,24 +136,27 @@ class RocksEngineTest extends StorageEngineContract {
   @ValueSource(strings = {".sst", "MANIFEST", "CURRENT"})
   @DisplayName("the scrub finds a bit near the end of any file, also of a cached table")
   void scrub(String name) throws IOException {
-    put(3, "03");
+    put(BATCHES, "03");
     store.flush();
-    assertThat(keys(3)).containsExactly("03");
-    store.verify(size -> {});
+    assertThat(keys(BATCHES)).containsExactly("03");
+    store.verify();
     var file = Collections.max(files(directory, name));
     BitFlips.flip(file, 8 * (Files.size(file) - 14));
-    assertThatThrownBy(() -> store.verify(size -> {})).hasMessageContainingAll("is damaged", name);
+    assertThatThrownBy(() -> store.verify()).hasMessageContainingAll("is damaged", name);
   }
 
   @Test
   @DisplayName(
       "a MANIFEST of several blocks passes, as do tables that are replaced during the scrub")
   void noFalseAlarm() {
-    for (var range : List.of(2, 2, 3)) {
-      store.write(changes -> changes.put(range, new byte[20_000], hex("")));
+    for (var space : List.of(DATA, DATA, BATCHES)) {
+      store.write(changes -> changes.put(space, new byte[20_000], hex("")));
       store.flush();
     }
-    store.verify(size -> store.compact(Set.of(2)));
+    var tables = store.tables();
+    store.verifyManifest();
+    store.compact(DATA);
+    tables.forEach(store::verify);
   }
 
   @Test
@@ -150,7 +164,7 @@ class RocksEngineTest extends StorageEngineContract {
   void wrongLength() throws IOException {
     var manifest = Collections.max(files(directory, "MANIFEST"));
     var nextRecord = (int) Files.size(manifest);
-    putOneMib(2);
+    putOneMib(DATA);
     store.close();
     var bytes = Files.readAllBytes(manifest);
     assertThat(IntStream.range(0, bytes.length))
@@ -164,7 +178,7 @@ class RocksEngineTest extends StorageEngineContract {
   @ValueSource(strings = {"CURRENT", "MANIFEST"})
   @DisplayName("a store that has lost its list of files is refused, and keeps its tables")
   void lostList(String name) throws IOException {
-    putOneMib(2);
+    putOneMib(DATA);
     store.close();
     Files.delete(Collections.max(files(directory, name)));
 
@@ -175,19 +189,66 @@ class RocksEngineTest extends StorageEngineContract {
   @Test
   @DisplayName("a directory that is in use is refused")
   void locked() {
-    assertThatThrownBy(this::open).hasMessageContaining("in use by another actor system");
+    disk.claim(other.resolve("state"));
+
+    try (var second = new LocalFiles(16 * MIB)) {
+      assertThatThrownBy(() -> second.claim(other.resolve("state")))
+          .hasMessageContaining("in use by another actor system");
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"MANIFEST", "short table", "missing table"})
+  @DisplayName("no checkpoint is made of a wrong MANIFEST, or without a table")
+  void checkpointOfDamage(String fault) throws IOException {
+    putOneMib(DATA);
+    var table = files(directory, ".sst").get(0);
+    switch (fault) {
+      case "MANIFEST" -> BitFlips.flipMiddle(Collections.max(files(directory, fault)));
+      case "short table" -> Files.write(table, new byte[1]);
+      default -> Files.delete(table);
+    }
+
+    assertThatThrownBy(() -> store.checkpoint(other)).isInstanceOf(StorageEngine.Damaged.class);
   }
 
   @Test
-  @DisplayName("a store in memory can flush and ingest")
-  void inMemory() {
-    store.close();
-    store = RocksEngine.inMemory(16 * MIB);
-    put(3, "03");
-    store.flush();
-    table(3, "04").ingest();
+  @DisplayName("a checkpoint has the checksum from before a bit has flipped, so its reader notices")
+  void checkpointOfFlippedBit() throws IOException {
+    putOneMib(DATA);
+    var sound = store.tables().get(0);
+    BitFlips.flipMiddle(directory.resolve(sound.name()));
 
-    assertThat(keys(3)).containsExactly("03", "04");
+    assertThat(store.checkpoint(other)).contains(sound);
+    assertThat(StoredFile.of(sound.name(), Files.readAllBytes(other.resolve(sound.name()))))
+        .isNotEqualTo(sound);
+  }
+
+  @Test
+  @DisplayName("idle databases don't use up the shared buffers, which would force tiny tables")
+  void sharedBuffers() throws IOException {
+    var idle = IntStream.range(0, 15).mapToObj(i -> disk.open(other.resolve("idle-" + i))).toList();
+    try {
+      // Together they write more than all buffers hold.
+      for (var database : idle) {
+        for (var i = 0; i < 9; i++) {
+          var key = new byte[] {(byte) i};
+          database.write(changes -> changes.put(DATA, key, new byte[100_000]));
+        }
+      }
+      awaitUntilMemoryIsBelow(10 * MIB);
+
+      IntStream.range(0, 100).forEach(i -> put(DATA, "01"));
+
+      assertThat(files(directory, ".sst")).isEmpty();
+    } finally {
+      idle.forEach(StorageEngine::close);
+    }
+  }
+
+  /** A full buffer counts until its flush has ended. */
+  private void awaitUntilMemoryIsBelow(long bytes) {
+    assertThatCode(() -> awaitUntil(() -> disk.usedMemory() < bytes)).doesNotThrowAnyException();
   }
 
   @Test
@@ -195,9 +256,9 @@ class RocksEngineTest extends StorageEngineContract {
       "an unfinished table leaves no file when it or its store is closed, or after a crash")
   void unfinishedTables() throws IOException {
 
-    table(2, "01").close();
-    table(2, "01").ingest();
-    table(2, "02");
+    table("01").close();
+    table("01").ingest();
+    table("02");
     assertThat(files(directory, "incoming")).hasSize(1);
 
     store = crashAndOpen();
@@ -210,11 +271,11 @@ class RocksEngineTest extends StorageEngineContract {
   @DisplayName("a power cut during an ingestion leaves the table whole or in no file")
   void powerCutDuringIngestion() throws IOException {
 
-    put(2, "01");
+    put(DATA, "01");
     store.flush();
     var manifest = Collections.max(files(directory, "MANIFEST"));
     var before = (int) Files.size(manifest);
-    table(2, "02", "03").ingest();
+    table("02", "03").ingest();
     var bytes = Files.readAllBytes(manifest);
     store.close();
 
@@ -225,8 +286,8 @@ class RocksEngineTest extends StorageEngineContract {
         Files.copy(file, cut.resolve(file.getFileName()));
       }
       Files.write(cut.resolve(manifest.getFileName()), Arrays.copyOf(bytes, size));
-      store = RocksEngine.open(cut, 16 * MIB);
-      assertThat(keys(2))
+      store = disk.open(cut);
+      assertThat(keys(DATA))
           .isEqualTo(size == bytes.length ? List.of("01", "02", "03") : List.of("01"));
       store.close();
       assertThat(files(cut, ".sst")).hasSize(size == bytes.length ? 2 : 1);
@@ -238,30 +299,31 @@ class RocksEngineTest extends StorageEngineContract {
       "a copy of a table is a file of its own, and the scrub finds damage in an ingested one")
   void copiedTable() throws IOException {
 
-    try (var second = RocksEngine.open(other, 16 * MIB)) {
-      var table = (RocksEngine.RocksTable) table(2, "01");
+    try (var second = disk.open(other)) {
+      var table = table("01");
       table.copyTo(second);
       table.ingest();
       BitFlips.flipMiddle(files(directory, ".sst").get(0));
 
-      assertThatThrownBy(() -> store.verify(size -> {})).isInstanceOf(StorageEngine.Damaged.class);
-      second.verify(size -> {});
-      assertThat(second.ranges()).containsExactly(2);
+      assertThatThrownBy(() -> store.verify()).isInstanceOf(StorageEngine.Damaged.class);
+      second.verify();
+      assertThat(second.tables()).hasSize(1);
     }
   }
 
   @Test
   @DisplayName(
       "a killed process keeps its flushed writes, and leaves no copy of the native library")
-  void killed() throws Exception {
+  void killed(@TempDir Path data) throws Exception {
     store.close();
+    var state = data.resolve("state");
     var process =
         ChildJvm.process(
                 "-Djava.io.tmpdir=" + other,
                 "-cp",
                 System.getProperty("java.class.path"),
                 Victim.class.getName(),
-                directory.toString())
+                state.toString())
             .start();
     try {
       assertThat(process.inputReader().readLine()).isEqualTo("flushed");
@@ -270,15 +332,18 @@ class RocksEngineTest extends StorageEngineContract {
     }
 
     assertThat(files(other, "")).isEmpty();
-    assertThat(files(directory, "rocksdbjni")).isEmpty();
-    store = open();
-    assertThat(keys(2)).containsExactly("01");
+    assertThat(files(state, "rocksdbjni")).isEmpty();
+    store = disk.open(state.resolve("db"));
+    assertThat(keys(DATA)).containsExactly("01");
   }
 
   static final class Victim {
     public static void main(String[] arguments) throws IOException {
-      var store = RocksEngine.open(Path.of(arguments[0]), 16 * MIB);
-      store.write(changes -> changes.put(2, hex("01"), hex("")));
+      var disk = new LocalFiles(16 * MIB);
+      var state = Path.of(arguments[0]);
+      disk.claim(state);
+      var store = disk.open(state.resolve("db"));
+      store.write(changes -> changes.put(DATA, hex("01"), hex("")));
       store.flush();
       System.out.println("flushed");
       System.in.read();
@@ -288,26 +353,23 @@ class RocksEngineTest extends StorageEngineContract {
   @RepeatedTest(20)
   @DisplayName("an erasure ends in an idle store, also if a lookup was the last user of a table")
   void erasesBesideLookups() {
-    store.write(changes -> changes.put(2, hex("01"), hex("02")));
-    var waits = new AtomicInteger();
+    store.write(changes -> changes.put(DATA, hex("01"), hex("02")));
+    var isRewritten = new AtomicBoolean();
     var lookups =
         CompletableFuture.runAsync(
             () -> {
-              while (waits.get() < 2) {
+              while (!isRewritten.get()) {
                 try (var view = store.view()) {
-                  view.get(2, hex("01"));
+                  view.get(DATA, hex("01"));
                 }
               }
             });
 
-    store.eraseDeleted(
-        Set.of(2),
-        (subject, condition) -> {
-          if (waits.incrementAndGet() == 2) { // The compaction has ended.
-            lookups.join();
-          }
-          assertThatCode(() -> awaitUntil(condition::getAsBoolean)).doesNotThrowAnyException();
-        });
+    var areGone = store.rewrite();
+    isRewritten.set(true);
+    lookups.join();
+
+    assertThatCode(() -> awaitUntil(areGone::getAsBoolean)).doesNotThrowAnyException();
   }
 
   @Test
@@ -317,21 +379,19 @@ class RocksEngineTest extends StorageEngineContract {
     var compressed = new Marker("AB".repeat(300));
     store.write(
         changes -> {
-          changes.put(2, hex("01"), deleted.bytes());
-          changes.put(2, hex("02"), compressed.bytes());
+          changes.put(DATA, hex("01"), deleted.bytes());
+          changes.put(DATA, hex("02"), compressed.bytes());
         });
     var view = store.view();
-    store.write(changes -> changes.put(2, hex("01"), hex("")));
-    store.compact(Set.of(2));
+    store.write(changes -> changes.put(DATA, hex("01"), hex("")));
+    store.compact(DATA);
     assertThat(deleted.filesIn(directory)).isNotEmpty();
 
-    store.eraseDeleted(
-        Set.of(2, 3, 5),
-        (subject, condition) -> {
-          while (!condition.getAsBoolean()) {
-            view.close();
-          }
-        });
+    var haveEnded = store.whenViewsEnd();
+    assertThat(haveEnded.getAsBoolean()).isFalse();
+    view.close();
+    assertThat(haveEnded.getAsBoolean()).isTrue();
+    erase();
 
     assertThat(deleted.filesIn(directory)).isEmpty();
     var table = directory.resolve(compressed.filesIn(directory).get(0));
@@ -345,40 +405,42 @@ class RocksEngineTest extends StorageEngineContract {
   @DisplayName("an erasure removes a key that was at the edge of a table, also from the MANIFEST")
   void erasesKeys(boolean dropsRange) throws IOException {
     var key = Marker.random();
-    put(1, "01");
-    store.write(changes -> changes.put(2, key.bytes(), hex("")));
+    put(RECORD, "01");
+    store.write(changes -> changes.put(DATA, key.bytes(), hex("")));
     store.flush();
     if (dropsRange) {
-      store.drop(2);
+      store.write(changes -> changes.deleteBefore(DATA, hex("ff")));
     } else {
-      store.write(changes -> changes.delete(2, key.bytes()));
+      store.write(changes -> changes.delete(DATA, key.bytes()));
     }
     assertThat(key.filesIn(directory))
         .anyMatch(file -> file.startsWith("MANIFEST"))
         .anyMatch(file -> file.endsWith(".sst"));
 
-    erase(2);
+    erase();
 
     assertThat(key.filesIn(directory)).isEmpty();
     var manifest = files(directory, "MANIFEST");
-    put(1, "02");
+    put(RECORD, "02");
     store.flush();
     assertThat(files(directory, "MANIFEST")).as("after an ordinary flush").isEqualTo(manifest);
-    store.verify(size -> {});
+    store.verify();
     store = crashAndOpen();
-    assertThat(store.ranges()).containsExactly(1);
-    assertThat(keys(1)).containsExactly("01", "02");
+    assertThat(keys(DATA)).isEmpty();
+    assertThat(keys(RECORD)).containsExactly("01", "02");
   }
 
   @Test
   @DisplayName("an erasure removes a tombstone that overlaps no table, and disturbs no scrub")
   void erasesTombstones() throws IOException {
     var key = Marker.random();
-    store.write(changes -> changes.delete(2, key.bytes()));
+    store.write(changes -> changes.delete(DATA, key.bytes()));
     store.flush();
     assertThat(key.filesIn(directory)).anyMatch(file -> file.endsWith(".sst"));
 
-    store.verify(size -> erase(2));
+    var tables = store.tables();
+    erase();
+    tables.forEach(store::verify);
 
     assertThat(key.filesIn(directory)).isEmpty();
   }
@@ -387,19 +449,19 @@ class RocksEngineTest extends StorageEngineContract {
   @DisplayName("an erasure reaches an ingested table, and spares an unfinished one")
   void erasesIngestedKeys() throws IOException {
     var key = Marker.random();
-    var table = table(2, "01");
+    var table = table("01");
     table.add(put -> put.accept(key.bytes(), key.bytes()));
     table.ingest();
-    var unfinished = table(3, "02");
+    var unfinished = table("02");
     assertThat(store.size().keys()).isEqualTo(2);
-    store.write(changes -> changes.delete(2, key.bytes()));
+    store.write(changes -> changes.delete(DATA, key.bytes()));
     assertThat(key.filesIn(directory)).anyMatch(file -> file.startsWith("MANIFEST"));
 
-    erase(2);
+    erase();
 
     assertThat(key.filesIn(directory)).isEmpty();
     unfinished.ingest();
-    assertThat(store.ranges()).containsExactly(2, 3);
+    assertThat(keys(DATA)).containsExactly("01", "02");
   }
 
   @Test
@@ -407,23 +469,21 @@ class RocksEngineTest extends StorageEngineContract {
   void damagedBeforeCopying() throws IOException {
     var value = new byte[2 * MIB];
     new SplittableRandom(1).nextBytes(value);
-    var table = (RocksEngine.RocksTable) table(2);
+    var table = table();
     for (var key : List.of("01", "02", "03", "04")) {
       table.add(put -> put.accept(hex(key), value));
     }
     BitFlips.flip(files(directory, "incoming").get(0), 8L * 3 * MIB);
 
-    try (var second = RocksEngine.open(other, 16 * MIB)) {
+    try (var second = disk.open(other)) {
       assertThatThrownBy(() -> table.copyTo(second)).hasMessageContaining("checksum");
-      assertThat(second.ranges()).isEmpty();
-      assertThat(store.ranges()).isEmpty();
+      assertThat(second.tables()).isEmpty();
+      assertThat(store.tables()).isEmpty();
     }
   }
 
-  private void erase(int range) {
-    store.eraseDeleted(
-        Set.of(range),
-        (subject, condition) ->
-            assertThatCode(() -> awaitUntil(condition::getAsBoolean)).doesNotThrowAnyException());
+  private void erase() {
+    var areGone = store.rewrite();
+    assertThatCode(() -> awaitUntil(areGone::getAsBoolean)).doesNotThrowAnyException();
   }
 }

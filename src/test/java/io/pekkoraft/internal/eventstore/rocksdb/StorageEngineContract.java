@@ -1,15 +1,19 @@
 package io.pekkoraft.internal.eventstore.rocksdb;
 
+import static io.pekkoraft.internal.eventstore.rocksdb.StorageEngine.KeySpace.BATCHES;
+import static io.pekkoraft.internal.eventstore.rocksdb.StorageEngine.KeySpace.DATA;
+import static io.pekkoraft.internal.eventstore.rocksdb.StorageEngine.KeySpace.RECORD;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.pekkoraft.internal.common.util.Bytes;
 import java.io.IOException;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Optional;
 import java.util.Random;
-import java.util.Set;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.DisplayName;
@@ -19,7 +23,14 @@ import org.junit.jupiter.api.Test;
 abstract class StorageEngineContract {
   StorageEngine store;
 
-  abstract StorageEngine open();
+  abstract StoreFiles disk();
+
+  /** A new directory on the {@link #disk}. */
+  abstract Path directory(String name);
+
+  StorageEngine open() {
+    return disk().open(directory("db"));
+  }
 
   /** Opens what a kill of the process would leave now. */
   abstract StorageEngine crashAndOpen() throws IOException;
@@ -32,42 +43,42 @@ abstract class StorageEngineContract {
   @AfterEach
   void closeStore() {
     store.close();
+    disk().close();
   }
 
   static byte[] hex(String text) {
     return HexFormat.of().parseHex(text);
   }
 
-  void put(int range, String... keys) {
-    store.write(changes -> List.of(keys).forEach(key -> changes.put(range, hex(key), hex(key))));
+  void put(StorageEngine.KeySpace space, String... keys) {
+    store.write(changes -> List.of(keys).forEach(key -> changes.put(space, hex(key), hex(key))));
   }
 
-  List<String> keys(int range) {
+  List<String> keys(StorageEngine.KeySpace space) {
     try (var view = store.view()) {
-      return keys(view, range);
+      return keys(view, space);
     }
   }
 
-  private static List<String> keys(StorageEngine.View view, int range) {
+  private static List<String> keys(StorageEngine.View view, StorageEngine.KeySpace space) {
     var keys = new ArrayList<String>();
     view.scan(
-        range, hex(""), Optional.empty(), (key, value) -> keys.add(HexFormat.of().formatHex(key)));
+        space, hex(""), Optional.empty(), (key, value) -> keys.add(HexFormat.of().formatHex(key)));
     return keys;
   }
 
   @Test
-  @DisplayName("keys are sorted as unsigned bytes, and a scan stays within its range")
+  @DisplayName("keys are sorted as unsigned bytes, and a scan stays within its key space")
   void order() {
-    put(255, "ff", "80", "", "7f00", "7f", "ffff");
-    put(254, "ff");
-    put(256, "");
+    put(DATA, "ff", "80", "", "7f00", "7f", "ffff");
+    put(RECORD, "ff");
+    put(BATCHES, "");
 
-    assertThat(keys(255)).containsExactly("", "7f", "7f00", "80", "ff", "ffff");
-    assertThat(store.ranges()).containsExactly(254, 255, 256);
+    assertThat(keys(DATA)).containsExactly("", "7f", "7f00", "80", "ff", "ffff");
   }
 
-  StorageEngine.Table table(int range, String... keys) {
-    var table = store.newTable(range);
+  StorageEngine.Table table(String... keys) {
+    var table = store.newTable();
     List.of(keys).forEach(key -> table.add(put -> put.accept(hex(key), hex(key))));
     return table;
   }
@@ -76,72 +87,70 @@ abstract class StorageEngineContract {
   @DisplayName("a table is seen from its ingestion on, and not by an older view")
   void ingestion() {
 
-    put(2, "01");
-    var table = table(2, "02", "80");
+    put(DATA, "01");
+    var table = table("02", "80");
     try (var view = store.view()) {
       table.ingest();
-      assertThat(keys(view, 2)).containsExactly("01");
+      assertThat(keys(view, DATA)).containsExactly("01");
     }
-    table(2).ingest();
-    store.write(changes -> changes.delete(2, hex("02")));
+    table().ingest();
+    store.write(changes -> changes.delete(DATA, hex("02")));
 
-    assertThat(keys(2)).containsExactly("01", "80");
+    assertThat(keys(DATA)).containsExactly("01", "80");
   }
 
   @Test
   @DisplayName("a table refuses keys that do not ascend, and adds nothing once it is closed")
   void closedTable() {
 
-    var table = table(2, "02");
+    var table = table("02");
     assertThatThrownBy(() -> table.add(put -> put.accept(hex("02"), hex(""))))
         .isInstanceOf(StorageEngine.Failure.class);
     table.close();
     table.ingest();
 
-    assertThat(keys(2)).isEmpty();
+    assertThat(keys(DATA)).isEmpty();
   }
 
   @Test
-  @DisplayName("a crash keeps an ingested table, but no unfinished one, and not the writes before")
+  @DisplayName("a crash keeps an ingested table, but no unfinished one")
   void crashAfterIngestion() throws IOException {
-
-    put(2, "01");
-    table(3, "02").ingest();
-    table(4, "03");
+    table("02").ingest();
+    table("03");
 
     store = crashAndOpen();
 
-    assertThat(store.ranges()).containsExactly(3);
+    assertThat(keys(DATA)).containsExactly("02");
   }
 
   @Test
   @DisplayName("a scan includes its start, excludes its end, and stops when the visitor says so")
   void bounds() {
-    put(2, "01", "02", "03", "04");
+    put(DATA, "01", "02", "03", "04");
     var seen = new ArrayList<Integer>();
     try (var view = store.view()) {
       view.scan(
-          2,
+          DATA,
           hex("02"),
           Optional.of(hex("04")),
-          (key, value) -> seen.add((int) view.get(2, key).orElseThrow()[0]));
-      view.scan(2, hex("04"), Optional.of(hex("02")), (key, value) -> seen.add(-1));
-      view.scan(2, hex(""), Optional.empty(), (key, value) -> !seen.add((int) value[0]));
+          (key, value) -> seen.add((int) view.get(DATA, key).orElseThrow()[0]));
+      view.scan(DATA, hex("04"), Optional.of(hex("02")), (key, value) -> seen.add(-1));
+      view.scan(DATA, hex(""), Optional.empty(), (key, value) -> !seen.add((int) value[0]));
     }
     assertThat(seen).containsExactly(2, 3, 1);
   }
 
   @Test
-  @DisplayName("a backward scan has the same bounds, and sees only its range and its moment")
+  @DisplayName("a backward scan has the same bounds, and sees only its key space and its moment")
   void backward() {
-    put(1, "ff");
-    put(2, "", "02", "03", "80", "8000");
-    put(3, "");
+    put(RECORD, "ff");
+    put(DATA, "", "02", "03", "80", "8000");
+    put(BATCHES, "");
     store.flush();
-    put(2, "7f");
-    store.write(changes -> changes.delete(2, hex("03")));
+    put(DATA, "7f");
+    store.write(changes -> changes.delete(DATA, hex("03")));
     try (var view = store.view()) {
-      put(2, "04");
+      put(DATA, "04");
 
       assertThat(backward(view, "", "ff", 9)).containsExactly("8000", "80", "7f", "02", "");
       assertThat(backward(view, "02", "80", 9)).containsExactly("7f", "02");
@@ -155,7 +164,7 @@ abstract class StorageEngineContract {
   private static List<String> backward(StorageEngine.View view, String from, String to, int limit) {
     var keys = new ArrayList<String>();
     view.scanBackward(
-        2,
+        DATA,
         hex(from),
         hex(to),
         (key, value) -> keys.add(HexFormat.of().formatHex(key)) && keys.size() < limit);
@@ -167,57 +176,107 @@ abstract class StorageEngineContract {
   void lastChangeWins() {
     store.write(
         changes -> {
-          changes.put(2, hex("01"), hex("01"));
-          changes.delete(2, hex("01"));
-          changes.delete(2, hex("02"));
-          changes.put(2, hex("02"), hex(""));
+          changes.put(DATA, hex("01"), hex("01"));
+          changes.delete(DATA, hex("01"));
+          changes.delete(DATA, hex("02"));
+          changes.put(DATA, hex("02"), hex(""));
         });
     try (var view = store.view()) {
-      assertThat(view.get(2, hex("01"))).isEmpty();
-      assertThat(view.get(2, hex("02")).orElseThrow()).isEmpty();
-      assertThat(view.multiGet(2, List.of(hex("02"), hex("01"), hex("02"))))
+      assertThat(view.get(DATA, hex("01"))).isEmpty();
+      assertThat(view.get(DATA, hex("02")).orElseThrow()).isEmpty();
+      assertThat(view.multiGet(DATA, List.of(hex("02"), hex("01"), hex("02"))))
           .map(value -> value.map(bytes -> bytes.length))
           .containsExactly(Optional.of(0), Optional.empty(), Optional.of(0));
     }
   }
 
   @Test
-  @DisplayName("a view does not change, even if its range is dropped and compacted")
+  @DisplayName("a view does not change, even if its keys are deleted and compacted")
   void views() {
-    put(2, "01");
-    put(3, "");
+    put(DATA, "01");
+    put(BATCHES, "");
     try (var view = store.view()) {
-      put(2, "02");
-      store.drop(2);
-      store.compact(Set.of(2));
+      put(DATA, "02");
+      store.write(changes -> changes.deleteBefore(DATA, hex("02")));
+      store.compact(DATA);
 
-      assertThat(keys(view, 2)).containsExactly("01");
+      assertThat(keys(view, DATA)).containsExactly("01");
     }
-    assertThat(store.ranges()).containsExactly(3);
+    assertThat(keys(DATA)).containsExactly("02");
+    assertThat(keys(BATCHES)).containsExactly("");
   }
 
   @Test
   @DisplayName("a crash keeps flushed writes, and may lose later ones")
   void crash() throws IOException {
-    put(2, "01");
+    put(DATA, "01");
     store.flush();
-    put(2, "02");
+    put(DATA, "02");
 
     store = crashAndOpen();
 
-    assertThat(keys(2)).containsExactly("01");
+    assertThat(keys(DATA)).containsExactly("01");
   }
 
   @Test
-  @DisplayName("the size of a range is estimated from its own data")
+  @DisplayName("the size of a key space is estimated from its own data")
   void size() {
     var value = new byte[100_000];
     new Random(1).nextBytes(value);
-    store.write(changes -> changes.put(2, hex("01"), value));
+    store.write(changes -> changes.put(DATA, hex("01"), value));
     store.flush();
 
-    assertThat(store.estimateSize(2)).isBetween(90_000L, 110_000L);
-    assertThat(store.estimateSize(3)).isLessThan(10_000);
+    assertThat(store.estimateSize(DATA)).isBetween(90_000L, 110_000L);
+    assertThat(store.estimateSize(BATCHES)).isLessThan(10_000);
+  }
+
+  @Test
+  @DisplayName("a checkpoint has the flushed writes and true checksums, and outlasts its source")
+  void checkpoint() {
+    put(DATA, "01");
+    store.flush();
+    put(DATA, "02");
+    var target = directory("checkpoint");
+    disk().createDirectory(target);
+
+    var listed = store.checkpoint(target);
+    store.write(changes -> changes.delete(DATA, hex("01")));
+    store.rewrite();
+    store.close();
+
+    assertThat(listed)
+        .containsExactlyInAnyOrderElementsOf(
+            disk().list(target).stream()
+                .map(it -> StoredFile.of(it, disk().read(target.resolve(it), 0, 1 << 20).toArray()))
+                .toList());
+    store = disk().open(target);
+    store.verify();
+    assertThat(keys(DATA)).containsExactly("01");
+  }
+
+  @Test
+  @DisplayName("a mark of damage fails all later calls, also after a restart")
+  void marked() {
+    assertThat(store.markDamaged("it differs")).hasMessageContaining("it differs");
+
+    assertThatThrownBy(store::view).isInstanceOf(StorageEngine.Damaged.class);
+    store.close();
+    assertThatThrownBy(this::open).isInstanceOf(StorageEngine.Damaged.class);
+  }
+
+  @Test
+  @DisplayName("a small file is replaced as a whole, and is refused with a wrong checksum")
+  void checkedFile() {
+    var file = directory("db").resolve("note");
+    assertThat(disk().readChecked(file)).isEmpty();
+    disk().writeChecked(file, hex("0102"));
+    disk().writeChecked(file, hex("03"));
+    assertThat(disk().readChecked(file).orElseThrow()).containsExactly(3);
+    assertThat(disk().read(file, 100, 1).size()).isZero();
+
+    disk().append(file, Bytes.wrap(hex("00")));
+
+    assertThatThrownBy(() -> disk().readChecked(file)).isInstanceOf(StorageEngine.Damaged.class);
   }
 
   @Test
@@ -226,9 +285,9 @@ abstract class StorageEngineContract {
     try (var view = store.view()) {
       store.close();
 
-      assertThatThrownBy(() -> keys(view, 2)).isInstanceOf(StorageEngine.Failure.class);
+      assertThatThrownBy(() -> keys(view, DATA)).isInstanceOf(StorageEngine.Failure.class);
 
-      assertThatThrownBy(() -> put(2, "01")).hasMessageContaining("closed");
+      assertThatThrownBy(() -> put(DATA, "01")).hasMessageContaining("closed");
     }
   }
 }

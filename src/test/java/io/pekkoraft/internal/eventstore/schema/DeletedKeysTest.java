@@ -1,5 +1,6 @@
 package io.pekkoraft.internal.eventstore.schema;
 
+import static io.pekkoraft.internal.eventstore.rocksdb.StorageEngine.KeySpace.DATA;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.pekkoraft.internal.eventstore.EventRequest.Append;
@@ -8,18 +9,21 @@ import io.pekkoraft.internal.eventstore.Feed;
 import io.pekkoraft.internal.eventstore.FeedPage;
 import io.pekkoraft.internal.eventstore.TestEvents;
 import io.pekkoraft.internal.eventstore.replica.StoreView;
-import io.pekkoraft.internal.eventstore.rocksdb.RocksEngine;
+import io.pekkoraft.internal.eventstore.rocksdb.LocalFiles;
 import io.pekkoraft.internal.eventstore.rocksdb.StorageEngine;
+import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.BiPredicate;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 
 /** Feeds on RocksDB, which keeps deleted keys until a compaction. */
 class DeletedKeysTest {
-  private static final int RANGE = 2;
   private static final long DELETED = 500_000;
+
+  @TempDir Path directory;
 
   /** Fails if a scan passes more deleted keys than a step may. */
   private record BoundedView(StorageEngine.View view) implements StoreView {
@@ -35,7 +39,7 @@ class DeletedKeysTest {
 
     @Override
     public Optional<byte[]> get(byte[] key) {
-      return view.get(RANGE, key);
+      return view.get(DATA, key);
     }
 
     @Override
@@ -46,7 +50,7 @@ class DeletedKeysTest {
     @Override
     public boolean tryScan(
         byte[] from, byte[] to, int maxSkipped, BiPredicate<byte[], byte[]> visitor) {
-      return view.tryScan(RANGE, from, to, maxSkipped, visitor);
+      return view.tryScan(DATA, from, to, maxSkipped, visitor);
     }
   }
 
@@ -55,14 +59,14 @@ class DeletedKeysTest {
         new byte[0],
         new byte[] {-1},
         (key, value) -> {
-          changes.put(RANGE, key, value);
+          changes.put(DATA, key, value);
           return true;
         });
   }
 
   private static void deleteEntries(StorageEngine.Changes changes, String type, long count) {
     for (var offset = 1; offset <= count; offset++) {
-      changes.delete(RANGE, Keys.indexEntry(Index.EVENTS_BY_TYPE, type, offset));
+      changes.delete(DATA, Keys.indexEntry(Index.EVENTS_BY_TYPE, type, offset));
     }
   }
 
@@ -75,11 +79,12 @@ class DeletedKeysTest {
     RequestRules.decide(new DeleteEvents("A|1", 2999), group).decision().applyTo(change);
     change.finish().forEach(group::write);
 
-    try (var engine = RocksEngine.inMemory(16 << 20)) {
+    try (var files = new LocalFiles(16 << 20);
+        var engine = files.open(directory)) {
       engine.write(
           changes -> {
             for (var i = 0; i < 10_000; i++) {
-              changes.delete(RANGE, new Keys("B|" + i).sweepMark());
+              changes.delete(DATA, new Keys("B|" + i).sweepMark());
             }
             put(changes, group);
           });
@@ -100,7 +105,8 @@ class DeletedKeysTest {
           Append.imported(
               ids.get(i), List.of(TestEvents.event(1, "w", 1)), List.of(offsets.get(i))));
     }
-    try (var engine = RocksEngine.inMemory(256 << 20)) {
+    try (var files = new LocalFiles(256 << 20);
+        var engine = files.open(directory)) {
       engine.write(
           changes -> {
             deleteEntries(changes, "Cart", DELETED);

@@ -5,6 +5,7 @@ import static io.pekkoraft.Futures.awaitUntil;
 import static io.pekkoraft.Futures.awaitValue;
 import static io.pekkoraft.Notebook.write;
 import static io.pekkoraft.Transfers.transferLeadership;
+import static io.pekkoraft.internal.eventstore.rocksdb.StorageEngine.KeySpace.DATA;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -26,9 +27,7 @@ import io.pekkoraft.internal.eventstore.SnapshotCriteria;
 import io.pekkoraft.internal.eventstore.TestEvents;
 import io.pekkoraft.internal.eventstore.replica.Mutations;
 import io.pekkoraft.internal.eventstore.replica.PinnedView;
-import io.pekkoraft.internal.eventstore.replica.StoredReplica;
-import io.pekkoraft.internal.eventstore.rocksdb.RocksEngine;
-import io.pekkoraft.internal.eventstore.rocksdb.RocksFiles;
+import io.pekkoraft.internal.eventstore.rocksdb.LocalFiles;
 import io.pekkoraft.internal.eventstore.rocksdb.StorageEngine;
 import io.pekkoraft.internal.group.GroupPeers;
 import io.pekkoraft.internal.node.Node;
@@ -48,6 +47,7 @@ import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.NoSuchElementException;
 import java.util.Optional;
 import java.util.Random;
 import java.util.TreeMap;
@@ -134,7 +134,7 @@ class SelfHealingTest {
     awaitOutvoted("n3");
     assertThat(ctl("release-outvoted n2 --yes", 0)).contains("n2 keeps no outvoted files");
     ctl("release-outvoted n3", 1);
-    assertThat(quarantined()).singleElement().matches(RocksFiles::hasTables);
+    assertThat(quarantined()).singleElement().matches(it -> !BitFlips.files(it, ".*sst").isEmpty());
 
     assertThat(ctl("release-outvoted n3 --yes", 0)).contains("n3 deletes [state-damaged-");
     awaitSound();
@@ -280,7 +280,7 @@ class SelfHealingTest {
         () -> await(Health.get(nodes.get("n3")).ready()).problems().toString(),
         text -> text.contains("has lost data"));
     assertThat(explain()).contains("has lost data");
-    assertThat(quarantined()).hasSize(2).allMatch(RocksFiles::hasTables);
+    assertThat(quarantined()).hasSize(2).allMatch(it -> !BitFlips.files(it, ".*sst").isEmpty());
 
     start("n2");
     awaitSound();
@@ -437,15 +437,15 @@ class SelfHealingTest {
     var removed = new ArrayList<byte[]>();
     checkpoint(node);
     PersistenceSystems.stop(nodes.get(node));
-    try (var engine = RocksEngine.open(state(node), 16 << 20);
+    try (var files = new LocalFiles(16 << 20);
+        var engine = files.open(database(node));
         var view = engine.view()) {
-      var range = StoredReplica.listAll(engine).get("events-0/" + peerOf(node)).range();
       view.scan(
-          range,
+          DATA,
           new byte[] {'e'},
           Optional.empty(),
           (event, value) -> {
-            engine.write(changes -> changes.delete(range, event));
+            engine.write(changes -> changes.delete(DATA, event));
             removed.add(event);
             return false;
           });
@@ -499,11 +499,17 @@ class SelfHealingTest {
     return directory.resolve(node).resolve(StorageEngine.DIRECTORY);
   }
 
+  /** The live database of the node's replica of events-0. */
+  private Path database(String node) {
+    var replica = BitFlips.files(state(node), "events-0[.].*").get(0);
+    return Collections.max(BitFlips.files(replica, "\\d+"));
+  }
+
   /** The id of a node's RocksDB; empty while it is replaced. */
   private String engineOf(String node) {
     try {
-      return Files.readString(state(node).resolve("IDENTITY"));
-    } catch (IOException e) {
+      return database(node).toString();
+    } catch (NoSuchElementException e) {
       return "";
     }
   }
@@ -513,7 +519,7 @@ class SelfHealingTest {
   }
 
   private List<Path> quarantined() {
-    return BitFlips.files(directory, "state-damaged-.*");
+    return BitFlips.files(directory, "damaged-.*");
   }
 
   private List<RaftGroup> groupsOn(String node) {

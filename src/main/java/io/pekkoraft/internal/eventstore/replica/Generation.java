@@ -1,0 +1,79 @@
+package io.pekkoraft.internal.eventstore.replica;
+
+import io.pekkoraft.internal.eventstore.rocksdb.StorageEngine;
+import java.util.Optional;
+import java.util.function.Consumer;
+import java.util.function.Function;
+
+/**
+ * The live database of a {@link Replica}, from its opening until it fails or is replaced. It
+ * decides which exceptions are the end of it. Thread-safe, but only the owner of the replica's lock
+ * may use the {@link #database}.
+ */
+final class Generation {
+  final long number;
+  final Database database;
+  final FailureLatch latch;
+
+  /** Once set, the engine is closed on purpose, so its exceptions no longer stop the peer. */
+  private volatile boolean isRetired;
+
+  Generation(long number, Database database, FailureLatch latch) {
+    this.number = number;
+    this.database = database;
+    this.latch = latch;
+  }
+
+  boolean isRetired() {
+    return isRetired;
+  }
+
+  /** Closes it, because a copy has replaced it or its replica is removed. */
+  void retire() {
+    isRetired = true;
+    database.close();
+  }
+
+  /** Changes the database. The caller holds the replica's lock. */
+  void change(Consumer<Database> change) {
+    latch.guard(() -> change.accept(database));
+  }
+
+  /** Flushes or compacts, unless it is retired. After an exception, writes may be lost. */
+  void persist(Consumer<StorageEngine> task) {
+    try {
+      latch.requireWorking();
+      task.accept(database.engine());
+    } catch (RuntimeException | Error e) {
+      if (!isRetired) {
+        throw latch.fail(e);
+      }
+    }
+  }
+
+  /**
+   * Runs a task that loses no write when it fails, so only damaged data stops the peer.
+   *
+   * @return empty if it is retired
+   */
+  <T> Optional<T> inspect(Function<StorageEngine, T> task) {
+    try {
+      latch.requireWorking();
+      return Optional.of(task.apply(database.engine()));
+    } catch (StorageEngine.Failure | StoreException e) {
+      if (isRetired) {
+        return Optional.empty();
+      }
+      throw e instanceof StorageEngine.Damaged ? latch.fail(e) : StoreException.of(e);
+    }
+  }
+
+  /** Like {@link #inspect}, for a task without a result. */
+  void check(Consumer<StorageEngine> task) {
+    inspect(
+        engine -> {
+          task.accept(engine);
+          return engine;
+        });
+  }
+}
