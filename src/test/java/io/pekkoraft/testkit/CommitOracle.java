@@ -14,6 +14,7 @@ final class CommitOracle {
   private final Hosts hosts;
   private final Map<Integer, Long> lastBatches = new TreeMap<>();
   private BiConsumer<Mutations, Stamp> listener = (write, stamp) -> {};
+  private BiConsumer<Integer, Mutations> batchListener = (group, batch) -> {};
 
   CommitOracle(Hosts hosts) {
     this.hosts = hosts;
@@ -24,11 +25,17 @@ final class CommitOracle {
     listener = next;
   }
 
+  /** Shows the listener each batch once, with the number of its group. */
+  void onBatch(BiConsumer<Integer, Mutations> next) {
+    batchListener = next;
+  }
+
   void applied(int group, Batch batch) {
     if (batch.number() > lastBatches.getOrDefault(group, 0L)) {
       lastBatches.put(group, batch.number());
       try {
         hosts.committed(batch.mutations());
+        batchListener.accept(group, batch.mutations());
         showWrites(batch.mutations());
       } catch (AssertionError | RuntimeException e) {
         hosts.world().fail(e); // The replica would take it for a failure of its own.

@@ -6,6 +6,7 @@ import com.typesafe.config.ConfigValueFactory;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.admin.RaftEvent;
 import io.pekkoraft.admin.RaftStatus;
+import io.pekkoraft.admin.backup.ArchiveStatus;
 import io.pekkoraft.admin.health.Health;
 import io.pekkoraft.admin.health.HealthReport;
 import io.pekkoraft.internal.common.util.Stages;
@@ -135,7 +136,9 @@ final class Host {
     try {
       hosts
           .world()
-          .boot(process, () -> boot(ActorSystem.create(Behaviors.empty(), "sim", setup(config))));
+          .boot(
+              process,
+              () -> boot(ActorSystem.create(Behaviors.empty(), "sim", withArchive(setup(config)))));
     } catch (StoreException e) {
       if (!disk().hasFailedWriteBy(process)) {
         throw e;
@@ -165,6 +168,13 @@ final class Host {
             /* cores= */ 2,
             READER_BYTES,
             /* isReal= */ false));
+  }
+
+  private ActorSystemSetup withArchive(ActorSystemSetup setup) {
+    return hosts
+        .archive()
+        .map(archive -> setup.withSetup(archive.setupFor(name.value(), dataDirId())))
+        .orElse(setup);
   }
 
   private void boot(ActorSystem<?> system) {
@@ -349,6 +359,11 @@ final class Host {
 
   <R> CompletableFuture<R> operate(Function<PlacementOperations, CompletionStage<R>> operation) {
     return request(() -> operation.apply(node.placement().operations().orElseThrow()));
+  }
+
+  /** Only for a running host, after {@link Hosts#useArchive}. */
+  ArchiveStatus archiveStatus() {
+    return node.archive().orElseThrow().status();
   }
 
   CompletableFuture<HealthReport> health() {

@@ -7,6 +7,7 @@ import com.typesafe.config.ConfigFactory;
 import io.pekkoraft.Term;
 import io.pekkoraft.admin.PlacementStatus;
 import io.pekkoraft.admin.health.HealthReport;
+import io.pekkoraft.internal.archive.SimulatedArchive;
 import io.pekkoraft.internal.eventstore.replica.Mutations;
 import io.pekkoraft.internal.placement.PlacementOperations;
 import io.pekkoraft.internal.placement.plan.PlacementTable;
@@ -52,6 +53,7 @@ final class Hosts {
   private PlacementTable table = PlacementTable.create("");
 
   private int seedCount = 3;
+  private Optional<SimulatedArchive> archive = Optional.empty();
 
   private Hosts(long seed, int groups) {
     this.groups = groups;
@@ -101,6 +103,17 @@ final class Hosts {
   /** From their next start, the hosts have no seed nodes, and discover those that they reach. */
   void useDiscovery() {
     seedCount = 0;
+  }
+
+  /** From their next start, the hosts write an archive to this location. */
+  SimulatedArchive useArchive() {
+    archive = Optional.of(new SimulatedArchive());
+    configure("pekko-raft.archive.location = /simulated-archive");
+    return archive.get();
+  }
+
+  Optional<SimulatedArchive> archive() {
+    return archive;
   }
 
   /** The hosts use these settings from their next start. */

@@ -32,6 +32,7 @@ enum RandomSimulation {
   MACHINE_GROUP(2, PlacementChaos::runWithMachine),
   VIEWS(4, ViewChaos::run),
   LEDGERS(4, LedgerChaos::run),
+  ARCHIVE_ON_HOSTS(3, ArchiveStories::chaos),
 
   ARCHIVE(3, seed -> ArchiveSimulation.run(seed, seed % 2 == 0 ? 3 : 1, Duration.ofHours(10))),
   TWO_ARCHIVERS(1, seed -> new ArchiveChaosTest().prefixes(seed));

@@ -17,7 +17,6 @@ import java.io.InputStream;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Optional;
-import java.util.function.LongConsumer;
 import java.util.stream.Stream;
 import java.util.zip.GZIPInputStream;
 
@@ -222,11 +221,6 @@ public record Archive(ObjectStore store) implements AutoCloseable {
 
   boolean hasAllFilesOf(BaseBackup base) {
     return damageOf(() -> base(base)).isEmpty();
-  }
-
-  /** Compares each file that a restore needs of a base backup with its checksum. */
-  void verifyBase(BaseBackup base, LongConsumer progress) {
-    base(base).verifyFiles(progress);
   }
 
   /**

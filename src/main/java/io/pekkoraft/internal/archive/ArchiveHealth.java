@@ -15,7 +15,6 @@ import java.util.Optional;
  * in {@code ctl status}, the console and the metrics.
  */
 final class ArchiveHealth {
-
   private ArchiveHealth() {}
 
   /**
@@ -29,17 +28,16 @@ final class ArchiveHealth {
   /**
    * Does not block.
    *
-   * @param archiver empty while the node starts
    * @param problem why the last round or background task has failed
    */
   static ArchiveStatus of(
       String location,
-      Optional<Archiver> archiver,
+      Archiver archiver,
       Optional<String> problem,
       ArchiveSettings settings,
       Times times) {
-    var status = archiver.map(Archiver::status);
-    var catalog = status.flatMap(ArchiverStatus::confirmed);
+    var status = archiver.status();
+    var catalog = status.confirmed();
     var newest = catalog.flatMap(Catalog::newest);
     // The second measure uses the monotonic clock, so a wrong wall clock can't hide an outage.
     var age =
@@ -47,20 +45,16 @@ final class ArchiveHealth {
             .map(
                 it ->
                     Collections.max(
-                        List.of(
-                            Duration.between(it, times.now()),
-                            archiver.orElseThrow().timeSinceProgress())))
+                        List.of(Duration.between(it, times.now()), archiver.timeSinceProgress())))
             .orElse(times.uptime());
     return new ArchiveStatusValue(
         location,
         newest,
         age.truncatedTo(ChronoUnit.MILLIS),
         problem,
-        status.flatMap(ArchiverStatus::lastDrill),
+        status.lastDrill(),
         catalog
-            .map(
-                it ->
-                    warnings(it, archiver.flatMap(Archiver::reportedDamage), settings, times.now()))
+            .map(it -> warnings(it, archiver.reportedDamage(), settings, times.now()))
             .orElse(List.of()));
   }
 

@@ -7,14 +7,13 @@ import io.pekkoraft.internal.backup.EventGroups;
 import io.pekkoraft.internal.common.clock.ClusterClock;
 import io.pekkoraft.internal.common.files.DataDirectory;
 import io.pekkoraft.internal.common.util.Causes;
-import io.pekkoraft.internal.common.util.ExtensionKey;
 import io.pekkoraft.internal.common.util.RaftDispatchers;
 import io.pekkoraft.internal.common.util.ShutdownPhases;
 import io.pekkoraft.internal.common.util.Stages;
 import io.pekkoraft.internal.common.util.SystemClock;
 import io.pekkoraft.internal.common.util.Throttle;
 import io.pekkoraft.internal.eventstore.client.EventClient;
-import io.pekkoraft.internal.eventstore.replica.BatchPosition;
+import io.pekkoraft.internal.objectstore.ObjectStore;
 import io.pekkoraft.internal.placement.Placement;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
@@ -28,28 +27,30 @@ import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.CountDownLatch;
-import java.util.concurrent.Semaphore;
+import java.util.concurrent.Executor;
+import java.util.concurrent.SynchronousQueue;
+import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.apache.pekko.Done;
 import org.apache.pekko.actor.CoordinatedShutdown;
+import org.apache.pekko.actor.setup.Setup;
 import org.apache.pekko.actor.typed.ActorSystem;
-import org.apache.pekko.actor.typed.Extension;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Connects the archive to a running node. It starts three threads: for {@link Archiver#round}, the
- * {@link BackgroundTasks} and the {@link MachineSnapshotTask}. No write of the application ever
- * waits for them. It also serves the operator's commands, and uploads the last writes during a
- * coordinated shutdown. Thread-safe.
+ * Connects the archive to a running node. It starts three jobs: the {@link Archiver}, the {@link
+ * BackgroundTasks} and the {@link MachineSnapshotTask}. No write of the application ever waits for
+ * them. It also serves the operator's commands, and uploads the last writes during a coordinated
+ * shutdown. Thread-safe; no method blocks.
  */
-public final class ArchiveNode implements Extension {
+public final class ArchiveNode {
   private static final Logger LOG = LoggerFactory.getLogger(ArchiveNode.class);
   private static final Logger AUDIT = LoggerFactory.getLogger("io.pekkoraft.audit");
   private static final Duration FAILING_AFTER = Duration.ofSeconds(30);
-  private static final ExtensionKey<ArchiveNode> ID = new ExtensionKey<>(ArchiveNode::new);
   private static final int SEGMENT_BYTES = 8 << 20;
 
   /** After repeated failures, the background tasks wait for at most this many intervals. */
@@ -64,45 +65,123 @@ public final class ArchiveNode implements Extension {
   /** Below the request timeout of Pekko HTTP. */
   private static final Duration CLAIM_TIMEOUT = Duration.ofSeconds(15);
 
-  private static final Duration STOP_POLL = Duration.ofMillis(50);
+  private static final Duration CLAIM_INTERVAL = Duration.ofMillis(250);
 
   private final ActorSystem<?> system;
-  private final long startedNanos = System.nanoTime();
-  private final CountDownLatch stopped = new CountDownLatch(1);
-  private final Loop segments = new Loop("segments");
-  private final Loop bases = new Loop("bases");
-  private final Loop machines = new Loop("snapshots");
+  private final SystemClock clock;
+  private final long startedNanos;
+  private final ArchiveSettings settings;
+  private final Archive archive;
+  private final Executor threads;
+  private final RunningCluster cluster;
+  private final ArchiveReads reads;
 
-  /** Empty if the archive is off. Set once, by {@link #start}. */
-  private volatile Optional<Running> running = Optional.empty();
+  private final Archiver archiver;
+  private final BackgroundTasks backgroundTasks;
+  private final MachineSnapshotTask machines;
+  private final Runner segments;
+  private final Runner bases;
+  private final Runner snapshots;
+  private final CountDownLatch terminated = new CountDownLatch(1);
 
-  /** Empty until the node is ready, and has read its {@link LastSeenSegment}. Set once. */
-  private volatile Optional<Archiver> archiver = Optional.empty();
+  /** When a job runs, and how other threads reach it. */
+  private record Runner(Schedule schedule, OffloadedJob mailbox) {
+    void hurry() {
+      mailbox.execute(schedule::hurry);
+    }
 
-  private record Running(
-      ArchiveSettings settings, Archive archive, RunningCluster cluster, ArchiveReads reads) {}
+    Optional<Throwable> failure() {
+      return schedule.failure();
+    }
+  }
 
-  private ArchiveNode(ActorSystem<?> system) {
+  /** Gives the archive of a simulated node its location, its record on disk, and small segments. */
+  static final class Simulated extends Setup {
+    private final ObjectStore store;
+    private final Supplier<LastSeenSegment> lastSeen;
+    private final int segmentBytes;
+
+    Simulated(ObjectStore store, Supplier<LastSeenSegment> lastSeen, int segmentBytes) {
+      this.store = store;
+      this.lastSeen = lastSeen;
+      this.segmentBytes = segmentBytes;
+    }
+  }
+
+  /**
+   * The result of {@link #archiveAll}.
+   *
+   * @param machines the folder of the newest set of snapshots; empty without machine groups
+   */
+  record Archived(Catalog catalog, Optional<String> machines) {}
+
+  /** The rounds begin when the node is ready. */
+  public ArchiveNode(
+      ActorSystem<?> system,
+      ArchiveSettings settings,
+      EventGroups data,
+      EventClient client,
+      CompletionStage<?> ready) {
+    var simulated = system.settings().setup().get(Simulated.class);
     this.system = system;
-  }
+    this.clock = SystemClock.of(system);
+    this.startedNanos = clock.nanoTime();
+    this.settings = settings;
+    this.archive =
+        simulated.map(it -> new Archive(it.store)).orElseGet(() -> Archive.at(settings.location()));
+    this.threads = simulated.isPresent() ? RaftDispatchers.blocking(system) : newThreadPool(system);
+    this.segments = runner("segments", 1);
+    this.bases = runner("bases", MAX_BASE_BACKOFF);
+    this.snapshots = runner("snapshots", MAX_MACHINE_BACKOFF);
 
-  public static ArchiveNode get(ActorSystem<?> system) {
-    return ID.apply(system);
-  }
-
-  /** Call it once, if the archive is on. The rounds begin when the node is ready. */
-  public void start(
-      ArchiveSettings settings, EventGroups data, EventClient client, CompletionStage<?> ready) {
-    var archive = Archive.at(settings.location());
-    var cluster =
-        new RunningCluster(system, data, client, this::report, this::onDamage, this::onBaseRequest);
-    var reads =
+    this.cluster = new RunningCluster(system, data, client, new Requests());
+    this.reads =
         new ArchiveReads(
-            archive, client, cluster::broadcastDamage, RaftDispatchers.clients(system));
-    var own = new Running(settings, archive, cluster, reads);
-    running = Optional.of(own);
-    system.classicSystem().registerOnTermination((Runnable) this::stop);
-    ready.thenRun(() -> segments.start(() -> rounds(own, data), settings.interval(), 1));
+            archive,
+            client,
+            damage -> cluster.broadcastDamage(damage).join(),
+            RaftDispatchers.clients(system));
+    var environment =
+        new Archiver.Environment(
+            ClusterClock.get(system),
+            clock::nanoTime,
+            () -> HexFormat.of().toHexDigits(UUID.randomUUID().getLeastSignificantBits()),
+            simulated.map(it -> it.segmentBytes).orElse(SEGMENT_BYTES));
+    this.archiver =
+        new Archiver(
+            archive,
+            cluster,
+            simulated.map(it -> it.lastSeen).orElse(() -> readLastSeen(data.placement())),
+            settings.interval(),
+            environment,
+            segments.schedule(),
+            segments.mailbox(),
+            this::onNewGeneration);
+    this.backgroundTasks =
+        new BackgroundTasks(
+            archive,
+            cluster,
+            archiver,
+            settings,
+            environment,
+            bases.schedule(),
+            throttle(),
+            // The drill waits for other nodes, which the only thread of a simulation can't do.
+            damageCheck ->
+                simulated.isEmpty() ? drill(data, damageCheck) : catalog -> Optional.empty());
+    this.machines =
+        new MachineSnapshotTask(
+            archive,
+            archiver,
+            data.machines(),
+            settings.machineInterval(),
+            environment,
+            snapshots.schedule(),
+            threads,
+            throttle());
+
+    system.classicSystem().registerOnTermination((Runnable) terminated::countDown);
+    ready.thenRun(this::startJobs);
     if (Placement.hasDataDir(system)) {
       var started = ready.toCompletableFuture();
       // The first upload runs while the other nodes still form a quorum. The second has the writes
@@ -115,79 +194,76 @@ public final class ArchiveNode implements Extension {
     }
   }
 
-  private void stop() {
-    stopped.countDown();
-    hurry();
-    machines.wakeUp();
-    CompletableFuture.allOf(segments.ended, bases.ended, machines.ended)
-        .thenRun(running.orElseThrow().archive()::close);
+  /** A thread that hangs on the location must not keep the JVM alive. Idle threads end. */
+  private static Executor newThreadPool(ActorSystem<?> system) {
+    var name = system.name() + "-pekko-raft.archive";
+    return new ThreadPoolExecutor(
+        0,
+        Integer.MAX_VALUE,
+        10,
+        TimeUnit.SECONDS,
+        new SynchronousQueue<>(),
+        body -> {
+          var thread = new Thread(body, name);
+          thread.setDaemon(true);
+          return thread;
+        });
   }
 
-  /** Runs rounds until the archive has caught up. */
-  private void rounds(Running own, EventGroups data) {
-    var current = archiver.orElseGet(() -> open(own, data));
-    var wasArchiver = current.catalogIfWriting().isPresent();
-    while (current.round() && stopped.getCount() > 0) {
-      segments.problem = Optional.empty();
-    }
-    if (!wasArchiver && current.catalogIfWriting().isPresent()) {
-      bases.wakeUp();
-    }
+  private Runner runner(String subject, int maxBackoff) {
+    var schedule = new Schedule(subject, settings.interval(), maxBackoff, clock::nanoTime);
+    return new Runner(schedule, new OffloadedJob(threads));
   }
 
-  private Archiver open(Running own, EventGroups data) {
-    var environment =
-        new Archiver.Environment(
+  private void startJobs() {
+    CompletableFuture.allOf(
+            segments.mailbox().start(system, "raft-archive-segments", archiver),
+            bases.mailbox().start(system, "raft-archive-bases", backgroundTasks),
+            snapshots.mailbox().start(system, "raft-archive-snapshots", machines))
+        .thenRun(archive::close);
+  }
+
+  private BackgroundTasks.Task drill(EventGroups data, DamageCheck damageCheck) {
+    var keys = Runtime.getRuntime().maxMemory() / DRILL_HEAP_SHARE / ChangedKeys.BYTES_PER_KEY;
+    var drill =
+        new Drill(
+            archive,
+            () -> Stages.await(ConsistentCut.take(data, clock)),
+            archiver,
+            damageCheck,
             ClusterClock.get(system),
-            System::nanoTime,
-            () -> HexFormat.of().toHexDigits(UUID.randomUUID().getLeastSignificantBits()),
-            SEGMENT_BYTES);
-    var interval = own.settings().interval();
-    var opened =
-        new Archiver(own.archive(), own.cluster(), readLastSeen(own, data), interval, environment);
-
-    var drillKeys = Runtime.getRuntime().maxMemory() / DRILL_HEAP_SHARE / ChangedKeys.BYTES_PER_KEY;
-    var backgroundTasks =
-        new BackgroundTasks(
-            own.archive(),
-            own.cluster(),
-            opened,
-            own.settings(),
-            environment,
             throttle(),
-            () -> Stages.await(ConsistentCut.take(data, SystemClock.of(system))),
-            (int) Long.highestOneBit(Math.min(drillKeys, 1 << 24)));
-    archiver = Optional.of(opened);
-    bases.start(backgroundTasks::run, interval, MAX_BASE_BACKOFF);
-    var machineTask =
-        new MachineSnapshotTask(
-            own.archive(),
-            opened,
-            data.machines(),
-            own.settings().machineInterval(),
-            environment,
-            throttle());
-    machines.start(machineTask::runIfDue, interval, MAX_MACHINE_BACKOFF);
-    return opened;
+            (int) Long.highestOneBit(Math.min(keys, 1 << 24)));
+    return BackgroundTasks.Task.onAnotherThread(threads, drill::advance);
   }
 
+  /** Steps only ask it for their pauses. The drill and the snapshots sleep in it. */
   private Throttle throttle() {
-    return new Throttle(
-        system.settings().config().getBytes("pekko-raft.event-store.copy-rate"),
-        System::nanoTime,
-        this::pause);
+    var rate = system.settings().config().getBytes("pekko-raft.event-store.copy-rate");
+    return new Throttle(rate, clock::nanoTime, this::sleep);
+  }
+
+  private void sleep(long nanos) {
+    try {
+      if (!terminated.await(nanos, TimeUnit.NANOSECONDS)) {
+        return;
+      }
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    }
+    throw new CancellationException("The node has stopped.");
   }
 
   /** A node without a data directory keeps its record in memory. */
-  private LastSeenSegment readLastSeen(Running own, EventGroups data) {
-    var location = own.archive().store().absoluteLocation();
+  private LastSeenSegment readLastSeen(Placement placement) {
+    var location = archive.store().absoluteLocation();
     if (!Placement.hasDataDir(system)) {
       return new LastSeenSegment(
           location, new LastSeenSegment.Identity(List.of(""), ""), Optional.empty(), it -> {});
     }
     var name = system.settings().config().getString("pekko-raft.event-store.node-name");
     var names =
-        data.placement()
+        placement
             .node()
             .filter(node -> name.isEmpty())
             .map(node -> Stream.concat(Stream.of(node.address().hostPort()), hostName()).toList())
@@ -203,62 +279,81 @@ public final class ArchiveNode implements Extension {
     }
   }
 
-  /** Answers another node's request for a report, and does what else that request asks for. */
-  private Optional<ArchiveReport> report(RunningCluster.Kind request) {
-    if (request != RunningCluster.Kind.REPORT && running.orElseThrow().cluster().isArchiver()) {
-      if (request == RunningCluster.Kind.OVERRIDE) {
-        archiver.filter(Archiver::isRefused).ifPresent(Archiver::overrideOwnershipCheck);
+  private final class Requests implements RunningCluster.Requests {
+    @Override
+    public Optional<ArchiveReport> report(RunningCluster.Kind request) {
+      if (request != RunningCluster.Kind.REPORT && cluster.isArchiver()) {
+        if (request == RunningCluster.Kind.OVERRIDE) {
+          archiver.overrideOwnershipCheck();
+        }
+        archiver.hurry();
+        hurryBasesUnlessFailing();
       }
-      hurry();
+      return archiver.report();
     }
-    return archiver.map(Archiver::report);
+
+    @Override
+    public void onDamage(Damage damage) {
+      archiver.reportDamage(damage);
+      bases.hurry();
+    }
+
+    @Override
+    public CompletionStage<Boolean> requestBase() {
+      return archiver.requestBase().whenComplete((done, failure) -> bases.hurry());
+    }
   }
 
-  private void onDamage(Damage damage) {
-    archiver.ifPresent(it -> it.reportDamage(damage));
-    bases.wakeUp();
+  private void onNewGeneration() {
+    hurryBasesUnlessFailing();
+    snapshots.hurry();
   }
 
-  private boolean onBaseRequest() {
-    var isRecorded = archiver.map(Archiver::requestBase).orElse(false);
-    bases.wakeUp();
-    return isRecorded;
-  }
-
-  /** Starts the next round now, instead of at the end of the interval. */
-  private void hurry() {
-    archiver.ifPresent(Archiver::hurry);
-    segments.wakeUp();
-    // A failing base backup keeps its backoff, because each attempt pauses the writes.
-    if (stopped.getCount() == 0 || bases.problem.isEmpty()) {
-      bases.wakeUp();
+  /** A failing base backup keeps its backoff, because each attempt pauses the writes. */
+  private void hurryBasesUnlessFailing() {
+    if (bases.failure().isEmpty()) {
+      bases.hurry();
     }
   }
 
   // The orderly stop.
 
+  /**
+   * Archives all events and all commands of machine groups that were acknowledged before this call.
+   * It fails if this node is not the archiver, or if an upload fails.
+   */
+  CompletionStage<Archived> archiveAll() {
+    return CompletableFuture.supplyAsync(machines::storeNow, snapshots.mailbox())
+        .thenCompose(stored -> stored)
+        .thenCompose(set -> archiver.catchUp().thenApply(catalog -> new Archived(catalog, set)));
+  }
+
   /** Lets a phase of the shutdown wait for the last writes, for at most 90 % of its timeout. */
   private void uploadAtStop(String phase, BooleanSupplier isPossible) {
     var shutdown = CoordinatedShutdown.get(system);
-    var limit = shutdown.timeout(phase).toNanos() * 9 / 10;
+    var limit = Duration.ofNanos(shutdown.timeout(phase).toNanos() * 9 / 10);
     shutdown.addTask(
         phase,
         "pekko-raft-archive",
-        () -> {
-          var deadline = System.nanoTime() + limit;
-          return CompletableFuture.supplyAsync(
-                  () -> !isPossible.getAsBoolean() || uploadRest(deadline),
-                  RaftDispatchers.clients(system))
-              .completeOnTimeout(false, limit, TimeUnit.NANOSECONDS) // A request may hang.
-              .exceptionally(failure -> false)
-              .thenApply(
-                  isComplete -> {
-                    if (!isComplete) {
-                      warnOfRest(phase);
-                    }
-                    return Done.done();
-                  });
-        });
+        () ->
+            isPossible.getAsBoolean()
+                ? uploadRest(phase, limit)
+                : CompletableFuture.completedStage(Done.done()));
+  }
+
+  private CompletionStage<Done> uploadRest(String phase, Duration limit) {
+    var upload = new LastUpload(archive, cluster, archiver, this::hurryBasesUnlessFailing);
+    new OffloadedJob(threads).start(system, "raft-archive-" + phase, upload);
+    return clock
+        .orTimeout(upload.result(), limit)
+        .exceptionally(timeout -> false)
+        .thenApply(
+            isComplete -> {
+              if (!isComplete) {
+                warnOfRest(phase);
+              }
+              return Done.done();
+            });
   }
 
   private void warnOfRest(String phase) {
@@ -273,134 +368,34 @@ public final class ArchiveNode implements Extension {
                     + ".timeout."));
   }
 
-  /**
-   * Asks for rounds until the archive has all writes that this node has applied. Returns false if
-   * the deadline comes first, or the location is refused.
-   */
-  private boolean uploadRest(long deadline) {
-    var cluster = running.orElseThrow().cluster();
-    var applied = cluster.ownPositions();
-    cluster.beginStopping();
-    while (archiver.filter(Archiver::isRefused).isEmpty() && System.nanoTime() - deadline < 0) {
-      // The archiver may have stopped before it has told this node of its last segment.
-      if (hasAllWrites(archiver.flatMap(it -> it.status().confirmed()), applied)
-          || !cluster.isArchiver()
-              && hasAllWrites(archiver.flatMap(Archiver::newestStoredCatalog), applied)) {
-        return true;
-      }
-      hurry();
-      pause(STOP_POLL.toNanos());
-    }
-    return false;
-  }
-
-  /**
-   * Whether a restore from a catalog has all applied writes. It may lack batches that hold only the
-   * writer's bookkeeping, because the rounds themselves cause such batches.
-   */
-  private boolean hasAllWrites(Optional<Catalog> end, List<BatchPosition> applied) {
-    return end.filter(catalog -> catalog.currentChain().isPresent())
-        .filter(catalog -> running.orElseThrow().cluster().hasNoWrites(catalog, applied))
-        .isPresent();
-  }
-
-  /** Repeats a task on a thread of its own, with an exponential backoff after failures. */
-  private final class Loop {
-    final String name;
-    final Semaphore wakeUps = new Semaphore(0);
-    volatile CompletableFuture<Void> ended = CompletableFuture.completedFuture(null);
-
-    /** Why the last run has failed; empty after a success. */
-    volatile Optional<String> problem = Optional.empty();
-
-    Loop(String name) {
-      this.name = name;
-    }
-
-    void start(Runnable task, Duration interval, int maxBackoff) {
-      ended =
-          CompletableFuture.runAsync(
-              () -> repeat(task, interval, maxBackoff),
-              body -> {
-                var thread = new Thread(body, system.name() + "-pekko-raft.archive-" + name);
-                thread.setDaemon(true);
-                thread.start();
-              });
-    }
-
-    void wakeUp() {
-      wakeUps.release();
-    }
-
-    private void repeat(Runnable task, Duration interval, int maxBackoff) {
-      var intervals = 1;
-      try {
-        while (stopped.getCount() > 0) {
-          var began = System.nanoTime();
-          intervals = succeeds(task) ? 1 : Math.min(2 * intervals, maxBackoff);
-          var rest = began + intervals * interval.toNanos() - System.nanoTime();
-          wakeUps.tryAcquire(rest, TimeUnit.NANOSECONDS);
-          wakeUps.drainPermits();
-        }
-      } catch (InterruptedException e) {
-        stopped.countDown();
-      }
-    }
-
-    private boolean succeeds(Runnable task) {
-      try {
-        task.run();
-        if (problem.isPresent()) {
-          LOG.info("The archive's {} continue.", name);
-        }
-        problem = Optional.empty();
-        return true;
-      } catch (RuntimeException | LinkageError | OutOfMemoryError e) {
-        var reason = Causes.reasonOf(e);
-        var isNews =
-            problem.isEmpty() || Archive.isRefusal(e) && !problem.equals(Optional.of(reason));
-        if (isNews && stopped.getCount() > 0) {
-          LOG.warn("The archive's {} are delayed; writes are not affected. {}", name, reason);
-        }
-        problem = Optional.of(reason);
-        return false;
-      }
-    }
-  }
-
-  private void pause(long nanos) {
-    try {
-      if (stopped.await(nanos, TimeUnit.NANOSECONDS)) {
-        throw new CancellationException("The node has stopped.");
-      }
-    } catch (InterruptedException e) {
-      stopped.countDown();
-    }
-  }
+  // The status, and the operator's commands.
 
   private Optional<String> problem() {
-    return segments.problem.or(() -> bases.problem).or(() -> machines.problem);
+    return segments.failure().or(bases::failure).or(snapshots::failure).map(Causes::reasonOf);
   }
 
-  /** Whether the rounds have failed for longer than an election explains. Does not block. */
+  /** Whether the rounds have failed for longer than an election explains. */
   public boolean isFailing() {
-    return segments.problem.isPresent()
-        && archiver.map(it -> it.timeSinceProgress().compareTo(FAILING_AFTER) > 0).orElse(true);
+    return segments.failure().isPresent()
+        && archiver.timeSinceProgress().compareTo(FAILING_AFTER) > 0;
   }
 
-  /** Empty if the archive is off. Does not block. */
-  public Optional<ArchiveStatus> status() {
-    var uptime = Duration.ofNanos(System.nanoTime() - startedNanos);
-    return running.map(
-        it ->
-            ArchiveHealth.of(
-                it.archive().store().toString(),
-                archiver,
-                problem(),
-                it.settings(),
-                new ArchiveHealth.Times(
-                    Instant.ofEpochMilli(ClusterClock.get(system).baselineMicros() / 1000),
-                    uptime)));
+  public ArchiveStatus status() {
+    return ArchiveHealth.of(
+        archive.store().toString(),
+        archiver,
+        problem(),
+        settings,
+        new ArchiveHealth.Times(
+            Instant.ofEpochMilli(ClusterClock.get(system).baselineMicros() / 1000),
+            Duration.ofNanos(clock.nanoTime() - startedNanos)));
+  }
+
+  /** The refusal of a command on a node whose archive is off. */
+  public static BackupException isOff() {
+    return new BackupException(
+        BackupException.Reason.REFUSED,
+        "This node has no archive. Set pekko-raft.archive.location.");
   }
 
   /**
@@ -409,7 +404,28 @@ public final class ArchiveNode implements Extension {
    * still is after 15 s.
    */
   public CompletionStage<ArchiveStatus> claim() {
-    return CompletableFuture.supplyAsync(this::claimAndWait, RaftDispatchers.clients(system));
+    if (!archiver.isRefused()) {
+      return CompletableFuture.failedStage(
+          archive.refused("needs no override. " + problem().orElse("Nothing was changed.")));
+    }
+    return overrideUntil(clock.nanoTime() + CLAIM_TIMEOUT.toNanos());
+  }
+
+  /** Repeats the override, because another node may become the archiver meanwhile. */
+  private CompletionStage<ArchiveStatus> overrideUntil(long deadline) {
+    if (!archiver.isRefused()) {
+      return CompletableFuture.completedStage(status());
+    } else if (clock.nanoTime() - deadline >= 0) {
+      return CompletableFuture.failedStage(
+          new BackupException(
+              BackupException.Reason.REFUSED, problem().orElse("The archive has not advanced.")));
+    }
+    cluster.broadcastOverride();
+    archiver.hurry();
+    return clock
+        .orTimeout(new CompletableFuture<>(), CLAIM_INTERVAL)
+        .handleAsync((never, timeout) -> overrideUntil(deadline), RaftDispatchers.clients(system))
+        .thenCompose(result -> result);
   }
 
   /**
@@ -417,9 +433,8 @@ public final class ArchiveNode implements Extension {
    */
   public CompletionStage<ArchiveStatus> requestBase() {
     AUDIT.info("Request for a base backup of the archive.");
-    var executor = RaftDispatchers.clients(system);
-    return CompletableFuture.supplyAsync(this::requireRunning, executor)
-        .thenCompose(own -> own.cluster().requestBase())
+    return cluster
+        .requestBase()
         .thenApplyAsync(
             isRecorded -> {
               if (!isRecorded) {
@@ -428,44 +443,12 @@ public final class ArchiveNode implements Extension {
                     "The archive has not confirmed the request for a base backup. "
                         + problem().orElse("Try again in a few seconds."));
               }
-              return status().orElseThrow();
+              return status();
             },
-            executor);
+            RaftDispatchers.clients(system));
   }
 
-  private Running requireRunning() {
-    return running.orElseThrow(
-        () ->
-            new BackupException(
-                BackupException.Reason.REFUSED,
-                "This node has no archive. Set pekko-raft.archive.location."));
-  }
-
-  private ArchiveStatus claimAndWait() {
-    var own = requireRunning();
-    var current =
-        archiver
-            .filter(Archiver::isRefused)
-            .orElseThrow(
-                () ->
-                    own.archive()
-                        .refused("needs no override. " + problem().orElse("Nothing was changed.")));
-    var deadline = System.nanoTime() + CLAIM_TIMEOUT.toNanos();
-    while (current.isRefused() && System.nanoTime() - deadline < 0) {
-      report(RunningCluster.Kind.OVERRIDE);
-      own.cluster().broadcastOverride();
-      hurry();
-      pause(5 * STOP_POLL.toNanos());
-    }
-    if (current.isRefused()) {
-      throw new BackupException(
-          BackupException.Reason.REFUSED, problem().orElse("The archive has not advanced."));
-    }
-    return status().orElseThrow();
-  }
-
-  /** Empty if the archive is off. */
-  public Optional<ArchiveReads> reads() {
-    return running.map(Running::reads);
+  public ArchiveReads reads() {
+    return reads;
   }
 }

@@ -1,10 +1,13 @@
 package io.pekkoraft.internal.archive;
 
 import com.fasterxml.jackson.annotation.JsonProperty;
+import io.pekkoraft.internal.common.util.Job;
+import io.pekkoraft.internal.common.util.Throttle;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CancellationException;
-import java.util.function.IntConsumer;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicLong;
 
 /**
  * Reads the whole archive regularly, so that bit rot is found before a restore needs the object.
@@ -13,7 +16,7 @@ import java.util.function.IntConsumer;
  *
  * <p>A full pass begins once per {@code archive.scrub-interval}. It goes from the newest base
  * backup to the oldest, and reads each one and the segments up to the next, as a restore does. With
- * the defaults, these are 2 to 8 base backups and up to 240 000 segments. So it works in steps,
+ * the defaults, these are 2 to 8 base backups and up to 240 000 segments. So it works in portions,
  * between which the other background tasks run. It records its {@link Progress} in the catalog,
  * from where the next archiver continues.
  *
@@ -21,14 +24,14 @@ import java.util.function.IntConsumer;
  * newest. So a short pass reads only these, on each day between the full passes. Not thread-safe.
  */
 final class ArchiveScrub {
-  static final int SEGMENTS_PER_STEP = 250;
+  static final int SEGMENTS_PER_RUN = 250;
   private static final Duration SHORT_PASS_INTERVAL = Duration.ofDays(1);
 
   private final Archive archive;
   private final Archiver archiver;
   private final DamageCheck damageCheck;
   private final ArchiveSettings settings;
-  private final IntConsumer throttle;
+  private final Throttle throttle;
 
   /**
    * How far the last pass has come.
@@ -94,7 +97,7 @@ final class ArchiveScrub {
       Archiver archiver,
       DamageCheck damageCheck,
       ArchiveSettings settings,
-      IntConsumer throttle) {
+      Throttle throttle) {
     this.archive = archive;
     this.archiver = archiver;
     this.damageCheck = damageCheck;
@@ -112,105 +115,176 @@ final class ArchiveScrub {
    * Checks the object that an operator's read has reported. That read has stopped at the first
    * damage, so a new pass looks for more.
    */
-  void checkReported(Catalog catalog) {
-    archiver
-        .reportedDamage()
-        .ifPresent(
-            damage -> {
-              catalog.chains().stream()
-                  .filter(damage::affects)
-                  .findFirst()
-                  .ifPresent(chain -> check(catalog, chain.base(), damage));
-              save(catalog, Progress.beginningAt(catalog));
-              archiver.dismiss(damage);
-            });
+  Optional<Job> checkReported(Catalog catalog) {
+    return archiver.reportedDamage().map(damage -> new Recheck(catalog, damage));
   }
 
-  private void check(Catalog catalog, BaseBackup base, Damage damage) {
-    if (damage.isBase()) {
-      damageCheck.verifyBase(catalog, base, throttle);
-    } else {
+  private final class Recheck implements Job {
+    private final Catalog catalog;
+    private final Damage damage;
+    private final Optional<Job> check;
+
+    Recheck(Catalog catalog, Damage damage) {
+      this.catalog = catalog;
+      this.damage = damage;
+      this.check = catalog.chains().stream().filter(damage::affects).findFirst().map(this::checkIn);
+    }
+
+    private Job checkIn(BackupChain chain) {
+      return damage.isBase()
+          ? damageCheck.read(catalog, chain.base(), throttle)
+          : this::readSegment;
+    }
+
+    private Next readSegment() {
       damageCheck.checkSegment(catalog, damage.segment());
+      return Next.END;
+    }
+
+    @Override
+    public Next step() {
+      var next = check.map(Job::step).orElse(Next.END);
+      if (next.equals(Next.END)) {
+        save(catalog, Progress.beginningAt(catalog)).thenRun(() -> archiver.dismiss(damage));
+      }
+      return next;
+    }
+
+    @Override
+    public void close() {
+      check.ifPresent(Job::close);
     }
   }
 
-  /** Takes one step, if a pass is under way or due. */
-  void advance(Catalog catalog) {
+  /** Reads the next portion, if a pass is under way or due. */
+  Optional<Job> advance(Catalog catalog) {
     var progress = Progress.of(catalog);
     if (catalog.chains().isEmpty()) {
-      return; // A new base backup comes first.
+      return Optional.empty(); // A new base backup comes first.
     } else if (!progress.hasEnded()) {
-      save(catalog, step(catalog, progress));
+      return Optional.of(portion(catalog, progress));
     } else if (progress.isFullPassDue(catalog, settings)) {
-      save(catalog, step(catalog, Progress.beginningAt(catalog)));
+      return Optional.of(portion(catalog, Progress.beginningAt(catalog)));
     } else if (catalog.elapsedMillis() - progress.beganMillis() >= SHORT_PASS_INTERVAL.toMillis()) {
-      save(catalog, step(catalog, progress.shortPassAt(catalog)));
+      return Optional.of(portion(catalog, progress.shortPassAt(catalog)));
     }
-  }
-
-  private void save(Catalog catalog, Progress progress) {
-    archiver.update(catalog.generation(), inventory -> inventory.with(progress));
+    return Optional.empty();
   }
 
   /** Works on the newest base backup that the pass has not finished. */
-  private Progress step(Catalog catalog, Progress progress) {
-    var next =
-        catalog.inventory().bases().stream()
-            .filter(it -> it.startSegment() <= progress.upTo())
-            .reduce((older, newer) -> newer);
-    if (next.isEmpty()) {
-      return progress.ended();
-    }
-    var base = next.get();
-    if (base.isDamaged() && Archive.damageOf(() -> readBase(catalog, base)).isEmpty()) {
-      // An operator has put an intact copy back. The next step reads the segments after it.
-      archiver.update(catalog.generation(), inventory -> inventory.withMissing(base, false));
-      return progress;
-    }
-    return catalog
-        .inventory()
-        .chainOf(base, catalog.end())
-        .map(chain -> read(catalog, chain, progress))
-        .orElse(progress.after(base));
+  private Job portion(Catalog catalog, Progress progress) {
+    return catalog.inventory().bases().stream()
+        .filter(it -> it.startSegment() <= progress.upTo())
+        .reduce((older, newer) -> newer)
+        .<Job>map(base -> new Portion(catalog, base, progress))
+        .orElse(() -> endWith(catalog, progress.ended()));
   }
 
-  /** Reads a chain's base backup if that is due, and up to {@link #SEGMENTS_PER_STEP} segments. */
-  private Progress read(Catalog catalog, BackupChain chain, Progress progress) {
-    var base = chain.base();
-    var resumeToken = progress.resumeToken().filter(it -> progress.upTo() == base.startSegment());
-    Runnable open =
-        resumeToken.isEmpty() && progress.isFull()
-            ? () -> readBase(catalog, base)
-            : () -> RollForward.of(archive, catalog, base, catalog.end());
-    if (!damageCheck.checkBase(catalog, base, open)) {
-      return progress.after(base); // Its segments now belong to the base backup before it.
+  private CompletableFuture<?> save(Catalog catalog, Progress progress) {
+    return archiver.update(catalog.generation(), inventory -> inventory.with(progress));
+  }
+
+  private Job.Next endWith(Catalog catalog, Progress progress) {
+    save(catalog, progress);
+    return Job.Next.END;
+  }
+
+  /** Reads a base backup if that is due, and up to {@link #SEGMENTS_PER_RUN} segments after it. */
+  private final class Portion implements Job {
+    private enum State {
+      READING_BASE,
+      OPENING_CHAIN,
+      READING_SEGMENTS
     }
-    var end = catalog.startOfNextChain(chain);
-    var rollForward = RollForward.of(archive, catalog, base, end);
-    resumeToken.ifPresent(it -> rollForward.resume(it, size -> {}));
-    for (var count = 0; rollForward.nextSegment() <= end.segment(); count++) {
-      if (count == SEGMENTS_PER_STEP) {
-        return progress.within(base, rollForward);
+
+    private final Catalog catalog;
+    private final BaseBackup base;
+    private final Progress progress;
+    private final Optional<BackupChain> chain;
+    private final Optional<String> resumeToken;
+    private final DamageCheck.Reading reading;
+
+    private State state;
+    private Optional<RollForward> segments = Optional.empty();
+    private long lastSegment;
+    private int segmentsRead;
+
+    Portion(Catalog catalog, BaseBackup base, Progress progress) {
+      this.catalog = catalog;
+      this.base = base;
+      this.progress = progress;
+      this.chain = catalog.inventory().chainOf(base, catalog.end());
+      this.resumeToken =
+          progress.resumeToken().filter(it -> progress.upTo() == base.startSegment());
+      this.reading = damageCheck.read(catalog, base, throttle);
+      var isBaseDue = chain.isPresent() && resumeToken.isEmpty() && progress.isFull();
+      this.state = isBaseDue || base.isDamaged() ? State.READING_BASE : State.OPENING_CHAIN;
+    }
+
+    @Override
+    public Next step() {
+      archiver.requireWriting(catalog.generation());
+      if (archiver.reportedDamage().isPresent()) {
+        throw new CancellationException("The scrub gives way to reported damage.");
       }
-      if (!damageCheck.checkSegment(
-          catalog,
-          rollForward.nextSegment(),
-          () -> rollForward.verifyNext(this::throttleOrCancel))) {
-        break;
+      return switch (state) {
+        case READING_BASE -> readBase();
+        case OPENING_CHAIN -> openChain();
+        case READING_SEGMENTS -> readSegment(segments.orElseThrow());
+      };
+    }
+
+    private Next readBase() {
+      var next = reading.step();
+      if (!next.equals(Next.END)) {
+        return next;
+      } else if (!reading.isIntact()) {
+        return endChain(); // Its segments now belong to the base backup before it.
+      } else if (base.isDamaged()) {
+        // An operator has put an intact copy back. The next portion has the segments after it.
+        archiver.update(catalog.generation(), inventory -> inventory.withMissing(base, false));
+        return endWith(catalog, progress);
       }
+      state = State.OPENING_CHAIN;
+      return Next.NOW;
     }
-    return progress.after(base);
-  }
 
-  private void readBase(Catalog catalog, BaseBackup base) {
-    RollForward.of(archive, catalog, base, catalog.end()).verifyBase(this::throttleOrCancel);
-  }
-
-  private void throttleOrCancel(long bytes) {
-    if (archiver.catalogIfWriting().isEmpty() || archiver.reportedDamage().isPresent()) {
-      throw new CancellationException(
-          "The scrub gives way to another archiver, or to reported damage.");
+    private Next openChain() {
+      if (chain.isEmpty() || !damageCheck.checkBase(catalog, base, this::open)) {
+        return endChain();
+      }
+      state = State.READING_SEGMENTS;
+      return Next.NOW;
     }
-    throttle.accept((int) bytes);
+
+    private void open() {
+      var end = catalog.startOfNextChain(chain.orElseThrow());
+      var opened = RollForward.of(archive, catalog, base, end);
+      resumeToken.ifPresent(it -> opened.resume(it, size -> {}));
+      segments = Optional.of(opened);
+      lastSegment = end.segment();
+    }
+
+    private Next readSegment(RollForward restore) {
+      var number = restore.nextSegment();
+      if (number > lastSegment) {
+        return endChain();
+      } else if (segmentsRead++ == SEGMENTS_PER_RUN) {
+        return endWith(catalog, progress.within(base, restore));
+      }
+      var bytes = new AtomicLong();
+      return damageCheck.checkSegment(catalog, number, () -> restore.verifyNext(bytes::addAndGet))
+          ? Next.after(throttle.pauseAfter(bytes.intValue()))
+          : endChain();
+    }
+
+    private Next endChain() {
+      return endWith(catalog, progress.after(base));
+    }
+
+    @Override
+    public void close() {
+      reading.close();
+    }
   }
 }

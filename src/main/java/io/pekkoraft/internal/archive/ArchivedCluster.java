@@ -5,12 +5,14 @@ import io.pekkoraft.internal.eventstore.replica.Backlog;
 import io.pekkoraft.internal.eventstore.replica.BatchPosition;
 import io.pekkoraft.internal.eventstore.replica.Fence;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
 
 /**
  * All that the archive needs from the cluster. {@link RunningCluster} implements it over the
- * network, and the tests with a model. A list has one element for each group, in their order. The
- * methods that ask groups block, and throw if one does not answer.
+ * network, and the tests of the archive's rules with a model. A list has one element for each event
+ * group, in their order. No method waits for another node; a result fails if a group does not
+ * answer in time.
  */
 interface ArchivedCluster {
   /** The cluster's active format version. */
@@ -22,11 +24,15 @@ interface ArchivedCluster {
    */
   boolean isArchiver();
 
-  /** Asks the nodes that can become the archiver, and returns the answers of the others. */
-  List<ArchiveReport> reports();
+  /**
+   * Asks the nodes that can become the archiver, and returns the answers of the others.
+   *
+   * @param isUrgent whether the archiver should also begin a round at once
+   */
+  CompletableFuture<List<ArchiveReport>> reports(boolean isUrgent);
 
   /** Asks each replica how far it is. That bypasses Raft, so it wakes no quiescent group. */
-  List<Survey> survey();
+  CompletableFuture<List<Survey>> survey();
 
   /**
    * The answers of the replicas of one group.
@@ -44,7 +50,7 @@ interface ArchivedCluster {
       List<BacklogReader> backlogs) {}
 
   interface BacklogReader {
-    Backlog.Page read(BatchPosition after, int maxBytes);
+    CompletableFuture<Backlog.Page> read(BatchPosition after, int maxBytes);
   }
 
   /**
@@ -52,17 +58,24 @@ interface ArchivedCluster {
    * further one will be. It is at least {@code atLeast}, and covers each write that was committed
    * before the call.
    */
-  long awaitWatermark(long atLeast);
-
-  /** Joins the last batch of each group, from its fence, with the group's id, from its survey. */
-  static List<BatchPosition> positionsAt(List<Fence> fences, List<Survey> surveys) {
-    return IntStream.range(0, fences.size())
-        .mapToObj(group -> BatchPosition.of(surveys.get(group).newest().group(), fences.get(group)))
-        .toList();
-  }
+  CompletableFuture<Long> watermark(long atLeast);
 
   /** Reads the fence of each group linearizably. It names the last batch and the running hash. */
-  List<Fence> fences();
+  CompletableFuture<List<Fence>> fences();
+
+  /** The fences of the groups, and a survey that has followed them. */
+  record Ends(List<Fence> fences, List<Survey> surveys) {
+    /** Joins the last batch of each group, from its fence, with its id, from its survey. */
+    List<BatchPosition> positions() {
+      return IntStream.range(0, fences.size())
+          .mapToObj(it -> BatchPosition.of(surveys.get(it).newest().group(), fences.get(it)))
+          .toList();
+    }
+  }
+
+  default CompletableFuture<Ends> ends() {
+    return fences().thenCompose(fences -> survey().thenApply(it -> new Ends(fences, it)));
+  }
 
   /** Removes archived batches from the backlog of this node. */
   void trimBacklog(List<BatchPosition> archived);
@@ -73,6 +86,6 @@ interface ArchivedCluster {
    */
   boolean hasPlainGroups();
 
-  /** Opens a view of all groups at one instant, which pauses the writes briefly. */
-  BackupContent openCut();
+  /** Opens the data of all groups at one instant, which pauses the writes briefly. */
+  CompletableFuture<? extends BackupContent> openCut();
 }

@@ -30,12 +30,12 @@ record ArchivedMachines(Archive archive) {
   private static final String SEGMENT = "segment.json";
 
   /**
-   * Uploads a set, and reads it back.
+   * Uploads a set, reads it back, and returns its folder.
    *
    * @param latest the newest catalog after the snapshots were taken
    * @param files see {@link MachineCopies#files}
    */
-  void store(Catalog latest, BackupFiles files, IntConsumer throttle) {
+  String store(Catalog latest, BackupFiles files, IntConsumer throttle) {
     var folder = latest.generation().machines(lastBegun(latest.generation()) + 1);
     try (var upload = new BackupUpload(archive.store(), folder)) {
       upload.putAll(files, throttle);
@@ -43,6 +43,7 @@ record ArchivedMachines(Archive archive) {
       upload.finish();
     }
     new BackupDirectory(archive.store(), folder).verifyFiles(size -> throttle.accept((int) size));
+    return folder;
   }
 
   private long lastBegun(Generation generation) {
@@ -51,7 +52,7 @@ record ArchivedMachines(Archive archive) {
   }
 
   /** The folders of a generation's sets, also of unfinished ones, the newest first. */
-  private List<String> foldersOf(Generation generation) {
+  List<String> foldersOf(Generation generation) {
     return LongStream.iterate(lastBegun(generation), number -> number > 0, number -> number - 1)
         .mapToObj(generation::machines)
         .toList();
@@ -129,9 +130,7 @@ record ArchivedMachines(Archive archive) {
     }
   }
 
-  /** Deletes the newest first, so that the rest can be found after an interruption. */
-  void delete(Generation generation) {
-    foldersOf(generation)
-        .forEach(folder -> BackupDirectory.delete(archive.store(), folder, List.of(SEGMENT)));
+  void delete(String folder) {
+    BackupDirectory.delete(archive.store(), folder, List.of(SEGMENT));
   }
 }

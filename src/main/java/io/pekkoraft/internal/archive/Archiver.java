@@ -3,25 +3,28 @@ package io.pekkoraft.internal.archive;
 import io.pekkoraft.admin.backup.BackupException;
 import io.pekkoraft.internal.common.clock.ClusterClock;
 import io.pekkoraft.internal.common.util.Causes;
+import io.pekkoraft.internal.common.util.Job;
+import io.pekkoraft.internal.common.util.Stages;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.CancellationException;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicReference;
-import java.util.concurrent.locks.Lock;
-import java.util.concurrent.locks.ReentrantLock;
-import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
- * Uploads committed writes for point-in-time recovery. Each node has one instance, and calls {@link
- * #round} once per {@code archive.interval}. The node that leads the first event group is <em>the
- * archiver</em>: it uploads a segment with the new writes. The other nodes only check that they can
- * read the catalog of that segment.
+ * Uploads committed writes for point-in-time recovery. Each node has one instance, which runs a
+ * <em>round</em> once per {@code archive.interval}. The node that leads the first event group is
+ * <em>the archiver</em>: it uploads a segment with the new writes. The other nodes only check that
+ * they can read the catalog of that segment.
  *
  * <p>A <em>segment</em> is one uploaded object. It begins with a {@link Catalog}, the table of
  * contents of the whole archive, whose {@link Inventory} lists the base backups and the gaps. A
@@ -50,10 +53,12 @@ import java.util.stream.Stream;
  * archiver crashes during the upload instead, they still have the 30 batches, and the next leader
  * uploads them.
  *
- * <p>Thread-safe. One lock serializes the rounds, and readers get an immutable {@link
- * ArchiverStatus}.
+ * <p>A round passes through the {@link State}s, each of which waits for one answer of the cluster.
+ * Other threads read the immutable {@link ArchiverStatus}, and their requests go through the job's
+ * mailbox. So all methods but {@link #step} and {@link #open} are thread-safe, and none of them
+ * waits.
  */
-final class Archiver {
+final class Archiver implements Job {
   /**
    * {@code ctl claim-archive} overrides the ownership check for this long. Without the limit, an
    * unused override could later hide a real fault, such as a missing mount.
@@ -66,21 +71,45 @@ final class Archiver {
    */
   private static final Duration DAMAGE_WARNING_DURATION = Duration.ofHours(1);
 
+  private enum State {
+    /** Between two rounds. */
+    WAITING,
+
+    /** For the {@link #reports} of the other nodes. */
+    ASKING_NODES,
+
+    /** For the {@link #evidence} that decides whether a generation may begin. */
+    CHECKING_OWNERSHIP,
+
+    /** For the {@link #evidence} as of the new generation's marker. */
+    BEGINNING_GENERATION,
+
+    /** For the {@link #content} of the next segment. */
+    FETCHING
+  }
+
   private final Archive archive;
   private final ArchivedCluster cluster;
-  private final LastSeenSegment lastSeen;
+  private final Supplier<LastSeenSegment> readLastSeen;
   private final LongSupplier nanoTime;
-
-  /** Held for a whole round. Fair, so that many rounds in a row don't starve {@link #update}. */
-  private final Lock lock = new ReentrantLock(true);
-
-  // Guarded by the lock.
-
+  private final Executor mailbox;
+  private final Runnable onNewGeneration;
+  private final Schedule schedule;
   private final OwnershipCheck ownershipCheck;
   private final UploadPlanner uploads;
 
   /** Measures the time by which backups age. Counting it twice would expire them early. */
   private final ElapsedTime elapsed;
+
+  private State state = State.WAITING;
+
+  // What the states wait for.
+  private CompletableFuture<List<ArchiveReport>> reports = new CompletableFuture<>();
+  private CompletableFuture<OwnershipCheck.Evidence> evidence = new CompletableFuture<>();
+  private CompletableFuture<UploadPlanner.Content> content = new CompletableFuture<>();
+
+  /** The generation of {@link State#BEGINNING_GENERATION}. */
+  private Optional<Generation> begun = Optional.empty();
 
   /** Present from a passed ownership check until this node finds that it may no longer write. */
   private Optional<OwnGeneration> ownGeneration = Optional.empty();
@@ -88,21 +117,31 @@ final class Archiver {
   /** Whether the first round has looked for the segment that this node saw before its start. */
   private boolean hasLoadedLastSeen;
 
-  /** Replaced only under the lock, and read without it. */
-  private volatile ArchiverStatus status;
-
-  // Requests from other threads, which must not wait for a round.
-
   /** When an operator has overridden the ownership check. Cleared when the archive advances. */
-  private volatile OptionalLong overriddenNanos = OptionalLong.empty();
+  private OptionalLong overriddenNanos = OptionalLong.empty();
 
   /** Whether {@link #hurry} was called since the archive last advanced. */
-  private volatile boolean isUrgent;
+  private boolean isUrgent;
+
+  /** The results of {@link #catchUp} that need a round which has not begun yet. */
+  private final List<CompletableFuture<Catalog>> awaitingNextRound = new ArrayList<>();
+
+  /** Those that the current round serves. */
+  private final List<CompletableFuture<Catalog>> awaitingThisRound = new ArrayList<>();
+
+  /** Null until {@link #open} has succeeded. */
+  private volatile @Nullable LastSeenSegment lastSeen;
+
+  /** Replaced only by a step. */
+  private volatile ArchiverStatus status;
 
   /** The last report of damage that is not checked yet; null if there is none. */
   private final AtomicReference<DamageReport> damageReport = new AtomicReference<>();
 
   private record DamageReport(Damage damage, long nanos) {}
+
+  /** A request of {@link #update}, and its result. */
+  private record Change(UnaryOperator<Inventory> edit, CompletableFuture<Void> recorded) {}
 
   /** The generation that this node writes, and how far it has come. */
   private static final class OwnGeneration {
@@ -117,13 +156,38 @@ final class Archiver {
      */
     Optional<UploadPlanner.Upload> unconfirmed = Optional.empty();
 
-    OwnGeneration(OwnershipCheck.Start start) {
-      this.generation = start.generation();
-      this.catalog = start.catalog();
+    /** The changes that no confirmed segment has yet, the oldest first. */
+    final List<Change> changes = new ArrayList<>();
+
+    /** How many of them the segment has that is being fetched or uploaded. */
+    int plannedChanges;
+
+    /** Whether the next generation should begin as soon as the changes are recorded. */
+    boolean isEnding;
+
+    OwnGeneration(Generation generation, Catalog catalog) {
+      this.generation = generation;
+      this.catalog = catalog;
     }
 
     boolean hasSegments() {
       return !catalog.generations().isEmpty() && catalog.generation().equals(generation);
+    }
+
+    /** Returns the catalog with all changes so far, for the next segment. */
+    Catalog planChanges() {
+      var inventory = catalog.inventory();
+      for (var change : changes) {
+        inventory = change.edit().apply(inventory);
+      }
+      plannedChanges = changes.size();
+      return catalog.with(inventory);
+    }
+
+    void confirmChanges() {
+      for (; plannedChanges > 0; plannedChanges--) {
+        changes.remove(0).recorded().complete(null);
+      }
     }
   }
 
@@ -139,16 +203,27 @@ final class Archiver {
       Supplier<String> newArchiverId,
       int segmentBytes) {}
 
+  /**
+   * @param readLastSeen reads the record of this node from its disk, and may fail
+   * @param mailbox runs a request between two steps, and then a step
+   * @param onNewGeneration is called when this node has confirmed the first segment of a generation
+   */
   Archiver(
       Archive archive,
       ArchivedCluster cluster,
-      LastSeenSegment lastSeen,
+      Supplier<LastSeenSegment> readLastSeen,
       Duration interval,
-      Environment environment) {
+      Environment environment,
+      Schedule schedule,
+      Executor mailbox,
+      Runnable onNewGeneration) {
     this.archive = archive;
     this.cluster = cluster;
-    this.lastSeen = lastSeen;
+    this.readLastSeen = readLastSeen;
     this.nanoTime = environment.nanoTime();
+    this.mailbox = mailbox;
+    this.onNewGeneration = onNewGeneration;
+    this.schedule = schedule;
     this.ownershipCheck =
         new OwnershipCheck(archive, cluster, interval, nanoTime, environment.newArchiverId());
     this.elapsed = new ElapsedTime(nanoTime, interval);
@@ -156,45 +231,41 @@ final class Archiver {
     this.status = ArchiverStatus.atStart(nanoTime.getAsLong());
   }
 
-  /**
-   * Uploads one segment if this node is the archiver, and otherwise reads the newest catalog.
-   * Blocks. An exception says why the archive does not advance; the next round tries again.
-   *
-   * @return whether more writes may wait, so that the next round should follow at once
-   */
-  boolean round() {
-    return locked(
-        () -> {
-          loadLastSeenOnce();
-          if (cluster.isArchiver()) {
-            return write(UnaryOperator.identity());
-          }
-          endGeneration();
-          status = status.withProblem(Optional.empty());
-          followArchiver(cluster.reports());
-          return false;
-        });
+  /** A failure ends the round, and says why the archive does not advance. The next tries again. */
+  @Override
+  public Next step() {
+    try {
+      return switch (state) {
+        case WAITING -> schedule.beginIfDue() ? beginRound() : schedule.nextRun();
+        case ASKING_NODES -> Next.withResultOf(reports, this::onReports);
+        case CHECKING_OWNERSHIP -> Next.withResultOf(evidence, this::tryBeginGeneration);
+        case BEGINNING_GENERATION -> Next.withResultOf(evidence, this::enterGeneration);
+        case FETCHING -> content.isDone() ? onFetched() : Next.when(content);
+      };
+    } catch (RuntimeException | LinkageError | OutOfMemoryError e) {
+      return fail(e);
+    }
   }
 
-  /**
-   * Runs a task under the lock. After a refusal, each call throws it until the archive advances.
-   */
-  private boolean locked(BooleanSupplier task) {
-    lock.lock();
-    try {
-      elapsed.tick();
-      var result = task.getAsBoolean();
-      if (status.refusal().isPresent()) {
-        throw status.refusal().get();
-      }
-      return result;
-    } catch (BackupException e) {
-      if (Archive.isRefusal(e)) {
-        status = status.withRefusal(e);
-      }
-      throw e;
-    } finally {
-      lock.unlock();
+  private Next enter(State next, CompletableFuture<?> answer) {
+    state = next;
+    return Next.when(answer);
+  }
+
+  private Next beginRound() {
+    elapsed.tick();
+    awaitingThisRound.addAll(awaitingNextRound);
+    awaitingNextRound.clear();
+    open();
+    loadLastSeenOnce();
+    reports = cluster.reports(/* isUrgent= */ !awaitingThisRound.isEmpty());
+    return enter(State.ASKING_NODES, reports);
+  }
+
+  /** Reads this node's record, unless that is done. Until then, the node gives no report. */
+  void open() {
+    if (lastSeen == null) {
+      lastSeen = readLastSeen.get();
     }
   }
 
@@ -210,47 +281,57 @@ final class Archiver {
     }
   }
 
-  // A round of the archiver.
-
-  /**
-   * Takes all steps, and keeps a failure for the other nodes to show. Returns as {@link #round}.
-   *
-   * @param change is applied to the catalog that the new segment continues
-   */
-  private boolean write(UnaryOperator<Catalog> change) {
-    try {
-      var hasMore = ensureGeneration() && appendSegment(ownGeneration.orElseThrow(), change);
-      status = status.withProblem(Optional.empty());
-      return hasMore;
-    } catch (RuntimeException e) {
-      var problem = new ArchiveReport.Problem(Causes.reasonOf(e), Archive.isRefusal(e));
-      status = status.withProblem(Optional.of(problem));
-      throw e;
-    }
-  }
-
-  /** Step 1. Returns false if the ownership check needs another round. */
-  private boolean ensureGeneration() {
-    // While a new location is rolled out, some nodes still report on the old one.
-    var others =
-        cluster.reports().stream().filter(it -> it.location().equals(lastSeen.location())).toList();
-    if (ownGeneration.filter(it -> canContinue(it, others)).isEmpty()) {
+  private Next onReports(List<ArchiveReport> all) {
+    if (!cluster.isArchiver()) {
       endGeneration();
-      var reports = Stream.concat(others.stream(), Stream.of(report())).toList();
-      ownGeneration =
-          ownershipCheck
-              .tryBeginGeneration(reports, isOverridden(), isUrgent)
-              .map(OwnGeneration::new);
-      ownGeneration.ifPresent(it -> status = status.withArchiverId(it.generation.archiverId()));
-      if (!ownGeneration.map(it -> it.catalog).equals(status.confirmed())) {
-        elapsed.take(); // Discards the time, because another archiver may have counted it.
-      }
+      followArchiver(all);
+      return endRound();
     }
-    return ownGeneration.isPresent();
+    // While a new location is rolled out, some nodes still report on the old one.
+    var others = all.stream().filter(it -> it.location().equals(lastSeen.location())).toList();
+    if (ownGeneration.filter(it -> canContinue(it, others)).isPresent()) {
+      return appendSegment(ownGeneration.get());
+    }
+    endGeneration();
+    evidence = ownershipCheck.collect(Stream.concat(others.stream(), report().stream()).toList());
+    return enter(State.CHECKING_OWNERSHIP, evidence);
   }
+
+  /** After a refusal, each round fails with it until the archive advances. */
+  private Next endRound() {
+    status = status.withProblem(Optional.empty());
+    return endRound(status.refusal().map(Throwable.class::cast));
+  }
+
+  /** Only the archiver's own failure is for the other nodes to show. */
+  private Next fail(Throwable error) {
+    var problem = new ArchiveReport.Problem(Causes.reasonOf(error), Archive.isRefusal(error));
+    status = status.withProblem(Optional.of(problem).filter(it -> cluster.isArchiver()));
+    if (problem.isRefusal()) {
+      status = status.withRefusal((BackupException) error);
+    }
+    return endRound(Optional.of(error));
+  }
+
+  private Next endRound(Optional<Throwable> error) {
+    state = State.WAITING;
+    content = new CompletableFuture<>(); // Frees the writes.
+    var next = schedule.end(error);
+    for (var result : awaitingThisRound) {
+      result.completeExceptionally(
+          error.orElseGet(() -> new CancellationException("This node is not the archiver now.")));
+    }
+    awaitingThisRound.clear();
+    return next;
+  }
+
+  // Step 1.
 
   /** Whether this node's last object still exists, and no node has seen a later segment. */
   private boolean canContinue(OwnGeneration own, List<ArchiveReport> others) {
+    if (own.isEnding && own.changes.isEmpty()) {
+      return false;
+    }
     var exists =
         own.hasSegments()
             ? archive.has(own.catalog.segmentId().object())
@@ -258,43 +339,103 @@ final class Archiver {
     return exists && ArchiveReport.newestSeen(others).filter(own.catalog::precedes).isEmpty();
   }
 
-  /** Steps 2 to 5. Returns as {@link #round}. */
-  private boolean appendSegment(OwnGeneration own, UnaryOperator<Catalog> change) {
-    var isRetry = own.unconfirmed.isPresent();
-    var upload = own.unconfirmed.orElseGet(() -> planUpload(own, change.apply(own.catalog)));
-    own.unconfirmed = Optional.of(upload);
-    if (!isRetry || !archive.has(upload.catalog().segmentId().object())) {
-      archive.put(upload.catalog(), upload.segment());
+  private Next tryBeginGeneration(OwnershipCheck.Evidence found) {
+    begun = ownershipCheck.tryBeginGeneration(found, isOverridden(), isUrgent);
+    if (begun.isEmpty()) {
+      elapsed.take(); // Discards the time, because another archiver may have counted it.
+      return endRound();
     }
+    // The previous archiver could confirm segments until the marker existed, so search again.
+    evidence = ownershipCheck.collectAgain(found);
+    return enter(State.BEGINNING_GENERATION, evidence);
+  }
 
-    var damage = Archive.damageOf(() -> readBack(upload.catalog(), own.catalog));
-    if (damage.isPresent()) {
-      endGeneration(); // No object is replaced, so the next attempt needs a new folder.
-      throw damage.get();
+  private Next enterGeneration(OwnershipCheck.Evidence found) {
+    var own =
+        new OwnGeneration(
+            begun.orElseThrow(), ownershipCheck.catalogToContinue(found, isOverridden()));
+    ownGeneration = Optional.of(own);
+    status = status.withArchiverId(own.generation.archiverId());
+    if (!status.confirmed().equals(Optional.of(own.catalog))) {
+      elapsed.take(); // As above.
     }
+    return appendSegment(own);
+  }
 
-    if (!archive.isNewest(own.generation)) {
-      endGeneration();
-      return false;
+  private void endGeneration() {
+    status = status.withWriting(false);
+    ownGeneration.ifPresent(own -> own.changes.forEach(it -> it.recorded().cancel(false)));
+    ownGeneration = Optional.empty();
+  }
+
+  // Steps 2 to 5.
+
+  private Next appendSegment(OwnGeneration own) {
+    if (own.unconfirmed.isPresent()) {
+      return upload(own, own.unconfirmed.get(), /* isRetry= */ true);
     }
-
-    own.unconfirmed = Optional.empty();
-    own.catalog = upload.catalog();
-    confirm(own.catalog);
-    status = status.withWriting(true);
-    return isRetry || upload.isPartial();
+    content = uploads.fetch(own.planChanges());
+    return enter(State.FETCHING, content);
   }
 
   /** If the archive is not this cluster's history, the next round repeats the ownership check. */
-  private UploadPlanner.Upload planUpload(OwnGeneration own, Catalog before) {
+  private Next onFetched() {
+    var own = ownGeneration.orElseThrow();
+    UploadPlanner.Upload upload;
     try {
-      return uploads.next(own.generation, before);
+      upload = uploads.uploadOf(own.generation, Stages.await(content));
+    } catch (SegmentBuilder.MissingBatch missing) {
+      content = uploads.skipOrThrow(own.planChanges(), missing);
+      return Next.when(content);
     } catch (RuntimeException e) {
       if (e instanceof SegmentBuilder.Diverged || Archive.isRefusal(e)) {
         endGeneration();
       }
       throw e;
     }
+    return upload(own, upload, /* isRetry= */ false);
+  }
+
+  private Next upload(OwnGeneration own, UploadPlanner.Upload upload, boolean isRetry) {
+    own.unconfirmed = Optional.of(upload);
+    if (!isRetry || !archive.has(upload.catalog().segmentId().object())) {
+      archive.put(upload.catalog(), upload.segment());
+    }
+    var damage = Archive.damageOf(() -> readBack(upload.catalog(), own.catalog));
+    if (damage.isPresent()) {
+      endGeneration(); // No object is replaced, so the next attempt needs a new folder.
+      throw damage.get();
+    }
+    if (!archive.isNewest(own.generation)) {
+      endGeneration();
+      return endRound();
+    }
+    own.unconfirmed = Optional.empty();
+    own.catalog = upload.catalog();
+    confirm(own.catalog);
+    if (!status.isWriting()) {
+      status = status.withWriting(true);
+      onNewGeneration.run();
+    }
+    own.confirmChanges();
+    return endRoundAfter(own, /* isComplete= */ !isRetry && !upload.isPartial());
+  }
+
+  /**
+   * @param isComplete whether the archive has all writes from before the round. If not, the next
+   *     round follows at once
+   */
+  private Next endRoundAfter(OwnGeneration own, boolean isComplete) {
+    if (isComplete) {
+      awaitingThisRound.forEach(result -> result.complete(own.catalog));
+    } else {
+      awaitingNextRound.addAll(awaitingThisRound);
+    }
+    awaitingThisRound.clear();
+    if (!isComplete || !own.changes.isEmpty() || own.isEnding) {
+      schedule.hurry();
+    }
+    return endRound();
   }
 
   /** Downloads the new segment, and checks that it continues the last one, as a restore does. */
@@ -325,23 +466,17 @@ final class Archiver {
     cluster.trimBacklog(catalog.positions());
   }
 
-  private void endGeneration() {
-    ownGeneration = Optional.empty();
-    status = status.withWriting(false);
-  }
-
   // A round of the other nodes.
 
   /** Confirms the archiver's newest segment, and throws its problem, so that all nodes show it. */
-  private void followArchiver(List<ArchiveReport> reports) {
-    var written =
-        ArchiveReport.newestSeen(reports.stream().filter(ArchiveReport::isWriting).toList());
+  private void followArchiver(List<ArchiveReport> all) {
+    var written = ArchiveReport.newestSeen(all.stream().filter(ArchiveReport::isWriting).toList());
     if (written.filter(this::needsConfirmation).isPresent()) {
       var object = written.get().object();
       confirm(archive.catalogIfIntact(object).orElseThrow(() -> notVisibleHere(object)));
       elapsed.take(); // Discards the time, because the archiver has counted it.
     }
-    var failed = reports.stream().flatMap(it -> it.problem().stream()).findFirst();
+    var failed = all.stream().flatMap(it -> it.problem().stream()).findFirst();
     if (failed.isPresent()) {
       throw new BackupException(
           failed.get().isRefusal() ? BackupException.Reason.REFUSED : BackupException.Reason.FAILED,
@@ -363,72 +498,95 @@ final class Archiver {
             + " the same location.");
   }
 
-  // For the background tasks. These methods block.
+  // Requests of the background tasks.
+
+  private <T> CompletableFuture<T> request(Supplier<CompletableFuture<T>> action) {
+    return CompletableFuture.supplyAsync(action, mailbox).thenCompose(result -> result);
+  }
 
   /**
    * Changes the inventory, for example to add a base backup. A catalog is only stored with a
-   * segment, so this runs an extra round.
+   * segment, so this causes an extra round. The change outlasts rounds that fail.
    *
    * @param generation the generation in which the caller has found the reason for the change
-   * @throws CancellationException if that generation has ended
+   * @return completes when a confirmed segment has the change; fails if the generation ends first
    */
-  void update(Generation generation, UnaryOperator<Inventory> change) {
-    locked(
+  CompletableFuture<Void> update(Generation generation, UnaryOperator<Inventory> edit) {
+    return request(
         () -> {
-          requireOwn(generation);
-          if (ownGeneration.flatMap(it -> it.unconfirmed).isPresent()) {
-            write(
-                UnaryOperator.identity()); // A retry keeps its bytes, so it can't take the change.
-          }
-          write(it -> owns(generation) ? it.with(change.apply(it.inventory())) : it);
-          requireOwn(generation);
-          return true;
+          var change = new Change(edit, new CompletableFuture<>());
+          own(generation).changes.add(change);
+          schedule.hurry();
+          return change.recorded();
         });
   }
 
-  /** Ends this node's generation, and runs a round in a new one. Throws as {@link #update}. */
-  void beginGeneration(Generation after) {
-    locked(
+  /** Ends when the changes that were requested so far are recorded or dropped. */
+  CompletableFuture<?> pendingChanges() {
+    return request(
+        () ->
+            Stages.all(
+                ownGeneration.stream()
+                    .flatMap(own -> own.changes.stream().map(Change::recorded))
+                    .toList()));
+  }
+
+  /** Ends this node's generation, and runs a round in a new one. Returns as {@link #catchUp}. */
+  CompletableFuture<Catalog> beginGeneration(Generation after) {
+    return request(
         () -> {
-          requireOwn(after);
-          ownGeneration = Optional.empty();
-          return write(UnaryOperator.identity());
+          own(after).isEnding = true;
+          return nextRound();
         });
   }
 
-  private boolean owns(Generation generation) {
-    return ownGeneration.filter(it -> it.generation.equals(generation)).isPresent();
+  /** A background task can take hours, in which another node may become the archiver. */
+  private OwnGeneration own(Generation generation) {
+    return ownGeneration
+        .filter(it -> it.generation.equals(generation))
+        .orElseThrow(Archiver::generationHasEnded);
   }
 
   /**
-   * A background task can take hours, in which another node may become the archiver. A round on
-   * this node would then begin a new generation, and so depose that node.
+   * Returns the confirmed catalog.
+   *
+   * @throws CancellationException unless this node still writes the generation
    */
-  private void requireOwn(Generation generation) {
-    if (!owns(generation) || !cluster.isArchiver()) {
-      throw new CancellationException("Another generation of the archive has begun.");
-    }
+  Catalog requireWriting(Generation generation) {
+    return catalogIfWriting()
+        .filter(it -> it.generation().equals(generation) && cluster.isArchiver())
+        .orElseThrow(Archiver::generationHasEnded);
+  }
+
+  private static CancellationException generationHasEnded() {
+    return new CancellationException("Another generation of the archive has begun.");
   }
 
   // Requests of operators, and of nodes that stop.
 
   /**
    * Records in the catalog that a base backup is due, so that the request survives a restart.
-   * Blocks.
    *
    * @return false unless this node is the archiver, and its last round has succeeded
    */
-  boolean requestBase() {
+  CompletableFuture<Boolean> requestBase() {
     var now = status;
-    var generation =
-        now.catalogIfWriting().filter(it -> now.problem().isEmpty()).map(Catalog::generation);
-    generation.ifPresent(it -> update(it, inventory -> inventory.withBaseRequestedIn(it.number())));
-    return generation.isPresent();
+    if (now.catalogIfWriting().isEmpty() || now.problem().isPresent()) {
+      return CompletableFuture.completedFuture(false);
+    }
+    var generation = now.catalogIfWriting().get().generation();
+    return update(generation, inventory -> inventory.withBaseRequestedIn(generation.number()))
+        .thenApply(recorded -> true);
   }
 
-  /** Lets the next rounds write although the {@link OwnershipCheck} objects. */
+  /** After a refusal, lets the next rounds write although the {@link OwnershipCheck} objects. */
   void overrideOwnershipCheck() {
-    overriddenNanos = OptionalLong.of(nanoTime.getAsLong());
+    mailbox.execute(
+        () -> {
+          if (isRefused()) {
+            overriddenNanos = OptionalLong.of(nanoTime.getAsLong());
+          }
+        });
   }
 
   private boolean isOverridden() {
@@ -436,9 +594,37 @@ final class Archiver {
         .anyMatch(it -> nanoTime.getAsLong() - it < OVERRIDE_DURATION.toNanos());
   }
 
-  /** Lets the ownership check skip its wait, because a node that stops needs a last upload. */
+  /**
+   * Begins a round at once, in which the ownership check skips its wait. A node that stops needs a
+   * last upload.
+   */
   void hurry() {
-    isUrgent = true;
+    mailbox.execute(
+        () -> {
+          isUrgent = true;
+          schedule.hurry();
+        });
+  }
+
+  /**
+   * Like {@link #hurry}. If another node is the archiver, the round also asks it to hurry.
+   *
+   * @return a confirmed catalog whose segments have all writes that were acknowledged before this
+   *     call. It fails at the end of a round that has failed, or in which this node has not written
+   */
+  CompletableFuture<Catalog> catchUp() {
+    return request(
+        () -> {
+          isUrgent = true;
+          return nextRound();
+        });
+  }
+
+  private CompletableFuture<Catalog> nextRound() {
+    var result = new CompletableFuture<Catalog>();
+    awaitingNextRound.add(result);
+    schedule.hurry();
+    return result;
   }
 
   /** Keeps damage that an operator's read has found, until the {@link ArchiveScrub} checks it. */
@@ -463,7 +649,7 @@ final class Archiver {
     damageReport.updateAndGet(it -> it != null && it.damage().equals(checked) ? null : it);
   }
 
-  // What this node knows. These methods take no lock.
+  // What this node knows.
 
   ArchiverStatus status() {
     return status;
@@ -484,23 +670,18 @@ final class Archiver {
     return Duration.ofNanos(nanoTime.getAsLong() - status.confirmedNanos());
   }
 
-  ArchiveReport report() {
+  /** Empty while the node starts. */
+  Optional<ArchiveReport> report() {
     var now = status;
-    return new ArchiveReport(
-        lastSeen.location(),
-        lastSeen.segmentId(),
-        lastSeen.identityMatch(),
-        now.archiverId(),
-        now.isWriting(),
-        now.problem());
-  }
-
-  /** Searches the location for the newest catalog; empty if it can't be read. Blocks. */
-  Optional<Catalog> newestStoredCatalog() {
-    try {
-      return NewestSegment.searchFrom(lastSeen.segmentId(), archive).catalog();
-    } catch (BackupException e) {
-      return Optional.empty();
-    }
+    return Optional.ofNullable(lastSeen)
+        .map(
+            seen ->
+                new ArchiveReport(
+                    seen.location(),
+                    seen.segmentId(),
+                    seen.identityMatch(),
+                    now.archiverId(),
+                    now.isWriting(),
+                    now.problem()));
   }
 }

@@ -5,8 +5,8 @@ import io.pekkoraft.admin.backup.RestoreDrill;
 import java.util.Optional;
 
 /**
- * What the rounds of a node have found so far. A round can block for minutes, so the {@link
- * Archiver} publishes this immutable value for the threads that must not wait.
+ * What the rounds of a node have found so far. A step can hang for minutes on the location, so the
+ * {@link Archiver} publishes this immutable value for the threads that must not wait.
  *
  * @param confirmed the newest catalog that this node has read from the location. Empty before the
  *     first one, and whenever {@code refusal} is present

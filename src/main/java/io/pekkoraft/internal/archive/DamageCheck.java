@@ -1,9 +1,11 @@
 package io.pekkoraft.internal.archive;
 
 import io.pekkoraft.admin.backup.BackupException;
+import io.pekkoraft.internal.backup.BackupDirectory;
+import io.pekkoraft.internal.common.util.Job;
+import io.pekkoraft.internal.common.util.Throttle;
 import java.util.Optional;
 import java.util.concurrent.CancellationException;
-import java.util.function.IntConsumer;
 import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 import org.slf4j.Logger;
@@ -16,7 +18,7 @@ import org.slf4j.LoggerFactory;
  *
  * <p>One failed read is no proof, because all objects seem to be missing while a mount is away. So
  * damage counts only if the read fails, the marker of the generation is still there, and the read
- * fails again. The methods block, and return whether the object is intact.
+ * fails again. The methods read the location, and return whether the object is intact.
  */
 final class DamageCheck {
   private static final Logger LOG = LoggerFactory.getLogger(DamageCheck.class);
@@ -33,21 +35,94 @@ final class DamageCheck {
     check(catalog, () -> archive.base(base), () -> inventory -> inventory.withMissing(base, true));
   }
 
-  /** Compares all files of a base backup with their checksums. */
-  boolean verifyBase(Catalog catalog, BaseBackup base, IntConsumer throttle) {
-    return checkBase(
-        catalog, base, () -> archive.verifyBase(base, size -> throttle.accept((int) size)));
-  }
-
   /** Checks a base backup with the caller's own read. */
   boolean checkBase(Catalog catalog, BaseBackup base, Runnable read) {
-    return check(
-        catalog,
-        read,
-        () ->
-            archive.hasAllFilesOf(base)
-                ? inventory -> inventory.withDamaged(base)
-                : inventory -> inventory.withMissing(base, true));
+    return check(catalog, read, () -> lossOf(base));
+  }
+
+  private UnaryOperator<Inventory> lossOf(BaseBackup base) {
+    return archive.hasAllFilesOf(base)
+        ? inventory -> inventory.withDamaged(base)
+        : inventory -> inventory.withMissing(base, true);
+  }
+
+  Reading read(Catalog catalog, BaseBackup base, Throttle throttle) {
+    return new Reading(catalog, base, throttle);
+  }
+
+  /** Compares all files of a base backup with their checksums, a chunk in each step. */
+  final class Reading implements Job {
+    private enum State {
+      FIRST_READ,
+      SECOND_READ,
+      INTACT,
+      LOST
+    }
+
+    private final Catalog catalog;
+    private final BaseBackup base;
+    private final Throttle throttle;
+    private State state = State.FIRST_READ;
+
+    /** Empty at the beginning of each read. */
+    private Optional<BackupDirectory.Verification> files = Optional.empty();
+
+    private Reading(Catalog catalog, BaseBackup base, Throttle throttle) {
+      this.catalog = catalog;
+      this.base = base;
+      this.throttle = throttle;
+    }
+
+    @Override
+    public Next step() {
+      archiver.requireWriting(catalog.generation());
+      try {
+        return readChunk();
+      } catch (BackupException e) {
+        if (e.reason() != BackupException.Reason.DAMAGED) {
+          throw e;
+        }
+        return onDamage(e);
+      }
+    }
+
+    private Next readChunk() {
+      if (files.isEmpty()) {
+        var restore = RollForward.of(archive, catalog, base, catalog.end());
+        files = Optional.of(restore.base().verification());
+      }
+      var size = files.get().next();
+      if (size >= 0) {
+        return Next.after(throttle.pauseAfter(size));
+      }
+      state = State.INTACT;
+      return Next.END;
+    }
+
+    private Next onDamage(BackupException damage) {
+      close();
+      if (state == State.FIRST_READ) {
+        requireMarker(catalog);
+        state = State.SECOND_READ;
+        return Next.NOW;
+      }
+      state = State.LOST;
+      if (!base.isDamaged()) {
+        record(catalog, damage, lossOf(base));
+      }
+      return Next.END;
+    }
+
+    /** False until the last step. */
+    boolean isIntact() {
+      return state == State.INTACT;
+    }
+
+    @Override
+    public void close() {
+      files.ifPresent(BackupDirectory.Verification::close);
+      files = Optional.empty();
+    }
   }
 
   boolean checkSegment(Catalog catalog, long segment) {
@@ -83,19 +158,24 @@ final class DamageCheck {
 
   private boolean check(
       Catalog catalog, Runnable read, Supplier<UnaryOperator<Inventory>> recordDamage) {
-    var generation = catalog.generation();
     if (Archive.damageOf(read).isEmpty()) {
       return true;
-    } else if (!archive.has(generation)) {
+    }
+    requireMarker(catalog);
+    var damage = Archive.damageOf(read);
+    damage.ifPresent(it -> record(catalog, it, recordDamage.get()));
+    return damage.isEmpty();
+  }
+
+  private void requireMarker(Catalog catalog) {
+    if (!archive.has(catalog.generation())) {
       throw new CancellationException("The archive has vanished.");
     }
-    var damage = Archive.damageOf(read).map(BackupException::getMessage);
-    if (damage.isPresent()) {
-      LOG.error("{}", damage.get());
-      var loss = new Inventory.Loss(damage.get(), catalog.elapsedMillis());
-      var change = recordDamage.get();
-      archiver.update(generation, inventory -> change.apply(inventory).with(loss));
-    }
-    return damage.isEmpty();
+  }
+
+  private void record(Catalog catalog, BackupException damage, UnaryOperator<Inventory> change) {
+    LOG.error("{}", damage.getMessage());
+    var loss = new Inventory.Loss(damage.getMessage(), catalog.elapsedMillis());
+    archiver.update(catalog.generation(), inventory -> change.apply(inventory).with(loss));
   }
 }

@@ -1,15 +1,17 @@
 package io.pekkoraft.internal.archive;
 
 import io.pekkoraft.internal.backup.BackupDirectory;
+import io.pekkoraft.internal.common.util.Job;
+import io.pekkoraft.internal.common.util.Throttle;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayDeque;
 import java.util.Collections;
+import java.util.Deque;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CancellationException;
-import java.util.function.IntConsumer;
 import java.util.function.LongPredicate;
-import java.util.stream.IntStream;
 
 /**
  * Enforces {@code archive.retention}: deletes the generations that no restore within that time
@@ -25,21 +27,21 @@ import java.util.stream.IntStream;
  * hour, in which a running restore can end. Ages are measured in {@link ElapsedTime}, so a wall
  * clock that jumps ahead deletes nothing. Not thread-safe.
  */
-final class Expiry {
+final class Expiry implements BackgroundTasks.Task {
   private static final Duration MAX_GRACE = Duration.ofHours(1);
 
   private final Archive archive;
   private final Archiver archiver;
   private final DamageCheck damageCheck;
   private final ArchiveSettings settings;
-  private final IntConsumer throttle;
+  private final Throttle throttle;
 
   Expiry(
       Archive archive,
       Archiver archiver,
       DamageCheck damageCheck,
       ArchiveSettings settings,
-      IntConsumer throttle) {
+      Throttle throttle) {
     this.archive = archive;
     this.archiver = archiver;
     this.damageCheck = damageCheck;
@@ -61,32 +63,15 @@ final class Expiry {
         .orElse(Duration.ZERO);
   }
 
-  void runIfDue(Catalog catalog) {
-    var generation = catalog.generation();
+  @Override
+  public Optional<Job> begin(Catalog catalog) {
     var expired = catalog.inventory().expired();
-    if (expired.deletedBelow() < expired.below()) {
-      if (catalog.elapsedMillis() - expired.elapsedMillis() >= grace(settings).toMillis()) {
-        IntStream.range(expired.deletedBelow(), expired.below())
-            .forEach(it -> delete(it, generation));
-        archiver.update(generation, inventory -> inventory.deletedBelow(expired.below()));
-      }
-      return;
+    if (expired.deletedBelow() == expired.below()) {
+      return oldestNeeded(catalog).map(base -> new Withdrawal(catalog, base));
     }
-    oldestNeeded(catalog)
-        .filter(base -> isStillIntact(catalog, base))
-        .ifPresent(base -> expireBefore(base, generation));
-  }
-
-  /**
-   * Reads the elapsed time anew for the grace time, because the check before may have taken hours.
-   */
-  private void expireBefore(BaseBackup base, Generation generation) {
-    archiver
-        .catalogIfWriting()
-        .ifPresent(
-            now ->
-                archiver.update(
-                    generation, inventory -> inventory.expiredBefore(base, now.elapsedMillis())));
+    var hasGraceEnded =
+        catalog.elapsedMillis() - expired.elapsedMillis() >= grace(settings).toMillis();
+    return hasGraceEnded ? Optional.of(new Deletion(catalog)) : Optional.empty();
   }
 
   /**
@@ -106,35 +91,90 @@ final class Expiry {
                     || it.generation().number() > catalog.inventory().expired().below());
   }
 
-  private boolean isStillIntact(Catalog catalog, BaseBackup base) {
-    return damageCheck.verifyBase(catalog, base, throttle);
+  /** Reads a base backup. If it is still intact, all that precedes it leaves the catalog. */
+  private final class Withdrawal implements Job {
+    private final Generation own;
+    private final BaseBackup base;
+    private final DamageCheck.Reading reading;
+
+    Withdrawal(Catalog catalog, BaseBackup base) {
+      this.own = catalog.generation();
+      this.base = base;
+      this.reading = damageCheck.read(catalog, base, throttle);
+    }
+
+    @Override
+    public Next step() {
+      var next = reading.step();
+      if (reading.isIntact()) {
+        // The grace time begins now, because the reading may have taken hours.
+        var nowMillis = archiver.requireWriting(own).elapsedMillis();
+        archiver.update(own, inventory -> inventory.expiredBefore(base, nowMillis));
+      }
+      return next;
+    }
+
+    @Override
+    public void close() {
+      reading.close();
+    }
   }
 
   /**
-   * Deletes the objects of a generation from the last to the first, so that the rest can be found
-   * after an interruption. Its marker stays, because the search for the newest generation counts
-   * the markers from 1.
+   * Deletes the generations whose grace time has ended, a segment or a backup in each step. Within
+   * each, it goes from the last to the first, so that the rest can be found after an interruption.
+   * The markers stay, because the search for the newest generation counts them from 1.
    */
-  private void delete(int number, Generation own) {
-    var store = archive.store();
-    archive
-        .generation(number)
-        .ifPresent(
-            generation -> {
-              LongPredicate isBegun =
-                  it -> archive.has(generation.base(it) + BackupDirectory.MANIFEST);
-              for (var base = NewestSegment.lastExisting(isBegun, 0); base > 0; base--) {
-                BackupDirectory.delete(store, generation.base(base), List.of());
-              }
-              new ArchivedMachines(archive).delete(generation);
-              LongPredicate isWritten = it -> archive.has(generation.segment(it));
-              for (var segment = NewestSegment.lastExisting(isWritten, 0); segment > 0; segment--) {
-                store.delete(generation.segment(segment));
-              }
-            });
-    store.list(Generation.folderOf(number)).keySet().forEach(store::delete);
-    if (!archive.has(own)) { // Without the mount, the objects only seem to be deleted.
-      throw new CancellationException("The archive has vanished.");
+  private final class Deletion implements Job {
+    private final Generation own;
+    private final int below;
+
+    /** The next generation to look at. */
+    private int number;
+
+    /** What remains to be done for the one before it. */
+    private final Deque<Runnable> actions = new ArrayDeque<>();
+
+    Deletion(Catalog catalog) {
+      this.own = catalog.generation();
+      this.below = catalog.inventory().expired().below();
+      this.number = catalog.inventory().expired().deletedBelow();
+    }
+
+    @Override
+    public Next step() {
+      archiver.requireWriting(own);
+      if (!actions.isEmpty()) {
+        actions.poll().run();
+      } else if (!archive.has(own)) { // Without the mount, the objects only seem to be deleted.
+        throw new CancellationException("The archive has vanished.");
+      } else if (number < below) {
+        var folder = Generation.folderOf(number);
+        archive.generation(number++).ifPresent(this::planNumberedObjects);
+        actions.add(() -> archive.store().list(folder).keySet().forEach(this::planObject));
+      } else {
+        archiver.update(own, inventory -> inventory.deletedBelow(below));
+        return Next.END;
+      }
+      return Next.NOW;
+    }
+
+    private void planNumberedObjects(Generation generation) {
+      LongPredicate isBegun = it -> archive.has(generation.base(it) + BackupDirectory.MANIFEST);
+      for (var base = NewestSegment.lastExisting(isBegun, 0); base > 0; base--) {
+        var folder = generation.base(base);
+        actions.add(() -> BackupDirectory.delete(archive.store(), folder, List.of()));
+      }
+      var machines = new ArchivedMachines(archive);
+      machines.foldersOf(generation).forEach(folder -> actions.add(() -> machines.delete(folder)));
+      LongPredicate isWritten = it -> archive.has(generation.segment(it));
+      for (var segment = NewestSegment.lastExisting(isWritten, 0); segment > 0; segment--) {
+        planObject(generation.segment(segment));
+      }
+    }
+
+    private void planObject(String name) {
+      actions.add(() -> archive.store().delete(name));
     }
   }
 }

@@ -1,9 +1,13 @@
 package io.pekkoraft.internal.archive;
 
+import io.pekkoraft.internal.common.util.Job;
 import java.time.Duration;
+import java.util.ArrayDeque;
 import java.util.Arrays;
+import java.util.Deque;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.Optional;
 import java.util.function.LongSupplier;
 
 /**
@@ -14,13 +18,16 @@ import java.util.function.LongSupplier;
  * So this check looks at names and sizes, and passes only suspicious objects to the {@link
  * DamageCheck}. It also notices lost objects that an operator has put back. Not thread-safe.
  */
-final class MissingObjectCheck {
+final class MissingObjectCheck implements BackgroundTasks.Task {
 
   /** A run lists all segments, 120 000 for a week, so it can't be part of each round. */
   static final Duration INTERVAL = Duration.ofMinutes(10);
 
   /** A smaller object is truncated, because a catalog alone is larger. */
   private static final int MIN_SEGMENT_BYTES = 128;
+
+  /** A step may have to ask for each of them by name. */
+  private static final int SEGMENTS_PER_STEP = 100;
 
   private final Archive archive;
   private final Archiver archiver;
@@ -42,10 +49,13 @@ final class MissingObjectCheck {
     this.dueNanos = nanoTime.getAsLong();
   }
 
-  void runIfDue(Catalog stored) {
-    if (nanoTime.getAsLong() - dueNanos < 0) {
-      return;
-    }
+  @Override
+  public Optional<Job> begin(Catalog catalog) {
+    return nanoTime.getAsLong() - dueNanos < 0 ? Optional.empty() : Optional.of(new Run(catalog));
+  }
+
+  /** Records the objects that an operator has put back, and returns a catalog with them. */
+  private Catalog withRepairs(Catalog stored) {
     var catalog = RestorePlanner.withRepairedObjects(archive, stored);
     for (var gap : stored.inventory().gaps()) {
       if (!catalog.inventory().gaps().contains(gap)) {
@@ -57,29 +67,75 @@ final class MissingObjectCheck {
         archiver.update(catalog.generation(), inventory -> inventory.withMissing(base, false));
       }
     }
-    sizes
-        .keySet()
-        .removeIf(generation -> generation.number() < catalog.inventory().expired().below());
-    var checkedTo = 0L;
-    for (var chain : catalog.chains()) {
-      var base = chain.base();
-      damageCheck.checkFilesExist(catalog, base);
-      checkedTo =
-          checkSegments(
-              catalog, Math.max(checkedTo + 1, base.startSegment()), chain.last().segment());
-    }
-    dueNanos = nanoTime.getAsLong() + INTERVAL.toNanos();
+    return catalog;
   }
 
-  /**
-   * Asks by name for what the listing lacks, and reads what has a suspicious size.
-   *
-   * @return the last segment before the first damaged one
-   */
-  private long checkSegments(Catalog catalog, long from, long to) {
-    var folder = "";
-    Map<String, Long> listed = Map.of();
-    for (var segment = from; segment <= to; segment++) {
+  private final class Run implements Job {
+    private enum State {
+      FINDING_REPAIRS,
+      CHECKING_BASE,
+      CHECKING_SEGMENTS
+    }
+
+    private State state = State.FINDING_REPAIRS;
+    private Catalog catalog;
+
+    /** The chains that are not finished, the oldest first. */
+    private final Deque<BackupChain> chains = new ArrayDeque<>();
+
+    /** The first segment that is not known to be there. Chains overlap, so it never falls. */
+    private long segment;
+
+    /** The folder of the last listing, and that listing. */
+    private String folder = "";
+
+    private Map<String, Long> listed = Map.of();
+
+    Run(Catalog catalog) {
+      this.catalog = catalog;
+    }
+
+    @Override
+    public Next step() {
+      archiver.requireWriting(catalog.generation());
+      state =
+          switch (state) {
+            case FINDING_REPAIRS -> findRepairs();
+            case CHECKING_BASE -> checkBase(chains.getFirst().base());
+            case CHECKING_SEGMENTS -> checkSegments(chains.getFirst().last().segment());
+          };
+      if (!chains.isEmpty()) {
+        return Next.NOW;
+      }
+      dueNanos = nanoTime.getAsLong() + INTERVAL.toNanos();
+      return Next.END;
+    }
+
+    private State findRepairs() {
+      catalog = withRepairs(catalog);
+      sizes.keySet().removeIf(it -> it.number() < catalog.inventory().expired().below());
+      chains.addAll(catalog.chains());
+      return State.CHECKING_BASE;
+    }
+
+    private State checkBase(BaseBackup base) {
+      damageCheck.checkFilesExist(catalog, base);
+      segment = Math.max(segment, base.startSegment());
+      return State.CHECKING_SEGMENTS;
+    }
+
+    private State checkSegments(long last) {
+      for (var count = 0; count < SEGMENTS_PER_STEP; count++, segment++) {
+        if (segment > last || !isSegmentThere()) {
+          chains.removeFirst();
+          return State.CHECKING_BASE;
+        }
+      }
+      return State.CHECKING_SEGMENTS;
+    }
+
+    /** Asks by name for what the listing lacks, and reads what has a suspicious size. */
+    private boolean isSegmentThere() {
       var start = catalog.generationOf(segment);
       if (!start.generation().folder().equals(folder)) {
         folder = start.generation().folder();
@@ -90,11 +146,9 @@ final class MissingObjectCheck {
           listed.containsKey(object) ? listed.get(object) : archive.store().size(object).orElse(0);
       var hasChanged =
           remember(start.generation(), (int) (segment - start.firstSegment()), (int) size);
-      if ((size < MIN_SEGMENT_BYTES || hasChanged) && !damageCheck.checkSegment(catalog, segment)) {
-        return segment - 1;
-      }
+      var isSuspicious = size < MIN_SEGMENT_BYTES || hasChanged;
+      return !isSuspicious || damageCheck.checkSegment(catalog, segment);
     }
-    return to;
   }
 
   /** Notes the size of a segment, and returns whether an earlier run has seen another. */

@@ -1,11 +1,13 @@
 package io.pekkoraft.internal.archive;
 
 import io.pekkoraft.admin.backup.BackupException;
-import io.pekkoraft.internal.eventstore.replica.Fence;
+import io.pekkoraft.internal.common.util.Causes;
+import io.pekkoraft.internal.eventstore.replica.BatchPosition;
 import java.time.Duration;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
@@ -33,8 +35,8 @@ import java.util.stream.Stream;
  * the next leader would continue with 43.
  *
  * <p>An operator can override cases 2 to 5 with {@code ctl claim-archive}. The methods whose names
- * begin with {@code check} return the objection for the operator, or nothing. Guarded by the lock
- * of the {@link Archiver}.
+ * begin with {@code check} return the objection for the operator, or nothing. Only the steps of the
+ * {@link Archiver} call it.
  */
 final class OwnershipCheck {
   /** An unknown archiver counts as stopped after this many intervals without a new segment. */
@@ -70,8 +72,23 @@ final class OwnershipCheck {
   /** How often {@code watched} has changed within one generation. */
   private int advances;
 
-  /** A generation that has just begun, and the catalog that its first segment continues. */
-  record Start(Generation generation, Catalog catalog) {}
+  /**
+   * What the location and the groups show.
+   *
+   * @param reports those of all nodes that have answered, including this one
+   * @param end the end of the location
+   * @param lastSeenCatalog that of the newest segment that a node has seen, if it is intact
+   * @param found the newer of these two catalogs
+   * @param positions the last batch of each group
+   * @param foreignHistory the objection of case 3
+   */
+  record Evidence(
+      List<ArchiveReport> reports,
+      NewestSegment end,
+      Optional<Catalog> lastSeenCatalog,
+      Optional<Catalog> found,
+      List<BatchPosition> positions,
+      Optional<String> foreignHistory) {}
 
   OwnershipCheck(
       Archive archive,
@@ -87,20 +104,65 @@ final class OwnershipCheck {
   }
 
   /**
-   * Runs the checks, and begins the next generation if they pass. Blocks.
+   * Reads the location, and then asks the groups. The result fails in case 1.
    *
    * @param reports those of all nodes that have answered, including this one
+   */
+  CompletableFuture<Evidence> collect(List<ArchiveReport> reports) {
+    return compare(NewestSegment.searchFrom(ArchiveReport.newestSeen(reports), archive), reports);
+  }
+
+  /** Asks the groups again only if the location has another end than before. */
+  CompletableFuture<Evidence> collectAgain(Evidence before) {
+    var known = before.end().catalog();
+    var end = NewestSegment.searchFrom(known.map(Catalog::segmentId), archive);
+    return end.catalog().equals(known)
+        ? CompletableFuture.completedFuture(before)
+        : compare(end, before.reports());
+  }
+
+  private CompletableFuture<Evidence> compare(NewestSegment end, List<ArchiveReport> reports) {
+    var lastSeenCatalog =
+        ArchiveReport.newestSeen(reports)
+            .map(SegmentId::object)
+            .filter(archive::hasIntactSegment)
+            .map(archive::catalog);
+    // On a server that ignores If-None-Match, a delayed marker can replace another, and hide that
+    // generation from the search. So the segment that the nodes have seen counts too.
+    var found =
+        Stream.concat(end.catalog().stream(), lastSeenCatalog.stream())
+            .max(Comparator.comparing(Catalog::segmentId));
+    return cluster
+        .ends()
+        .thenCompose(
+            groups ->
+                found
+                    .map(it -> checkHistory(it, groups, reports))
+                    .orElse(CompletableFuture.completedFuture(Optional.empty()))
+                    .thenApply(
+                        objection ->
+                            new Evidence(
+                                reports,
+                                end,
+                                lastSeenCatalog,
+                                found,
+                                groups.positions(),
+                                objection)));
+  }
+
+  /**
+   * Runs the checks, and creates the marker of the next generation if they pass.
+   *
    * @param isOverridden whether an operator has just run {@code ctl claim-archive}
    * @param isUrgent whether a node is stopping, and can't wait to see if another cluster writes
    * @return empty if the node should try again in the next round
    * @throws BackupException with the reason {@code REFUSED} if an operator must act
    */
-  Optional<Start> tryBeginGeneration(
-      List<ArchiveReport> reports, boolean isOverridden, boolean isUrgent) {
-    var lastSeen = ArchiveReport.newestSeen(reports);
-    var end = NewestSegment.searchFrom(lastSeen, archive);
-    var catalog = catalogToContinue(end.catalog(), reports, isOverridden);
-    if (!isOverridden && !hasNoOtherArchiver(end.catalog(), reports, isUrgent)) {
+  Optional<Generation> tryBeginGeneration(
+      Evidence evidence, boolean isOverridden, boolean isUrgent) {
+    catalogToContinue(evidence, isOverridden);
+    var end = evidence.end();
+    if (!isOverridden && !hasNoOtherArchiver(end.catalog(), evidence.reports(), isUrgent)) {
       return Optional.empty();
     }
     if (end.lastGeneration() == 0) {
@@ -110,40 +172,25 @@ final class OwnershipCheck {
     if (!archive.begin(generation)) {
       return Optional.empty();
     }
-    // The previous archiver could confirm segments until the marker existed, so search again.
-    var last = NewestSegment.searchFrom(end.catalog().map(Catalog::segmentId), archive).catalog();
     watched = Optional.empty();
-    return Optional.of(
-        new Start(
-            generation,
-            last.equals(end.catalog()) ? catalog : catalogToContinue(last, reports, isOverridden)));
+    return Optional.of(generation);
   }
 
   /**
-   * Checks cases 1 to 4, and returns the catalog that the next segment should continue.
-   *
-   * @param end the newest catalog at the location; empty if it has none
+   * Checks cases 2 to 4, and returns the catalog that the next segment should continue. Throws as
+   * {@link #tryBeginGeneration}.
    */
-  private Catalog catalogToContinue(
-      Optional<Catalog> end, List<ArchiveReport> reports, boolean isOverridden) {
+  Catalog catalogToContinue(Evidence evidence, boolean isOverridden) {
+    var reports = evidence.reports();
     var lastSeen = ArchiveReport.newestSeen(reports);
-    var lastSeenCatalog =
-        lastSeen.map(SegmentId::object).filter(archive::hasIntactSegment).map(archive::catalog);
-    // On a server that ignores If-None-Match, a delayed marker can replace another, and hide that
-    // generation from the search. So the segment that the nodes have seen counts too.
-    var found =
-        Stream.concat(end.stream(), lastSeenCatalog.stream())
-            .max(Comparator.comparing(Catalog::segmentId));
-    var fences = cluster.fences();
-    var surveys = cluster.survey();
-    var positions = ArchivedCluster.positionsAt(fences, surveys);
-    var foreignHistory = found.flatMap(it -> checkHistory(it, fences, surveys, reports));
+    var found = evidence.found();
+    var foreignHistory = evidence.foreignHistory();
     var objection =
         checkNothingLost(found, lastSeen)
             .or(() -> foreignHistory)
             .or(() -> found.flatMap(it -> checkDisksNotMoved(reports)));
     if (objection.isEmpty()) {
-      return found.orElse(Catalog.empty(positions));
+      return found.orElse(Catalog.empty(evidence.positions()));
     } else if (!isOverridden) {
       throw archive.refused(objection.get());
     }
@@ -153,50 +200,64 @@ final class OwnershipCheck {
     var own =
         foreignHistory.isEmpty()
             ? found
-            : lastSeenCatalog.or(
-                () -> found.map(it -> it.withGap("Its writes can't be continued.")));
+            : evidence
+                .lastSeenCatalog()
+                .or(() -> found.map(it -> it.withGap("Its writes can't be continued.")));
     var overrides =
         Stream.concat(lastSeen.stream(), found.map(Catalog::segmentId).stream())
             .mapToLong(SegmentId::overrides);
-    return own.orElse(Catalog.empty(positions)).withOverrides(overrides.max().orElse(0) + 1);
+    return own.orElse(Catalog.empty(evidence.positions()))
+        .withOverrides(overrides.max().orElse(0) + 1);
   }
 
   /** Case 1, which no operator can override. */
   static BackupException belongsToAnotherCluster(Archive archive) {
     return archive.refused(
-        "belongs to another cluster, or to this one before a restore or a recovery."
-            + " Set pekko-raft.archive.location to a new location.");
+        "belongs to another cluster, or to this one before a restore or a recovery. Set"
+            + " pekko-raft.archive.location to a new location.");
   }
 
   /** Cases 1 and 3: compares the ids and running hashes of the groups with those in the archive. */
-  private Optional<String> checkHistory(
-      Catalog found,
-      List<Fence> fences,
-      List<ArchivedCluster.Survey> surveys,
-      List<ArchiveReport> reports) {
-    if (found.clusterId() != Catalog.clusterIdOf(ArchivedCluster.positionsAt(fences, surveys))) {
+  private CompletableFuture<Optional<String>> checkHistory(
+      Catalog found, ArchivedCluster.Ends groups, List<ArchiveReport> reports) {
+    if (found.clusterId() != Catalog.clusterIdOf(groups.positions())) {
       throw belongsToAnotherCluster(archive);
     }
-    try {
-      new SegmentBuilder(found, surveys, 1).requireOwnHistory(fences);
-      return !isKnown(found.segmentId(), reports) && hasSkippedOwnWrites(found)
-          ? Optional.of(IDLE_CLONE_HAS_RUN)
-          : Optional.empty();
-    } catch (SegmentBuilder.Diverged e) {
-      return Optional.of(CLONE_HAS_WRITTEN);
-    } catch (SegmentBuilder.MissingBatch e) {
-      return checkKnown(found, reports); // The backlog is gone, so no hash can tell.
+    return CompletableFuture.completedFuture(groups)
+        .thenCompose(it -> SegmentBuilder.requireOwnHistory(found, it))
+        .thenCompose(
+            own ->
+                isKnown(found.segmentId(), reports)
+                    ? CompletableFuture.completedFuture(Optional.<String>empty())
+                    : checkNoWriteSkipped(found, groups))
+        .exceptionallyCompose(failure -> objectionFor(Causes.unwrapped(failure), found, reports));
+  }
+
+  private static CompletableFuture<Optional<String>> objectionFor(
+      Throwable failure, Catalog found, List<ArchiveReport> reports) {
+    if (failure instanceof SegmentBuilder.Diverged) {
+      return CompletableFuture.completedFuture(Optional.of(CLONE_HAS_WRITTEN));
+    } else if (failure instanceof SegmentBuilder.MissingBatch) {
+      // The backlog is gone, so no hash can tell.
+      return CompletableFuture.completedFuture(checkKnown(found, reports));
     }
+    return CompletableFuture.failedFuture(failure);
   }
 
   /**
    * Detects an idle clone, which adds no batch, but extends the restorable range. Example: the
    * catalog says that it is complete up to 12:10, but lacks a write of this cluster from 12:05.
    */
-  private boolean hasSkippedOwnWrites(Catalog found) {
+  private static CompletableFuture<Optional<String>> checkNoWriteSkipped(
+      Catalog found, ArchivedCluster.Ends groups) {
     var completeMillis = found.times().latestMillis() - TrustedTimes.MAX_COMMIT_MILLIS;
-    return SegmentBuilder.firstWritesAfter(found, cluster).stream()
-        .anyMatch(it -> it.time().isTrusted() && it.time().millis() < completeMillis);
+    return SegmentBuilder.firstWritesAfter(found, groups)
+        .thenApply(
+            writes ->
+                writes.stream()
+                    .filter(it -> it.time().isTrusted() && it.time().millis() < completeMillis)
+                    .findFirst()
+                    .map(skipped -> IDLE_CLONE_HAS_RUN));
   }
 
   private static Optional<String> checkKnown(Catalog found, List<ArchiveReport> reports) {

@@ -25,20 +25,15 @@ import io.pekkoraft.internal.transport.node.RaftNode;
 import io.pekkoraft.internal.transport.node.TypedService;
 import io.pekkoraft.internal.transport.node.TypedService.Empty;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
-import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.IntFunction;
-import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.apache.pekko.actor.Address;
@@ -57,6 +52,7 @@ final class RunningCluster implements ArchivedCluster {
   private static final Optional<Address> THIS_NODE = Optional.empty();
 
   private final ActorSystem<?> system;
+  private final SystemClock clock;
   private final EventGroups data;
   private final Placement placement;
   private final EventClient client;
@@ -66,9 +62,6 @@ final class RunningCluster implements ArchivedCluster {
   private final TypedService<BacklogRead, Backlog.Page> backlogs;
   private final TypedService<Damage, Empty> damages;
   private final TypedService<Empty, Boolean> baseRequests;
-
-  /** Whether this node is shutting down, and waits for the upload of its last writes. */
-  private volatile boolean isStopping;
 
   /** What a request for a node's report asks for. */
   enum Kind {
@@ -97,28 +90,38 @@ final class RunningCluster implements ArchivedCluster {
    */
   private record ReplicaOnNode(Optional<Address> node, Replica report) {}
 
-  RunningCluster(
-      ActorSystem<?> system,
-      EventGroups data,
-      EventClient client,
-      Function<Kind, Optional<ArchiveReport>> ownReport,
-      Consumer<Damage> onDamage,
-      Supplier<Boolean> onBaseRequest) {
+  /** What the archive of this node does for the others. No method blocks. */
+  interface Requests {
+    /** Also does what else the request asks for. Empty while the node starts. */
+    Optional<ArchiveReport> report(Kind request);
 
+    void onDamage(Damage damage);
+
+    /** Returns whether this node has recorded the request. */
+    CompletionStage<Boolean> requestBase();
+  }
+
+  RunningCluster(ActorSystem<?> system, EventGroups data, EventClient client, Requests own) {
     this.system = system;
+    this.clock = SystemClock.of(system);
     this.data = data;
     this.placement = data.placement();
     this.client = client;
-    this.reports =
-        serve("report", Kind.class, Report.class, kind -> new Report(ownReport.apply(kind)));
-    this.replicas = serve("survey", Empty.class, Replica[].class, empty -> ownReplicas());
+    this.reports = serve("report", Kind.class, Report.class, kind -> new Report(own.report(kind)));
+    this.replicas =
+        new TypedService<>(
+            placement.node(),
+            "raft-archive-survey/1",
+            Empty.class,
+            Replica[].class,
+            empty -> ownReplicas());
     this.damages =
         serve(
             "damage",
             Damage.class,
             Empty.class,
             damage -> {
-              onDamage.accept(damage);
+              own.onDamage(damage);
               return new Empty();
             });
     this.baseRequests =
@@ -127,8 +130,7 @@ final class RunningCluster implements ArchivedCluster {
             "raft-archive-base/1",
             Empty.class,
             Boolean.class,
-            // It waits for the location, so it must not take a thread that the store needs.
-            empty -> CompletableFuture.supplyAsync(onBaseRequest, RaftDispatchers.clients(system)));
+            empty -> own.requestBase());
     this.backlogs =
         serve(
             "backlog",
@@ -159,12 +161,16 @@ final class RunningCluster implements ArchivedCluster {
     return data.writers().of(0).isLeading();
   }
 
+  private List<Integer> groups() {
+    return placement.layout().numbers();
+  }
+
   private boolean isThisNode(Optional<Address> node) {
     return node.equals(placement.node().map(RaftNode::address));
   }
 
   private Stream<OwnPeer> ownPeers() {
-    return placement.layout().numbers().stream()
+    return groups().stream()
         .flatMap(group -> placement.peers(group).stream().map(peer -> new OwnPeer(group, peer)))
         .filter(it -> isThisNode(placement.nodeOf(it.peer())));
   }
@@ -175,22 +181,23 @@ final class RunningCluster implements ArchivedCluster {
         .flatMap(store -> store.position(Placement.groupName(own.group()), own.peer()));
   }
 
-  /** Reads each position after the status of its peer, so it has all that was applied. Blocks. */
-  private Replica[] ownReplicas() {
-    var statuses = new LinkedHashMap<OwnPeer, CompletableFuture<Optional<RaftStatus>>>();
-    for (var own : ownPeers().toList()) {
-      var status = placement.group(own.group()).admin().status(own.peer()).toCompletableFuture();
-      status.completeOnTimeout(
-          Optional.empty(), SURVEY_TIMEOUT.toMillis() / 2, TimeUnit.MILLISECONDS);
-      statuses.put(own, status);
-    }
-    var found = new ArrayList<Replica>();
-    statuses.forEach(
-        (own, status) -> {
-          var isApplied = status.join().filter(RunningCluster::hasAppliedItsLog).isPresent();
-          positionOf(own).ifPresent(at -> found.add(new Replica(own.group(), at, isApplied)));
-        });
-    return found.toArray(Replica[]::new);
+  private CompletionStage<Replica[]> ownReplicas() {
+    return Stages.all(ownPeers().map(this::replicaOf).toList())
+        .thenApply(all -> all.stream().flatMap(Optional::stream).toArray(Replica[]::new));
+  }
+
+  /** Reads the position after the status of the peer, so it has all that was applied. */
+  private CompletionStage<Optional<Replica>> replicaOf(OwnPeer own) {
+    var status = placement.group(own.group()).admin().status(own.peer()).toCompletableFuture();
+    return clock
+        .orTimeout(status, SURVEY_TIMEOUT.dividedBy(2))
+        .exceptionally(silent -> Optional.empty())
+        .thenApplyAsync(
+            peer -> {
+              var isApplied = peer.filter(RunningCluster::hasAppliedItsLog).isPresent();
+              return positionOf(own).map(at -> new Replica(own.group(), at, isApplied));
+            },
+            RaftDispatchers.blocking(system));
   }
 
   /**
@@ -205,25 +212,33 @@ final class RunningCluster implements ArchivedCluster {
   }
 
   @Override
-  public List<ArchiveReport> reports() {
-    return reports(isStopping ? Kind.AWAITED_REPORT : Kind.REPORT);
+  public CompletableFuture<List<ArchiveReport>> reports(boolean isUrgent) {
+    var kind = isUrgent ? Kind.AWAITED_REPORT : Kind.REPORT;
+    return answersOf(
+        otherCandidates(),
+        node -> reports.call(node, kind, SURVEY_TIMEOUT).thenApply(it -> it.report().stream()));
   }
 
-  /** Passes an operator's override to the other nodes that may be the archiver. Blocks. */
+  /** Passes an operator's override to this node and to each possible archiver. */
   void broadcastOverride() {
-    reports(Kind.OVERRIDE);
+    allCandidates().forEach(node -> reports.call(node, Kind.OVERRIDE, SURVEY_TIMEOUT));
   }
 
   /**
    * Tells this node and each possible archiver of damage. If the message is lost, the scrub finds
-   * the damage later. Blocks.
+   * the damage later.
    */
-  void broadcastDamage(Damage damage) {
-    allCandidates()
-        .map(
-            node -> damages.call(node, damage, SURVEY_TIMEOUT).exceptionally(silent -> new Empty()))
-        .toList()
-        .forEach(CompletableFuture::join);
+  CompletableFuture<?> broadcastDamage(Damage damage) {
+    return answersOf(
+        allCandidates(), node -> damages.call(node, damage, SURVEY_TIMEOUT).thenApply(Stream::of));
+  }
+
+  /** Asks nodes at once, and leaves out those that do not answer. */
+  private static <T> CompletableFuture<List<T>> answersOf(
+      Stream<Optional<Address>> nodes,
+      Function<Optional<Address>, CompletableFuture<Stream<T>>> request) {
+    var replies = nodes.map(request).map(it -> it.exceptionally(silent -> Stream.empty())).toList();
+    return Stages.all(replies).thenApply(all -> all.stream().flatMap(it -> it).toList());
   }
 
   /** Asks each node that may be the archiver, and tells whether one has recorded the request. */
@@ -238,19 +253,6 @@ final class RunningCluster implements ArchivedCluster {
     return Stream.concat(Stream.of(THIS_NODE), otherCandidates());
   }
 
-  private List<ArchiveReport> reports(Kind kind) {
-    var replies =
-        otherCandidates()
-            .map(
-                node ->
-                    reports
-                        .call(node, kind, SURVEY_TIMEOUT)
-                        .thenApply(reply -> reply.report().stream())
-                        .exceptionally(silent -> Stream.empty()))
-            .toList();
-    return replies.stream().flatMap(CompletableFuture::join).toList();
-  }
-
   /** The other nodes that may be the archiver: those with a replica of the first group. */
   private Stream<Optional<Address>> otherCandidates() {
     return placement.peers(0).stream()
@@ -261,14 +263,9 @@ final class RunningCluster implements ArchivedCluster {
 
   /** Whether this node needs no other to write the archive. */
   boolean isAlone() {
-    return placement.layout().numbers().stream()
+    return groups().stream()
         .allMatch(
             group -> data.writers().of(group).isLeading() && placement.peers(group).size() == 1);
-  }
-
-  /** From now on, each round of this node asks the archiver for an immediate round. */
-  void beginStopping() {
-    isStopping = true;
   }
 
   /** How far this node's replicas are. Blocks. */
@@ -298,29 +295,25 @@ final class RunningCluster implements ArchivedCluster {
   }
 
   @Override
-  public List<Survey> survey() {
-    var layout = placement.layout();
+  public CompletableFuture<List<Survey>> survey() {
     var others =
-        layout.numbers().stream()
+        groups().stream()
             .flatMap(group -> placement.peers(group).stream())
             .map(placement::nodeOf)
             .filter(node -> !isThisNode(node));
-    var replies =
-        Stream.concat(Stream.of(THIS_NODE), others).distinct().map(this::replicasOn).toList();
-    var answers =
-        replies.stream()
-            .flatMap(CompletableFuture::join)
-            .collect(Collectors.groupingBy(replica -> replica.report().group()));
-    return layout.numbers().stream()
-        .map(group -> surveyOf(group, answers.getOrDefault(group, List.of())))
-        .toList();
+    return answersOf(Stream.concat(Stream.of(THIS_NODE), others).distinct(), this::replicasOn)
+        .thenApply(all -> all.stream().collect(Collectors.groupingBy(it -> it.report().group())))
+        .thenApply(
+            answers ->
+                groups().stream()
+                    .map(group -> surveyOf(group, answers.getOrDefault(group, List.of())))
+                    .toList());
   }
 
   private CompletableFuture<Stream<ReplicaOnNode>> replicasOn(Optional<Address> node) {
     return replicas
         .call(node, new Empty(), SURVEY_TIMEOUT)
-        .thenApply(reply -> Stream.of(reply).map(it -> new ReplicaOnNode(node, it)))
-        .exceptionally(silent -> Stream.empty());
+        .thenApply(reply -> Stream.of(reply).map(it -> new ReplicaOnNode(node, it)));
   }
 
   private Survey surveyOf(int group, List<ReplicaOnNode> answers) {
@@ -340,22 +333,30 @@ final class RunningCluster implements ArchivedCluster {
         answers.stream().map(replica -> backlogOn(replica.node())).toList());
   }
 
+  /** The caller hashes each page, which must not take the thread of a connection. */
   private BacklogReader backlogOn(Optional<Address> node) {
     return (after, maxBytes) ->
-        backlogs.call(node, new BacklogRead(after, maxBytes), TIMEOUT).join();
+        backlogs
+            .call(node, new BacklogRead(after, maxBytes), TIMEOUT)
+            .thenApplyAsync(page -> page, RaftDispatchers.blocking(system));
   }
 
   @Override
-  public long awaitWatermark(long atLeast) {
-    var layout = placement.layout();
-    var highest =
-        ofAll(group -> client.ask(Watch.end(layout.firstSliceOf(group)), TIMEOUT)).stream()
-            .mapToLong(GroupProgress::lastOffset)
-            .reduce(atLeast, Math::max);
-    var target = Offsets.at(Offsets.microsOf(highest));
-    var deadline = System.nanoTime() + TIMEOUT.toNanos();
-    ofAll(group -> watchUntilReached(Watch.until(layout.firstSliceOf(group), target), deadline));
-    return target;
+  public CompletableFuture<Long> watermark(long atLeast) {
+    return ofAll(group -> client.ask(Watch.end(firstSliceOf(group)), TIMEOUT))
+        .thenApply(
+            ends -> ends.stream().mapToLong(GroupProgress::lastOffset).reduce(atLeast, Math::max))
+        .thenCompose(highest -> whenReached(Offsets.at(Offsets.microsOf(highest))));
+  }
+
+  private int firstSliceOf(int group) {
+    return placement.layout().firstSliceOf(group);
+  }
+
+  private CompletableFuture<Long> whenReached(long target) {
+    var deadline = clock.nanoTime() + TIMEOUT.toNanos();
+    return ofAll(group -> watchUntilReached(Watch.until(firstSliceOf(group), target), deadline))
+        .thenApply(reached -> target);
   }
 
   private CompletionStage<GroupProgress> watchUntilReached(Watch watch, long deadline) {
@@ -366,25 +367,22 @@ final class RunningCluster implements ArchivedCluster {
               if (progress.watermark() >= watch.atLeast()) {
                 return CompletableFuture.completedStage(progress);
               }
-              return System.nanoTime() - deadline < 0
+              return clock.nanoTime() - deadline < 0
                   ? watchUntilReached(watch, deadline)
                   : CompletableFuture.failedStage(new TimeoutException());
             });
   }
 
   @Override
-  public List<Fence> fences() {
+  public CompletableFuture<List<Fence>> fences() {
     return ofAll(group -> placement.group(group).read(new ReplicaCommand.ReadFence()));
   }
 
-  private <T> List<T> ofAll(IntFunction<CompletionStage<T>> request) {
-    return Stages.await(
-        ConsistentCut.forAll(
-            placement.layout().count(),
-            group ->
-                SystemClock.of(system)
-                    .orTimeout(request.apply(group).toCompletableFuture(), TIMEOUT),
-            "did not answer"));
+  private <T> CompletableFuture<List<T>> ofAll(IntFunction<CompletionStage<T>> request) {
+    return ConsistentCut.forAll(
+        groups().size(),
+        group -> clock.orTimeout(request.apply(group).toCompletableFuture(), TIMEOUT),
+        "did not answer");
   }
 
   @Override
@@ -400,13 +398,12 @@ final class RunningCluster implements ArchivedCluster {
   }
 
   @Override
-  public BackupContent openCut() {
-    return Stages.await(
-        BackupSource.open(
-            system,
-            BackupNode.get(system),
-            Optional.of(data),
-            /* isForArchive= */ true,
-            () -> !isArchiver()));
+  public CompletableFuture<? extends BackupContent> openCut() {
+    return BackupSource.open(
+        system,
+        BackupNode.get(system),
+        Optional.of(data),
+        /* isForArchive= */ true,
+        () -> !isArchiver());
   }
 }

@@ -9,8 +9,10 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
-import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Predicate;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 
 /**
  * Builds one {@link Segment}: fetches the batches that the archive lacks from the backlogs of the
@@ -20,7 +22,8 @@ import java.util.stream.IntStream;
  * other would fill the segment with the first group, but a segment must have the writes of all
  * groups up to one offset. So the builder always fetches from the group that is furthest behind.
  * Example: the segment is full when group 0 is read up to offset 7000, and group 1 up to 6500. It
- * then ends at 6500, and is <em>partial</em>. For one use.
+ * then ends at 6500, and is <em>partial</em>. For one use. It fetches one page at a time, so its
+ * callbacks never run at once.
  */
 final class SegmentBuilder {
   private static final int MAX_PAGE_BYTES = 256 << 10;
@@ -76,14 +79,32 @@ final class SegmentBuilder {
   }
 
   /**
-   * The first write of each group that the archive lacks.
-   *
-   * @throws MissingBatch if the backlogs can't tell
+   * Checks that the archive ends in this cluster's history. It throws or fails with {@link
+   * Diverged} if not, and with {@link MissingBatch} if the backlogs can't tell.
    */
-  static List<Mutations.Stamp> firstWritesAfter(Catalog catalog, ArchivedCluster cluster) {
-    var fences = cluster.fences();
-    var builder = new SegmentBuilder(catalog, cluster.survey(), MAX_PAGE_BYTES).upTo(fences);
-    return builder.cursors.stream().flatMap(cursor -> cursor.firstWrite().stream()).toList();
+  static CompletableFuture<?> requireOwnHistory(Catalog catalog, ArchivedCluster.Ends groups) {
+    return new SegmentBuilder(catalog, groups.surveys(), 1)
+        .upTo(groups.fences())
+        .fetchWhile(it -> it.fetched.batches().isEmpty() && it.completeUpTo() < Long.MAX_VALUE);
+  }
+
+  /**
+   * The first write of each group that the archive lacks. Fails as {@link #requireOwnHistory} does.
+   */
+  static CompletableFuture<List<Mutations.Stamp>> firstWritesAfter(
+      Catalog catalog, ArchivedCluster.Ends groups) {
+    var builder =
+        new SegmentBuilder(catalog, groups.surveys(), MAX_PAGE_BYTES).upTo(groups.fences());
+    return builder
+        .fetchWhile(it -> it.completeUpTo() == builder.from)
+        .thenApply(done -> builder.cursors.stream().flatMap(Cursor::firstWrite).toList());
+  }
+
+  private CompletableFuture<Void> fetchWhile(Predicate<Cursor> needsMore) {
+    var next = cursors.stream().filter(needsMore).findFirst();
+    return next.isEmpty()
+        ? CompletableFuture.completedFuture(null)
+        : next.get().fetch().thenCompose(done -> fetchWhile(needsMore));
   }
 
   /**
@@ -96,42 +117,32 @@ final class SegmentBuilder {
   }
 
   /**
-   * Checks that the archive ends in this cluster's history.
-   *
-   * @throws Diverged if it does not
-   * @throws MissingBatch if the backlogs can't tell
-   */
-  void requireOwnHistory(List<Fence> fences) {
-    upTo(fences);
-    cursors.stream().filter(it -> it.completeUpTo() < Long.MAX_VALUE).forEach(Cursor::fetch);
-  }
-
-  /**
    * Builds the segment up to the offset {@code target}, or less if it is full.
    *
    * @param fences the last batch of each group, read after all writes up to {@code target} were
    *     committed
    */
-  Segment build(long target, List<Fence> fences) {
-    upTo(fences);
-    while (true) {
-      var last = Collections.min(cursors, Comparator.comparingLong(Cursor::completeUpTo));
-      if (last.completeUpTo() > target) {
-        var segment = segment(target);
-        isPartial =
-            cursors.stream()
-                .flatMap(cursor -> cursor.fetched.stamps())
-                .anyMatch(write -> write.last() > segment.to() && write.last() <= target);
-        return segment;
-      } else if (bytes >= maxBytes) {
-        var segment = segment(last.completeUpTo());
-        if (!segment.positions().equals(starts)) {
-          isPartial = true;
-          return segment;
-        }
+  CompletableFuture<Segment> build(long target, List<Fence> fences) {
+    return upTo(fences).build(target);
+  }
+
+  private CompletableFuture<Segment> build(long target) {
+    var last = Collections.min(cursors, Comparator.comparingLong(Cursor::completeUpTo));
+    if (last.completeUpTo() > target) {
+      var segment = segment(target);
+      isPartial =
+          cursors.stream()
+              .flatMap(cursor -> cursor.fetched.stamps())
+              .anyMatch(write -> write.last() > segment.to() && write.last() <= target);
+      return CompletableFuture.completedFuture(segment);
+    } else if (bytes >= maxBytes) {
+      var segment = segment(last.completeUpTo());
+      if (!segment.positions().equals(starts)) {
+        isPartial = true;
+        return CompletableFuture.completedFuture(segment);
       }
-      last.fetch();
     }
+    return last.fetch().thenCompose(done -> build(target));
   }
 
   /**
@@ -151,7 +162,6 @@ final class SegmentBuilder {
   /** Reads the batches of one group. */
   private final class Cursor {
     private final int group;
-
     private final ArchivedCluster.Survey survey;
     private final GroupBatches fetched;
 
@@ -189,15 +199,15 @@ final class SegmentBuilder {
       return end.batch() >= lastBatch ? Long.MAX_VALUE : lastOffset;
     }
 
-    Optional<Mutations.Stamp> firstWrite() {
-      while (completeUpTo() == from) {
-        fetch();
-      }
-      return fetched.stamps().filter(it -> it.last() > from).findFirst();
+    Stream<Mutations.Stamp> firstWrite() {
+      return fetched.stamps().filter(it -> it.last() > from).limit(1);
     }
 
-    void fetch() {
-      var page = nextPage();
+    CompletableFuture<Void> fetch() {
+      return nextPage(0).thenAccept(this::add);
+    }
+
+    private void add(Backlog.Page page) {
       end = end.after(page.batches());
       if (end.digest() != page.digest()) {
         throw new Diverged();
@@ -210,14 +220,23 @@ final class SegmentBuilder {
     }
 
     /** Asks one replica after the other, because each may have dropped its backlog. */
-    private Backlog.Page nextPage() {
-      for (var backlog : survey.backlogs()) {
-        var page = backlog.read(end, Math.min(MAX_PAGE_BYTES, maxBytes / 4 / cursors.size()));
-        if (!page.batches().isEmpty()) {
-          return page;
-        }
+    private CompletableFuture<Backlog.Page> nextPage(int replica) {
+      if (replica == survey.backlogs().size()) {
+        return CompletableFuture.failedFuture(whyNoPage());
       }
-      throw survey.newest().batch() > end.batch()
+      return survey
+          .backlogs()
+          .get(replica)
+          .read(end, Math.min(MAX_PAGE_BYTES, maxBytes / 4 / cursors.size()))
+          .thenCompose(
+              page ->
+                  page.batches().isEmpty()
+                      ? nextPage(replica + 1)
+                      : CompletableFuture.completedFuture(page));
+    }
+
+    private RuntimeException whyNoPage() {
+      return survey.newest().batch() > end.batch()
           ? new MissingBatch(group, end.batch() + 1, survey.isComplete())
           : new IllegalStateException(
               "No replica of "

@@ -1,11 +1,11 @@
 package io.pekkoraft.internal.archive;
 
-import io.pekkoraft.admin.backup.BackupException;
 import io.pekkoraft.internal.common.clock.ClockReading;
 import io.pekkoraft.internal.common.clock.ClusterClock;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.LongSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -23,7 +23,7 @@ import org.slf4j.LoggerFactory;
  *       the catalog records a gap.
  * </ol>
  *
- * <p>Guarded by the lock of the archiver.
+ * <p>Only the archiver's steps call it, and the callbacks of its results change none of its fields.
  */
 final class UploadPlanner {
   private static final Logger LOG = LoggerFactory.getLogger(UploadPlanner.class);
@@ -56,6 +56,15 @@ final class UploadPlanner {
    */
   record Upload(Catalog catalog, byte[] segment, boolean isPartial) {}
 
+  /**
+   * The writes of the next segment.
+   *
+   * @param before the catalog that it continues
+   * @param completeAt with this segment, the archive has all writes that were acknowledged before
+   *     this time; empty if the segment is partial
+   */
+  record Content(Catalog before, Segment segment, Optional<ClockReading> completeAt) {}
+
   UploadPlanner(
       Archive archive,
       ArchivedCluster cluster,
@@ -74,65 +83,72 @@ final class UploadPlanner {
   }
 
   /**
-   * Fetches the writes that follow a catalog. Blocks.
+   * Fetches the writes that follow a catalog. The result fails with:
    *
-   * @throws SegmentBuilder.MissingBatch if the next round should look for a batch again
-   * @throws SegmentBuilder.Diverged if the archive has batches that this cluster has not committed
-   * @throws BackupException with the reason {@code REFUSED} if the groups have other ids than those
-   *     in the archive
+   * <ul>
+   *   <li>{@link SegmentBuilder.MissingBatch}, for {@link #skipOrThrow};
+   *   <li>{@link SegmentBuilder.Diverged} if the archive has batches that this cluster has not
+   *       committed;
+   *   <li>a refusal if the groups have other ids than those in the archive.
+   * </ul>
    */
-  Upload next(Generation generation, Catalog before) {
+  CompletableFuture<Content> fetch(Catalog before) {
     var began = clock.read();
-    var surveys = cluster.survey();
-    var positions = surveys.stream().map(ArchivedCluster.Survey::newest).toList();
-    if (Catalog.clusterIdOf(positions) != before.clusterId()) {
-      throw OwnershipCheck.belongsToAnotherCluster(archive);
-    } else if (before.startsNewChain()) {
-      return skipToPresent(generation, before, "", began);
-    }
-    try {
-      return newWrites(generation, before, surveys, began);
-    } catch (SegmentBuilder.MissingBatch missing) {
-      if (!givesUpOn(missing)) {
-        throw missing;
-      }
-      return skipToPresent(generation, before, missing.getMessage(), began);
-    }
+    return cluster
+        .survey()
+        .thenCompose(
+            surveys -> {
+              var positions = surveys.stream().map(ArchivedCluster.Survey::newest).toList();
+              if (Catalog.clusterIdOf(positions) != before.clusterId()) {
+                throw OwnershipCheck.belongsToAnotherCluster(archive);
+              }
+              return before.startsNewChain()
+                  ? skipToPresent(before, began)
+                  : newWrites(before, surveys, began);
+            });
   }
 
   /** Cases 1 and 2. */
-  private Upload newWrites(
-      Generation generation,
-      Catalog before,
-      List<ArchivedCluster.Survey> surveys,
-      ClockReading began) {
+  private CompletableFuture<Content> newWrites(
+      Catalog before, List<ArchivedCluster.Survey> surveys, ClockReading began) {
     var needed = offsetToReach(before);
     var builder = new SegmentBuilder(before, surveys, segmentBytes);
-    if (needed == before.end().offset() && builder.isIdle()) {
-      var segment = Segment.empty(needed, before.positions());
-      return upload(generation, before, segment, Optional.of(began));
-    }
-    var segment = builder.build(cluster.awaitWatermark(needed), cluster.fences());
-    var completeAt = Optional.of(began).filter(it -> !builder.isPartial());
-    return upload(generation, before, segment, completeAt);
+    var segment =
+        needed == before.end().offset() && builder.isIdle()
+            ? CompletableFuture.completedFuture(Segment.empty(needed, before.positions()))
+            : cluster.watermark(needed).thenCompose(target -> build(builder, target));
+    return segment.thenApply(
+        it -> new Content(before, it, builder.isPartial() ? Optional.empty() : Optional.of(began)));
+  }
+
+  private CompletableFuture<Segment> build(SegmentBuilder builder, long target) {
+    return cluster.fences().thenCompose(fences -> builder.build(target, fences));
   }
 
   /**
-   * Case 3.
+   * Case 3, if the batch now counts as lost.
    *
-   * @param cause why writes are lost, as a sentence; not used if the catalog {@link
-   *     Catalog#startsNewChain}
+   * @throws SegmentBuilder.MissingBatch if the next round should look for it again
    */
-  private Upload skipToPresent(
-      Generation generation, Catalog before, String cause, ClockReading began) {
-    var positions = ArchivedCluster.positionsAt(cluster.fences(), cluster.survey());
-    var segment = Segment.empty(cluster.awaitWatermark(offsetToReach(before)), positions);
-    var after = before;
-    if (!before.startsNewChain()) {
-      after = before.withGap(cause);
-      LOG.warn("{}", after.inventory().lastLoss().orElseThrow().reason());
+  CompletableFuture<Content> skipOrThrow(Catalog before, SegmentBuilder.MissingBatch missing) {
+    if (!givesUpOn(missing)) {
+      throw missing;
     }
-    return upload(generation, after, segment, Optional.of(began));
+    var withGap = before.withGap(missing.getMessage());
+    LOG.warn("{}", withGap.inventory().lastLoss().orElseThrow().reason());
+    return skipToPresent(withGap, clock.read());
+  }
+
+  /** Case 3. The watermark follows the positions, so it covers all their writes. */
+  private CompletableFuture<Content> skipToPresent(Catalog before, ClockReading began) {
+    return cluster
+        .ends()
+        .thenCompose(
+            groups ->
+                cluster
+                    .watermark(offsetToReach(before))
+                    .thenApply(offset -> Segment.empty(offset, groups.positions())))
+        .thenApply(segment -> new Content(before, segment, Optional.of(began)));
   }
 
   /** A new base backup can only be restored once the segments have reached its offset. */
@@ -152,24 +168,21 @@ final class UploadPlanner {
             || nanoTime.getAsLong() - missingSinceNanos >= SILENT_REPLICA_TIMEOUT.toNanos());
   }
 
-  /**
-   * Compresses a segment, and computes its catalog.
-   *
-   * @param completeAt with this segment, the archive has all writes that were acknowledged before
-   *     this time; empty if the segment is partial
-   */
-  private Upload upload(
-      Generation generation, Catalog before, Segment segment, Optional<ClockReading> completeAt) {
+  /** Compresses a segment, and computes its catalog. */
+  Upload uploadOf(Generation generation, Content content) {
+    var before = content.before();
+    var segment = content.segment();
     var round =
         new TrustedTimes.RoundTimes(
-            completeAt,
+            content.completeAt(),
             clock.baselineMicros() / 1000,
             clock.observedSinceMillis(),
             clock.revokedRange());
     var times = before.times().after(before.end().segment() + 1, segment, round);
-    var content = Archive.compress(segment);
+    var compressed = Archive.compress(segment);
     var catalog =
-        before.after(generation, cluster.format(), segment, content.length, times, elapsed.take());
-    return new Upload(catalog, content, completeAt.isEmpty());
+        before.after(
+            generation, cluster.format(), segment, compressed.length, times, elapsed.take());
+    return new Upload(catalog, compressed, content.completeAt().isEmpty());
   }
 }

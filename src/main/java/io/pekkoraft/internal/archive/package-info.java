@@ -18,8 +18,8 @@
  *   <li>Protection from cloned disks, lost mounts and wrong clocks: {@code OwnershipCheck} and
  *       {@code TrustedTimes}.
  *   <li>Base backups, verification and retention: {@code BackgroundTasks}.
- *   <li>Threads and network: {@code ArchiveNode} and {@code RunningCluster}. The tests replace
- *       these two, and run the rest in virtual time.
+ *   <li>Jobs and network: {@code ArchiveNode} and {@code RunningCluster}. All of it but the drill
+ *       and the snapshots of machine groups runs in the simulator too.
  * </ol>
  *
  * <p>The names of record components are stored or sent. Where the code uses another name than the

@@ -12,6 +12,7 @@ import io.pekkoraft.internal.archive.ArchiveReads;
 import io.pekkoraft.internal.eventstore.EventPage;
 import io.pekkoraft.internal.eventstore.SequenceConflict;
 import io.pekkoraft.internal.eventstore.client.StoredValues;
+import io.pekkoraft.internal.node.Node;
 import io.pekkoraft.store.javadsl.RaftStore;
 import java.util.Map;
 import java.util.Optional;
@@ -35,11 +36,11 @@ import org.apache.pekko.http.javadsl.server.Route;
  * </pre>
  */
 final class ArchiveRoute extends AdminDirectives {
-  private final ArchiveNode node;
+  private final ActorSystem<?> system;
   private final RaftStore store;
 
   ArchiveRoute(ActorSystem<?> system) {
-    this.node = ArchiveNode.get(system);
+    this.system = system;
     this.store = RaftStore.get(system);
   }
 
@@ -50,20 +51,23 @@ final class ArchiveRoute extends AdminDirectives {
             concat(
                 path("ranges", () -> adminRead(answer(RangesRequest.class, this::ranges))),
                 path("events", () -> adminRead(answer(EntityRequest.class, this::events))),
-                path("base", () -> adminPost(() -> answer(withConflicts(node.requestBase())))),
-                path("claim", () -> adminPost(() -> answer(withConflicts(node.claim())))),
+                path(
+                    "base",
+                    () -> adminPost(() -> answer(withConflicts(store.backups().requestBase())))),
+                path(
+                    "claim",
+                    () -> adminPost(() -> answer(withConflicts(store.backups().claimArchive())))),
                 path(
                     "undelete",
                     () -> adminPost(answer(ArchiveApi.UndeleteRequest.class, this::undelete)))));
   }
 
   private ArchiveReads reads() {
-    return node.reads()
+    return Node.find(system)
+        .flatMap(Node::archive)
         .orElseThrow(
-            () ->
-                new ProblemException(
-                    StatusCodes.CONFLICT,
-                    "This node has no archive. Set pekko-raft.archive.location."));
+            () -> new ProblemException(StatusCodes.CONFLICT, ArchiveNode.isOff().getMessage()))
+        .reads();
   }
 
   private CompletionStage<?> ranges(RangesRequest request) {

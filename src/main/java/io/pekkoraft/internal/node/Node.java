@@ -73,6 +73,7 @@ public final class Node implements Extension {
   private final RemovalGuard removalGuard;
 
   private final Optional<Scrub> scrub;
+  private final Optional<ArchiveNode> archive;
   private final ClusterErasure erasure;
   private final OutvotedFiles outvotedFiles;
   private final CompletableFuture<Done> ready = new CompletableFuture<>();
@@ -86,7 +87,7 @@ public final class Node implements Extension {
     var raft = PeerSettings.forEventGroups(DataDirectory.settingsOf(system));
     var settings = StoreSettings.of(system);
     var scrubSettings = Scrub.Settings.of(system);
-    var archive = ArchiveSettings.of(system);
+    var archiveSettings = ArchiveSettings.of(system);
     var ownErasure = Erasure.get(system);
     if (environment.isReal) {
       ClusterModeCheck.run(system);
@@ -112,7 +113,7 @@ public final class Node implements Extension {
       FormatMarker.claim(DataDirectory.of(system), FormatMarker.Mode.ONE_JVM);
     }
     if (Placement.hasDataDir(system)) {
-      archive.ifPresent(it -> NodeStore.get(system).keepBacklog(it.maxBacklogBytes()));
+      archiveSettings.ifPresent(it -> NodeStore.get(system).keepBacklog(it.maxBacklogBytes()));
       NodeStore.get(system).quarantine().enableIf(this::hasOtherReplicas);
       NodeStore.get(system).open();
     }
@@ -166,7 +167,7 @@ public final class Node implements Extension {
             new ViewService(system, placement.node(), writers, scrub),
             new MachineSnapshots(system, placement));
     BackupNode.get(system).include(data);
-    archive.ifPresent(it -> ArchiveNode.get(system).start(it, data, client, ready));
+    this.archive = archiveSettings.map(it -> new ArchiveNode(system, it, data, client, ready));
     var erasing =
         Optional.of(ownErasure)
             .filter(it -> Placement.hasDataDir(system) && NodeStore.get(system).hasFiles());
@@ -185,7 +186,8 @@ public final class Node implements Extension {
                 placement::roster,
                 placement.machines(),
                 () -> placement.operations().flatMap(PlacementOperations::statusIfKnown),
-                new ProjectionMonitor(system, placement, client)));
+                new ProjectionMonitor(system, placement, client),
+                () -> archive.map(ArchiveNode::status)));
     observeStart();
   }
 
@@ -361,6 +363,11 @@ public final class Node implements Extension {
   /** Empty on a node without a data directory. */
   public Optional<Scrub> scrub() {
     return scrub;
+  }
+
+  /** Empty if the archive is off. */
+  public Optional<ArchiveNode> archive() {
+    return archive;
   }
 
   public ClusterErasure erasure() {

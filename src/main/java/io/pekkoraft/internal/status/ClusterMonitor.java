@@ -4,6 +4,7 @@ import io.pekkoraft.admin.ClusterStatus;
 import io.pekkoraft.admin.ClusterStatus.Disk;
 import io.pekkoraft.admin.PlacementStatus;
 import io.pekkoraft.admin.Problem;
+import io.pekkoraft.admin.backup.ArchiveStatus;
 import io.pekkoraft.internal.common.clock.ClusterClock;
 import io.pekkoraft.internal.common.util.ExtensionKey;
 import io.pekkoraft.internal.common.util.GroupLayout;
@@ -53,7 +54,8 @@ public final class ClusterMonitor implements Extension {
       Supplier<Map<String, NodeRoster.Entry>> roster,
       MachineGroups machines,
       Supplier<Optional<CompletionStage<PlacementStatus>>> placement,
-      ProjectionMonitor projections) {}
+      ProjectionMonitor projections,
+      Supplier<Optional<ArchiveStatus>> archive) {}
 
   private ClusterMonitor(ActorSystem<?> system) {
     this.system = system;

@@ -14,7 +14,6 @@ import io.pekkoraft.admin.PlacementStatus.DataDir;
 import io.pekkoraft.admin.PlacementStatus.State;
 import io.pekkoraft.admin.Problem;
 import io.pekkoraft.admin.ReaderLag;
-import io.pekkoraft.internal.archive.ArchiveNode;
 import io.pekkoraft.internal.backup.BackupNode;
 import io.pekkoraft.internal.common.clock.ClusterClock;
 import io.pekkoraft.internal.common.util.RaftDispatchers;
@@ -179,7 +178,7 @@ final class StatusCollector {
             .map(it -> node(it.getKey(), it.getValue(), groups, moves))
             .toList();
     var ownName = names.getOrDefault(self, configuredName());
-    var archive = ArchiveNode.get(system).status();
+    var archive = placed.flatMap(it -> it.archive().get());
     var hasJustStarted = transport.filter(RaftNode::hasJustStarted).isPresent();
     var disputed = usages.values().stream().flatMap(it -> it.disputedGroups().stream()).toList();
     var differing = groups.stream().filter(group -> disputed.contains(group.name())).toList();

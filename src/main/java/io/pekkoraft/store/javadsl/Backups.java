@@ -19,6 +19,7 @@ import io.pekkoraft.internal.backup.Restore;
 import io.pekkoraft.internal.common.util.Ask;
 import io.pekkoraft.internal.common.util.Causes;
 import io.pekkoraft.internal.common.util.RaftDispatchers;
+import io.pekkoraft.internal.node.Node;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.util.List;
@@ -26,6 +27,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import org.apache.pekko.actor.typed.ActorSystem;
 
 /**
@@ -99,7 +101,7 @@ public final class Backups {
    * Does not block.
    */
   public Optional<ArchiveStatus> archive() {
-    return ArchiveNode.get(system).status();
+    return archiveNode().map(ArchiveNode::status);
   }
 
   /**
@@ -113,7 +115,7 @@ public final class Backups {
    *     no override, belongs to another cluster, or does not advance within 15 s
    */
   public CompletionStage<ArchiveStatus> claimArchive() {
-    return ArchiveNode.get(system).claim();
+    return withArchive(ArchiveNode::claim);
   }
 
   /**
@@ -127,7 +129,17 @@ public final class Backups {
    *     present, or after 10 s
    */
   public CompletionStage<ArchiveStatus> requestBase() {
-    return ArchiveNode.get(system).requestBase();
+    return withArchive(ArchiveNode::requestBase);
+  }
+
+  private Optional<ArchiveNode> archiveNode() {
+    return Node.find(system).flatMap(Node::archive);
+  }
+
+  private <T> CompletionStage<T> withArchive(Function<ArchiveNode, CompletionStage<T>> command) {
+    return archiveNode()
+        .map(command)
+        .orElseGet(() -> CompletableFuture.failedStage(ArchiveNode.isOff()));
   }
 
   /** Like {@link #verify(Path, Consumer)}, without progress. */

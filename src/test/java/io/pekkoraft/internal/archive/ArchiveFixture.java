@@ -55,7 +55,7 @@ abstract class ArchiveFixture {
     return cluster.archiver().archiver.status().confirmed().orElseThrow();
   }
 
-  /** Runs a task once, at the first access to the store that a method makes. */
+  /** Runs a task once, at the first access to the store that a method or an inner class makes. */
   void during(String method, Runnable task) {
     store.hook =
         () -> {
@@ -68,7 +68,12 @@ abstract class ArchiveFixture {
 
   static boolean isIn(String method) {
     return StackWalker.getInstance()
-        .walk(it -> it.anyMatch(frame -> frame.getMethodName().equals(method)));
+        .walk(
+            it ->
+                it.anyMatch(
+                    frame ->
+                        frame.getMethodName().equals(method)
+                            || frame.getClassName().endsWith("$" + method)));
   }
 
   /** The segment that has the last write so far. */

@@ -24,6 +24,7 @@ import io.pekkoraft.internal.eventstore.BitFlips;
 import io.pekkoraft.internal.eventstore.Offsets;
 import io.pekkoraft.internal.eventstore.replica.StoreDamage;
 import io.pekkoraft.internal.eventstore.schema.WriterHandover;
+import io.pekkoraft.internal.node.Node;
 import io.pekkoraft.store.javadsl.Backups;
 import io.pekkoraft.store.javadsl.RaftStore;
 import java.nio.file.Files;
@@ -269,7 +270,7 @@ class ArchiveInDirectoryTest {
     var first = Archive.at(archive.toString()).planner().catalog().inventory().bases().get(0);
     BitFlips.flipMiddle(archive.resolve(first.folder() + "manifest.json"));
 
-    var reads = ArchiveNode.get(job).reads().orElseThrow();
+    var reads = Node.get(job).archive().orElseThrow().reads();
     awaitUntil(
         () -> await(reads.ranges(/* verifies= */ true).handle((ranges, damage) -> damage != null)));
     assertThat(status(job).warnings()).anyMatch(it -> it.contains(first.folder()));

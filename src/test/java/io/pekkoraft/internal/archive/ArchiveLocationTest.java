@@ -134,7 +134,7 @@ class ArchiveLocationTest extends ArchiveFixture {
     var former = cluster.archiver();
     var markers = new ArrayList<String>();
     during(
-        "isStillIntact",
+        "Withdrawal",
         () -> {
           cluster.members.get(1).lead(0, 0);
           former.rounds();

@@ -55,7 +55,7 @@ class ArchiveRulesTest extends ArchiveFixture {
   void idle() {
     writeAndArchive();
     var now = Offsets.at(EpochMicros.of(cluster.now()));
-    cluster.archiver().awaitWatermark(now); // A reader's ceilings.
+    cluster.archiver().watermark(now).join(); // A reader's ceilings.
     cluster.archiver().rounds();
     var wakings = cluster.wakings;
 
@@ -180,7 +180,7 @@ class ArchiveRulesTest extends ArchiveFixture {
     nearExpiry();
     var old = store.named("generation-1/");
     during(
-        "isStillIntact",
+        "Withdrawal",
         () -> {
           for (var minute = 0; minute < 16; minute++) {
             cluster.pass(Duration.ofMinutes(1));

@@ -175,8 +175,10 @@ class ArchiveScheduleTest extends ArchiveFixture {
   @DisplayName("a request outlasts a restart, and a base that has begun before it does not count")
   void requestIsKept() {
     start(HOURLY, 200_000);
-    cluster.archiver().archiver.requestBase();
-    during("verifyFiles", () -> cluster.archiver().archiver.requestBase());
+    var isRecorded = cluster.archiver().archiver.requestBase();
+    cluster.archiver().rounds();
+    assertThat(isRecorded).isCompletedWithValue(true);
+    during("readBackChunk", () -> cluster.archiver().archiver.requestBase());
     restart();
 
     assertThat(bases()).hasSize(3);

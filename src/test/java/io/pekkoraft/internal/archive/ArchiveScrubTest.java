@@ -110,7 +110,7 @@ class ArchiveScrubTest extends ArchiveFixture {
   @DisplayName("a pass ends although the archiver restarts after each step")
   void continues() {
     writeAndArchive();
-    for (var round = 0; round < ArchiveScrub.SEGMENTS_PER_STEP; round++) {
+    for (var round = 0; round < ArchiveScrub.SEGMENTS_PER_RUN; round++) {
       cluster.step(Duration.ofSeconds(1));
     }
     writeAndArchive();

@@ -79,7 +79,7 @@ class ArchivedViewTest {
     for (var round = 0; round < ROUNDS; round++) {
       cluster.run(anyEvents());
       // Like a query by tag, it reads up to a watermark of all groups.
-      var watermark = cluster.archiver().awaitWatermark(0);
+      var watermark = cluster.archiver().watermark(0).join();
       var commit = commitOf(eventsUpTo(watermark, cluster.data()));
       IntStream.range(0, 3).forEach(i -> cluster.submit(anyEvents()));
       var outcome = cluster.submit(commit);

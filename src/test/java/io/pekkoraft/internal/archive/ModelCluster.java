@@ -1,5 +1,6 @@
 package io.pekkoraft.internal.archive;
 
+import static java.util.concurrent.CompletableFuture.completedFuture;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.pekkoraft.admin.backup.ArchiveStatus;
@@ -9,6 +10,8 @@ import io.pekkoraft.internal.common.clock.ClusterClock;
 import io.pekkoraft.internal.common.clock.LogicalClock;
 import io.pekkoraft.internal.common.util.FormatVersions;
 import io.pekkoraft.internal.common.util.GroupLayout;
+import io.pekkoraft.internal.common.util.Job;
+import io.pekkoraft.internal.common.util.Throttle;
 import io.pekkoraft.internal.eventstore.EventRequest;
 import io.pekkoraft.internal.eventstore.EventRequest.Watch;
 import io.pekkoraft.internal.eventstore.Feed;
@@ -66,6 +69,9 @@ final class ModelCluster {
 
   /** So few that most drills need several passes. */
   private static final int DRILL_KEYS = 256;
+
+  /** The interval of the jobs, because the test says when they run. */
+  private static final Duration NEVER = Duration.ofDays(10_000);
 
   final List<Member> members = new ArrayList<>();
 
@@ -235,6 +241,8 @@ final class ModelCluster {
     HybridClock offsets;
     Archiver archiver;
     private BackgroundTasks backgroundTasks;
+    private Schedule rounds;
+    private Schedule runs;
     private long startMicros;
     private Optional<String> problem;
 
@@ -257,19 +265,31 @@ final class ModelCluster {
               new LastSeenSegment.Identity(List.of(name), path),
               saved,
               it -> saved = Optional.of(it));
-      archiver = new Archiver(archive, this, lastSeen, settings.interval(), environment);
-      backgroundTasks =
-          new BackgroundTasks(
+      rounds = new Schedule("segments", NEVER, 1, nanoTime);
+      runs = new Schedule("bases", NEVER, 1, nanoTime);
+      archiver =
+          new Archiver(
               archive,
               this,
-              archiver,
-              settings,
+              () -> lastSeen,
+              settings.interval(),
               environment,
-              size -> {},
-              this::openCut,
-              DRILL_KEYS);
+              rounds,
+              Runnable::run,
+              () -> {});
+      archiver.open();
+      var throttle = new Throttle(Long.MAX_VALUE, nanoTime);
+      backgroundTasks =
+          new BackgroundTasks(
+              archive, this, archiver, settings, environment, runs, throttle, this::drill);
       problem = Optional.empty();
       believesItLeads = false;
+    }
+
+    private BackgroundTasks.Task drill(DamageCheck damageCheck) {
+      var drill =
+          new Drill(archive, this::cut, archiver, damageCheck, clock, size -> {}, DRILL_KEYS);
+      return BackgroundTasks.Task.onAnotherThread(Runnable::run, drill::advance);
     }
 
     /** Its groups get new writers, without the proposals that were not committed. */
@@ -290,31 +310,50 @@ final class ModelCluster {
     /** Runs rounds until nothing is left. A failure becomes the problem in the status. */
     void rounds() {
       problem = Optional.empty();
-      attempt(
-          () -> {
-            while (archiver.round()) {}
-          });
+      rounds.hurry();
+      runDueRounds();
     }
 
+    private void runDueRounds() {
+      while (canGoOn(archiver.step())) {}
+      note(rounds.failure());
+    }
+
+    /** With the rounds that they ask for. If such a round fails, they go on at the next call. */
     void runBackgroundTasks() {
-      attempt(backgroundTasks::run);
+      runs.hurry();
+      Job.Next next;
+      do {
+        next = backgroundTasks.step();
+        if (next instanceof Job.Next.When && !canGoOn(next)) {
+          runDueRounds();
+        }
+      } while (canGoOn(next));
+      note(runs.failure());
     }
 
-    private void attempt(Runnable task) {
-      try {
-        task.run();
-      } catch (BackupException | SegmentBuilder.MissingBatch | SegmentBuilder.Diverged e) {
-        problem = problem.or(() -> Optional.of(e.getMessage()));
-      } catch (IllegalStateException e) {
-        assertThat(e).hasMessageStartingWith("No replica of");
-        problem = problem.or(() -> Optional.of(e.getMessage()));
+    private static boolean canGoOn(Job.Next next) {
+      return next.equals(Job.Next.NOW)
+          || next instanceof Job.Next.When when && when.stage().toCompletableFuture().isDone();
+    }
+
+    private void note(Optional<Throwable> failure) {
+      var error = failure.orElse(null);
+      if (error instanceof IllegalStateException) {
+        assertThat(error).hasMessageStartingWith("No replica of");
+      } else if (error != null
+          && !(error instanceof BackupException
+              || error instanceof SegmentBuilder.MissingBatch
+              || error instanceof SegmentBuilder.Diverged)) {
+        throw new AssertionError(error);
       }
+      problem = problem.or(() -> failure.map(Throwable::getMessage));
     }
 
     ArchiveStatus status() {
       return ArchiveHealth.of(
           "",
-          Optional.of(archiver),
+          archiver,
           problem,
           settings,
           new ArchiveHealth.Times(
@@ -333,17 +372,22 @@ final class ModelCluster {
     }
 
     @Override
-    public List<ArchiveReport> reports() {
-      return others().map(it -> it.archiver.report()).toList();
+    public CompletableFuture<List<ArchiveReport>> reports(boolean isUrgent) {
+      return completedFuture(others().flatMap(it -> it.archiver.report().stream()).toList());
     }
 
     @Override
-    public List<Survey> survey() {
-      return each(it -> new Survey(it.end(), isConfirmed, doAllAnswer, List.of(it::page)));
+    public CompletableFuture<List<Survey>> survey() {
+      return completedFuture(
+          each(it -> new Survey(it.end(), isConfirmed, doAllAnswer, List.of(backlogOf(it)))));
+    }
+
+    private BacklogReader backlogOf(Group group) {
+      return (after, maxBytes) -> completedFuture(group.page(after, maxBytes));
     }
 
     @Override
-    public long awaitWatermark(long atLeast) {
+    public CompletableFuture<Long> watermark(long atLeast) {
       wakings++;
       long highest =
           each(it -> it.run(Watch.end(0)).lastOffset()).stream().reduce(atLeast, Math::max);
@@ -351,14 +395,15 @@ final class ModelCluster {
       for (var group : existing.values()) {
         while (group.run(Watch.until(0, target)).watermark() < target) {}
       }
-      return target;
+      return completedFuture(target);
     }
 
     @Override
-    public List<Fence> fences() {
+    public CompletableFuture<List<Fence>> fences() {
       wakings++;
       beforeFences.run();
-      return each(it -> new Fence(0, it.end().batch(), it.end().digest(), List.of()));
+      return completedFuture(
+          each(it -> new Fence(0, it.end().batch(), it.end().digest(), List.of())));
     }
 
     @Override
@@ -376,7 +421,11 @@ final class ModelCluster {
     }
 
     @Override
-    public ModelBackup openCut() {
+    public CompletableFuture<ModelBackup> openCut() {
+      return completedFuture(cut());
+    }
+
+    private ModelBackup cut() {
       wakings++;
       beforeFences.run();
       var positions = each(Group::end);

@@ -1,7 +1,9 @@
 package io.pekkoraft.internal.common.util;
 
 import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.function.Function;
 
 /**
  * Background work that is a list of named states, and advances in short steps: a copy, the scrub,
@@ -46,6 +48,14 @@ public interface Job {
     /** When a stage has completed or failed. The job keeps the stage, and reads its result. */
     static Next when(CompletionStage<?> stage) {
       return new When(stage);
+    }
+
+    /**
+     * Goes on with the result of a future if it is there, and otherwise waits for it. If the future
+     * has failed, this throws its original exception.
+     */
+    static <T> Next withResultOf(CompletableFuture<T> future, Function<T, Next> rest) {
+      return future.isDone() ? rest.apply(Stages.await(future)) : when(future);
     }
 
     record After(Duration delay) implements Next {}

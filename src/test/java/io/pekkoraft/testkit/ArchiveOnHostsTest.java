@@ -1,0 +1,34 @@
+package io.pekkoraft.testkit;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.pekkoraft.FullTier;
+import io.pekkoraft.Slow;
+import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+/** Runs the archive's jobs in simulated nodes. */
+@Tag("simulated")
+@Slow
+@org.junit.jupiter.api.Disabled("Part 3: archiver")
+class ArchiveOnHostsTest {
+  @Test
+  @DisplayName("the next archiver uploads the writes that a lost one has missed, without a gap")
+  void failover() {
+    ArchiveStories.failover(1);
+  }
+
+  @Test
+  @DisplayName("the first generation expires, while each time stays restorable for the retention")
+  void expiry() {
+    ArchiveStories.expiry(1);
+  }
+
+  @Test
+  @FullTier
+  @DisplayName("under random faults each shown time restores exactly, and the seed replays the run")
+  void replays() {
+    assertThat(ArchiveStories.chaos(2).hash()).isEqualTo(ArchiveStories.chaos(2).hash());
+  }
+}

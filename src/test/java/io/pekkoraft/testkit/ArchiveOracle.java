@@ -1,0 +1,136 @@
+package io.pekkoraft.testkit;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.pekkoraft.admin.backup.BackupException;
+import io.pekkoraft.internal.archive.SimulatedArchive;
+import io.pekkoraft.internal.common.clock.ClusterClock;
+import io.pekkoraft.internal.common.util.Bytes;
+import io.pekkoraft.internal.eventstore.replica.Mutations;
+import io.pekkoraft.internal.eventstore.replica.StoreView;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableSet;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.TreeSet;
+
+/**
+ * Requires that each time which a node has shown as restorable stays so for the retention, and
+ * restores exactly the committed writes up to that time. The clocks of the hosts must be right.
+ */
+final class ArchiveOracle {
+  private static final Duration POLL_INTERVAL = Duration.ofMillis(200);
+
+  /** The kind of the key with a group's last offset. A restore within a batch sets it itself. */
+  private static final byte LAST_OFFSET = 'l';
+
+  private final Hosts hosts;
+  private final SimulatedArchive archive;
+  private final Duration retention;
+
+  /** The batches of each group, in their order. */
+  private final Map<Integer, List<Committed>> batches = new TreeMap<>();
+
+  private final NavigableSet<Instant> shown = new TreeSet<>();
+
+  private record Committed(Mutations changes, Instant time) {}
+
+  /** Create it before the hosts start. */
+  ArchiveOracle(Hosts hosts, SimulatedArchive archive, Duration retention) {
+    this.hosts = hosts;
+    this.archive = archive;
+    this.retention = retention;
+    hosts
+        .commitOracle()
+        .onBatch((group, changes) -> batchesOf(group).add(new Committed(changes, now())));
+    poll();
+  }
+
+  private List<Committed> batchesOf(int group) {
+    return batches.computeIfAbsent(group, it -> new ArrayList<>());
+  }
+
+  Instant now() {
+    return Instant.ofEpochMilli(hosts.host(1).process().wallMicros() / 1000);
+  }
+
+  private void poll() {
+    hosts.later(POLL_INTERVAL, this::poll);
+    hosts.running().forEach(host -> host.archiveStatus().newest().ifPresent(shown::add));
+  }
+
+  /** The newest time that any node has shown. */
+  Optional<Instant> newestShown() {
+    return Optional.ofNullable(shown.floor(Instant.MAX));
+  }
+
+  /** As if all disks were lost now. It restores the newest time, and one other. */
+  void check() {
+    shown.headSet(now().minus(retention)).clear();
+    var ranges = archive.archive().planner().ranges();
+    for (var time : shown) {
+      assertThat(ranges).as("the ranges for the shown %s", time).anyMatch(it -> it.contains(time));
+    }
+    if (!shown.isEmpty()) {
+      requireExact(shown.last());
+      requireExact(hosts.anyOf(List.copyOf(shown)));
+    }
+  }
+
+  private void requireExact(Instant time) {
+    SimulatedArchive.Restored restored;
+    try {
+      restored = archive.restore(time);
+    } catch (BackupException e) {
+      throw new AssertionError("The shown " + time + " can't be restored: " + e.getMessage(), e);
+    }
+    for (var group = 0; group < hosts.groups(); group++) {
+      var all = batchesOf(group);
+      var whole = restored.lastBatches().get(group).intValue();
+      var expected = new TreeMap<Bytes, Bytes>();
+      for (var index = 0; index < all.size(); index++) {
+        var batch = all.get(index);
+        var taken = index < whole ? batch.changes() : batch.changes().through(restored.offset());
+        requireCutAt(time, batch, taken);
+        taken.forEach(
+            (key, value) -> expected.put(Bytes.wrap(key), Bytes.wrap(value)),
+            key -> expected.remove(Bytes.wrap(key)));
+      }
+      expected.keySet().removeIf(key -> key.toArray()[0] == LAST_OFFSET);
+      assertThat(contentOf(restored.groups().get(group)).equals(expected))
+          .as("whether group %d is restored to %s with exactly its committed writes", group, time)
+          .isTrue();
+    }
+  }
+
+  /** A write gets its timestamp before it is committed. */
+  private static void requireCutAt(Instant time, Committed batch, Mutations taken) {
+    var restored = taken.stamps();
+    for (var write : batch.changes().stamps()) {
+      if (!restored.contains(write) && batch.time().isBefore(time)) {
+        throw new AssertionError("A restore to " + time + " lacks a write of " + batch.time());
+      } else if (restored.contains(write)
+          && write.time().instant().isAfter(time.plus(ClusterClock.MAX_SKEW))) {
+        throw new AssertionError("A restore to " + time + " has a write of " + write.time());
+      }
+    }
+  }
+
+  private static Map<Bytes, Bytes> contentOf(StoreView view) {
+    var content = new TreeMap<Bytes, Bytes>();
+    view.scan(
+        new byte[0],
+        new byte[] {-1},
+        (key, value) -> {
+          if (key[0] != LAST_OFFSET) {
+            content.put(Bytes.wrap(key), Bytes.wrap(value));
+          }
+          return true;
+        });
+    return content;
+  }
+}
