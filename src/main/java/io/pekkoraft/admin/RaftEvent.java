@@ -344,7 +344,7 @@ public sealed interface RaftEvent {
   /**
    * The peer is receiving a snapshot from its leader. Published when {@code percent} changes.
    *
-   * @param length the size of the snapshot in bytes; an estimate for data in the event store
+   * @param length the size of the snapshot in bytes; in the event store, that of the copied files
    * @param percent how much of the snapshot the peer has on disk, rounded down to a multiple of 10
    */
   record ReceivingSnapshot(

@@ -73,7 +73,7 @@ final class LeaderRetention {
   /** Releases the entries that the followers have received since the last call. */
   void update() {
     var base = state.log().base().index();
-    // Each part of a copy comes with the latest checkpoint.
+    // A follower that copies its data is offered the newest snapshot, so its pin moves on.
     pins.replaceAll(
         (follower, index) ->
             index.max(followers.get(follower).match()).max(snapshots.indexSentTo(follower)));

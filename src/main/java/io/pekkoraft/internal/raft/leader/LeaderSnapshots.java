@@ -1,4 +1,5 @@
 package io.pekkoraft.internal.raft.leader;
+import io.pekkoraft.internal.raft.rules.snapshot.SnapshotAck.Decision;
 
 import io.pekkoraft.LogIndex;
 import io.pekkoraft.PeerId;
@@ -8,15 +9,11 @@ import io.pekkoraft.internal.raft.peer.PeerContext;
 import io.pekkoraft.internal.raft.peer.PeerSnapshots;
 import io.pekkoraft.internal.raft.peer.PeerState;
 import io.pekkoraft.internal.raft.persistence.SnapshotReader;
-import io.pekkoraft.internal.raft.protocol.PeerMessage.ContinueCopy;
 import io.pekkoraft.internal.raft.protocol.PeerMessage.InstallSnapshot;
 import io.pekkoraft.internal.raft.protocol.PeerMessage.InstallSnapshotReply;
-import io.pekkoraft.internal.raft.protocol.PeerMessage.KeepChanges;
 import io.pekkoraft.internal.raft.protocol.SnapshotProgress.ChunkNotRead;
 import io.pekkoraft.internal.raft.protocol.SnapshotProgress.ChunkRead;
-import io.pekkoraft.internal.raft.protocol.SnapshotProgress.PartRead;
 import io.pekkoraft.internal.raft.protocol.SnapshotProgress.ReadResult;
-import io.pekkoraft.internal.raft.rules.snapshot.CopyCursor;
 import io.pekkoraft.internal.raft.rules.snapshot.SnapshotChunk;
 import io.pekkoraft.internal.raft.rules.snapshot.SnapshotMeta;
 import io.pekkoraft.internal.raft.rules.snapshot.SnapshotSender;
@@ -38,20 +35,11 @@ import org.slf4j.event.Level;
  * Sends snapshots to followers whose next entries the leader has discarded (§7). Each follower
  * receives one snapshot at a time, in chunks that the {@code SnapshotReader} actor reads from disk.
  *
- * <p>Data on disk is sent as a copy, whose parts are transferred like snapshots, one after the
- * other. Each part comes with the checkpoint that is in effect then, so the log need not be kept
- * for the whole copy.
+ * <p>A follower whose data is on disk may first have to copy it from another node. The leader takes
+ * no part in that. It only goes on offering its newest snapshot, so the log need not be kept for
+ * the whole copy.
  */
 public final class LeaderSnapshots {
-  /** A part has so many windows of new data: 4 MiB. */
-  private static final int WINDOWS_PER_PART = 4;
-
-  /**
-   * How long a copy waits for this leader to apply as much as its predecessor has sent. If the
-   * quorum needs the follower, only the return of another voter lets the leader commit that much.
-   */
-  private static final Duration MAX_STANDSTILL = Duration.ofMinutes(1);
-
   private final PeerContext context;
   private final PeerState state;
   private final Outbox outbox;
@@ -68,25 +56,10 @@ public final class LeaderSnapshots {
    */
   private final SortedSet<PeerId> toRestart = new TreeSet<>();
 
-  private final SortedMap<PeerId, Copy> copies = new TreeMap<>();
+  /** The followers that copy their data, and have not yet caught up with its source. */
+  private final SortedSet<PeerId> copying = new TreeSet<>();
 
   private long lastTransferNumber;
-
-  private static final class Copy {
-    /** Empty until the follower has answered the first part. */
-    Optional<CopyCursor> cursor = Optional.empty();
-
-    Bytes part = Bytes.EMPTY;
-
-    /** The highest estimate so far. A lower one would look like a transfer that begins again. */
-    double progress;
-
-    /** When the cursor last moved, in nanoseconds. */
-    long movedAt;
-
-    /** Whether the last part has not moved the cursor. The next one then waits for a heartbeat. */
-    boolean standsStill;
-  }
 
   LeaderSnapshots(PeerContext context, PeerState state, Outbox outbox, PeerSnapshots snapshots) {
     this.context = context;
@@ -104,19 +77,10 @@ public final class LeaderSnapshots {
   }
 
   private void beginTransfer(PeerId follower, SnapshotMeta meta) {
-    var sender =
-        newSender(follower, new SnapshotTransfer(state.term(), ++lastTransferNumber), meta);
-    if (sendsCopies()) {
-      readPart(copies.computeIfAbsent(follower, absent -> new Copy()), sender);
-    } else {
-      sendNextChunks(follower, sender);
-    }
-  }
-
-  private SnapshotSender newSender(PeerId follower, SnapshotTransfer transfer, SnapshotMeta meta) {
+    var transfer = new SnapshotTransfer(state.term(), ++lastTransferNumber);
     var sender = new SnapshotSender(transfer, meta, context.settings().limits().snapshotTransfer());
     senders.put(follower, sender);
-    return sender;
+    sendNextChunks(follower, sender);
   }
 
   /**
@@ -131,93 +95,15 @@ public final class LeaderSnapshots {
     return isIncluded;
   }
 
-  /** Whether a transfer that begins now may have more than one chunk. */
+  /** Whether a transfer that begins now may have more than one chunk, or need a copy. */
   boolean mayTakeLong() {
     var chunkBytes = context.settings().limits().snapshotTransfer().chunkBytes();
-    return sendsCopies()
+    return hasDataOnDisk()
         || snapshots.inEffect().filter(meta -> meta.length() > chunkBytes).isPresent();
   }
 
-  private boolean sendsCopies() {
+  private boolean hasDataOnDisk() {
     return context.diskState().isPresent();
-  }
-
-  /**
-   * The sender of the checkpoint sends nothing. It keeps the checkpoint until the sender of the
-   * part replaces it.
-   */
-  private void readPart(Copy copy, SnapshotSender sender) {
-    var newBytes = WINDOWS_PER_PART * context.settings().limits().snapshotTransfer().windowBytes();
-    copy.part = Bytes.EMPTY;
-    pendingReads.put(sender.transfer(), 1);
-    snapshots
-        .workers()
-        .reader()
-        .tell(
-            new SnapshotReader.ReadPart(
-                sender.meta(),
-                copy.cursor,
-                Math.toIntExact(newBytes),
-                sender.next().orElseThrow()));
-  }
-
-  private void sendPart(PeerId follower, PartRead part) {
-    copies.get(follower).part = part.content();
-    sendNextChunks(follower, newSender(follower, part.range().transfer(), part.meta()));
-  }
-
-  /** Reads the part that follows the one which a follower has stored. */
-  public void onContinueCopy(ContinueCopy request) {
-    var copy = copies.get(request.from());
-    if (copy != null && senders.get(request.from()).transfer().equals(request.transfer())) {
-      copy.standsStill =
-          copy.cursor.map(CopyCursor::position).equals(Optional.of(request.cursor().position()));
-      copy.cursor = Optional.of(request.cursor());
-      if (copy.progress == 0 && request.cursor().progress() > 0) {
-        // The copy has all applied entries, which the follower need not get from the log again.
-        snapshots.renew();
-      }
-      copy.progress = Math.max(copy.progress, request.cursor().progress());
-      pendingReads.remove(request.transfer());
-      keepChanges();
-      if (!copy.standsStill) {
-        copy.movedAt = context.nanoTime();
-        beginTransfer(request.from(), snapshots.inEffect().orElseThrow());
-      }
-    }
-  }
-
-  private void retryIfStandingStill(PeerId follower, Copy copy) {
-    if (!copy.standsStill) {
-      return;
-    }
-    copy.standsStill = false;
-    if (context.nanoTime() - copy.movedAt > MAX_STANDSTILL.toNanos()) {
-      context
-          .peerEventLog()
-          .log(
-              Level.WARN,
-              "begins the copy to {} again, because it has stood still for {} s. An earlier leader"
-                  + " has sent changes that this one can't commit without that follower.",
-              follower,
-              MAX_STANDSTILL.toSeconds());
-      copy.cursor = copy.cursor.map(CopyCursor::rewound);
-    }
-    beginTransfer(follower, snapshots.inEffect().orElseThrow());
-  }
-
-  /** Tells this peer, and each one that could succeed it, which changes the copies still need. */
-  private void keepChanges() {
-    var after =
-        copies.values().stream()
-            // A follower that has not answered yet may be at any position.
-            .mapToLong(copy -> copy.cursor.map(CopyCursor::keepAfter).orElse(0L))
-            .min()
-            .orElse(CopyCursor.KEEP_NONE);
-    snapshots.workers().reader().tell(new SnapshotReader.KeepChanges(after));
-    for (var voter : state.otherVoters()) {
-      outbox.sendNow(voter, new KeepChanges(state.id(), state.term(), after));
-    }
   }
 
   /** The last index of the snapshot that is being sent; zero if there is none. */
@@ -233,10 +119,6 @@ public final class LeaderSnapshots {
     for (var range = sender.next(); range.isPresent(); range = sender.next()) {
       if (range.get().size() == 0) {
         send(follower, sender, range.get(), Bytes.EMPTY);
-      } else if (sendsCopies()) {
-        var part = copies.get(follower).part;
-        var offset = part.offset() + (int) range.get().offset();
-        send(follower, sender, range.get(), new Bytes(part.array(), offset, range.get().size()));
       } else {
         pendingReads.merge(sender.transfer(), 1, Integer::sum);
         snapshots.workers().reader().tell(new SnapshotReader.Read(sender.meta().id(), range.get()));
@@ -261,8 +143,6 @@ public final class LeaderSnapshots {
                     followerAndSender.getValue(),
                     read.range(),
                     read.content());
-              } else if (result instanceof PartRead part) {
-                sendPart(followerAndSender.getKey(), part);
               } else if (result instanceof ChunkNotRead failed) {
                 replaceUnreadable(
                     followerAndSender.getKey(),
@@ -308,29 +188,31 @@ public final class LeaderSnapshots {
     sender.onAck(reply.ack());
     if (sender.isInstalled()) {
       end(reply.from());
-      if (sendsCopies()) {
-        keepChanges();
-      }
       return Optional.of(sender.meta().position().index());
+    }
+    var decision = reply.ack().decision();
+    if (decision == Decision.BEHIND) {
+      copying.remove(reply.from());
+    } else if (decision == Decision.COPYING && copying.add(reply.from())) {
+      // The copy has all applied entries, which the follower need not get from the log again.
+      snapshots.renew();
     }
     sendNextChunks(reply.from(), sender);
     return Optional.empty();
   }
 
   /**
-   * The fraction of a snapshot that a follower has written, from 0 to 1; 0 if none is being sent.
+   * The fraction of a snapshot that a follower has written, from 0 to 1. It is 0 if none is being
+   * sent, and with data on disk, whose snapshot is only an offer.
    */
   double progress(PeerId follower) {
-    if (copies.containsKey(follower)) {
-      return copies.get(follower).progress;
-    }
-    return senders.containsKey(follower) ? senders.get(follower).progress() : 0;
+    return isSendingTo(follower) && !hasDataOnDisk() ? senders.get(follower).progress() : 0;
   }
 
   /**
    * Whether a transfer waits for work that shows no progress, and takes long for a large state:
-   * this leader reads the snapshot, or the follower loads it. The progress of a copy is only an
-   * estimate, so any part counts that the follower accepts.
+   * this leader reads the snapshot, or the follower loads it or copies its data. A follower answers
+   * only while its copy has no problem.
    */
   boolean isWaitingForDisk(PeerId follower) {
     var sender = senders.get(follower);
@@ -339,9 +221,8 @@ public final class LeaderSnapshots {
     }
     var resendAfter = context.settings().limits().snapshotTransfer().resendAfterHeartbeats();
     return pendingReads.getOrDefault(sender.transfer(), 0) > 0
-        || (sendsCopies()
-            ? sender.progress() > 0 && sender.ticksWithoutReply() <= 2 * resendAfter
-            : sender.progress() == 1);
+        || sender.progress() == 1
+        || copying.contains(follower) && sender.ticksWithoutReply() <= 2 * resendAfter;
   }
 
   /**
@@ -363,7 +244,7 @@ public final class LeaderSnapshots {
     var followers = List.copyOf(toRestart);
     toRestart.clear();
     followers.forEach(this::begin);
-    copies.forEach(this::retryIfStandingStill);
+    copying.forEach(this::offerNewest);
     senders.forEach(
         (follower, sender) -> {
           // Resend nothing while chunks of this transfer are still being read from disk, because
@@ -375,9 +256,20 @@ public final class LeaderSnapshots {
         });
   }
 
+  /** A follower that has stopped answering keeps its transfer, which then expires. */
+  private void offerNewest(PeerId follower) {
+    var sender = senders.get(follower);
+    var newest = snapshots.inEffect().orElseThrow();
+    if (sender.isPostponed() && !sender.meta().equals(newest)) {
+      pendingReads.remove(sender.transfer());
+      beginTransfer(follower, newest);
+      snapshots.keepOnly(beingSent());
+    }
+  }
+
   void end(PeerId follower) {
     toRestart.remove(follower);
-    copies.remove(follower);
+    copying.remove(follower);
     var sender = senders.remove(follower);
     if (sender != null) {
       pendingReads.remove(sender.transfer());

@@ -150,7 +150,7 @@ public final class PeerSnapshots {
   }
 
   /**
-   * Frees the heap of applied entries without a checkpoint, which would flush the whole store. The
+   * Frees the heap of applied entries without a snapshot, which would flush the data. The
    * base must not pass a snapshot that is being taken, because the journal records it with that
    * snapshot.
    */
@@ -361,6 +361,11 @@ public final class PeerSnapshots {
   public void notInstalled(LogPosition position, String reason) {
     notInstalled = Optional.of(new NotInstalled(position, reason));
     publishFailure(position, reason);
+  }
+
+  /** The cause of {@link #notInstalled} has ended, although the snapshot may still take hours. */
+  public void forgetNotInstalled() {
+    notInstalled = Optional.empty();
   }
 
   public void publishFailure(LogPosition position, String reason) {

@@ -42,7 +42,7 @@ public record SnapshotWorkers(
             dispatcher);
     var reader =
         context.spawn(
-            SnapshotReader.create(storage, setup.diskState(), self.narrow()),
+            SnapshotReader.create(storage, self.narrow()),
             "snapshot-reader",
             dispatcher);
     context.watch(writer);

@@ -1,18 +1,18 @@
 package io.pekkoraft.internal.raft.persistence;
+import java.io.IOException;
 
 import io.pekkoraft.PeerId;
 import io.pekkoraft.admin.GroupId;
-import io.pekkoraft.internal.common.util.Bytes;
-import io.pekkoraft.internal.raft.rules.snapshot.CopyCursor;
 import java.util.Optional;
 import java.util.Set;
 
 /**
  * The data that a state machine keeps on disk, as one run of its peer sees it.
  *
- * <p>A snapshot of such a state machine is a <em>checkpoint</em>: it holds only the state object,
- * and promises that the data on disk is at least as new. A follower gets a <em>copy</em>: a
- * checkpoint and the data, in parts that may come from different leaders. The data may always be
+ * <p>A snapshot of such a state machine holds only the state object, and promises that the data on
+ * disk is at least as new. So a follower can't install a leader's snapshot while its data is {@link
+ * Behind}. It asks for a <em>copy</em> of the data, which travels outside Raft, and installs one of
+ * the snapshots that its leaders go on offering when the copy has caught up. The data may always be
  * newer than the state object, because it results from committed entries only; the state machine
  * then ignores the changes that it already has.
  */
@@ -28,7 +28,7 @@ public interface DiskState {
     /** The disk has caught up after {@link #isLagging} returned true. */
     void caughtUp();
 
-    /** Applied changes may be lost. The peer must stop, and restart from its checkpoint. */
+    /** Applied changes may be lost. The peer must stop, and restart from its snapshot. */
     void failed(Throwable cause);
   }
 
@@ -39,13 +39,24 @@ public interface DiskState {
     }
   }
 
-  /** What a follower has after a part of a copy. */
-  sealed interface Copy {
-    /** The follower needs the part that follows {@code cursor}. */
-    record Partial(CopyCursor cursor) implements Copy {}
+  /** Thrown by the snapshot format if the data is older than the snapshot that it reads. */
+  final class Behind extends IOException {
+    public Behind(String message) {
+      super(message);
+    }
+  }
 
-    /** The data is durable, and at least as new as the checkpoint with this content. */
-    record Complete(Bytes checkpoint) implements Copy {}
+  /**
+   * How far a copy has got.
+   *
+   * @param totalBytes 0 until the size is known
+   * @param problem why the copy stands still, if an operator should know
+   */
+  record CopyProgress(long copiedBytes, long totalBytes, Optional<String> problem) {
+    /** Less than 1, because the writes since the start of the copy follow its last byte. */
+    public double fraction() {
+      return (double) copiedBytes / (totalBytes + 1);
+    }
   }
 
   // Methods that do not block.
@@ -66,42 +77,18 @@ public interface DiskState {
   void refuseWrites(Set<PeerId> fullVoters);
 
   /**
-   * Whether the node may receive a copy that lacks so many bytes beside its other ones. Called for
-   * each chunk.
+   * Has the data copied until it reaches the last snapshot that it was {@link Behind}. Called for
+   * each offer of a leader; a copy that is under way continues.
+   *
+   * @param leader becomes the source, unless the copy has one that works
    */
-  boolean admitCopy(long bytes, long nowNanos);
+  void requestCopy(PeerId leader);
 
-  /** Called when a copy is installed or has failed, so that the next one is admitted. */
-  void copyEnded();
+  /** Empty unless a copy is under way and has not yet caught up with its source. */
+  Optional<CopyProgress> copyProgress();
 
   // Methods that block.
 
-  /** Makes the changes of all entries that have been applied durable. */
+  /** Makes the changes of all entries that have been applied or copied durable. */
   void flush();
-
-  /**
-   * Keeps the changes after this one, so that this peer can continue a copy when it leads. They are
-   * given up if the calls stop for long, or if they would fill the disk.
-   *
-   * @param after the lowest {@link CopyCursor#keepAfter} of the group's copies
-   */
-  void keepChanges(long after);
-
-  /**
-   * Reads the next part of a copy from the current data. Nothing stays open afterwards.
-   *
-   * @param checkpoint the content of a checkpoint of this run
-   * @param cursor empty for a part without data, which asks for the follower's cursor
-   * @param newBytes about how much data the part adds, beside the changes since the last part
-   */
-  Bytes readPart(Bytes checkpoint, Optional<CopyCursor> cursor, int newBytes);
-
-  /** Prepares the part that follows the last one of {@link #readPart}, while that is sent. */
-  void readAhead(int newBytes);
-
-  /**
-   * Stores a part of a copy, unless it does not follow the last one. The last part replaces the
-   * data. Data that is already as new as the part's checkpoint needs no copy.
-   */
-  Copy storePart(Bytes part);
 }

@@ -3,16 +3,11 @@ package io.pekkoraft.internal.raft.persistence;
 import io.pekkoraft.internal.raft.protocol.SelfMessage;
 import io.pekkoraft.internal.raft.protocol.SnapshotProgress.ChunkNotRead;
 import io.pekkoraft.internal.raft.protocol.SnapshotProgress.ChunkRead;
-import io.pekkoraft.internal.raft.protocol.SnapshotProgress.PartRead;
-import io.pekkoraft.internal.raft.rules.snapshot.Checksum;
-import io.pekkoraft.internal.raft.rules.snapshot.CopyCursor;
 import io.pekkoraft.internal.raft.rules.snapshot.SnapshotException;
 import io.pekkoraft.internal.raft.rules.snapshot.SnapshotId;
-import io.pekkoraft.internal.raft.rules.snapshot.SnapshotMeta;
 import io.pekkoraft.internal.raft.rules.snapshot.SnapshotSender.ChunkRange;
 import io.pekkoraft.internal.raft.rules.snapshot.SnapshotStorage;
 import java.util.Collection;
-import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.Supplier;
@@ -31,7 +26,6 @@ import org.apache.pekko.actor.typed.javadsl.Receive;
  */
 public final class SnapshotReader extends AbstractBehavior<SnapshotReader.Command> {
   private final Supplier<SnapshotStorage> storage;
-  private final Optional<DiskState> diskState;
   private final ActorRef<SelfMessage> peer;
   private final SortedMap<SnapshotId, SnapshotStorage.OpenSnapshot> openSnapshots = new TreeMap<>();
 
@@ -41,44 +35,28 @@ public final class SnapshotReader extends AbstractBehavior<SnapshotReader.Comman
   /** Reads one chunk. The reply is {@link ChunkRead} or {@link ChunkNotRead}. */
   public record Read(SnapshotId id, ChunkRange range) implements Command {}
 
-  /**
-   * Reads a part of a copy; see {@link DiskState#readPart}. The reply is {@link PartRead} or {@link
-   * ChunkNotRead}.
-   */
-  public record ReadPart(
-      SnapshotMeta checkpoint, Optional<CopyCursor> cursor, int newBytes, ChunkRange range)
-      implements Command {}
-
-  /** See {@link DiskState#keepChanges}. There is no reply. */
-  public record KeepChanges(long after) implements Command {}
-
   /** Closes all open snapshots except {@code ids}. */
   public record KeepOpen(Collection<SnapshotId> ids) implements Command {}
 
   private SnapshotReader(
       ActorContext<Command> context,
       Supplier<SnapshotStorage> storage,
-      Optional<DiskState> diskState,
       ActorRef<SelfMessage> peer) {
     super(context);
     this.storage = storage;
-    this.diskState = diskState;
     this.peer = peer;
   }
 
   public static Behavior<Command> create(
       Supplier<SnapshotStorage> storage,
-      Optional<DiskState> diskState,
       ActorRef<SelfMessage> peer) {
-    return Behaviors.setup(context -> new SnapshotReader(context, storage, diskState, peer));
+    return Behaviors.setup(context -> new SnapshotReader(context, storage, peer));
   }
 
   @Override
   public Receive<Command> createReceive() {
     return newReceiveBuilder()
         .onMessage(Read.class, this::onRead)
-        .onMessage(ReadPart.class, this::onReadPart)
-        .onMessage(KeepChanges.class, this::onKeepChanges)
         .onMessage(KeepOpen.class, this::onKeepOpen)
         .onSignal(PostStop.class, stop -> onStop())
         .build();
@@ -91,31 +69,6 @@ public final class SnapshotReader extends AbstractBehavior<SnapshotReader.Comman
       peer.tell(new ChunkRead(range, reading.read(range.offset(), range.size())));
     } catch (RuntimeException e) {
       peer.tell(new ChunkNotRead(range, SnapshotException.reason(e)));
-    }
-    return this;
-  }
-
-  private Behavior<Command> onReadPart(ReadPart request) {
-    var checkpoint = request.checkpoint();
-    try (var file = storage.get().read(checkpoint.id())) {
-      var content = file.read(0, Math.toIntExact(checkpoint.length()));
-      var part = diskState.orElseThrow().readPart(content, request.cursor(), request.newBytes());
-      var meta =
-          new SnapshotMeta(
-              checkpoint.position(), checkpoint.configuration(), part.size(), Checksum.of(part));
-      peer.tell(new PartRead(request.range(), meta, part));
-      diskState.orElseThrow().readAhead(request.newBytes());
-    } catch (RuntimeException e) {
-      peer.tell(new ChunkNotRead(request.range(), SnapshotException.reason(e)));
-    }
-    return this;
-  }
-
-  private Behavior<Command> onKeepChanges(KeepChanges request) {
-    try {
-      diskState.ifPresent(disk -> disk.keepChanges(request.after()));
-    } catch (DiskState.Unavailable e) {
-      // The peer learns of the failure through its listener, and stops.
     }
     return this;
   }

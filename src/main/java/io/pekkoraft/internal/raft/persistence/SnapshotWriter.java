@@ -1,4 +1,5 @@
 package io.pekkoraft.internal.raft.persistence;
+import io.pekkoraft.internal.raft.protocol.SnapshotProgress.DataBehind;
 
 import io.pekkoraft.LogIndex;
 import io.pekkoraft.SnapshotFormat;
@@ -13,7 +14,6 @@ import io.pekkoraft.internal.raft.protocol.SnapshotProgress.NotLoaded;
 import io.pekkoraft.internal.raft.protocol.SnapshotProgress.NotReceived;
 import io.pekkoraft.internal.raft.protocol.SnapshotProgress.NotTaken;
 import io.pekkoraft.internal.raft.protocol.SnapshotProgress.Opened;
-import io.pekkoraft.internal.raft.protocol.SnapshotProgress.PartStored;
 import io.pekkoraft.internal.raft.protocol.SnapshotProgress.Received;
 import io.pekkoraft.internal.raft.protocol.SnapshotProgress.State;
 import io.pekkoraft.internal.raft.protocol.SnapshotProgress.Taken;
@@ -29,7 +29,6 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.SortedSet;
@@ -58,9 +57,6 @@ public final class SnapshotWriter extends AbstractBehavior<SnapshotWriter.Comman
   private final ActorRef<SelfMessage> peer;
   private Optional<SnapshotStorage> openedStorage = Optional.empty();
   private Optional<SnapshotStorage.IncomingSnapshot> receiving = Optional.empty();
-
-  /** The last part of a copy that was stored; at most one entry, with the bytes still missing. */
-  private Map<SnapshotMeta, Long> lastPart = Map.of();
 
   /** The snapshots that the peer needed when it last sent {@link Load} or {@link Retain}. */
   private Collection<SnapshotId> retained = List.of();
@@ -286,10 +282,7 @@ public final class SnapshotWriter extends AbstractBehavior<SnapshotWriter.Comman
   private Behavior<Command> onOpen(Open open) {
     closeReceiving();
     try {
-      // A part after which the space was lacking gets no reply, so that its leader gives up.
-      diskState.ifPresent(disk -> requireSpace(disk, lastPart.getOrDefault(open.meta(), 0L)));
-      var file =
-          diskState.isPresent() ? new IncomingPart(open.meta()) : storage().receive(open.meta());
+      var file = storage().receive(open.meta());
       receiving = Optional.of(file);
       peer.tell(new Opened(open.attempt(), file.nextOffset()));
     } catch (RuntimeException e) {
@@ -297,17 +290,6 @@ public final class SnapshotWriter extends AbstractBehavior<SnapshotWriter.Comman
       peer.tell(new NotReceived(open.attempt(), SnapshotException.reason(e)));
     }
     return this;
-  }
-
-  private static void requireSpace(DiskState disk, long bytes) {
-    var missing = bytes - disk.spareBytes();
-    if (missing > 0) {
-      throw new SnapshotException(
-          "the disk lacks "
-              + missing
-              + " bytes for the copy, besides pekko-raft.event-store.min-free-space. Enlarge the"
-              + " disk.");
-    }
   }
 
   private Behavior<Command> onAppend(Append append) {
@@ -330,35 +312,21 @@ public final class SnapshotWriter extends AbstractBehavior<SnapshotWriter.Comman
       return this;
     }
     try {
-      var incoming = receiving.get();
-      var meta = incoming.commit();
+      var meta = receiving.get().commit();
       closeReceiving();
-      if (incoming instanceof IncomingPart part) {
-        var disk = diskState.orElseThrow();
-        var copy = disk.storePart(part.content());
-        if (copy instanceof DiskState.Copy.Partial partial) {
-          lastPart = Map.of(meta, partial.cursor().missingBytes());
-          requireSpace(disk, partial.cursor().missingBytes());
-          peer.tell(new PartStored(finish.attempt(), partial.cursor()));
-          return this;
-        }
-        meta = writeCheckpoint(meta, ((DiskState.Copy.Complete) copy).checkpoint());
-      }
       // Throws if the snapshot cannot be read, so the peer never uses it.
       var state = read(meta.id());
+      if (diskState.isPresent()) {
+        diskState.get().flush(); // The snapshot promises that the copied data is durable.
+      }
       peer.tell(new Received(finish.attempt(), recordAsNew(meta), state));
+    } catch (DiskState.Behind e) {
+      peer.tell(new DataBehind(finish.attempt()));
     } catch (IOException | RuntimeException e) {
       closeReceiving();
       peer.tell(new NotReceived(finish.attempt(), SnapshotException.reason(e)));
     }
     return this;
-  }
-
-  private SnapshotMeta writeCheckpoint(SnapshotMeta lastOfCopy, Bytes checkpoint) {
-    try (var writing = storage().write(lastOfCopy.position(), lastOfCopy.configuration())) {
-      writing.write(checkpoint.array(), checkpoint.offset(), checkpoint.size());
-      return writing.commit();
-    }
   }
 
   private SnapshotMeta recordAsNew(SnapshotMeta meta) {

@@ -9,10 +9,8 @@ import io.pekkoraft.admin.LogPosition;
 import io.pekkoraft.internal.raft.rules.log.EntryBatch;
 import io.pekkoraft.internal.raft.rules.log.LogEntry;
 import io.pekkoraft.internal.raft.rules.membership.ConfigurationFormat;
-import io.pekkoraft.internal.raft.rules.snapshot.CopyCursor;
 import io.pekkoraft.internal.raft.rules.snapshot.SnapshotAck;
 import io.pekkoraft.internal.raft.rules.snapshot.SnapshotChunk;
-import io.pekkoraft.internal.raft.rules.snapshot.SnapshotTransfer;
 import io.pekkoraft.protocol.RaftMessage;
 import java.util.Optional;
 
@@ -234,21 +232,6 @@ public sealed interface PeerMessage extends RaftMessage {
    * not retain these entries for them after a snapshot.
    */
   record ReleaseLog(PeerId from, Term term, LogIndex through) implements FromMember {}
-
-  /**
-   * A follower has stored the part of a copy that came in {@code transfer}, and asks for the next.
-   */
-  record ContinueCopy(
-      PeerId from, Term term, SnapshotTransfer transfer, CopyCursor cursor, Incarnation incarnation)
-      implements Reply {}
-
-  /**
-   * The leader copies its data to another peer. The receiver keeps the changes after this one, so
-   * that it can continue the copy as the next leader.
-   *
-   * @param after {@link CopyCursor#KEEP_NONE} when the last copy has ended
-   */
-  record KeepChanges(PeerId from, Term term, long after) implements FromMember {}
 
   /** Ends the quiescence of the receiver. */
   record Wake(PeerId from, Term term) implements FromMember {}

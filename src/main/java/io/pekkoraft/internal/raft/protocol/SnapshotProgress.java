@@ -5,7 +5,6 @@ import io.pekkoraft.admin.LogPosition;
 import io.pekkoraft.internal.common.util.Bytes;
 import io.pekkoraft.internal.raft.rules.apply.Applier.CapturedState;
 import io.pekkoraft.internal.raft.rules.apply.RuntimeState;
-import io.pekkoraft.internal.raft.rules.snapshot.CopyCursor;
 import io.pekkoraft.internal.raft.rules.snapshot.SnapshotMeta;
 import io.pekkoraft.internal.raft.rules.snapshot.SnapshotReceiver.Attempt;
 import io.pekkoraft.internal.raft.rules.snapshot.SnapshotSender.ChunkRange;
@@ -64,8 +63,8 @@ public sealed interface SnapshotProgress extends SelfMessage {
   /** The snapshot is complete, valid and on disk, and {@code state} has been read from it. */
   record Received(Attempt attempt, SnapshotMeta meta, State state) implements ReceiveResult {}
 
-  /** A part of a copy was stored, and the copy needs more. */
-  record PartStored(Attempt attempt, CopyCursor cursor) implements ReceiveResult {}
+  /** The snapshot is complete, but the data on disk is older, and has to be copied first. */
+  record DataBehind(Attempt attempt) implements ReceiveResult {}
 
   /** The snapshot could not be received. */
   record NotReceived(Attempt attempt, String reason) implements ReceiveResult {}
@@ -84,9 +83,6 @@ public sealed interface SnapshotProgress extends SelfMessage {
 
   /** The chunk was read, and {@code content} has its bytes. */
   record ChunkRead(ChunkRange range, Bytes content) implements ReadResult {}
-
-  /** The part of a copy with which a transfer begins at {@code range} was read. */
-  record PartRead(ChunkRange range, SnapshotMeta meta, Bytes content) implements ReadResult {}
 
   /** The chunk could not be read. */
   record ChunkNotRead(ChunkRange range, String reason) implements ReadResult {}

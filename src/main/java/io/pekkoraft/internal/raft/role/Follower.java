@@ -6,13 +6,11 @@ import io.pekkoraft.admin.LogPosition;
 import io.pekkoraft.admin.RaftStatus;
 import io.pekkoraft.internal.raft.peer.Peer;
 import io.pekkoraft.internal.raft.persistence.PeerPersistence;
-import io.pekkoraft.internal.raft.persistence.SnapshotReader;
 import io.pekkoraft.internal.raft.protocol.PeerMessage.AppendEntries;
 import io.pekkoraft.internal.raft.protocol.PeerMessage.DiskNearlyFull;
 import io.pekkoraft.internal.raft.protocol.PeerMessage.EntryMissing;
 import io.pekkoraft.internal.raft.protocol.PeerMessage.FromLeader;
 import io.pekkoraft.internal.raft.protocol.PeerMessage.InstallSnapshot;
-import io.pekkoraft.internal.raft.protocol.PeerMessage.KeepChanges;
 import io.pekkoraft.internal.raft.protocol.PeerMessage.PreVote;
 import io.pekkoraft.internal.raft.protocol.PeerMessage.Quiesce;
 import io.pekkoraft.internal.raft.protocol.PeerMessage.ReadIndexReply;
@@ -71,7 +69,6 @@ final class Follower extends Role {
             .onMessage(InstallSnapshot.class, stay(this::onInstallSnapshot))
             .onMessage(SnapshotProgress.ReceiveResult.class, stay(this::onSnapshotReceiveResult))
             .onMessage(ReleaseLog.class, stay(this::onReleaseLog))
-            .onMessage(KeepChanges.class, stay(this::onKeepChanges))
             .onMessage(ReadIndexReply.class, stay(reply -> reads.onReadIndexReply(reply, leader)))
             .onMessage(Quiesce.class, stay(this::onQuiesce))
             // Get lost data back from the leader.
@@ -285,10 +282,6 @@ final class Follower extends Role {
       onEntriesApplied();
       peer.polls().onApplied();
     }
-  }
-
-  private void onKeepChanges(KeepChanges request) {
-    peer.snapshots().workers().reader().tell(new SnapshotReader.KeepChanges(request.after()));
   }
 
   private void onReleaseLog(ReleaseLog release) {

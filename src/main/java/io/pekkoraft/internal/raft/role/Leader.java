@@ -25,7 +25,6 @@ import io.pekkoraft.internal.raft.leader.Successors;
 import io.pekkoraft.internal.raft.peer.Peer;
 import io.pekkoraft.internal.raft.protocol.PeerMessage.AppendAccepted;
 import io.pekkoraft.internal.raft.protocol.PeerMessage.AppendRejected;
-import io.pekkoraft.internal.raft.protocol.PeerMessage.ContinueCopy;
 import io.pekkoraft.internal.raft.protocol.PeerMessage.DiscoverGroup;
 import io.pekkoraft.internal.raft.protocol.PeerMessage.DiskNearlyFull;
 import io.pekkoraft.internal.raft.protocol.PeerMessage.FromLeader;
@@ -154,7 +153,6 @@ final class Leader extends Role {
             .onMessage(AppendRejected.class, stay(this::onAppendRejected))
             .onMessage(JournalRead.class, stay(replicator::onJournalRead))
             .onMessage(InstallSnapshotReply.class, stay(this::onInstallSnapshotReply))
-            .onMessage(ContinueCopy.class, stay(snapshots::onContinueCopy))
             .onMessage(SnapshotProgress.ReadResult.class, stay(snapshots::onReadResult))
             // Keep in touch with the followers.
             .onMessage(HeartbeatTick.class, tick -> onHeartbeatTick())

@@ -1,4 +1,6 @@
 package io.pekkoraft.internal.raft.role;
+import io.pekkoraft.internal.raft.protocol.SnapshotProgress.DataBehind;
+import io.pekkoraft.internal.raft.persistence.DiskState.CopyProgress;
 
 import io.pekkoraft.PeerId;
 import io.pekkoraft.admin.LogPosition;
@@ -9,16 +11,13 @@ import io.pekkoraft.internal.raft.peer.PeerSnapshots;
 import io.pekkoraft.internal.raft.peer.PeerState;
 import io.pekkoraft.internal.raft.persistence.DiskState;
 import io.pekkoraft.internal.raft.persistence.SnapshotWriter;
-import io.pekkoraft.internal.raft.protocol.PeerMessage.ContinueCopy;
 import io.pekkoraft.internal.raft.protocol.PeerMessage.InstallSnapshot;
 import io.pekkoraft.internal.raft.protocol.PeerMessage.InstallSnapshotReply;
 import io.pekkoraft.internal.raft.protocol.SnapshotProgress.Appended;
 import io.pekkoraft.internal.raft.protocol.SnapshotProgress.NotReceived;
 import io.pekkoraft.internal.raft.protocol.SnapshotProgress.Opened;
-import io.pekkoraft.internal.raft.protocol.SnapshotProgress.PartStored;
 import io.pekkoraft.internal.raft.protocol.SnapshotProgress.ReceiveResult;
 import io.pekkoraft.internal.raft.protocol.SnapshotProgress.Received;
-import io.pekkoraft.internal.raft.rules.snapshot.CopyCursor;
 import io.pekkoraft.internal.raft.rules.snapshot.SnapshotAck;
 import io.pekkoraft.internal.raft.rules.snapshot.SnapshotMeta;
 import io.pekkoraft.internal.raft.rules.snapshot.SnapshotReceiver;
@@ -27,8 +26,10 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Receives a leader's snapshot chunk by chunk into a file and installs it in one step (§7). Each
- * part of a copy arrives like a snapshot, and only the last one is installed.
+ * Receives a leader's snapshot chunk by chunk into a file and installs it in one step (§7).
+ *
+ * <p>If the state machine has its data on disk, the snapshot is tiny, and can be installed only when
+ * that data is as new. Until then the follower requests a copy, and postpones each offer.
  */
 final class SnapshotInstaller {
   private final PeerContext context;
@@ -40,10 +41,11 @@ final class SnapshotInstaller {
   /** The progress that was last published, in tenths of the snapshot. */
   private int publishedTenths;
 
-  /** The last part of an unfinished copy that this follower has stored. */
-  private Optional<StoredPart> lastPart = Optional.empty();
+  /** The last snapshot that the data was behind. It is not tried again during the copy. */
+  private Optional<SnapshotMeta> postponed = Optional.empty();
 
-  private record StoredPart(SnapshotMeta meta, CopyCursor cursor) {}
+  /** The problem of the copy that was last reported. */
+  private Optional<String> copyProblem = Optional.empty();
 
   SnapshotInstaller(PeerContext context, PeerState state, Outbox outbox, PeerSnapshots snapshots) {
     this.context = context;
@@ -60,7 +62,7 @@ final class SnapshotInstaller {
   Optional<LogPosition> receiving() {
     return receiver
         .receiving()
-        .or(() -> lastPart.map(StoredPart::meta))
+        .or(() -> postponed)
         .map(SnapshotMeta::position)
         .filter(this::isNeeded);
   }
@@ -70,10 +72,11 @@ final class SnapshotInstaller {
     if (receiving().isEmpty()) {
       return 0;
     }
-    // In a copy, the receiver knows only one part.
-    return context.diskState().isEmpty()
-        ? receiver.progress()
-        : lastPart.map(part -> part.cursor().progress()).orElse(0.0);
+    return copyProgress().map(CopyProgress::fraction).orElseGet(receiver::progress);
+  }
+
+  private Optional<CopyProgress> copyProgress() {
+    return context.diskState().flatMap(DiskState::copyProgress);
   }
 
   private boolean isNeeded(LogPosition snapshot) {
@@ -88,8 +91,9 @@ final class SnapshotInstaller {
       outbox.sendWhenDurable(request.from(), reply(SnapshotReceiver.replyInstalled(chunk)));
       return;
     }
-    if (!isAdmitted()) {
-      outbox.sendNow(request.from(), reply(SnapshotReceiver.replyBusy(chunk)));
+    var copy = copyProgress();
+    if (copy.isPresent() && postponed.equals(Optional.of(chunk.meta()))) {
+      postpone(request.from(), SnapshotReceiver.replyCopying(chunk), copy);
       return;
     }
     var step = receiver.onChunk(chunk);
@@ -102,13 +106,20 @@ final class SnapshotInstaller {
     }
   }
 
-  /** The size of a copy is known after its first part, which has no data. */
-  private boolean isAdmitted() {
-    long missingBytes = lastPart.map(part -> part.cursor().missingBytes()).orElse(0L);
-    return context
-        .diskState()
-        .map(disk -> disk.admitCopy(missingBytes, context.nanoTime()))
-        .orElse(true);
+  /** A copy that has a problem leaves the offer unanswered, so that the leader gives up a move. */
+  private void postpone(PeerId leader, SnapshotAck ack, Optional<CopyProgress> copy) {
+    var position = postponed.orElseThrow().position();
+    context.diskState().orElseThrow().requestCopy(leader);
+    copy.ifPresent(it -> publishProgress(position, it.totalBytes(), (int) (it.fraction() * 10)));
+    var problem = copy.flatMap(CopyProgress::problem);
+    if (!problem.equals(copyProblem)) {
+      copyProblem = problem;
+      problem.ifPresentOrElse(
+          reason -> snapshots.notInstalled(position, reason), snapshots::forgetNotInstalled);
+    }
+    if (problem.isEmpty()) {
+      outbox.sendNow(leader, reply(ack));
+    }
   }
 
   private void tellWriter(SnapshotWriter.Command command) {
@@ -130,8 +141,8 @@ final class SnapshotInstaller {
     }
     if (result instanceof NotReceived failed) {
       onNotReceived(failed);
-    } else if (result instanceof PartStored stored) {
-      onPartStored(stored, leader);
+    } else if (result instanceof DataBehind behind) {
+      onDataBehind(behind, leader);
     } else if (result instanceof Opened opened) {
       acknowledge(result, receiver.opened(opened.attempt(), opened.next()), leader);
     } else if (result instanceof Appended appended) {
@@ -140,27 +151,19 @@ final class SnapshotInstaller {
     return false;
   }
 
-  private void onPartStored(PartStored stored, Optional<PeerId> leader) {
+  private void onDataBehind(DataBehind behind, Optional<PeerId> leader) {
     var meta = receiver.receiving();
-    var ack = receiver.installed(stored.attempt());
-    if (ack.isEmpty()) {
+    var copy = copyProgress();
+    var ack = receiver.dataBehind(behind.attempt(), copy.isPresent());
+    if (ack.isEmpty() || leader.isEmpty()) {
       return; // The attempt was cancelled.
     }
-    var cursor = stored.cursor();
-    lastPart = Optional.of(new StoredPart(meta.orElseThrow(), cursor));
-    // The estimate may go down a little.
-    var tenths = Math.max(publishedTenths, (int) (cursor.progress() * 10));
-    publishProgress(meta.get().position(), cursor.totalBytes(), tenths);
-    if (isAdmitted()) {
-      var request =
-          new ContinueCopy(
-              state.id(), state.term(), ack.get().transfer(), cursor, state.incarnation());
-      leader.ifPresent(to -> outbox.sendNow(to, request));
-    }
+    postponed = meta;
+    snapshots.keepOnly(List.of()); // Deletes the received file.
+    postpone(leader.get(), ack.get(), copy);
   }
 
   private void onNotReceived(NotReceived failed) {
-    context.diskState().ifPresent(DiskState::copyEnded);
     receiver
         .failed(failed.attempt())
         .ifPresent(meta -> snapshots.notInstalled(meta.position(), failed.reason()));
@@ -199,8 +202,7 @@ final class SnapshotInstaller {
     if (ack.isEmpty()) {
       return false; // The attempt was cancelled.
     }
-    context.diskState().ifPresent(DiskState::copyEnded);
-    lastPart = Optional.empty();
+    postponed = Optional.empty();
     publishedTenths = 0;
     // The follower may have received the same entries through the log meanwhile.
     var isNew = isNeeded(received.meta().position());

@@ -64,8 +64,6 @@ public final class RaftSerializer extends ManifestSerializer {
           Map.entry("release-log/1", PeerMessage.ReleaseLog.class),
           Map.entry("state-digest-reply/1", PeerMessage.StateDigestReply.class),
           Map.entry("disk-nearly-full/1", PeerMessage.DiskNearlyFull.class),
-          Map.entry("continue-copy/1", PeerMessage.ContinueCopy.class),
-          Map.entry("keep-changes/1", PeerMessage.KeepChanges.class),
           Map.entry("install-snapshot/1", PeerMessage.InstallSnapshot.class),
           Map.entry("install-snapshot-reply/1", PeerMessage.InstallSnapshotReply.class),
           Map.entry("append-accepted/1", PeerMessage.AppendAccepted.class),

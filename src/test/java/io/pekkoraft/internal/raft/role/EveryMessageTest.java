@@ -34,7 +34,6 @@ import io.pekkoraft.internal.raft.protocol.SnapshotProgress;
 import io.pekkoraft.internal.raft.rules.apply.RuntimeState;
 import io.pekkoraft.internal.raft.rules.apply.TextCodec.Text;
 import io.pekkoraft.internal.raft.rules.log.EntryList;
-import io.pekkoraft.internal.raft.rules.snapshot.CopyCursor;
 import io.pekkoraft.internal.raft.rules.snapshot.SampleSnapshots;
 import io.pekkoraft.internal.raft.rules.snapshot.SnapshotChunk;
 import io.pekkoraft.internal.raft.rules.snapshot.SnapshotMeta;
@@ -138,11 +137,7 @@ class EveryMessageTest {
         new SnapshotProgress.NotReceived(ATTEMPT, "on purpose"),
         new SnapshotProgress.Received(
             ATTEMPT, META, new SnapshotProgress.State("", Bytes.EMPTY, RuntimeState.INITIAL)),
-        new SnapshotProgress.PartRead(CHUNK_RANGE, META, Bytes.EMPTY),
-        new SnapshotProgress.PartStored(ATTEMPT, new CopyCursor(Bytes.EMPTY, 0, 0, 0)),
-        new PeerMessage.ContinueCopy(
-            P2, TERM, CHUNK.transfer(), new CopyCursor(Bytes.EMPTY, 0, 0, 0), incarnationOf(P2)),
-        new PeerMessage.KeepChanges(P2, TERM, 1),
+        new SnapshotProgress.DataBehind(ATTEMPT),
         new SnapshotProgress.ChunkRead(CHUNK_RANGE, Bytes.EMPTY),
         new SnapshotProgress.ChunkNotRead(CHUNK_RANGE, "on purpose"),
         new ClientMessage.Explain(TestInbox.<Explanation>create().getRef()),

@@ -19,7 +19,6 @@ import io.pekkoraft.internal.raft.rules.log.EntryBatch;
 import io.pekkoraft.internal.raft.rules.log.LogEntry;
 import io.pekkoraft.internal.raft.rules.membership.ConfigurationFormat;
 import io.pekkoraft.internal.raft.rules.membership.PeerIdentity;
-import io.pekkoraft.internal.raft.rules.snapshot.CopyCursor;
 import io.pekkoraft.internal.raft.rules.snapshot.SnapshotAck;
 import io.pekkoraft.internal.raft.rules.snapshot.SnapshotChunk;
 import io.pekkoraft.internal.raft.rules.snapshot.SnapshotMeta;
@@ -125,13 +124,6 @@ class RaftSerializerTest {
         new PeerMessage.RepairReply(P1, TERM, 300, LogIndex.of(7)),
         new PeerMessage.SnapshotRequest(P1, TERM, LogIndex.of(7), INCARNATION),
         new PeerMessage.ReleaseLog(P1, TERM, LogIndex.of(70_002)),
-        new PeerMessage.ContinueCopy(
-            P1,
-            TERM,
-            new SnapshotTransfer(TERM, 2),
-            new CopyCursor(Bytes.wrap(new byte[] {1, 2}), 300, 70_005, 70_000),
-            INCARNATION),
-        new PeerMessage.KeepChanges(P1, TERM, 300),
         new PeerMessage.StateDigestReply(P1, TERM, LogIndex.of(70_002), -7),
         new PeerMessage.ReadIndexRequest(P1, TERM, 300),
         new PeerMessage.ReadIndexReply(P1, TERM, 300, LogIndex.of(70_002)),

@@ -21,7 +21,15 @@ public record SnapshotAck(
     GAP,
     /** The snapshot is installed, or the follower already had all entries that it includes. */
     INSTALLED,
-    /** The follower's node receives other snapshots first. The leader must probe again later. */
-    BUSY
+    /**
+     * The follower's data on disk is older than the snapshot. The leader must offer the same
+     * snapshot again, so that the follower can reach it.
+     */
+    BEHIND,
+    /**
+     * The follower copies its data, which may take hours. The leader must go on offering its newest
+     * snapshot, and need not keep the log before that.
+     */
+    COPYING
   }
 }

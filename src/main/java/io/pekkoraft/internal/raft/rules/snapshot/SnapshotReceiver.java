@@ -165,11 +165,24 @@ public final class SnapshotReceiver {
    * @return the reply for the leader; empty if the attempt is outdated
    */
   public Optional<SnapshotAck> installed(Attempt reportedAttempt) {
+    return end(reportedAttempt, Decision.INSTALLED);
+  }
+
+  /**
+   * Records that the data on disk is older than the snapshot. The next probe starts a new attempt.
+   *
+   * @return the reply for the leader; empty if the attempt is outdated
+   */
+  public Optional<SnapshotAck> dataBehind(Attempt reportedAttempt, boolean isCopying) {
+    return end(reportedAttempt, isCopying ? Decision.COPYING : Decision.BEHIND);
+  }
+
+  private Optional<SnapshotAck> end(Attempt reportedAttempt, Decision decision) {
     if (state != State.COMPLETE || !reportedAttempt.equals(attempt)) {
       return Optional.empty();
     }
     state = State.IDLE;
-    return Optional.of(reply(Decision.INSTALLED));
+    return Optional.of(reply(decision));
   }
 
   /**
@@ -196,8 +209,8 @@ public final class SnapshotReceiver {
     return new SnapshotAck(chunk.transfer(), chunk.round(), length, length, Decision.INSTALLED);
   }
 
-  /** The reply to a {@code chunk} that has to wait for other snapshots. */
-  public static SnapshotAck replyBusy(SnapshotChunk chunk) {
-    return new SnapshotAck(chunk.transfer(), chunk.round(), 0, 0, Decision.BUSY);
+  /** The reply to a {@code chunk} that has to wait for a copy of the data. */
+  public static SnapshotAck replyCopying(SnapshotChunk chunk) {
+    return new SnapshotAck(chunk.transfer(), chunk.round(), 0, 0, Decision.COPYING);
   }
 }

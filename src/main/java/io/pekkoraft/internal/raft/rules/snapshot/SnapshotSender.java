@@ -38,6 +38,8 @@ public final class SnapshotSender {
     PROBED,
     /** Chunks are sent as far as the window allows. */
     STREAM,
+    /** The follower waits for a copy of its data. The next tick asks it again. */
+    POSTPONED,
     INSTALLED
   }
 
@@ -59,6 +61,11 @@ public final class SnapshotSender {
   /** Whether the follower has installed the snapshot. */
   public boolean isInstalled() {
     return state == State.INSTALLED;
+  }
+
+  /** Whether the follower has answered that it waits for a copy of its data. */
+  public boolean isPostponed() {
+    return state == State.POSTPONED;
   }
 
   public long ticksWithoutReply() {
@@ -109,8 +116,9 @@ public final class SnapshotSender {
     }
     if (ack.decision() == Decision.INSTALLED) {
       state = State.INSTALLED;
-    } else if (ack.decision() == Decision.BUSY) {
+    } else if (ack.decision() == Decision.BEHIND || ack.decision() == Decision.COPYING) {
       ticksWithoutReply = 0;
+      state = State.POSTPONED;
     } else if (isValid(ack) && state == State.PROBED) {
       // Accept the late reply to an earlier probe as well: on a slow link, every reply may arrive
       // after the timeout.
@@ -151,9 +159,16 @@ public final class SnapshotSender {
    */
   public void tick() {
     ticksWithoutReply++;
-    if (ticksWithoutReply % limits.resendAfterHeartbeats() == 0 && !isInstalled()) {
-      round++;
-      state = State.PROBE;
+    if (state == State.POSTPONED) {
+      probeAgain();
     }
+    if (ticksWithoutReply % limits.resendAfterHeartbeats() == 0 && !isInstalled()) {
+      probeAgain();
+    }
+  }
+
+  private void probeAgain() {
+    round++;
+    state = State.PROBE;
   }
 }
