@@ -93,7 +93,14 @@ public sealed interface NodeMessage {
    * @param content the reply, serialized by {@code ClientMessageFormat}. Empty if the peer or
    *     service does not run on the replying node; the request has certainly had no effect
    */
-  record Reply(String from, RequestId id, byte[] content) implements NodeMessage {}
+  record Reply(String from, RequestId id, byte[] content) implements NodeMessage {
+    /** The first byte of a content whose rest is bulk data, such as a piece of a file. */
+    public static final byte BULK = -1;
+
+    public boolean isBulk() {
+      return content.length > 0 && content[0] == BULK;
+    }
+  }
 
   /**
    * Checks whether a node is reachable.

@@ -236,7 +236,9 @@ public final class NodeMessageSerializer extends ManifestSerializer {
 
   /** {@code readAllBytes} would allocate 8 KiB for each message. */
   private static byte[] readRest(DataInputStream in) throws IOException {
-    return in.readNBytes(in.available());
+    var rest = new byte[in.available()];
+    in.readFully(rest);
+    return rest;
   }
 
   private static RequestId readId(DataInputStream in) throws IOException {

@@ -1,4 +1,5 @@
 package io.pekkoraft.internal.transport.node;
+import io.pekkoraft.internal.transport.request.NodeService;
 
 import io.pekkoraft.RaftException.ChangeRefused;
 import io.pekkoraft.internal.common.util.Bytes;
@@ -16,7 +17,7 @@ import org.apache.pekko.pattern.StatusReply;
 /**
  * One kind of request that each node both answers and sends. Request and reply travel as CBOR, with
  * the logical clock. It is for administration: a write can't afford a timer of its own.
- * Thread-safe.
+ * A reply of the type {@code byte[]} is bulk data, and travels as it is. Thread-safe.
  *
  * @param <Q> the request
  * @param <R> the reply
@@ -47,13 +48,37 @@ public final class TypedService<Q, R> {
     this.clock = node.map(RaftNode::systemClock).orElse(SystemClock.JDK);
     this.replyType = replyType;
     this.handler = handler;
-    calls.ifPresent(it -> it.serve((content, timeout) -> serve(content, requestType)));
+    calls.ifPresent(it -> serve(it, requestType));
   }
 
-  private CompletionStage<StatusReply<byte[]>> serve(byte[] content, Class<Q> requestType) {
+  private boolean isBulk() {
+    return replyType == byte[].class;
+  }
+
+  private void serve(ClockedCalls clocked, Class<Q> requestType) {
+    var service =
+        new NodeService() {
+          @Override
+          public CompletionStage<StatusReply<byte[]>> call(byte[] content, Duration timeout) {
+            return answer(content, requestType);
+          }
+
+          @Override
+          public boolean isBulk() {
+            return TypedService.this.isBulk();
+          }
+        };
+    if (isBulk()) {
+      clocked.node().serve(clocked.service(), service);
+    } else {
+      clocked.serve(service);
+    }
+  }
+
+  private CompletionStage<StatusReply<byte[]>> answer(byte[] content, Class<Q> requestType) {
     return CompletableFuture.completedStage(content)
         .thenCompose(bytes -> handler.apply(RaftCbor.read(Bytes.wrap(bytes), requestType)))
-        .thenApply(reply -> StatusReply.success(RaftCbor.write(reply)))
+        .thenApply(reply -> StatusReply.success(isBulk() ? (byte[]) reply : RaftCbor.write(reply)))
         .exceptionally(
             failure ->
                 StatusReply.error(
@@ -72,10 +97,20 @@ public final class TypedService<Q, R> {
     var reply =
         isLocal
             ? CompletableFuture.completedFuture(request).thenCompose(handler)
-            : calls
-                .orElseThrow()
-                .call(node.get(), RaftCbor.write(request), timeout)
-                .thenApply(status -> RaftCbor.read(Bytes.wrap(status.getValue()), replyType));
+            : callRemote(node.get(), RaftCbor.write(request), timeout);
     return clock.orTimeout(reply, timeout);
+  }
+
+  private CompletableFuture<R> callRemote(Address node, byte[] request, Duration timeout) {
+    var clocked = calls.orElseThrow();
+    if (isBulk()) {
+      return clocked
+          .node()
+          .call(node, clocked.service(), request, timeout)
+          .thenApply(status -> replyType.cast(status.getValue()));
+    }
+    return clocked
+        .call(node, request, timeout)
+        .thenApply(status -> RaftCbor.read(Bytes.wrap(status.getValue()), replyType));
   }
 }

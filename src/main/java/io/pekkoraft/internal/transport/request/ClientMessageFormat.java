@@ -1,4 +1,5 @@
 package io.pekkoraft.internal.transport.request;
+import io.pekkoraft.internal.transport.NodeMessage;
 
 import com.fasterxml.jackson.annotation.JsonTypeInfo;
 import com.fasterxml.jackson.core.JsonGenerator;
@@ -143,7 +144,8 @@ public final class ClientMessageFormat {
   // Replies.
 
   /**
-   * @param reply a {@link StatusReply}, an {@link Explanation} or a {@link RaftStatus}
+   * @param reply a {@link StatusReply}, an {@link Explanation} or a {@link RaftStatus}. A result
+   *     of {@link Bytes} is bulk data, which is not encoded, and is read as an array
    * @throws IllegalArgumentException when the result can't be serialized
    */
   public byte[] writeReply(Object reply) {
@@ -154,6 +156,11 @@ public final class ClientMessageFormat {
       return writeWithTypeName("raft-exception", SerializedRaftException.of(status.getError()));
     }
     var value = status.getValue();
+    if (value instanceof Bytes bulk) {
+      var content = ByteBuffer.allocate(1 + bulk.size()).put(NodeMessage.Reply.BULK);
+      bulk.copyTo(content);
+      return content.array();
+    }
     if (value instanceof IndexedResult<?> indexedResult) {
       return writeWithTypeName(
           "result-with-index", new ResultWithIndex(indexedResult.result(), indexedResult.index()));
@@ -191,6 +198,9 @@ public final class ClientMessageFormat {
    *     unknown on this node
    */
   Object readReply(byte[] bytes) throws IOException {
+    if (bytes.length > 0 && bytes[0] == NodeMessage.Reply.BULK) {
+      return StatusReply.success(Arrays.copyOfRange(bytes, 1, bytes.length));
+    }
     var reply = read(bytes, REPLY_TYPES, null);
     if (reply instanceof Explanation || reply instanceof RaftStatus) {
       return reply;

@@ -1,4 +1,5 @@
 package io.pekkoraft.internal.transport.request;
+import io.pekkoraft.internal.common.util.Bytes;
 
 import io.pekkoraft.RaftException;
 import io.pekkoraft.RaftException.CommandRefused;
@@ -242,8 +243,16 @@ public final class InboundRequests {
     Consumer<byte[]> parts =
         part -> sendReply(from, serviceRequest, ClientMessageFormat.writePart(part));
     return Optional.ofNullable(services.get(serviceRequest.service()))
-        .map(service -> service.call(serviceRequest.content(), serviceRequest.timeout(), parts))
+        .map(service -> call(service, serviceRequest, parts))
         .map(reply -> withTimeout(reply, serviceRequest));
+  }
+
+  private static CompletionStage<?> call(
+      NodeService service, ServiceRequest request, Consumer<byte[]> parts) {
+    var reply = service.call(request.content(), request.timeout(), parts);
+    return service.isBulk()
+        ? reply.thenApply(it -> it.isError() ? it : StatusReply.success(Bytes.wrap(it.getValue())))
+        : reply;
   }
 
   /**

@@ -30,6 +30,11 @@ public interface NodeService {
     return call(content, timeout);
   }
 
+  /** Whether the replies are bulk data, which other replies may overtake. It has no parts then. */
+  default boolean isBulk() {
+    return false;
+  }
+
   /** Whether nodes with unknown addresses may call this service, which then checks them itself. */
   default boolean acceptsNewcomers() {
     return false;

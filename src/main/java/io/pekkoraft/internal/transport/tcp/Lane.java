@@ -19,10 +19,14 @@ record Lane(Kind kind, String group) {
   static final Lane REQUESTS = new Lane(Kind.REQUESTS, "");
   static final Lane REPLIES = new Lane(Kind.REPLIES, "");
 
+  /** The files of a copy or a backup must not delay the replies to writes. */
+  static final Lane BULK_REPLIES = new Lane(Kind.BULK_REPLIES, "");
+
   enum Kind {
     CONTROL,
     REQUESTS,
     REPLIES,
+    BULK_REPLIES,
     LOG,
     SNAPSHOT
   }
@@ -42,8 +46,8 @@ record Lane(Kind kind, String group) {
     if (message instanceof Relayed relayed) {
       return of(relayed.message(), bytes);
     }
-    if (message instanceof Reply) {
-      return REPLIES;
+    if (message instanceof Reply reply) {
+      return reply.isBulk() ? BULK_REPLIES : REPLIES;
     }
     return message instanceof NodeRequest || message instanceof Ping && bytes > 0
         ? REQUESTS
