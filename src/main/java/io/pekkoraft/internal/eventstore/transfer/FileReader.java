@@ -1,0 +1,43 @@
+package io.pekkoraft.internal.eventstore.transfer;
+
+import io.pekkoraft.internal.common.util.Bytes;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.concurrent.CompletableFuture;
+
+/**
+ * Reads a file of another node from piece to piece. Several requests are in flight, so that both
+ * disks and the network work at the same time. Not thread-safe.
+ */
+public final class FileReader {
+  /** Together they have 2 MiB. */
+  private static final int MAX_IN_FLIGHT = 8;
+
+  private final long size;
+  private final Source source;
+  private final Deque<CompletableFuture<Bytes>> inFlight = new ArrayDeque<>();
+  private long nextOffset;
+
+  interface Source {
+    CompletableFuture<Bytes> read(long offset, int length);
+  }
+
+  FileReader(long fromOffset, long size, Source source) {
+    this.nextOffset = fromOffset;
+    this.size = size;
+    this.source = source;
+  }
+
+  /**
+   * The next piece; empty after the last. A file that has lost its end yields too few bytes. Call
+   * it when the previous piece has arrived.
+   */
+  public CompletableFuture<Bytes> next() {
+    while (inFlight.size() < MAX_IN_FLIGHT && nextOffset < size) {
+      var length = (int) Math.min(CheckpointService.READ_BYTES, size - nextOffset);
+      inFlight.add(source.read(nextOffset, length));
+      nextOffset += length;
+    }
+    return inFlight.isEmpty() ? CompletableFuture.completedFuture(Bytes.EMPTY) : inFlight.remove();
+  }
+}
