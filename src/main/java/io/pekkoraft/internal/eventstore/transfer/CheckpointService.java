@@ -42,10 +42,8 @@ public final class CheckpointService {
   /** A checkpoint for a backup is deleted when it has had no request for this long. */
   public static final Duration LEASE = CheckpointLeases.SHORT;
 
-  /** The holder first flushes the replica, and links all of its files. */
-  private static final Duration OPEN_TIMEOUT = Duration.ofSeconds(30);
-
-  private static final Duration TIMEOUT = Duration.ofSeconds(10);
+  /** To open a checkpoint, the holder flushes the replica, and links all of its files. */
+  static final Duration TIMEOUT = Duration.ofSeconds(60);
 
   private final Network network;
   private final Executor blocking;
@@ -141,16 +139,22 @@ public final class CheckpointService {
    * @param node that of {@code peer}; empty without a cluster
    */
   public CompletableFuture<RemoteCheckpoint> open(int group, PeerId peer, Optional<Address> node) {
-    return open(new Open(Placement.groupName(group), peer, Purpose.BACKUP, Optional.empty()), node);
+    var request = new Open(Placement.groupName(group), peer, Purpose.BACKUP, Optional.empty());
+    return open(request, node, TIMEOUT);
   }
 
-  CompletableFuture<RemoteCheckpoint> open(Open request, Optional<Address> node) {
-    return opening.call(node, request, OPEN_TIMEOUT).thenApply(manifest -> attach(manifest, node));
+  /**
+   * @param timeout of this request, and of each later one
+   */
+  CompletableFuture<RemoteCheckpoint> open(Open request, Optional<Address> node, Duration timeout) {
+    return opening
+        .call(node, request, timeout)
+        .thenApply(manifest -> new RemoteCheckpoint(manifest, node, timeout));
   }
 
   /** A checkpoint that was opened earlier, and may be gone. */
   RemoteCheckpoint attach(Checkpoint manifest, Optional<Address> node) {
-    return new RemoteCheckpoint(manifest, node);
+    return new RemoteCheckpoint(manifest, node, TIMEOUT);
   }
 
   /**
@@ -161,11 +165,13 @@ public final class CheckpointService {
     private final Checkpoint manifest;
     private final Handle handle;
     private final Optional<Address> node;
+    private final Duration timeout;
 
-    private RemoteCheckpoint(Checkpoint manifest, Optional<Address> node) {
+    private RemoteCheckpoint(Checkpoint manifest, Optional<Address> node, Duration timeout) {
       this.manifest = manifest;
       this.handle = Handle.of(manifest);
       this.node = node;
+      this.timeout = timeout;
     }
 
     public Checkpoint manifest() {
@@ -186,7 +192,7 @@ public final class CheckpointService {
           manifest.file(file).orElseThrow().size(),
           (offset, length) ->
               reading
-                  .call(node, new Read(handle, file, offset, length), TIMEOUT)
+                  .call(node, new Read(handle, file, offset, length), timeout)
                   .thenApply(Bytes::wrap));
     }
 
@@ -199,7 +205,7 @@ public final class CheckpointService {
      */
     public CompletableFuture<Backlog.Page> batchesAfter(BatchPosition after, int maxBytes) {
       return readingBatches
-          .call(node, new ReadBatches(handle, after, maxBytes), TIMEOUT)
+          .call(node, new ReadBatches(handle, after, maxBytes), timeout)
           .thenApply(page -> requireContinues(after, page));
     }
 
@@ -217,7 +223,7 @@ public final class CheckpointService {
      * and quarantines its replica if that still uses the file.
      */
     public CompletableFuture<?> reportMismatch(String file) {
-      return reporting.call(node, new Mismatch(handle, file), OPEN_TIMEOUT);
+      return reporting.call(node, new Mismatch(handle, file), TIMEOUT);
     }
 
     /** Keeps a checkpoint that is not being read for another {@link #LEASE}. */

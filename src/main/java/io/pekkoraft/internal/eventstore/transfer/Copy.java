@@ -1,4 +1,7 @@
 package io.pekkoraft.internal.eventstore.transfer;
+import java.util.concurrent.TimeoutException;
+import java.util.Collections;
+import java.util.List;
 
 import io.pekkoraft.PeerId;
 import io.pekkoraft.internal.common.util.Causes;
@@ -85,6 +88,10 @@ final class Copy {
   private long requestedNanos;
   private long pauseEndNanos;
   private boolean hasTurn;
+
+  /** Short at first, because the group may wait for this copy. It grows if that is too short. */
+  private Duration timeout = Duration.ofSeconds(3);
+
   private Optional<Failure> failure = Optional.empty();
 
   /** The checkpoint that was opened last, also before a restart. */
@@ -232,7 +239,7 @@ final class Copy {
 
   private CompletableFuture<RemoteCheckpoint> openAt(PeerId peer, Optional<Long> earlier) {
     var open = new Open(replica.group(), peer, Purpose.COPY, earlier);
-    return setup.checkpoints().open(open, setup.nodeOf().apply(peer));
+    return setup.checkpoints().open(open, setup.nodeOf().apply(peer), timeout);
   }
 
   private boolean hasLostPatience() {
@@ -367,6 +374,9 @@ final class Copy {
       LOG.warn("Replica {} tries again, because {}", replica.name(), reason);
     }
     noteFailure(reason);
+    if (Causes.unwrapped(cause) instanceof TimeoutException) {
+      timeout = Collections.min(List.of(timeout.multipliedBy(2), CheckpointService.TIMEOUT));
+    }
     state = State.WAITING;
     pull = Optional.empty();
     return pause(RETRY_DELAY);

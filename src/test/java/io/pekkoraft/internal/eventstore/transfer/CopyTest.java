@@ -67,7 +67,7 @@ class CopyTest {
 
   private RemoteCheckpoint openFirst(Checkpoint.Purpose purpose) {
     var request = new Open(CopyRig.GROUP, rig.first.peer, purpose, Optional.empty());
-    return rig.receiver.service.open(request, TestNetwork.nodeOf(rig.first.peer)).join();
+    return rig.receiver.service.open(request, TestNetwork.nodeOf(rig.first.peer), CheckpointService.TIMEOUT).join();
   }
 
   @Test
@@ -116,8 +116,7 @@ class CopyTest {
     rig.commit(rig.put(1, 10));
     rig.leader = rig.second;
     cutPower(rig.first);
-    disk(rig.receiver.peer).kill();
-    rig.receiver.start();
+    cutPower(rig.receiver);
     rig.stepUntil(() -> rig.receiver.lastBatch() > 0);
     cutPower(rig.receiver);
     rig.finish();
