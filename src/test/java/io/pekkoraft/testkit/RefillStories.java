@@ -1,0 +1,91 @@
+package io.pekkoraft.testkit;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.pekkoraft.internal.placement.Placement;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.function.Consumer;
+
+/**
+ * A host is refilled under load, and a fault strikes in the middle of its copy. The oracles of
+ * {@link Hosts#settle} require that each replica then has exactly the committed writes.
+ */
+final class RefillStories {
+  private static final String GROUP = Placement.groupName(0);
+
+  private final Hosts hosts;
+  private final Host source;
+  private final Host receiver;
+
+  private RefillStories(Hosts hosts) {
+    this.hosts = hosts;
+    this.source = hosts.lastLeaderOf(GROUP);
+    this.receiver = hosts.all().stream().filter(host -> host != source).findFirst().orElseThrow();
+  }
+
+  /** One refill for each fault. In each, the copy keeps its source. */
+  static void interrupted(long seed) {
+    List<Consumer<RefillStories>> faults =
+        List.of(
+            story -> story.source.transferLeaderships(),
+            story -> story.cutPower(story.source),
+            story -> story.cutPower(story.receiver),
+            story -> story.hosts.network().flipNextBulkReply());
+    Hosts.run(
+        seed,
+        3,
+        hosts -> {
+          hosts.settle();
+          var load = new EntityLoad(hosts);
+          load.start(Duration.ofMillis(200));
+          load.expectFaults();
+          hosts.runFor(Duration.ofSeconds(5));
+          faults.forEach(fault -> new RefillStories(hosts).refill(fault));
+          load.finish();
+        });
+  }
+
+  private void cutPower(Host host) {
+    host.losePower();
+    host.start();
+  }
+
+  private void refill(Consumer<RefillStories> fault) {
+    receiver.losePower();
+    SimulatedStore.on(receiver.disk()).lose();
+    var copies = receiver.copies();
+    var endDelay = hosts.network().disturb(receiver, Duration.ofMillis(50), 0);
+    receiver.start();
+    hosts.await("the copy has begun", () -> !filesOf(receiver, "/copy/").isEmpty());
+    var checkpoints = checkpoints();
+    fault.accept(this);
+    hosts.await("the copy is installed", () -> hasInstalledSince(copies));
+    assertThat(checkpoints()).isEqualTo(checkpoints).hasSize(1);
+    endDelay.run();
+    hosts.settle();
+    hosts.await(
+        "nothing of the copy is left",
+        () -> checkpoints().isEmpty() && filesOf(receiver, "/copy/").isEmpty());
+  }
+
+  private boolean hasInstalledSince(int copies) {
+    return receiver.copies() > copies;
+  }
+
+  /** The directories of the checkpoints on all hosts. */
+  private List<Path> checkpoints() {
+    return hosts.all().stream()
+        .flatMap(host -> filesOf(host, "/checkpoint-").stream())
+        .map(Path::getParent)
+        .distinct()
+        .toList();
+  }
+
+  private static List<Path> filesOf(Host host, String part) {
+    return SimulatedStore.on(host.disk()).files().allFiles().keySet().stream()
+        .filter(file -> file.toString().contains(part))
+        .toList();
+  }
+}
