@@ -103,8 +103,8 @@ public interface RaftStatus {
   boolean diskFull();
 
   /**
-   * How much the peer has received of its leader's snapshot, or of the files of a copy, from 0 to 1;
-   * 0 if there is none.
+   * How much the peer has received of its leader's snapshot, or of the files of a copy, from 0 to
+   * 1; 0 if there is none.
    */
   double snapshotProgress();
 

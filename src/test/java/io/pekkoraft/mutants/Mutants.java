@@ -40,6 +40,7 @@ final class Mutants {
             LeadershipMutants.all(),
             SnapshotMutants.all(),
             StoreMutants.all(),
+            CopyMutants.all(),
             PluginMutants.all(),
             OrderMutants.all(),
             RegroupingMutants.all(),

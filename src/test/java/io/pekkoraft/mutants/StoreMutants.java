@@ -12,7 +12,6 @@ final class StoreMutants {
   private static final String EVIDENCE =
       "own: no data is lost silently, or on one piece of evidence";
   private static final String HISTORY = "own: an offset of a discarded history is refused";
-  private static final String RESUME = "own: any leader can continue a copy";
   private static final String CHECKPOINT = "thesis §5.2";
 
   private StoreMutants() {}
@@ -40,14 +39,6 @@ final class StoreMutants {
                 "internal/eventstore/schema/Deletion.java",
                 "else if (head.exists())",
                 "else if (false)")),
-        mutant(
-            "only the leader keeps the batches for a copy",
-            RESUME,
-            Story.LONG_COPY,
-            edit(
-                "internal/raft/leader/LeaderSnapshots.java",
-                "outbox.sendNow(voter, new KeepChanges(state.id(), state.term(), after));",
-                "")),
         mutant(
             "a copy votes beside its source",
             EVIDENCE,
@@ -134,7 +125,7 @@ final class StoreMutants {
             CHECKPOINT,
             Story.LOST_STORES,
             edit(
-                "internal/eventstore/replica/CheckpointFormat.java",
+                "internal/eventstore/replica/FenceFormat.java",
                 "data.get().requireStored(fence);",
                 "")),
         mutant(

@@ -31,6 +31,7 @@ final class HostNetwork {
   private final Set<Cut> cuts = Collections.newSetFromMap(new IdentityHashMap<>());
   private final List<Disturbance> disturbances = new ArrayList<>();
   private final Map<Link, Long> lastArrivals = new HashMap<>();
+  private boolean flipsBulkReply;
 
   private record Link(PeerId from, PeerId to) {}
 
@@ -68,6 +69,11 @@ final class HostNetwork {
     var disturbance = new Disturbance(host.name(), maxDelay.toNanos(), errorRate);
     disturbances.add(disturbance);
     return () -> disturbances.remove(disturbance);
+  }
+
+  /** Flips a bit in the next piece of a file, as a faulty memory might. */
+  void flipNextBulkReply() {
+    flipsBulkReply = true;
   }
 
   void heal() {
@@ -124,6 +130,10 @@ final class HostNetwork {
       var receiver = endpoints.get(to);
       if (receiver == null || !isIntact(node, receiver.node)) {
         return;
+      }
+      if (flipsBulkReply && message instanceof NodeMessage.Reply reply && reply.isBulk()) {
+        reply.content()[reply.content().length - 1] ^= 1;
+        flipsBulkReply = false;
       }
       var delay = random.nextLong(MIN_DELAY_NANOS, MAX_DELAY_NANOS);
       for (var it : disturbances) {

@@ -26,6 +26,8 @@ import io.pekkoraft.internal.eventstore.replica.NodeStore;
 import io.pekkoraft.internal.eventstore.schema.WriteTime;
 import io.pekkoraft.internal.eventstore.scrub.Scrub;
 import io.pekkoraft.internal.eventstore.scrub.ScrubStatus;
+import io.pekkoraft.internal.eventstore.transfer.CheckpointService;
+import io.pekkoraft.internal.eventstore.transfer.Copies;
 import io.pekkoraft.internal.eventstore.transfer.ViewService;
 import io.pekkoraft.internal.eventstore.writer.EventWriters;
 import io.pekkoraft.internal.eventstore.writer.SweepSetup;
@@ -152,7 +154,14 @@ public final class Node implements Extension {
     system.systemActorOf(
         LeadershipLog.create(settings.groups()), "raft-leadership-log", RaftDispatchers.PEERS);
 
-    // 4. The peers.
+    // 4. The peers, and the copies that they request.
+    var store =
+        Placement.hasDataDir(system)
+            ? Optional.of(NodeStore.get(system))
+            : Optional.<NodeStore>empty();
+    var checkpoints =
+        new CheckpointService(system, CheckpointService.networkOf(placement.node()), store);
+    store.ifPresent(own -> Copies.start(system, own, checkpoints, placement::nodeOf));
     placement.start();
     if (placement instanceof ClusterPlacement started) {
       Downing.get(system).connect(started);

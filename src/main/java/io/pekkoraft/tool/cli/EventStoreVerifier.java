@@ -1,8 +1,8 @@
 package io.pekkoraft.tool.cli;
 
 import io.pekkoraft.internal.common.files.FormatMarker;
-import io.pekkoraft.internal.eventstore.replica.CheckpointFormat;
 import io.pekkoraft.internal.eventstore.replica.Fence;
+import io.pekkoraft.internal.eventstore.replica.FenceFormat;
 import io.pekkoraft.internal.eventstore.replica.StoredReplica;
 import io.pekkoraft.internal.eventstore.rocksdb.LocalFiles;
 import io.pekkoraft.internal.eventstore.rocksdb.StorageEngine;
@@ -77,7 +77,7 @@ final class EventStoreVerifier {
     try (var snapshot = SnapshotDirectory.open(snapshots, journal.snapshot().get().id())) {
       var in = new SnapshotInputStream(snapshot);
       SnapshotContent.skipHeader(in);
-      return CheckpointFormat.parse(in);
+      return FenceFormat.parse(in);
     }
   }
 }

@@ -42,6 +42,7 @@ public final class NodeStore implements Extension, AutoCloseable {
   private final Replica.Shared shared;
   private final SpaceReclaimer reclaimer;
   private final boolean isTemporary;
+  private volatile Copier copier = Copier.NONE;
 
   /** By name. A replica stays when its data is erased, because readers may refer to it. */
   private final Map<String, Replica> replicas = new ConcurrentSkipListMap<>();
@@ -97,6 +98,7 @@ public final class NodeStore implements Extension, AutoCloseable {
             environment,
             new StoreLimits(environment),
             new Quarantine(files, directory, environment),
+            () -> copier,
             this::noteDropped);
     this.reclaimer = new SpaceReclaimer(environment.spareBytes(), environment.clock()::nanoTime);
     this.isTemporary = isTemporary;
@@ -247,6 +249,11 @@ public final class NodeStore implements Extension, AutoCloseable {
    */
   public void keepBacklog(long maxBytes) {
     shared.limits().keepForArchive(maxBytes);
+  }
+
+  /** Call it before the peers start. */
+  public void copyWith(Copier newCopier) {
+    copier = newCopier;
   }
 
   /** See {@link Replica#position}. */

@@ -86,6 +86,7 @@ public final class Replica implements ReplicaStore {
       NodeStore.Environment environment,
       StoreLimits limits,
       Quarantine quarantine,
+      Supplier<Copier> copier,
       BiConsumer<Optional<PendingErasure>, Boolean> onDropped) {}
 
   Replica(String group, PeerId peer, Shared node) {
@@ -210,7 +211,8 @@ public final class Replica implements ReplicaStore {
 
   /** Begins a run of the peer. Does not block. */
   ReplicaBinding attach() {
-    var created = new ReplicaBinding(this, currentLatch(), node.environment().spareBytes());
+    var created =
+        new ReplicaBinding(this, currentLatch(), node.environment().spareBytes(), node.copier());
     waiters.stored(0); // A database that is opened again has lost its unflushed batches.
     binding = Optional.of(created);
     node.limits().add(name());

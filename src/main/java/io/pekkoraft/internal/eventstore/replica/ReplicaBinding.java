@@ -2,21 +2,20 @@ package io.pekkoraft.internal.eventstore.replica;
 
 import io.pekkoraft.PeerId;
 import io.pekkoraft.admin.GroupId;
-import io.pekkoraft.internal.common.util.Bytes;
 import io.pekkoraft.internal.raft.persistence.DiskState;
-import io.pekkoraft.internal.raft.rules.snapshot.CopyCursor;
-import java.io.IOException;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.LongSupplier;
+import java.util.function.Supplier;
 
 /**
  * Connects one run of a peer to the data of its replica. After a failure it refuses everything, so
- * that no checkpoint can cover a batch that was lost.
+ * that no snapshot can cover a batch that was lost.
  */
 final class ReplicaBinding implements DiskState {
   private final Replica replica;
   private final LongSupplier spareBytes;
+  private final Supplier<Copier> copier;
 
   /** Fails when the replica may have lost writes. */
   private final FailureLatch database;
@@ -28,13 +27,18 @@ final class ReplicaBinding implements DiskState {
   private volatile Optional<Listener> listener = Optional.empty();
   private volatile Set<PeerId> fullVoters = Set.of();
   private volatile boolean stopped;
-  private volatile boolean hasMissedData;
+
+  /** The last batch of the latest snapshot that the data was behind; 0 if there was none. */
+  private volatile long missedBatch;
+
   private volatile Optional<String> divergence = Optional.empty();
 
   /** Whether the log has reached the stored batch, with the same digest. */
   private volatile boolean matchesLog;
 
-  ReplicaBinding(Replica replica, FailureLatch database, LongSupplier spareBytes) {
+  ReplicaBinding(
+      Replica replica, FailureLatch database, LongSupplier spareBytes, Supplier<Copier> copier) {
+    this.copier = copier;
     this.replica = replica;
     this.database = database;
     this.spareBytes = spareBytes;
@@ -195,7 +199,7 @@ final class ReplicaBinding implements DiskState {
         : Optional.of(BatchPosition.of(group.value(), stored().fence()));
   }
 
-  // Checkpoints and copies.
+  // Snapshots and copies.
 
   @Override
   public void flush() {
@@ -204,51 +208,37 @@ final class ReplicaBinding implements DiskState {
     requireWorking(); // A batch that this run has refused is not in the flush.
   }
 
-  /** Whether this run has found less data than its checkpoint promises. */
+  /** Whether this run has found less data than its snapshot promises. */
   boolean hasMissedData() {
-    return hasMissedData;
+    return missedBatch > 0;
   }
 
-  /** Checks the promise of a checkpoint. */
-  void requireStored(Fence checkpoint) throws IOException {
+  /** Checks the promise of a snapshot. */
+  void requireStored(Fence snapshot) throws Behind {
     var stored = stored();
-    compareDigests(checkpoint, stored);
-    if (stored.lastBatch() < checkpoint.lastBatch()) {
-      hasMissedData = true;
-      throw new IOException(
+    compareDigests(snapshot, stored);
+    if (stored.lastBatch() < snapshot.lastBatch()) {
+      missedBatch = snapshot.lastBatch();
+      throw new Behind(
           "The event store has lost data: "
               + replica.name()
               + " ends at batch "
               + stored.lastBatch()
-              + ", but its checkpoint includes batch "
-              + checkpoint.lastBatch()
+              + ", but its snapshot includes batch "
+              + snapshot.lastBatch()
               + ".");
     }
   }
 
   @Override
-  public void keepChanges(long after) {}
-
-  @Override
-  public Bytes readPart(Bytes checkpoint, Optional<CopyCursor> cursor, int newBytes) {
-    throw new StoreException("A replica is not copied in parts.");
+  public void requestCopy(PeerId leader) {
+    copier.get().request(replica, leader, missedBatch);
   }
 
   @Override
-  public void readAhead(int newBytes) {}
-
-  @Override
-  public Copy storePart(Bytes content) {
-    throw new StoreException("A replica is not copied in parts.");
+  public Optional<CopyProgress> copyProgress() {
+    return copier.get().progressOf(replica);
   }
-
-  @Override
-  public boolean admitCopy(long bytes, long nowNanos) {
-    return true;
-  }
-
-  @Override
-  public void copyEnded() {}
 
   // Disk space.
 

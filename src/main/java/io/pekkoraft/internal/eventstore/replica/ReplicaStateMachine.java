@@ -94,6 +94,6 @@ public final class ReplicaStateMachine extends MovableStateMachine<Fence> {
 
   @Override
   public SnapshotFormat<Fence> snapshotFormat(Serialization serialization) {
-    return new CheckpointFormat(() -> data);
+    return new FenceFormat(() -> data);
   }
 }

@@ -128,6 +128,7 @@ public final class UnfinishedCopy {
       }
       files.sync(unfinished);
       files.rename(unfinished, directory.resolve(finalName(file)));
+      files.sync(directory);
       return true;
     }
   }

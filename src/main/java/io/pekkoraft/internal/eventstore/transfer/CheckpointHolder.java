@@ -9,9 +9,9 @@ import io.pekkoraft.internal.eventstore.replica.Mutations;
 import io.pekkoraft.internal.eventstore.replica.NodeStore;
 import io.pekkoraft.internal.eventstore.replica.Replica;
 import io.pekkoraft.internal.eventstore.rocksdb.StoredFile;
+import java.time.Duration;
 import java.util.Optional;
 import java.util.function.BiConsumer;
-import java.time.Duration;
 import java.util.zip.CRC32C;
 
 /**

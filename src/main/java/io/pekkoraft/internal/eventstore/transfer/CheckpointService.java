@@ -33,7 +33,8 @@ import org.apache.pekko.actor.typed.ActorSystem;
 /**
  * Opens checkpoints on any node, and serves those of this node. Copies and backups both read
  * through it: first the files of a checkpoint, and then the batches that its replica has applied
- * since. Each request names all that it needs, so it can be repeated. Thread-safe, and never blocks.
+ * since. Each request names all that it needs, so it can be repeated. Thread-safe, and never
+ * blocks.
  */
 public final class CheckpointService {
   /** The most bytes of a file that one request reads. */

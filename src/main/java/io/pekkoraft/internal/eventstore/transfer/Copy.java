@@ -1,7 +1,4 @@
 package io.pekkoraft.internal.eventstore.transfer;
-import java.util.concurrent.TimeoutException;
-import java.util.Collections;
-import java.util.List;
 
 import io.pekkoraft.PeerId;
 import io.pekkoraft.internal.common.util.Causes;
@@ -18,8 +15,11 @@ import io.pekkoraft.internal.eventstore.transfer.CheckpointHolder.Open;
 import io.pekkoraft.internal.eventstore.transfer.CheckpointService.RemoteCheckpoint;
 import io.pekkoraft.internal.raft.persistence.DiskState.CopyProgress;
 import java.time.Duration;
+import java.util.Collections;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeoutException;
 import java.util.function.Function;
 import org.apache.pekko.actor.Address;
 import org.slf4j.Logger;
@@ -42,7 +42,9 @@ final class Copy {
   /** The copy ends when its peer has not needed it for this long. */
   static final Duration LINGER = Duration.ofSeconds(5);
 
-  /** The shortest wait for a source that fails. A longer failure is a problem, and ends the turn. */
+  /**
+   * The shortest wait for a source that fails. A longer failure is a problem, and ends the turn.
+   */
   static final Duration MIN_PATIENCE = Duration.ofSeconds(5);
 
   /** The copy waits for a source about as long as it would take to fetch its files again. */

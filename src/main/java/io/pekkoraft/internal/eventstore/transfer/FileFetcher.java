@@ -9,7 +9,9 @@ import java.util.Deque;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
-/** Fetches the files that an unfinished copy lacks, one after the other. Useless after a failure. */
+/**
+ * Fetches the files that an unfinished copy lacks, one after the other. Useless after a failure.
+ */
 final class FileFetcher {
   private final RemoteCheckpoint source;
   private final UnfinishedCopy target;
@@ -70,15 +72,15 @@ final class FileFetcher {
     try {
       return sink.append(content);
     } catch (IllegalArgumentException wrongChecksum) {
-    var name = missing.element().name();
-    source.reportMismatch(name);
-    throw new IllegalStateException(
-        "the file "
-            + name
-            + " from peer "
-            + source.manifest().peer()
-            + " has a wrong checksum. If this repeats, check the disks and the memory of both"
-            + " nodes");
+      var name = missing.element().name();
+      source.reportMismatch(name);
+      throw new IllegalStateException(
+          "the file "
+              + name
+              + " from peer "
+              + source.manifest().peer()
+              + " has a wrong checksum. If this repeats, check the disks and the memory of both"
+              + " nodes");
     }
   }
 }

@@ -1,5 +1,4 @@
 package io.pekkoraft.internal.raft.leader;
-import io.pekkoraft.internal.raft.rules.snapshot.SnapshotAck.Decision;
 
 import io.pekkoraft.LogIndex;
 import io.pekkoraft.PeerId;
@@ -14,6 +13,7 @@ import io.pekkoraft.internal.raft.protocol.PeerMessage.InstallSnapshotReply;
 import io.pekkoraft.internal.raft.protocol.SnapshotProgress.ChunkNotRead;
 import io.pekkoraft.internal.raft.protocol.SnapshotProgress.ChunkRead;
 import io.pekkoraft.internal.raft.protocol.SnapshotProgress.ReadResult;
+import io.pekkoraft.internal.raft.rules.snapshot.SnapshotAck.Decision;
 import io.pekkoraft.internal.raft.rules.snapshot.SnapshotChunk;
 import io.pekkoraft.internal.raft.rules.snapshot.SnapshotMeta;
 import io.pekkoraft.internal.raft.rules.snapshot.SnapshotSender;

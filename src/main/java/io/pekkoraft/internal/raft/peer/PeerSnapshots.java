@@ -150,9 +150,8 @@ public final class PeerSnapshots {
   }
 
   /**
-   * Frees the heap of applied entries without a snapshot, which would flush the data. The
-   * base must not pass a snapshot that is being taken, because the journal records it with that
-   * snapshot.
+   * Frees the heap of applied entries without a snapshot, which would flush the data. The base must
+   * not pass a snapshot that is being taken, because the journal records it with that snapshot.
    */
   void unloadApplied() {
     if (!taking && context.diskState().isPresent()) {

@@ -41,10 +41,7 @@ public record SnapshotWorkers(
             "snapshot-writer",
             dispatcher);
     var reader =
-        context.spawn(
-            SnapshotReader.create(storage, self.narrow()),
-            "snapshot-reader",
-            dispatcher);
+        context.spawn(SnapshotReader.create(storage, self.narrow()), "snapshot-reader", dispatcher);
     context.watch(writer);
     context.watch(reader);
     return new SnapshotWorkers(writer, reader, cancellationFlag);

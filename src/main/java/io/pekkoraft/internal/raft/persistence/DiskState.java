@@ -1,8 +1,8 @@
 package io.pekkoraft.internal.raft.persistence;
-import java.io.IOException;
 
 import io.pekkoraft.PeerId;
 import io.pekkoraft.admin.GroupId;
+import java.io.IOException;
 import java.util.Optional;
 import java.util.Set;
 

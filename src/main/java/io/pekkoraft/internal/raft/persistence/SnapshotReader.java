@@ -48,8 +48,7 @@ public final class SnapshotReader extends AbstractBehavior<SnapshotReader.Comman
   }
 
   public static Behavior<Command> create(
-      Supplier<SnapshotStorage> storage,
-      ActorRef<SelfMessage> peer) {
+      Supplier<SnapshotStorage> storage, ActorRef<SelfMessage> peer) {
     return Behaviors.setup(context -> new SnapshotReader(context, storage, peer));
   }
 

@@ -1,5 +1,4 @@
 package io.pekkoraft.internal.raft.persistence;
-import io.pekkoraft.internal.raft.protocol.SnapshotProgress.DataBehind;
 
 import io.pekkoraft.LogIndex;
 import io.pekkoraft.SnapshotFormat;
@@ -8,6 +7,7 @@ import io.pekkoraft.internal.common.util.Bytes;
 import io.pekkoraft.internal.common.util.Causes;
 import io.pekkoraft.internal.raft.protocol.SelfMessage;
 import io.pekkoraft.internal.raft.protocol.SnapshotProgress.Appended;
+import io.pekkoraft.internal.raft.protocol.SnapshotProgress.DataBehind;
 import io.pekkoraft.internal.raft.protocol.SnapshotProgress.Digested;
 import io.pekkoraft.internal.raft.protocol.SnapshotProgress.Loaded;
 import io.pekkoraft.internal.raft.protocol.SnapshotProgress.NotLoaded;

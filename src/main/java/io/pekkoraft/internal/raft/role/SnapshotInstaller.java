@@ -1,6 +1,4 @@
 package io.pekkoraft.internal.raft.role;
-import io.pekkoraft.internal.raft.protocol.SnapshotProgress.DataBehind;
-import io.pekkoraft.internal.raft.persistence.DiskState.CopyProgress;
 
 import io.pekkoraft.PeerId;
 import io.pekkoraft.admin.LogPosition;
@@ -10,10 +8,12 @@ import io.pekkoraft.internal.raft.peer.PeerContext;
 import io.pekkoraft.internal.raft.peer.PeerSnapshots;
 import io.pekkoraft.internal.raft.peer.PeerState;
 import io.pekkoraft.internal.raft.persistence.DiskState;
+import io.pekkoraft.internal.raft.persistence.DiskState.CopyProgress;
 import io.pekkoraft.internal.raft.persistence.SnapshotWriter;
 import io.pekkoraft.internal.raft.protocol.PeerMessage.InstallSnapshot;
 import io.pekkoraft.internal.raft.protocol.PeerMessage.InstallSnapshotReply;
 import io.pekkoraft.internal.raft.protocol.SnapshotProgress.Appended;
+import io.pekkoraft.internal.raft.protocol.SnapshotProgress.DataBehind;
 import io.pekkoraft.internal.raft.protocol.SnapshotProgress.NotReceived;
 import io.pekkoraft.internal.raft.protocol.SnapshotProgress.Opened;
 import io.pekkoraft.internal.raft.protocol.SnapshotProgress.ReceiveResult;
@@ -28,8 +28,8 @@ import java.util.Optional;
 /**
  * Receives a leader's snapshot chunk by chunk into a file and installs it in one step (§7).
  *
- * <p>If the state machine has its data on disk, the snapshot is tiny, and can be installed only when
- * that data is as new. Until then the follower requests a copy, and postpones each offer.
+ * <p>If the state machine has its data on disk, the snapshot is tiny, and can be installed only
+ * when that data is as new. Until then the follower requests a copy, and postpones each offer.
  */
 final class SnapshotInstaller {
   private final PeerContext context;

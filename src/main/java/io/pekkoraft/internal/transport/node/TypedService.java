@@ -1,11 +1,11 @@
 package io.pekkoraft.internal.transport.node;
-import io.pekkoraft.internal.transport.request.NodeService;
 
 import io.pekkoraft.RaftException.ChangeRefused;
 import io.pekkoraft.internal.common.util.Bytes;
 import io.pekkoraft.internal.common.util.Causes;
 import io.pekkoraft.internal.common.util.SystemClock;
 import io.pekkoraft.internal.raft.serialization.RaftCbor;
+import io.pekkoraft.internal.transport.request.NodeService;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -16,8 +16,8 @@ import org.apache.pekko.pattern.StatusReply;
 
 /**
  * One kind of request that each node both answers and sends. Request and reply travel as CBOR, with
- * the logical clock. It is for administration: a write can't afford a timer of its own.
- * A reply of the type {@code byte[]} is bulk data, and travels as it is. Thread-safe.
+ * the logical clock. It is for administration: a write can't afford a timer of its own. A reply of
+ * the type {@code byte[]} is bulk data, and travels as it is. Thread-safe.
  *
  * @param <Q> the request
  * @param <R> the reply

@@ -1,5 +1,4 @@
 package io.pekkoraft.internal.transport.request;
-import io.pekkoraft.internal.transport.NodeMessage;
 
 import com.fasterxml.jackson.annotation.JsonTypeInfo;
 import com.fasterxml.jackson.core.JsonGenerator;
@@ -31,6 +30,7 @@ import io.pekkoraft.internal.common.values.RaftStatusValue;
 import io.pekkoraft.internal.raft.protocol.NotificationPage;
 import io.pekkoraft.internal.raft.serialization.PekkoCommandCodec;
 import io.pekkoraft.internal.raft.serialization.RaftCbor;
+import io.pekkoraft.internal.transport.NodeMessage;
 import io.pekkoraft.protocol.ClientMessage;
 import io.pekkoraft.protocol.ClientMessage.Propose;
 import io.pekkoraft.protocol.ClientMessage.ProposeOnce;
@@ -144,8 +144,8 @@ public final class ClientMessageFormat {
   // Replies.
 
   /**
-   * @param reply a {@link StatusReply}, an {@link Explanation} or a {@link RaftStatus}. A result
-   *     of {@link Bytes} is bulk data, which is not encoded, and is read as an array
+   * @param reply a {@link StatusReply}, an {@link Explanation} or a {@link RaftStatus}. A result of
+   *     {@link Bytes} is bulk data, which is not encoded, and is read as an array
    * @throws IllegalArgumentException when the result can't be serialized
    */
   public byte[] writeReply(Object reply) {

@@ -1,5 +1,4 @@
 package io.pekkoraft.internal.transport.request;
-import io.pekkoraft.internal.common.util.Bytes;
 
 import io.pekkoraft.RaftException;
 import io.pekkoraft.RaftException.CommandRefused;
@@ -9,6 +8,7 @@ import io.pekkoraft.RaftException.Overloaded;
 import io.pekkoraft.RaftException.ResultLost;
 import io.pekkoraft.admin.GroupId;
 import io.pekkoraft.internal.common.util.Ask;
+import io.pekkoraft.internal.common.util.Bytes;
 import io.pekkoraft.internal.common.util.Causes;
 import io.pekkoraft.internal.common.util.SettingsReader;
 import io.pekkoraft.internal.transport.LocalPeers;

@@ -52,7 +52,7 @@ class StoreSimulationTest {
   }
 
   @Test
-  @DisplayName("a checkpoint and the log after it restore what a crash has lost")
+  @DisplayName("a snapshot and the log after it restore what a crash has lost")
   void crashes() {
     StoreStories.crashesAfterCheckpoints(1);
   }
@@ -163,26 +163,38 @@ class StoreSimulationTest {
 
   @Test
   @DisplayName(
-      "a copy ends under writes that far exceed the kept log, and resumes after its leader, its"
+      "a copy ends under writes that far exceed the kept log, and resumes after its source, its"
           + " connection and its receiver have failed")
   void longCopy() {
     LongStream.rangeClosed(1, Seeds.count(3)).forEach(StoreStories::longCopy);
   }
 
   @Test
-  @DisplayName("a copy is exact although its receiver's disk fails after ingestions")
+  @DisplayName("a copy is exact although its receiver's disk fails at any write")
   void interruptedCopy() {
     LongStream.rangeClosed(1, Seeds.count(2)).forEach(StoreStories::interruptedCopy);
   }
 
   @Test
-  @DisplayName("a copy that is ahead of the only possible leader waits, and then begins again")
-  void copyAheadOfLeader() {
-    StoreStories.copyAheadOfLeader(1);
+  @DisplayName("a leader offers its newest snapshot during a copy")
+  void movingOffer() {
+    StoreStories.movingOffer(1);
   }
 
   @Test
-  @DisplayName("a replica whose store is behind its checkpoint gets a copy")
+  @DisplayName("a follower that has installed a snapshot keeps the copied batches in a power cut")
+  void crashAfterCopy() {
+    StoreStories.crashAfterCopy(1);
+  }
+
+  @Test
+  @DisplayName("a group that needs its follower goes on when the source of the copy is lost")
+  void lostSource() {
+    LongStream.rangeClosed(1, Seeds.count(2)).forEach(StoreStories::lostSource);
+  }
+
+  @Test
+  @DisplayName("a replica whose store is behind its snapshot gets a copy")
   void lostStores() {
     StoreStories.lostStores(1);
   }
@@ -242,7 +254,7 @@ class StoreSimulationTest {
 
   @Test
   @DisplayName(
-      "applied entries leave the heap without a checkpoint, and a follower and a restart still find"
+      "applied entries leave the heap without a snapshot, and a follower and a restart still find"
           + " them")
   void appliedEntriesLeaveHeap() {
     StoreStories.run(

@@ -3,10 +3,11 @@ package io.pekkoraft.internal.eventstore.replica;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.pekkoraft.Command;
+import io.pekkoraft.LogIndex;
 import io.pekkoraft.PeerId;
-import io.pekkoraft.internal.common.util.Ask;
 import io.pekkoraft.internal.eventstore.replica.ReplicaCommand.Batch;
 import io.pekkoraft.internal.eventstore.replica.ReplicaCommand.Claim;
+import io.pekkoraft.internal.eventstore.transfer.SimulatedCopies;
 import io.pekkoraft.testkit.Chaos;
 import io.pekkoraft.testkit.Cluster;
 import io.pekkoraft.testkit.PeerProcess;
@@ -22,6 +23,7 @@ import java.util.SplittableRandom;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiConsumer;
+import java.util.function.BooleanSupplier;
 
 /** Simulated groups on the event store. Every view of every replica must match a model. */
 public final class StoreStories {
@@ -31,9 +33,12 @@ public final class StoreStories {
   private static final String UNLOADING =
       "\nsnapshots { max-size = 64 KiB, max-log-size = 512 KiB }";
 
+  private static final long FILLED_BYTES = 100 * (8 << 10);
+
   private final Cluster cluster;
   private final SplittableRandom random;
   private final Map<PeerId, PeerProcess> processes = new TreeMap<>();
+  private final SimulatedCopies copies = new SimulatedCopies();
   private final List<Seen> views = new ArrayList<>();
 
   private record Seen(long lastBatch, Map<Byte, Long> content) {}
@@ -66,7 +71,11 @@ public final class StoreStories {
   private StoreStories(Cluster cluster) {
     this.cluster = cluster;
     this.random = cluster.random();
-    cluster.runInEachProcess(process -> processes.put(process.peer(), process));
+    cluster.runInEachProcess(
+        process -> {
+          processes.put(process.peer(), process);
+          copies.start(process);
+        });
   }
 
   static void run(long seed, String settings, BiConsumer<Cluster, StoreStories> story) {
@@ -119,7 +128,7 @@ public final class StoreStories {
         });
   }
 
-  /** Each node in turn loses its event store, but keeps its journal and its checkpoint. */
+  /** Each node in turn loses its event store, but keeps its journal and its snapshot. */
   public static void lostStores(long seed) {
     run(
         seed,
@@ -135,44 +144,69 @@ public final class StoreStories {
         });
   }
 
-  /**
-   * A follower needs a copy of many parts, while writes go on and faults interrupt it. The
-   * follower's position must never go back, except to its last flush when it crashes.
-   */
-  public static void longCopy(long seed) {
+  /** A follower needs a slow copy, during which the writes far exceed the log that is kept. */
+  private static void runCopy(long seed, BiConsumer<StoreStories, PeerId> ofFollower) {
     run(
         seed,
-        SHORT_LOG + ", snapshots { pin-size = 64 KiB, chunk-size = 2 KiB, window-size = 2 KiB }",
+        SHORT_LOG + ", snapshots.pin-size = 64 KiB",
         (cluster, story) -> {
           var follower = cluster.others(cluster.awaitLeader()).get(0);
           cluster.crash(follower);
           story.fill();
           cluster.runFor(Duration.ofSeconds(3));
-          cluster.start(follower);
           story.slowLinksTo(follower);
-          story.writeUntilCopied(follower, 0, 30);
+          ofFollower.accept(story, follower);
+        });
+  }
 
-          var leader = cluster.awaitLeader();
-          cluster.crash(leader);
-          // Without the follower there is no quorum for writes, but one for an election.
-          cluster.await("the next leader continues", () -> story.hasCopied(follower, 30, 35));
-          cluster.start(leader);
-          story.writeUntilCopied(follower, 35, 45);
+  /** Faults interrupt a copy, which goes on from one checkpoint, and fetches few files twice. */
+  public static void longCopy(long seed) {
+    runCopy(seed, StoreStories::longCopy);
+  }
 
-          cluster.others(follower).forEach(cluster::crash);
-          cluster.others(follower).forEach(cluster::start);
-          story.writeUntilCopied(follower, 45, 60);
+  private void longCopy(PeerId follower) {
+    cluster.start(follower);
+    writeUntilCopied(follower, 0.2);
+    var source = cluster.awaitLeader();
+    cluster.crash(source);
+    // Without the follower there is no quorum for writes, but one for an election.
+    cluster.awaitLeader();
+    cluster.start(source);
+    writeUntilCopied(follower, 0.35);
+    cluster.others(follower).forEach(cluster::crash);
+    cluster.others(follower).forEach(cluster::start);
+    writeUntilCopied(follower, 0.5);
+    cluster.isolate(follower);
+    writeRandomKeys(100);
+    cluster.heal();
+    slowLinksTo(follower);
+    copies.network().flipNextPiece();
+    writeUntilCopied(follower, 0.65);
+    cluster.crash(follower);
+    writeRandomKeys(20);
+    cluster.start(follower);
+    writeUntil("the follower is on the log", () -> cluster.applied(follower).size() > 100);
+    assertThat(copies.network().checkpoints()).isOne();
+    assertThat(copies.network().fileBytes()).isLessThan(2 * FILLED_BYTES);
+  }
 
-          cluster.isolate(follower);
-          story.writeRandomKeys(100);
-          cluster.heal();
-          story.slowLinksTo(follower);
-          story.writeUntilCopied(follower, 60, 80);
-
-          cluster.crash(follower);
-          story.writeRandomKeys(20);
+  /** A leader must not keep the log of a whole copy, nor make its follower replay that. */
+  public static void movingOffer(long seed) {
+    runCopy(
+        seed,
+        (story, follower) -> {
+          var cluster = story.cluster;
           cluster.start(follower);
-          story.writeUntilCopied(follower, 40, Integer.MAX_VALUE);
+          story.writeUntilCopied(follower, 0.8);
+          var applied = cluster.status(cluster.awaitLeader()).orElseThrow().lastApplied();
+          var installed = new ArrayList<LogIndex>();
+          story.writeUntil(
+              "a snapshot is installed",
+              () -> {
+                var index = cluster.status(follower).orElseThrow().lastApplied();
+                return index.value() > 50 && installed.add(index);
+              });
+          assertThat(installed.get(0).value()).isGreaterThan(applied.value() - 20);
         });
   }
 
@@ -181,66 +215,74 @@ public final class StoreStories {
    * and put again.
    */
   public static void interruptedCopy(long seed) {
-    run(
+    runCopy(seed, StoreStories::interruptedCopy);
+  }
+
+  private void interruptedCopy(PeerId follower) {
+    var disk = SimulatedStore.on(cluster.disk(follower));
+    for (var cut = 0; cut < 4; cut++) {
+      cluster.start(follower);
+      disk.failAfter(random.nextInt(100));
+      for (var i = 0; i < 10; i++) {
+        writeAnyKeys();
+        cluster.runFor(Duration.ofMillis(150));
+      }
+      cluster.crash(follower);
+    }
+    disk.failAfter(Long.MAX_VALUE);
+    cluster.start(follower);
+    for (var i = 0; i < 30; i++) {
+      writeAnyKeys();
+      cluster.runFor(Duration.ofMillis(100));
+    }
+  }
+
+  /** A follower has all its data from a copy, and no log, when the power of all peers fails. */
+  public static void crashAfterCopy(long seed) {
+    runCopy(
         seed,
-        SHORT_LOG + ", snapshots { pin-size = 64 KiB, chunk-size = 2 KiB, window-size = 2 KiB }",
-        (cluster, story) -> {
-          var follower = cluster.others(cluster.awaitLeader()).get(0);
-          cluster.crash(follower);
-          story.fill();
-          cluster.runFor(Duration.ofSeconds(3));
-          story.slowLinksTo(follower);
-          for (var cut = 0; cut < 3; cut++) {
-            cluster.start(follower);
-            SimulatedStore.on(cluster.disk(follower)).failAfter(story.random.nextInt(60));
-            for (var i = 0; i < 10; i++) {
-              story.writeAnyKeys();
-              cluster.runFor(Duration.ofMillis(150));
-            }
-            cluster.crash(follower);
-          }
-          SimulatedStore.on(cluster.disk(follower)).failAfter(Long.MAX_VALUE);
+        (story, follower) -> {
+          var cluster = story.cluster;
           cluster.start(follower);
-          for (var i = 0; i < 30; i++) {
-            story.writeAnyKeys();
-            cluster.runFor(Duration.ofMillis(100));
-          }
+          story.writeUntil("the installation", () -> cluster.applied(follower).size() > 100);
+          cluster.runFor(Duration.ofMillis(50));
+          cluster.peers().forEach(cluster::crash);
+          cluster.start(follower);
+          cluster.runFor(Duration.ofMillis(100));
+          assertThat(cluster.status(follower).orElseThrow().lastApplied().value()).isPositive();
         });
   }
 
-  /** The next leader has applied less than the copy has, and can't commit without the follower. */
-  public static void copyAheadOfLeader(long seed) {
-    run(
+  /**
+   * The source is lost for good, and the next leader can't commit without the follower. With an odd
+   * seed, the follower has just switched to data that is newer than what that leader has applied.
+   */
+  public static void lostSource(long seed) {
+    runCopy(
         seed,
-        SHORT_LOG + ", snapshots { pin-size = 64 KiB, chunk-size = 2 KiB, window-size = 2 KiB }",
-        (cluster, story) -> {
+        (story, follower) -> {
+          var cluster = story.cluster;
           var leader = cluster.awaitLeader();
-          var follower = cluster.others(leader).get(0);
-          var successor = cluster.others(leader).get(1);
-          cluster.crash(follower);
-          story.fill();
-          cluster.runFor(Duration.ofSeconds(3));
-          cluster.start(follower);
-          story.slowLinksTo(follower);
-          story.writeUntilCopied(follower, 0, 30);
+          var successor =
+              cluster.others(leader).stream().filter(it -> !it.equals(follower)).findFirst().get();
           story.writeRandomKeys(1);
           cluster.crash(successor); // Before it learns of the commit.
-          // Two parts were under way before that batch.
-          cluster.await("the copy has that batch", () -> story.hasCopied(follower, 30, 35));
-
+          cluster.start(follower);
+          cluster.await(
+              "the copy",
+              () ->
+                  seed % 2 == 1
+                      ? story.replica(follower).whenStored(100).isDone()
+                      : story.hasCopied(follower, 0.5));
           cluster.crash(leader);
           cluster.start(successor);
-          cluster.runFor(Duration.ofSeconds(30));
-          assertThat(story.hasCopied(follower, 35, 40)).as("continued at once").isFalse();
-
-          cluster.runFor(Duration.ofMinutes(1));
-          assertThat(story.hasCopied(follower, 0, Integer.MAX_VALUE)).as("copied").isTrue();
+          cluster.runFor(Duration.ofSeconds(20));
           story.writeRandomKeys(1);
           cluster.start(leader);
         });
   }
 
-  /** Stores keys of 8 KiB, each of which fills a part. */
+  /** Stores 100 keys of 8 KiB. */
   private void fill() {
     var fence = commit(new Claim());
     for (var key = 0; key < 100; key++) {
@@ -273,25 +315,24 @@ public final class StoreStories {
   }
 
   private void slowLinksTo(PeerId peer) {
-    cluster.others(peer).forEach(it -> cluster.network().slow(it, peer, Duration.ofMillis(10)));
+    cluster.others(peer).forEach(it -> cluster.network().slow(it, peer, Duration.ofMillis(60)));
   }
 
-  private void writeUntilCopied(PeerId peer, int atLeast, int key) {
+  private void writeUntilCopied(PeerId peer, double fraction) {
+    writeUntil("a copied fraction of " + fraction, () -> hasCopied(peer, fraction));
+  }
+
+  private void writeUntil(String goal, BooleanSupplier isReached) {
     var deadline = cluster.time().plusSeconds(30);
-    while (!hasCopied(peer, atLeast, key)) {
-      assertThat(cluster.time()).as("the time of the copy").isLessThan(deadline);
+    while (!isReached.getAsBoolean()) {
+      assertThat(cluster.time()).as(goal).isLessThan(deadline);
       writeRandomKeys(1);
       cluster.runFor(Duration.ofMillis(10));
     }
   }
 
-  /** Whether a peer's copy has reached a key. It must not have gone back before {@code atLeast}. */
-  private boolean hasCopied(PeerId peer, int atLeast, int key) {
-    if (replica(peer).whenStored(100).isDone()) {
-      assertThat(key).as("the end of the copy").isEqualTo(Integer.MAX_VALUE);
-      return true;
-    }
-    return false;
+  private boolean hasCopied(PeerId peer, double fraction) {
+    return cluster.status(peer).filter(it -> it.snapshotProgress() >= fraction).isPresent();
   }
 
   private Command<?> randomCommand(int number) {
@@ -328,10 +369,6 @@ public final class StoreStories {
     for (var i = 0; i < batches; i++) {
       fence = commit(batch(fence.epoch(), fence.lastBatch() + 1, 100));
     }
-  }
-
-  long nanoTime(PeerId peer) {
-    return Ask.in(processes.get(peer).system()).nanoTime();
   }
 
   NodeStore store(PeerId peer) {

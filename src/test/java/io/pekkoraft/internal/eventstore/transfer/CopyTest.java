@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.pekkoraft.PeerId;
+import io.pekkoraft.Slow;
 import io.pekkoraft.admin.GroupId;
 import io.pekkoraft.internal.common.clock.ClockReading;
 import io.pekkoraft.internal.eventstore.replica.Backlog;
@@ -28,6 +29,7 @@ import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
 /** The copy of a replica between simulated disks, without Raft. */
+@Slow
 class CopyTest {
   private static final int TABLES = 6;
   private static final int TABLE_BYTES = 300 << 10;
@@ -67,7 +69,10 @@ class CopyTest {
 
   private RemoteCheckpoint openFirst(Checkpoint.Purpose purpose) {
     var request = new Open(CopyRig.GROUP, rig.first.peer, purpose, Optional.empty());
-    return rig.receiver.service.open(request, TestNetwork.nodeOf(rig.first.peer), CheckpointService.TIMEOUT).join();
+    return rig.receiver
+        .service
+        .open(request, TestNetwork.nodeOf(rig.first.peer), CheckpointService.TIMEOUT)
+        .join();
   }
 
   @Test
@@ -174,6 +179,7 @@ class CopyTest {
       isComplete = writesLeft >= 0;
       cutPower(rig.receiver);
       assertThat(rig.receiver.digest()).as("after %d writes", writes).isIn(old, rig.first.digest());
+      rig.idle(CheckpointService.LEASE.plusSeconds(1)); // It may have forgotten its checkpoint.
       rig.commit(rig.put(1, 10));
       rig.finish();
     }
@@ -210,7 +216,9 @@ class CopyTest {
     rig.stepUntil(() -> rig.network.checkpoints() > 0);
     rig.fill(2, 10); // The eighth flush compacts.
     var tables =
-        disk(rig.first.peer).allFiles().keySet().stream().filter(it -> it.endsWith("4.sst")).toList();
+        disk(rig.first.peer).allFiles().keySet().stream()
+            .filter(it -> it.endsWith("4.sst"))
+            .toList();
     assertThat(tables).hasSize(1);
     disk(rig.first.peer).flipBit(tables.get(0), 80_000);
     rig.finish();
@@ -365,7 +373,8 @@ class CopyTest {
       used.reader(file, 0).next().join();
     }
     assertThat(rig.first.replica().checkpointIds()).containsExactly(used.manifest().id());
-    assertThatThrownBy(() -> unused.reader(file, 0).next().join()).hasMessageContaining("no longer");
+    assertThatThrownBy(() -> unused.reader(file, 0).next().join())
+        .hasMessageContaining("no longer");
   }
 
   @Test

@@ -29,7 +29,8 @@ public final class SimulatedCopies {
             return SystemClock.of(system).orTimeout(call(process, to, answer), timeout);
           }
         };
-    var service = new CheckpointService(system, network.join(process.peer(), link), Optional.of(store));
+    var service =
+        new CheckpointService(system, network.join(process.peer(), link), Optional.of(store));
     Copies.start(system, store, service, TestNetwork::nodeOf);
   }
 

@@ -40,7 +40,8 @@ public final class TestNetwork {
       @Override
       public <Q, R> Endpoint<Q, R> serve(
           String name, Class<Q> request, Class<R> reply, Function<Q, CompletionStage<R>> handler) {
-        handlers.put(peer + name, bytes -> handler.apply(RaftCbor.read(Bytes.wrap(bytes), request)));
+        handlers.put(
+            peer + name, bytes -> handler.apply(RaftCbor.read(Bytes.wrap(bytes), request)));
         return (node, content, timeout) -> {
           var to = PeerId.of(node.orElseThrow().system());
           return link.carry(to, () -> answer(to + name, content, reply), timeout);

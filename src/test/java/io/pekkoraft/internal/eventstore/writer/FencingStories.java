@@ -33,6 +33,7 @@ import io.pekkoraft.internal.eventstore.client.EventTransport;
 import io.pekkoraft.internal.eventstore.client.ListAttempt;
 import io.pekkoraft.internal.eventstore.client.WriterClient;
 import io.pekkoraft.internal.eventstore.replica.ReplicaCommand.Batch;
+import io.pekkoraft.internal.eventstore.transfer.SimulatedCopies;
 import io.pekkoraft.internal.group.GroupPeers;
 import io.pekkoraft.internal.group.client.ClientSetup;
 import io.pekkoraft.internal.group.client.PeerTransport;
@@ -262,7 +263,12 @@ public final class FencingStories {
     this.cluster = cluster;
     this.random = cluster.random();
     this.peers = List.copyOf(cluster.peers());
-    cluster.runInEachProcess(process -> processes.put(process.peer(), new Process(process)));
+    var copies = new SimulatedCopies();
+    cluster.runInEachProcess(
+        process -> {
+          copies.start(process);
+          processes.put(process.peer(), new Process(process));
+        });
   }
 
   /** Two virtual minutes of faults and evictions. The log is short, so followers need copies. */

@@ -12,17 +12,20 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.function.Supplier;
 
-/** A checkpoint holds only the fence. Reading it checks that the store has the fence's batches. */
-public final class CheckpointFormat implements SnapshotFormat<Fence> {
+/**
+ * The snapshot of an event group holds only the fence. Reading it checks that the replica has the
+ * fence's batches.
+ */
+public final class FenceFormat implements SnapshotFormat<Fence> {
   private static final byte[] MAGIC = "pekko-raft checkpoint 1".getBytes(UTF_8);
 
   private final Supplier<ReplicaBinding> data;
 
-  CheckpointFormat(Supplier<ReplicaBinding> data) {
+  FenceFormat(Supplier<ReplicaBinding> data) {
     this.data = data;
   }
 
-  /** The fence in the state of a snapshot; empty if the snapshot is not a checkpoint. */
+  /** The fence in the state of a snapshot; empty if it is not that of an event group. */
   public static Optional<Fence> parse(InputStream in) throws IOException {
     return Arrays.equals(in.readNBytes(MAGIC.length), MAGIC)
         ? Optional.of(Fence.decode(ByteBuffer.wrap(in.readAllBytes())))
@@ -32,9 +35,7 @@ public final class CheckpointFormat implements SnapshotFormat<Fence> {
   private static Fence require(InputStream in) throws IOException {
     return parse(in)
         .orElseThrow(
-            () ->
-                new IOException(
-                    "The snapshot is not a checkpoint of this version of the event store."));
+            () -> new IOException("The snapshot is not that of an event group of this version."));
   }
 
   @Override

@@ -1,0 +1,89 @@
+package io.pekkoraft.mutants;
+
+import static io.pekkoraft.mutants.Mutant.edit;
+import static io.pekkoraft.mutants.Mutant.mutant;
+
+import java.util.stream.Stream;
+
+/** Mutants (deliberate mistakes) in the copy of a replica from another node. */
+final class CopyMutants {
+  private static final String EXACT = "own: a copy has exactly the data of its source";
+  private static final String RESUME = "own: a copy survives an election and a restart";
+  private static final String BOUNDED = "own: a copy holds nothing for longer than it needs it";
+  private static final String COPY = "internal/eventstore/transfer/Copy.java";
+  private static final String HOLDER = "internal/eventstore/transfer/CheckpointHolder.java";
+  private static final String UNFINISHED = "internal/eventstore/replica/UnfinishedCopy.java";
+
+  private CopyMutants() {}
+
+  static Stream<Mutant> all() {
+    return Stream.of(
+        mutant(
+            "a copied file is used without its checksum",
+            EXACT,
+            Story.COPIES,
+            edit(UNFINISHED, "checksum.value() != file.checksum()", "false")),
+        mutant(
+            "a copied file is not synced",
+            EXACT,
+            Story.COPIES,
+            edit(UNFINISHED, "files.sync(unfinished);", "")),
+        mutant(
+            "a copy resumes by the names of its files",
+            EXACT,
+            Story.COPIES,
+            edit(
+                UNFINISHED,
+                "file.name() + \".\" + file.size() + \".\" + Integer.toHexString(file.checksum())",
+                "file.name()")),
+        mutant(
+            "a copy keeps a checkpoint whose batches continue another history",
+            EXACT,
+            Story.COPIES,
+            edit(
+                "internal/eventstore/transfer/CheckpointService.java",
+                "after.after(page.batches()).digest() != page.digest()",
+                "false")),
+        mutant(
+            "a source keeps a table that a copy has found damaged",
+            EXACT,
+            Story.COPIES,
+            edit(HOLDER, "replicaOf(handle).verify(file);", "")),
+        mutant(
+            "a snapshot is installed before the copied batches are durable",
+            "thesis §5.2",
+            Story.CRASH_AFTER_COPY,
+            edit("internal/raft/persistence/SnapshotWriter.java", "diskState.get().flush();", "")),
+        mutant(
+            "a copy begins again with each new leader",
+            RESUME,
+            Story.LONG_COPY,
+            edit(COPY, "var former = earlier.get().peer();", "var former = leader;")),
+        mutant(
+            "a copy waits forever for a lost source",
+            RESUME,
+            Story.COPIES,
+            edit(COPY, "hasLostPatience() && !former.equals(leader)", "false")),
+        mutant(
+            "a source hides that it has not retained its batches",
+            RESUME,
+            Story.COPIES,
+            edit(HOLDER, "lastBatch > request.after().batch()", "false")),
+        mutant(
+            "a leader goes on offering the snapshot with which a copy began",
+            BOUNDED,
+            Story.MOVING_OFFER,
+            edit(
+                "internal/raft/leader/LeaderSnapshots.java",
+                "copying.forEach(this::offerNewest);",
+                "")),
+        mutant(
+            "a checkpoint outlives its lease",
+            BOUNDED,
+            Story.COPIES,
+            edit(
+                "internal/eventstore/transfer/CheckpointLeases.java",
+                "replica.deleteCheckpoint(checkpoint.id());",
+                "")));
+  }
+}
