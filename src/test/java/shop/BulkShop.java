@@ -194,7 +194,7 @@ public final class BulkShop extends AllDirectives {
   private boolean scrub() {
     if (scrubPass.isDone() && !scrubPass.join()) {
       var scrub = Node.get(system).scrub().orElseThrow();
-      scrubPass = CompletableFuture.supplyAsync(() -> scrub.runPass(size -> {}));
+      scrubPass = scrub.runPass().toCompletableFuture();
     }
     return scrubPass.getNow(false);
   }

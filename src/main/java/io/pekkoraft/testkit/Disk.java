@@ -220,6 +220,10 @@ public final class Disk {
     return !inProgress.isEmpty();
   }
 
+  List<String> persistenceIds() {
+    return List.copyOf(synced.keySet());
+  }
+
   List<Record> records(String persistenceId) {
     return Collections.unmodifiableList(synced.getOrDefault(persistenceId, List.of()));
   }

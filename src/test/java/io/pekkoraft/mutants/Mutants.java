@@ -49,6 +49,7 @@ final class Mutants {
             LockMutants.all(),
             JournalMutants.all(),
             DeletionMutants.all(),
+            UpkeepMutants.all(),
             MoveMutants.all(),
             DowningMutants.all(),
             FoundingMutants.all(),

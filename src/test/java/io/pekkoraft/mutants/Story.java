@@ -15,6 +15,7 @@ import io.pekkoraft.testkit.NotificationChaos;
 import io.pekkoraft.testkit.NotificationStories;
 import io.pekkoraft.testkit.TimerChaos;
 import io.pekkoraft.testkit.TimerStories;
+import io.pekkoraft.testkit.UpkeepStories;
 import io.pekkoraft.testkit.VersionStories;
 import io.pekkoraft.testkit.ViewStories;
 import java.time.Duration;
@@ -130,6 +131,17 @@ enum Story implements LongFunction<String> {
   SWITCHOVER(1, new UnitTests("plugin.view.SwitchoverTest")),
   LEDGERS(12, seed -> LedgerChaos.run(seed)),
   SECOND_RELEASE(5, LedgerStories::secondRelease),
+  UNREAD_DAMAGE(3, UpkeepStories::flippedBit),
+  DIVERGENCE(1, UpkeepStories::divergence),
+  BUSY_SCRUB(3, UpkeepStories::busyScrub),
+  LAST_COPIES(1, UpkeepStories::lastCopies),
+  QUARANTINE_WATCH(1, new UnitTests("eventstore.scrub.QuarantineWatchTest")),
+  FOLLOWER_IS_DOWN(1, UpkeepStories::followerIsDown),
+  ERASED_CHECKPOINTS(1, UpkeepStories::checkpoints),
+  OPEN_VIEW(1, UpkeepStories::openView),
+  ABANDONED_COPY(1, UpkeepStories::abandonedCopy),
+  MOVED_REPLICA(1, UpkeepStories::movedReplica),
+  REQUEST_AND_COPY(1, UpkeepStories::requestAndCopy),
   LONG_PAUSE(2, LedgerStories::longPause),
   ENTITY_REPAIR(1, new UnitTests("eventstore.schema.RepairRulesTest")),
   FEEDS(1, new UnitTests("eventstore.schema.FeedScanTest")),

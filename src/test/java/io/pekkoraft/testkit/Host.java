@@ -76,6 +76,7 @@ final class Host {
   private Address address;
   private Volume volume;
   private Node process;
+  private final Set<String> damagedGroups = new TreeSet<>();
   private int starts;
   private int copies;
   private PekkoClusterModel cluster;
@@ -219,11 +220,18 @@ final class Host {
         && !event.group().equals(PlacementTable.GROUP)) {
       copies++;
     }
-    if (event instanceof RaftEvent.PeerFailed && !disk().hasFailedWriteBy(process)
+    if (event instanceof RaftEvent.PeerFailed
+            && !disk().hasFailedWriteBy(process)
+            && !damagedGroups.contains(event.group())
         || event instanceof RaftEvent.StateDiverged) {
       hosts.fail(this + " " + text);
     }
     return Behaviors.same();
+  }
+
+  /** From now on, its peer of this group may fail. That of a sound replica fails the run. */
+  void expectDamageOf(String group) {
+    damagedGroups.add(group);
   }
 
   /** Writes a table of version 0 to the disk of this stopped host. */

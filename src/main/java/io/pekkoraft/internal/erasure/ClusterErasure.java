@@ -63,11 +63,7 @@ public final class ClusterErasure {
     this.own = own;
     this.service =
         new TypedService<>(
-            placement.node(),
-            "raft-erasure/3",
-            Call.class,
-            Progress.class,
-            call -> CompletableFuture.completedStage(answer(call)));
+            placement.node(), "raft-erasure/3", Call.class, Progress.class, this::answer);
   }
 
   public CompletionStage<ErasureReport> begin(ErasureRequest request) {
@@ -129,18 +125,21 @@ public final class ClusterErasure {
                 " ", "", " A running node erases by itself; repeat this call to be sure."));
   }
 
-  private Progress answer(Call call) {
-    if (call.begins()) {
-      own.ifPresent(
-          it -> it.request(call.id(), new ProjectionWait(call.entity(), call.isForced())));
+  private CompletionStage<Progress> answer(Call call) {
+    if (own.isEmpty()) {
+      return CompletableFuture.completedStage(Progress.ERASED);
     }
-    return own.map(it -> it.progress(call.id())).orElse(Progress.ERASED);
+    return call.begins()
+        ? own.get().request(call.id(), new ProjectionWait(call.entity(), call.isForced()))
+        : own.get().progress(call.id());
   }
 
   private CompletionStage<ErasureReport> askAll(Call call) {
     if (placement.operations().isEmpty()) {
-      return CompletableFuture.completedStage(
-          new ErasureReport(List.of(new NodeProgress("local", answer(call)))));
+      return service
+          .call(Optional.empty(), call, TIMEOUT)
+          .exceptionally(failure -> SILENT)
+          .thenApply(own -> new ErasureReport(List.of(new NodeProgress("local", own))));
     }
     return placement
         .operations()

@@ -1,127 +1,217 @@
 package io.pekkoraft.internal.erasure;
 
-import io.pekkoraft.LogIndex;
-import io.pekkoraft.internal.common.util.Waiter;
-import io.pekkoraft.internal.eventstore.EventRequest.Describe;
-import io.pekkoraft.internal.eventstore.client.EventClient;
-import io.pekkoraft.internal.eventstore.replica.NodeStore;
+import io.pekkoraft.internal.common.util.Job.Next;
+import io.pekkoraft.internal.erasure.ErasureSchedule.Patience;
+import io.pekkoraft.internal.eventstore.replica.Checkpoint;
+import io.pekkoraft.internal.eventstore.replica.Replica;
+import io.pekkoraft.internal.eventstore.replica.StoreException;
 import io.pekkoraft.internal.raft.wal.WalExtension;
 import java.io.IOException;
-import java.time.Duration;
-import java.util.HashMap;
-import java.util.HashSet;
+import java.io.UncheckedIOException;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
-import org.apache.pekko.actor.typed.ActorSystem;
+import org.apache.pekko.Done;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
- * Removes all data that was deleted before the pass began from the files of this node. It visits
- * each place that may still have such data:
- *
- * <ol>
- *   <li>It waits until the local replicas have applied the deletions completely.
- *   <li>It has the quarantine emptied, where the files of a damaged RocksDB are kept.
- *   <li>It has each peer discard its Raft log, and then rewrites the files of the WAL.
- *   <li>It has RocksDB compact the replicas that have had deletions.
- *   <li>Only then does it remove the store's note that an erasure is pending. So a pass may fail or
- *       crash anywhere, and is then repeated.
- * </ol>
- *
- * @param keepLogsFor is asked repeatedly, because the answer changes as the deadline nears
+ * Removes all data that was deleted before the pass began from the files of this node. Its states
+ * visit each place that may still have such data. Only at the end does it remove the marks that say
+ * that an erasure is pending. So the node may crash anywhere, and then repeats the pass.
  */
-record ErasurePass(
-    ActorSystem<?> system, EventClient client, Waiter waiter, Supplier<KeepLogsFor> keepLogsFor) {
-  /**
-   * The lagging followers for which a pass waits before it discards a log. Any other one then needs
-   * a copy of its whole replica.
-   */
-  enum KeepLogsFor {
-    ALL_FOLLOWERS,
-    RUNNING_FOLLOWERS,
-    NONE
-  }
+final class ErasurePass {
+  private static final Logger LOG = LoggerFactory.getLogger(Erasure.class);
 
-  /** Blocks. */
-  void run() throws IOException {
-    var store = NodeStore.get(system);
-    LocalPeer.allOf(system).forEach(this::awaitDeletions);
-    emptyQuarantine(store);
-    if (store.pendingErasure().isPresent()) {
-      var erasure = store.beginErasure();
-      discardLogs();
-      WalExtension.eraseDeleted(system);
-      erasure.rewrite(waiter);
-      erasure.end();
+  /** In their order. The text is for the operator. */
+  private enum State {
+    /** See {@link ReplicaPass}. */
+    ERASING_REPLICAS("It rewrites its files."),
+
+    /** The files of the WAL still have the records that the peers have discarded. */
+    REWRITING_WAL("It rewrites its WAL."),
+
+    /** The position of the scrub is a key, which may be that of a deleted row. */
+    SAVING_SCRUB_POSITION("It waits for its disk."),
+
+    /** A checkpoint has links to the files that RocksDB has replaced. */
+    ENDING_CHECKPOINTS("It waits for a backup, or a copy to another node, to end."),
+
+    EMPTYING_QUARANTINE("It waits for its damaged replicas to be refilled.");
+
+    private final String activity;
+
+    State(String activity) {
+      this.activity = activity;
     }
-    emptyQuarantine(store); // An engine may have been moved aside before it was rewritten.
   }
 
-  private void emptyQuarantine(NodeStore store) {
-    var quarantine = store.quarantine();
-    waiter.until(
-        "its damaged event store to be refilled",
-        () -> {
-          quarantine.release("An erasure");
-          return quarantine.entries().isEmpty();
-        });
-  }
+  private final ErasingNode node;
 
-  /**
-   * A large deletion hides its data at once, but removes the keys over many batches. Waits for
-   * those.
-   */
-  private void awaitDeletions(LocalPeer peer) {
-    var ids = new HashSet<>(peer.unswept());
-    waiter.until(
-        "a large deletion in " + peer.group(),
-        () -> {
-          ids.retainAll(peer.unswept());
-          // A writer that has failed to start resumes its deletions only with the next request.
-          ids.stream()
-              .findAny()
-              .ifPresent(id -> client.ask(new Describe(id), Duration.ofSeconds(5)));
-          return ids.isEmpty();
-        });
+  /** The marks of the replicas that were dropped before this pass. */
+  private final List<String> dropped;
+
+  private final Map<LocalPeer, ReplicaPass> replicas = new LinkedHashMap<>();
+  private final List<OldCheckpoint> checkpoints = new ArrayList<>();
+  private State state = State.ERASING_REPLICAS;
+
+  /** What the state has begun, and waits for. */
+  private Optional<CompletableFuture<?>> awaited = Optional.empty();
+
+  private record OldCheckpoint(Replica replica, long id) {}
+
+  ErasurePass(ErasingNode node) {
+    this.node = node;
+    this.dropped = node.store().dropped().marks();
+    LocalPeer.allOf(node)
+        .forEach(peer -> replicas.put(peer, new ReplicaPass(node, peer, !dropped.isEmpty())));
   }
 
   /**
-   * Returns when the WAL has deleted each record that the peers have written so far. Under load, a
-   * peer must discard its log several times, because one record may hold both old and newer
-   * entries.
+   * Names the databases and unfinished copies of a node. A pass covers only those that the node had
+   * when it began.
    */
-  private void discardLogs() {
-    // After a copy, the log may still have to bring payloads that the data no longer has.
-    var applied = new HashMap<LocalPeer, LogIndex>();
-    LocalPeer.allOf(system).forEach(peer -> applied.put(peer, peer.catchUp().index()));
-    applied.forEach((peer, index) -> waiter.until("its disk", () -> peer.isDurable(index)));
-    var before = WalExtension.stored(system);
-    waiter.until(
-        "checkpoints, and for followers that are behind",
-        () -> {
-          var now = WalExtension.stored(system);
-          applied
-              .entrySet()
-              .removeIf(
-                  peer -> {
-                    var id = peer.getKey().persistenceId();
-                    // Another journal plugin does not show what it has deleted.
-                    return before.containsKey(id) && now.containsKey(id)
-                        ? now.get(id).first() > before.get(id).last()
-                        : discard(peer.getKey(), peer.getValue());
-                  });
-          applied.replaceAll(
-              (peer, index) -> discard(peer, index) ? peer.catchUp().index() : index);
-          return applied.isEmpty();
-        });
-  }
-
-  /** Returns false if the log is kept for a follower. */
-  private boolean discard(LocalPeer peer, LogIndex through) {
-    var awaited = keepLogsFor.get();
-    if (awaited != KeepLogsFor.NONE
-        && peer.isNeededByOthers(through, awaited == KeepLogsFor.ALL_FOLLOWERS)) {
-      return false;
+  static Set<String> holdings(ErasingNode node) {
+    var names = new TreeSet<String>();
+    for (var peer : LocalPeer.allOf(node)) {
+      var replica = peer.replica();
+      names.add(replica.name() + " " + replica.generation());
+      replica.unfinishedCopy().map(Checkpoint::id).ifPresent(id -> names.add("copy " + id));
     }
-    peer.discardLog(through);
-    return true;
+    return names;
+  }
+
+  /** A sentence for the operator that says what the pass does or waits for. */
+  String activity() {
+    return replicas.values().stream()
+        .filter(it -> !it.isDone())
+        .map(ReplicaPass::activity)
+        .findFirst()
+        .orElse(state.activity);
+  }
+
+  /**
+   * @return {@code IDLE} if it waits, and should look again after a pause
+   * @throws RuntimeException if the step has failed; it may be repeated
+   */
+  Next step(Patience patience) {
+    return switch (state) {
+      case ERASING_REPLICAS -> eraseReplicas(patience);
+      case REWRITING_WAL -> await(() -> node.inBackground(this::rewriteWal), this::afterWal);
+      case SAVING_SCRUB_POSITION -> await(node.scrub()::savePosition, this::afterScrubPosition);
+      case ENDING_CHECKPOINTS -> endCheckpoints(patience);
+      case EMPTYING_QUARANTINE -> emptyQuarantine();
+    };
+  }
+
+  private Next enter(State next) {
+    state = next;
+    return Next.NOW;
+  }
+
+  /** Begins some work unless it runs already, and goes on when it has succeeded. */
+  private Next await(Supplier<CompletionStage<?>> begin, Supplier<Next> then) {
+    var work = awaited.orElseGet(() -> begin.get().toCompletableFuture());
+    awaited = Optional.<CompletableFuture<?>>of(work).filter(it -> !it.isDone());
+    if (awaited.isPresent()) {
+      return Next.when(work);
+    }
+    work.join();
+    return then.get();
+  }
+
+  private Next eraseReplicas(Patience patience) {
+    return await(() -> askReplicas(patience), this::advanceReplicas);
+  }
+
+  private CompletionStage<?> askReplicas(Patience patience) {
+    // A replica that has left the node meanwhile has left a mark for the next pass.
+    replicas.keySet().retainAll(LocalPeer.allOf(node));
+    var answers = new ArrayList<CompletableFuture<?>>();
+    for (var replica : replicas.values()) {
+      var mayRewrite = replicas.values().stream().noneMatch(ReplicaPass::isRewriting);
+      answers.add(replica.ask(patience, mayRewrite));
+    }
+    return CompletableFuture.allOf(answers.toArray(CompletableFuture<?>[]::new))
+        .exceptionally(seenByItsReplica -> null);
+  }
+
+  private Next advanceReplicas() {
+    var hasAdvanced = false;
+    for (var replica : replicas.values()) {
+      hasAdvanced |= replica.advance();
+    }
+    if (!replicas.values().stream().allMatch(ReplicaPass::isDone)) {
+      return hasAdvanced ? Next.NOW : Next.IDLE;
+    }
+    var hasErased =
+        !dropped.isEmpty() || replicas.values().stream().anyMatch(ReplicaPass::hasErased);
+    return enter(hasErased ? State.REWRITING_WAL : State.EMPTYING_QUARANTINE);
+  }
+
+  private Done rewriteWal() {
+    try {
+      WalExtension.eraseDeleted(node.system());
+      return Done.done();
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+
+  private Next afterWal() {
+    return enter(State.SAVING_SCRUB_POSITION);
+  }
+
+  private Next afterScrubPosition() {
+    for (var replica : node.store().replicas()) {
+      replica.checkpointIds().forEach(id -> checkpoints.add(new OldCheckpoint(replica, id)));
+    }
+    return enter(State.ENDING_CHECKPOINTS);
+  }
+
+  private Next endCheckpoints(Patience patience) {
+    if (patience == Patience.NONE) {
+      checkpoints.forEach(it -> deleteCheckpoint(it.replica(), it.id()));
+    }
+    checkpoints.removeIf(it -> !it.replica().checkpointIds().contains(it.id()));
+    return checkpoints.isEmpty() ? enter(State.EMPTYING_QUARANTINE) : Next.IDLE;
+  }
+
+  /** The copy or backup that reads it fails, and begins again. */
+  static void deleteCheckpoint(Replica replica, long id) {
+    if (replica.checkpointIds().contains(id)) {
+      LOG.warn(
+          "A copy or a backup of {} has to begin again, because it holds deleted data whose"
+              + " deadline is near. If this repeats, raise pekko-raft.event-store.erase-within.",
+          replica.name());
+      replica.deleteCheckpoint(id);
+    }
+  }
+
+  /** The scrub deletes the files, but only when their group has a quorum of sound replicas. */
+  private Next emptyQuarantine() {
+    var quarantine = node.store().quarantine();
+    quarantine.release("An erasure");
+    if (!quarantine.entries().isEmpty()) {
+      return Next.IDLE;
+    }
+    replicas.values().forEach(ErasurePass::end);
+    node.store().dropped().clear(dropped);
+    return Next.END;
+  }
+
+  private static void end(ReplicaPass replica) {
+    try {
+      replica.end();
+    } catch (StoreException e) {
+      LOG.debug("A replica has failed, and keeps its mark for the next pass.", e);
+    }
   }
 }

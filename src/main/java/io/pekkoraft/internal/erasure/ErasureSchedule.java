@@ -2,7 +2,6 @@ package io.pekkoraft.internal.erasure;
 
 import com.typesafe.config.Config;
 import io.pekkoraft.internal.common.util.SettingsReader;
-import io.pekkoraft.internal.erasure.ErasurePass.KeepLogsFor;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Collections;
@@ -14,7 +13,7 @@ import java.util.List;
  * <pre>
  * day 0      the oldest deletion; later ones gather, so that they share a pass
  * day 3.5    events no longer wait for projections; the pass begins, but waits for followers that still need the Raft log
- * day 5.25   it no longer waits for followers
+ * day 5.25   it no longer waits for followers, and ends the copies and backups that hold it up
  * day 7      the erasure is overdue, which raises an alert
  * </pre>
  *
@@ -25,6 +24,18 @@ record ErasureSchedule(Duration eraseWithin) {
 
   /** Even an urgent erasure waits this long, so that nodes that start together can catch up. */
   private static final Duration GRACE = Duration.ofMinutes(5);
+
+  /**
+   * The lagging followers for which a pass waits before it discards a log. Any other one then needs
+   * a copy of its whole replica.
+   */
+  enum Patience {
+    ALL_FOLLOWERS,
+    RUNNING_FOLLOWERS,
+
+    /** The deadline is near, so the pass also ends the copies and backups that hold it up. */
+    NONE
+  }
 
   ErasureSchedule {
     if (eraseWithin.toSeconds() < 1) {
@@ -77,12 +88,17 @@ record ErasureSchedule(Duration eraseWithin) {
   /**
    * Which followers a pass still waits for. A requested one does not wait for those that are down.
    */
-  KeepLogsFor keepLogsFor(Instant deletedAt, Instant passBegan, boolean isRequested, Instant now) {
+  Patience patience(Instant deletedAt, Instant passBegan, boolean isRequested, Instant now) {
     if (now.isAfter(deletedAt.plus(eraseWithin.dividedBy(4).multipliedBy(3)))
         && now.isAfter(passBegan.plus(grace()))) {
-      return KeepLogsFor.NONE;
+      return Patience.NONE;
     }
-    return isRequested ? KeepLogsFor.RUNNING_FOLLOWERS : KeepLogsFor.ALL_FOLLOWERS;
+    return isRequested ? Patience.RUNNING_FOLLOWERS : Patience.ALL_FOLLOWERS;
+  }
+
+  /** Whether an unfinished copy has stood still for so long that a pass may delete it. */
+  boolean isStalled(Instant lastProgress, Instant now) {
+    return now.isAfter(lastProgress.plus(grace().dividedBy(4)));
   }
 
   Duration overdue(Instant deletedAt, Instant now) {

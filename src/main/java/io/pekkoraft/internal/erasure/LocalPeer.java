@@ -5,8 +5,9 @@ import io.pekkoraft.LogIndex;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.ReadConsistency;
 import io.pekkoraft.internal.common.util.GroupLayout;
+import io.pekkoraft.internal.common.util.Stages;
 import io.pekkoraft.internal.eventstore.replica.Fence;
-import io.pekkoraft.internal.eventstore.replica.NodeStore;
+import io.pekkoraft.internal.eventstore.replica.Replica;
 import io.pekkoraft.internal.eventstore.replica.ReplicaCommand;
 import io.pekkoraft.internal.eventstore.schema.WriterHandover;
 import io.pekkoraft.internal.group.GroupPeers;
@@ -14,45 +15,56 @@ import io.pekkoraft.internal.group.PeerRegistry;
 import io.pekkoraft.internal.placement.Placement;
 import io.pekkoraft.internal.raft.persistence.PeerPersistence;
 import io.pekkoraft.internal.raft.protocol.SelfMessage;
+import io.pekkoraft.internal.raft.wal.StoredEvents;
 import io.pekkoraft.internal.raft.wal.WalExtension;
 import io.pekkoraft.protocol.ClientMessage;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletionStage;
 import java.util.stream.Stream;
-import org.apache.pekko.actor.typed.ActorSystem;
 
-/**
- * What an erasure asks of one replica on this node. The methods block, and throw if its peer does
- * not serve.
- */
-record LocalPeer(ActorSystem<?> system, String group, PeerId id) {
+/** What an erasure asks of one peer on this node. The results fail if the peer does not serve. */
+record LocalPeer(ErasingNode node, String group, PeerId id) {
   private static final Duration TIMEOUT = Duration.ofSeconds(5);
 
-  /** The replicas that have a log or data here, whether or not their peers run. */
-  static List<LocalPeer> allOf(ActorSystem<?> system) {
+  /** The peers of event groups that run here, or have a log or data here. */
+  static List<LocalPeer> allOf(ErasingNode node) {
     var prefix = PeerPersistence.ID_PREFIX;
     var withLog =
-        WalExtension.stored(system).keySet().stream()
+        WalExtension.stored(node.system()).keySet().stream()
             .filter(id -> id.startsWith(prefix))
             .map(id -> id.substring(prefix.length()));
-    return Stream.concat(withLog, NodeStore.get(system).replicaNames().stream())
+    var registry = PeerRegistry.get(node.system());
+    var running =
+        node.store().replicas().stream()
+            .filter(replica -> registry.find(replica.group(), replica.peer()).isPresent())
+            .map(Replica::name);
+    return Stream.of(withLog, running, node.store().replicaNames().stream())
+        .flatMap(names -> names)
         .distinct()
         .map(name -> name.split("/"))
         .filter(name -> GroupLayout.numberIn(name[0], Placement.GROUP_PREFIX).isPresent())
-        .map(name -> new LocalPeer(system, name[0], PeerId.of(name[1])))
+        .map(name -> new LocalPeer(node, name[0], PeerId.of(name[1])))
         .toList();
   }
 
+  Replica replica() {
+    return node.store().replica(group, id);
+  }
+
   private GroupPeers peers() {
-    return new GroupPeers(system, group, PeerId.setOf());
+    return new GroupPeers(node.system(), group, PeerId.setOf());
   }
 
-  String persistenceId() {
-    return PeerPersistence.persistenceId(group, id);
+  /** Its records in the WAL. Empty with another journal plugin, which does not show them. */
+  Optional<StoredEvents> records() {
+    var persistenceId = PeerPersistence.persistenceId(group, id);
+    return Optional.ofNullable(WalExtension.stored(node.system()).get(persistenceId));
   }
 
-  /** Returns when the peer has applied all that its group has committed. */
-  IndexedResult<Fence> catchUp() {
+  /** Completes when the peer has applied all that its group has committed. */
+  CompletionStage<IndexedResult<Fence>> catchUp() {
     return peers()
         .<IndexedResult<Fence>>ask(
             id,
@@ -63,39 +75,39 @@ record LocalPeer(ActorSystem<?> system, String group, PeerId id) {
         .exceptionally(
             failure -> {
               throw unavailable();
-            })
-        .toCompletableFuture()
-        .join();
+            });
   }
 
   /** The ids whose deleted data is hidden, but still has keys. */
-  List<String> unswept() {
-    return NodeStore.get(system)
-        .replica(group, id)
-        .read(catchUp().result().lastBatch(), WriterHandover::read)
-        .toCompletableFuture()
-        .join()
-        .unswept();
+  CompletionStage<List<String>> unswept() {
+    return catchUp()
+        .thenCompose(fence -> replica().read(fence.result().lastBatch(), WriterHandover::read))
+        .thenApply(WriterHandover::unswept);
   }
 
-  boolean isDurable(LogIndex index) {
-    return GroupPeers.inspect(system, group, id, 0, TIMEOUT)
-        .toCompletableFuture()
-        .join()
-        .orElseThrow(this::unavailable)
-        .durableIndex()
-        .isAtLeast(index);
+  CompletionStage<Boolean> isDurable(LogIndex index) {
+    return GroupPeers.inspect(node.system(), group, id, 0, TIMEOUT)
+        .thenApply(
+            details -> details.orElseThrow(this::unavailable).durableIndex().isAtLeast(index));
   }
 
   /** Whether a peer of the group may need a copy if the log is discarded through the index. */
-  boolean isNeededByOthers(LogIndex index, boolean countsAbsent) {
-    return peers().all().stream()
-        .map(peer -> peers().status(peer, TIMEOUT).toCompletableFuture().join())
-        .anyMatch(status -> status.map(it -> index.isAfter(it.commitIndex())).orElse(countsAbsent));
+  CompletionStage<Boolean> isNeededByOthers(LogIndex index, boolean countsAbsent) {
+    var needs =
+        peers().all().stream()
+            .map(peer -> peers().status(peer, TIMEOUT))
+            .map(
+                reply ->
+                    reply.thenApply(
+                        status ->
+                            status
+                                .map(it -> index.isAfter(it.commitIndex()))
+                                .orElse(countsAbsent)));
+    return Stages.all(needs.toList()).thenApply(all -> all.contains(true));
   }
 
   void discardLog(LogIndex through) {
-    PeerRegistry.get(system)
+    PeerRegistry.get(node.system())
         .find(group, id)
         .orElseThrow(this::unavailable)
         .tell(new SelfMessage.DiscardLog(through));

@@ -1,7 +1,6 @@
 package io.pekkoraft.internal.erasure;
 
 import io.pekkoraft.internal.common.util.Causes;
-import io.pekkoraft.internal.common.util.Stages;
 import io.pekkoraft.internal.eventstore.EventRequest.Watch;
 import io.pekkoraft.internal.eventstore.GroupProgress;
 import io.pekkoraft.internal.eventstore.SweepRequests.Holder;
@@ -11,6 +10,10 @@ import java.time.Duration;
 import java.util.Collection;
 import java.util.Optional;
 import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Keeps a requested erasure from beginning while deleted events are held back for projections.
@@ -18,13 +21,19 @@ import java.util.TreeSet;
  * groups, since such a row may be in another group than its events. Not thread-safe.
  */
 final class ProjectionWait {
+  private static final Logger LOG = LoggerFactory.getLogger(Erasure.class);
   private static final Duration TIMEOUT = Duration.ofSeconds(5);
 
   private final Optional<String> entity;
   private final boolean isForced;
 
   /** The deletions up to this offset count, so that later ones can't prolong the wait. */
-  private long awaitedTo;
+  private CompletableFuture<Long> awaitedTo =
+      CompletableFuture.failedFuture(new IllegalStateException("It was not read yet."));
+
+  private Optional<CompletableFuture<Optional<String>>> answer = Optional.empty();
+  private Optional<String> obstacle = Optional.empty();
+  private boolean isOver;
 
   /**
    * @param entity the qualified id whose deletion counts; empty for all
@@ -35,34 +44,72 @@ final class ProjectionWait {
     this.isForced = isForced;
   }
 
-  /** What the erasure still waits for, as a sentence. Blocks. */
-  Optional<String> obstacle(EventClient client) {
-    try {
-      if (awaitedTo == 0) {
-        var ends = Stages.await(client.askAllGroups(Watch::end, TIMEOUT));
-        awaitedTo = ends.stream().mapToLong(GroupProgress::lastOffset).reduce(1, Math::max);
-      }
-      return entity.isPresent() ? ofEntity(client, entity.get()) : ofAll(client);
-    } catch (RuntimeException e) {
-      return Optional.of("It waits for a group of the event store: " + Causes.reasonOf(e));
+  boolean isOver() {
+    return isOver;
+  }
+
+  /** What the erasure waits for, as a sentence; empty before the first answer, and at the end. */
+  Optional<String> obstacle() {
+    return obstacle;
+  }
+
+  /**
+   * Takes the answer of the groups, and asks them again if the wait is not over.
+   *
+   * @param onOver is called when an answer has come that ends the wait
+   */
+  void check(EventClient client, Runnable onOver) {
+    if (isOver || answer.filter(it -> !it.isDone()).isPresent()) {
+      return;
+    }
+    answer.map(CompletableFuture::join).ifPresent(this::take);
+    if (!isOver) {
+      answer = Optional.of(ask(client));
+      answer.get().thenAccept(it -> it.ifPresentOrElse(stillWaiting -> {}, onOver));
     }
   }
 
-  private Optional<String> ofEntity(EventClient client, String id) {
-    var swept = Stages.await(client.sweep(id, isForced ? awaitedTo : 0, TIMEOUT));
-    return swept.isComplete() ? Optional.empty() : Optional.of(waitingFor(swept.holders()));
+  private void take(Optional<String> found) {
+    if (found.isPresent() && !found.equals(obstacle)) {
+      LOG.info("A requested erasure has not begun. {}", found.get());
+    }
+    obstacle = found;
+    isOver = found.isEmpty();
   }
 
-  private Optional<String> ofAll(EventClient client) {
-    var behind =
-        Stages.await(
-                client.askAllGroups(slice -> new ReadHeld(slice, awaitedTo, isForced), TIMEOUT))
-            .stream()
-            .filter(group -> group.sweptTo() < awaitedTo)
-            .toList();
-    var holders = new TreeSet<String>();
-    behind.forEach(group -> group.holders().stream().map(Holder::projection).forEach(holders::add));
-    return behind.isEmpty() ? Optional.empty() : Optional.of(waitingFor(holders));
+  private CompletableFuture<Optional<String>> ask(EventClient client) {
+    if (awaitedTo.isCompletedExceptionally()) {
+      awaitedTo =
+          client
+              .askAllGroups(Watch::end, TIMEOUT)
+              .thenApply(ends -> ends.stream().map(GroupProgress::lastOffset).reduce(1L, Math::max))
+              .toCompletableFuture();
+    }
+    return awaitedTo
+        .thenCompose(to -> entity.isPresent() ? ofEntity(client, to) : ofAll(client, to))
+        .exceptionally(
+            e -> Optional.of("It waits for a group of the event store: " + Causes.reasonOf(e)));
+  }
+
+  private CompletionStage<Optional<String>> ofEntity(EventClient client, long to) {
+    return client
+        .sweep(entity.orElseThrow(), isForced ? to : 0, TIMEOUT)
+        .thenApply(
+            swept ->
+                swept.isComplete() ? Optional.empty() : Optional.of(waitingFor(swept.holders())));
+  }
+
+  private CompletionStage<Optional<String>> ofAll(EventClient client, long to) {
+    return client
+        .askAllGroups(slice -> new ReadHeld(slice, to, isForced), TIMEOUT)
+        .thenApply(
+            groups -> {
+              var behind = groups.stream().filter(group -> group.sweptTo() < to).toList();
+              var holders = new TreeSet<String>();
+              behind.forEach(
+                  it -> it.holders().stream().map(Holder::projection).forEach(holders::add));
+              return behind.isEmpty() ? Optional.empty() : Optional.of(waitingFor(holders));
+            });
   }
 
   private String waitingFor(Collection<String> projections) {

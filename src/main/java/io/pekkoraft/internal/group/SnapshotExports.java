@@ -7,6 +7,7 @@ import io.pekkoraft.admin.RaftStatus;
 import io.pekkoraft.internal.common.settings.PeerSettings;
 import io.pekkoraft.internal.common.util.Bytes;
 import io.pekkoraft.internal.common.util.ExtensionKey;
+import io.pekkoraft.internal.common.util.FileScan;
 import io.pekkoraft.internal.raft.protocol.SelfMessage;
 import io.pekkoraft.internal.raft.rules.snapshot.SnapshotException;
 import io.pekkoraft.internal.raft.rules.snapshot.SnapshotId;
@@ -17,9 +18,9 @@ import io.pekkoraft.internal.transport.PeerKey;
 import io.pekkoraft.protocol.ClientMessage;
 import java.io.IOException;
 import java.io.UncheckedIOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
@@ -28,7 +29,6 @@ import java.util.Set;
 import java.util.SortedSet;
 import java.util.TreeSet;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.function.IntConsumer;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.apache.pekko.actor.typed.ActorSystem;
@@ -42,8 +42,6 @@ public final class SnapshotExports implements Extension {
   private static final ExtensionKey<SnapshotExports> ID = new ExtensionKey<>(SnapshotExports::new);
   private static final Duration STATUS_TIMEOUT = Duration.ofSeconds(2);
   private static final Duration SNAPSHOT_TIMEOUT = Duration.ofHours(1);
-
-  private static final int SCRUB_BYTES = 256 * 1024;
 
   private final ActorSystem<?> system;
   private final Map<PeerKey, Path> directories = new ConcurrentHashMap<>();
@@ -182,26 +180,19 @@ public final class SnapshotExports implements Extension {
     }
   }
 
-  /**
-   * Reads the snapshot files of all running peers, and returns damage. Its peer takes a new
-   * snapshot. Blocks.
-   *
-   * @param throttle gets the size of each read, and may pause or throw
-   */
-  public Optional<String> scrub(IntConsumer throttle) throws IOException {
-    Optional<String> found = Optional.empty();
+  /** A scan of the snapshot files of all running peers. A peer replaces a damaged one. Blocks. */
+  public FileScan scrub() throws IOException {
+    var files = new ArrayList<SnapshotScan.File>();
     for (var entry : directories.entrySet()) {
       var peer = PeerRegistry.get(system).find(entry.getKey().group(), entry.getKey().peer());
       for (var item : SnapshotDirectory.list(entry.getValue())) {
-        var damage =
-            peer.filter(running -> item.isCommitted()).flatMap(running -> damageOf(item, throttle));
-        if (damage.isPresent()) {
-          peer.get().tell(new SelfMessage.FileDamaged());
-          found = damage;
+        if (peer.isPresent() && item.isCommitted()) {
+          files.add(
+              new SnapshotScan.File(item, () -> peer.get().tell(new SelfMessage.FileDamaged())));
         }
       }
     }
-    return found;
+    return new SnapshotScan(files);
   }
 
   /** Lets all running peers take a snapshot, so that they need no older record of the WAL. */
@@ -210,18 +201,6 @@ public final class SnapshotExports implements Extension {
       PeerRegistry.get(system)
           .find(key.group(), key.peer())
           .ifPresent(peer -> peer.tell(new SelfMessage.FileDamaged()));
-    }
-  }
-
-  private static Optional<String> damageOf(SnapshotDirectory.Item item, IntConsumer throttle) {
-    try (var file = SnapshotDirectory.open(item.file().getParent(), item.id().orElseThrow())) {
-      for (var offset = 0L; offset < item.bytes(); offset += SCRUB_BYTES) {
-        throttle.accept(file.read(offset, SCRUB_BYTES).size());
-      }
-      return Optional.empty();
-    } catch (SnapshotException e) {
-      // A newer snapshot may have replaced the file.
-      return Files.exists(item.file()) ? Optional.of(e.getMessage()) : Optional.empty();
     }
   }
 }

@@ -117,6 +117,7 @@ public final class Node implements Extension {
     if (Placement.hasDataDir(system)) {
       archiveSettings.ifPresent(it -> NodeStore.get(system).keepBacklog(it.maxBacklogBytes()));
       NodeStore.get(system).quarantine().enableIf(this::hasOtherReplicas);
+      NodeStore.get(system).dropped().useTimeOf(ClusterClock.get(system));
       NodeStore.get(system).open();
     }
     if (environment.isReal && !system.settings().config().hasPath(MIGRATING)) {
@@ -124,8 +125,8 @@ public final class Node implements Extension {
     }
 
     this.scrub =
-        Placement.hasDataDir(system) && environment.isReal
-            ? Optional.of(new Scrub(system, scrubSettings, placement))
+        Placement.hasDataDir(system)
+            ? Optional.of(new Scrub(system, scrubSettings, NodeStore.get(system), placement))
             : Optional.empty();
 
     // 3. The parts that follow the leaders. They precede the peers, which report an election once.
@@ -180,7 +181,7 @@ public final class Node implements Extension {
     var erasing =
         Optional.of(ownErasure)
             .filter(it -> Placement.hasDataDir(system) && NodeStore.get(system).hasFiles());
-    erasing.ifPresent(own -> own.start(client));
+    erasing.ifPresent(own -> own.start(NodeStore.get(system), client, scrub.orElseThrow()));
     this.erasure = new ClusterErasure(placement, erasing);
     this.outvotedFiles =
         new OutvotedFiles(

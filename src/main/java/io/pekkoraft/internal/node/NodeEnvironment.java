@@ -24,8 +24,7 @@ public final class NodeEnvironment extends Setup {
    * @param clusterPlacement connects the placement to Pekko Cluster and to the disk
    * @param replica creates the state machine of an event group
    * @param maxReaderBytes limits what queries read ahead, below their share of the memory budget
-   * @param isReal false leaves out the scrub, which blocks on threads of its own, and the checks
-   *     that need the real Pekko Cluster
+   * @param isReal false leaves out the checks that need the real Pekko Cluster
    */
   public NodeEnvironment(
       BiFunction<ActorSystem<?>, Placement.Setup, ClusterPlacement> clusterPlacement,

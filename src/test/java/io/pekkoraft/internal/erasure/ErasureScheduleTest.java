@@ -39,8 +39,8 @@ class ErasureScheduleTest {
     "200, 206, true, NONE"
   })
   @DisplayName("logs are kept for followers until the last quarter, and briefly in a late pass")
-  void keepLogsFor(int began, int now, boolean isRequested, ErasurePass.KeepLogsFor expected) {
-    assertThat(schedule.keepLogsFor(minute(0), minute(began), isRequested, minute(now)))
+  void patience(int began, int now, boolean isRequested, ErasureSchedule.Patience expected) {
+    assertThat(schedule.patience(minute(0), minute(began), isRequested, minute(now)))
         .isEqualTo(expected);
   }
 

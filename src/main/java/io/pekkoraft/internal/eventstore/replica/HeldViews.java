@@ -1,5 +1,6 @@
 package io.pekkoraft.internal.eventstore.replica;
 
+import io.pekkoraft.internal.common.util.SystemClock;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;
@@ -7,7 +8,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ThreadLocalRandom;
-import java.util.concurrent.TimeUnit;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
@@ -30,13 +30,15 @@ public final class HeldViews<V> {
   /**
    * @param blocking closes the views that expire
    */
-  public HeldViews(Duration lease, Consumer<V> close, Executor blocking) {
+  public HeldViews(Duration lease, Consumer<V> close, SystemClock clock, Executor blocking) {
     this(
         lease,
         close,
-        System::nanoTime,
+        clock::nanoTime,
         (nanos, task) ->
-            CompletableFuture.delayedExecutor(nanos, TimeUnit.NANOSECONDS, blocking).execute(task));
+            clock
+                .orTimeout(new CompletableFuture<>(), Duration.ofNanos(nanos).plusMillis(1))
+                .whenCompleteAsync((never, timeout) -> task.run(), blocking));
   }
 
   HeldViews(

@@ -14,10 +14,10 @@ import java.util.TreeSet;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.Executor;
 import java.util.function.Function;
-import java.util.function.IntConsumer;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.apache.pekko.actor.setup.Setup;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.actor.typed.Extension;
@@ -40,14 +40,13 @@ public final class NodeStore implements Extension, AutoCloseable {
                   .orElseGet(() -> StoreRuntime.start(system)));
 
   private final Replica.Shared shared;
+  private final DroppedReplicas dropped;
   private final SpaceReclaimer reclaimer;
   private final boolean isTemporary;
   private volatile Copier copier = Copier.NONE;
 
   /** By name. A replica stays when its data is erased, because readers may refer to it. */
   private final Map<String, Replica> replicas = new ConcurrentSkipListMap<>();
-
-  private final ScrubPosition scrubPosition = new ScrubPosition();
 
   /**
    * The threads, limits and clock of a store.
@@ -91,6 +90,7 @@ public final class NodeStore implements Extension, AutoCloseable {
   }
 
   NodeStore(StoreFiles files, Path directory, Environment environment, boolean isTemporary) {
+    this.dropped = new DroppedReplicas(files, directory, environment.clock());
     this.shared =
         new Replica.Shared(
             files,
@@ -99,7 +99,7 @@ public final class NodeStore implements Extension, AutoCloseable {
             new StoreLimits(environment),
             new Quarantine(files, directory, environment),
             () -> copier,
-            this::noteDropped);
+            dropped::add);
     this.reclaimer = new SpaceReclaimer(environment.spareBytes(), environment.clock()::nanoTime);
     this.isTemporary = isTemporary;
   }
@@ -171,21 +171,6 @@ public final class NodeStore implements Extension, AutoCloseable {
         .collect(Collectors.toCollection(TreeSet::new));
   }
 
-  /** Reads all files. Blocks. */
-  public void verify(IntConsumer throttle) {
-    for (var replica : replicas()) {
-      replica.verifyManifest();
-      for (var table : replica.tables()) {
-        replica.verify(table);
-        throttle.accept((int) table.size());
-      }
-    }
-  }
-
-  public ScrubPosition scrubPosition() {
-    return scrubPosition;
-  }
-
   /** About what the scrub counts for the files, and for comparing so many replicas. Blocks. */
   public long scrubBytes(int compared) {
     return replicas().stream()
@@ -199,23 +184,14 @@ public final class NodeStore implements Extension, AutoCloseable {
 
   /** Empty if all deletions that the peers have applied are erased. Blocks. */
   public Optional<PendingErasure> pendingErasure() {
-    return replicas().stream()
-        .flatMap(replica -> replica.pendingErasure().stream())
-        .reduce(PendingErasure::withTimesOf);
+    var ofReplicas = replicas().stream().flatMap(replica -> replica.pendingErasure().stream());
+    return Stream.concat(ofReplicas, StoreException.translating(dropped::pending).stream())
+        .reduce(PendingErasure::and);
   }
 
-  /** Blocks. */
-  public StoreErasure beginErasure() {
-    return new StoreErasure(replicas().stream().flatMap(it -> it.beginErasure().stream()).toList());
+  public DroppedReplicas dropped() {
+    return dropped;
   }
-
-  /**
-   * Called under the lock of a replica before it gives up a database, or begins a copy. The erasure
-   * must still reach the payloads in the Raft log, and in those files.
-   *
-   * @param mark that of the database, if it has one
-   */
-  private void noteDropped(Optional<PendingErasure> mark, boolean mayHaveMissedDeletions) {}
 
   /** See {@link Replica#pin}. */
   public PinnedView pin(String group, PeerId peer) {

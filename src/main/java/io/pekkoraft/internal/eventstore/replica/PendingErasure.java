@@ -8,8 +8,8 @@ import java.util.List;
  * Describes the deleted data that may still be in the files of a node.
  *
  * @param since the time of the oldest deletion that the node knows
- * @param latestMark the latest of the times that the ranges have. If it is in the future, a
- *     deletion has an unknown age
+ * @param latestMark the latest of the marks of the replicas. If it is in the future, a deletion has
+ *     an unknown age
  * @param hasDroppedReplica whether a replica was removed, or replaced by a copy. It may have missed
  *     older deletions
  */
@@ -18,10 +18,10 @@ public record PendingErasure(Instant since, Instant latestMark, boolean hasDropp
     return new PendingErasure(deletion, deletion, false);
   }
 
-  PendingErasure withTimesOf(PendingErasure other) {
+  PendingErasure and(PendingErasure other) {
     return new PendingErasure(
         Collections.min(List.of(since, other.since)),
         Collections.max(List.of(latestMark, other.latestMark)),
-        hasDroppedReplica);
+        hasDroppedReplica || other.hasDroppedReplica);
   }
 }

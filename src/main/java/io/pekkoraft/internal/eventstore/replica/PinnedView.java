@@ -114,6 +114,13 @@ public final class PinnedView implements AutoCloseable {
     return view.get(key);
   }
 
+  /** The greatest key below {@code key} at the time of pinning; empty if there is none. Blocks. */
+  public Bytes lastKeyBefore(byte[] key) {
+    var found = new ArrayList<Bytes>();
+    view.scanBackward(new byte[0], key, (last, value) -> !found.add(Bytes.wrap(last)));
+    return found.isEmpty() ? Bytes.EMPTY : found.get(0);
+  }
+
   /** Ignores the batches of other replicas and other runs, and all after a gap. */
   void record(BatchQueue.Queued batch) {
     if (batch.source() == source

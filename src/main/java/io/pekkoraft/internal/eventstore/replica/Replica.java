@@ -78,7 +78,7 @@ public final class Replica implements ReplicaStore {
   /**
    * What the replicas of a node share.
    *
-   * @param onDropped see {@link NodeStore#noteDropped}
+   * @param onDropped see {@link DroppedReplicas#add}
    */
   record Shared(
       StoreFiles files,
@@ -583,6 +583,16 @@ public final class Replica implements ReplicaStore {
         });
   }
 
+  /** How many bytes of an unfinished copy have arrived; 0 after the switch. */
+  public long copiedBytes() {
+    return StoreException.translating(
+        () ->
+            files.list(directory.copy()).stream()
+                .filter(name -> !Checkpoint.isManifest(name))
+                .mapToLong(name -> files.size(directory.copy().resolve(name)).orElse(0))
+                .sum());
+  }
+
   /** Ends a copy, whether or not the replica has switched to it. Idempotent. */
   public void discardCopy() {
     runLocked(
@@ -642,7 +652,7 @@ public final class Replica implements ReplicaStore {
     var old = existingOrNew();
     old.latch.guard(
         () -> {
-          node.onDropped().accept(erasureOf(old), true);
+          node.onDropped().accept(erasureOf(old), old.database.record().lastBatch() > 0);
           open(directory.promote(prepared), old.latch);
           old.retire();
           directory.cleanUp();

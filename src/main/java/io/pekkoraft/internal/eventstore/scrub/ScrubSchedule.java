@@ -1,6 +1,6 @@
 package io.pekkoraft.internal.eventstore.scrub;
 
-import io.pekkoraft.internal.eventstore.replica.ScrubPosition.Pass;
+import io.pekkoraft.internal.eventstore.scrub.ScrubPosition.Pass;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.List;
@@ -9,7 +9,7 @@ import java.util.Optional;
 
 /**
  * Decides when a pass of the scrub begins, how fast it reads, and whether it is late. It counts
- * only the time in which the node runs, so no wall clock can postpone a pass. Thread-safe.
+ * only the time in which the node runs, so no wall clock can postpone a pass. Not thread-safe.
  */
 final class ScrubSchedule {
   private final Scrub.Settings settings;
@@ -29,17 +29,17 @@ final class ScrubSchedule {
     this.pass = saved;
   }
 
-  synchronized Pass pass() {
+  Pass pass() {
     return pass;
   }
 
-  synchronized void elapse(Duration time) {
+  void elapse(Duration time) {
     pass = new Pass(pass.ageMillis() + time.toMillis(), pass.open());
     hasMissedDeadline |= !pass.open().isEmpty() && pass.ageMillis() >= deadlineMillis;
   }
 
   /** Also after an unfinished pass: a check that never has a result must not stop the others. */
-  synchronized boolean beginIfDue(Collection<String> checks) {
+  boolean beginIfDue(Collection<String> checks) {
     var isDue = pass.ageMillis() >= interval.toMillis();
     if (isDue) {
       pass = new Pass(0, List.copyOf(checks));
@@ -47,7 +47,7 @@ final class ScrubSchedule {
     return isDue;
   }
 
-  synchronized void ended(String check) {
+  void ended(String check) {
     pass =
         new Pass(pass.ageMillis(), pass.open().stream().filter(it -> !it.equals(check)).toList());
     if (pass.open().isEmpty()) {
@@ -56,7 +56,7 @@ final class ScrubSchedule {
   }
 
   /** Takes the size of a whole pass, and returns its bytes per second. */
-  synchronized long plan(long bytes) {
+  long plan(long bytes) {
     passBytes = bytes;
     // The other half of the interval is for restarts, repeated checks and new data.
     return Math.max(settings.rate(), Math.min(2 * neededRate(), settings.maxRate()));
@@ -66,7 +66,7 @@ final class ScrubSchedule {
     return passBytes * 1000 / deadlineMillis;
   }
 
-  synchronized Optional<String> adviceIfLate() {
+  Optional<String> adviceIfLate() {
     var limit = Math.max(settings.rate(), settings.maxRate());
     if (neededRate() > limit) {
       return Optional.of(

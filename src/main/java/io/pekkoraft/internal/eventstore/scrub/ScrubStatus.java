@@ -28,7 +28,7 @@ public final class ScrubStatus implements Extension {
   private volatile List<String> outvoted = List.of();
   private volatile Optional<String> late = Optional.empty();
 
-  private ScrubStatus() {}
+  ScrubStatus() {}
 
   public static ScrubStatus get(ActorSystem<?> system) {
     return ID.apply(system);
@@ -96,9 +96,8 @@ public final class ScrubStatus implements Extension {
     findings.incrementAndGet();
   }
 
-  void forget(Predicate<String> subjects) {
-    damage.keySet().removeIf(subjects);
-    disputed.removeIf(subjects);
+  void endDisputes(Predicate<String> groups) {
+    disputed.removeIf(groups);
   }
 
   /** Records that the replicas of a group differ, and returns whether that is new. */

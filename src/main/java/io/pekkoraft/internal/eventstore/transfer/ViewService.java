@@ -4,6 +4,7 @@ import io.pekkoraft.PeerId;
 import io.pekkoraft.internal.common.util.Bytes;
 import io.pekkoraft.internal.common.util.Causes;
 import io.pekkoraft.internal.common.util.RaftDispatchers;
+import io.pekkoraft.internal.common.util.Stages;
 import io.pekkoraft.internal.common.util.SystemClock;
 import io.pekkoraft.internal.eventstore.replica.CompressedPage;
 import io.pekkoraft.internal.eventstore.replica.HeldViews;
@@ -56,8 +57,7 @@ public final class ViewService {
   /** When the keys of a page are compared with those of the other replicas. */
   private enum Comparison {
     NEVER,
-    BEFORE_THE_REPLY,
-    BEFORE_THE_END
+    BEFORE_THE_REPLY
   }
 
   /**
@@ -85,7 +85,7 @@ public final class ViewService {
     this.writers = writers;
     this.scrub = scrub;
     this.blocking = RaftDispatchers.blocking(system);
-    this.exports = new HeldViews<>(LEASE, Export::close, blocking);
+    this.exports = new HeldViews<>(LEASE, Export::close, SystemClock.of(system), blocking);
     this.opening =
         new TypedService<>(node, "raft-view-open/1", Open.class, Opened.class, this::onOpen);
     this.reading =
@@ -150,7 +150,7 @@ public final class ViewService {
     }
 
     private CompletableFuture<ReadReply> requestPage(Bytes from) {
-      var request = new Read(opened.view(), from, PinnedView.PAGE_BYTES, Comparison.BEFORE_THE_END);
+      var request = new Read(opened.view(), from, PinnedView.PAGE_BYTES, Comparison.NEVER);
       return reading.call(node, request, TIMEOUT);
     }
 
@@ -219,17 +219,16 @@ public final class ViewService {
   private CompletionStage<ReadReply> onRead(Read request) {
     var export = exports.use(request.view());
     return CompletableFuture.supplyAsync(
-        () -> {
-          var page = export.view().page(request.from(), request.maxBytes());
-          if (request.comparison() == Comparison.BEFORE_THE_END) {
-            export.check().ifPresent(check -> check.add(page));
-          } else if (request.comparison() == Comparison.BEFORE_THE_REPLY) {
-            export.check().ifPresent(check -> check.compareThrough(page.nextKey()));
-          }
-          var puts = Optional.of(page.puts()).filter(it -> it.size() > 0);
-          return new ReadReply(puts.map(CompressedPage::of), page.nextKey());
-        },
-        blocking);
+            () -> export.view().page(request.from(), request.maxBytes()), blocking)
+        .thenCompose(
+            page -> {
+              var puts = Optional.of(page.puts()).filter(it -> it.size() > 0);
+              var reply = new ReadReply(puts.map(CompressedPage::of), page.nextKey());
+              var check = export.check().filter(it -> request.comparison() != Comparison.NEVER);
+              return Stages.mapIfPresent(
+                      check, it -> it.compareThrough(page.nextKey()).thenApply(done -> true))
+                  .thenApply(compared -> reply);
+            });
   }
 
   private CompletionStage<Empty> onRenew(long view) {

@@ -1,30 +1,46 @@
 package io.pekkoraft.internal.raft.wal;
 
 import io.pekkoraft.internal.common.files.DataDirectory;
+import io.pekkoraft.internal.common.util.FileScan;
 import java.io.IOException;
+import java.util.ArrayDeque;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Consumer;
-import java.util.function.IntConsumer;
 
 /** Replaces the segments of an open log that are damaged, or may hold deleted events. */
 record SegmentScrub(SegmentedLog log, GroupCommit commits) {
   /** See {@link WalExtension#scrub}. */
-  Optional<String> run(IntConsumer throttle, Consumer<String> onRepaired) throws IOException {
-    Optional<String> remaining = Optional.empty();
-    for (var segment : log.sealed()) {
-      var damage = LogScan.damageOf(segment);
-      // The log may have removed the segment meanwhile, and reused its file.
-      if (damage.isPresent() && log.sealed().contains(segment)) {
-        if (evacuate(segment)) {
-          onRepaired.accept(damage.get());
-        } else {
-          remaining = damage;
-        }
+  FileScan scan(Consumer<String> onRepaired) {
+    var unread = new ArrayDeque<>(log.sealed());
+    return new FileScan() {
+      private Optional<String> remaining = Optional.empty();
+
+      @Override
+      public boolean hasEnded() {
+        return unread.isEmpty();
       }
-      throttle.accept(Math.toIntExact(segment.end() - segment.start()));
-    }
-    return remaining;
+
+      @Override
+      public int readNext() throws IOException {
+        var segment = unread.remove();
+        var damage = LogScan.damageOf(segment);
+        // The log may have removed the segment meanwhile, and reused its file.
+        if (damage.isPresent() && log.sealed().contains(segment)) {
+          if (evacuate(segment)) {
+            onRepaired.accept(damage.get());
+          } else {
+            remaining = damage;
+          }
+        }
+        return Math.toIntExact(segment.end() - segment.start());
+      }
+
+      @Override
+      public Optional<String> damage() {
+        return remaining;
+      }
+    };
   }
 
   /** See {@link WalExtension#eraseDeleted}. Writes pass between two segments. */
@@ -38,7 +54,7 @@ record SegmentScrub(SegmentedLog log, GroupCommit commits) {
     DataDirectory.sync(log.directory());
   }
 
-  /** See {@link WalExtension#freeSpace}. A damaged segment stays, and {@link #run} reports it. */
+  /** See {@link WalExtension#freeSpace}. A damaged segment stays, and {@link #scan} reports it. */
   void freeSpace() {
     change(log::retireFiles);
     for (var segment : log.sealed()) {

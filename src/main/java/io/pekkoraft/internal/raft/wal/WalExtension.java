@@ -6,6 +6,7 @@ import com.typesafe.config.Config;
 import io.pekkoraft.admin.WalException;
 import io.pekkoraft.admin.WalMetrics;
 import io.pekkoraft.internal.common.files.DataDirectory;
+import io.pekkoraft.internal.common.util.FileScan;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Map;
@@ -19,7 +20,6 @@ import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.Function;
-import java.util.function.IntConsumer;
 import org.apache.pekko.actor.AbstractExtensionId;
 import org.apache.pekko.actor.ActorSystem;
 import org.apache.pekko.actor.ClassicActorSystemProvider;
@@ -210,17 +210,10 @@ public final class WalExtension implements Extension {
     ID.get(system).wal.use(Wal::acceptLoss).join();
   }
 
-  /**
-   * Reads the sealed segments, if the actor system uses the WAL, and returns damage that it could
-   * not repair. Blocks.
-   *
-   * @param throttle gets the size of each read, and may pause or throw
-   */
-  public static Optional<String> scrub(
-      ClassicActorSystemProvider system, IntConsumer throttle, Consumer<String> onRepaired)
-      throws IOException {
-    var wal = ifUsed(system);
-    return wal.isEmpty() ? Optional.empty() : wal.get().scrub().run(throttle, onRepaired);
+  /** A scan of the sealed segments, which repairs what it can; empty if the WAL is not used. */
+  public static Optional<FileScan> scrub(
+      ClassicActorSystemProvider system, Consumer<String> onRepaired) {
+    return ifUsed(system).map(wal -> wal.scrub().scan(onRepaired));
   }
 
   /** Moves the remaining events to new files, and deletes all older files. Blocks. */

@@ -6,19 +6,17 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.pekkoraft.GoldenFile;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.internal.common.util.Bytes;
-import io.pekkoraft.internal.eventstore.replica.Mutations;
 import io.pekkoraft.internal.eventstore.replica.PinnedView;
+import io.pekkoraft.internal.eventstore.replica.StoreException;
 import java.util.ArrayList;
-import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
-import org.junit.jupiter.params.provider.ValueSource;
 
 class ComparisonTest {
 
@@ -75,10 +73,10 @@ class ComparisonTest {
             PeerId.of("older"), new ReplicaComparison.Pinned(1, 1, 7, false),
             PeerId.of("oldest"), new ReplicaComparison.Pinned(1, 1, 6, false));
 
-    assertThat(ReplicaComparison.askedFirst(pins, 5, /* isOwnCopy= */ false))
+    assertThat(SpanComparison.askedFirst(pins, 5, /* isOwnCopy= */ false))
         .map(PeerId::value)
         .containsExactly("new", "older");
-    assertThat(ReplicaComparison.askedFirst(pins, 5, /* isOwnCopy= */ true))
+    assertThat(SpanComparison.askedFirst(pins, 5, /* isOwnCopy= */ true))
         .map(PeerId::value)
         .containsExactly("new", "older", "oldest");
   }
@@ -96,75 +94,85 @@ class ComparisonTest {
   }
 
   @Test
-  @DisplayName("the comparison for a backup keeps pace with it, and fails it at an outvoted span")
+  @DisplayName("the comparison for an export keeps pace with it, and fails it at an outvoted span")
   void export() {
     var check =
         new ExportCheck(
             "g",
-            (from, bytes, known) ->
-                new ReplicaComparison.Span(
-                    from.size() < 2 ? Verdict.SOUND : Verdict.OUTVOTED,
-                    1,
-                    Optional.of(Bytes.wrap(new byte[from.size() + 1]))),
-            Runnable::run);
+            from ->
+                CompletableFuture.completedFuture(
+                    new ReplicaComparison.Span(
+                        from.size() < 2 ? Verdict.SOUND : Verdict.OUTVOTED,
+                        1,
+                        Optional.of(Bytes.wrap(new byte[from.size() + 1])))),
+            () -> 0);
 
-    check.compareThrough(Bytes.wrap(new byte[1]));
-
-    assertThatThrownBy(() -> check.compareThrough(Bytes.wrap(new byte[2])))
+    assertThat(check.compareThrough(Bytes.wrap(new byte[1]))).isCompleted();
+    assertThatThrownBy(check.compareThrough(Bytes.wrap(new byte[2]))::join)
         .hasMessageContaining("differs");
   }
 
-  /** A backup has spans from the keys 0 and 2, and the rest from 4. Returns what is compared. */
-  private static List<String> comparedForBackup(int keysPerSpan, int outvoted) {
-    var compared = new ArrayList<String>();
+  @Test
+  @DisplayName("an export goes on without a comparison when its replica has moved away")
+  void exportOfFormerReplica() {
     var check =
         new ExportCheck(
             "g",
-            (from, bytes, known) -> {
-              var key = from.size() == 0 ? 0 : from.toArray()[0];
-              compared.add(key + (known.isPresent() ? " known" : " read"));
-              return new ReplicaComparison.Span(
-                  key == outvoted ? Verdict.OUTVOTED : Verdict.SOUND,
-                  1,
-                  Optional.of(at(key + keysPerSpan)));
-            },
-            Runnable::run);
-    var puts = Mutations.builder().put(new byte[1], new byte[ExportCheck.SPAN_BYTES / 2]).build();
-    for (var key = 1; key <= 5; key++) {
-      check.add(new PinnedView.Page(puts, at(key)));
-    }
-    check.add(new PinnedView.Page(Mutations.NONE, at(5)));
-    return compared;
-  }
+            from -> CompletableFuture.failedFuture(new StoreException("It is gone.")),
+            () -> 0);
 
-  @Test
-  @DisplayName(
-      "a backup offers the digests of its pages, and leaves no gap if the spans have changed")
-  void knownDigests() {
-    assertThat(comparedForBackup(2, -1)).containsExactly("0 known", "2 known", "4 read");
-    assertThat(comparedForBackup(3, -1)).containsExactly("0 known", "2 known", "5 read");
-    assertThat(comparedForBackup(1, -1))
-        .containsExactly("0 known", "1 read", "2 known", "3 read", "4 read", "5 read");
-  }
-
-  @ParameterizedTest
-  @ValueSource(ints = {0, 1, 2, 3, 4, 5})
-  @DisplayName("a backup does not reach its end if any span is outvoted")
-  void outvotedInBackground(int key) {
-    assertThatThrownBy(() -> comparedForBackup(1, key)).hasMessageContaining("differs");
-  }
-
-  private static Bytes at(int key) {
-    return Bytes.wrap(new byte[] {(byte) key});
+    assertThat(check.compareThrough(Bytes.wrap(new byte[1]))).isCompleted();
   }
 
   @Test
   @DisplayName("a comparison does not wait for a lagging replica once it has enough replies")
   void laggingReplica() {
-    var lagging = new CompletableFuture<String>().completeOnTimeout("late", 1, TimeUnit.MINUTES);
     var calls =
-        Map.of(PeerId.of("s2"), lagging, PeerId.of("s3"), CompletableFuture.completedFuture("a"));
+        Map.of(
+            PeerId.of("s2"),
+            new CompletableFuture<String>(),
+            PeerId.of("s3"),
+            CompletableFuture.completedFuture("a"));
 
-    assertThat(ReplicaComparison.await(calls, some -> some.contains("a"))).hasSize(1);
+    assertThat(SpanComparison.replies(calls, some -> some.contains("a")))
+        .isCompletedWithValue(Map.of(PeerId.of("s3"), "a"));
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "SOUND SOUND UNKNOWN, UNKNOWN, 2",
+    "SOUND DISPUTED SOUND, DISPUTED, 0",
+    "SOUND SOUND, SOUND, 0"
+  })
+  @DisplayName("a comparison continues at the first span that was not sound, unless it has ended")
+  void position(String spans, Verdict expected, int nextSpan) {
+    var verdicts = spans.split(" ");
+    var position = new AtomicInteger(); // The length of a key is the number of its span.
+    var results = new ArrayList<Verdict>();
+    var check =
+        new KeyCheck(
+            Bytes.EMPTY,
+            from ->
+                CompletableFuture.completedFuture(
+                    new ReplicaComparison.Span(
+                        Verdict.valueOf(verdicts[from.size()]),
+                        1,
+                        Optional.of(Bytes.wrap(new byte[from.size() + 1]))
+                            .filter(next -> next.size() < verdicts.length))),
+            key -> position.set(key.size()),
+            results::add);
+
+    while (results.isEmpty()) {
+      check.step(size -> {});
+    }
+
+    assertThat(results).containsExactly(expected);
+    assertThat(position).hasValue(nextSpan);
+  }
+
+  @Test
+  @DisplayName("the position of an interrupted comparison does not pass a difference")
+  void positionAfterDifference() {
+    position("SOUND DISPUTED SOUND UNKNOWN", Verdict.DISPUTED, 1);
   }
 }

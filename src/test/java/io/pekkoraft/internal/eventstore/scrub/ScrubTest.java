@@ -4,7 +4,6 @@ import static io.pekkoraft.Futures.await;
 import static io.pekkoraft.Futures.awaitUntil;
 import static io.pekkoraft.Futures.awaitValue;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.pekkoraft.FreePorts;
 import io.pekkoraft.FullTier;
@@ -14,23 +13,18 @@ import io.pekkoraft.Slow;
 import io.pekkoraft.admin.Problem;
 import io.pekkoraft.internal.common.util.Bytes;
 import io.pekkoraft.internal.eventstore.replica.NodeStore;
-import io.pekkoraft.internal.eventstore.replica.ScrubPosition.Pass;
+import io.pekkoraft.internal.eventstore.scrub.ScrubPosition.Pass;
 import io.pekkoraft.internal.node.Node;
 import io.pekkoraft.store.javadsl.RaftStore;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.ArrayList;
+import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
-import java.util.concurrent.CancellationException;
-import java.util.concurrent.atomic.AtomicInteger;
-import java.util.function.LongConsumer;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
 
 @Slow
 class ScrubTest {
@@ -85,61 +79,6 @@ class ScrubTest {
     assertThat(schedule.adviceIfLate()).isEmpty();
   }
 
-  @ParameterizedTest
-  @CsvSource({
-    "SOUND SOUND UNKNOWN, UNKNOWN, 2",
-    "SOUND DISPUTED SOUND UNKNOWN, DISPUTED, 1",
-    "SOUND DISPUTED SOUND, DISPUTED, 0",
-    "SOUND SOUND, SOUND, 0"
-  })
-  @DisplayName("a comparison continues at the first span that was not sound, unless it has ended")
-  void position(String spans, Verdict expected, int nextSpan) {
-    var verdicts = spans.split(" ");
-    var position = new AtomicInteger(); // The length of a key is the number of its span.
-
-    var verdict =
-        ReplicaComparison.compareFrom(
-            Bytes.EMPTY,
-            from ->
-                new ReplicaComparison.Span(
-                    Verdict.valueOf(verdicts[from.size()]),
-                    1,
-                    Optional.of(Bytes.wrap(new byte[from.size() + 1]))
-                        .filter(next -> next.size() < verdicts.length)),
-            size -> {},
-            key -> position.set(key.size()));
-
-    assertThat(verdict).isEqualTo(expected);
-    assertThat(position).hasValue(nextSpan);
-  }
-
-  @Test
-  @DisplayName("the watch of the quarantine outlasts failures, and slows down only while they last")
-  void failingWatch() {
-    var pauses = new ArrayList<Long>();
-    Runnable check =
-        () -> {
-          if (pauses.isEmpty()) {
-            throw new NoClassDefFoundError();
-          } else if (pauses.size() < 10) {
-            throw new IllegalStateException();
-          }
-        };
-    LongConsumer pause =
-        nanos -> {
-          if (pauses.size() == 11) {
-            throw new CancellationException();
-          } else if (nanos > 0) {
-            pauses.add(Duration.ofNanos(nanos).toMillis());
-          }
-        };
-
-    assertThatThrownBy(() -> Scrub.repeatWatch(check, pause))
-        .isInstanceOf(CancellationException.class);
-
-    assertThat(pauses).startsWith(1000L, 2000L).endsWith(300_000L, 500L);
-  }
-
   @Test
   @FullTier
   @DisplayName("a node continues its pass after a restart, and its status says that it is late")
@@ -149,13 +88,13 @@ class ScrubTest {
       for (var i = 0; i < 12; i++) { // Each event fills a span.
         await(Notebook.write(first, "Note|" + i, "x".repeat(ReplicaComparison.SPAN_BYTES)));
       }
-      var all = compareSpans(first, Integer.MAX_VALUE);
-      compareSpans(first, 4);
-      NodeStore.get(first).scrubPosition().save(new Pass(DAY.toMillis(), List.of("events-0")));
+      savePositionAfterFourSpans(NodeStore.get(first));
       PersistenceSystems.stop(first);
 
       var second = start(systems, "interval = off");
-      assertThat(compareSpans(second, Integer.MAX_VALUE)).isBetween(all - 3, all - 2);
+      var ofResumed = spansOfPass(second);
+      assertThat(spansOfPass(second) - ofResumed).isBetween(2.5, 4.5);
+      assertThat(NodeStore.get(second).replicas().get(0).stored().lastScrub()).isPresent();
       PersistenceSystems.stop(second);
 
       var third = start(systems, "interval = 100ms, rate = 64 KiB, max-rate = 64 KiB");
@@ -164,8 +103,20 @@ class ScrubTest {
               () -> await(RaftStore.get(third).status()).problems(Problem.Kind.SCRUB_LATE),
               found -> !found.isEmpty());
       assertThat(problems.get(0).nodes()).containsExactly("n1");
-      awaitUntil(() -> NodeStore.get(third).scrubPosition().pass().ageMillis() != DAY.toMillis());
+      awaitUntil(
+          () -> new ScrubPosition(NodeStore.get(third)).load().ageMillis() != DAY.toMillis());
     }
+  }
+
+  private static void savePositionAfterFourSpans(NodeStore store) {
+    var replica = store.replicas().get(0);
+    var position = new ScrubPosition(store);
+    try (var view = store.pin(replica.group(), replica.peer())) {
+      var spans = view.digest(view.lastBatch(), Bytes.EMPTY, 4 * ReplicaComparison.SPAN_BYTES);
+      position.setKeys(
+          replica, position.keysOf(replica, Instant.EPOCH).at(spans.nextKey().orElseThrow()));
+    }
+    position.save(new Pass(DAY.toMillis(), List.of(replica.name() + " keys")));
   }
 
   private ActorSystem<Void> start(PersistenceSystems systems, String scrub) throws Exception {
@@ -184,18 +135,10 @@ class ScrubTest {
     return node;
   }
 
-  /** Runs a pass, which is interrupted at the limit, and returns the number of its full spans. */
-  private static int compareSpans(ActorSystem<?> node, int limit) {
-    var spans = new AtomicInteger();
-    Node.get(node)
-        .scrub()
-        .orElseThrow()
-        .runPass(
-            size -> {
-              if (size / ReplicaComparison.SPAN_BYTES == 1 && spans.incrementAndGet() == limit) {
-                throw new CancellationException();
-              }
-            });
-    return spans.get();
+  /** Runs a pass, and returns what it has read, as a number of spans. */
+  private static double spansOfPass(ActorSystem<?> node) throws Exception {
+    var before = ScrubStatus.get(node).bytes();
+    assertThat(await(Node.get(node).scrub().orElseThrow().runPass())).isTrue();
+    return (double) (ScrubStatus.get(node).bytes() - before) / ReplicaComparison.SPAN_BYTES;
   }
 }

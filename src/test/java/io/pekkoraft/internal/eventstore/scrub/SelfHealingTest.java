@@ -10,7 +10,6 @@ import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.pekkoraft.BackupPages;
 import io.pekkoraft.FreePorts;
 import io.pekkoraft.FullTier;
 import io.pekkoraft.Notebook;
@@ -20,13 +19,10 @@ import io.pekkoraft.admin.ClusterStatus;
 import io.pekkoraft.admin.Problem;
 import io.pekkoraft.admin.RaftStatus;
 import io.pekkoraft.admin.health.Health;
-import io.pekkoraft.internal.common.util.Bytes;
 import io.pekkoraft.internal.eventstore.BitFlips;
 import io.pekkoraft.internal.eventstore.EventRequest;
 import io.pekkoraft.internal.eventstore.SnapshotCriteria;
 import io.pekkoraft.internal.eventstore.TestEvents;
-import io.pekkoraft.internal.eventstore.replica.Mutations;
-import io.pekkoraft.internal.eventstore.replica.PinnedView;
 import io.pekkoraft.internal.eventstore.rocksdb.LocalFiles;
 import io.pekkoraft.internal.eventstore.rocksdb.StorageEngine;
 import io.pekkoraft.internal.group.GroupPeers;
@@ -100,7 +96,7 @@ class SelfHealingTest {
       leadFrom("n3");
       checkpoint("n3");
       var engine = engineOf("n3");
-      var file = flipAnyBit(state("n3"));
+      var file = flipAnyBit(database("n3"));
       // A compaction may have read the file just before, and then deletes it.
       awaitUntil(
           () -> {
@@ -136,7 +132,7 @@ class SelfHealingTest {
     ctl("release-outvoted n3", 1);
     assertThat(quarantined()).singleElement().matches(it -> !BitFlips.files(it, ".*sst").isEmpty());
 
-    assertThat(ctl("release-outvoted n3 --yes", 0)).contains("n3 deletes [state-damaged-");
+    assertThat(ctl("release-outvoted n3 --yes", 0)).contains("n3 deletes [state/events-0.");
     awaitSound();
     leadFrom("n3");
   }
@@ -186,7 +182,7 @@ class SelfHealingTest {
   private void refill(String node) throws Exception {
     checkpoint(node);
     PersistenceSystems.stop(nodes.get(node));
-    Files.createFile(state(node).resolve("DAMAGED"));
+    Files.createFile(database(node).resolve("DAMAGED"));
     start(node);
     await(Node.get(nodes.get(node)).ready());
     awaitEmptyQuarantine();
@@ -269,8 +265,8 @@ class SelfHealingTest {
     checkpoint("n3");
     PersistenceSystems.stop(nodes.get("n3"));
     PersistenceSystems.stop(nodes.get("n2"));
-    Files.delete(BitFlips.files(state("n3"), "MANIFEST.*").get(0));
-    BitFlips.flipMiddle(state("n1").resolve("CURRENT"));
+    Files.delete(BitFlips.files(database("n3"), "MANIFEST.*").get(0));
+    BitFlips.flipMiddle(database("n1").resolve("CURRENT"));
     awaitUntil(() -> quarantined().size() == 1);
     start("n3");
     awaitValue(
@@ -382,7 +378,7 @@ class SelfHealingTest {
                 });
     try {
       await(reading);
-      BitFlips.flipMiddle(state("n3").resolve("CURRENT"));
+      BitFlips.flipMiddle(database("n3").resolve("CURRENT"));
       awaitUntil(() -> !engineOf("n3").equals(engine));
     } finally {
       damaged.complete(null);
@@ -393,10 +389,10 @@ class SelfHealingTest {
   }
 
   @Test
-  @DisplayName("a backup does not take a leader that lacks an event, although no scrub has run")
-  void backupOfDivergedLeader(@TempDir Path target) throws Exception {
+  @DisplayName("an export does not take a leader that lacks an event, although no scrub has run")
+  void exportOfDivergedLeader(@TempDir Path target) throws Exception {
     leadFrom("n2");
-    var removed = stopAndRemoveEvent("n2");
+    stopAndRemoveEvent("n2");
     start("n2");
     await(Node.get(nodes.get("n2")).ready());
     transferTo("n2");
@@ -406,10 +402,8 @@ class SelfHealingTest {
             await(RaftStore.get(nodes.get("n2")).status()).condition()
                 == ClusterStatus.Condition.HEALTHY);
 
-    await(RaftStore.get(nodes.get("n1")).backups().create(target));
+    ctl("export " + target.resolve("export"), 1);
 
-    var file = BitFlips.files(target, "events-0.*").get(0);
-    assertThat(BackupPages.plainContentOf(file)).containsSequence(removed);
     awaitUntil(() -> !engineOf("n2").equals(engine));
     awaitOutvoted("n2");
 
@@ -418,23 +412,7 @@ class SelfHealingTest {
     awaitSound();
   }
 
-  @Test
-  @DisplayName("pages of a backup that writes have outdated do not outvote their sound replica")
-  void outdatedPages() throws Exception {
-    var engines = engines();
-    var check =
-        Node.get(nodes.get("n1")).scrub().orElseThrow().exportCheck(0, peerOf("n1")).orElseThrow();
-    var outdated = Mutations.builder().put(new byte[1], new byte[ExportCheck.SPAN_BYTES]).build();
-
-    check.add(new PinnedView.Page(outdated, Bytes.wrap(new byte[] {-1})));
-    check.add(new PinnedView.Page(Mutations.NONE, Bytes.wrap(new byte[] {-1})));
-
-    assertThat(engines()).isEqualTo(engines);
-  }
-
-  /** Returns the key of the event. */
-  private byte[] stopAndRemoveEvent(String node) throws Exception {
-    var removed = new ArrayList<byte[]>();
+  private void stopAndRemoveEvent(String node) throws Exception {
     checkpoint(node);
     PersistenceSystems.stop(nodes.get(node));
     try (var files = new LocalFiles(16 << 20);
@@ -446,15 +424,13 @@ class SelfHealingTest {
           Optional.empty(),
           (event, value) -> {
             engine.write(changes -> changes.delete(DATA, event));
-            removed.add(event);
             return false;
           });
     }
-    return removed.get(0);
   }
 
   private boolean scrub(String node) {
-    return Node.get(nodes.get(node)).scrub().orElseThrow().runPass(size -> {});
+    return Node.get(nodes.get(node)).scrub().orElseThrow().runPass().toCompletableFuture().join();
   }
 
   private Optional<Path> segmentWith(String node, String text) throws IOException {

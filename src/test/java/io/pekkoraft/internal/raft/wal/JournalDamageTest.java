@@ -11,12 +11,14 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.pekkoraft.admin.WalException;
 import io.pekkoraft.internal.common.files.FormatMarker;
+import io.pekkoraft.internal.common.util.FileScan;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Optional;
 import java.util.function.UnaryOperator;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.DisplayName;
@@ -39,13 +41,12 @@ class JournalDamageTest {
     var repaired = new ArrayList<String>();
     try (Wal wal = open(directory)) {
       appendLarge(wal, "a", 1, 20);
-      assertThat(wal.scrub().run(size -> {}, repaired::add)).isEmpty();
+      assertThat(damageOf(wal.scrub().scan(repaired::add))).isEmpty();
       Path file = SegmentFiles.list(directory).get(0);
       Files.write(file, flipped(Files.readAllBytes(file), OFFSET_IN_FIRST_EVENT));
-      assertThat(wal.scrub().run(size -> {}, repaired::add).orElseThrow())
-          .contains(file.toString());
+      assertThat(damageOf(wal.scrub().scan(repaired::add)).orElseThrow()).contains(file.toString());
       await(wal.deleteThrough("a", 1));
-      assertThat(wal.scrub().run(size -> {}, repaired::add)).isEmpty();
+      assertThat(damageOf(wal.scrub().scan(repaired::add))).isEmpty();
     }
     assertThat(repaired).hasSize(1);
     try (Wal wal = open(directory)) {
@@ -318,5 +319,12 @@ class JournalDamageTest {
     Path file = copy.resolve(changed.getFileName());
     Files.write(file, change.apply(Files.readAllBytes(file)));
     return copy;
+  }
+
+  private static Optional<String> damageOf(FileScan scan) throws IOException {
+    while (!scan.hasEnded()) {
+      scan.readNext();
+    }
+    return scan.damage();
   }
 }

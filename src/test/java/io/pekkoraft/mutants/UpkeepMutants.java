@@ -1,0 +1,126 @@
+package io.pekkoraft.mutants;
+
+import static io.pekkoraft.mutants.Mutant.edit;
+import static io.pekkoraft.mutants.Mutant.mutant;
+
+import java.util.stream.Stream;
+
+/** Mutants (deliberate mistakes) in the scrub and the erasure. */
+final class UpkeepMutants {
+  private static final String FOUND = "own: the scrub finds a damaged or diverged replica";
+  private static final String KEPT = "own: a sound replica, or the last copy, is never given up";
+  private static final String DEADLINE = "own: deleted data leaves all files within its deadline";
+
+  private static final String SCRUB = "internal/eventstore/scrub/";
+  private static final String PASS = "internal/erasure/ErasurePass.java";
+  private static final String REPLICA_PASS = "internal/erasure/ReplicaPass.java";
+
+  private UpkeepMutants() {}
+
+  static Stream<Mutant> all() {
+    return Stream.concat(ofScrub(), ofErasure());
+  }
+
+  private static Stream<Mutant> ofScrub() {
+    return Stream.of(
+        mutant(
+            "the scrub ignores the checksum of a table",
+            FOUND,
+            Story.UNREAD_DAMAGE,
+            edit(SCRUB + "TableScan.java", "replica.verify(table);", "")),
+        mutant(
+            "an outvoted replica goes on",
+            FOUND,
+            Story.DIVERGENCE,
+            edit(SCRUB + "ReplicaComparison.java", "span.verdict() == Verdict.OUTVOTED", "false")),
+        mutant(
+            "an interrupted comparison continues after a difference",
+            FOUND,
+            Story.VOTES,
+            edit(SCRUB + "KeyCheck.java", "if (worst == Verdict.SOUND) {", "if (true) {")),
+        mutant(
+            "a majority of the answers outvotes a replica",
+            KEPT,
+            Story.DIVERGENCE,
+            edit(
+                SCRUB + "SpanComparison.java",
+                "Verdict.of(own, answers, replicas())",
+                "Verdict.of(own, ofOthers, ofOthers.size())")),
+        mutant(
+            "each replica is compared at a batch of its own",
+            KEPT,
+            Story.BUSY_SCRUB,
+            edit(
+                SCRUB + "SpanComparison.java",
+                "node.digest(view, batch,",
+                "node.digest(view, view.lastBatch(),")),
+        mutant(
+            "damaged files are deleted without a sound quorum",
+            KEPT,
+            Story.LAST_COPIES,
+            edit(
+                SCRUB + "QuarantineWatch.java",
+                "if (!hasQuorum) { return Recovery.AT_RISK;",
+                "if (!hasQuorum) { return Recovery.REFILLED;")),
+        mutant(
+            "outvoted files are deleted before they are released",
+            KEPT,
+            Story.QUARANTINE_WATCH,
+            edit(SCRUB + "QuarantineWatch.java", "&& !found.entry().isOutvoted()", "")));
+  }
+
+  private static Stream<Mutant> ofErasure() {
+    return Stream.of(
+        mutant(
+            "an erasure leaves the Raft log",
+            DEADLINE,
+            Story.FOLLOWER_IS_DOWN,
+            edit(REPLICA_PASS, "peer.discardLog(through);", "")),
+        mutant(
+            "an erasure waits for a follower beyond its deadline",
+            DEADLINE,
+            Story.FOLLOWER_IS_DOWN,
+            edit("internal/erasure/ErasureSchedule.java", "return Patience.NONE;", "")),
+        mutant(
+            "an erasure rewrites the batches that a checkpoint retains",
+            DEADLINE,
+            Story.ERASED_CHECKPOINTS,
+            edit(REPLICA_PASS, "erasure.get().hasRetainedWrites()", "false")),
+        mutant(
+            "an erasure leaves the checkpoints that were made while it ran",
+            DEADLINE,
+            Story.ERASED_CHECKPOINTS,
+            edit(PASS, "checkpoints.add(new OldCheckpoint(replica, id))", "{}")),
+        mutant(
+            "an erasure does not wait for older views",
+            DEADLINE,
+            Story.OPEN_VIEW,
+            edit(REPLICA_PASS, "erasure.get().whenViewsEnd()", "() -> true")),
+        mutant(
+            "an erasure leaves an unfinished copy",
+            DEADLINE,
+            Story.ABANDONED_COPY,
+            edit(REPLICA_PASS, "peer.replica().copiedBytes()", "0L")),
+        mutant(
+            "an erasure leaves the outvoted files",
+            DEADLINE,
+            Story.DIVERGENCE,
+            edit(PASS, "quarantine.release(\"An erasure\");", "")),
+        mutant(
+            "a replica that leaves a node leaves no mark",
+            DEADLINE,
+            Story.MOVED_REPLICA,
+            edit(
+                "internal/eventstore/replica/NodeStore.java",
+                "dropped::add",
+                "(mark, mayHaveMissed) -> {}")),
+        mutant(
+            "a requested erasure stays confirmed after a new copy",
+            DEADLINE,
+            Story.REQUEST_AND_COPY,
+            edit(
+                "internal/erasure/ErasureJob.java",
+                "it.containsAll(ErasurePass.holdings(node))",
+                "true")));
+  }
+}

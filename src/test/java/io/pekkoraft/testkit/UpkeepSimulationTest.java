@@ -1,0 +1,81 @@
+package io.pekkoraft.testkit;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.pekkoraft.FullTier;
+import io.pekkoraft.Slow;
+import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+/** Runs the scrub and the erasure on simulated nodes. */
+@Tag("simulated")
+@Slow
+class UpkeepSimulationTest {
+  @Test
+  @DisplayName("the scrub finds a flipped bit, and only that replica is refilled")
+  void flippedBit() {
+    UpkeepStories.flippedBit(2);
+  }
+
+  @Test
+  @DisplayName("only a majority outvotes a replica, whose files then stay until an erasure")
+  void divergence() {
+    UpkeepStories.divergence(1);
+  }
+
+  @Test
+  @DisplayName("the files of a damaged replica stay while its group has no sound quorum")
+  void lastCopies() {
+    UpkeepStories.lastCopies(1);
+  }
+
+  @Test
+  @DisplayName("an erasure keeps its deadline while a follower is down, which erases on its return")
+  void followerIsDown() {
+    UpkeepStories.followerIsDown(1);
+  }
+
+  @Test
+  @DisplayName("an erasure waits for checkpoints, and ends them in its last quarter")
+  void checkpoints() {
+    UpkeepStories.checkpoints(1);
+  }
+
+  @Test
+  @DisplayName("an erasure rewrites a replica only when the older views have ended")
+  void openView() {
+    UpkeepStories.openView(1);
+  }
+
+  @Test
+  @DisplayName("an erasure deletes an unfinished copy that stands still")
+  void abandonedCopy() {
+    UpkeepStories.abandonedCopy(1);
+  }
+
+  @Test
+  @DisplayName("a node that gets a copy after a requested erasure erases again before it confirms")
+  void requestAndCopy() {
+    UpkeepStories.requestAndCopy(1);
+  }
+
+  @Test
+  @DisplayName("replicas that are at different batches are all found sound")
+  void busyScrub() {
+    UpkeepStories.busyScrub(1);
+  }
+
+  @Test
+  @DisplayName("a node erases what a replica has left behind, although no deletion reaches it")
+  void movedReplica() {
+    UpkeepStories.movedReplica(1);
+  }
+
+  @Test
+  @FullTier
+  @DisplayName("no sound replica is outvoted under random faults, and the seed replays the run")
+  void replays() {
+    assertThat(UpkeepStories.chaos(6).hash()).isEqualTo(UpkeepStories.chaos(6).hash());
+  }
+}
