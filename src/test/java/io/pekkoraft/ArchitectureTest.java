@@ -36,10 +36,14 @@ import com.tngtech.archunit.library.dependencies.SliceAssignment;
 import com.tngtech.archunit.library.dependencies.SliceIdentifier;
 import io.netty.handler.codec.LengthFieldBasedFrameDecoder;
 import io.pekkoraft.javadsl.Raft;
+import java.io.IOException;
 import java.io.PrintStream;
 import java.io.PrintWriter;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.time.format.DateTimeFormatter;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -49,6 +53,7 @@ import java.util.Random;
 import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.UUID;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.apache.pekko.annotation.ApiMayChange;
 import org.apache.pekko.annotation.InternalApi;
@@ -601,6 +606,36 @@ class ArchitectureTest {
   })
   void refusedDependencies(String user, String used) {
     assertThat(Layer.allows("io.pekkoraft." + user, "io.pekkoraft." + used)).isFalse();
+  }
+
+  /** ArchUnit does not see on which object a block synchronizes, so this reads the sources. */
+  @Test
+  @DisplayName("no monitor is shared: a class synchronizes only on itself, or on a private lock")
+  void monitors() throws IOException {
+    var foreign = new ArrayList<String>();
+    try (var files = Files.walk(Path.of("src/main/java"))) {
+      for (var file : files.filter(it -> it.toString().endsWith(".java")).toList()) {
+        foreignMonitors(Files.readString(file)).forEach(it -> foreign.add(file + ": " + it));
+      }
+    }
+
+    assertThat(foreign).isEmpty();
+    assertThat(foreignMonitors("private final Database database; synchronized (database) {}"))
+        .containsExactly("database");
+  }
+
+  private static Stream<String> foreignMonitors(String source) {
+    return Pattern.compile("synchronized \\((.*?)\\) \\{")
+        .matcher(source)
+        .results()
+        .map(block -> block.group(1))
+        .filter(monitor -> !monitor.matches("(\\w+\\.)?this"))
+        .filter(
+            monitor ->
+                !Pattern.compile(
+                        "private [^;=(]*final [^;=(]* " + Pattern.quote(monitor) + " =\\s+new ")
+                    .matcher(source)
+                    .find());
   }
 
   @Test

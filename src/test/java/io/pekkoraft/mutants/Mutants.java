@@ -41,6 +41,7 @@ final class Mutants {
             SnapshotMutants.all(),
             StoreMutants.all(),
             CopyMutants.all(),
+            ReplicaMutants.all(),
             PluginMutants.all(),
             OrderMutants.all(),
             RegroupingMutants.all(),

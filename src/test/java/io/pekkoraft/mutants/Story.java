@@ -102,6 +102,8 @@ enum Story implements LongFunction<String> {
   MOVING_OFFER(3, StoreStories::movingOffer),
   CRASH_AFTER_COPY(10, StoreStories::crashAfterCopy),
   COPIES(1, new UnitTests("eventstore.transfer.CopyTest")),
+  REPLICA_FILES(1, new UnitTests("eventstore.replica.ReplicaCopyTest")),
+  NODE_STORE(1, new UnitTests("eventstore.replica.NodeStoreTest")),
   WRITER(1, new UnitTests("eventstore.writer.EventWriterTest")),
   FENCING(1, new UnitTests("eventstore.writer.FencingTest")),
   EVICTED_NODES(10, FencingStories::chaos),

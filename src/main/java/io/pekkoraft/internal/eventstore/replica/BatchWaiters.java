@@ -48,7 +48,8 @@ final class BatchWaiters {
   /** Called when the data is gone. */
   void failAll(StoreException cause) {
     lastStored = 0;
-    takeThrough(Long.MAX_VALUE).forEach(result -> result.completeExceptionally(cause));
+    takeThrough(Long.MAX_VALUE)
+        .forEach(result -> readers.execute(() -> result.completeExceptionally(cause)));
   }
 
   private synchronized List<CompletableFuture<Long>> takeThrough(long batch) {

@@ -7,6 +7,7 @@ import io.pekkoraft.internal.eventstore.rocksdb.StorageEngine;
 import io.pekkoraft.internal.eventstore.rocksdb.StoreFiles;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Locale;
 import java.util.Optional;
 import java.util.function.BooleanSupplier;
 import org.slf4j.Logger;
@@ -173,9 +174,13 @@ public final class Quarantine {
     if (!names.isEmpty()) {
       throw new StoreException(
           String.format(
+              Locale.ROOT,
               "Replica %s/%s does not found an empty group, because %s may hold the last copy of"
                   + " its data. See %s.",
-              group, peer, names, GUIDE));
+              group,
+              peer,
+              names,
+              GUIDE));
     }
   }
 }

@@ -455,7 +455,6 @@ public final class Replica implements ReplicaStore {
   private long beginCheckpoint(ReplicaBinding source) {
     var lastBatch = source.stored().lastBatch();
     var id = directory.newNumber();
-    files.createDirectory(directory.checkpoint(id));
     checkpoints.begin(id, lastBatch);
     return id;
   }
@@ -464,6 +463,7 @@ public final class Replica implements ReplicaStore {
     var generation = locked(() -> openFor(source));
     var path = directory.checkpoint(id);
     generation.persist(StorageEngine::flush);
+    files.createDirectory(path);
     var linked = generation.inspect(it -> it.checkpoint(path)).orElseThrow(() -> noCheckpoint(id));
     // The flush may have included later batches, so only the files know their position.
     StoredReplica record;
@@ -569,8 +569,11 @@ public final class Replica implements ReplicaStore {
     if (!checkpoint.replica().group().equals(source.group())) {
       throw new StoreException(
           String.format(
+              Locale.ROOT,
               "Replica %s of the group with the id %s takes no copy from the group %s.",
-              name(), source.group(), checkpoint.replica().group()));
+              name(),
+              source.group(),
+              checkpoint.replica().group()));
     }
   }
 

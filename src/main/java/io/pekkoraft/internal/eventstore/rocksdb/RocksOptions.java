@@ -119,6 +119,8 @@ final class RocksOptions implements AutoCloseable {
             .setBytesPerSync(MIB)
             // The time to open the store must not grow with the number of its files.
             .setMaxOpenFiles(share.openFiles())
+            // Each shard keeps at least one table open.
+            .setTableCacheNumshardbits(4)
             .setSkipStatsUpdateOnDbOpen(true)
             .setMaxManifestFileSize(MANIFEST_BYTES)
             // The level INFO logs keys, which no erasure would remove.

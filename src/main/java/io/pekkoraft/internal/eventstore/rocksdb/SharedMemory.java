@@ -15,6 +15,7 @@ import org.rocksdb.WriteBufferManager;
  */
 final class SharedMemory implements AutoCloseable {
   private static final long MAX_BUFFER_BYTES = 64 << 20;
+  private static final long MIN_BUFFER_BYTES = 256 << 10;
   private static final int MAX_OPEN_FILES = 2048;
   private static final int MIN_OPEN_FILES = 32;
 
@@ -49,7 +50,7 @@ final class SharedMemory implements AutoCloseable {
   Share share() {
     var parts = Integer.highestOneBit(2 * Math.max(1, databases.get()) - 1);
     return new Share(
-        Math.min(bufferBytes, 2 * bufferBytes / parts),
+        Math.max(MIN_BUFFER_BYTES, Math.min(bufferBytes, 2 * bufferBytes / parts)),
         Math.max(MIN_OPEN_FILES, MAX_OPEN_FILES / parts));
   }
 

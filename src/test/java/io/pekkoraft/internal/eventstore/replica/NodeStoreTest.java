@@ -26,6 +26,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Queue;
 import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Nested;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -331,23 +332,6 @@ class NodeStoreTest {
     assertThatThrownBy(() -> view.page(Bytes.EMPTY, 50)).hasMessageContaining("is closed");
   }
 
-  @Test
-  @DisplayName("the space of an erased replica is free at once, also if a view of it is open")
-  void freesSpace(@TempDir Path directory) {
-    try (var real = realStore(directory)) {
-      store = real;
-      var run = new Run("p1").put("a", 1);
-      run.disk.flush();
-      var view = store.pin("g", PeerId.of("p1"));
-
-      store.erase("g", PeerId.of("p1"));
-
-      assertThatThrownBy(() -> view.page(Bytes.EMPTY, 1)).hasMessageContaining("is closed");
-      assertThatThrownBy(() -> run.put("b", 1).disk.view(true)).isInstanceOf(StoreException.class);
-      assertThat(BitFlips.files(directory, "g.p1")).isEmpty();
-    }
-  }
-
   @ParameterizedTest
   @ValueSource(strings = {"read", "compaction", "scrub"})
   @DisplayName(
@@ -442,18 +426,6 @@ class NodeStoreTest {
 
     assertThatThrownBy(() -> restart().open()).hasMessageContaining("no record");
     assertThat(files.allFiles()).containsKeys(before.toArray(Path[]::new));
-  }
-
-  @Test
-  @DisplayName("the size of a replica counts its compressed files, and its uncompressed data")
-  void size(@TempDir Path directory) {
-    try (var real = realStore(directory)) {
-      store = real;
-      new Run("p1").put("a", 300_000).disk.flush();
-
-      assertThat(replica("p1").size().fileBytes()).isBetween(1_000L, 10_000L);
-      assertThat(replica("p1").size().uncompressedBytes()).isBetween(300_000L, 301_000L);
-    }
   }
 
   private void restartWithBacklog(long maxBytes, long spare) {
@@ -586,5 +558,38 @@ class NodeStoreTest {
     assertThat(replica("p1").pendingErasure()).isPresent();
     assertThat(replica("p1").stored().position())
         .isEqualTo(BatchPosition.of(GROUP.value(), NewStore.fenceOf(GROUP)));
+  }
+
+  @Nested
+  class OnRocksDb {
+    @Test
+    @DisplayName("the space of an erased replica is free at once, also if a view of it is open")
+    void freesSpace(@TempDir Path directory) {
+      try (var real = realStore(directory)) {
+        store = real;
+        var run = new Run("p1").put("a", 1);
+        run.disk.flush();
+        var view = store.pin("g", PeerId.of("p1"));
+
+        store.erase("g", PeerId.of("p1"));
+
+        assertThatThrownBy(() -> view.page(Bytes.EMPTY, 1)).hasMessageContaining("is closed");
+        assertThatThrownBy(() -> run.put("b", 1).disk.view(true))
+            .isInstanceOf(StoreException.class);
+        assertThat(BitFlips.files(directory, "g.p1")).isEmpty();
+      }
+    }
+
+    @Test
+    @DisplayName("the size of a replica counts its compressed files, and its uncompressed data")
+    void size(@TempDir Path directory) {
+      try (var real = realStore(directory)) {
+        store = real;
+        new Run("p1").put("a", 300_000).disk.flush();
+
+        assertThat(replica("p1").size().fileBytes()).isBetween(1_000L, 10_000L);
+        assertThat(replica("p1").size().uncompressedBytes()).isBetween(300_000L, 301_000L);
+      }
+    }
   }
 }

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowable;
 
 import io.pekkoraft.PeerId;
+import io.pekkoraft.Slow;
 import io.pekkoraft.admin.GroupId;
 import io.pekkoraft.internal.common.clock.ClockReading;
 import io.pekkoraft.internal.common.util.Bytes;
@@ -24,6 +25,7 @@ import java.util.SplittableRandom;
 import java.util.random.RandomGenerator;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Nested;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -46,6 +48,7 @@ class ReplicaCopyTest {
     /** The disk fails after so many further writes. */
     int writesLeft = Integer.MAX_VALUE;
 
+    Runnable onWrite = () -> {};
     long spareBytes = Long.MAX_VALUE;
     long archiveBytes;
     NodeStore store;
@@ -58,8 +61,13 @@ class ReplicaCopyTest {
      */
     Node(long seed) {
       RandomGenerator random = seed == 0 ? () -> 0 : new SplittableRandom(seed);
-      simulated = new SimulatedFiles(random, () -> writesLeft-- <= 0, () -> false);
+      simulated = new SimulatedFiles(random, this::failsWrite, () -> false);
       restart();
+    }
+
+    private boolean failsWrite() {
+      onWrite.run();
+      return writesLeft-- <= 0;
     }
 
     /** Cuts the power, and replays the log. */
@@ -173,27 +181,6 @@ class ReplicaCopyTest {
   }
 
   @Test
-  @DisplayName("a copy of RocksDB's files, and the batches after them, equal the source")
-  void realFiles(@TempDir Path directory) {
-    first.start(new LocalFiles(16 << 20), directory.resolve("first/state"));
-    receiver.start(new LocalFiles(16 << 20), directory.resolve("receiver/state"));
-    try {
-      var checkpoint = first.checkpoint();
-      List.of(delete(1), put(2, 5)).forEach(this::commit);
-      first.replica.compactDeletions(true);
-
-      finish(first, checkpoint);
-      first.replica.deleteCheckpoint(checkpoint.id());
-
-      receiver.replica.tables().forEach(receiver.replica::verify);
-      assertThat(BitFlips.files(directory, "CURRENT")).as("one for each node").hasSize(2);
-    } finally {
-      first.store.close();
-      receiver.store.close();
-    }
-  }
-
-  @Test
   @DisplayName("a copy and the batches that it needs survive a power cut of both nodes")
   void powerCuts() {
     var checkpoint = first.checkpoint();
@@ -275,9 +262,10 @@ class ReplicaCopyTest {
 
         receiver.restart();
 
+        assertThat(receiver.store.quarantine().entries()).isEmpty();
         assertThat(receiver.content())
             .isIn(Mutations.NONE, isRemoved ? Mutations.NONE : first.content());
-        assertThat(receiver.directories()).as("nothing is left, or taken for damage").hasSize(1);
+        assertThat(receiver.directories()).hasSize(1);
       }
     }
   }
@@ -445,6 +433,7 @@ class ReplicaCopyTest {
     commit(put(1, 1000));
     var newer = first.checkpoint();
     commit(put(2, 1));
+    first.store.reclaimSpace();
     assertThat(first.replica.retainedBytes()).isBetween(1000L, 1200L);
 
     first.replica.deleteCheckpoint(older.id());
@@ -473,39 +462,6 @@ class ReplicaCopyTest {
     assertThat(first.replica.batchesAfter(checkpoint.position(), 9000).batches()).hasSize(2);
     first.replica.deleteCheckpoint(checkpoint.id());
     assertThat(first.store.backlog(archived, 9000).batches()).hasSize(1);
-  }
-
-  @Test
-  @DisplayName("many batches are released at once, and the size of the rest survives a restart")
-  void largeRelease() {
-    first.archiveBytes = 1 << 30;
-    first.restart();
-    IntStream.range(0, 9000).forEach(i -> first.apply(Mutations.NONE));
-    var archived = first.replica.stored().position();
-    first.apply(put(1, 1000));
-
-    first.store.release(List.of(archived));
-    var retained = first.replica.retainedBytes();
-    first.replica.flush();
-    first.log.clear();
-    first.restart();
-
-    assertThat(first.replica.retainedBytes()).isEqualTo(retained).isBetween(1000L, 1100L);
-    assertThat(first.store.backlog(archived, 9000).batches()).hasSize(1);
-  }
-
-  @Test
-  @DisplayName("a node that is short of space drops the batches, and keeps the files")
-  void limit() {
-    var checkpoint = first.checkpoint();
-    first.spareBytes = 0;
-    first.apply(put(1, 33 << 20));
-    assertThat(first.replica.retainedBytes()).isPositive();
-
-    first.apply(put(1, 33 << 20));
-
-    assertThat(first.replica.retainedBytes()).isZero();
-    assertThat(pull(first, checkpoint, 1)).isOne();
   }
 
   @Test
@@ -555,5 +511,83 @@ class ReplicaCopyTest {
     receiver.store.erase("g", PEER);
     assertThat(receiver.directories()).isEmpty();
     assertThatThrownBy(() -> pull(first, checkpoint, 1)).hasMessageContaining("does not run");
+  }
+
+  @Test
+  @DisplayName("flushes, checkpoints and compactions do their I/O without holding up the writes")
+  void withoutLock() throws ReflectiveOperationException {
+    var field = Replica.class.getDeclaredField("lock");
+    field.setAccessible(true);
+    var lock = field.get(first.replica);
+    commit(delete(1));
+    var erasure = first.replica.beginErasure().orElseThrow();
+    var wasHeld = new ArrayList<Boolean>();
+    first.onWrite = () -> wasHeld.add(Thread.holdsLock(lock));
+
+    first.replica.flush();
+    first.replica.deleteCheckpoint(first.checkpoint().id());
+    first.store.reclaimSpace();
+    erasure.rewrite();
+
+    assertThat(wasHeld).containsOnly(false);
+  }
+
+  /** These take too long to be run for each mutant. */
+  @Nested
+  @Slow
+  class Heavy {
+    @Test
+    @DisplayName("a copy of RocksDB's files, and the batches after them, equal the source")
+    void realFiles(@TempDir Path directory) {
+      first.start(new LocalFiles(16 << 20), directory.resolve("first/state"));
+      receiver.start(new LocalFiles(16 << 20), directory.resolve("receiver/state"));
+      try {
+        var checkpoint = first.checkpoint();
+        List.of(delete(1), put(2, 5)).forEach(it -> commit(it));
+        first.replica.compactDeletions(true);
+
+        finish(first, checkpoint);
+        first.replica.deleteCheckpoint(checkpoint.id());
+
+        receiver.replica.tables().forEach(receiver.replica::verify);
+        assertThat(BitFlips.files(directory, "CURRENT")).as("one for each node").hasSize(2);
+      } finally {
+        first.store.close();
+        receiver.store.close();
+      }
+    }
+
+    @Test
+    @DisplayName("a node that is short of space drops the batches, and keeps the files")
+    void limit() {
+      var checkpoint = first.checkpoint();
+      first.spareBytes = 0;
+      first.apply(put(1, 33 << 20));
+      assertThat(first.replica.retainedBytes()).isPositive();
+
+      first.apply(put(1, 33 << 20));
+
+      assertThat(first.replica.retainedBytes()).isZero();
+      assertThat(pull(first, checkpoint, 1)).isOne();
+    }
+
+    @Test
+    @DisplayName("many batches are released at once, and the size of the rest survives a restart")
+    void largeRelease() {
+      first.archiveBytes = 1 << 30;
+      first.restart();
+      IntStream.range(0, 9000).forEach(i -> first.apply(Mutations.NONE));
+      var archived = first.replica.stored().position();
+      first.apply(put(1, 1000));
+
+      first.store.release(List.of(archived));
+      var retained = first.replica.retainedBytes();
+      first.replica.flush();
+      first.log.clear();
+      first.restart();
+
+      assertThat(first.replica.retainedBytes()).isEqualTo(retained).isBetween(1000L, 1100L);
+      assertThat(first.store.backlog(archived, 9000).batches()).hasSize(1);
+    }
   }
 }

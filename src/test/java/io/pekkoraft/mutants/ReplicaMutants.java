@@ -1,0 +1,106 @@
+package io.pekkoraft.mutants;
+
+import static io.pekkoraft.mutants.Mutant.edit;
+import static io.pekkoraft.mutants.Mutant.mutant;
+
+import java.util.stream.Stream;
+
+/** Mistakes in how a replica keeps its directory, its checkpoints and its retained batches. */
+final class ReplicaMutants {
+  private static final String POWER_CUT = "own: a power cut leaves the old data or the new";
+  private static final String EXACT = "own: a copy equals its source";
+  private static final String RETAINED = "own: a batch is retained while a reader needs it";
+  private static final String ERASURE = "own: an erasure reaches all files";
+  private static final String FAILURE = "own: nothing relies on a batch that a failure has lost";
+
+  private static final String PACKAGE = "internal/eventstore/replica/";
+  private static final String REPLICA = PACKAGE + "Replica.java";
+  private static final String DIRECTORY = PACKAGE + "ReplicaDirectory.java";
+  private static final String RETENTION = PACKAGE + "Retention.java";
+
+  private ReplicaMutants() {}
+
+  static Stream<Mutant> all() {
+    return Stream.of(
+        mutant(
+            "the switch to a copy is not synced",
+            POWER_CUT,
+            Story.REPLICA_FILES,
+            edit(DIRECTORY, "files.sync(path); return number;", "return number;"),
+            edit(REPLICA, "old.retire(); directory.cleanUp();", "old.retire();")),
+        mutant(
+            "a restart relies on a rename that a killed process has not synced",
+            POWER_CUT,
+            Story.REPLICA_FILES,
+            edit(REPLICA, "files.claim(node.directory()); directory.cleanUp();", "")),
+        mutant(
+            "a replica is deleted file by file, without a rename",
+            POWER_CUT,
+            Story.REPLICA_FILES,
+            edit(
+                DIRECTORY,
+                "files.rename(generation(number), unused());",
+                "files.delete(generation(number));")),
+        mutant(
+            "a replica goes back to an older copy",
+            EXACT,
+            Story.REPLICA_FILES,
+            edit(
+                REPLICA,
+                "binding().stored().lastBatch() < complete.checkpoint().position().batch()",
+                "true")),
+        mutant(
+            "the files of a copy are not compared with the position in their manifest",
+            EXACT,
+            Story.REPLICA_FILES,
+            edit(
+                REPLICA,
+                "!database.record().position().equals(complete.checkpoint().position())",
+                "false")),
+        mutant(
+            "the mark of a copy is not durable before the switch",
+            "own: a copy has no vote until it is compared",
+            Story.REPLICA_FILES,
+            edit(REPLICA, "database.engine().flush();", "")),
+        mutant(
+            "an erasure that has ended forgets the deletions since its begin",
+            ERASURE,
+            Story.NODE_STORE,
+            edit(PACKAGE + "ErasureMark.java", "oldest = later;", "oldest = Optional.empty();")),
+        mutant(
+            "an erasure does not wait for the retained batches",
+            ERASURE,
+            Story.NODE_STORE,
+            edit(PACKAGE + "Backlog.java", "return !stamps.isEmpty();", "return false;")),
+        mutant(
+            "a checkpoint retains no batches after a restart",
+            RETAINED,
+            Story.REPLICA_FILES,
+            edit(
+                PACKAGE + "HeldCheckpoints.java",
+                "begin(id, found.get().position().batch());",
+                "")),
+        mutant(
+            "the newest checkpoint decides what is retained",
+            RETAINED,
+            Story.REPLICA_FILES,
+            edit(
+                RETENTION,
+                "checkpoints.values().stream().reduce(forArchive, Math::min)",
+                "Math.min(forArchive,"
+                    + " checkpoints.values().stream().reduce(Math::max).orElse(ALL))")),
+        mutant(
+            "the batches of a checkpoint count against the limit of the archive",
+            RETAINED,
+            Story.REPLICA_FILES,
+            edit(RETENTION, "!backlog.hasAnyThrough(archivedThrough)", "true")),
+        mutant(
+            "a peer goes on after its database has lost writes",
+            FAILURE,
+            Story.NODE_STORE,
+            edit(
+                REPLICA,
+                "new ReplicaBinding(this, currentLatch(),",
+                "new ReplicaBinding(this, new FailureLatch(),")));
+  }
+}
