@@ -61,7 +61,7 @@ public record Marker(String text) {
   }
 
   private boolean isIn(Path file) throws IOException {
-    var bytes = BackupPages.plainContentOf(file);
+    var bytes = Files.readAllBytes(file);
     if (file.getFileName().toString().matches("segment-\\d+")) { // Of an archive.
       var start = Integer.BYTES + ByteBuffer.wrap(bytes).getInt();
       return isIn(

@@ -131,10 +131,12 @@ final class ArchiveMutants {
             "the drill compares only the numbers of keys",
             DRILL,
             Story.DRILL,
-            in(
-                "Fingerprint",
-                "!Arrays.equals(sums[group], from, to, store.sums[group], from, to)",
-                "false")),
+            in("Fingerprint", "return isEqual ?", "return true ?")),
+        mutant(
+            "the drill keeps deleted data on a node after its deadline",
+            DRILL,
+            Story.DRILL,
+            in("Drill", "now().isAfter(oldestDeletion.plus(node.eraseWithin()))", "false")),
         mutant(
             "a base that has failed its drill replaces the older ones",
             DRILL,

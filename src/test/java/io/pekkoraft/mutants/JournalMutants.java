@@ -12,6 +12,9 @@ final class JournalMutants {
   private static final String DELETION = "own: a deletion removes its data, and no other";
   private static final String HOLE = "own: no write builds on a lost one";
   private static final String CUT = "own: a backup shows one instant";
+  private static final String SOUND = "own: a restored group has exactly the data of its backup";
+  private static final String SOURCE = "internal/backup/EventGroupFiles.java";
+  private static final String STAGED = "internal/backup/StagedGroups.java";
 
   private JournalMutants() {}
 
@@ -139,6 +142,34 @@ final class JournalMutants {
                 "internal/eventstore/writer/WriterActor.java",
                 "compared.latest().lastBatch() < compared.stored()",
                 "true")),
+        mutant(
+            "a backup takes a file with a flipped bit",
+            SOUND,
+            Story.BACKUP_FILES,
+            edit(SOURCE, "checksum.value() == file.checksum()", "true")),
+        mutant(
+            "a backup ends at the number of the cut's batch, whatever its history",
+            SOUND,
+            Story.BACKUP_FILES,
+            edit(SOURCE, "position.equals(end)", "position.batch() >= end.batch()")),
+        mutant(
+            "a restore takes a file with a flipped bit",
+            SOUND,
+            Story.RESTORED_FILES,
+            edit(
+                "internal/backup/BackupDirectory.java",
+                "pieces.accept(piece); } open.requireMatch();",
+                "pieces.accept(piece); }")),
+        mutant(
+            "a restore does not check the batches after a checkpoint",
+            SOUND,
+            Story.RESTORED_FILES,
+            edit(STAGED, "!reached.get().equals(end)", "false")),
+        mutant(
+            "a restore does not sync the files that it has copied",
+            SOUND,
+            Story.RESTORED_FILES,
+            edit(STAGED, "forEach(writers, file.name(), files::sync);", "")),
         mutant(
             "a backup trusts the pause of the writers",
             CUT,

@@ -153,6 +153,8 @@ enum Story implements LongFunction<String> {
   HELD_EVENTS(1, new UnitTests("eventstore.schema.HeldEventsTest")),
   SWEEPER(1, new UnitTests("eventstore.writer.SweeperTest")),
   REQUESTS(1, new UnitTests("eventstore.schema.RequestRulesTest")),
+  BACKUP_FILES(1, new UnitTests("backup.EventGroupFilesTest")),
+  RESTORED_FILES(1, new UnitTests("backup.StagedGroupsTest")),
   BACKUP_CUT(1, new UnitTests("backup.ConsistentCutTest")),
   ARCHIVE(6, seed -> ArchiveSimulation.run(seed, 3, Duration.ofHours(2))),
   ARCHIVE_LOCATION(1, new UnitTests("archive.ArchiveLocationTest")),

@@ -4,6 +4,7 @@ import io.pekkoraft.admin.backup.ArchiveStatus;
 import io.pekkoraft.admin.backup.BackupException;
 import io.pekkoraft.internal.backup.ConsistentCut;
 import io.pekkoraft.internal.backup.EventGroups;
+import io.pekkoraft.internal.backup.ScratchSpace;
 import io.pekkoraft.internal.common.clock.ClusterClock;
 import io.pekkoraft.internal.common.files.DataDirectory;
 import io.pekkoraft.internal.common.util.Causes;
@@ -59,9 +60,6 @@ public final class ArchiveNode {
   /** The same for the snapshots of the machine groups. */
   private static final int MAX_MACHINE_BACKOFF = 8;
 
-  /** The drill's {@link ChangedKeys} may take the size of the heap divided by this. */
-  private static final int DRILL_HEAP_SHARE = 32;
-
   /** Below the request timeout of Pekko HTTP. */
   private static final Duration CLAIM_TIMEOUT = Duration.ofSeconds(15);
 
@@ -115,12 +113,17 @@ public final class ArchiveNode {
    */
   record Archived(Catalog catalog, Optional<String> machines) {}
 
-  /** The rounds begin when the node is ready. */
+  /**
+   * The rounds begin when the node is ready.
+   *
+   * @param scratch empty on a node without a data directory
+   */
   public ArchiveNode(
       ActorSystem<?> system,
       ArchiveSettings settings,
       EventGroups data,
       EventClient client,
+      Optional<ScratchSpace> scratch,
       CompletionStage<?> ready) {
     var simulated = system.settings().setup().get(Simulated.class);
     this.system = system;
@@ -139,6 +142,7 @@ public final class ArchiveNode {
         new ArchiveReads(
             archive,
             client,
+            scratch,
             damage -> cluster.broadcastDamage(damage).join(),
             RaftDispatchers.clients(system));
     var environment =
@@ -168,7 +172,10 @@ public final class ArchiveNode {
             throttle(),
             // The drill waits for other nodes, which the only thread of a simulation can't do.
             damageCheck ->
-                simulated.isEmpty() ? drill(data, damageCheck) : catalog -> Optional.empty());
+                scratch
+                    .filter(it -> simulated.isEmpty())
+                    .map(it -> drill(data, it, damageCheck))
+                    .orElse(catalog -> Optional.empty()));
     this.machines =
         new MachineSnapshotTask(
             archive,
@@ -223,17 +230,16 @@ public final class ArchiveNode {
         .thenRun(archive::close);
   }
 
-  private BackgroundTasks.Task drill(EventGroups data, DamageCheck damageCheck) {
-    var keys = Runtime.getRuntime().maxMemory() / DRILL_HEAP_SHARE / ChangedKeys.BYTES_PER_KEY;
-    var drill =
-        new Drill(
-            archive,
+  private BackgroundTasks.Task drill(
+      EventGroups data, ScratchSpace scratch, DamageCheck damageCheck) {
+    var node =
+        new Drill.Node(
             () -> Stages.await(ConsistentCut.take(data, clock)),
-            archiver,
-            damageCheck,
+            scratch,
             ClusterClock.get(system),
             throttle(),
-            (int) Long.highestOneBit(Math.min(keys, 1 << 24)));
+            system.settings().config().getDuration("pekko-raft.event-store.erase-within"));
+    var drill = new Drill(archive, archiver, damageCheck, node);
     return BackgroundTasks.Task.onAnotherThread(threads, drill::advance);
   }
 

@@ -3,6 +3,7 @@ package io.pekkoraft.internal.archive;
 import io.pekkoraft.admin.backup.BackupProgress;
 import io.pekkoraft.admin.backup.RestorableRange;
 import io.pekkoraft.internal.adminapi.ArchiveApi;
+import io.pekkoraft.internal.backup.ScratchSpace;
 import io.pekkoraft.internal.common.values.BackupProgressValue;
 import io.pekkoraft.internal.eventstore.EventRequest.Inspect;
 import io.pekkoraft.internal.eventstore.SequenceConflict;
@@ -37,6 +38,7 @@ public final class ArchiveReads {
 
   private final Archive archive;
   private final EventClient client;
+  private final Optional<ScratchSpace> scratch;
   private final Consumer<Damage> onDamage;
   private final Executor executor;
 
@@ -69,11 +71,18 @@ public final class ArchiveReads {
   }
 
   /**
+   * @param scratch empty on a node without a data directory
    * @param executor may block
    */
-  ArchiveReads(Archive archive, EventClient client, Consumer<Damage> onDamage, Executor executor) {
+  ArchiveReads(
+      Archive archive,
+      EventClient client,
+      Optional<ScratchSpace> scratch,
+      Consumer<Damage> onDamage,
+      Executor executor) {
     this.archive = archive;
     this.client = client;
+    this.scratch = scratch;
     this.onDamage = onDamage;
     this.executor = executor;
   }
@@ -96,7 +105,11 @@ public final class ArchiveReads {
                   .planner()
                   .reportingTo(onDamage)
                   .to(RestorePoint.at(time))
-                  .entity(persistenceId, Runtime.getRuntime().maxMemory() / 16, progress);
+                  .entity(
+                      persistenceId,
+                      Runtime.getRuntime().maxMemory() / 16,
+                      requireScratch(),
+                      progress);
           if (!copy.exists()) {
             throw archive.refused(
                 "has no entity "
@@ -107,6 +120,12 @@ public final class ArchiveReads {
           }
           return copy;
         });
+  }
+
+  private ScratchSpace requireScratch() {
+    return scratch.orElseThrow(
+        () ->
+            archive.refused("can't be searched by a node without a data directory. Ask another."));
   }
 
   /** Writes a copy from {@link #entity} back to the running store. */

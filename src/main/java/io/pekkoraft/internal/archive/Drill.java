@@ -1,17 +1,22 @@
 package io.pekkoraft.internal.archive;
 
 import io.pekkoraft.admin.backup.BackupException;
+import io.pekkoraft.internal.backup.BackupDirectory;
 import io.pekkoraft.internal.backup.GroupViews;
+import io.pekkoraft.internal.backup.ScratchSpace;
 import io.pekkoraft.internal.common.clock.ClusterClock;
-import io.pekkoraft.internal.common.util.GroupLayout;
 import io.pekkoraft.internal.common.values.RestoreDrillValue;
 import io.pekkoraft.internal.eventstore.replica.BatchPosition;
+import io.pekkoraft.internal.eventstore.rocksdb.StorageEngine;
+import io.pekkoraft.internal.placement.Placement;
+import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CancellationException;
-import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.IntConsumer;
+import java.util.function.LongConsumer;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import org.slf4j.Logger;
@@ -22,61 +27,54 @@ import org.slf4j.LoggerFactory;
  * store. Checksums can't show that, because a key that a bug has left out of the backup fails no
  * checksum.
  *
- * <p>A real restore would need the disk space for a second store. So the drill compares {@link
- * Fingerprint}s:
- *
  * <ol>
- *   <li>It reads the running store at one instant, say after batch 930, and computes its
- *       fingerprint.
+ *   <li>It reads the running store at one instant, say after batch 930, and computes the {@link
+ *       Fingerprint} of each group.
  *   <li>It waits until the archive has batch 930.
- *   <li>It reads the newest base backup and the segments up to that batch with the code of a
- *       restore, and computes their fingerprint.
+ *   <li>It restores one group after the other up to that batch into the {@link ScratchSpace}, with
+ *       the code of a real restore, and computes its fingerprint.
  * </ol>
  *
  * <p>Both sides are at the same batch, so any difference is a fault. The result goes into the
- * catalog. Not thread-safe.
+ * catalog. The methods block. Not thread-safe.
  */
 final class Drill {
+
   private static final Logger LOG = LoggerFactory.getLogger(Drill.class);
 
-  private static final int MAX_PASSES = 4;
-
   private final Archive archive;
-  private final Supplier<GroupViews> views;
   private final Archiver archiver;
   private final DamageCheck damageCheck;
-  private final ClusterClock clock;
-  private final IntConsumer throttle;
-  private final int maxKeys;
+  private final Node node;
 
   /** The result of step 1, kept until step 3 has ended. */
   private Optional<Expected> expected = Optional.empty();
 
-  /** The result of step 3, with the share of the keys that were compared, from 0 to 1. */
-  private record Comparison(List<String> differences, double share) {}
-
-  private record Expected(
-      BaseBackup base, List<BatchPosition> positions, Fingerprint fingerprint) {}
+  /** The base backup whose drill was given up. */
+  private Optional<BaseBackup> skipped = Optional.empty();
 
   /**
-   * @param maxKeys how many changed keys it holds in memory. With more, it reads in several passes,
-   *     and then compares only a part of the keys, so that its cost stays linear
+   * What the drill needs of its node.
+   *
+   * @param store opens views of the running store, which pauses the writes briefly
+   * @param throttle gets the size of each read, and may pause
+   * @param eraseWithin see {@code pekko-raft.event-store.erase-within}
    */
-  Drill(
-      Archive archive,
-      Supplier<GroupViews> views,
-      Archiver archiver,
-      DamageCheck damageCheck,
+  record Node(
+      Supplier<GroupViews> store,
+      ScratchSpace scratch,
       ClusterClock clock,
       IntConsumer throttle,
-      int maxKeys) {
+      Duration eraseWithin) {}
+
+  private record Expected(
+      BaseBackup base, List<BatchPosition> positions, List<Fingerprint> fingerprints) {}
+
+  Drill(Archive archive, Archiver archiver, DamageCheck damageCheck, Node node) {
     this.archive = archive;
-    this.views = views;
     this.archiver = archiver;
     this.damageCheck = damageCheck;
-    this.clock = clock;
-    this.throttle = throttle;
-    this.maxKeys = maxKeys;
+    this.node = node;
   }
 
   /** Takes the steps that are possible now, if the newest base backup has had no drill. */
@@ -86,7 +84,7 @@ final class Drill {
             .currentChain()
             .map(BackupChain::base)
             .filter(it -> it.drill() == BaseBackup.DrillResult.NOT_YET);
-    if (due.isEmpty()) {
+    if (due.isEmpty() || due.equals(skipped)) {
       return;
     }
     if (!expected.map(Expected::base).equals(due)) {
@@ -100,28 +98,52 @@ final class Drill {
   }
 
   private Expected readStore(BaseBackup base) {
-    try (var cut = views.get()) {
-      var positions = cut.positions();
-      // The seed differs for each base backup, so that partial drills compare different keys.
-      var fingerprint = new Fingerprint(new GroupLayout(positions.size()), base.offset());
-      for (var index = 0; index < positions.size(); index++) {
-        var group = index;
-        cut.readPages(
+    // A damaged base is reported by step 3.
+    Archive.damageOf(() -> requirePossible(base, archive.base(base)));
+    try (var views = node.store().get()) {
+      var fingerprints = new ArrayList<Fingerprint>();
+      for (var group = 0; group < views.positions().size(); group++) {
+        var fingerprint = new Fingerprint();
+        views.readPages(
             group,
             page -> {
-              fingerprint.add(group, page, key -> true);
+              fingerprint.add(page);
               throttleOrCancel(page.size());
             });
+        fingerprints.add(fingerprint);
       }
-      return new Expected(base, positions, fingerprint);
+      return new Expected(base, views.positions(), fingerprints);
     }
+  }
+
+  /** Spares the running store a read that no restore could follow. */
+  private void requirePossible(BaseBackup base, BackupDirectory files) {
+    requireInTime(base, files.oldestDeletion());
+    IntStream.range(0, files.positions().size())
+        .forEach(group -> node.scratch().requireRoom(files.bytesOfGroup(group)));
+  }
+
+  /** A base backup has deleted data, which must not be on a node's disk after its deadline. */
+  private void requireInTime(BaseBackup base, Instant oldestDeletion) {
+    if (now().isAfter(oldestDeletion.plus(node.eraseWithin()))) {
+      skipped = Optional.of(base);
+      LOG.warn(
+          "The newest base backup gets no restore drill, because that would keep deleted data on"
+              + " this node for longer than pekko-raft.event-store.erase-within. Run `pekko-raft"
+              + " ctl request-base`, and raise that setting if this happens again.");
+      throw new CancellationException("The restore drill is too late.");
+    }
+  }
+
+  private Instant now() {
+    return Instant.ofEpochMilli(node.clock().baselineMicros() / 1000);
   }
 
   private void throttleOrCancel(long bytes) {
     if (archiver.catalogIfWriting().isEmpty()) {
       throw new CancellationException("The restore drill is no longer needed from this node.");
     }
-    throttle.accept((int) bytes);
+    node.throttle().accept((int) bytes);
   }
 
   private static boolean hasReached(Catalog catalog, Expected store) {
@@ -132,23 +154,65 @@ final class Drill {
   }
 
   private void compare(Catalog catalog, Expected store) {
-    var comparison = new AtomicReference<>(new Comparison(List.of(), 0));
-    var damage = Archive.damageOf(() -> comparison.set(comparisonWith(store, catalog)));
+    var differences = new ArrayList<String>();
+    var damage =
+        Archive.damageOf(
+            () ->
+                IntStream.range(0, store.positions().size())
+                    .forEach(it -> differenceOf(it, catalog, store).ifPresent(differences::add)));
     if (damage.isPresent() && !confirmsDamage(catalog, store.base())) {
       throw damage.get(); // The second read found no damage, so the next run repeats the drill.
     }
     var failure =
         damage
             .map(BackupException::getMessage)
-            .or(() -> comparison.get().differences().stream().findFirst().map(this::describe));
-    var result =
-        new RestoreDrillValue(
-            Instant.ofEpochMilli(clock.baselineMicros() / 1000), failure, comparison.get().share());
+            .or(() -> differences.stream().findFirst().map(this::describe));
+    var result = new RestoreDrillValue(now(), failure);
     failure.ifPresentOrElse(
         reason -> LOG.error("The restore drill has failed. {}", reason),
         () -> LOG.info("The restore drill has passed: the archive restores the running store."));
     archiver.update(catalog.generation(), inventory -> inventory.with(store.base(), result));
     expected = Optional.empty();
+  }
+
+  private Optional<String> differenceOf(int group, Catalog catalog, Expected store) {
+    var steps =
+        RollForward.of(archive, catalog, store.base(), catalog.end()).endingAt(store.positions());
+    Optional<String> difference;
+    try {
+      var restored = restore(group, store.base(), steps);
+      difference =
+          steps.positions().equals(store.positions())
+              ? restored.differenceFrom(store.fingerprints().get(group))
+              : Optional.of("has other batches");
+    } catch (StorageEngine.Damaged e) {
+      difference = Optional.of("can't be read (" + e.getMessage() + ")");
+    }
+    return difference.map(it -> Placement.groupName(group) + " " + it);
+  }
+
+  private Fingerprint restore(int group, BaseBackup base, RollForward steps) {
+    var oldestDeletion = steps.base().oldestDeletion();
+    requireInTime(base, oldestDeletion);
+    try (var scratch = node.scratch().open(group, steps.base().bytesOfGroup(group))) {
+      LongConsumer progress =
+          bytes -> {
+            scratch.requireUsable();
+            requireInTime(base, oldestDeletion);
+            throttleOrCancel(bytes);
+          };
+      var staged = scratch.staged();
+      steps.readBase(files -> staged.fill(files, group, progress));
+      while (steps.applyNext(staged::write, progress)) {}
+      var restored = new Fingerprint();
+      staged.readPages(
+          group,
+          page -> {
+            restored.add(page);
+            progress.accept(page.size());
+          });
+      return restored;
+    }
   }
 
   private String describe(String difference) {
@@ -177,43 +241,5 @@ final class Drill {
         };
     return Archive.damageOf(rest).isPresent()
         && !damageCheck.checkSegment(catalog, rollForward.nextSegment(), rest);
-  }
-
-  /** Each pass compares as many buckets of keys as fit into memory. */
-  private Comparison comparisonWith(Expected store, Catalog catalog) {
-    var compared = 0;
-    for (var pass = 0; pass < MAX_PASSES && compared < Fingerprint.BUCKETS; pass++) {
-      var changed = new ChangedKeys(compared, maxKeys);
-      var restored = store.fingerprint().emptyCopy();
-      var differences =
-          restore(catalog, store, changed, restored).equals(store.positions())
-              ? restored.differencesFrom(store.fingerprint(), compared, changed.endBucket())
-              : List.of("it has other batches");
-      compared = changed.endBucket();
-      if (!differences.isEmpty()) {
-        return new Comparison(differences, (double) compared / Fingerprint.BUCKETS);
-      }
-    }
-    return new Comparison(List.of(), (double) compared / Fingerprint.BUCKETS);
-  }
-
-  /**
-   * Computes the fingerprint of a restore, for the buckets that {@code changed} covers. It reads
-   * the segments first, so that it knows which keys of the base backup they have replaced. Returns
-   * the positions that the restore has reached.
-   */
-  private List<BatchPosition> restore(
-      Catalog catalog, Expected store, ChangedKeys changed, Fingerprint restored) {
-    var rollForward =
-        RollForward.of(archive, catalog, store.base(), catalog.end()).endingAt(store.positions());
-    while (rollForward.applyNext(
-        (group, changes) -> restored.apply(group, changes, changed), this::throttleOrCancel)) {}
-    for (var part = 0; part < rollForward.base().info().eventGroups(); part++) {
-      rollForward.readPages(
-          part,
-          (group, page) -> restored.add(group, page, changed::isUnchanged),
-          this::throttleOrCancel);
-    }
-    return rollForward.positions();
   }
 }

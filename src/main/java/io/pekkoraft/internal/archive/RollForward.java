@@ -8,6 +8,7 @@ import io.pekkoraft.internal.adminapi.AdminJson;
 import io.pekkoraft.internal.backup.BackupDirectory;
 import io.pekkoraft.internal.backup.Increments;
 import io.pekkoraft.internal.backup.SavedMachines;
+import io.pekkoraft.internal.backup.ScratchSpace;
 import io.pekkoraft.internal.common.util.Slices;
 import io.pekkoraft.internal.common.values.BackupProgressValue;
 import io.pekkoraft.internal.eventstore.replica.BatchPosition;
@@ -152,18 +153,19 @@ public final class RollForward implements Increments {
     return planner.catalog().groups().count();
   }
 
-  @Override
-  public void verifyBase(LongConsumer progress) {
+  /**
+   * @param progress gets the size of each read
+   */
+  void verifyBase(LongConsumer progress) {
     readBase(backup -> backup.verifyFiles(progress));
   }
 
-  @Override
-  public void readPages(int group, BiConsumer<Integer, Mutations> pages, LongConsumer progress) {
-    readBase(backup -> backup.readPages(group, page -> pages.accept(group, page), progress));
-  }
-
-  /** Reads one entity instead of restoring all. */
-  EntityCopy entity(String persistenceId, long maxBytes, Consumer<BackupProgress> progress) {
+  /** Reads one entity instead of restoring all. Of the segments, it keeps only that entity. */
+  EntityCopy entity(
+      String persistenceId,
+      long maxBytes,
+      ScratchSpace scratch,
+      Consumer<BackupProgress> progress) {
     var own = Slices.groupOf(persistenceId, groups());
     var total = base.bytesOfGroup(own) + bytes();
     var done = new AtomicLong();
@@ -171,15 +173,19 @@ public final class RollForward implements Increments {
         size ->
             progress.accept(
                 new BackupProgressValue(done.addAndGet(size), (double) done.get() / total));
-    var copy = new EntityCopy(persistenceId, maxBytes);
-    BiConsumer<Integer, Mutations> add =
-        (group, changes) -> copy.add(group == own ? changes : Mutations.NONE);
-    readPages(own, add, read);
-    while (applyNext(add, read)) {}
-    return copy;
+    var entity = new EntityCopy(persistenceId, maxBytes);
+    try (var copy = scratch.open(own, base.bytesOfGroup(own))) {
+      var staged = copy.staged();
+      readBase(backup -> staged.fill(backup, own, read.andThen(size -> copy.requireUsable())));
+      staged.replicasOf(own).get(0).read(entity::addFrom);
+    }
+    while (applyNext(
+        (group, changes) -> entity.add(group == own ? changes : Mutations.NONE), read)) {}
+    return entity;
   }
 
-  private void readBase(Consumer<BackupDirectory> reader) {
+  @Override
+  public void readBase(Consumer<BackupDirectory> reader) {
     try {
       reader.accept(base);
     } catch (BackupException e) {

@@ -10,21 +10,21 @@ import io.pekkoraft.internal.common.util.Bytes;
 import io.pekkoraft.internal.common.util.Sha256;
 import io.pekkoraft.internal.common.values.BackupProgressValue;
 import io.pekkoraft.internal.eventstore.replica.BatchPosition;
-import io.pekkoraft.internal.eventstore.replica.CompressedPage;
 import io.pekkoraft.internal.eventstore.replica.Mutations;
 import io.pekkoraft.internal.objectstore.DirectoryStore;
 import io.pekkoraft.internal.objectstore.ObjectStore;
 import io.pekkoraft.internal.raft.persistence.SnapshotContent;
 import java.io.BufferedInputStream;
 import java.io.ByteArrayOutputStream;
+import java.io.DataInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
-import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.DigestInputStream;
 import java.security.MessageDigest;
+import java.time.Instant;
 import java.util.Arrays;
 import java.util.HashMap;
 import java.util.HexFormat;
@@ -33,12 +33,12 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
-import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.BinaryOperator;
 import java.util.function.Consumer;
 import java.util.function.LongConsumer;
 import java.util.regex.Pattern;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -55,9 +55,6 @@ public final class BackupDirectory {
   private static final String CHECKSUM_OF_NOTHING =
       HexFormat.of().formatHex(Sha256.newDigest().digest());
   private static final int BUFFER_BYTES = 256 << 10;
-
-  /** A page that claims more may have a damaged length, which must not fill the heap. */
-  private static final int PLAUSIBLE_PAGE_BYTES = 32 << 20;
 
   /** With more files, one listing replaces the requests for their sizes. */
   private static final int FEW_FILES = 50;
@@ -108,7 +105,17 @@ public final class BackupDirectory {
       throw damaged("has an invalid " + BackupManifest.FILE + ": " + e.getMessage());
     }
     manifest.files().forEach(this::require);
+    IntStream.range(0, manifest.eventGroups()).forEach(this::requireSizes);
     this.bytes = dataFiles().stream().mapToLong(file -> sizes.get(require(file))).sum();
+  }
+
+  private void requireSizes(int group) {
+    for (var stored : manifest.checkpoints().get(group).files()) {
+      var file = BackupManifest.fileOf(group, stored);
+      if (sizeOf(file) != stored.size()) {
+        throw mismatch(file);
+      }
+    }
   }
 
   /** All files but the manifest. The archive adds files that the manifest does not name. */
@@ -240,7 +247,18 @@ public final class BackupDirectory {
   }
 
   public long bytesOfGroup(int group) {
-    return manifest.filesOf(group).stream().mapToLong(file -> sizes.get(folder + file)).sum();
+    return manifest.filesOf(group).stream().mapToLong(this::sizeOf).sum();
+  }
+
+  long sizeOf(String file) {
+    return sizes.get(folder + file);
+  }
+
+  /** Nothing in the event groups of the backup was deleted before this time. */
+  public Instant oldestDeletion() {
+    return manifest.checkpoints().stream()
+        .flatMap(group -> group.erasureMark().stream())
+        .reduce(Instant.parse(manifest.time()), BinaryOperator.minBy(Instant::compareTo));
   }
 
   public byte[] readAll(String file) {
@@ -277,36 +295,18 @@ public final class BackupDirectory {
     read(file, copyAll, piece -> {});
   }
 
-  /**
-   * Like {@link #readChunks}, for the pages of an event group. They are puts of ascending keys.
-   *
-   * @param progress gets the size of each page in the file
-   */
-  public void readPages(int group, Consumer<Mutations> pages, LongConsumer progress) {
-    var file = manifest.filesOf(group).get(1);
-    var nextKey = new AtomicReference<>(Bytes.EMPTY);
-    var isVerified = new AtomicBoolean();
-    read(
-        file,
-        in -> {
-          var header = in.readNBytes(Integer.BYTES);
-          var length = header.length < Integer.BYTES ? 0 : ByteBuffer.wrap(header).getInt();
-          if (length > PLAUSIBLE_PAGE_BYTES && !isVerified.getAndSet(true)) {
-            readChunks(file, chunk -> {});
-          }
-          return in.readNBytes(Math.max(0, length));
-        },
-        page -> {
-          Mutations puts;
-          try {
-            puts = new CompressedPage(Bytes.wrap(page)).decompress();
-            nextKey.set(puts.requireSortedPuts(nextKey.get()));
-          } catch (IllegalArgumentException e) {
-            throw mismatch(file);
-          }
-          pages.accept(puts);
-          progress.accept(Integer.BYTES + page.length);
-        });
+  /** Passes on the batches that follow a group's checkpoint. */
+  void readBatches(int group, Consumer<Mutations> batches) {
+    var file = BackupManifest.batchesOf(group);
+    readChunks(file, chunk -> {}); // A damaged length must not fill the heap.
+    try (var open = new OpenFile(file)) {
+      for (var rest = sizeOf(file); rest > 0; ) {
+        var batch = open.read(in -> in.readNBytes(new DataInputStream(in).readInt()));
+        batches.accept(Mutations.parse(Bytes.wrap(batch)));
+        rest -= Integer.BYTES + batch.length;
+      }
+      open.requireMatch();
+    }
   }
 
   /** Unlike {@link InputStream#readNBytes(int)}, it does not read in pieces of 8 KiB. */

@@ -6,21 +6,25 @@ import com.fasterxml.jackson.databind.JsonNode;
 import io.pekkoraft.admin.backup.BackupException;
 import io.pekkoraft.admin.backup.BackupInfo;
 import io.pekkoraft.internal.adminapi.AdminJson;
+import io.pekkoraft.internal.common.util.Bytes;
 import io.pekkoraft.internal.common.util.FormatVersions;
 import io.pekkoraft.internal.common.util.NameRule;
 import io.pekkoraft.internal.common.util.Slices;
 import io.pekkoraft.internal.common.values.BackupInfoValue;
 import io.pekkoraft.internal.eventstore.replica.BatchPosition;
+import io.pekkoraft.internal.eventstore.replica.Checkpoint;
+import io.pekkoraft.internal.eventstore.replica.Mutations;
+import io.pekkoraft.internal.eventstore.rocksdb.StoredFile;
 import io.pekkoraft.internal.placement.Placement;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
+import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
-import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
@@ -49,8 +53,6 @@ record BackupManifest(
 
   private static final NameRule GROUP_NAME = new NameRule("A group name", 128);
 
-  private static final Pattern FILE_NAME = Pattern.compile("\\w[\\w.-]*");
-
   /**
    * An event group. Its folder has the files of a checkpoint, and the file {@code batches} with the
    * batches from there to the instant of the backup.
@@ -62,21 +64,17 @@ record BackupManifest(
    */
   record EventGroup(
       BatchPosition position,
-      List<CheckpointFile> files,
+      List<StoredFile> files,
       Optional<Instant> lastScrub,
       Optional<Instant> erasureMark) {
 
-    long bytes() {
-      return files.stream().mapToLong(CheckpointFile::bytes).sum();
+    static EventGroup of(Checkpoint checkpoint, BatchPosition position) {
+      var source = checkpoint.replica();
+      return new EventGroup(position, checkpoint.files(), source.lastScrub(), source.erasureMark());
     }
-  }
 
-  record CheckpointFile(String name, long bytes) {
-
-    CheckpointFile {
-      if (!FILE_NAME.matcher(name).matches()) {
-        throw new IllegalArgumentException("a checkpoint can't have a file [" + name + "]");
-      }
+    long bytes() {
+      return files.stream().mapToLong(StoredFile::size).sum();
     }
   }
 
@@ -123,13 +121,21 @@ record BackupManifest(
     return checkpoints.size();
   }
 
-  static String fileOf(int group, CheckpointFile file) {
+  static String fileOf(int group, StoredFile file) {
     return Placement.groupName(group) + "/" + file.name();
   }
 
   /** The file with the batches after a group's checkpoint, each after its length (4 bytes). */
   static String batchesOf(int group) {
     return Placement.groupName(group) + "/batches";
+  }
+
+  /** A part of the file {@link #batchesOf}. */
+  static Bytes encodeBatches(List<Mutations> batches) {
+    var size = batches.stream().mapToInt(batch -> Integer.BYTES + batch.size()).sum();
+    var buffer = ByteBuffer.allocate(size);
+    batches.forEach(batch -> batch.bytes().copyTo(buffer.putInt(batch.size())));
+    return Bytes.wrap(buffer.array());
   }
 
   /** The names of the files of an event group, in the order of the stream. */

@@ -24,7 +24,7 @@ import org.slf4j.LoggerFactory;
 final class BackupStream extends InputStream {
   private static final Logger LOG = LoggerFactory.getLogger(BackupStream.class);
 
-  /** Snapshots may take minutes, during which the connection must not look idle. */
+  /** A snapshot, or a node that has died, may take minutes. The connection must not look idle. */
   private static final Duration WAITING_INTERVAL = Duration.ofSeconds(1);
 
   private static final int MAX_RESTARTS = 2;
@@ -42,6 +42,9 @@ final class BackupStream extends InputStream {
 
   /** The files that have not ended yet; the first is the current one. */
   private final Deque<String> files = new ArrayDeque<>();
+
+  /** The request for the next chunk, while it is not answered. */
+  private @Nullable CompletableFuture<Bytes> reading;
 
   private int restarts;
   private boolean hasEnded;
@@ -91,11 +94,7 @@ final class BackupStream extends InputStream {
     if (opening == null) {
       opening = opener.get();
     }
-    source =
-        opening
-            .copy()
-            .completeOnTimeout(null, WAITING_INTERVAL.toMillis(), TimeUnit.MILLISECONDS)
-            .join();
+    source = awaitBriefly(opening);
     if (source == null) {
       return Frame.of(Kind.WAITING);
     }
@@ -103,10 +102,19 @@ final class BackupStream extends InputStream {
     return new Frame(Kind.MANIFEST, source.next(files.remove()).join());
   }
 
+  /** Returns null if the result does not come in time. */
+  private static <T> @Nullable T awaitBriefly(CompletableFuture<T> result) {
+    return result
+        .copy()
+        .completeOnTimeout(null, WAITING_INTERVAL.toMillis(), TimeUnit.MILLISECONDS)
+        .join();
+  }
+
   private Frame nextOfFile() {
     Bytes content;
     try {
-      content = source.next(files.element()).join();
+      reading = reading == null ? source.next(files.element()) : reading;
+      content = awaitBriefly(reading);
     } catch (RuntimeException e) {
       if (++restarts > MAX_RESTARTS) {
         throw e;
@@ -114,6 +122,10 @@ final class BackupStream extends InputStream {
       LOG.warn("The backup begins again: {}", Causes.reasonOf(e));
       return restart();
     }
+    if (content == null) {
+      return Frame.of(Kind.WAITING);
+    }
+    reading = null;
     if (content.size() > 0) {
       return new Frame(Kind.DATA, content);
     }
@@ -130,6 +142,7 @@ final class BackupStream extends InputStream {
     source.close();
     source = null;
     opening = null;
+    reading = null;
     files.clear();
     return Frame.of(Kind.RESTART);
   }

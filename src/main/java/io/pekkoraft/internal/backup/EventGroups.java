@@ -1,6 +1,7 @@
 package io.pekkoraft.internal.backup;
 
 import io.pekkoraft.internal.common.util.GroupLayout;
+import io.pekkoraft.internal.eventstore.transfer.CheckpointService;
 import io.pekkoraft.internal.eventstore.transfer.ViewService;
 import io.pekkoraft.internal.eventstore.writer.EventWriters;
 import io.pekkoraft.internal.placement.Placement;
@@ -9,7 +10,11 @@ import java.util.List;
 
 /** The event groups, and the machine groups beside them, as a backup needs them. */
 public record EventGroups(
-    Placement placement, EventWriters writers, ViewService views, MachineSnapshots machines) {
+    Placement placement,
+    EventWriters writers,
+    ViewService views,
+    CheckpointService checkpoints,
+    MachineSnapshots machines) {
 
   public GroupLayout layout() {
     return placement.layout();

@@ -14,12 +14,13 @@ import java.nio.ByteBuffer;
  * A part of the stream in which a backup travels from a node to its directory.
  *
  * <pre>
- *   stream := WAITING*, MANIFEST, (DATA*, END_OF_FILE) for each file of the manifest
+ *   stream := MANIFEST, (DATA*, END_OF_FILE) for each file of the manifest
  *   frame  := kind (1 byte), length (4 bytes), CRC-32C of kind and content (4 bytes), content
  * </pre>
  *
- * <p>{@code FAILURE} may take the place of any frame, and ends the stream. {@code RESTART} may take
- * the place of a frame of a file; it voids all frames so far, and a new stream follows.
+ * <p>{@code WAITING} may come at any time. {@code FAILURE} may take the place of any frame, and
+ * ends the stream. {@code RESTART} may take the place of a frame of a file; it voids all frames so
+ * far, and a new stream follows.
  */
 record Frame(Kind kind, Bytes content) {
   private static final int HEADER_BYTES = 1 + 2 * Integer.BYTES;

@@ -4,6 +4,7 @@ import io.pekkoraft.admin.backup.BackupException;
 import io.pekkoraft.internal.eventstore.replica.Mutations;
 import java.time.Instant;
 import java.util.function.BiConsumer;
+import java.util.function.Consumer;
 import java.util.function.LongConsumer;
 
 /**
@@ -39,15 +40,10 @@ public interface Increments {
   String id();
 
   /**
-   * @param progress gets the size of each read
+   * Lets a caller read the base backup, usually with {@link StagedGroups#fill}. If that is damaged,
+   * the error names the last instant that can still be restored.
    */
-  void verifyBase(LongConsumer progress);
-
-  /**
-   * Passes on the keys of one group of the base backup, like {@link #applyNext}. If they are
-   * damaged, the error names the last instant that can still be restored.
-   */
-  void readPages(int group, BiConsumer<Integer, Mutations> target, LongConsumer progress);
+  void readBase(Consumer<BackupDirectory> reader);
 
   /**
    * Passes on the changes of one step, with the indexes of their groups at the instant.

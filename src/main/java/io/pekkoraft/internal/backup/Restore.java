@@ -33,9 +33,6 @@ import java.util.function.LongConsumer;
  * interrupted restore can't be taken for a finished one. For one use.
  */
 public final class Restore {
-  /** The share of the verification of a base in the progress. */
-  private static final double VERIFICATION = 0.25;
-
   private final BackupDirectory backup;
   private final Optional<Increments> increments;
   private final Optional<RestoreProgress> notes;
@@ -130,16 +127,13 @@ public final class Restore {
    * @throws BackupException if the backup is damaged, or a disk fails
    */
   public RestoreResult run(Consumer<BackupProgress> progress) {
-    if (!isResumed) {
-      increments.ifPresent(it -> verifyBase(it, progress));
-    }
     var isResumable = isResumed;
     var done = new AtomicLong();
     var written = new ArrayList<Path>();
     try {
       for (var target : targets) {
         var staged = target.path().resolve(DataDirectory.UNFINISHED_RESTORE);
-        // Throws if another process has used the directory during the verification.
+        // Throws if another process has used the directory meanwhile.
         DataDirectory.create(new NewDirectory(target.path(), isResumed).path());
         written.add(staged);
         FormatMarker.raise(staged, format());
@@ -183,25 +177,8 @@ public final class Restore {
     return Math.max(backup.manifest().format(), increments.map(Increments::format).orElse(0));
   }
 
-  /**
-   * A file's checksum is known only at its end, and a restore that resumes would keep the wrong
-   * keys before that. A restore from a backup never resumes, so it verifies the files as it loads
-   * them.
-   */
-  private void verifyBase(Increments steps, Consumer<BackupProgress> progress) {
-    var total = backup.info().bytes();
-    var done = new AtomicLong();
-    LongConsumer read =
-        bytes ->
-            progress.accept(
-                new BackupProgressValue(0, VERIFICATION * done.addAndGet(bytes) / total));
-    steps.verifyBase(read);
-  }
-
   private BackupProgress progressAt(long bytes) {
-    var share = (double) bytes / Math.max(1, plan.backup().bytes());
-    var verified = increments.isPresent() ? VERIFICATION : 0;
-    return new BackupProgressValue(bytes, verified + (1 - verified) * share);
+    return new BackupProgressValue(bytes, (double) bytes / Math.max(1, plan.backup().bytes()));
   }
 
   private void write(List<Path> directories, LongConsumer progress) {

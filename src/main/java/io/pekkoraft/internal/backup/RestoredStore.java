@@ -1,31 +1,25 @@
 package io.pekkoraft.internal.backup;
 
 import io.pekkoraft.admin.GroupId;
+import io.pekkoraft.internal.common.files.DataDirectory;
 import io.pekkoraft.internal.common.util.EpochMicros;
 import io.pekkoraft.internal.common.util.OptionalDependency;
-import io.pekkoraft.internal.eventstore.replica.Mutations;
-import io.pekkoraft.internal.eventstore.replica.NewStore;
-import io.pekkoraft.internal.eventstore.replica.TableLoader;
 import io.pekkoraft.internal.eventstore.rocksdb.LocalFiles;
 import io.pekkoraft.internal.eventstore.rocksdb.StorageEngine;
-import io.pekkoraft.internal.eventstore.schema.TimeMark;
-import io.pekkoraft.internal.eventstore.schema.WriterHandover;
-import io.pekkoraft.internal.placement.Placement;
+import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.List;
-import java.util.Map;
-import java.util.Optional;
 import java.util.TreeMap;
 import java.util.function.BiConsumer;
-import java.util.function.Consumer;
 import java.util.function.LongConsumer;
 import java.util.stream.IntStream;
-import java.util.stream.Stream;
 
 /** Fills the event groups of a new cluster in all its data directories. Blocks. */
 final class RestoredStore {
+
+  private static final long MEMORY_BYTES = 64 << 20;
   private final NewCluster cluster;
   private final List<String> ids;
   private final List<Path> directories;
@@ -40,116 +34,105 @@ final class RestoredStore {
   }
 
   /**
-   * Reads the backup once, and writes each key to all replicas of its group.
+   * Reads the backup once, and copies each group to all its replicas.
    *
-   * @param progress gets the size of each page
+   * @param progress gets the size of each read
    */
   void fillStores(BackupDirectory backup, LongConsumer progress) {
-    withStores(
+    var inBackup = backup.positions().size();
+    withGroups(
+        inBackup,
         0,
-        stores -> {
-          for (var group : IntStream.range(0, cluster.shape().groups()).toArray()) {
-            load(
-                stores,
-                target -> backup.readPages(group, page -> target.accept(group, page), progress));
-          }
-        });
+        (staged, groups) ->
+            IntStream.range(0, inBackup).forEach(group -> groups.fill(backup, group, progress)));
   }
 
   /** Like the other method, for a base and its increments, from the last note on. */
   void fillStores(Increments increments, RestoreProgress notes, LongConsumer progress) {
-    var first = notes.note().groups();
-    var inBase = increments.base().info().eventGroups();
-    progress.accept(IntStream.range(0, first).mapToLong(increments.base()::bytesOfGroup).sum());
-    increments.resume(notes.note().resumeToken(), progress);
-    withStores(
+    var inBase = increments.groups();
+    withGroups(
+        inBase,
         increments.highestOffset(),
-        stores -> {
-          Runnable flush = () -> all(stores).forEach(NewStore::flush);
+        (staged, groups) -> {
+          if (notes.note().groups() == inBase && !numbers().allMatch(staged::has)) {
+            beginAgain(increments, notes);
+          }
+          var first = notes.note().groups();
+          progress.accept(
+              IntStream.range(0, first).mapToLong(increments.base()::bytesOfGroup).sum());
+          increments.resume(notes.note().resumeToken(), progress);
           try {
             for (var group : IntStream.range(first, inBase).toArray()) {
-              load(stores, target -> increments.readPages(group, target, progress));
-              notes.advance(group + 1, increments.resumeToken(), flush);
+              increments.readBase(base -> groups.fill(base, group, progress));
+              notes.advance(group + 1, increments.resumeToken(), staged::flush);
             }
-            while (increments.applyNext(
-                (group, changes) -> write(stores, group, changes), progress)) {
-              notes.advance(inBase, increments.resumeToken(), flush);
+            while (increments.applyNext(groups::write, progress)) {
+              notes.advance(inBase, increments.resumeToken(), staged::flush);
             }
           } finally {
-            notes.save(flush);
+            notes.save(staged::flush);
           }
         });
   }
 
-  /**
-   * Makes the keys of one file durable.
-   *
-   * @param file passes on each page with its group's index, which is its number in the new cluster
-   */
-  private static void load(
-      Map<String, List<NewStore>> stores, Consumer<BiConsumer<Integer, Mutations>> file) {
-    try (var loader = new TableLoader(stores::get, TableLoader.TABLE_BYTES)) {
-      file.accept((group, page) -> loader.add(Placement.groupName(group), page));
-      loader.finish();
+  /** An earlier run has stopped while it gave the replicas their ids, which this run draws anew. */
+  private void beginAgain(Increments increments, RestoreProgress notes) {
+    notes.advance(0, increments.resumeToken(), () -> {});
+    notes.save(() -> {});
+    try {
+      for (var directory : directories) {
+        DataDirectory.deleteTree(stagingIn(directory));
+      }
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
     }
   }
 
-  private static void write(Map<String, List<NewStore>> stores, int group, Mutations changes) {
-    stores.get(Placement.groupName(group)).forEach(store -> store.write(changes));
+  private IntStream numbers() {
+    return IntStream.range(0, cluster.shape().groups());
   }
 
-  private static Stream<NewStore> all(Map<String, List<NewStore>> stores) {
-    return stores.values().stream().flatMap(List::stream);
+  /** A resumed restore keeps this directory. */
+  private static Path stagingIn(Path directory) {
+    return directory.resolve(StorageEngine.DIRECTORY);
   }
 
   /**
+   * Has the groups filled, and gives them to their peers.
+   *
+   * @param oldCount the number of groups in the backup
    * @param assigned an offset that the old cluster is known to have reached
    */
-  private void withStores(long assigned, Consumer<Map<String, List<NewStore>>> filler) {
+  private void withGroups(
+      int oldCount, long assigned, BiConsumer<StagedGroups, GroupRewrite> fill) {
     OptionalDependency.ROCKSDB.requireFor("The replicas of the event store");
-    var stores = new TreeMap<String, List<NewStore>>();
-    var adoptions = new ArrayList<Runnable>();
-    var files = new LocalFiles(64 << 20);
-    try {
-      for (var node = 0; node < directories.size(); node++) {
-        var directory = directories.get(node);
-        for (var number : cluster.eventGroupsIn(ids.get(node))) {
-          var name = Placement.groupName(number);
-          var group = cluster.eventGroup(number);
-          var peer = group.peersIn(ids.get(node)).get(0);
-          var store = new NewStore(files, directory.resolve(StorageEngine.DIRECTORY).resolve(name));
-          stores.computeIfAbsent(name, absent -> new ArrayList<>()).add(store);
-          adoptions.add(() -> store.adoptAs(directory, name, peer, GroupId.of(group.id())));
-        }
+    var places = new TreeMap<Integer, List<Path>>();
+    for (var node = 0; node < directories.size(); node++) {
+      for (var group : cluster.eventGroupsIn(ids.get(node))) {
+        places
+            .computeIfAbsent(group, it -> new ArrayList<>())
+            .add(stagingIn(directories.get(node)));
       }
-      filler.accept(stores);
-      raiseCeilings(stores, assigned);
-      adoptions.forEach(Runnable::run);
-    } finally {
-      all(stores).forEach(NewStore::close);
-      files.close();
+    }
+    try (var files = new LocalFiles(MEMORY_BYTES);
+        var staged = new StagedGroups(files, places)) {
+      var scratch = directories.get(0).resolve("scratch");
+      var groups = new GroupRewrite(staged, files, oldCount, cluster.shape().groups(), scratch);
+      fill.accept(staged, groups);
+      groups.finish();
+      var nowMicros = EpochMicros.now();
+      var ceiling = Math.max(assigned, staged.offsetBound(nowMicros));
+      numbers().forEach(group -> staged.raiseCeiling(group, ceiling, nowMicros));
+      IntStream.range(0, directories.size()).forEach(node -> adopt(node, staged));
     }
   }
 
-  /**
-   * Makes the new cluster assign higher offsets than the old one can have reached, also after the
-   * backup. Otherwise a projection that resumes from an old offset would skip new events. The clock
-   * alone does not ensure that, because offsets may be ahead of it.
-   */
-  private void raiseCeilings(Map<String, List<NewStore>> stores, long assigned) {
-    var highest =
-        all(stores)
-            .map(store -> store.read(WriterHandover::read))
-            .mapToLong(it -> Math.max(it.lastOffset(), it.ceiling()))
-            .reduce(assigned, Math::max);
-    long discarded =
-        all(stores)
-            .map(store -> store.read(TimeMark::readLast))
-            .flatMap(Optional::stream)
-            .max(Comparator.comparingLong(TimeMark::last))
-            .map(mark -> mark.boundAt(EpochMicros.now()))
-            .orElse(0L);
-    var ceiling = WriterHandover.raiseCeiling(Math.max(highest, discarded));
-    all(stores).forEach(store -> store.write(ceiling));
+  private void adopt(int node, StagedGroups staged) {
+    var directory = directories.get(node);
+    for (var number : cluster.eventGroupsIn(ids.get(node))) {
+      var group = cluster.eventGroup(number);
+      var peer = group.peersIn(ids.get(node)).get(0);
+      staged.adopt(number, stagingIn(directory), directory, peer, GroupId.of(group.id()));
+    }
   }
 }

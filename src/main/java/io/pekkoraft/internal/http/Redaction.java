@@ -147,7 +147,7 @@ record Redaction(boolean isActive) {
   }
 
   private RestoreDrill drill(RestoreDrill it) {
-    return new RestoreDrillValue(it.time(), it.failure().map(this::text), it.compared());
+    return new RestoreDrillValue(it.time(), it.failure().map(this::text));
   }
 
   private List<Problem> problems(List<Problem> all) {

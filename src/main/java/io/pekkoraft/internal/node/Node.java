@@ -7,6 +7,7 @@ import io.pekkoraft.internal.archive.ArchiveSettings;
 import io.pekkoraft.internal.backup.BackupNode;
 import io.pekkoraft.internal.backup.EventGroups;
 import io.pekkoraft.internal.backup.MachineSnapshots;
+import io.pekkoraft.internal.backup.ScratchSpace;
 import io.pekkoraft.internal.common.clock.ClusterClock;
 import io.pekkoraft.internal.common.files.DataDirectory;
 import io.pekkoraft.internal.common.files.FormatMarker;
@@ -175,9 +176,12 @@ public final class Node implements Extension {
             placement,
             writers,
             new ViewService(system, placement.node(), writers, scrub),
+            checkpoints,
             new MachineSnapshots(system, placement));
     BackupNode.get(system).include(data);
-    this.archive = archiveSettings.map(it -> new ArchiveNode(system, it, data, client, ready));
+    var scratch = store.map(own -> ScratchSpace.of(system, own));
+    this.archive =
+        archiveSettings.map(it -> new ArchiveNode(system, it, data, client, scratch, ready));
     var erasing =
         Optional.of(ownErasure)
             .filter(it -> Placement.hasDataDir(system) && NodeStore.get(system).hasFiles());

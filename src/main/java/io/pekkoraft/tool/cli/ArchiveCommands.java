@@ -65,12 +65,7 @@ final class ArchiveCommands {
     return drill
         .failure()
         .map(reason -> "FAILED at " + time + ". " + reason)
-        .orElse(
-            "passed at "
-                + time
-                + (drill.compared() < 1
-                    ? ", for " + (int) (100 * drill.compared()) + " % of the keys."
-                    : "."));
+        .orElse("passed at " + time + ".");
   }
 
   static void print(List<RestorableRange> ranges, boolean isVerified, PrintWriter out) {

@@ -107,7 +107,8 @@ class ArchiveRulesTest extends ArchiveFixture {
         continue;
       }
       var sound = store.objects.remove(name);
-      var bytes = Arrays.copyOf(sound, kind.equals("cut") ? sound.length / 2 : sound.length);
+      var length = kind.equals("cut") ? sound.length / 2 : sound.length;
+      var bytes = Arrays.copyOf(sound, Math.max(1, length)); // A file of batches may be empty.
       bytes[bytes.length / 2] ^= 1;
       if (!kind.equals("missing")) {
         store.objects.put(name, bytes);
@@ -303,7 +304,9 @@ class ArchiveRulesTest extends ArchiveFixture {
     assertThat(store.named("SHA256SUMS")).hasSize(4);
     assertThat(eventsAt(cluster.now().minus(Duration.ofHours(3)))).isEqualTo(4);
 
-    store.objects.get(store.named("events-0").get(1))[5] ^= 1;
+    var secondBase = store.named("SHA256SUMS").get(1).replace("SHA256SUMS", "");
+    var table = store.named(".sst").stream().filter(it -> it.startsWith(secondBase)).findFirst();
+    store.objects.get(table.orElseThrow())[5] ^= 1;
     cluster.runFor(Duration.ofMinutes(60));
     assertThat(eventsAt(times.get(3))).isEqualTo(4);
     assertThat(status().warnings()).singleElement().asString().contains("does not match");
@@ -410,7 +413,11 @@ class ArchiveRulesTest extends ArchiveFixture {
   }
 
   private EntityCopy copyAt(Instant time, long maxBytes) {
-    return cluster.archive.planner().to(RestorePoint.at(time)).entity(ID, maxBytes, progress -> {});
+    return cluster
+        .archive
+        .planner()
+        .to(RestorePoint.at(time))
+        .entity(ID, maxBytes, cluster.scratch, progress -> {});
   }
 
   @ParameterizedTest

@@ -125,7 +125,7 @@ class ArchiveScheduleTest extends ArchiveFixture {
   @DisplayName("a base that has failed its drill is replaced after a day")
   void failedDrill() {
     start(HOURLY, 200_000);
-    var failed = new RestoreDrillValue(cluster.now(), Optional.of("It differs."), 1);
+    var failed = new RestoreDrillValue(cluster.now(), Optional.of("It differs."));
     cluster
         .archiver()
         .archiver

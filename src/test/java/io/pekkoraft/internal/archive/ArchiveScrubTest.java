@@ -54,7 +54,7 @@ class ArchiveScrubTest extends ArchiveFixture {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"segment", ".sst"})
+  @ValueSource(strings = {"segment", ".sst", "MANIFEST"})
   @DisplayName(
       "the next pass finds a flipped bit in an old object, withdraws its instants and starts a"
           + " base")

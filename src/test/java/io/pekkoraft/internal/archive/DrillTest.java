@@ -45,25 +45,42 @@ class DrillTest extends ArchiveFixture {
         () -> {
           cluster.run(new DeleteEntity(ID, 1));
           cluster.run(new SaveState("S|1", TestEvents.state(2, 2, 10)));
-          cluster.run(TestEvents.append("B|1", 1, 150)); // More keys than one pass holds.
+          cluster.run(TestEvents.append("B|1", 1, 150));
         });
     cluster.catchUp();
 
     assertThat(failure()).isEmpty();
-    assertThat(status().lastDrill().orElseThrow().compared()).isOne();
+    assertThat(cluster.disk.allFiles()).as("the scratch space").isEmpty();
     assertThat(cluster.members)
         .allMatch(it -> it.status().lastDrill().equals(status().lastDrill()));
   }
 
   @Test
-  @DisplayName("after very many writes during the base, the drill compares a part, and says so")
-  void partial() {
+  @DisplayName("without scratch space the status says so, and the drill follows when there is some")
+  void noSpace() {
+    cluster.spareBytes = 0;
     write();
-    duringNextBase(() -> cluster.run(TestEvents.append("B|1", 1, 2000)));
-    cluster.catchUp();
 
+    assertThat(cluster.work().problem().orElse("")).contains("free space", "scratch-dir");
+    assertThat(status().lastDrill()).isEmpty();
+    assertThat(eventsAt(RestorePoint.newest())).isOne();
+
+    cluster.spareBytes = Long.MAX_VALUE;
+    cluster.catchUp();
     assertThat(failure()).isEmpty();
-    assertThat(status().lastDrill().orElseThrow().compared()).isBetween(0.05, 0.3);
+  }
+
+  @Test
+  @DisplayName("no drill puts a base on a node's disk after the deadline of its deleted data")
+  void afterErasureDeadline() {
+    write();
+    duringNextBase(() -> cluster.pass(ModelCluster.ERASE_WITHIN.plusSeconds(1)));
+
+    cluster.step(Duration.ofSeconds(1));
+    cluster.step(Duration.ofSeconds(1));
+
+    assertThat(catalog().inventory().bases().get(0).drill())
+        .isEqualTo(BaseBackup.DrillResult.NOT_YET);
   }
 
   @Test

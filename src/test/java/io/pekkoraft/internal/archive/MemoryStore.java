@@ -18,9 +18,9 @@ import java.util.function.Supplier;
 import java.util.regex.Pattern;
 
 /** An object store with the habits of real servers, and a hook before and after each access. */
-final class MemoryStore implements ObjectStore {
+public final class MemoryStore implements ObjectStore {
   /** Replace it to let a mount vanish or return. */
-  SortedMap<String, byte[]> objects = new TreeMap<>();
+  public SortedMap<String, byte[]> objects = new TreeMap<>();
 
   Runnable hook = () -> {};
 
@@ -135,7 +135,7 @@ final class MemoryStore implements ObjectStore {
   }
 
   /** In the order of the numbers in their names. */
-  List<String> named(String part) {
+  public List<String> named(String part) {
     var number = Pattern.compile("(?<=-)\\d+");
     return objects.keySet().stream()
         .filter(name -> name.contains(part))

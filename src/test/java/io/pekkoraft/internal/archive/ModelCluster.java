@@ -5,7 +5,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.pekkoraft.admin.backup.ArchiveStatus;
 import io.pekkoraft.admin.backup.BackupException;
+import io.pekkoraft.internal.backup.GroupViews;
 import io.pekkoraft.internal.backup.ModelBackup;
+import io.pekkoraft.internal.backup.ScratchSpace;
+import io.pekkoraft.internal.backup.StagedGroups;
 import io.pekkoraft.internal.common.clock.ClusterClock;
 import io.pekkoraft.internal.common.clock.LogicalClock;
 import io.pekkoraft.internal.common.util.FormatVersions;
@@ -27,6 +30,8 @@ import io.pekkoraft.internal.eventstore.schema.InMemoryEventGroup;
 import io.pekkoraft.internal.eventstore.writer.HybridClock;
 import io.pekkoraft.internal.eventstore.writer.LoggedGroup;
 import io.pekkoraft.internal.objectstore.ObjectStore;
+import io.pekkoraft.testkit.SimulatedFiles;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
@@ -37,8 +42,8 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.BiConsumer;
 import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
 import java.util.function.UnaryOperator;
@@ -53,6 +58,7 @@ import java.util.stream.Stream;
  */
 final class ModelCluster {
   static final int GROUPS = 3;
+  static final Duration ERASE_WITHIN = Duration.ofDays(7);
 
   static final ArchiveSettings SETTINGS =
       new ArchiveSettings(
@@ -67,9 +73,6 @@ final class ModelCluster {
   /** So small that most rounds need several pages and segments. */
   private static final int SEGMENT_BYTES = 8 << 10;
 
-  /** So few that most drills need several passes. */
-  private static final int DRILL_KEYS = 256;
-
   /** The interval of the jobs, because the test says when they run. */
   private static final Duration NEVER = Duration.ofDays(10_000);
 
@@ -81,6 +84,12 @@ final class ModelCluster {
   ArchiveSettings settings = SETTINGS;
 
   boolean hasPlainGroups;
+
+  /** The disk on which the nodes run their drills. */
+  final SimulatedFiles disk = new SimulatedFiles();
+
+  long spareBytes = Long.MAX_VALUE;
+  final ScratchSpace scratch = new ScratchSpace(disk, Path.of("/scratch"), () -> spareBytes);
 
   boolean isConfirmed = true;
   boolean doAllAnswer = true;
@@ -287,8 +296,8 @@ final class ModelCluster {
     }
 
     private BackgroundTasks.Task drill(DamageCheck damageCheck) {
-      var drill =
-          new Drill(archive, this::cut, archiver, damageCheck, clock, size -> {}, DRILL_KEYS);
+      var node = new Drill.Node(this::views, scratch, clock, size -> {}, ERASE_WITHIN);
+      var drill = new Drill(archive, archiver, damageCheck, node);
       return BackgroundTasks.Task.onAnotherThread(Runnable::run, drill::advance);
     }
 
@@ -422,16 +431,30 @@ final class ModelCluster {
 
     @Override
     public CompletableFuture<ModelBackup> openCut() {
-      return completedFuture(cut());
+      var views = views();
+      var groups =
+          IntStream.range(0, views.keys().size())
+              .mapToObj(
+                  it -> new ModelBackup.Group(views.positions().get(it), views.keys().get(it)));
+      return completedFuture(new ModelBackup(now(), groups.toList()));
     }
 
-    private ModelBackup cut() {
+    private Views views() {
       wakings++;
       beforeFences.run();
-      var positions = each(Group::end);
-      return new ModelBackup(
-          now(), positions, each(it -> pages.apply(keysOf(it.logged.data(), ""))));
+      return new Views(each(Group::end), each(it -> pages.apply(keysOf(it.logged.data(), ""))));
     }
+  }
+
+  private record Views(List<BatchPosition> positions, List<Mutations> keys) implements GroupViews {
+
+    @Override
+    public void readPages(int group, Consumer<Mutations> pages) {
+      pages.accept(keys.get(group));
+    }
+
+    @Override
+    public void close() {}
   }
 
   /** The true time. */
@@ -528,10 +551,17 @@ final class ModelCluster {
         Stream.generate(() -> new InMemoryEventGroup(TestEvents.MAX_BATCH_BYTES, () -> 1))
             .limit(steps.groups())
             .toList();
-    steps.verifyBase(size -> {});
-    BiConsumer<Integer, Mutations> target = (group, changes) -> restored.get(group).write(changes);
-    for (var group = 0; group < steps.base().info().eventGroups(); group++) {
-      steps.readPages(group, target, size -> {});
+    for (var index = 0; index < steps.groups(); index++) {
+      var group = index;
+      steps.readBase(
+          base ->
+              StagedGroups.readPages(
+                  base,
+                  group,
+                  new SimulatedFiles(),
+                  Path.of("/restore"),
+                  restored.get(group)::write,
+                  size -> {}));
     }
 
     return restored;

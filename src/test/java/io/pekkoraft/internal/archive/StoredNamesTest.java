@@ -33,7 +33,7 @@ class StoredNamesTest {
                     "isMissingSegment": true}],
          "expired": {"below": 2, "deletedBelow": 1, "elapsedMillis": 20},
          "lastLoss": {"reason": "lost", "elapsedMillis": 30},
-         "lastDrill": {"time": "1970-01-01T00:00:03Z", "failure": "differs", "compared": 0.5},
+         "lastDrill": {"time": "1970-01-01T00:00:03Z", "failure": "differs"},
          "scrub": {"beganMillis": 35, "fullMillis": 25, "upTo": 4, "checkpoint": "{}"},
          "baseRequestedIn": 1}}
       """;

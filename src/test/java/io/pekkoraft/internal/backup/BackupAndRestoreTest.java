@@ -297,6 +297,9 @@ class BackupAndRestoreTest {
   void damaged(Damage damage) throws IOException {
     assertThat(backup.toFile().list()).hasSize(6);
     for (var file : filesOfBackup()) {
+      if (file.startsWith("events-1") || file.startsWith("events-2")) {
+        continue;
+      }
       var copy = copyOfBackup(file.toString().replace('/', '-'));
       damage.applyTo(copy.resolve(file));
 

@@ -4,45 +4,63 @@ import io.pekkoraft.admin.backup.BackupInfo;
 import io.pekkoraft.internal.common.util.Bytes;
 import io.pekkoraft.internal.common.util.FormatVersions;
 import io.pekkoraft.internal.eventstore.replica.BatchPosition;
-import io.pekkoraft.internal.eventstore.replica.CompressedPage;
 import io.pekkoraft.internal.eventstore.replica.Mutations;
+import io.pekkoraft.internal.eventstore.replica.NewStore;
+import io.pekkoraft.internal.eventstore.rocksdb.StoredFile;
+import io.pekkoraft.testkit.SimulatedFiles;
+import java.nio.file.Path;
 import java.time.Instant;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.Consumer;
 
-/** A backup, and views, of event groups whose keys a test provides. */
-public final class ModelBackup implements BackupContent, GroupViews {
+/** A backup of event groups whose keys a test provides, in the files of simulated databases. */
+public final class ModelBackup implements BackupContent {
 
-  private final List<BatchPosition> positions;
-  private final List<Mutations> keys;
+  private final List<BackupManifest.EventGroup> groups = new ArrayList<>();
   private final PendingFiles files = new PendingFiles();
 
   /**
-   * @param keys all puts of each group, in ascending order
+   * @param checkpoint the position of {@code keys}
+   * @param later the batches from there to {@code end}
    */
-  public ModelBackup(Instant time, List<BatchPosition> positions, List<Mutations> keys) {
-    this.positions = positions;
-    this.keys = keys;
-    var table = new BackupManifest.CheckpointFile("pages.sst", 0);
-    var groups =
-        positions.stream()
-            .map(
-                it ->
-                    new BackupManifest.EventGroup(
-                        it, List.of(table), Optional.empty(), Optional.empty()))
-            .toList();
+  public record Group(
+      BatchPosition checkpoint, Mutations keys, List<Mutations> later, BatchPosition end) {
+
+    public Group(BatchPosition position, Mutations keys) {
+      this(position, keys, List.of(), position);
+    }
+  }
+
+  public ModelBackup(Instant time, List<Group> sources) {
+    var contents = new LinkedHashMap<String, Bytes>();
+    for (var source : sources) {
+      var number = groups.size();
+      contents.put(BackupManifest.batchesOf(number), BackupManifest.encodeBatches(source.later()));
+      var disk = new SimulatedFiles();
+      var directory = Path.of("/source");
+      Optional<Instant> mark;
+      try (var store = new NewStore(disk, directory)) {
+        store.write(source.keys(), source.checkpoint());
+        store.flush();
+        mark = store.stored().erasureMark();
+      }
+      var stored = new ArrayList<StoredFile>();
+      for (var name : disk.list(directory)) {
+        var content = disk.read(directory.resolve(name), 0, Integer.MAX_VALUE);
+        var file = StoredFile.of(name, content.toArray());
+        stored.add(file);
+        contents.put(BackupManifest.fileOf(number, file), content);
+      }
+      groups.add(new BackupManifest.EventGroup(source.end(), stored, Optional.empty(), mark));
+    }
     var format = FormatVersions.SUPPORTED.newest();
     files.add(
         new BackupManifest(
             format, "", time.toString(), groups, 0, false, List.of(), List.of(), List.of()));
-    for (var group = 0; group < keys.size(); group++) {
-      var content = EventGroupFiles.encode(CompressedPage.of(keys.get(group)));
-      files.addLocal(BackupManifest.batchesOf(group), offset -> Bytes.EMPTY);
-      files.addLocal(
-          BackupManifest.fileOf(group, table), offset -> offset == 0 ? content : Bytes.EMPTY);
-    }
+    contents.forEach((name, content) -> add(files, name, content));
   }
 
   /** A backup of machine groups, whose snapshots have one byte. */
@@ -63,12 +81,7 @@ public final class ModelBackup implements BackupContent, GroupViews {
 
   @Override
   public List<BatchPosition> positions() {
-    return positions;
-  }
-
-  @Override
-  public void readPages(int group, Consumer<Mutations> pages) {
-    pages.accept(keys.get(group));
+    return groups.stream().map(BackupManifest.EventGroup::position).toList();
   }
 
   @Override

@@ -39,7 +39,7 @@ class RedactionTest {
     var replicas = List.of(new Replica("p1", "n1", true, Optional.of(FAILING)));
     var groups = List.of(new Group("g", GroupState.UNDER_REPLICATED, true, 1, replicas, false));
     var backup = new BackupInfoValue("1", Instant.EPOCH, 1, SECRET, 1, List.of(), List.of());
-    var drill = new RestoreDrillValue(Instant.EPOCH, Optional.of(SECRET), 0);
+    var drill = new RestoreDrillValue(Instant.EPOCH, Optional.of(SECRET));
     var archive =
         new ArchiveStatusValue(
             SECRET,

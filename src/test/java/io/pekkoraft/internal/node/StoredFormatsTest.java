@@ -9,7 +9,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.pekkoraft.Account;
-import io.pekkoraft.BackupPages;
 import io.pekkoraft.FreePorts;
 import io.pekkoraft.Notebook;
 import io.pekkoraft.NumberedView;
@@ -356,7 +355,7 @@ class StoredFormatsTest {
       for (var path : paths.toList()) {
         contents.put(
             directory.relativize(path),
-            isData(path) ? new String(BackupPages.plainContentOf(path), ISO_8859_1) : "");
+            isData(path) ? new String(Files.readAllBytes(path), ISO_8859_1) : "");
       }
     }
     return contents;

@@ -4,5 +4,4 @@ import io.pekkoraft.admin.backup.RestoreDrill;
 import java.time.Instant;
 import java.util.Optional;
 
-public record RestoreDrillValue(Instant time, Optional<String> failure, double compared)
-    implements RestoreDrill {}
+public record RestoreDrillValue(Instant time, Optional<String> failure) implements RestoreDrill {}

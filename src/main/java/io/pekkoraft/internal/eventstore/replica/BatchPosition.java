@@ -13,6 +13,11 @@ public record BatchPosition(long group, long batch, long digest) {
     return new BatchPosition(group, fence.lastBatch(), fence.digest());
   }
 
+  /** A replica stores the id of its group only with its first batch. This adds it before that. */
+  public BatchPosition orStartOf(long id) {
+    return batch == 0 ? new BatchPosition(id, batch, digest) : this;
+  }
+
   public BatchPosition after(List<Mutations> batches) {
     var next = digest;
     for (var each : batches) {

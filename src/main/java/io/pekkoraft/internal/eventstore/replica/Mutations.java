@@ -79,7 +79,7 @@ public record Mutations(Bytes bytes) {
   }
 
   /** The number of puts, deletes and stamps. */
-  int count() {
+  public int count() {
     var count = 0;
     for (var buffer = bytes.buffer(); buffer.hasRemaining(); count++) {
       var length = buffer.getInt() + bodyBytes(buffer.getInt());

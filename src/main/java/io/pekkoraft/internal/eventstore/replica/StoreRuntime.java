@@ -14,7 +14,6 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
-import java.util.OptionalLong;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
@@ -28,7 +27,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** Runs the event store of an actor system on RocksDB, with real threads and the system's clock. */
-final class StoreRuntime {
+public final class StoreRuntime {
   private static final Logger LOG = LoggerFactory.getLogger(NodeStore.class);
   private static final String MIN_FREE_SPACE = "pekko-raft.event-store.min-free-space";
   private static final long MIB = 1 << 20;
@@ -43,12 +42,10 @@ final class StoreRuntime {
   private final ActorSystem<?> system;
   private final boolean isTemporary;
   private final Path directory;
-  private final OptionalLong minFreeBytes;
   private final List<ExecutorService> pools = new ArrayList<>();
   private volatile long spareBytes = Long.MAX_VALUE;
 
   private StoreRuntime(ActorSystem<?> system) {
-    var config = system.settings().config();
     this.system = system;
     // The store must not outlive a journal whose content ends with the actor system.
     this.isTemporary =
@@ -56,10 +53,14 @@ final class StoreRuntime {
             PeerSettings.create(system).wal().journalPluginId());
     var dataDirectory = isTemporary ? DataDirectory.temporaryOf(system) : DataDirectory.of(system);
     this.directory = Path.of(dataDirectory, StorageEngine.DIRECTORY).toAbsolutePath();
-    this.minFreeBytes =
-        config.getString(MIN_FREE_SPACE).equals("auto")
-            ? OptionalLong.empty()
-            : OptionalLong.of(config.getMemorySize(MIN_FREE_SPACE).toBytes());
+  }
+
+  /** The setting {@code min-free-space}, for a disk of this size. */
+  public static long minFreeBytes(ActorSystem<?> system, long totalBytes) {
+    var config = system.settings().config();
+    return config.getString(MIN_FREE_SPACE).equals("auto")
+        ? Math.min(2048 * MIB, totalBytes / 4)
+        : config.getMemorySize(MIN_FREE_SPACE).toBytes();
   }
 
   static NodeStore start(ActorSystem<?> system) {
@@ -154,7 +155,7 @@ final class StoreRuntime {
       return; // The file system does not tell.
     }
     var free = volume.getUsableSpace();
-    var reserve = minFreeBytes.orElse(Math.min(2048 * MIB, total / 4));
+    var reserve = minFreeBytes(system, total);
     var wasFull = spareBytes < 0;
     // The margin keeps the state from changing with each file that is written or deleted.
     spareBytes = free - reserve - (wasFull ? reserve / 16 : 0);

@@ -7,6 +7,7 @@ import io.pekkoraft.internal.eventstore.EventRequest.Undelete;
 import io.pekkoraft.internal.eventstore.SequenceConflict;
 import io.pekkoraft.internal.eventstore.SnapshotCriteria;
 import io.pekkoraft.internal.eventstore.replica.Mutations;
+import io.pekkoraft.internal.eventstore.replica.StoreView;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -42,6 +43,24 @@ public final class EntityCopy {
               + (maxBytes >> 20)
               + " MiB of this node's heap. Restore the archive into a spare directory instead.");
     }
+  }
+
+  /**
+   * Takes the entity from the whole group. It reads only the keys of the entity's slice.
+   *
+   * @throws CommandRefused if the copy gets too large
+   */
+  public EntityCopy addFrom(StoreView group) {
+    for (var prefix : keys.ownedPrefixes()) {
+      group.scan(
+          prefix,
+          Keys.endOf(prefix),
+          (key, value) -> {
+            add(Mutations.builder().put(key, value).build());
+            return true;
+          });
+    }
+    return this;
   }
 
   private void replace(byte[] key, Optional<byte[]> value) {

@@ -133,6 +133,11 @@ final class Keys {
     };
   }
 
+  /** Each key that the id {@linkplain #mayOwn may own} begins with one of these. */
+  List<byte[]> ownedPrefixes() {
+    return "hdyesp".chars().mapToObj(kind -> key((char) kind, slice, new byte[0])).toList();
+  }
+
   /**
    * Without the length, the keys of an id could lie between those of another that is its prefix.
    */

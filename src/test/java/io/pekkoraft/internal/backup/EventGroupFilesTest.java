@@ -1,0 +1,100 @@
+package io.pekkoraft.internal.backup;
+
+import static java.util.concurrent.CompletableFuture.completedFuture;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.pekkoraft.admin.GroupId;
+import io.pekkoraft.internal.backup.EventGroupFiles.CheckedFile;
+import io.pekkoraft.internal.backup.EventGroupFiles.LaterBatches;
+import io.pekkoraft.internal.common.util.Bytes;
+import io.pekkoraft.internal.eventstore.replica.Backlog;
+import io.pekkoraft.internal.eventstore.replica.BatchPosition;
+import io.pekkoraft.internal.eventstore.replica.Mutations;
+import io.pekkoraft.internal.eventstore.rocksdb.StoredFile;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Test;
+
+class EventGroupFilesTest {
+
+  private static final BatchPosition CHECKPOINT = new BatchPosition(7, 0, 0);
+  private static final List<Mutations> RETAINED =
+      IntStream.range(0, 5)
+          .mapToObj(it -> Mutations.builder().delete(new byte[] {(byte) it}).build())
+          .toList();
+
+  /** Reads pages of two batches. */
+  private static LaterBatches batchesUpTo(BatchPosition cut) {
+    return new LaterBatches(
+        CHECKPOINT,
+        cut,
+        after -> {
+          var page = RETAINED.stream().skip(after.batch()).limit(2).toList();
+          return completedFuture(new Backlog.Page(page, after.after(page).digest()));
+        });
+  }
+
+  private static Bytes encoded(int from, int to) {
+    return BackupManifest.encodeBatches(RETAINED.subList(from, to));
+  }
+
+  @Test
+  @DisplayName("a backup has the batches from its checkpoint to the cut, and none after the cut")
+  void upToCut() {
+    var batches = batchesUpTo(CHECKPOINT.after(RETAINED.subList(0, 3)));
+
+    assertThat(batches.next().join()).isEqualTo(encoded(0, 2));
+    assertThat(batches.next().join()).isEqualTo(encoded(2, 3));
+    assertThat(batches.next().join()).isEqualTo(Bytes.EMPTY);
+  }
+
+  @Test
+  @DisplayName(
+      "a backup fails if its checkpoint has another history than the cut, or lacks a batch")
+  void otherHistory() {
+    for (var cut : List.of(new BatchPosition(7, 2, 1234), new BatchPosition(7, 6, 0))) {
+      var batches = batchesUpTo(cut);
+
+      assertThatThrownBy(
+              () -> {
+                while (batches.next().join().size() > 0) {}
+              })
+          .hasMessageContaining("does not lead to batch " + cut.batch());
+    }
+  }
+
+  @Test
+  @DisplayName("a checkpoint from before the first batch, which has no group id, leads to the cut")
+  void emptyGroup() {
+    var page = new Backlog.Page(RETAINED, CHECKPOINT.after(RETAINED).digest());
+    var batches =
+        new LaterBatches(
+            new BatchPosition(GroupId.NONE.value(), 0, 0),
+            CHECKPOINT.after(RETAINED),
+            after -> completedFuture(page));
+
+    assertThat(batches.next().join()).isEqualTo(encoded(0, 5));
+    assertThat(batches.next().join()).isEqualTo(Bytes.EMPTY);
+  }
+
+  @Test
+  @DisplayName("a file with a flipped bit has no end, and fails after its holder has been told")
+  void flippedBit() {
+    var chunks = List.of(Bytes.wrap(new byte[] {1, 3}), Bytes.EMPTY).iterator();
+    var report = new CompletableFuture<Void>();
+    var file =
+        new CheckedFile(
+            StoredFile.of("1.sst", new byte[] {1, 2}),
+            () -> completedFuture(chunks.next()),
+            () -> report);
+    file.next().join();
+
+    var end = file.next();
+    assertThat(end).isNotDone();
+    report.complete(null);
+    assertThatThrownBy(end::join).hasMessageContaining("1.sst does not match its checksum");
+  }
+}
