@@ -142,6 +142,7 @@ nav:
           - Placement: docs/internals/decisions/placement.md
           - Backup: docs/internals/decisions/backup.md
           - Archive: docs/internals/decisions/archive.md
+          - Standby: docs/internals/decisions/standby.md
           - Export: docs/internals/decisions/export.md
           - Import: docs/internals/decisions/import.md
           - Regrouping: docs/internals/decisions/regrouping.md

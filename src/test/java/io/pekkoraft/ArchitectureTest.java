@@ -420,6 +420,7 @@ class ArchitectureTest {
               "io.pekkoraft.tool..",
               "io.pekkoraft.internal.http",
               "io.pekkoraft.internal.backup",
+              "io.pekkoraft.internal.standby",
               "io.pekkoraft.internal.objectstore",
               "io.pekkoraft.internal.common.files",
               "io.pekkoraft.internal.raft.wal",

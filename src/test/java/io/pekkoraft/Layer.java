@@ -17,6 +17,7 @@ enum Layer {
       8,
       "internal.backup",
       "internal.archive",
+      "internal.standby",
       "internal.objectstore",
       "internal.export",
       "internal.erasure",

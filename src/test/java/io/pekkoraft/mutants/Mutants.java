@@ -46,6 +46,7 @@ final class Mutants {
             OrderMutants.all(),
             RegroupingMutants.all(),
             ArchiveMutants.all(),
+            StandbyMutants.all(),
             ClockMutants.all(),
             LockMutants.all(),
             JournalMutants.all(),

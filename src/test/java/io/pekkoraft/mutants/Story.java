@@ -158,6 +158,8 @@ enum Story implements LongFunction<String> {
   BACKUP_CUT(1, new UnitTests("backup.ConsistentCutTest")),
   ARCHIVE(6, seed -> ArchiveSimulation.run(seed, 3, Duration.ofHours(2))),
   ARCHIVE_LOCATION(1, new UnitTests("archive.ArchiveLocationTest")),
+  STANDBY(1, new UnitTests("archive.StandbyTest")),
+  PROMOTION(1, new UnitTests("archive.PromotionTest")),
   ARCHIVE_TIMES(1, new UnitTests("archive.ArchiveTimeTest")),
   DRILL(1, new UnitTests("archive.DrillTest")),
   MOVE_STEPS(1, new UnitTests("placement.driver.ReplicaMoveTest")),

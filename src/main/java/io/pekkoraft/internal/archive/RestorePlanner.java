@@ -295,7 +295,7 @@ public final class RestorePlanner {
    * The newest chain that suits. A chain whose base backup has failed its drill, or was removed by
    * an operator, is only the last choice.
    */
-  private Optional<BackupChain> newestOf(Predicate<BackupChain> suits) {
+  Optional<BackupChain> newestOf(Predicate<BackupChain> suits) {
     var suitable = new ArrayList<>(catalog().chains().stream().filter(suits).toList());
     Collections.reverse(suitable);
     suitable.sort(Comparator.comparing(it -> it.base().drill() == BaseBackup.DrillResult.FAILED));

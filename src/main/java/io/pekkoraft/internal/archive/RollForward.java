@@ -14,7 +14,6 @@ import io.pekkoraft.internal.common.values.BackupProgressValue;
 import io.pekkoraft.internal.eventstore.replica.BatchPosition;
 import io.pekkoraft.internal.eventstore.replica.Mutations;
 import io.pekkoraft.internal.eventstore.schema.EntityCopy;
-import io.pekkoraft.internal.eventstore.schema.WriterHandover;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
@@ -92,6 +91,10 @@ public final class RollForward implements Increments {
   RollForward endingAt(List<BatchPosition> positions) {
     limits = Optional.of(positions);
     return this;
+  }
+
+  ArchivePosition end() {
+    return end;
   }
 
   long nextSegment() {
@@ -199,38 +202,17 @@ public final class RollForward implements Increments {
     var segment = linked(stored.segment());
     var isLast = state.segment() >= end.segment();
     var boundary = isLast ? segment.boundaryAtOrAfter(end.offset()) : segment.to();
-    for (var group = 0; group < segment.perGroup().size(); group++) {
-      var batches = segment.perGroup().get(group);
-      var changes = Mutations.builder();
-      batches.wholeThrough(boundary).forEach(changes::addAll);
-      if (isLast) {
-        batches.partThrough(boundary).ifPresent(part -> endWith(part, changes));
-      }
-      if (changes.size() > 0) {
-        receiver.accept(group, changes.build());
-      }
-    }
+    segment.applyThrough(boundary, /* withParts= */ isLast, receiver);
     progress.accept(stored.size());
     state =
         new State(
-            state.segment() + 1,
-            state.bytes() + stored.size(),
-            segment.perGroup().stream().map(batches -> batches.positionAt(boundary)).toList());
+            state.segment() + 1, state.bytes() + stored.size(), segment.positionsAt(boundary));
     return !isLast;
   }
 
   /** Reads and checks the next segment, and discards its writes. Returns false after the last. */
   boolean verifyNext(LongConsumer progress) {
     return applyNext((group, changes) -> {}, progress);
-  }
-
-  /**
-   * Ends a restore within a batch: adds its first writes, and records their last offset as the
-   * group's, as a whole batch would.
-   */
-  private static void endWith(Mutations part, Mutations.Builder changes) {
-    var stamps = part.stamps();
-    WriterHandover.putLastOffset(changes.addAll(part), stamps.get(stamps.size() - 1).last());
   }
 
   /**

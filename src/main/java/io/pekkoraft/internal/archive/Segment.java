@@ -2,10 +2,13 @@ package io.pekkoraft.internal.archive;
 
 import com.fasterxml.jackson.annotation.JsonProperty;
 import io.pekkoraft.internal.eventstore.replica.BatchPosition;
+import io.pekkoraft.internal.eventstore.replica.Mutations;
 import io.pekkoraft.internal.eventstore.replica.Mutations.Stamp;
+import io.pekkoraft.internal.eventstore.schema.WriterHandover;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.BiConsumer;
 import java.util.stream.IntStream;
 
 /**
@@ -28,7 +31,33 @@ record Segment(long from, long to, @JsonProperty("tails") List<GroupBatches> per
 
   /** For each group, the last batch that ends here as a whole. */
   List<BatchPosition> positions() {
-    return perGroup.stream().map(group -> group.positionAt(to)).toList();
+    return positionsAt(to);
+  }
+
+  List<BatchPosition> positionsAt(long offset) {
+    return perGroup.stream().map(group -> group.positionAt(offset)).toList();
+  }
+
+  /**
+   * Passes on the changes up to an offset, for each group that has any.
+   *
+   * @param withParts whether to add the first writes of a batch that goes beyond the offset. Their
+   *     last offset is recorded as the group's, as a whole batch would. The whole batch may follow
+   */
+  void applyThrough(long offset, boolean withParts, BiConsumer<Integer, Mutations> receiver) {
+    for (var group = 0; group < perGroup.size(); group++) {
+      var changes = Mutations.builder();
+      perGroup.get(group).wholeThrough(offset).forEach(changes::addAll);
+      var part = withParts ? perGroup.get(group).partThrough(offset) : Optional.<Mutations>empty();
+      if (part.isPresent()) {
+        var stamps = part.get().stamps();
+        WriterHandover.putLastOffset(
+            changes.addAll(part.get()), stamps.get(stamps.size() - 1).last());
+      }
+      if (changes.size() > 0) {
+        receiver.accept(group, changes.build());
+      }
+    }
   }
 
   /** The offsets and the time of each write of this segment, in the order of the offsets. */

@@ -83,13 +83,13 @@ public record NewCluster(
     PLAIN
   }
 
-  record Group(Kind kind, long id, List<Peer> peers) {
+  public record Group(Kind kind, long id, List<Peer> peers) {
 
     private static Group draw(Kind kind, List<Peer> peers) {
       return new Group(kind, NewGroup.randomId().value(), peers);
     }
 
-    List<PeerId> peersIn(String directory) {
+    public List<PeerId> peersIn(String directory) {
       return peers.stream().filter(it -> it.directory().equals(directory)).map(Peer::id).toList();
     }
 
@@ -209,7 +209,7 @@ public record NewCluster(
     return numbers;
   }
 
-  Group eventGroup(int number) {
+  public Group eventGroup(int number) {
     return groups.get(PlacementTable.groupName(number));
   }
 

@@ -13,7 +13,7 @@ import java.util.stream.Stream;
  * The target of a backup or a restore. It must be new or empty, so that no data is overwritten, and
  * {@link #undo} returns it to that state after a failure.
  */
-final class NewDirectory {
+public final class NewDirectory {
   /** The only entry in the root of a new Linux file system. */
   private static final String LOST_AND_FOUND = "lost+found";
 
@@ -56,7 +56,7 @@ final class NewDirectory {
     return path;
   }
 
-  static List<Path> entriesOf(Path directory) throws IOException {
+  public static List<Path> entriesOf(Path directory) throws IOException {
     try (var entries = Files.list(directory)) {
       return entries.filter(entry -> !entry.endsWith(LOST_AND_FOUND)).toList();
     }

@@ -48,7 +48,6 @@ public final class RestorePlan {
     require(
         groups >= 1 && groups <= Slices.COUNT,
         "The number of groups must be from 1 to " + Slices.COUNT + ", but was " + groups + ".");
-    require(groups == manifest.eventGroups(), "The number of groups can't be changed yet.");
     return new NewCluster.Shape(groups, replicas, isCluster, peers);
   }
 

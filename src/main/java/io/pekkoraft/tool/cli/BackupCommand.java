@@ -7,10 +7,12 @@ import io.pekkoraft.admin.backup.BackupInfo;
 import io.pekkoraft.admin.backup.RestoreResult;
 import io.pekkoraft.admin.backup.RestoreTarget;
 import io.pekkoraft.internal.archive.Archive;
+import io.pekkoraft.internal.archive.RestorePoint;
 import io.pekkoraft.internal.backup.BackupDirectory;
 import io.pekkoraft.internal.backup.BackupNode;
 import io.pekkoraft.internal.backup.BackupWriter;
 import io.pekkoraft.store.javadsl.Backups;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
@@ -27,11 +29,13 @@ import picocli.CommandLine.Parameters;
 /** Verifies and restores backups. {@link Create}, which needs a running cluster, is part of ctl. */
 @Command(
     name = "backup",
-    description = "Lists, verifies or restores an archive, or a backup that `ctl backup` has made.",
+    description = "Lists, verifies or restores an archive or a backup, and runs a standby.",
     subcommands = {
       BackupCommand.Ranges.class,
       BackupCommand.Verify.class,
-      BackupCommand.Restore.class
+      BackupCommand.Restore.class,
+      StandbyCommands.Status.class,
+      StandbyCommands.Promote.class
     })
 final class BackupCommand {
   private static final int MIB = 1 << 20;
@@ -47,6 +51,11 @@ final class BackupCommand {
     String location;
 
     @Mixin ProgressBar progress;
+
+    /** An archive that has yet to begin, or is gone, is neither a backup nor an archive. */
+    final boolean isBackup() {
+      return !isArchive() && Files.exists(Path.of(location, BackupDirectory.MANIFEST));
+    }
 
     final boolean isArchive() {
       try {
@@ -216,6 +225,8 @@ final class BackupCommand {
         description = "The peers of plain groups, one for each DIR. Default: the former voters.")
     private List<PeerId> peers = new ArrayList<>();
 
+    @Mixin private StandbyCommands.Nodes nodes;
+
     @Override
     public void run() {
       var target = RestoreTarget.of(targets).withPeers(peers).withZones(zones);
@@ -228,6 +239,8 @@ final class BackupCommand {
     private void restore(RestoreTarget target) {
       if (time != null && offset != null) {
         throw new CommandException(ExitCode.USAGE, "Give either --time or --offset, not both.");
+      } else if (nodes.areRequested(target, time != null || offset != null)) {
+        nodes.run(this, target, point());
       } else if (isArchive()) {
         var result =
             progress.of(
@@ -262,6 +275,13 @@ final class BackupCommand {
                 + location
                 + "] is none.");
       }
+    }
+
+    private RestorePoint point() {
+      if (offset != null) {
+        return RestorePoint.atOffset(offset);
+      }
+      return time == null ? RestorePoint.newest() : RestorePoint.at(time);
     }
 
     private void print(RestoreResult result) {

@@ -79,7 +79,7 @@ public final class Shell {
   }
 
   /** For a transfer, which a leader abandons after an election timeout. */
-  static Outcome untilSuccess(Callable<Outcome> command) throws Exception {
+  public static Outcome untilSuccess(Callable<Outcome> command) throws Exception {
     return awaitValue(command, outcome -> outcome.exitCode() == ExitCode.OK);
   }
 }

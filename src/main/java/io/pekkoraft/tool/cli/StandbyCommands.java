@@ -1,0 +1,345 @@
+package io.pekkoraft.tool.cli;
+
+import io.pekkoraft.admin.backup.BackupProgress;
+import io.pekkoraft.admin.backup.RestoreTarget;
+import io.pekkoraft.internal.adminapi.AdminJson;
+import io.pekkoraft.internal.archive.Archive;
+import io.pekkoraft.internal.archive.RestorePoint;
+import io.pekkoraft.internal.backup.RestorePlan;
+import io.pekkoraft.internal.common.util.Job;
+import io.pekkoraft.internal.common.util.SystemClock;
+import io.pekkoraft.internal.eventstore.rocksdb.LocalFiles;
+import io.pekkoraft.internal.eventstore.rocksdb.StoreFiles;
+import io.pekkoraft.internal.objectstore.ObjectStore;
+import io.pekkoraft.internal.standby.Coordination;
+import io.pekkoraft.internal.standby.Promotion;
+import io.pekkoraft.internal.standby.Standby;
+import io.pekkoraft.internal.standby.StandbyStatus;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CancellationException;
+import java.util.concurrent.Executor;
+import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.ITypeConverter;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+import picocli.CommandLine.TypeConversionException;
+
+/** The commands for a standby: a restore that follows the archive until it is promoted. */
+final class StandbyCommands {
+  private StandbyCommands() {}
+
+  /** The option that all commands of a standby share. */
+  static final class Location {
+    @Option(
+        names = "--coordination",
+        paramLabel = "LOCATION",
+        description =
+            "A directory or s3://BUCKET/PREFIX through which the nodes agree. All must be able to"
+                + " write there. Default: the archive.")
+    private String location;
+
+    private ObjectStore open(String archive) {
+      try {
+        return ObjectStore.at(location == null ? archive : location);
+      } catch (IllegalArgumentException e) {
+        throw new CommandException(ExitCode.USAGE, e.getMessage());
+      }
+    }
+  }
+
+  /** The options with which {@code backup restore} runs nodes of a standby. */
+  static final class Nodes {
+    private static final Duration DEFAULT_ERASE_WITHIN = Duration.ofDays(7);
+    private static final long MEMORY_BYTES = 64 << 20;
+
+    @Option(
+        names = "--follow",
+        description =
+            "Runs a standby: goes on applying the archive, and ends after `backup promote`.")
+    private boolean follows;
+
+    @Option(
+        names = "--nodes",
+        paramLabel = "N",
+        description =
+            "For an archive: the cluster gets N nodes, and each runs this command for its own DIR.")
+    private Integer count;
+
+    @Option(
+        names = "--node",
+        paramLabel = "NAME",
+        description = "With --nodes: a name for this node, which stays when its disk is replaced.")
+    private String name;
+
+    @Option(
+        names = "--erase-within",
+        paramLabel = "TIME",
+        converter = TimeSpan.class,
+        description = "With --follow: the cluster's setting erase-within. Default: 7d.")
+    private Duration eraseWithin;
+
+    @Mixin private Location coordination;
+
+    /** Whether the restore is that of a standby, or of one node. Throws if the options conflict. */
+    boolean areRequested(RestoreTarget target, boolean hasEnd) {
+      require(!follows || !hasEnd, "--follow can't have a --time or an --offset.");
+      require(follows || eraseWithin == null, "--erase-within needs --follow.");
+      require((count == null) == (name == null), "Give --nodes and --node together.");
+      require(count == null || count >= 1, "--nodes must be at least 1.");
+      require(
+          count == null || target.directories().size() == 1, "With --nodes, name only one DIR.");
+      var areRequested = follows || count != null;
+      require(
+          areRequested || coordination.location == null,
+          "--coordination needs --follow or --nodes.");
+      return areRequested;
+    }
+
+    private static void require(boolean condition, String problem) {
+      if (!condition) {
+        throw new CommandException(ExitCode.USAGE, problem);
+      }
+    }
+
+    /** Runs one node for each directory, until all have ended. */
+    void run(BackupCommand.Subcommand command, RestoreTarget target, RestorePoint end) {
+      require(
+          !command.isBackup(),
+          "--follow and --nodes need an archive, but BACKUP is a single backup.");
+      var nodes = new ArrayList<Standby>();
+      try (var files = new LocalFiles(MEMORY_BYTES);
+          var store = coordination.open(command.location);
+          var archive = Archive.at(command.location)) {
+        command.progress.of(
+            progress -> {
+              try {
+                for (var options : optionsOf(target, end)) {
+                  var prefix = target.directories().size() == 1 ? "" : options.node() + ": ";
+                  var environment = environment(files, command, prefix, progress);
+                  nodes.add(new Standby(archive, new Coordination(store), options, environment));
+                }
+                if (follows) {
+                  nodes.get(0).rehearse();
+                }
+                runToEnd(nodes, command.progress::isCancelled);
+                return null;
+              } finally {
+                nodes.forEach(Standby::close);
+              }
+            });
+      }
+    }
+
+    private List<Standby.Options> optionsOf(RestoreTarget target, RestorePoint end) {
+      var directories = target.directories();
+      var zones = RestorePlan.zonesOf(target);
+      return IntStream.range(0, directories.size())
+          .mapToObj(
+              index ->
+                  new Standby.Options(
+                      directories.get(index),
+                      name == null ? "node-" + (index + 1) : name,
+                      zones.get(index),
+                      count == null ? directories.size() : count,
+                      target,
+                      follows ? Optional.empty() : Optional.of(end),
+                      eraseWithin == null ? DEFAULT_ERASE_WITHIN : eraseWithin))
+          .toList();
+    }
+
+    private static Standby.Environment environment(
+        StoreFiles files,
+        BackupCommand.Subcommand command,
+        String prefix,
+        Consumer<BackupProgress> progress) {
+      Executor compactions =
+          task -> {
+            var thread = new Thread(task, "pekko-raft.standby-erasure");
+            thread.setDaemon(true);
+            thread.start();
+          };
+      Consumer<String> out =
+          line -> {
+            command.progress.end();
+            command.println(prefix + line);
+            command.out().flush();
+          };
+      return new Standby.Environment(files, SystemClock.JDK, compactions, out, progress);
+    }
+
+    private static void runToEnd(List<Standby> nodes, BooleanSupplier isCancelled) {
+      while (!isCancelled.getAsBoolean()) {
+        var pauses = new ArrayList<Duration>();
+        for (var node : nodes) {
+          if (node.step() instanceof Job.Next.After next) {
+            pauses.add(next.delay());
+          }
+        }
+        if (pauses.isEmpty()) {
+          return;
+        }
+        sleep(Collections.min(pauses));
+      }
+      nodes.forEach(Standby::flush);
+      throw new CancellationException("The command was interrupted. Repeat it to resume.");
+    }
+  }
+
+  private static void sleep(Duration time) {
+    try {
+      Thread.sleep(time.toMillis());
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      throw new CancellationException("The command was interrupted.");
+    }
+  }
+
+  /** A time like those in a configuration file. */
+  static final class TimeSpan implements ITypeConverter<Duration> {
+    @Override
+    public Duration convert(String text) {
+      if (!text.matches("[1-9]\\d{0,3}[smhd]")) {
+        throw new TypeConversionException("A time looks like 30s, 5m, 12h or 7d.");
+      }
+      return Duration.parse((text.endsWith("d") ? "P" : "PT") + text);
+    }
+  }
+
+  /** A command for the whole standby. */
+  abstract static class Subcommand extends CliCommand implements Runnable {
+    @Parameters(
+        paramLabel = "ARCHIVE",
+        description = "The archive that the standby follows: a directory, or s3://BUCKET/PREFIX.")
+    String archive;
+
+    @Mixin Location coordination;
+  }
+
+  @Command(name = "standby", description = "Shows the nodes of a standby, and their lag.")
+  static final class Status extends Subcommand {
+    @Option(names = "--json", description = "Prints JSON.")
+    private boolean isJson;
+
+    @Option(
+        names = "--max-lag",
+        paramLabel = "TIME",
+        converter = TimeSpan.class,
+        description =
+            "For a monitor: exits with 1 unless each node follows, and is at most this far behind,"
+                + " such as 1m.")
+    private Optional<Duration> maxLag = Optional.empty();
+
+    @Override
+    public void run() {
+      StandbyStatus status;
+      try (var store = coordination.open(archive)) {
+        status = StandbyStatus.read(new Coordination(store), Instant.now());
+      }
+      var problems = status.problems(maxLag);
+      if (isJson) {
+        out().println(AdminJson.tree(status).toPrettyString());
+      } else {
+        print(status, problems);
+      }
+      if (maxLag.isPresent() && !problems.isEmpty()) {
+        throw new CommandException(ExitCode.FAILED, isJson ? String.join(" ", problems) : "");
+      }
+    }
+
+    private void print(StandbyStatus status, List<String> problems) {
+      var table = new Table("NODE", "ZONE", "STATE", "GROUPS", "AS OF", "LAG");
+      for (var node : status.nodes()) {
+        table.row(
+            node.name(),
+            node.zone(),
+            node.state(),
+            node.groups().stream().map(String::valueOf).collect(Collectors.joining(",")),
+            node.asOf(),
+            node.lagSeconds().map(seconds -> seconds + " s"));
+      }
+      table.print(out());
+      if (status.isPromoted()) {
+        println("The standby was promoted.");
+      } else if (problems.isEmpty()) {
+        println("All nodes follow the archive.");
+      } else {
+        problems.forEach(this::println);
+      }
+    }
+  }
+
+  @Command(
+      name = "promote",
+      description = {
+        "Turns a standby into a new cluster, and shuts the former one out.",
+        "It needs the final segment of an orderly stop, which proves that no write is lost."
+      })
+  static final class Promote extends Subcommand {
+    private static final Duration PAUSE = Duration.ofMillis(200);
+
+    @Option(
+        names = "--force",
+        description =
+            "Takes the newest state that the archive or the nodes have, although acknowledged"
+                + " writes may be lost.")
+    private boolean forces;
+
+    @Override
+    public void run() {
+      try (var store = coordination.open(archive);
+          var source = Archive.at(archive)) {
+        var place = new Coordination(store);
+        print(new Promotion(source, place, SystemClock.JDK, () -> sleep(PAUSE)).run(forces));
+      }
+    }
+
+    private void print(Coordination.Decision decision) {
+      var shape = decision.cluster().shape();
+      println(
+          "Promoted: "
+              + BackupCommand.count(shape.groups(), "event group")
+              + " on "
+              + BackupCommand.count(decision.cluster().directories().size(), "node")
+              + " as of "
+              + decision.state().cut().time()
+              + (decision.losses().isEmpty()
+                  ? ". No acknowledged write is lost."
+                  : ". Acknowledged writes may be lost:"));
+      if (!decision.losses().isEmpty()) {
+        decision.losses().forEach(loss -> println("  " + loss));
+        decision
+            .state()
+            .snapshots()
+            .machines()
+            .forEach(
+                (name, it) ->
+                    println("  The machine group " + name + " is as of " + it.time() + "."));
+      }
+      if (!decision.isFormerShutOut()) {
+        println(
+            "The former cluster is NOT shut out, because its archive can't be written. Make sure"
+                + " that it never serves again.");
+      }
+      shape
+          .peers()
+          .forEach(
+              (group, ids) ->
+                  println("Group " + group + " has the peers " + ids + ", by the nodes' names."));
+      println(
+          "Start each node when its `backup restore` has ended, with a new"
+              + " pekko-raft.archive.location and pekko-raft.event-store.groups = "
+              + shape.groups()
+              + ".");
+    }
+  }
+}

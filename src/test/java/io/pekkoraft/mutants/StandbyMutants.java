@@ -1,0 +1,64 @@
+package io.pekkoraft.mutants;
+
+import static io.pekkoraft.mutants.Mutant.edit;
+import static io.pekkoraft.mutants.Mutant.mutant;
+
+import java.util.stream.Stream;
+
+/** Mutants (deliberate mistakes) in the standby and its promotion. */
+final class StandbyMutants {
+  private static final String CUT = "own: all directories of a new cluster have the same cut";
+  private static final String LOSSLESS = "own: only a forced promotion loses acknowledged writes";
+  private static final String VOTES = "§5.2: a peer does not forget its vote";
+  private static final String ERASURE = "own: deleted data leaves a standby by the deadline";
+
+  private StandbyMutants() {}
+
+  private static Mutant.Edit in(String type, String text, String replacement) {
+    return edit("internal/standby/" + type + ".java", text, replacement);
+  }
+
+  static Stream<Mutant> all() {
+    return Stream.of(
+        mutant(
+            "a standby that was killed takes its data for exact",
+            CUT,
+            Story.STANDBY,
+            in("StandbyData", "if (!note.written().includes(step.cut()))", "if (false)")),
+        mutant(
+            "a standby never erases",
+            ERASURE,
+            Story.STANDBY,
+            in("StandbyErasure", "if (mark.isEmpty())", "if (true)")),
+        mutant(
+            "a standby keeps the data before a gap for ever",
+            ERASURE,
+            Story.STANDBY,
+            in("StandbyReplay", "erasure.isOverdue(it.cut().time())", "false")),
+        mutant(
+            "a node finishes although it is beyond the cut",
+            CUT,
+            Story.PROMOTION,
+            in("StandbyData", "return !goal.includes(written) ||", "return false &&")),
+        mutant(
+            "a node applies a segment that it has found after the freeze",
+            CUT,
+            Story.PROMOTION,
+            in("Standby", "!found.equals(goal) && coordination.isFrozen()", "false")),
+        mutant(
+            "a promotion trusts the reports from before the freeze",
+            CUT,
+            Story.PROMOTION,
+            in("Promotion", "if (choice.filter(Choice::isOfArchive).isEmpty())", "if (false)")),
+        mutant(
+            "a promotion goes on although the former cluster has resumed",
+            LOSSLESS,
+            Story.PROMOTION,
+            in("Promotion", "offer.stop().filter(stops::promote)", "offer.stop()")),
+        mutant(
+            "a copy of a standby's directory founds its peers again",
+            VOTES,
+            Story.PROMOTION,
+            in("Coordination", "String.class).equals(token)", "String.class) != null")));
+  }
+}
