@@ -60,7 +60,6 @@ final class Nodes implements AutoCloseable {
         wal.segment-size = 256 KiB
         archive.interval = 500ms
         event-store {
-          groups = 1
           min-free-space = 16 MiB
           scrub { interval = 2s, rate = 64 MiB }
         }
@@ -73,6 +72,7 @@ final class Nodes implements AutoCloseable {
   }
 
   private final Path directory;
+  private final int groups;
   private final List<Integer> ports = Stream.generate(FreePorts::next).limit(COUNT).toList();
   private final Map<Integer, ActorSystem<?>> running = new ConcurrentHashMap<>();
   private final AtomicInteger turn = new AtomicInteger();
@@ -80,8 +80,9 @@ final class Nodes implements AutoCloseable {
   private final Map<Integer, List<ActorRef<ProjectionBehavior.Command>>> trails = new HashMap<>();
   private boolean runsProjections;
 
-  Nodes(Path directory, Trail.Release release) {
+  Nodes(Path directory, int groups, Trail.Release release) {
     this.directory = directory;
+    this.groups = groups;
     all().forEach(node -> releases.put(node, release));
   }
 
@@ -100,12 +101,18 @@ final class Nodes implements AutoCloseable {
   synchronized void start(int node) {
     var own =
         Map.of(
-            "pekko.remote.artery.canonical.port", ports.get(node),
+            "pekko.remote.artery.canonical.port",
+            ports.get(node),
             "pekko.cluster.seed-nodes",
-                ports.stream().map(port -> "pekko://model@127.0.0.1:" + port).toList(),
-            "pekko-raft.event-store.node-name", "n" + node,
-            "pekko-raft.data-dir", dataDirs().get(node).toString(),
-            "pekko-raft.archive.location", archive());
+            ports.stream().map(port -> "pekko://model@127.0.0.1:" + port).toList(),
+            "pekko-raft.event-store.node-name",
+            "n" + node,
+            "pekko-raft.event-store.groups",
+            groups,
+            "pekko-raft.data-dir",
+            dataDirs().get(node).toString(),
+            "pekko-raft.archive.location",
+            archive());
     var config =
         ConfigFactory.parseMap(own)
             .withFallback(ConfigFactory.parseString(SETTINGS))

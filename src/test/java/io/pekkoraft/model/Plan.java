@@ -11,6 +11,8 @@ import java.util.SplittableRandom;
 
 /** Derives the steps of a run from its seed. More rounds only add steps at the end. */
 final class Plan {
+  private static final int MAX_GROUPS = 4;
+
   private final SplittableRandom random;
 
   private Plan(long seed) {
@@ -36,8 +38,8 @@ final class Plan {
             List.of(new Step.RestartAll()),
             List.of(new Step.Scrub()),
             List.of(delete(), new Step.Erase(delete())),
-            List.of(new Step.BackUp(), new Step.Restore(Medium.BACKUP)),
-            List.of(new Step.ChooseInstant(), new Step.Restore(Medium.ARCHIVE))));
+            List.of(new Step.BackUp(), restore(Medium.BACKUP)),
+            List.of(new Step.ChooseInstant(), restore(Medium.ARCHIVE))));
   }
 
   /**
@@ -70,6 +72,10 @@ final class Plan {
 
   private Step.Restart restart(Fault fault) {
     return new Step.Restart(fault, random.nextBoolean() ? 0 : random.nextInt(1, Nodes.COUNT));
+  }
+
+  private Step.Restore restore(Medium medium) {
+    return new Step.Restore(medium, 1 + random.nextInt(MAX_GROUPS));
   }
 
   private Step.Delete delete() {

@@ -32,6 +32,8 @@ final class Run implements AutoCloseable {
   /** A point may lie in a history that another restore has left, so it keeps its own model. */
   private record Saved(RestorePoint point, Model model) {}
 
+  static final int FIRST_GROUPS = 2;
+
   private final Path directory;
   private final SplittableRandom random;
   private final Map<Medium, Saved> saved = new EnumMap<>(Medium.class);
@@ -43,7 +45,7 @@ final class Run implements AutoCloseable {
   Run(Path directory, long seed) {
     this.directory = directory;
     this.random = new SplittableRandom(seed);
-    this.nodes = new Nodes(newDirectory("cluster"), Trail.Release.FIRST);
+    this.nodes = new Nodes(newDirectory("cluster"), FIRST_GROUPS, Trail.Release.FIRST);
   }
 
   Nodes nodes() {
@@ -113,11 +115,11 @@ final class Run implements AutoCloseable {
   }
 
   /** Ends the cluster, and founds a new one from the last point that was saved on a medium. */
-  void restore(Medium medium) throws Exception {
+  void restore(Medium medium, int groups) throws Exception {
     var source = saved.get(medium);
     nodes.close();
-    nodes = new Nodes(newDirectory("cluster"), nodes.release());
-    source.point().restore().accept(RestoreTarget.of(nodes.dataDirs()));
+    nodes = new Nodes(newDirectory("cluster"), groups, nodes.release());
+    source.point().restore().accept(RestoreTarget.of(nodes.dataDirs()).withGroups(groups));
     nodes.startAll();
     var isOwnPast = source.model() == model;
     model = source.model().restored(source.point().time(), checks().recoverEntities());

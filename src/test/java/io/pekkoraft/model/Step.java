@@ -336,10 +336,10 @@ sealed interface Step {
   }
 
   /** Goes on with a new cluster from the last {@link BackUp} or {@link ChooseInstant}. */
-  record Restore(Medium medium) implements Step {
+  record Restore(Medium medium, int groups) implements Step {
     @Override
     public void apply(Run run) throws Exception {
-      run.restore(medium);
+      run.restore(medium, groups);
       run.checks().viewUpToItsOffsets();
       for (var sensor : run.model().histories(Type.SENSOR)) {
         run.checks().trails().hasNoOtherEvents(sensor);

@@ -54,6 +54,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Backs up one application with persistent actors and a plain group, as the guide does. */
 @FullTier
@@ -140,6 +141,28 @@ class BackupAndRestoreTest {
     Files.writeString(directory.resolve("manifest.json"), "mine");
     assertThat(ctlBackup(directory, "--token", TOKEN).exits(1).err()).contains("has data");
     assertThat(directory.resolve("manifest.json")).hasContent("mine");
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {1, 5})
+  @DisplayName("with fewer or more groups, entities recover, and queries continue at their offsets")
+  void otherGroups(int groups) throws Exception {
+    var name = "groups-" + groups;
+    var setting = "pekko-raft.event-store.groups = " + groups;
+    assertThat(restore(backup, shared.resolve(name), "--groups", groups).exits(0).out())
+        .contains(setting);
+
+    var system = systems.start(name, SETTINGS + setting);
+    assertThat(await(Notebook.write(system, "Note|700", "d"))).isEqualTo("cd");
+    assertThat(notesAfter(system, withinBackup))
+        .extracting(EventEnvelope::event)
+        .containsExactly("C", "D");
+    assertThat(notesAfter(system, Offset.noOffset()).subList(0, 4))
+        .isEqualTo(notesAfter(source, Offset.noOffset()).subList(0, 4));
+    assertThatThrownBy(() -> notesAfter(system, afterBackup))
+        .hasMessageContaining("can't continue");
+    PersistenceSystems.stop(system);
+    Shell.run("journal", "verify", shared.resolve(name).toString()).exits(0);
   }
 
   @Test
