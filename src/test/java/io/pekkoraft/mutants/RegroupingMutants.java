@@ -27,10 +27,7 @@ final class RegroupingMutants {
             Story.REGROUPING,
             edit(OPENING, "fenced = fenced.with(source.fenced);", "")),
         mutant(
-            "regrouping passes on what an earlier one has set aside",
-            SAME_DATA,
-            Story.REGROUPING,
-            edit(DIVISION, "!Opening.isSetAside(key)", "true")),
+            "regrouping forgets the last offset", ONE_ORDER, Story.REGROUPING, edit(OPENING, "putLastOffset(changes, end)", "putLastOffset(changes, 0)")),
         mutant(
             "regrouping forgets the promised watermarks",
             ONE_ORDER,
