@@ -10,12 +10,23 @@ final class RegroupingMutants {
   private static final String SAME_DATA = "own: new groups have exactly the data of the old ones";
   private static final String ONE_ORDER = "own: readers see one order across a regrouping";
   private static final String DIVISION = "internal/eventstore/schema/Regrouping.java";
+  private static final String REWRITE = "internal/backup/GroupRewrite.java";
   private static final String OPENING = "internal/eventstore/schema/Opening.java";
 
   private RegroupingMutants() {}
 
   static Stream<Mutant> all() {
     return Stream.of(
+        mutant(
+            "regrouping empties a new group for each old one",
+            SAME_DATA,
+            Story.GROUP_REWRITE,
+            edit(REWRITE, "regrouping.sourcesOf(group).get(0) == source", "true")),
+        mutant(
+            "regrouping does not flush what it has set aside",
+            ONE_ORDER,
+            Story.GROUP_REWRITE,
+            edit(REWRITE, "staged.flush();", "")),
         mutant(
             "regrouping omits deletions",
             SAME_DATA,
@@ -27,7 +38,10 @@ final class RegroupingMutants {
             Story.REGROUPING,
             edit(OPENING, "fenced = fenced.with(source.fenced);", "")),
         mutant(
-            "regrouping forgets the last offset", ONE_ORDER, Story.REGROUPING, edit(OPENING, "putLastOffset(changes, end)", "putLastOffset(changes, 0)")),
+            "regrouping forgets the last offset",
+            ONE_ORDER,
+            Story.REGROUPING,
+            edit(OPENING, "putLastOffset(changes, end)", "putLastOffset(changes, 0)")),
         mutant(
             "regrouping forgets the promised watermarks",
             ONE_ORDER,

@@ -148,6 +148,7 @@ enum Story implements LongFunction<String> {
   ENTITY_REPAIR(1, new UnitTests("eventstore.schema.RepairRulesTest")),
   FEEDS(1, new UnitTests("eventstore.schema.FeedScanTest")),
   MISSING_DATA(1, new UnitTests("eventstore.schema.MissingDataTest")),
+  GROUP_REWRITE(1, new UnitTests("backup.GroupRewriteTest")),
   REGROUPING(1, new UnitTests("eventstore.schema.RegroupingTest")),
   VOTES(1, new UnitTests("eventstore.scrub.ComparisonTest")),
   HELD_EVENTS(1, new UnitTests("eventstore.schema.HeldEventsTest")),
