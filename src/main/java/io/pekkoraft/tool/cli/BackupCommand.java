@@ -305,6 +305,8 @@ final class BackupCommand {
               + (result.cluster() ? "on" : "without")
               + " Pekko Cluster, with pekko-raft.event-store.replicas = "
               + result.replicas()
+              + " and pekko-raft.event-store.groups = "
+              + result.groups()
               + ".");
       println(
           "Projections continue from their offsets. An offset that is newer than the backup"

@@ -46,10 +46,12 @@ final class ToClusterCommand extends JournalCommand.DirectoryCommand {
     println(
         String.format(
             Locale.ROOT,
-            "Start one node on each of %s, with pekko-raft.event-store.replicas = %d. Projections"
-                + " continue from their offsets. Later writes to [%s] do not reach the cluster.",
+            "Start one node on each of %s, with pekko-raft.event-store.replicas = %d and"
+                + " pekko-raft.event-store.groups = %d. Projections continue from their offsets."
+                + " Later writes to [%s] do not reach the cluster.",
             targets,
             result.replicas(),
+            result.groups(),
             directory));
     return ExitCode.OK;
   }
