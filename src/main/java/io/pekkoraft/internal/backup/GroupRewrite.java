@@ -107,7 +107,9 @@ public final class GroupRewrite {
           copied -> onPage.accept(0));
       loader.finish();
     } finally {
+      // Durably, because it may have deleted data, and no later step would look for it.
       files.delete(scratch);
+      files.sync(scratch.getParent());
     }
     targetsOf(source).forEach(group -> staged.write(group, setAside.build()));
     staged.flush();
