@@ -14,6 +14,7 @@ import io.pekkoraft.internal.eventstore.replica.Mutations;
 import io.pekkoraft.internal.eventstore.replica.StoreView;
 import io.pekkoraft.internal.eventstore.schema.InMemoryEventGroup;
 import io.pekkoraft.internal.eventstore.schema.OfflineRegrouping;
+import io.pekkoraft.internal.eventstore.schema.WriterHandover;
 import io.pekkoraft.testkit.SimulatedFiles;
 import java.nio.file.Path;
 import java.time.Instant;
@@ -54,6 +55,7 @@ class GroupRewriteTest {
   @BeforeEach
   void backUp() {
     IDS.forEach(id -> execute(TestEvents.append(id, 1, 2)));
+    old.forEach(group -> group.write(WriterHandover.raiseCeiling(7))); // No later change has it.
     var before = old.stream().map(GroupRewriteTest::content).toList();
     var store = new MemoryStore();
     var upload = new BackupUpload(store, "");
