@@ -11,6 +11,7 @@ final class ArchiveMutants {
   private static final String STAYS = "own: an offered instant stays for its retention";
   private static final String RECOVERS = "own: new instants are trusted soon after a fault";
   private static final String HISTORY = "own: a copy does not write the archive unnoticed";
+  private static final String CAUGHT_UP = "own: an answered request is in the archive";
   private static final String DRILL = "own: the drill finds what a restore would lack";
 
   private ArchiveMutants() {}
@@ -108,6 +109,45 @@ final class ArchiveMutants {
             STAYS,
             Story.ARCHIVE_LOCATION,
             in("Archiver", "() -> readBack(upload.catalog(), own.catalog)", "() -> {}")),
+        mutant(
+            "a base backup is not read back",
+            STAYS,
+            Story.ARCHIVE_REQUESTS,
+            in("BaseUpload", "return size < 0 ? addToCatalog()", "return true ? addToCatalog()")),
+        mutant(
+            "a repeated upload counts as caught up",
+            CAUGHT_UP,
+            Story.ARCHIVE_REQUESTS,
+            in("Archiver", "!isRetry && !upload.isPartial()", "!upload.isPartial()")),
+        mutant(
+            "a round that is under way counts as caught up",
+            CAUGHT_UP,
+            Story.ARCHIVE_REQUESTS,
+            in("Archiver", "awaitingNextRound.add(result);", "awaitingThisRound.add(result);")),
+        mutant(
+            "a change of the catalog counts as recorded with any segment",
+            CAUGHT_UP,
+            Story.ARCHIVE_REQUESTS,
+            in("Archiver", "for (; plannedChanges > 0;", "for (; !changes.isEmpty();")),
+        mutant(
+            "a node trims its backlog without a confirmed segment",
+            STAYS,
+            Story.ARCHIVE_FAILOVER,
+            in(
+                "Archiver",
+                "followArchiver(all);",
+                "cluster.survey().thenAccept(it -> cluster.trimBacklog(it.stream().map("
+                    + "ArchivedCluster.Survey::newest).toList())); followArchiver(all);")),
+        mutant(
+            "a survey takes the replica that has applied least",
+            PREFIX,
+            Story.ARCHIVE_FAILOVER,
+            in("RunningCluster", "Collections.max(positions,", "Collections.min(positions,")),
+        mutant(
+            "expiry does not wait for the retention",
+            STAYS,
+            Story.ARCHIVE_EXPIRY,
+            in("Expiry", ">= settings.retention().toMillis()", ">= 0")),
         mutant(
             "a listing proves that a segment is missing",
             STAYS,

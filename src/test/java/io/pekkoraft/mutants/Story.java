@@ -5,6 +5,7 @@ import io.pekkoraft.internal.eventstore.replica.StoreStories;
 import io.pekkoraft.internal.eventstore.writer.FencingStories;
 import io.pekkoraft.lock.LockChaos;
 import io.pekkoraft.lock.LockStories;
+import io.pekkoraft.testkit.ArchiveStories;
 import io.pekkoraft.testkit.DowningStories;
 import io.pekkoraft.testkit.FoundingStories;
 import io.pekkoraft.testkit.JournalStories;
@@ -161,6 +162,9 @@ enum Story implements LongFunction<String> {
   ARCHIVE_LOCATION(1, new UnitTests("archive.ArchiveLocationTest")),
   STANDBY(1, new UnitTests("archive.StandbyTest")),
   PROMOTION(1, new UnitTests("archive.PromotionTest")),
+  ARCHIVE_REQUESTS(1, new UnitTests("archive.ArchiverRequestsTest")),
+  ARCHIVE_FAILOVER(2, ArchiveStories::failover),
+  ARCHIVE_EXPIRY(1, ArchiveStories::expiry),
   ARCHIVE_TIMES(1, new UnitTests("archive.ArchiveTimeTest")),
   DRILL(1, new UnitTests("archive.DrillTest")),
   MOVE_STEPS(1, new UnitTests("placement.driver.ReplicaMoveTest")),

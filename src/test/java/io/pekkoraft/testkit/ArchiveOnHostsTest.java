@@ -11,7 +11,6 @@ import org.junit.jupiter.api.Test;
 /** Runs the archive's jobs in simulated nodes. */
 @Tag("simulated")
 @Slow
-@org.junit.jupiter.api.Disabled("Part 3: archiver")
 class ArchiveOnHostsTest {
   @Test
   @DisplayName("the next archiver uploads the writes that a lost one has missed, without a gap")
@@ -20,6 +19,7 @@ class ArchiveOnHostsTest {
   }
 
   @Test
+  @FullTier
   @DisplayName("the first generation expires, while each time stays restorable for the retention")
   void expiry() {
     ArchiveStories.expiry(1);

@@ -11,6 +11,7 @@ import io.pekkoraft.internal.eventstore.replica.StoreView;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableSet;
@@ -91,7 +92,7 @@ final class ArchiveOracle {
     for (var group = 0; group < hosts.groups(); group++) {
       var all = batchesOf(group);
       var whole = restored.lastBatches().get(group).intValue();
-      var expected = new TreeMap<Bytes, Bytes>();
+      var expected = new HashMap<Bytes, Bytes>();
       for (var index = 0; index < all.size(); index++) {
         var batch = all.get(index);
         var taken = index < whole ? batch.changes() : batch.changes().through(restored.offset());
@@ -121,7 +122,7 @@ final class ArchiveOracle {
   }
 
   private static Map<Bytes, Bytes> contentOf(StoreView view) {
-    var content = new TreeMap<Bytes, Bytes>();
+    var content = new HashMap<Bytes, Bytes>();
     view.scan(
         new byte[0],
         new byte[] {-1},

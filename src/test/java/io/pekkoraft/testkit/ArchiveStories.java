@@ -31,7 +31,7 @@ public final class ArchiveStories {
     hosts.settle();
     this.load = new EntityLoad(hosts);
     load.expectFaults();
-    load.start(Duration.ofMillis(500));
+    load.start(Duration.ofSeconds(2));
     awaitPresent();
   }
 

@@ -349,7 +349,12 @@ public final class ArchiveNode {
 
   private CompletionStage<Done> uploadRest(String phase, Duration limit) {
     var upload = new LastUpload(archive, cluster, archiver, this::hurryBasesUnlessFailing);
-    new OffloadedJob(threads).start(system, "raft-archive-" + phase, upload);
+    try {
+      new OffloadedJob(threads).start(system, "raft-archive-" + phase, upload);
+    } catch (IllegalStateException terminating) {
+      // The actor system is ended without waiting for these phases, so the peers are gone too.
+      return CompletableFuture.completedStage(Done.done());
+    }
     return clock
         .orTimeout(upload.result(), limit)
         .exceptionally(timeout -> false)

@@ -18,7 +18,6 @@ class StoredNamesTest {
       {"format": 7, "consents": 1, "end": {"segment": 9, "offset": 70, "millis": 5000},
        "positions": [{"group": 11, "batch": 12, "digest": 13}], "bytes": 800, "elapsedMillis": 40,
        "generations": [{"claim": {"generation": 2, "writer": "a"}, "firstSegment": 3}],
-       "layouts": [{"groups": {"first": 1, "count": 1}, "cluster": 11, "firstSegment": 3}],
        "timeline": {
          "stretches": [{"first": {"segment": 3, "offset": 10, "millis": 1000},
                         "last": {"segment": 9, "offset": 70, "millis": 5000}}],
