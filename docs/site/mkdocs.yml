@@ -96,6 +96,7 @@ nav:
           - Back up: docs/operations/backup.md
       - Operate a cluster:
           - Point-in-time recovery: docs/operations/restore.md
+          - Disaster recovery: docs/operations/disaster-recovery.md
           - Replace a disk or a node: docs/operations/nodes.md
           - Grow beyond one disk: docs/operations/growing.md
           - Upgrade: docs/operations/upgrades.md
@@ -143,6 +144,7 @@ nav:
           - Backup: docs/internals/decisions/backup.md
           - Archive: docs/internals/decisions/archive.md
           - Standby: docs/internals/decisions/standby.md
+          - Orderly stop: docs/internals/decisions/stop.md
           - Export: docs/internals/decisions/export.md
           - Import: docs/internals/decisions/import.md
           - Regrouping: docs/internals/decisions/regrouping.md

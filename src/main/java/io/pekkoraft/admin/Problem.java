@@ -164,6 +164,8 @@ public record Problem(
     FILES_OUTVOTED(Severity.ERROR),
     GROUPS_UNAVAILABLE(Severity.ERROR),
     GROUPS_REFUSING_WRITES(Severity.ERROR),
+    /** Nodes accept no writes, because a standby may take over, or has done so. */
+    CLOSED(Severity.ERROR),
     GROUPS_UNDER_REPLICATED(Severity.ERROR),
     NO_MUTUAL_TLS(Severity.WARNING),
     /** The clock of a node is wrong, or its time is uncertain. */

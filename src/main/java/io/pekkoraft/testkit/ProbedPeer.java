@@ -226,6 +226,7 @@ public final class ProbedPeer implements AutoCloseable {
             RaftMetrics.NONE,
             PeerFailureDetector.UNKNOWN,
             MemoryBudget.unlimited(),
+            /* whyClosed= */ Optional::empty,
             clock.isManual() ? Optional.of(ManualTimePeers.NONE_RUNNING) : Optional.empty());
     actor =
         new ProbedActor(

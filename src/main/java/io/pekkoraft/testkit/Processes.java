@@ -181,6 +181,7 @@ final class Processes {
                 ? simulatedFailureDetector.of(node)
                 : PeerFailureDetector.UNKNOWN,
             MemoryBudget.unlimited(),
+            /* whyClosed= */ Optional::empty,
             Optional.empty());
     return watching(
         node,

@@ -47,6 +47,7 @@ final class Mutants {
             RegroupingMutants.all(),
             ArchiveMutants.all(),
             StandbyMutants.all(),
+            StopMutants.all(),
             ClockMutants.all(),
             LockMutants.all(),
             JournalMutants.all(),

@@ -14,6 +14,7 @@ import io.pekkoraft.testkit.LedgerChaos;
 import io.pekkoraft.testkit.LedgerStories;
 import io.pekkoraft.testkit.NotificationChaos;
 import io.pekkoraft.testkit.NotificationStories;
+import io.pekkoraft.testkit.StopStories;
 import io.pekkoraft.testkit.TimerChaos;
 import io.pekkoraft.testkit.TimerStories;
 import io.pekkoraft.testkit.UpkeepStories;
@@ -165,6 +166,10 @@ enum Story implements LongFunction<String> {
   ARCHIVE_REQUESTS(1, new UnitTests("archive.ArchiverRequestsTest")),
   ARCHIVE_FAILOVER(2, ArchiveStories::failover),
   ARCHIVE_EXPIRY(1, ArchiveStories::expiry),
+  CLOSURE(1, new UnitTests("archive.ClosureTest")),
+  STOP_ATTEMPT(1, new UnitTests("archive.StopAttemptTest")),
+  ABSENT_AT_CLOSING(3, StopStories::absentNode),
+  CLOSED_MACHINE(1, StopStories::machine),
   ARCHIVE_TIMES(1, new UnitTests("archive.ArchiveTimeTest")),
   DRILL(1, new UnitTests("archive.DrillTest")),
   MOVE_STEPS(1, new UnitTests("placement.driver.ReplicaMoveTest")),

@@ -34,6 +34,7 @@ enum RandomSimulation {
   UPKEEP(3, UpkeepStories::chaos),
   LEDGERS(4, LedgerChaos::run),
   ARCHIVE_ON_HOSTS(3, ArchiveStories::chaos),
+  CLOSING(1, StopStories::chaos),
 
   ARCHIVE(3, seed -> ArchiveSimulation.run(seed, seed % 2 == 0 ? 3 : 1, Duration.ofHours(10))),
   TWO_ARCHIVERS(1, seed -> new ArchiveChaosTest().prefixes(seed));

@@ -31,6 +31,16 @@ public interface ArchiveApi {
    */
   record Undeleted(int events, boolean snapshot, boolean state, long shift) {}
 
+  /**
+   * @param isComplete false if the closing goes on, and the client should repeat its request
+   */
+  record Closing(boolean isComplete) {}
+
+  /**
+   * @param force whether to give up a promoted standby
+   */
+  record OpenRequest(Optional<Boolean> force) {}
+
   /** Only one component is present. */
   @JsonInclude(JsonInclude.Include.NON_ABSENT)
   record Reply(

@@ -32,6 +32,7 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.SynchronousQueue;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
@@ -73,6 +74,7 @@ public final class ArchiveNode {
   private final Executor threads;
   private final RunningCluster cluster;
   private final ArchiveReads reads;
+  private final OrderlyStop orderlyStop;
 
   private final Archiver archiver;
   private final BackgroundTasks backgroundTasks;
@@ -93,13 +95,21 @@ public final class ArchiveNode {
     }
   }
 
-  /** Gives the archive of a simulated node its location, its record on disk, and small segments. */
+  /**
+   * Gives the archive of a simulated node its location, its records on disk, and small segments.
+   */
   static final class Simulated extends Setup {
     private final ObjectStore store;
     private final Supplier<LastSeenSegment> lastSeen;
     private final int segmentBytes;
+    final AtomicReference<Closure.Mark> mark;
 
-    Simulated(ObjectStore store, Supplier<LastSeenSegment> lastSeen, int segmentBytes) {
+    Simulated(
+        ObjectStore store,
+        Supplier<LastSeenSegment> lastSeen,
+        AtomicReference<Closure.Mark> mark,
+        int segmentBytes) {
+      this.mark = mark;
       this.store = store;
       this.lastSeen = lastSeen;
       this.segmentBytes = segmentBytes;
@@ -124,6 +134,7 @@ public final class ArchiveNode {
       EventGroups data,
       EventClient client,
       Optional<ScratchSpace> scratch,
+      Closure closure,
       CompletionStage<?> ready) {
     var simulated = system.settings().setup().get(Simulated.class);
     this.system = system;
@@ -189,6 +200,10 @@ public final class ArchiveNode {
 
     system.classicSystem().registerOnTermination((Runnable) terminated::countDown);
     ready.thenRun(this::startJobs);
+    this.orderlyStop =
+        new OrderlyStop(
+            system, data, closure, new ArchivedStops(archive), this::archiveAll, threads);
+    orderlyStop.joinShutdown(ready.toCompletableFuture());
     if (Placement.hasDataDir(system)) {
       var started = ready.toCompletableFuture();
       // The first upload runs while the other nodes still form a quorum. The second has the writes
@@ -324,12 +339,18 @@ public final class ArchiveNode {
 
   // The orderly stop.
 
+  public OrderlyStop orderlyStop() {
+    return orderlyStop;
+  }
+
   /**
    * Archives all events and all commands of machine groups that were acknowledged before this call.
    * It fails if this node is not the archiver, or if an upload fails.
    */
   CompletionStage<Archived> archiveAll() {
-    return CompletableFuture.supplyAsync(machines::storeNow, snapshots.mailbox())
+    return archiver
+        .catchUp() // A new archiver has no generation for the snapshots yet.
+        .thenApplyAsync(earlier -> machines.storeNow(), snapshots.mailbox())
         .thenCompose(stored -> stored)
         .thenCompose(set -> archiver.catchUp().thenApply(catalog -> new Archived(catalog, set)));
   }

@@ -7,6 +7,7 @@ import io.pekkoraft.internal.adminapi.AdminJson;
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
+import java.util.stream.LongStream;
 
 /**
  * The objects through which a cluster and its standby agree on which of them may accept writes.
@@ -103,8 +104,14 @@ public record ArchivedStops(Archive archive) {
     mark(FOLDER + stop + RESUMED);
   }
 
-  boolean hasResumed(long stop) {
+  private boolean hasResumed(long stop) {
     return archive.has(FOLDER + stop + RESUMED);
+  }
+
+  /** A node that was down may have missed a later stop, which an operator has ended. */
+  boolean hasResumedSince(long stop) {
+    return LongStream.iterate(stop, number -> archive.has(FOLDER + number), number -> number + 1)
+        .anyMatch(this::hasResumed);
   }
 
   /** The id of the promotion; empty if no standby has taken over. */

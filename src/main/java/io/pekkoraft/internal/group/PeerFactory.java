@@ -25,6 +25,7 @@ import io.pekkoraft.internal.raft.wal.WalExtension;
 import io.pekkoraft.protocol.ClientMessage;
 import io.pekkoraft.protocol.RaftMessage;
 import java.security.SecureRandom;
+import java.util.Optional;
 import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.function.LongSupplier;
@@ -106,7 +107,13 @@ public final class PeerFactory {
     var simulated = SimulatedRuntime.of(system);
     var deletedGroup =
         simulated.isPresent() ? GroupId.NONE : deletedGroup(group, founders, settings);
-    var network = PeerRegistry.get(system).networkOf(group, id, deletedGroup);
+    var isMachineGroup = GroupNames.get(system).isOfMachineGroup(group);
+    var isArchived = isMachineGroup || machine instanceof MovableStateMachine;
+    var gate = isArchived ? PeerRegistry.get(system).gate() : new WriteGate();
+    var network =
+        PeerRegistry.get(system)
+            .networkOf(group, id, deletedGroup)
+            .filtered((to, message) -> gate.maySendTo(to));
     SnapshotExports.get(system).register(group, id, settings);
     var clock = SystemClock.of(system);
     var manualTime = LocalManualTimePeers.of(system, group, id);
@@ -130,6 +137,8 @@ public final class PeerFactory {
             MetricsExtension.createMetrics(system, group, id),
             PeerRegistry.get(system).deathWatch().failureDetectorOf(group),
             MemoryBudget.get(system),
+            // The writer of an event group refuses by itself, because reads need its bookkeeping.
+            isMachineGroup ? gate::refusal : Optional::empty,
             manualTime.map(ManualTimePeers.class::cast));
     return createPeer(
         system,

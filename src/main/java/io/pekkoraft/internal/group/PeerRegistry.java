@@ -57,6 +57,7 @@ public final class PeerRegistry implements Extension, LocalPeers {
 
   private final ActorSystem<?> system;
   private final Ask ask;
+  private final WriteGate gate = new WriteGate();
   private final ConcurrentMap<PeerKey, LocalPeer> peers = new ConcurrentHashMap<>();
 
   /** The id of each group that a running local peer belongs to, by the group's name. */
@@ -120,6 +121,11 @@ public final class PeerRegistry implements Extension, LocalPeers {
     // Run the tasks on other threads, because a callback that one task invokes may wait for a
     // request that another task fails.
     terminationTasks.forEach(RaftDispatchers.clients(system)::execute);
+  }
+
+  /** Decides whether the event groups and machine groups on this node accept writes. */
+  public WriteGate gate() {
+    return gate;
   }
 
   /** The clock for timeouts of requests, in nanoseconds. */

@@ -2,7 +2,9 @@ package io.pekkoraft.internal.http;
 
 import io.pekkoraft.admin.backup.BackupException;
 import io.pekkoraft.internal.adminapi.ArchiveApi;
+import io.pekkoraft.internal.adminapi.ArchiveApi.Closing;
 import io.pekkoraft.internal.adminapi.ArchiveApi.EntityRequest;
+import io.pekkoraft.internal.adminapi.ArchiveApi.OpenRequest;
 import io.pekkoraft.internal.adminapi.ArchiveApi.RangesRequest;
 import io.pekkoraft.internal.adminapi.ArchiveApi.Reply;
 import io.pekkoraft.internal.adminapi.EntityApi;
@@ -18,6 +20,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.http.javadsl.model.StatusCodes;
@@ -33,9 +36,14 @@ import org.apache.pekko.http.javadsl.server.Route;
  *   POST /raft/archive/undelete   {"namespace"?, "id", "time", "force"?} 409 if the entity exists
  *   POST /raft/archive/claim                                             409 unless it is refused
  *   POST /raft/archive/base                                              asks for a base backup
+ *   POST /raft/archive/close                                             repeat until it is complete
+ *   POST /raft/archive/open       {"force"?}                             409 after a promotion
  * </pre>
  */
 final class ArchiveRoute extends AdminDirectives {
+  /** Below the request timeout of Pekko HTTP. */
+  private static final int MAX_CLOSE_WAIT_SECONDS = 15;
+
   private final ActorSystem<?> system;
   private final RaftStore store;
 
@@ -57,17 +65,36 @@ final class ArchiveRoute extends AdminDirectives {
                 path(
                     "claim",
                     () -> adminPost(() -> answer(withConflicts(store.backups().claimArchive())))),
+                path("close", () -> adminPost(() -> answer(close()))),
+                path("open", () -> adminPost(answer(OpenRequest.class, this::open))),
                 path(
                     "undelete",
                     () -> adminPost(answer(ArchiveApi.UndeleteRequest.class, this::undelete)))));
   }
 
-  private ArchiveReads reads() {
+  private ArchiveNode archive() {
     return Node.find(system)
         .flatMap(Node::archive)
         .orElseThrow(
-            () -> new ProblemException(StatusCodes.CONFLICT, ArchiveNode.isOff().getMessage()))
-        .reads();
+            () -> new ProblemException(StatusCodes.CONFLICT, ArchiveNode.isOff().getMessage()));
+  }
+
+  private ArchiveReads reads() {
+    return archive().reads();
+  }
+
+  private CompletionStage<Closing> close() {
+    var closed = archive().orderlyStop().close().thenApply(done -> new Closing(true));
+    return withConflicts(
+        closed
+            .toCompletableFuture()
+            .completeOnTimeout(new Closing(false), MAX_CLOSE_WAIT_SECONDS, TimeUnit.SECONDS));
+  }
+
+  private CompletionStage<?> open(OpenRequest request) {
+    var archive = archive();
+    var opened = archive.orderlyStop().open(request.force().orElse(false));
+    return withConflicts(opened.thenApply(done -> archive.status()));
   }
 
   private CompletionStage<?> ranges(RangesRequest request) {

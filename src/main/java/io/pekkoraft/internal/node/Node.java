@@ -4,6 +4,7 @@ import io.pekkoraft.admin.Problem;
 import io.pekkoraft.admin.health.Health;
 import io.pekkoraft.internal.archive.ArchiveNode;
 import io.pekkoraft.internal.archive.ArchiveSettings;
+import io.pekkoraft.internal.archive.Closure;
 import io.pekkoraft.internal.backup.BackupNode;
 import io.pekkoraft.internal.backup.EventGroups;
 import io.pekkoraft.internal.backup.MachineSnapshots;
@@ -164,6 +165,8 @@ public final class Node implements Extension {
     var checkpoints =
         new CheckpointService(system, CheckpointService.networkOf(placement.node()), store);
     store.ifPresent(own -> Copies.start(system, own, checkpoints, placement::nodeOf));
+    var closure = Closure.of(system, archiveSettings.isPresent());
+    Health.get(system).require("closure", closure::problems);
     placement.start();
     if (placement instanceof ClusterPlacement started) {
       Downing.get(system).connect(started);
@@ -181,7 +184,8 @@ public final class Node implements Extension {
     BackupNode.get(system).include(data);
     var scratch = store.map(own -> ScratchSpace.of(system, own));
     this.archive =
-        archiveSettings.map(it -> new ArchiveNode(system, it, data, client, scratch, ready));
+        archiveSettings.map(
+            it -> new ArchiveNode(system, it, data, client, scratch, closure, ready));
     var erasing =
         Optional.of(ownErasure)
             .filter(it -> Placement.hasDataDir(system) && NodeStore.get(system).hasFiles());

@@ -31,6 +31,7 @@ import io.pekkoraft.javadsl.RaftGroup;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.CompletionStage;
 import java.util.stream.Stream;
@@ -209,6 +210,22 @@ public final class ClusterPlacement implements Placement {
   @Override
   public List<PeerId> peers(int group) {
     return List.copyOf(placementView.peers(Placement.groupName(group)));
+  }
+
+  @Override
+  public Map<String, List<PeerId>> peersByGroup() {
+    var peers = new TreeMap<String, List<PeerId>>();
+    placementView
+        .table()
+        .ifPresent(
+            table -> {
+              for (var group : table.groups().keySet()) {
+                peers.put(
+                    group, table.dataDirsOf(group).stream().map(PlacementTable::peerOn).toList());
+              }
+            });
+    peers.remove(PlacementTable.GROUP);
+    return peers;
   }
 
   @Override

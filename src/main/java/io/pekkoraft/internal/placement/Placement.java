@@ -118,6 +118,14 @@ public interface Placement {
   /** The peers of the group with a number; empty while they are unknown. */
   List<PeerId> peers(int group);
 
+  /**
+   * The peers of each event group and machine group, with the target of a move. Empty without a
+   * cluster, and while they are unknown.
+   */
+  default Map<String, List<PeerId>> peersByGroup() {
+    return Map.of();
+  }
+
   /** Connects this node to the others; empty without a cluster. */
   Optional<RaftNode> node();
 

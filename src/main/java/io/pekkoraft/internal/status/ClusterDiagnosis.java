@@ -18,6 +18,7 @@ import java.util.EnumSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.SortedMap;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 
@@ -244,6 +245,15 @@ public final class ClusterDiagnosis {
             + ": any process that reaches the port of Pekko Raft can read and delete all data.";
     var problem = Problem.of(Kind.NO_MUTUAL_TLS, text).withAdvice("Turn on mutual TLS for Artery.");
     return nodes.isEmpty() ? Stream.empty() : Stream.of(problem.withNodes(nodes));
+  }
+
+  /**
+   * @param reasons why nodes are closed for writes, by their names
+   */
+  static Stream<Problem> ofClosedNodes(SortedMap<String, String> reasons) {
+    var nodes = List.copyOf(reasons.keySet());
+    var problem = Problem.of(Kind.CLOSED, "Closed for writes: " + names(nodes) + ".");
+    return reasons.values().stream().limit(1).map(problem.withNodes(nodes)::withAdvice);
   }
 
   static Problem ofLateScrub(String node, String advice) {

@@ -13,6 +13,7 @@ import io.pekkoraft.internal.common.util.SystemClock;
 import io.pekkoraft.internal.eventstore.scrub.ScrubStatus;
 import io.pekkoraft.internal.group.EntityTraffic;
 import io.pekkoraft.internal.group.Explanations;
+import io.pekkoraft.internal.group.PeerRegistry;
 import io.pekkoraft.internal.placement.MachineGroups;
 import io.pekkoraft.internal.placement.cluster.NodeRoster;
 import io.pekkoraft.internal.transport.node.RaftNode;
@@ -178,7 +179,8 @@ public final class ClusterMonitor implements Extension {
                     isOpen,
                     clock(),
                     ScrubStatus.get(system).disputed(),
-                    ScrubStatus.get(system).late()));
+                    ScrubStatus.get(system).late(),
+                    PeerRegistry.get(system).gate().refusal()));
   }
 
   private void sampleTraffic() {

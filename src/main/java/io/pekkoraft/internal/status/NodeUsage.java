@@ -17,7 +17,8 @@ record NodeUsage(
     boolean openToAnyone,
     Optional<ClockStatus> clock,
     List<String> disputedGroups,
-    Optional<String> lateScrub) {
+    Optional<String> lateScrub,
+    Optional<String> whyClosed) {
   byte[] encode() {
     return AdminJson.write(this);
   }

@@ -237,7 +237,14 @@ final class StatusCollector {
                         .lateScrub()
                         .map(it -> ClusterDiagnosis.ofLateScrub(name, it))
                         .stream());
-    return Stream.of(ClusterDiagnosis.ofOpenPorts(open), clocks, scrubs).flatMap(it -> it);
+    var closed = new TreeMap<String, String>();
+    byName.forEach((name, usage) -> usage.whyClosed().ifPresent(it -> closed.put(name, it)));
+    return Stream.of(
+            ClusterDiagnosis.ofClosedNodes(closed),
+            ClusterDiagnosis.ofOpenPorts(open),
+            clocks,
+            scrubs)
+        .flatMap(it -> it);
   }
 
   private String nameOf(Address node, String ownName) {

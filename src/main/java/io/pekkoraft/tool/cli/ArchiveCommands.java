@@ -4,6 +4,7 @@ import io.pekkoraft.admin.backup.ArchiveStatus;
 import io.pekkoraft.admin.backup.RestorableRange;
 import io.pekkoraft.admin.backup.RestoreDrill;
 import io.pekkoraft.internal.adminapi.ArchiveApi;
+import io.pekkoraft.internal.adminapi.ArchiveApi.Closing;
 import io.pekkoraft.internal.adminapi.ArchiveApi.RangesRequest;
 import io.pekkoraft.internal.adminapi.ArchiveApi.Reply;
 import java.io.PrintWriter;
@@ -152,6 +153,50 @@ final class ArchiveCommands {
       return ctl.show(
           status,
           () -> ctl.println("This cluster writes the archive in " + status.location() + " now."));
+    }
+  }
+
+  @Command(
+      name = "close",
+      description = {
+        "Closes the cluster for writes, and archives the last ones, so that its standby can be"
+            + " promoted without a loss.",
+        "The cluster serves reads, and stays closed across restarts, until `ctl open`."
+      })
+  static final class Close extends CtlCommand.Subcommand {
+    @Override
+    public Integer call() {
+      Closing reply;
+      do {
+        reply = ctl.endpoints(TIMEOUT).post("/raft/archive/close", Map.of(), Closing.class).value();
+      } while (!reply.isComplete());
+      return ctl.show(
+          reply,
+          () -> {
+            ctl.println(
+                "The cluster is closed for writes, and the archive has all that it has"
+                    + " acknowledged.");
+            ctl.println(
+                "Promote the standby with `pekko-raft backup promote`, or go back with `pekko-raft"
+                    + " ctl open`.");
+          });
+    }
+  }
+
+  @Command(name = "open", description = "Lets a closed cluster accept writes again.")
+  static final class Open extends CtlCommand.Subcommand {
+    @Option(
+        names = "--force",
+        description =
+            "Also after a promotion. Stop the promoted cluster first; its writes are lost.")
+    private boolean forces;
+
+    @Override
+    public Integer call() {
+      var request = new ArchiveApi.OpenRequest(Optional.of(forces));
+      var status =
+          ctl.endpoints(TIMEOUT).post("/raft/archive/open", request, ArchiveStatus.class).value();
+      return ctl.show(status, () -> ctl.println("The cluster accepts writes."));
     }
   }
 

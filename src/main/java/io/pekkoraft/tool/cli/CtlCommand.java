@@ -48,6 +48,8 @@ final class CtlCommand extends HttpCommand {
               ArchiveCommands.Ranges.class,
               ArchiveCommands.RequestBase.class,
               ArchiveCommands.Claim.class,
+              ArchiveCommands.Close.class,
+              ArchiveCommands.Open.class,
               ArchiveCommands.Undelete.class),
           new CommandGroup(
               "Read stored data",

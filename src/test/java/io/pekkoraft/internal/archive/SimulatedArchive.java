@@ -10,6 +10,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.BooleanSupplier;
 import org.apache.pekko.actor.setup.Setup;
 
@@ -28,6 +29,8 @@ public final class SimulatedArchive {
 
   /** The record of each data directory, by its id. */
   private final Map<String, LastSeenSegment.Saved> records = new HashMap<>();
+
+  private final Map<String, AtomicReference<Closure.Mark>> marks = new HashMap<>();
 
   private final List<Runnable> lateUploads = new ArrayList<>();
 
@@ -53,6 +56,7 @@ public final class SimulatedArchive {
                 new LastSeenSegment.Identity(List.of(node), "/data"),
                 Optional.ofNullable(records.get(dataDirId)),
                 saved -> records.put(dataDirId, saved)),
+        marks.computeIfAbsent(dataDirId, id -> new AtomicReference<>(Closure.Mark.NONE)),
         SEGMENT_BYTES);
   }
 
@@ -110,6 +114,15 @@ public final class SimulatedArchive {
     var groups = ModelCluster.restore(steps);
     var lastBatches = steps.positions().stream().map(BatchPosition::batch).toList();
     return new Restored(steps.offset(), lastBatches, groups);
+  }
+
+  /**
+   * The offset up to which a promotion without force would have the writes; empty if it is refused.
+   */
+  public Optional<Long> finalOffset() {
+    return new ArchivedStops(archive())
+        .finalSegment()
+        .map(end -> archive().catalog(end.object()).end().offset());
   }
 
   /** The names of the objects that contain a text. */

@@ -47,6 +47,7 @@ class TrafficWindowTest {
             false,
             Optional.of(new ClockStatus(ClockStatus.Fault.JUMPED, -5000, false)),
             List.of(),
+            Optional.empty(),
             Optional.empty());
 
     var sum = TrafficWindow.sum(List.of(fast, NodeUsage.decode(slow.encode()).traffic())).get(0);

@@ -1,7 +1,11 @@
 package io.pekkoraft.internal.eventstore.writer;
 
+import io.pekkoraft.internal.eventstore.EventRequest.Watch;
+import io.pekkoraft.internal.eventstore.Sender;
 import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.jspecify.annotations.Nullable;
 
@@ -46,6 +50,23 @@ public final class EventWriter {
     var pause = new WriterMessage.Pause(limit, onDrained);
     actor.tell(pause);
     return () -> actor.tell(new WriterMessage.Resume(pause));
+  }
+
+  /**
+   * On a node that is closed for writes, tells whether this is the group's current writer, and all
+   * writes that any writer has accepted are committed or have failed for good.
+   *
+   * @param slice any slice of the group
+   */
+  public CompletionStage<Boolean> isDrained(int slice) {
+    var result = new CompletableFuture<Boolean>();
+    submit(
+        List.of(
+            new WriterRequest(
+                Sender.LOCAL,
+                Watch.end(slice),
+                (end, failure) -> result.complete(failure == null))));
+    return result;
   }
 
   /** Whether a local peer takes itself for the leader. Does not wake the group. */

@@ -59,6 +59,10 @@ final class LargeSnapshots {
     }
   }
 
+  boolean isEmpty() {
+    return pending.isEmpty();
+  }
+
   private void finishFirst() {
     var first = pending.remove();
     first.finish().accept(first.steps().subList(fed, first.steps().size()));

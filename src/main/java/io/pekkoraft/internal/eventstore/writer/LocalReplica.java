@@ -37,6 +37,11 @@ public interface LocalReplica {
     }
   }
 
+  /** Why the node is closed for writes; empty if it is open. */
+  default Optional<String> whyClosed() {
+    return Optional.empty();
+  }
+
   /** Whether the peer takes requests. A leader that stops reports no change of its role. */
   boolean isRunning();
 

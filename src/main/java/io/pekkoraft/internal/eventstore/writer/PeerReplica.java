@@ -90,6 +90,11 @@ final class PeerReplica implements LocalReplica {
   }
 
   @Override
+  public Optional<String> whyClosed() {
+    return registry.gate().refusal();
+  }
+
+  @Override
   public boolean isRunning() {
     return registry.find(group, peer).isPresent();
   }

@@ -8,6 +8,7 @@ import io.pekkoraft.RaftException.Overloaded;
 import io.pekkoraft.internal.eventstore.EventRequest.Fetch;
 import io.pekkoraft.internal.eventstore.EventRequest.IdRequest;
 import io.pekkoraft.internal.eventstore.EventRequest.Sweep;
+import io.pekkoraft.internal.eventstore.EventRequest.Watch;
 import io.pekkoraft.internal.eventstore.SequenceConflict;
 import io.pekkoraft.internal.eventstore.SweepRequests.ReadHeld;
 import io.pekkoraft.internal.eventstore.replica.Fence;
@@ -220,6 +221,7 @@ final class WriterSession {
       if (!steps.isEmpty() && job.request.addsData()) {
         replica.requireDiskSpace();
       }
+      requireOpenFor(job, steps);
     } catch (RuntimeException reason) {
       refuse(job, reason);
       return;
@@ -230,6 +232,22 @@ final class WriterSession {
       held.add(job);
     } else {
       sequencer.addWrite(draft, steps, result);
+    }
+  }
+
+  /**
+   * A closed node accepts no write but a sweep, which no client waits for, and which erasure needs.
+   * It reports the end of its group only when the accepted writes are committed, so that the final
+   * segment of the archive has them.
+   */
+  private void requireOpenFor(WriterRequest job, List<Mutations> steps) {
+    var refusal = replica.whyClosed();
+    if (refusal.isPresent()) {
+      var isWrite = !steps.isEmpty() && !(job.request instanceof Sweep);
+      var isDrained = !watermark.hasUncommitted() && snapshots.isEmpty();
+      if (isWrite || job.request instanceof Watch && !isDrained) {
+        throw new Overloaded(refusal.get());
+      }
     }
   }
 

@@ -108,6 +108,7 @@ public final class LeaderCommands {
       if (applyRetry.failedEntry().isPresent()) {
         throw cannotApplyError();
       }
+      requireOpen();
       requireCapacityForStagedBytes();
       requireCapacityInLog();
       // Checked before serialization, so that refusing is cheap under overload.
@@ -242,9 +243,17 @@ public final class LeaderCommands {
     }
   }
 
-  /** Whether the disk and the memory have room for an entry that no client has requested. */
+  private void requireOpen() {
+    var refusal = context.whyClosed();
+    if (refusal.isPresent()) {
+      throw new Overloaded(refusal.get());
+    }
+  }
+
+  /** Whether the limits allow an entry that no client has requested. */
   boolean hasCapacityInLog() {
     try {
+      requireOpen();
       requireCapacityForStagedBytes();
       requireCapacityInLog();
       return true;

@@ -77,6 +77,11 @@ public final class PeerContext {
     return diskState().filter(disk -> disk.spareBytes() < 0).isPresent();
   }
 
+  /** Why the node is closed for writes; empty if it is open. */
+  public Optional<String> whyClosed() {
+    return setup.environment().whyClosed().get();
+  }
+
   public CommandCodec codec() {
     return setup.codec();
   }

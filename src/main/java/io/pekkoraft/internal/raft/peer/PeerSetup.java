@@ -63,6 +63,7 @@ public record PeerSetup(
    * @param snapshots opens the storage of this peer's snapshots; returns the same one each time
    * @param events receives each event that the peer publishes
    * @param memory the memory budget that all peers of the actor system share
+   * @param whyClosed tells why a leader must append no command and fire no timer; empty if it may
    * @param manualTime present if a test moves the clock with Pekko's {@code ManualTime}
    */
   public record PeerEnvironment(
@@ -75,5 +76,6 @@ public record PeerSetup(
       RaftMetrics metrics,
       PeerFailureDetector failureDetector,
       MemoryBudget memory,
+      Supplier<Optional<String>> whyClosed,
       Optional<ManualTimePeers> manualTime) {}
 }

@@ -93,6 +93,26 @@ class EventWriterTest {
   }
 
   @Test
+  @DisplayName(
+      "a closed node refuses writes, serves reads, and is drained when its writes have ended")
+  void closed() {
+    var accepted = propose("A|1");
+    one.isClosed = true;
+    var refused = propose("A|2");
+    var early = one.writer.isDrained(0).toCompletableFuture();
+    group.decide();
+    assertThat(early).isCompletedWithValue(false);
+
+    group.settle();
+    assertThat(accepted).isCompletedWithValue(Done.done());
+    assertThat(refused).isCompletedExceptionally();
+    assertThat(one.run(new Describe("A|2")).join().highestSequenceNr()).isZero();
+    var late = one.writer.isDrained(0).toCompletableFuture();
+    group.settle();
+    assertThat(late).isCompletedWithValue(true);
+  }
+
+  @Test
   @DisplayName("a few writes leave at once, and further ones share the next batch")
   void gathering() {
     var writes = IntStream.range(0, 10).mapToObj(id -> propose("A|" + id)).toList();

@@ -62,6 +62,7 @@ final class ScriptedGroup {
     boolean isCutOff;
     boolean isStopped;
     boolean isDamaged;
+    boolean isClosed;
 
     /** Makes the writer throw after it has taken a request from its queue. */
     boolean hasBug;
@@ -111,6 +112,11 @@ final class ScriptedGroup {
     @Override
     public void markDamaged(String problem) {
       isDamaged = true;
+    }
+
+    @Override
+    public Optional<String> whyClosed() {
+      return isClosed ? Optional.of("closed") : Optional.empty();
     }
 
     @Override

@@ -265,6 +265,7 @@ public final class GivenPeer {
             RaftMetrics.NONE,
             failureDetector,
             memory,
+            /* whyClosed= */ Optional::empty,
             Optional.empty()));
   }
 

@@ -1,0 +1,68 @@
+package io.pekkoraft.mutants;
+
+import static io.pekkoraft.mutants.Mutant.edit;
+import static io.pekkoraft.mutants.Mutant.mutant;
+
+import java.util.stream.Stream;
+
+/** Mutants (deliberate mistakes) in the orderly stop. */
+final class StopMutants {
+  private static final String FINAL = "own: no write is acknowledged after a final segment";
+  private static final String ONE = "own: a cluster and its promoted standby never both serve";
+
+  private StopMutants() {}
+
+  private static Mutant.Edit in(String type, String text, String replacement) {
+    return edit("internal/archive/" + type + ".java", text, replacement);
+  }
+
+  static Stream<Mutant> all() {
+    return Stream.of(
+        mutant(
+            "a closed peer votes for a node that is open",
+            FINAL,
+            Story.ABSENT_AT_CLOSING,
+            edit("internal/group/PeerFactory.java", "gate.maySendTo(to)", "true")),
+        mutant(
+            "a closed machine group accepts commands",
+            FINAL,
+            Story.CLOSED_MACHINE,
+            edit(
+                "internal/group/PeerFactory.java",
+                "isMachineGroup ? gate::refusal : Optional::empty",
+                "Optional::empty")),
+        mutant(
+            "a closed writer is drained while it has a write in flight",
+            FINAL,
+            Story.WRITER,
+            edit(
+                "internal/eventstore/writer/WriterSession.java",
+                "isWrite || job.request instanceof Watch && !isDrained",
+                "isWrite")),
+        mutant(
+            "half of a group's nodes suffice for a final segment",
+            FINAL,
+            Story.STOP_ATTEMPT,
+            in("StopAttempt", "<= group.getValue().size()", "< group.getValue().size()")),
+        mutant(
+            "a node forgets at its restart that it is closed",
+            FINAL,
+            Story.CLOSURE,
+            in("Closure", "storage.accept(next);", "")),
+        mutant(
+            "a node voids its final segment at another location",
+            FINAL,
+            Story.CLOSURE,
+            in("Closure", "if (!archived.has(stop))", "if (false)")),
+        mutant(
+            "a node that resumes does not look for a promotion again",
+            ONE,
+            Story.CLOSURE,
+            in("Closure", "&& archived.promotion().isEmpty()", "")),
+        mutant(
+            "a promotion does not look for a resumed cluster again",
+            ONE,
+            Story.CLOSURE,
+            in("ArchivedStops", "hasWon = isStillTheEnd(end)", "hasWon = true")));
+  }
+}
