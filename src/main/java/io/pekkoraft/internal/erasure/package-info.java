@@ -1,5 +1,5 @@
 /**
- * Removes deleted payloads from the files of a node. {@code Erasure} decides when, {@code
+ * Removes deleted payloads from the files of a node. {@code ErasureJob} decides when, {@code
  * ErasurePass} does it, and {@code ClusterErasure} asks all nodes.
  * docs/internals/decisions/erasure.md has the design.
  */

@@ -244,7 +244,7 @@ class ErasureTest {
 
   @Test
   @DisplayName(
-      "an idle JVM erases by itself, also after a restart, and is overdue while a backup keeps the"
+      "an idle JVM erases by itself, also after a restart, and is overdue while an export keeps the"
           + " data")
   void oneJvm() throws Exception {
     var data = directory.resolve("one");
@@ -271,7 +271,8 @@ class ErasureTest {
     var backup = NodeStore.get(node).pin("events-0", LocalPlacement.PEER);
     store(node, new EventRequest.DeleteState("State|a", 2, 2));
     awaitUntil(() -> !Erasure.get(node).overdue().isZero());
-    awaitValue(() -> ctl("erase --wait 0").exits(1).out(), it -> it.contains("waits for a backup"));
+    awaitValue(
+        () -> ctl("erase --wait 0").exits(1).out(), it -> it.contains("waits for an export"));
     backup.close();
     awaitUntil(() -> Erasure.get(node).overdue().isZero());
     assertErased(data);

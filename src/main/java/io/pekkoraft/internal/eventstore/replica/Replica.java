@@ -174,6 +174,11 @@ public final class Replica implements ReplicaStore {
       node.quarantine().requireEnabled(damage);
       var isOutvoted = node.quarantine().isOutvoted(directory.generation(number.get()));
       node.onDropped().accept(knownErasure, !isOutvoted);
+      if (copiedBytes() == 0) {
+        // The damage may come from the source of the last copy, so the next must not resume there.
+        Checkpoint.deleteDirectory(files, directory.copy());
+        copy = Optional.empty();
+      }
       // They share the damaged files.
       checkpoints.ids().forEach(checkpoints::end);
       deleteEndedCheckpoints();
