@@ -832,9 +832,17 @@ public final class Replica implements ReplicaStore {
         .ifPresent(it -> it.persist(engine -> engine.compact(BATCHES)));
   }
 
-  /** Frees the space of deleted data, and returns whether there may have been any. */
+  /**
+   * Frees the space of deleted data, and returns whether there may have been any. It waits for the
+   * end of all checkpoints: they keep the old tables, so it would only double the space.
+   */
   boolean compactDeletions(boolean isUrgent) {
-    var due = locked(() -> working().filter(it -> it.database.takeDeletions(isUrgent)));
+    var due =
+        locked(
+            () ->
+                working()
+                    .filter(it -> checkpoints.ids().isEmpty())
+                    .filter(it -> it.database.takeDeletions(isUrgent)));
     due.ifPresent(it -> it.persist(engine -> engine.compact(DATA)));
     return due.isPresent();
   }

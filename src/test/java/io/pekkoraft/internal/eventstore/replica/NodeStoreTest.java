@@ -351,7 +351,7 @@ class NodeStoreTest {
               () -> {
                 switch (finder) {
                   case "read" -> p1.content();
-                  case "compaction" -> replica("p1").compactDeletions(false);
+                  case "compaction" -> replica("p1").beginErasure().orElseThrow().rewrite();
                   default -> replica("p1").verify(table);
                 }
               })

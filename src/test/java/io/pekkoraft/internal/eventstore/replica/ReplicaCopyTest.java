@@ -544,7 +544,7 @@ class ReplicaCopyTest {
       try {
         var checkpoint = first.checkpoint();
         List.of(delete(1), put(2, 5)).forEach(it -> commit(it));
-        first.replica.compactDeletions(true);
+        first.replica.beginErasure().orElseThrow().rewrite();
 
         finish(first, checkpoint);
         first.replica.deleteCheckpoint(checkpoint.id());

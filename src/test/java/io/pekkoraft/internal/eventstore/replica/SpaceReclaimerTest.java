@@ -75,6 +75,19 @@ class SpaceReclaimerTest {
   }
 
   @Test
+  @DisplayName("a compaction waits for a checkpoint, beside which it would take space and free none")
+  void besideCheckpoint() {
+    delete();
+    var checkpoint = replica().createCheckpoint(Checkpoint.Purpose.COPY);
+    spareBytes = -1;
+    assertThat(compacts()).isFalse();
+
+    replica().deleteCheckpoint(checkpoint.id());
+
+    assertThat(compacts()).isTrue();
+  }
+
+  @Test
   @DisplayName("on a nearly full disk nothing waits, and deletions from before a restart count too")
   void urgent() {
     delete();
