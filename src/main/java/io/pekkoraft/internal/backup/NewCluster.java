@@ -226,7 +226,11 @@ public record NewCluster(
   }
 
   private PlacementTable tableWithDirectories() {
-    var table = PlacementTable.create(id).withReplicas(shape.replicas()).withVersion(1);
+    var table =
+        PlacementTable.create(id)
+            .withReplicas(shape.replicas())
+            .withEventGroupCount(shape.groups())
+            .withVersion(1);
     for (var directory : directories) {
       table = table.withNewDataDir(directory.toDataDir());
     }

@@ -22,6 +22,8 @@ import io.pekkoraft.admin.backup.RestoreDrill;
 import io.pekkoraft.admin.backup.RestoreTarget;
 import io.pekkoraft.internal.common.files.FormatMarker;
 import io.pekkoraft.internal.common.util.Sha256;
+import io.pekkoraft.internal.eventstore.replica.StoreDamage;
+import io.pekkoraft.internal.eventstore.replica.StoreView;
 import io.pekkoraft.javadsl.RaftGroup;
 import io.pekkoraft.persistence.javadsl.RaftReadJournal;
 import io.pekkoraft.projection.View;
@@ -38,6 +40,7 @@ import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
@@ -239,12 +242,20 @@ class StoredFormatsTest {
   void noClassNames() throws Exception {
     unzip(ofThisBuild);
 
-    // RocksDB compresses its tables. The backup has their keys and values.
+    // RocksDB compresses its tables. So their keys and values are read as well.
     var files = contents();
     files.keySet().removeIf(file -> file.toString().endsWith(".sst"));
-    var names = Pattern.compile("io[./]pekkoraft[\\w./]*").matcher(files.toString()).results();
+    var data = StoreDamage.readAll(directory.resolve("data"), StoredFormatsTest::textOf);
+    assertThat(data.toString()).contains("Note|1");
+    var names = Pattern.compile("io[./]pekkoraft[\\w./]*").matcher(files + " " + data).results();
     assertThat(names.map(MatchResult::group).distinct())
         .containsOnly(Account.class.getName(), SumMachine.class.getName());
+  }
+
+  private static String textOf(StoreView view) {
+    var parts = new ArrayList<byte[]>();
+    view.scan(new byte[0], new byte[] {-1}, (key, value) -> parts.addAll(List.of(key, value)));
+    return parts.stream().map(part -> new String(part, UTF_8)).toList().toString();
   }
 
   @ParameterizedTest(name = "{0}")
@@ -419,7 +430,8 @@ class StoredFormatsTest {
     pekko.cluster { seed-nodes = ["pekko://app@127.0.0.1:%d"], jmx.enabled = off }
     pekko.projection.restart-backoff { min-backoff = 100ms, max-backoff = 1s }
     pekko.coordinated-shutdown.run-by-actor-system-terminate = off
-    pekko-raft { event-store.replicas = 1, client.timeout = 60s, wal.segment-size = 64 KiB }
+    pekko-raft.event-store { replicas = 1, groups = 3 }
+    pekko-raft { client.timeout = 60s, wal.segment-size = 64 KiB }
     """
         .formatted(port, port);
   }

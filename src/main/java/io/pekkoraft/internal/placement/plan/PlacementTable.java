@@ -520,7 +520,7 @@ public record PlacementTable(
     return with(it -> it.moves.remove(move));
   }
 
-  PlacementTable withEventGroupCount(int next) {
+  public PlacementTable withEventGroupCount(int next) {
     return with(it -> it.eventGroupCount = next);
   }
 

@@ -75,7 +75,8 @@ class SpaceReclaimerTest {
   }
 
   @Test
-  @DisplayName("a compaction waits for a checkpoint, beside which it would take space and free none")
+  @DisplayName(
+      "a compaction waits for a checkpoint, beside which it would take space and free none")
   void besideCheckpoint() {
     delete();
     var checkpoint = replica().createCheckpoint(Checkpoint.Purpose.COPY);
