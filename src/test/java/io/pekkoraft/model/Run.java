@@ -32,7 +32,7 @@ final class Run implements AutoCloseable {
   /** A point may lie in a history that another restore has left, so it keeps its own model. */
   private record Saved(RestorePoint point, Model model) {}
 
-  static final int FIRST_GROUPS = 2;
+  private static final int FIRST_GROUPS = 3;
 
   private final Path directory;
   private final SplittableRandom random;
