@@ -61,7 +61,7 @@ final class RestoreProgress implements AutoCloseable {
   RestoreProgress(
       List<Path> staged, Increments increments, NewCluster.Shape shape, List<String> zones) {
     this.staged = staged;
-    // Another release may give the groups other key ranges, so its restore can't be resumed.
+    // Another release may stage the groups differently, so its restore can't be resumed.
     var format = FormatVersions.SUPPORTED.newest();
     var restore = List.of(format, increments.id(), shape, zones, staged).toString();
     var found = staged.stream().flatMap(directory -> read(directory).stream()).toList();

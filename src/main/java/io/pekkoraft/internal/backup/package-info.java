@@ -3,8 +3,8 @@
  * its base backups. docs/internals/decisions/backup.md has the reasons for the design.
  *
  * <p>Read {@code BackupDirectory} first, for what is stored. To make a backup, {@code
- * ConsistentCut} fixes one instant of all groups, {@code BackupSource} reads it, {@code
- * BackupStream} sends it, and {@code BackupWriter} stores it. {@code Restore} and {@code
- * RestoredStore} write new data directories from it.
+ * ConsistentCut} fixes one instant of all groups, {@code BackupSource} reads their checkpoints,
+ * {@code BackupStream} sends them, and {@code BackupWriter} stores them. {@code StagedGroups} turns
+ * the files into databases again, and {@code Restore} writes new data directories around them.
  */
 package io.pekkoraft.internal.backup;

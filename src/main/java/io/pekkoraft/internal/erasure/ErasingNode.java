@@ -1,5 +1,6 @@
 package io.pekkoraft.internal.erasure;
 
+import io.pekkoraft.internal.backup.ScratchSpace;
 import io.pekkoraft.internal.common.clock.ClusterClock;
 import io.pekkoraft.internal.common.util.RaftDispatchers;
 import io.pekkoraft.internal.eventstore.client.EventClient;
@@ -20,6 +21,7 @@ record ErasingNode(
     NodeStore store,
     EventClient client,
     Scrub scrub,
+    ScratchSpace scratch,
     ErasureSchedule schedule,
     Runnable wake) {
 

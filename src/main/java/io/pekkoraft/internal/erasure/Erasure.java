@@ -1,6 +1,7 @@
 package io.pekkoraft.internal.erasure;
 
 import io.pekkoraft.internal.adminapi.ErasureApi.Progress;
+import io.pekkoraft.internal.backup.ScratchSpace;
 import io.pekkoraft.internal.common.util.ExtensionKey;
 import io.pekkoraft.internal.common.util.JobActor;
 import io.pekkoraft.internal.eventstore.client.EventClient;
@@ -48,8 +49,8 @@ public final class Erasure implements Extension {
   }
 
   /** Call it once, on a node whose event store has files. */
-  public void start(NodeStore store, EventClient client, Scrub scrub) {
-    var node = new ErasingNode(system, store, client, scrub, schedule, this::wake);
+  public void start(NodeStore store, EventClient client, Scrub scrub, ScratchSpace scratch) {
+    var node = new ErasingNode(system, store, client, scrub, scratch, schedule, this::wake);
     var job = new ErasureJob(node);
     started = Optional.of(new Started(job, new JobActor<>(system, "raft-erasure", job)));
   }

@@ -41,8 +41,12 @@ final class ErasurePass {
     /** The position of the scrub is a key, which may be that of a deleted row. */
     SAVING_SCRUB_POSITION("It waits for its disk."),
 
-    /** A checkpoint has links to the files that RocksDB has replaced. */
-    ENDING_CHECKPOINTS("It waits for a backup, or a copy to another node, to end."),
+    /**
+     * A checkpoint has links to the files that RocksDB has replaced, and the scratch space has a
+     * copy of an earlier checkpoint.
+     */
+    ENDING_CHECKPOINTS(
+        "It waits for a backup, a read of the archive, or a copy to another node to end."),
 
     EMPTYING_QUARANTINE("It waits for its damaged replicas to be refilled.");
 
@@ -60,6 +64,7 @@ final class ErasurePass {
 
   private final Map<LocalPeer, ReplicaPass> replicas = new LinkedHashMap<>();
   private final List<OldCheckpoint> checkpoints = new ArrayList<>();
+  private final Set<Long> scratchCopies = new TreeSet<>();
   private State state = State.ERASING_REPLICAS;
 
   /** What the state has begun, and waits for. */
@@ -173,15 +178,20 @@ final class ErasurePass {
     for (var replica : node.store().replicas()) {
       replica.checkpointIds().forEach(id -> checkpoints.add(new OldCheckpoint(replica, id)));
     }
+    scratchCopies.addAll(node.scratch().inUse());
     return enter(State.ENDING_CHECKPOINTS);
   }
 
   private Next endCheckpoints(Patience patience) {
     if (patience == Patience.NONE) {
       checkpoints.forEach(it -> deleteCheckpoint(it.replica(), it.id()));
+      scratchCopies.forEach(node.scratch()::end);
     }
     checkpoints.removeIf(it -> !it.replica().checkpointIds().contains(it.id()));
-    return checkpoints.isEmpty() ? enter(State.EMPTYING_QUARANTINE) : Next.IDLE;
+    scratchCopies.retainAll(node.scratch().inUse());
+    return checkpoints.isEmpty() && scratchCopies.isEmpty()
+        ? enter(State.EMPTYING_QUARANTINE)
+        : Next.IDLE;
   }
 
   /** The copy or backup that reads it fails, and begins again. */

@@ -107,7 +107,7 @@ public record Exporter(
     return Stages.await(answer);
   }
 
-  /** Only a full export compares the replicas, as a backup does, because that reads all keys. */
+  /** Only a full export compares the replicas, because that reads all keys. */
   private GroupContent content(ConsistentCut cut, int index) {
     Function<Bytes, Page> pageFrom =
         key -> {

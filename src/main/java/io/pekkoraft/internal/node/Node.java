@@ -79,6 +79,7 @@ public final class Node implements Extension {
   private final Optional<Scrub> scrub;
   private final Optional<ArchiveNode> archive;
   private final ClusterErasure erasure;
+  private final Optional<ScratchSpace> scratch;
   private final OutvotedFiles outvotedFiles;
   private final CompletableFuture<Done> ready = new CompletableFuture<>();
 
@@ -182,14 +183,16 @@ public final class Node implements Extension {
             checkpoints,
             new MachineSnapshots(system, placement));
     BackupNode.get(system).include(data);
-    var scratch = store.map(own -> ScratchSpace.of(system, own));
+    this.scratch = store.map(own -> ScratchSpace.of(system, own));
     this.archive =
         archiveSettings.map(
             it -> new ArchiveNode(system, it, data, client, scratch, closure, ready));
     var erasing =
         Optional.of(ownErasure)
             .filter(it -> Placement.hasDataDir(system) && NodeStore.get(system).hasFiles());
-    erasing.ifPresent(own -> own.start(NodeStore.get(system), client, scrub.orElseThrow()));
+    erasing.ifPresent(
+        own ->
+            own.start(NodeStore.get(system), client, scrub.orElseThrow(), scratch.orElseThrow()));
     this.erasure = new ClusterErasure(placement, erasing);
     this.outvotedFiles =
         new OutvotedFiles(
@@ -390,6 +393,11 @@ public final class Node implements Extension {
 
   public ClusterErasure erasure() {
     return erasure;
+  }
+
+  /** Empty on a node without a data directory. */
+  public Optional<ScratchSpace> scratch() {
+    return scratch;
   }
 
   public OutvotedFiles outvotedFiles() {

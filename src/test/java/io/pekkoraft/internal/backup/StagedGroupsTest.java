@@ -1,6 +1,7 @@
 package io.pekkoraft.internal.backup;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.pekkoraft.PeerId;
@@ -56,6 +57,13 @@ class StagedGroupsTest {
   private void losePower() {
     files.losePower();
     staged = reopened();
+    for (var node : NODES) {
+      try (var one = new StagedGroups(files, Map.of(0, List.of(node)))) {
+        if (one.has(0)) {
+          assertThatCode(() -> one.replicasOf(0)).as("a power cut").doesNotThrowAnyException();
+        }
+      }
+    }
   }
 
   private BackupDirectory backupOf(List<ModelBackup.Group> groups) {

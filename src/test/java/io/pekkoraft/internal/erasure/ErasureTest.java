@@ -5,6 +5,7 @@ import static io.pekkoraft.Futures.awaitUntil;
 import static io.pekkoraft.Futures.awaitValue;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.catchThrowable;
 
 import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
@@ -276,6 +277,15 @@ class ErasureTest {
     backup.close();
     awaitUntil(() -> Erasure.get(node).overdue().isZero());
     assertErased(data);
+
+    store(node, state(3, secret));
+    try (var scratch = Node.get(node).scratch().orElseThrow().open(0, 0)) {
+      store(node, new EventRequest.DeleteState("State|a", 4, 4));
+      awaitValue(
+          () -> ctl("erase --wait 0").exits(1).out(), it -> it.contains("a read of the archive"));
+      awaitUntil(() -> catchThrowable(scratch::requireUsable) != null);
+    }
+    awaitErasure(node);
   }
 
   /** Leaves a view that never runs, and an entity with the secret that this view would read. */

@@ -5,7 +5,6 @@ import com.fasterxml.jackson.annotation.JsonValue;
 import io.pekkoraft.internal.common.clock.ClockReading;
 import io.pekkoraft.internal.common.util.Bytes;
 import java.nio.ByteBuffer;
-import java.util.Arrays;
 import java.util.List;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -123,30 +122,6 @@ public record Mutations(Bytes bytes) {
       buffer.position(buffer.position() + (int) length);
     }
     return this;
-  }
-
-  /**
-   * Checks that these well-formed mutations can be appended to a sorted table.
-   *
-   * @param from the smallest key that they may have
-   * @return the smallest key that may follow them
-   * @throws IllegalArgumentException unless they are puts of ascending keys, none of them empty
-   */
-  public Bytes requireSortedPuts(Bytes from) {
-    var last = from;
-    for (var buffer = bytes.buffer(); buffer.hasRemaining(); ) {
-      var isFirst = buffer.position() == 0;
-      var key =
-          new Bytes(bytes.array(), bytes.offset() + buffer.position() + OVERHEAD, buffer.getInt());
-      var valueLength = buffer.getInt();
-      if (valueLength < 0 || key.size() == 0 || key.compareTo(last) < (isFirst ? 0 : 1)) {
-        throw new IllegalArgumentException(
-            "The mutation before byte " + buffer.position() + " does not continue a sorted table.");
-      }
-      last = key;
-      buffer.position(buffer.position() + key.size() + valueLength);
-    }
-    return size() == 0 ? from : Bytes.wrap(Arrays.copyOf(last.toArray(), last.size() + 1));
   }
 
   private static int bodyBytes(int valueLength) {

@@ -52,13 +52,7 @@ public final class ViewService {
 
   private record Opened(long view, long groupId, long lastBatch) {}
 
-  private record Read(long view, Bytes from, int maxBytes, Comparison comparison) {}
-
-  /** When the keys of a page are compared with those of the other replicas. */
-  private enum Comparison {
-    NEVER,
-    BEFORE_THE_REPLY
-  }
+  private record Read(long view, Bytes from, int maxBytes, boolean isCompared) {}
 
   /**
    * @param page empty after the last key
@@ -114,8 +108,6 @@ public final class ViewService {
     private final int group;
     private final Optional<Address> node;
     private final Opened opened;
-    private Optional<CompletableFuture<ReadReply>> readAhead = Optional.empty();
-    private boolean hasEnded;
 
     private RemoteView(int group, Optional<Address> node, Opened opened) {
       this.group = group;
@@ -132,36 +124,14 @@ public final class ViewService {
     }
 
     /**
-     * The next keys with their values; empty after the last, which also closes the view. The holder
-     * reads the following page while the caller handles this one. Blocks.
-     *
-     * @throws IllegalStateException if the view is lost, or a majority of the replicas has other
-     *     data than this page or an earlier one
-     */
-    public Optional<CompressedPage> nextPage() {
-      var reply = await(readAhead.orElseGet(() -> requestPage(Bytes.EMPTY)));
-      hasEnded = reply.page().isEmpty();
-      if (hasEnded) {
-        close();
-      } else {
-        readAhead = Optional.of(requestPage(reply.nextKey()));
-      }
-      return reply.page();
-    }
-
-    private CompletableFuture<ReadReply> requestPage(Bytes from) {
-      var request = new Read(opened.view(), from, PinnedView.PAGE_BYTES, Comparison.NEVER);
-      return reading.call(node, request, TIMEOUT);
-    }
-
-    /**
-     * Like {@link #nextPage}, from any key on. See {@link PinnedView#page}.
+     * Reads from a key on, like {@link PinnedView#page}. Blocks.
      *
      * @param isCompared whether all keys up to the page's end are compared with the other replicas
+     * @throws IllegalStateException if the view is lost, or a majority of the replicas has other
+     *     data
      */
     public Page page(Bytes from, int maxBytes, boolean isCompared) {
-      var comparison = isCompared ? Comparison.BEFORE_THE_REPLY : Comparison.NEVER;
-      var request = new Read(opened.view(), from, maxBytes, comparison);
+      var request = new Read(opened.view(), from, maxBytes, isCompared);
       var reply = await(reading.call(node, request, TIMEOUT));
       var puts = reply.page().map(CompressedPage::decompress).orElse(Mutations.NONE);
       return new Page(puts, reply.nextKey());
@@ -181,9 +151,7 @@ public final class ViewService {
 
     /** Ends the writer's pause, and keeps the view for another {@link #LEASE}. Does not block. */
     public void renew() {
-      if (!hasEnded) {
-        renewal.call(node, opened.view(), TIMEOUT);
-      }
+      renewal.call(node, opened.view(), TIMEOUT);
     }
 
     @Override
@@ -224,7 +192,7 @@ public final class ViewService {
             page -> {
               var puts = Optional.of(page.puts()).filter(it -> it.size() > 0);
               var reply = new ReadReply(puts.map(CompressedPage::of), page.nextKey());
-              var check = export.check().filter(it -> request.comparison() != Comparison.NEVER);
+              var check = export.check().filter(it -> request.isCompared());
               return Stages.mapIfPresent(
                       check, it -> it.compareThrough(page.nextKey()).thenApply(done -> true))
                   .thenApply(compared -> reply);

@@ -389,6 +389,23 @@ class SelfHealingTest {
   }
 
   @Test
+  @DisplayName("a backup notices a flipped bit in the leader's table, and takes another replica")
+  void backupOfFlippedTable(@TempDir Path target) throws Exception {
+    leadFrom("n3");
+    checkpoint("n3");
+    var engine = engineOf("n3");
+    for (var table : BitFlips.files(database("n3"), ".*sst")) {
+      BitFlips.flipMiddle(table);
+    }
+
+    var backup = await(RaftStore.get(nodes.get("n1")).backups().create(target));
+
+    assertThat(backup).isEqualTo(Backups.verify(target));
+    awaitUntil(() -> !engineOf("n3").equals(engine));
+    awaitSound();
+  }
+
+  @Test
   @DisplayName("an export does not take a leader that lacks an event, although no scrub has run")
   void exportOfDivergedLeader(@TempDir Path target) throws Exception {
     leadFrom("n2");
