@@ -106,7 +106,8 @@ final class ReplicaPass {
 
   /** A sentence for the operator. */
   String activity() {
-    return failure.orElseGet(() -> "It waits for " + state.subject.formatted(peer.group()) + ".");
+    return failure.orElseGet(
+        () -> "It waits for " + state.subject.replace("%s", peer.group()) + ".");
   }
 
   /**

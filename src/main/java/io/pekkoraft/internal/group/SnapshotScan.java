@@ -1,6 +1,6 @@
 package io.pekkoraft.internal.group;
 
-import io.pekkoraft.internal.common.util.FileScan;
+import io.pekkoraft.internal.common.files.FileScan;
 import io.pekkoraft.internal.raft.rules.snapshot.SnapshotException;
 import io.pekkoraft.internal.raft.snapshotfile.SnapshotDirectory;
 import java.nio.file.Files;

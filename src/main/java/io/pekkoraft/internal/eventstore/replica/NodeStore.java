@@ -4,6 +4,7 @@ import io.pekkoraft.PeerId;
 import io.pekkoraft.internal.common.util.ExtensionKey;
 import io.pekkoraft.internal.common.util.SystemClock;
 import io.pekkoraft.internal.eventstore.Workload;
+import io.pekkoraft.internal.eventstore.rocksdb.StorageEngine;
 import io.pekkoraft.internal.eventstore.rocksdb.StoreFiles;
 import java.nio.file.Path;
 import java.util.List;
@@ -38,6 +39,8 @@ public final class NodeStore implements Extension, AutoCloseable {
                   .get(Provided.class)
                   .map(provided -> provided.store.get())
                   .orElseGet(() -> StoreRuntime.start(system)));
+
+  private static final String SCRUB = "SCRUB";
 
   private final Replica.Shared shared;
   private final DroppedReplicas dropped;
@@ -187,6 +190,27 @@ public final class NodeStore implements Extension, AutoCloseable {
     var ofReplicas = replicas().stream().flatMap(replica -> replica.pendingErasure().stream());
     return Stream.concat(ofReplicas, StoreException.translating(dropped::pending).stream())
         .reduce(PendingErasure::and);
+  }
+
+  /**
+   * What the scrub has saved last. Blocks.
+   *
+   * @throws StorageEngine.Failure if it can't be read
+   */
+  public Optional<byte[]> readScrubPosition() {
+    return files().readChecked(directory().resolve(SCRUB));
+  }
+
+  /** Durably replaces that, or else deletes it, since it may have a deleted key. Blocks. */
+  public void saveScrubPosition(byte[] content) {
+    try {
+      files().writeChecked(directory().resolve(SCRUB), content);
+    } catch (StorageEngine.Failure diskIsFull) {
+      files().list(directory()).stream()
+          .filter(name -> name.startsWith(SCRUB))
+          .forEach(name -> files().delete(directory().resolve(name)));
+      files().sync(directory());
+    }
   }
 
   public DroppedReplicas dropped() {

@@ -1,6 +1,6 @@
 package io.pekkoraft.internal.eventstore.scrub;
 
-import io.pekkoraft.internal.common.util.FileScan;
+import io.pekkoraft.internal.common.files.FileScan;
 import io.pekkoraft.internal.common.util.Job.Next;
 import java.io.IOException;
 import java.util.Optional;

@@ -1,5 +1,7 @@
 package io.pekkoraft.internal.eventstore.scrub;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.pekkoraft.internal.common.util.Bytes;
 import io.pekkoraft.internal.eventstore.replica.NodeStore;
@@ -7,7 +9,6 @@ import io.pekkoraft.internal.eventstore.replica.Replica;
 import io.pekkoraft.internal.eventstore.replica.StoreException;
 import io.pekkoraft.internal.eventstore.rocksdb.StorageEngine;
 import java.io.IOException;
-import java.nio.file.Path;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
@@ -22,10 +23,8 @@ import org.slf4j.LoggerFactory;
 final class ScrubPosition {
   private static final Logger LOG = LoggerFactory.getLogger(Scrub.class);
   private static final ObjectMapper JSON = new ObjectMapper();
-  private static final String FILE = "SCRUB";
 
   private final NodeStore store;
-  private final Path file;
 
   /** By the name of the replica. */
   private final Map<String, TablePlace> tables = new TreeMap<>();
@@ -63,13 +62,12 @@ final class ScrubPosition {
 
   ScrubPosition(NodeStore store) {
     this.store = store;
-    this.file = store.directory().resolve(FILE);
   }
 
   /** Reads the file, and returns its pass. */
   Pass load() {
     try {
-      var content = store.files().readChecked(file);
+      var content = store.readScrubPosition();
       if (content.isEmpty()) {
         return Pass.NONE;
       }
@@ -121,15 +119,8 @@ final class ScrubPosition {
       }
     }
     tables.keySet().retainAll(store.replicaNames());
-    try {
-      store.files().writeChecked(file, JSON.writeValueAsBytes(new Saved(pass, tables, existing)));
-    } catch (IOException | StorageEngine.Failure e) {
-      // The old position must not stay, and this works on a full disk too.
-      store.files().list(store.directory()).stream()
-          .filter(name -> name.startsWith(FILE))
-          .forEach(name -> store.files().delete(store.directory().resolve(name)));
-      store.files().sync(store.directory());
-    }
+    var saved = JSON.valueToTree(new Saved(pass, tables, existing));
+    store.saveScrubPosition(saved.toString().getBytes(UTF_8));
   }
 
   private Bytes lastKeyBefore(Replica replica, byte[] key) {

@@ -1,7 +1,7 @@
 package io.pekkoraft.internal.raft.wal;
 
 import io.pekkoraft.internal.common.files.DataDirectory;
-import io.pekkoraft.internal.common.util.FileScan;
+import io.pekkoraft.internal.common.files.FileScan;
 import java.io.IOException;
 import java.util.ArrayDeque;
 import java.util.List;

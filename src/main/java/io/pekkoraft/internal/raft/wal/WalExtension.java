@@ -6,7 +6,7 @@ import com.typesafe.config.Config;
 import io.pekkoraft.admin.WalException;
 import io.pekkoraft.admin.WalMetrics;
 import io.pekkoraft.internal.common.files.DataDirectory;
-import io.pekkoraft.internal.common.util.FileScan;
+import io.pekkoraft.internal.common.files.FileScan;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Map;

@@ -10,8 +10,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.pekkoraft.admin.WalException;
+import io.pekkoraft.internal.common.files.FileScan;
 import io.pekkoraft.internal.common.files.FormatMarker;
-import io.pekkoraft.internal.common.util.FileScan;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -1,4 +1,4 @@
-package io.pekkoraft.internal.common.util;
+package io.pekkoraft.internal.common.files;
 
 import java.io.IOException;
 import java.util.Optional;
