@@ -26,7 +26,6 @@ class JournalSimulationTest {
 
   @Test
   @DisplayName("a refill goes on after an election, a power cut of either side, and a flipped bit")
-  @org.junit.jupiter.api.Disabled("Part 3: copy")
   void refill() {
     RefillStories.interrupted(1);
   }

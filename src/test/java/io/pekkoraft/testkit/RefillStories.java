@@ -41,7 +41,7 @@ final class RefillStories {
           var load = new EntityLoad(hosts);
           load.start(Duration.ofMillis(200));
           load.expectFaults();
-          hosts.runFor(Duration.ofSeconds(5));
+          hosts.runFor(Duration.ofSeconds(12)); // The peers take a snapshot.
           faults.forEach(fault -> new RefillStories(hosts).refill(fault));
           load.finish();
         });
