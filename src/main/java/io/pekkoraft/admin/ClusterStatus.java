@@ -117,6 +117,8 @@ public record ClusterStatus(
    * The disk of a node's data directory.
    *
    * @param dataBytes the size of the files in the data directory
+   * @param retainedBytes the size, before compression, of the writes that the node keeps until a
+   *     copy to another node, a backup or the archive has fetched them
    * @param full whether it has less free space than {@code pekko-raft.event-store.min-free-space}
    * @param damage the damage of the node's data that is not repaired yet, as sentences
    * @param outvoted the subdirectories with data that differs from the majority's, which the node
@@ -124,6 +126,7 @@ public record ClusterStatus(
    */
   public record Disk(
       long dataBytes,
+      long retainedBytes,
       long freeBytes,
       long totalBytes,
       boolean full,

@@ -162,6 +162,8 @@ public record Problem(
     REPLICAS_DIFFER(Severity.ERROR),
     /** A node keeps files that differ from the majority's. */
     FILES_OUTVOTED(Severity.ERROR),
+    /** The writes that a node keeps for a copy, a backup or the archive are filling its disk. */
+    WRITES_RETAINED(Severity.WARNING),
     GROUPS_UNAVAILABLE(Severity.ERROR),
     GROUPS_REFUSING_WRITES(Severity.ERROR),
     /** Nodes accept no writes, because a standby may take over, or has done so. */

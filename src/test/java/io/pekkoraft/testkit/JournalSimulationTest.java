@@ -3,7 +3,9 @@ package io.pekkoraft.testkit;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.pekkoraft.FullTier;
+import io.pekkoraft.Seeds;
 import io.pekkoraft.Slow;
+import java.util.stream.LongStream;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -25,9 +27,9 @@ class JournalSimulationTest {
   }
 
   @Test
-  @DisplayName("a refill goes on after an election, a power cut of either side, and a flipped bit")
+  @DisplayName("a refill goes on after an election, a power cut of either side, and flipped bits")
   void refill() {
-    RefillStories.interrupted(1);
+    LongStream.rangeClosed(1, Seeds.count(1)).forEach(RefillStories::interrupted);
   }
 
   @Test

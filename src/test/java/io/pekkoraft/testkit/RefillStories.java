@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.pekkoraft.internal.placement.Placement;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Comparator;
 import java.util.List;
 import java.util.function.Consumer;
 
@@ -25,7 +26,7 @@ final class RefillStories {
     this.receiver = hosts.all().stream().filter(host -> host != source).findFirst().orElseThrow();
   }
 
-  /** One refill for each fault. In each, the copy keeps its source. */
+  /** One refill for each fault. The copy keeps its checkpoint, unless that is damaged. */
   static void interrupted(long seed) {
     List<Consumer<RefillStories>> faults =
         List.of(
@@ -42,7 +43,8 @@ final class RefillStories {
           load.start(Duration.ofMillis(200));
           load.expectFaults();
           hosts.runFor(Duration.ofSeconds(12)); // The peers take a snapshot.
-          faults.forEach(fault -> new RefillStories(hosts).refill(fault));
+          faults.forEach(fault -> new RefillStories(hosts).refill(fault, true));
+          new RefillStories(hosts).refill(RefillStories::damageCheckpoint, false);
           load.finish();
         });
   }
@@ -52,7 +54,23 @@ final class RefillStories {
     host.start();
   }
 
-  private void refill(Consumer<RefillStories> fault) {
+  /** Flips a bit in the last table that the receiver will fetch. */
+  private void damageCheckpoint() {
+    var table =
+        filesOf(source, "/checkpoint-").stream()
+            .filter(file -> file.toString().endsWith(".sst"))
+            .max(Comparator.comparing(RefillStories::numberOf))
+            .orElseThrow();
+    source.expectDamageOf(GROUP);
+    hosts.disturb("a bit flips in " + table + " of " + source);
+    SimulatedStore.on(source.disk()).files().flipBit(table, 100);
+  }
+
+  private static int numberOf(Path table) {
+    return Integer.parseInt(table.getFileName().toString().replace(".sst", ""));
+  }
+
+  private void refill(Consumer<RefillStories> fault, boolean keepsCheckpoint) {
     receiver.losePower();
     SimulatedStore.on(receiver.disk()).lose();
     var copies = receiver.copies();
@@ -62,7 +80,10 @@ final class RefillStories {
     var checkpoints = checkpoints();
     fault.accept(this);
     hosts.await("the copy is installed", () -> hasInstalledSince(copies));
-    assertThat(checkpoints()).isEqualTo(checkpoints).hasSize(1);
+    assertThat(checkpoints).hasSize(1);
+    assertThat(checkpoints().equals(checkpoints))
+        .as("the same checkpoint")
+        .isEqualTo(keepsCheckpoint);
     endDelay.run();
     hosts.settle();
     hosts.await(

@@ -19,6 +19,7 @@ public final class SimulatedStore implements Disk.Store {
   private SimulatedFiles files;
   private Node user;
   private long nearlyFullUntilNanos;
+  private long spareBytes = Long.MAX_VALUE;
   private long writesLeft = Long.MAX_VALUE;
 
   private SimulatedStore(Disk disk, World world, SplittableRandom random) {
@@ -43,6 +44,11 @@ public final class SimulatedStore implements Disk.Store {
   /** Leaves less than {@code event-store.min-free-space} free for {@code duration}. */
   public void nearlyFill(Duration duration) {
     nearlyFullUntilNanos = world.now() + duration.toNanos();
+  }
+
+  /** Leaves so many bytes free beyond that limit, whatever is written. */
+  public void leaveSpare(long bytes) {
+    spareBytes = bytes;
   }
 
   /** Lets one write fail, after so many further ones have succeeded. */
@@ -75,7 +81,7 @@ public final class SimulatedStore implements Disk.Store {
             blocking,
             workload -> blocking,
             1L << random.nextInt(12, 22),
-            () -> world.now() < nearlyFullUntilNanos ? -1 : Long.MAX_VALUE,
+            () -> world.now() < nearlyFullUntilNanos ? -1 : spareBytes,
             node));
   }
 
@@ -87,6 +93,7 @@ public final class SimulatedStore implements Disk.Store {
   @Override
   public void endFaults() {
     nearlyFullUntilNanos = 0;
+    spareBytes = Long.MAX_VALUE;
     writesLeft = Long.MAX_VALUE;
   }
 }

@@ -92,7 +92,7 @@ final class EventGroupFiles implements AutoCloseable {
               after -> checkpoint.batchesAfter(after, PAGE_BYTES));
       files.add(BackupManifest.batchesOf(group), reading(group, batches::next));
       for (var file : checkpoint.manifest().files()) {
-        var chunks = checkpoint.reader(file.name(), 0);
+        var chunks = checkpoint.reader(file.name());
         var reader =
             new CheckedFile(file, chunks::next, () -> checkpoint.reportMismatch(file.name()));
         files.add(BackupManifest.fileOf(group, file), reading(group, reader::next));

@@ -103,6 +103,7 @@ record Redaction(boolean isActive) {
   private ClusterStatus.Disk disk(ClusterStatus.Disk it) {
     return new ClusterStatus.Disk(
         it.dataBytes(),
+        it.retainedBytes(),
         it.freeBytes(),
         it.totalBytes(),
         it.full(),

@@ -65,13 +65,13 @@ final class ClusterGauges {
     var drill = status.archive().flatMap(ArchiveStatus::lastDrill);
     set(RaftMeter.ARCHIVE_DRILL_TIME, drill.map(it -> it.time().getEpochSecond()));
     set(RaftMeter.ARCHIVE_DRILL_FAILED, drill.map(it -> it.failure().isPresent() ? 1 : 0));
-    set(
-        RaftMeter.DATA_SIZE,
+    var disk =
         status.nodes().stream()
             .filter(node -> node.name().equals(status.self()))
             .findFirst()
-            .flatMap(ClusterStatus.Node::disk)
-            .map(ClusterStatus.Disk::dataBytes));
+            .flatMap(ClusterStatus.Node::disk);
+    set(RaftMeter.DATA_SIZE, disk.map(ClusterStatus.Disk::dataBytes));
+    set(RaftMeter.DATA_RETAINED, disk.map(ClusterStatus.Disk::retainedBytes));
   }
 
   void update(List<ProjectionStatus> projections) {

@@ -102,6 +102,10 @@ public enum RaftMeter {
   VIEW_SIZE(
       "view.size", Unit.BYTES, "Size of a view's rows and index entries, before compression."),
   DATA_SIZE("data.size", Unit.BYTES, "Size of this node's data directory."),
+  DATA_RETAINED(
+      "data.retained",
+      Unit.BYTES,
+      "Writes that this node keeps for a copy, a backup or the archive."),
   LEADER_CHANGES_MAX(
       "leader.changes.max",
       "Most new leaders that one group of this node has had in the last 15 minutes."),

@@ -164,7 +164,21 @@ public final class ClusterDiagnosis {
         .count();
   }
 
+  /** A node drops these writes when they take half of its spare space, so this warns earlier. */
+  private void checkRetention(String node, Disk disk) {
+    var mib = disk.retainedBytes() >> 20;
+    if (mib >= 64 && disk.retainedBytes() > disk.freeBytes() / 10) {
+      var text =
+          "Node " + node + " keeps " + mib + " MiB of writes for a copy, a backup or the archive.";
+      problems.add(
+          Problem.of(Kind.WRITES_RETAINED, text)
+              .withNodes(List.of(node))
+              .withAdvice("Check that it makes progress, or enlarge the disk."));
+    }
+  }
+
   private void checkData(String node, Disk disk) {
+    checkRetention(node, disk);
     if (!disk.damage().isEmpty()) {
       var text = "Node " + node + " has damaged data. " + String.join(" ", disk.damage());
       problems.add(Problem.of(Kind.DATA_DAMAGED, text).withNodes(List.of(node)));

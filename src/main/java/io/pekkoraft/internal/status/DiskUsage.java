@@ -5,8 +5,13 @@ import io.pekkoraft.internal.common.files.DataDirectory;
 import io.pekkoraft.internal.eventstore.replica.NodeStore;
 import io.pekkoraft.internal.eventstore.scrub.ScrubStatus;
 import java.io.File;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.attribute.BasicFileAttributes;
 import java.util.Arrays;
+import java.util.HashSet;
 import java.util.Optional;
+import java.util.Set;
 import org.apache.pekko.actor.typed.ActorSystem;
 
 /** Measures the data directory of this node. */
@@ -22,7 +27,8 @@ final class DiskUsage {
     return directory.isDirectory()
         ? Optional.of(
             new Disk(
-                sizeOf(directory, 0),
+                sizeOf(directory),
+                NodeStore.ifUsed(system).map(NodeStore::retainedBytes).orElse(0L),
                 directory.getUsableSpace(),
                 directory.getTotalSpace(),
                 NodeStore.ifUsed(system).filter(NodeStore::isDiskFull).isPresent(),
@@ -31,11 +37,21 @@ final class DiskUsage {
         : Optional.empty();
   }
 
-  /** A file that is deleted meanwhile counts as empty. */
-  private static long sizeOf(File file, int depth) {
+  /** A file counts once, although a checkpoint has a hard link to it. */
+  static long sizeOf(File directory) {
+    return sizeOf(directory, 0, new HashSet<>());
+  }
+
+  private static long sizeOf(File file, int depth, Set<Object> seen) {
     var children = depth < MAX_DEPTH ? file.listFiles() : null;
-    return children == null
-        ? file.length()
-        : Arrays.stream(children).mapToLong(child -> sizeOf(child, depth + 1)).sum();
+    if (children != null) {
+      return Arrays.stream(children).mapToLong(child -> sizeOf(child, depth + 1, seen)).sum();
+    }
+    try {
+      var attributes = Files.readAttributes(file.toPath(), BasicFileAttributes.class);
+      return attributes.fileKey() == null || seen.add(attributes.fileKey()) ? attributes.size() : 0;
+    } catch (IOException deletedMeanwhile) {
+      return 0;
+    }
   }
 }

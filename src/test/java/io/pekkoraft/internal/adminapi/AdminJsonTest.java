@@ -79,7 +79,7 @@ class AdminJsonTest {
                     "info": {"address": "a:1", "membership": "member", "version": "1.0.0", "appVersion": null,
                              "downSince": null,
                              "lastEviction": {"time": "2026-01-01T00:00:00Z", "reason": "it was cut off"}},
-                    "disk": {"dataBytes": 1, "freeBytes": 2, "totalBytes": 3, "full": false,
+                    "disk": {"dataBytes": 1, "retainedBytes": 0, "freeBytes": 2, "totalBytes": 3, "full": false,
                              "damage": [], "outvoted": []}}],
          "groups": [{"name": "g", "state": "under-replicated", "placed": true,
                      "healthyReplicas": 1, "refusesWrites": false, "wantedReplicas": 3,

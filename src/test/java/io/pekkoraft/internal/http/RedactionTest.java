@@ -32,7 +32,7 @@ class RedactionTest {
   private final Redaction withoutToken = new Redaction(true);
 
   private static ClusterStatus troubledCluster() {
-    var disk = Optional.of(new Disk(1, 2, 3, false, List.of(SECRET), List.of(SECRET)));
+    var disk = Optional.of(new Disk(1, 0, 2, 3, false, List.of(SECRET), List.of(SECRET)));
     var none = Optional.<String>empty();
     var node =
         new Node("n1", PlacementStatus.State.UP, false, none, 1, 1, none, disk, Optional.empty());

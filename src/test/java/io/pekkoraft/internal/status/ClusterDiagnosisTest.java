@@ -252,7 +252,23 @@ class ClusterDiagnosisTest {
   @DisplayName("more groups are needed when a node's only replica takes more than half of its disk")
   void moreGroupsNeeded(int replicas, long dataBytes, boolean isNeeded) {
     var disk =
-        new ClusterStatus.Disk(dataBytes, 1000 - dataBytes, 1000, false, List.of(), List.of());
+        new ClusterStatus.Disk(dataBytes, 0, 1000 - dataBytes, 1000, false, List.of(), List.of());
+    assertThat(problemsOf(disk, replicas))
+        .isEqualTo(isNeeded ? List.of(Kind.MORE_GROUPS_NEEDED) : List.of());
+  }
+
+  @ParameterizedTest
+  @CsvSource({"101, 1000, true", "100, 1000, false", "63, 100, false"})
+  @DisplayName("retained writes are reported when they exceed a tenth of the free space")
+  void retainedWrites(long retainedMib, long freeMib, boolean isReported) {
+    var disk =
+        new ClusterStatus.Disk(
+            0, retainedMib << 20, freeMib << 20, 1L << 40, false, List.of(), List.of());
+    assertThat(problemsOf(disk, 1))
+        .isEqualTo(isReported ? List.of(Kind.WRITES_RETAINED) : List.of());
+  }
+
+  private static List<Kind> problemsOf(ClusterStatus.Disk disk, int replicas) {
     var node =
         new ClusterStatus.Node(
             "n1",
@@ -274,8 +290,8 @@ class ClusterDiagnosisTest {
                         name, ClusterStatus.GroupState.HEALTHY, true, 1, replica, true))
             .toList();
 
-    assertThat(ClusterDiagnosis.of(List.of(node), groups, List.of(), List.of(), false))
+    return ClusterDiagnosis.of(List.of(node), groups, List.of(), List.of(), false).stream()
         .map(it -> it.kind())
-        .isEqualTo(isNeeded ? List.of(Kind.MORE_GROUPS_NEEDED) : List.of());
+        .toList();
   }
 }

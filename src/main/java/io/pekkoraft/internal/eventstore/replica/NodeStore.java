@@ -227,6 +227,11 @@ public final class NodeStore implements Extension, AutoCloseable {
     return replica(group, peer).pinAndRecord();
   }
 
+  /** The size of the retained batches of all replicas. Does not block. */
+  public long retainedBytes() {
+    return replicas.values().stream().mapToLong(Replica::retainedBytes).sum();
+  }
+
   /** Whether the disk has less free space than its reserve. */
   public boolean isDiskFull() {
     return spareBytes() < 0;

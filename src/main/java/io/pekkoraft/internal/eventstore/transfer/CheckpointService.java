@@ -37,8 +37,8 @@ import org.apache.pekko.actor.typed.ActorSystem;
  * blocks.
  */
 public final class CheckpointService {
-  /** The most bytes of a file that one request reads. */
-  public static final int READ_BYTES = 256 << 10;
+  /** The most bytes of a file that one request reads. They fit into the smallest frame. */
+  public static final int READ_BYTES = 960 << 10;
 
   /** A checkpoint for a backup is deleted when it has had no request for this long. */
   public static final Duration LEASE = CheckpointLeases.SHORT;
@@ -184,12 +184,11 @@ public final class CheckpointService {
     }
 
     /**
-     * Reads a file of the manifest from an offset on. The caller must compare its checksum, and
-     * {@linkplain #reportMismatch report} a wrong one.
+     * Reads a file of the manifest. The caller must compare its checksum, and {@linkplain
+     * #reportMismatch report} a wrong one.
      */
-    public FileReader reader(String file, long fromOffset) {
+    public FileReader reader(String file) {
       return new FileReader(
-          fromOffset,
           manifest.file(file).orElseThrow().size(),
           (offset, length) ->
               reading

@@ -45,7 +45,7 @@ final class FileFetcher {
   CompletableFuture<Bytes> nextPiece() {
     if (piece.isEmpty()) {
       sink = target.receive(missing.element());
-      reader = source.reader(missing.element().name(), 0);
+      reader = source.reader(missing.element().name());
       piece = Optional.of(reader.next());
     }
     return piece.get();

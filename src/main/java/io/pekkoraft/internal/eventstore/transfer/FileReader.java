@@ -10,8 +10,8 @@ import java.util.concurrent.CompletableFuture;
  * disks and the network work at the same time. Not thread-safe.
  */
 public final class FileReader {
-  /** Together they have 2 MiB. */
-  private static final int MAX_IN_FLIGHT = 8;
+  /** They must leave room for replication in the queue of their connection. */
+  private static final int MAX_IN_FLIGHT = 3;
 
   private final long size;
   private final Source source;
@@ -22,8 +22,7 @@ public final class FileReader {
     CompletableFuture<Bytes> read(long offset, int length);
   }
 
-  FileReader(long fromOffset, long size, Source source) {
-    this.nextOffset = fromOffset;
+  FileReader(long size, Source source) {
     this.size = size;
     this.source = source;
   }

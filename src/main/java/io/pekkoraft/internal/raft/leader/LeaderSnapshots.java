@@ -220,9 +220,9 @@ public final class LeaderSnapshots {
       return false;
     }
     var resendAfter = context.settings().limits().snapshotTransfer().resendAfterHeartbeats();
+    var hasProblem = hasDataOnDisk() && sender.ticksWithoutReply() > 2 * resendAfter;
     return pendingReads.getOrDefault(sender.transfer(), 0) > 0
-        || sender.progress() == 1
-        || copying.contains(follower) && sender.ticksWithoutReply() <= 2 * resendAfter;
+        || (sender.progress() == 1 || copying.contains(follower)) && !hasProblem;
   }
 
   /**

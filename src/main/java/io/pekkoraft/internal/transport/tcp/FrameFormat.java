@@ -17,8 +17,9 @@ import java.util.zip.CRC32C;
  * <pre>
  * length     4 bytes  the number of bytes after this field
  * checksum   4 bytes  the CRC-32C of the bytes after this field
- * type       1 byte   0 for a {@link Hello}; a frame type of {@link ReplicationFrames} or
- *                     {@link Fragments}; or else the position of the message's manifest in
+ * type       1 byte   0 for a {@link Hello}; 104 for a bulk reply; a frame type of
+ *                     {@link ReplicationFrames} or {@link Fragments}; or else the position of the
+ *                     message's manifest in
  *                     {@link NodeMessageSerializer#MANIFESTS_BY_FRAME_TYPE}, counted from 1
  * content             as {@link ReplicationFrames} or {@link NodeMessageSerializer} writes it
  * </pre>
@@ -31,6 +32,9 @@ final class FrameFormat {
   /** The size of the length and checksum fields together. */
   private static final int HEADER_BYTES = 8;
 
+  /** The type of a frame with the id of a request, and the bulk data that answers it. */
+  private static final int BULK_REPLY = 104;
+
   private static final List<String> MANIFESTS = NodeMessageSerializer.MANIFESTS_BY_FRAME_TYPE;
 
   private final NodeMessageSerializer serializer;
@@ -41,6 +45,9 @@ final class FrameFormat {
 
   /** Encodes a message as a frame, which the caller has to release. */
   ByteBuf write(NodeMessage message) {
+    if (message instanceof NodeMessage.Reply reply && reply.isBulk()) {
+      return writeBulk(reply);
+    }
     var type = ReplicationFrames.type(message);
     if (type == 0) { // ReplicationFrames has no format for this message.
       return write(
@@ -50,6 +57,15 @@ final class FrameFormat {
     var frame = beginFrame(type, ReplicationFrames.estimatedSize(delivery));
     ReplicationFrames.write(delivery, frame);
     return finishFrame(frame);
+  }
+
+  /** The serializer would copy the content four more times, on both nodes together. */
+  private static ByteBuf writeBulk(NodeMessage.Reply reply) {
+    return finishFrame(
+        beginFrame(BULK_REPLY, 2 * Long.BYTES + reply.content().length)
+            .writeLong(reply.id().requesterUid())
+            .writeLong(reply.id().number())
+            .writeBytes(reply.content()));
   }
 
   static ByteBuf write(int type, byte[] content) {
@@ -110,6 +126,10 @@ final class FrameFormat {
         malformed.initCause(e);
         throw malformed;
       }
+    }
+    if (type == BULK_REPLY && content.isReadable(2 * Long.BYTES)) {
+      var id = new NodeMessage.RequestId(content.readLong(), content.readLong());
+      return new NodeMessage.Reply(from, id, ByteBufUtil.getBytes(content));
     }
     if (type < 1 || type > MANIFESTS.size()) {
       throw new NotSerializableException(

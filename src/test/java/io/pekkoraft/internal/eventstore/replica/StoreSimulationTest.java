@@ -188,6 +188,12 @@ class StoreSimulationTest {
   }
 
   @Test
+  @DisplayName("a membership change waits for a long copy, but not for one that lacks space")
+  void newVoters() {
+    StoreStories.newVoters(1);
+  }
+
+  @Test
   @DisplayName("a group that needs its follower goes on when the source of the copy is lost")
   void lostSource() {
     LongStream.rangeClosed(1, Seeds.count(2)).forEach(StoreStories::lostSource);

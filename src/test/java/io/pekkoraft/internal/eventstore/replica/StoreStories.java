@@ -282,6 +282,40 @@ public final class StoreStories {
         });
   }
 
+  /**
+   * A new voter's copy takes longer than a membership change waits for progress. Another one lacks
+   * the space for its copy, and must not keep the change waiting.
+   */
+  public static void newVoters(long seed) {
+    run(
+        seed,
+        SHORT_LOG + ", membership.catch-up-timeout = 1s",
+        (cluster, story) -> {
+          story.fill();
+          cluster.runFor(Duration.ofSeconds(3));
+          var slow = PeerId.of("slow");
+          cluster.join(slow);
+          cluster
+              .others(slow)
+              .forEach(it -> cluster.network().slow(it, slow, Duration.ofMillis(100)));
+          var start = cluster.time();
+          assertThat(story.addVoter(slow)).as("the slow voter is added").isTrue();
+          assertThat(cluster.time().minus(start)).isGreaterThan(Duration.ofMillis(1500));
+
+          var full = PeerId.of("full");
+          cluster.join(full);
+          SimulatedStore.on(cluster.disk(full)).leaveSpare(FILLED_BYTES / 2);
+          assertThat(story.addVoter(full)).as("the full voter is added").isFalse();
+        });
+  }
+
+  private boolean addVoter(PeerId peer) {
+    var change = cluster.members().orElseThrow().change().add(peer);
+    var reply = cluster.admin().change(cluster.awaitLeader(), change);
+    cluster.await("the end of the change", Duration.ofSeconds(30), () -> reply.get().isPresent());
+    return reply.get().orElseThrow().isSuccess();
+  }
+
   /** Stores 100 keys of 8 KiB. */
   private void fill() {
     var fence = commit(new Claim());

@@ -358,7 +358,7 @@ class CopyTest {
     rig.copyHalf();
     rig.receiver.store.erase(CopyRig.GROUP, rig.receiver.peer);
     rig.stepFor(Duration.ofSeconds(1));
-    assertThat(disk(rig.receiver.peer).allFiles()).isEmpty();
+    assertThat(disk(rig.receiver.peer).listDirectories(rig.receiver.directory)).isEmpty();
     assertThat(rig.first.replica().checkpointIds()).isEmpty();
   }
 
@@ -370,11 +370,10 @@ class CopyTest {
     var file = used.manifest().files().get(0).name();
     for (var i = 0; i < 3; i++) {
       rig.idle(CheckpointService.LEASE.minusSeconds(1));
-      used.reader(file, 0).next().join();
+      used.reader(file).next().join();
     }
     assertThat(rig.first.replica().checkpointIds()).containsExactly(used.manifest().id());
-    assertThatThrownBy(() -> unused.reader(file, 0).next().join())
-        .hasMessageContaining("no longer");
+    assertThatThrownBy(() -> unused.reader(file).next().join()).hasMessageContaining("no longer");
   }
 
   @Test

@@ -14,7 +14,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** The copy of a replica with RocksDB's real files. {@link CopyTest} has the other cases. */
 class RocksCopyTest {
-  private static final int TABLE_BYTES = 600 << 10;
+  private static final int TABLE_BYTES = 1200 << 10;
 
   @TempDir Path directory;
   private CopyRig rig;

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
+import io.pekkoraft.internal.transport.NodeMessage;
 import java.net.ProtocolException;
 import java.util.ArrayList;
 import java.util.List;
@@ -34,6 +35,15 @@ class SendQueueTest {
     var content = new byte[bytes];
     new Random(type).nextBytes(content);
     queue.add(lane, bytes == 0, FrameFormat.write(type, content));
+  }
+
+  @Test
+  @DisplayName("the reply to a write does not wait in the lane of bulk data")
+  void bulkLane() {
+    var id = new NodeMessage.RequestId(1, 1);
+    var bulk = new NodeMessage.Reply("n1", id, new byte[] {NodeMessage.Reply.BULK});
+    var other = new NodeMessage.Reply("n1", id, new byte[] {1});
+    assertThat(Lane.of(bulk, 1)).isNotEqualTo(Lane.of(other, 1));
   }
 
   private void transmit(int maxFrames) throws ProtocolException {

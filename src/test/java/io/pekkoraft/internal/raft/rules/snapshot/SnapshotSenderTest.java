@@ -15,6 +15,8 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 
 class SnapshotSenderTest {
   private static final SnapshotTransfer TRANSFER = transfer(Term.of(4), 1);
@@ -39,6 +41,20 @@ class SnapshotSenderTest {
     reply(inRound(0).accepted(70).written(50), Decision.ACCEPTED);
     assertThat(takeOffsets()).containsExactly(70L);
     assertThat(sender.progress()).isEqualTo(0.5);
+  }
+
+  @ParameterizedTest
+  @EnumSource(names = {"BEHIND", "COPYING"})
+  @DisplayName("a follower that waits for a copy gets no chunk, and is asked again at each tick")
+  void postponed(Decision decision) {
+    takeRanges();
+    for (var round = 0; round < 3; round++) {
+      reply(inRound(round).accepted(0).written(0), decision);
+      assertThat(takeRanges()).isEmpty();
+      sender.tick();
+      assertThat(takeRanges()).containsExactly(new ChunkRange(TRANSFER, round + 1, 0, 0));
+      assertThat(sender.ticksWithoutReply()).isOne();
+    }
   }
 
   @Test
