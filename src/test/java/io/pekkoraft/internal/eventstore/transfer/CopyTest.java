@@ -138,6 +138,9 @@ class CopyTest {
     assertThat(rig.problem().orElseThrow()).contains("no connection to first");
     rig.leader = rig.second;
     rig.finish();
+    assertThat(rig.network.checkpoints())
+        .as("no file of equal name spoils the second")
+        .isEqualTo(2);
   }
 
   @Test
