@@ -1,0 +1,245 @@
+package io.pekkoraft.internal.standby;
+
+import io.pekkoraft.internal.archive.Archive;
+import java.time.Duration;
+import java.time.Instant;
+import io.pekkoraft.internal.common.util.Job;
+import io.pekkoraft.internal.eventstore.rocksdb.LocalFiles;
+import io.pekkoraft.Notebook;
+import io.pekkoraft.internal.objectstore.ObjectStore;
+import java.util.Optional;
+import io.pekkoraft.PersistenceSystems;
+import io.pekkoraft.store.javadsl.RaftStore;
+import io.pekkoraft.internal.archive.RestorePoint;
+import io.pekkoraft.admin.backup.RestoreTarget;
+import io.pekkoraft.internal.eventstore.rocksdb.StoreFiles;
+import io.pekkoraft.internal.common.util.SystemClock;
+import static io.pekkoraft.Futures.awaitUntil;
+
+import org.apache.pekko.actor.typed.ActorSystem;
+import org.junit.jupiter.api.AfterEach;
+import java.util.ArrayList;
+import io.pekkoraft.ChildJvm;
+import io.pekkoraft.ClusterNodes;
+import io.pekkoraft.cluster.javadsl.ClusterRaft;
+import com.typesafe.config.ConfigFactory;
+import io.pekkoraft.internal.common.files.DataDirectory;
+import org.junit.jupiter.api.DisplayName;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.nio.file.Files;
+import io.pekkoraft.FourEventLoops;
+import io.pekkoraft.FullTier;
+import java.io.IOException;
+import java.util.List;
+import java.nio.file.Path;
+import io.pekkoraft.PeerId;
+import org.apache.pekko.persistence.query.PersistenceQuery;
+import io.pekkoraft.javadsl.RaftGroup;
+import io.pekkoraft.admin.management.RaftManagement;
+import io.pekkoraft.persistence.javadsl.RaftReadJournal;
+import io.pekkoraft.javadsl.RaftSettings;
+import org.apache.pekko.stream.javadsl.Sink;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.api.Test;
+import io.pekkoraft.Tickets;
+import static org.assertj.core.api.Assertions.assertThat;
+import static io.pekkoraft.Futures.await;
+import static io.pekkoraft.Futures.awaitValue;
+import java.lang.ProcessBuilder.Redirect;
+import io.pekkoraft.internal.node.Node;
+import io.pekkoraft.tool.cli.Shell;
+import io.pekkoraft.tool.cli.Main;
+import org.apache.pekko.persistence.query.EventEnvelope;
+import org.apache.pekko.persistence.query.Offset;
+
+/**
+ * The commands of a standby, between two real clusters. One node of the standby is a process of its
+ * own. {@code StandbyTest} has the faults of the archive.
+ */
+@FullTier
+@FourEventLoops
+class StandbyOverNodesTest {
+  private static final List<String> NODES = List.of("n1", "n2", "n3");
+
+  @TempDir private Path directory;
+  private final ExecutorService commands = Executors.newCachedThreadPool();
+  private final List<Process> processes = new ArrayList<>();
+
+  @AfterEach
+  void endCommands() {
+    processes.forEach(Process::destroyForcibly);
+    commands.shutdownNow();
+  }
+
+  private String archive() {
+    return directory.resolve("archive").toString();
+  }
+
+  private String archiving() {
+    return "pekko-raft.event-store.groups = 1\n"
+        + "pekko-raft.archive { interval = 200ms, location = \"%s\" }\n".formatted(archive());
+  }
+
+  private String[] follow(String node, String... options) {
+    var data = directory.resolve("standby").resolve(node).toString();
+    var command = List.of("backup", "restore", archive(), data, "--follow", "--node", node);
+    return Stream.concat(command.stream(), Stream.of(options)).toArray(String[]::new);
+  }
+
+  private String[] followWithTwoGroups(String node) {
+    return follow(node, "--nodes", "3", "--groups", "2", "--zone", "zone-" + node);
+  }
+
+  private Process startProcess(String[] arguments) throws IOException {
+    var command = ChildJvm.command("-cp", System.getProperty("java.class.path"), Main.class.getName());
+    command.addAll(List.of(arguments));
+    var output = Redirect.appendTo(directory.resolve("output").toFile());
+    processes.add(new ProcessBuilder(command).redirectErrorStream(true).redirectOutput(output).start());
+    return processes.get(processes.size() - 1);
+  }
+
+  private static RaftGroup start(ClusterNodes nodes) throws Exception {
+    nodes.startThree();
+    var groups = NODES.stream().map(node -> initTickets(nodes.system(node))).toList();
+    nodes.initAll();
+    return groups.get(0);
+  }
+
+  private static RaftGroup initTickets(ActorSystem<?> system) {
+    var patient = RaftSettings.create(system, ConfigFactory.parseString("client.timeout = 1m"));
+    return ClusterRaft.get(system).init("tickets", Tickets::new, patient);
+  }
+
+  private static List<Offset> offsetsAfter(Offset offset, ActorSystem<?> system) throws Exception {
+    var queries =
+        PersistenceQuery.get(system)
+            .getReadJournalFor(RaftReadJournal.class, RaftReadJournal.Identifier());
+    return await(queries.currentAllEvents(offset).map(EventEnvelope::offset).runWith(Sink.seq(), system));
+  }
+
+  @Test
+  @DisplayName(
+      "a standby with another number of groups survives a kill, and takes over each acknowledged"
+          + " write; an emptied disk then joins as a new node")
+  void promotion() throws Exception {
+    var killed = startProcess(followWithTwoGroups("n1"));
+    var others =
+        Stream.of("n2", "n3")
+            .map(node -> commands.submit(() -> Shell.run(followWithTwoGroups(node))))
+            .toList();
+    Tickets.Ticket last;
+    List<Offset> offsets;
+    try (var former = new ClusterNodes(directory.resolve("former"), archiving())) {
+      var tickets = start(former);
+      var system = former.system("n1");
+      former.depositInEachAccount("n1", 1);
+      var status = Shell.untilSuccess(() -> Shell.run("backup", "standby", archive(), "--max-lag", "5m"));
+      assertThat(status.out()).containsPattern("n2 +zone-n2 +following +0,1 ");
+      killed.destroyForcibly().waitFor();
+      var resumed = startProcess(followWithTwoGroups("n1"));
+      former.depositInEachAccount("n2", 2);
+      last = await(tickets.propose(new Tickets.Draw()));
+      offsets = offsetsAfter(Offset.noOffset(), system);
+      assertThat(Shell.run("backup", "promote", archive()).exits(1).err()).contains("no final segment");
+
+      var port = await(RaftManagement.bind(system, "127.0.0.1", 0)).localAddress().getPort();
+      Shell.untilSuccess(() -> Shell.run("ctl", "-e", "http://127.0.0.1:" + port, "close"));
+      assertThat(Shell.run("backup", "promote", archive()).exits(0).out())
+          .contains("2 event groups on 3 nodes", "No acknowledged write is lost");
+      assertThat(await(resumed.onExit()).exitValue()).as(Files.readString(directory.resolve("output"))).isZero();
+    }
+    for (var other : others) {
+      assertThat(other.get().exits(0).out()).contains("The standby is promoted");
+    }
+
+    try (var nodes = new ClusterNodes(directory.resolve("standby"), "pekko-raft.event-store.groups = 2")) {
+      var ticket = await(start(nodes).propose(new Tickets.Draw()));
+      assertThat(ticket.count()).isEqualTo(last.count() + 1);
+      ticket.assertSupersedes(last);
+      assertThat(offsetsAfter(Offset.noOffset(), nodes.system("n2"))).isEqualTo(offsets);
+      nodes.depositInEachAccount("n3", 3);
+      assertThat(offsetsAfter(offsets.get(offsets.size() - 1), nodes.system("n1")))
+          .hasSize(ClusterNodes.ACCOUNTS);
+      assertThat(Shell.run(followWithTwoGroups("n1")).exits(0).out()).contains("Nothing was changed");
+
+      nodes.stop("n3");
+      DataDirectory.deleteTree(directory.resolve("standby/n3"));
+      assertThat(Shell.run(followWithTwoGroups("n3")).exits(0).out()).contains("has no data");
+      initTickets(nodes.start("n3"));
+      nodes.initAll();
+      var group = Node.get(nodes.system("n1")).groups().get(1);
+      awaitValue(
+          () -> await(group.admin().members()).configuration().voters(),
+          PeerId.setOf("s1", "s2", "s4")::equals);
+    }
+  }
+
+  private Standby open(String node, StoreFiles files, Archive source, Coordination coordination) {
+    var data = directory.resolve("standby").resolve(node);
+    var target = RestoreTarget.of(List.of(data));
+    var options =
+        new Standby.Options(data, node, "", NODES.size(), target, Optional.empty(), Duration.ofDays(7));
+    var environment =
+        new Standby.Environment(files, SystemClock.JDK, Runnable::run, line -> {}, progress -> {});
+    return new Standby(source, coordination, options, environment);
+  }
+
+  private static Job.Next work(Standby node) {
+    var next = node.step();
+    while (next.equals(Job.Next.NOW)) {
+      next = node.step();
+    }
+    return next;
+  }
+
+  private static void awaitArchived(ActorSystem<?> system) throws Exception {
+    var now = Instant.now();
+    var backups = RaftStore.get(system).backups();
+    awaitValue(() -> backups.archive().orElseThrow().newest(), it -> it.filter(now::isBefore).isPresent());
+  }
+
+  @Test
+  @DisplayName(
+      "after the loss of the archive, the one node with the newest state founds the cluster, also"
+          + " its machine group, and the others are refilled")
+  void lostArchive() throws Exception {
+    var source = Archive.at(archive());
+    var coordination = new Coordination(ObjectStore.at(directory.resolve("agreed").toString()));
+    try (var files = new LocalFiles(16 << 20);
+        var systems = new PersistenceSystems(directory)) {
+      var former = systems.start("former", archiving());
+      await(initTickets(former).propose(new Tickets.Draw()));
+      await(Notebook.write(former, "Note|1", "a"));
+      awaitArchived(former);
+      await(RaftStore.get(former).backups().requestBase());
+      awaitUntil(() -> !source.planner().to(RestorePoint.newest()).machines().times().isEmpty());
+      var standby = NODES.stream().map(node -> open(node, files, source, coordination)).toList();
+      standby.forEach(StandbyOverNodesTest::work);
+      standby.forEach(StandbyOverNodesTest::work);
+      await(Notebook.write(former, "Note|1", "b"));
+      awaitArchived(former);
+      PersistenceSystems.stop(former);
+      work(standby.get(1));
+      DataDirectory.deleteTree(Path.of(archive()));
+
+      Runnable pause = () -> standby.forEach(Standby::step);
+      new Promotion(source, coordination, SystemClock.JDK, pause).run(/* isForced= */ true);
+
+      for (var node : standby) {
+        awaitValue(() -> work(node), Job.Next.END::equals);
+        node.close();
+      }
+    }
+
+    try (var nodes = new ClusterNodes(directory.resolve("standby"), "pekko-raft.event-store.groups = 1")) {
+      var tickets = start(nodes);
+      assertThat(await(tickets.propose(new Tickets.Draw())).count()).isEqualTo(2);
+      assertThat(await(Notebook.write(nodes.system("n1"), "Note|1", "c"))).isEqualTo("abc");
+      for (var group : List.of(tickets, Node.get(nodes.system("n1")).groups().get(0))) {
+        awaitUntil(() -> await(group.admin().members()).configuration().voters().size() == 3);
+      }
+    }
+  }
+}
