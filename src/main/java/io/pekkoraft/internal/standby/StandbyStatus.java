@@ -12,9 +12,11 @@ import java.util.Optional;
  * The state of a standby, as {@code pekko-raft backup standby} prints it. The names of the
  * components are those of its JSON.
  *
+ * @param isFrozen whether a promotion has begun. The nodes then apply no further segment
  * @param nodes those that have reported, in the order of their names
  */
-public record StandbyStatus(boolean isPromoted, int expectedNodes, List<Node> nodes) {
+public record StandbyStatus(
+    boolean isPromoted, boolean isFrozen, int expectedNodes, List<Node> nodes) {
   private static final String SILENT = "silent";
 
   /**
@@ -57,6 +59,7 @@ public record StandbyStatus(boolean isPromoted, int expectedNodes, List<Node> no
     var plan = coordination.requirePlan();
     return new StandbyStatus(
         coordination.decision().isPresent(),
+        coordination.isFrozen(),
         plan.nodes(),
         coordination.reports(plan).stream().map(it -> Node.of(it, now)).toList());
   }
@@ -64,6 +67,11 @@ public record StandbyStatus(boolean isPromoted, int expectedNodes, List<Node> no
   /** What a monitor should report, as sentences. */
   public List<String> problems(Optional<Duration> maxLag) {
     var problems = new ArrayList<String>();
+    if (isFrozen && !isPromoted) {
+      problems.add(
+          "A promotion has begun, but not ended. Repeat it, or give it up: delete the object"
+              + " standby/frozen, and run `pekko-raft ctl open --force` on the former cluster.");
+    }
     if (nodes.size() < expectedNodes) {
       problems.add("Only " + nodes.size() + " of " + expectedNodes + " nodes have reported.");
     }

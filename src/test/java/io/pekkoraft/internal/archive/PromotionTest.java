@@ -153,6 +153,10 @@ class PromotionTest extends StandbyFixture {
     work();
     work();
     assertThat(isDecided).isTrue();
+    assertThat(standby().problems(Optional.empty()))
+        .singleElement()
+        .asString()
+        .contains("not ended");
 
     assertThat(delayed.toFile().renameTo(decision.toFile())).isTrue();
     work();

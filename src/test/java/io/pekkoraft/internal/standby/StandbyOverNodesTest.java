@@ -1,58 +1,60 @@
 package io.pekkoraft.internal.standby;
 
-import io.pekkoraft.internal.archive.Archive;
-import java.time.Duration;
-import java.time.Instant;
-import io.pekkoraft.internal.common.util.Job;
-import io.pekkoraft.internal.eventstore.rocksdb.LocalFiles;
-import io.pekkoraft.Notebook;
-import io.pekkoraft.internal.objectstore.ObjectStore;
-import java.util.Optional;
-import io.pekkoraft.PersistenceSystems;
-import io.pekkoraft.store.javadsl.RaftStore;
-import io.pekkoraft.internal.archive.RestorePoint;
-import io.pekkoraft.admin.backup.RestoreTarget;
-import io.pekkoraft.internal.eventstore.rocksdb.StoreFiles;
-import io.pekkoraft.internal.common.util.SystemClock;
+import static io.pekkoraft.Futures.await;
 import static io.pekkoraft.Futures.awaitUntil;
+import static io.pekkoraft.Futures.awaitValue;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import org.apache.pekko.actor.typed.ActorSystem;
-import org.junit.jupiter.api.AfterEach;
-import java.util.ArrayList;
+import com.typesafe.config.ConfigFactory;
 import io.pekkoraft.ChildJvm;
 import io.pekkoraft.ClusterNodes;
-import io.pekkoraft.cluster.javadsl.ClusterRaft;
-import com.typesafe.config.ConfigFactory;
-import io.pekkoraft.internal.common.files.DataDirectory;
-import org.junit.jupiter.api.DisplayName;
-import java.util.concurrent.ExecutorService;
-import java.util.concurrent.Executors;
-import java.nio.file.Files;
 import io.pekkoraft.FourEventLoops;
 import io.pekkoraft.FullTier;
-import java.io.IOException;
-import java.util.List;
-import java.nio.file.Path;
+import io.pekkoraft.Notebook;
 import io.pekkoraft.PeerId;
-import org.apache.pekko.persistence.query.PersistenceQuery;
-import io.pekkoraft.javadsl.RaftGroup;
-import io.pekkoraft.admin.management.RaftManagement;
-import io.pekkoraft.persistence.javadsl.RaftReadJournal;
-import io.pekkoraft.javadsl.RaftSettings;
-import org.apache.pekko.stream.javadsl.Sink;
-import java.util.stream.Stream;
-import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.api.Test;
+import io.pekkoraft.PersistenceSystems;
 import io.pekkoraft.Tickets;
-import static org.assertj.core.api.Assertions.assertThat;
-import static io.pekkoraft.Futures.await;
-import static io.pekkoraft.Futures.awaitValue;
-import java.lang.ProcessBuilder.Redirect;
+import io.pekkoraft.admin.backup.RestoreTarget;
+import io.pekkoraft.admin.management.RaftManagement;
+import io.pekkoraft.cluster.javadsl.ClusterRaft;
+import io.pekkoraft.internal.archive.Archive;
+import io.pekkoraft.internal.archive.RestorePoint;
+import io.pekkoraft.internal.common.files.DataDirectory;
+import io.pekkoraft.internal.common.util.Job;
+import io.pekkoraft.internal.common.util.SystemClock;
+import io.pekkoraft.internal.eventstore.rocksdb.LocalFiles;
+import io.pekkoraft.internal.eventstore.rocksdb.StoreFiles;
 import io.pekkoraft.internal.node.Node;
-import io.pekkoraft.tool.cli.Shell;
+import io.pekkoraft.internal.objectstore.ObjectStore;
+import io.pekkoraft.javadsl.RaftGroup;
+import io.pekkoraft.javadsl.RaftSettings;
+import io.pekkoraft.persistence.javadsl.RaftReadJournal;
+import io.pekkoraft.store.javadsl.Backups;
+import io.pekkoraft.store.javadsl.RaftStore;
 import io.pekkoraft.tool.cli.Main;
+import io.pekkoraft.tool.cli.Shell;
+import java.io.IOException;
+import java.lang.ProcessBuilder.Redirect;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.stream.Stream;
+import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.persistence.query.EventEnvelope;
 import org.apache.pekko.persistence.query.Offset;
+import org.apache.pekko.persistence.query.PersistenceQuery;
+import org.apache.pekko.stream.javadsl.Sink;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 
 /**
  * The commands of a standby, between two real clusters. One node of the standby is a process of its
@@ -93,10 +95,12 @@ class StandbyOverNodesTest {
   }
 
   private Process startProcess(String[] arguments) throws IOException {
-    var command = ChildJvm.command("-cp", System.getProperty("java.class.path"), Main.class.getName());
+    var command =
+        ChildJvm.command("-cp", System.getProperty("java.class.path"), Main.class.getName());
     command.addAll(List.of(arguments));
     var output = Redirect.appendTo(directory.resolve("output").toFile());
-    processes.add(new ProcessBuilder(command).redirectErrorStream(true).redirectOutput(output).start());
+    processes.add(
+        new ProcessBuilder(command).redirectErrorStream(true).redirectOutput(output).start());
     return processes.get(processes.size() - 1);
   }
 
@@ -116,13 +120,15 @@ class StandbyOverNodesTest {
     var queries =
         PersistenceQuery.get(system)
             .getReadJournalFor(RaftReadJournal.class, RaftReadJournal.Identifier());
-    return await(queries.currentAllEvents(offset).map(EventEnvelope::offset).runWith(Sink.seq(), system));
+    return await(
+        queries.currentAllEvents(offset).map(EventEnvelope::offset).runWith(Sink.seq(), system));
   }
 
   @Test
   @DisplayName(
       "a standby with another number of groups survives a kill, and takes over each acknowledged"
-          + " write; an emptied disk then joins as a new node")
+          + " write; an emptied disk then joins as a new node, and a disk of another restore is"
+          + " refused")
   void promotion() throws Exception {
     var killed = startProcess(followWithTwoGroups("n1"));
     var others =
@@ -135,26 +141,33 @@ class StandbyOverNodesTest {
       var tickets = start(former);
       var system = former.system("n1");
       former.depositInEachAccount("n1", 1);
-      var status = Shell.untilSuccess(() -> Shell.run("backup", "standby", archive(), "--max-lag", "5m"));
+      var status =
+          Shell.untilSuccess(() -> Shell.run("backup", "standby", archive(), "--max-lag", "5m"));
       assertThat(status.out()).containsPattern("n2 +zone-n2 +following +0,1 ");
+      assertThat(Shell.run("backup", "standby", archive(), "--json").exits(0).out())
+          .contains("\"expectedNodes\" : 3", "\"lagSeconds\"");
       killed.destroyForcibly().waitFor();
       var resumed = startProcess(followWithTwoGroups("n1"));
       former.depositInEachAccount("n2", 2);
       last = await(tickets.propose(new Tickets.Draw()));
       offsets = offsetsAfter(Offset.noOffset(), system);
-      assertThat(Shell.run("backup", "promote", archive()).exits(1).err()).contains("no final segment");
+      assertThat(Shell.run("backup", "promote", archive()).exits(1).err())
+          .contains("no final segment");
 
       var port = await(RaftManagement.bind(system, "127.0.0.1", 0)).localAddress().getPort();
       Shell.untilSuccess(() -> Shell.run("ctl", "-e", "http://127.0.0.1:" + port, "close"));
       assertThat(Shell.run("backup", "promote", archive()).exits(0).out())
           .contains("2 event groups on 3 nodes", "No acknowledged write is lost");
-      assertThat(await(resumed.onExit()).exitValue()).as(Files.readString(directory.resolve("output"))).isZero();
+      assertThat(await(resumed.onExit()).exitValue())
+          .as(Files.readString(directory.resolve("output")))
+          .isZero();
     }
     for (var other : others) {
       assertThat(other.get().exits(0).out()).contains("The standby is promoted");
     }
 
-    try (var nodes = new ClusterNodes(directory.resolve("standby"), "pekko-raft.event-store.groups = 2")) {
+    try (var nodes =
+        new ClusterNodes(directory.resolve("standby"), "pekko-raft.event-store.groups = 2")) {
       var ticket = await(start(nodes).propose(new Tickets.Draw()));
       assertThat(ticket.count()).isEqualTo(last.count() + 1);
       ticket.assertSupersedes(last);
@@ -162,7 +175,8 @@ class StandbyOverNodesTest {
       nodes.depositInEachAccount("n3", 3);
       assertThat(offsetsAfter(offsets.get(offsets.size() - 1), nodes.system("n1")))
           .hasSize(ClusterNodes.ACCOUNTS);
-      assertThat(Shell.run(followWithTwoGroups("n1")).exits(0).out()).contains("Nothing was changed");
+      assertThat(Shell.run(followWithTwoGroups("n1")).exits(0).out())
+          .contains("Nothing was changed");
 
       nodes.stop("n3");
       DataDirectory.deleteTree(directory.resolve("standby/n3"));
@@ -173,14 +187,33 @@ class StandbyOverNodesTest {
       awaitValue(
           () -> await(group.admin().members()).configuration().voters(),
           PeerId.setOf("s1", "s2", "s4")::equals);
+
+      var other = NODES.stream().map(directory.resolve("other")::resolve).toList();
+      Backups.restoreArchive(
+          archive(), Optional.empty(), RestoreTarget.of(other).withGroups(2), it -> {});
+      nodes.start("n4", other.get(0));
+      assertThatThrownBy(() -> await(nodes.init("n4")))
+          .hasMessageContaining("two separate clusters");
     }
+  }
+
+  @Test
+  @DisplayName("options that contradict each other are refused, and nothing is created")
+  void usage() {
+    assertThat(Shell.run(follow("n1")).exits(2).err()).contains("--nodes and --node");
+    assertThat(Shell.run(follow("n1", "--nodes", "3", "--offset", "1")).exits(2).err())
+        .contains("--follow can't");
+    Shell.run(follow("n1", "--nodes", "3", "--erase-within", "0s")).exits(2);
+    assertThat(Shell.run("backup", "promote", archive()).exits(1).err()).contains("has no standby");
+    assertThat(directory).isEmptyDirectory();
   }
 
   private Standby open(String node, StoreFiles files, Archive source, Coordination coordination) {
     var data = directory.resolve("standby").resolve(node);
     var target = RestoreTarget.of(List.of(data));
     var options =
-        new Standby.Options(data, node, "", NODES.size(), target, Optional.empty(), Duration.ofDays(7));
+        new Standby.Options(
+            data, node, "", NODES.size(), target, Optional.empty(), Duration.ofDays(7));
     var environment =
         new Standby.Environment(files, SystemClock.JDK, Runnable::run, line -> {}, progress -> {});
     return new Standby(source, coordination, options, environment);
@@ -197,7 +230,8 @@ class StandbyOverNodesTest {
   private static void awaitArchived(ActorSystem<?> system) throws Exception {
     var now = Instant.now();
     var backups = RaftStore.get(system).backups();
-    awaitValue(() -> backups.archive().orElseThrow().newest(), it -> it.filter(now::isBefore).isPresent());
+    awaitValue(
+        () -> backups.archive().orElseThrow().newest(), it -> it.filter(now::isBefore).isPresent());
   }
 
   @Test
@@ -233,7 +267,8 @@ class StandbyOverNodesTest {
       }
     }
 
-    try (var nodes = new ClusterNodes(directory.resolve("standby"), "pekko-raft.event-store.groups = 1")) {
+    try (var nodes =
+        new ClusterNodes(directory.resolve("standby"), "pekko-raft.event-store.groups = 1")) {
       var tickets = start(nodes);
       assertThat(await(tickets.propose(new Tickets.Draw())).count()).isEqualTo(2);
       assertThat(await(Notebook.write(nodes.system("n1"), "Note|1", "c"))).isEqualTo("abc");

@@ -105,8 +105,9 @@ public final class DataDirectory {
       throw error.apply(
           "A restore into ["
               + directory
-              + "] is running or was interrupted. Wait for it, or empty all its data directories"
-              + " and repeat it.");
+              + "] is running or was interrupted. Wait for it, or repeat its command. That of a"
+              + " standby ends after `pekko-raft backup promote`. If the command refuses the"
+              + " directory, empty all its data directories first.");
     }
   }
 
