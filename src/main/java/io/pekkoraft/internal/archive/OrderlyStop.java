@@ -204,7 +204,7 @@ public final class OrderlyStop {
   private void awaitFinalSegment(Duration limit) {
     progress = ClosingNodes.Progress.WAITING;
     var result = startAttempt(/* isShutdown= */ true);
-    released.thenRun(() -> result.complete(Done.done()));
+    released.runAfterEither(system.getWhenTerminated(), () -> result.complete(Done.done()));
     SystemClock.of(system)
         .orTimeout(result, limit)
         .whenComplete(
@@ -219,8 +219,16 @@ public final class OrderlyStop {
             });
   }
 
-  /** The reply to a request for the archiver. */
-  private record ArchiveReply(Optional<ClosingNodes.Archived> archived) {}
+  /**
+   * The reply to a request for the archiver. An upload may take minutes, in which a lost reply
+   * would go unnoticed. So the node answers early, and the request is repeated under the same id.
+   */
+  private record ArchiveReply(boolean isUploading, Optional<ClosingNodes.Archived> archived) {
+    static final ArchiveReply NOT_HERE = new ArchiveReply(false, Optional.empty());
+    static final ArchiveReply UPLOADING = new ArchiveReply(true, Optional.empty());
+  }
+
+  private record Upload(String id, CompletableFuture<ArchiveReply> reply) {}
 
   private final class Nodes implements ClosingNodes {
     private final TypedService<Empty, Report> surveys =
@@ -230,10 +238,12 @@ public final class OrderlyStop {
         serve("close", Stop.class, Report.class, this::onClose);
     private final TypedService<Empty, Integer[]> drains =
         serve("drained", Empty.class, Integer[].class, it -> drainedGroups());
-    private final TypedService<Empty, ArchiveReply> archives =
-        serve("archive", Empty.class, ArchiveReply.class, it -> onArchive());
+    private final TypedService<String, ArchiveReply> archives =
+        serve("archive", String.class, ArchiveReply.class, this::onArchive);
     private final TypedService<Empty, Report> ends =
         serve("end", Empty.class, Report.class, it -> onEnd());
+
+    private volatile Optional<Upload> lastUpload = Optional.empty();
 
     private <Q, R> TypedService<Q, R> serve(
         String name, Class<Q> request, Class<R> reply, Function<Q, CompletionStage<R>> handler) {
@@ -277,8 +287,23 @@ public final class OrderlyStop {
           .thenApply(all -> all.stream().flatMap(it -> it).toArray(Integer[]::new));
     }
 
-    private CompletionStage<ArchiveReply> onArchive() {
-      var notHere = CompletableFuture.completedStage(new ArchiveReply(Optional.empty()));
+    private CompletionStage<ArchiveReply> onArchive(String id) {
+      var upload =
+          lastUpload
+              .filter(it -> it.id().equals(id))
+              .orElseGet(() -> new Upload(id, uploadIfArchiver().toCompletableFuture()));
+      lastUpload = Optional.of(upload);
+      return SystemClock.of(system)
+          .orTimeout(upload.reply().copy(), TIMEOUT.dividedBy(2))
+          .exceptionallyCompose(
+              failure ->
+                  upload.reply().isDone()
+                      ? upload.reply()
+                      : CompletableFuture.completedStage(ArchiveReply.UPLOADING));
+    }
+
+    private CompletionStage<ArchiveReply> uploadIfArchiver() {
+      var notHere = CompletableFuture.completedStage(ArchiveReply.NOT_HERE);
       if (!writers.of(0).isLeading()) {
         return notHere;
       }
@@ -299,7 +324,7 @@ public final class OrderlyStop {
       }
       var segment = all.catalog().segmentId();
       return new ArchiveReply(
-          Optional.of(new Archived(segment.segment(), segment.object(), all.machines())));
+          false, Optional.of(new Archived(segment.segment(), segment.object(), all.machines())));
     }
 
     private CompletionStage<Report> onEnd() {
@@ -365,8 +390,22 @@ public final class OrderlyStop {
 
     @Override
     public CompletableFuture<Optional<Archived>> archiveAll(List<Report> some) {
-      return ask(some, archives, new Empty(), ARCHIVE_TIMEOUT)
-          .thenApply(all -> all.stream().flatMap(it -> it.archived().stream()).findFirst());
+      var deadline = SystemClock.of(system).nanoTime() + ARCHIVE_TIMEOUT.toNanos();
+      return awaitUpload(some, UUID.randomUUID().toString(), deadline);
+    }
+
+    private CompletableFuture<Optional<Archived>> awaitUpload(
+        List<Report> some, String id, long deadlineNanos) {
+      if (SystemClock.of(system).nanoTime() - deadlineNanos > 0) {
+        return CompletableFuture.failedFuture(new TimeoutException());
+      }
+      return ask(some, archives, id, TIMEOUT)
+          .thenCompose(
+              all ->
+                  all.stream().anyMatch(ArchiveReply::isUploading)
+                      ? awaitUpload(some, id, deadlineNanos)
+                      : CompletableFuture.completedFuture(
+                          all.stream().flatMap(it -> it.archived().stream()).findFirst()));
     }
 
     private <Q, R> CompletableFuture<List<R>> ask(
