@@ -1,4 +1,4 @@
-package io.pekkoraft.internal.status;
+package io.pekkoraft.internal.common.files;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -11,7 +11,7 @@ import org.junit.jupiter.api.condition.DisabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
-class DiskUsageTest {
+class DirectorySizeTest {
   @Test
   @DisabledOnOs(value = OS.WINDOWS, disabledReason = "Java can't tell hard links apart there")
   @DisplayName("a checkpoint does not double the size of the data")
@@ -21,6 +21,6 @@ class DiskUsageTest {
     Files.createLink(checkpoint.resolve("1.sst"), table);
     Files.write(checkpoint.resolve("MANIFEST-1"), new byte[10]);
 
-    assertThat(DiskUsage.sizeOf(directory.toFile())).isEqualTo(110);
+    assertThat(DirectorySize.of(directory.toFile())).isEqualTo(110);
   }
 }
