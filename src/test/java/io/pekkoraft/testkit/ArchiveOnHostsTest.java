@@ -29,6 +29,6 @@ class ArchiveOnHostsTest {
   @FullTier
   @DisplayName("under random faults each shown time restores exactly, and the seed replays the run")
   void replays() {
-    assertThat(ArchiveStories.chaos(2).hash()).isEqualTo(ArchiveStories.chaos(2).hash());
+    assertThat(ArchiveStories.chaos(1, 3).hash()).isEqualTo(ArchiveStories.chaos(1, 3).hash());
   }
 }

@@ -8,16 +8,20 @@ import io.pekkoraft.internal.common.clock.ClusterClock;
 import io.pekkoraft.internal.common.util.Bytes;
 import io.pekkoraft.internal.eventstore.replica.Mutations;
 import io.pekkoraft.internal.eventstore.replica.StoreView;
+import io.pekkoraft.internal.eventstore.schema.WriterHandover;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableSet;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.stream.Stream;
 
 /**
  * Requires that each time which a node has shown as restorable stays so for the retention, and
@@ -25,9 +29,6 @@ import java.util.TreeSet;
  */
 final class ArchiveOracle {
   private static final Duration POLL_INTERVAL = Duration.ofMillis(200);
-
-  /** The kind of the key with a group's last offset. A restore within a batch sets it itself. */
-  private static final byte LAST_OFFSET = 'l';
 
   private final Hosts hosts;
   private final SimulatedArchive archive;
@@ -95,17 +96,30 @@ final class ArchiveOracle {
       var expected = new HashMap<Bytes, Bytes>();
       for (var index = 0; index < all.size(); index++) {
         var batch = all.get(index);
-        var taken = index < whole ? batch.changes() : batch.changes().through(restored.offset());
+        var taken = index < whole ? batch.changes() : partOf(batch.changes(), restored.offset());
         requireCutAt(time, batch, taken);
         taken.forEach(
             (key, value) -> expected.put(Bytes.wrap(key), Bytes.wrap(value)),
             key -> expected.remove(Bytes.wrap(key)));
       }
-      expected.keySet().removeIf(key -> key.toArray()[0] == LAST_OFFSET);
-      assertThat(contentOf(restored.groups().get(group)).equals(expected))
-          .as("whether group %d is restored to %s with exactly its committed writes", group, time)
-          .isTrue();
+      var actual = contentOf(restored.groups().get(group));
+      var wrongKeys =
+          Stream.concat(actual.keySet().stream(), expected.keySet().stream())
+              .distinct()
+              .filter(key -> !Objects.equals(actual.get(key), expected.get(key)))
+              .map(key -> HexFormat.of().formatHex(key.toArray()));
+      assertThat(wrongKeys)
+          .as("the wrong keys of group %d, restored to %s after batch %d", group, time, whole)
+          .isEmpty();
     }
+  }
+
+  /** The writes of a batch up to an offset. The last of them becomes the group's last offset. */
+  private static Mutations partOf(Mutations batch, long offset) {
+    var part = batch.through(offset);
+    var changes = Mutations.builder().addAll(part);
+    part.stamps().forEach(write -> WriterHandover.putLastOffset(changes, write.last()));
+    return changes.build();
   }
 
   /** A write gets its timestamp before it is committed. */
@@ -127,9 +141,7 @@ final class ArchiveOracle {
         new byte[0],
         new byte[] {-1},
         (key, value) -> {
-          if (key[0] != LAST_OFFSET) {
-            content.put(Bytes.wrap(key), Bytes.wrap(value));
-          }
+          content.put(Bytes.wrap(key), Bytes.wrap(value));
           return true;
         });
     return content;

@@ -80,13 +80,17 @@ public final class ArchiveStories {
 
   /** Faults of the hosts and of the location. An odd seed has one group, and an even one three. */
   static Hosts chaos(long seed) {
-    return run(seed, seed % 2 == 0 ? 3 : 1, ArchiveStories::strikeAtRandom);
+    return chaos(seed, ROUNDS);
   }
 
-  private void strikeAtRandom() {
+  static Hosts chaos(long seed, int rounds) {
+    return run(seed, seed % 2 == 0 ? 3 : 1, it -> it.strikeAtRandom(rounds));
+  }
+
+  private void strikeAtRandom(int rounds) {
     var faults =
         hosts.faults().someOf(Fault.ALL.stream().filter(it -> !it.changesClock()).toList());
-    for (var i = 0; i < ROUNDS; i++) {
+    for (var i = 0; i < rounds; i++) {
       disturbLocation();
       writeFor(hosts.upTo(Duration.ofSeconds(2)));
       var victim = hosts.random().nextInt(3) > 0 ? archiver() : hosts.anyOf(hosts.all());
