@@ -40,11 +40,14 @@ import java.util.function.LongConsumer;
 import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import java.util.zip.CRC32C;
+import java.util.zip.CheckedInputStream;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Reads a backup: the {@link BackupManifest}, its data files, and {@code SHA256SUMS} in the format
- * of {@code sha256sum}. The methods block, and throw a {@link BackupException}.
+ * of {@code sha256sum}. The files of checkpoints have their CRC-32C in the manifest instead. The
+ * methods block, and throw a {@link BackupException}.
  */
 public final class BackupDirectory {
   public static final String CHECKSUMS = "SHA256SUMS";
@@ -91,22 +94,32 @@ public final class BackupDirectory {
       }
       checksums.put(match.group(2), match.group(1));
     }
-    if (checksums.size() > FEW_FILES) {
-      sizes.putAll(store.list(folder));
-    }
-    for (var file : checksums.keySet()) {
-      if (!sizes.containsKey(folder + file)) { // A listing may leave objects out.
-        store.size(folder + file).ifPresent(size -> sizes.put(folder + file, size));
-      }
-    }
+    findSize(MANIFEST);
     try {
       this.manifest = BackupManifest.parse(readAll(BackupManifest.FILE));
     } catch (IllegalArgumentException e) {
       throw damaged("has an invalid " + BackupManifest.FILE + ": " + e.getMessage());
     }
+    for (var group = 0; group < manifest.eventGroups(); group++) {
+      for (var file : manifest.checkpoints().get(group).files()) {
+        checksums.put(
+            BackupManifest.fileOf(group, file), HexFormat.of().toHexDigits(file.checksum()));
+      }
+    }
+    if (checksums.size() > FEW_FILES) {
+      sizes.putAll(store.list(folder));
+    }
+    checksums.keySet().forEach(this::findSize);
     manifest.files().forEach(this::require);
     IntStream.range(0, manifest.eventGroups()).forEach(this::requireSizes);
     this.bytes = dataFiles().stream().mapToLong(file -> sizes.get(require(file))).sum();
+  }
+
+  /** A listing may leave objects out. */
+  private void findSize(String file) {
+    if (!sizes.containsKey(folder + file)) {
+      store.size(folder + file).ifPresent(size -> sizes.put(folder + file, size));
+    }
   }
 
   private void requireSizes(int group) {
@@ -333,12 +346,17 @@ public final class BackupDirectory {
 
     private final String file;
     private final MessageDigest digest = Sha256.newDigest();
+    private final CRC32C crc = new CRC32C();
     private final InputStream in;
 
     OpenFile(String file) {
       var stored = store.open(require(file)).orElseThrow(() -> missing(file));
       this.file = file;
-      this.in = new BufferedInputStream(new DigestInputStream(stored, digest));
+      this.in =
+          new BufferedInputStream(
+              BackupManifest.isOfCheckpoint(file)
+                  ? new CheckedInputStream(stored, crc)
+                  : new DigestInputStream(stored, digest));
     }
 
     <T> T read(Reader<T> reader) {
@@ -351,7 +369,11 @@ public final class BackupDirectory {
 
     /** Call it at the end of the file. */
     void requireMatch() {
-      if (!HexFormat.of().formatHex(digest.digest()).equals(checksums.get(file))) {
+      var found =
+          BackupManifest.isOfCheckpoint(file)
+              ? HexFormat.of().toHexDigits((int) crc.getValue())
+              : HexFormat.of().formatHex(digest.digest());
+      if (!found.equals(checksums.get(file))) {
         throw mismatch(file);
       }
     }

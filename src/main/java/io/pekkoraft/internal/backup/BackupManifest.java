@@ -125,6 +125,11 @@ record BackupManifest(
     return Placement.groupName(group) + "/" + file.name();
   }
 
+  /** Whether the manifest has the checksum of a file, so that {@code SHA256SUMS} needs none. */
+  static boolean isOfCheckpoint(String file) {
+    return file.contains("/") && !file.endsWith("/batches");
+  }
+
   /** The file with the batches after a group's checkpoint, each after its length (4 bytes). */
   static String batchesOf(int group) {
     return Placement.groupName(group) + "/batches";

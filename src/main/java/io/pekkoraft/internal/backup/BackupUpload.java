@@ -35,14 +35,18 @@ public final class BackupUpload implements AutoCloseable {
   }
 
   public void append(String file, Bytes chunk) {
-    digest.update(chunk.array(), chunk.offset(), chunk.size());
+    if (!BackupManifest.isOfCheckpoint(file)) {
+      digest.update(chunk.array(), chunk.offset(), chunk.size());
+    }
     uploadOf(file).append(chunk);
   }
 
   public void endFile(String file) {
     uploadOf(file).complete();
     close();
-    checksums.append(HexFormat.of().formatHex(digest.digest()) + "  " + file + "\n");
+    if (!BackupManifest.isOfCheckpoint(file)) {
+      checksums.append(HexFormat.of().formatHex(digest.digest()) + "  " + file + "\n");
+    }
   }
 
   private ObjectStore.Upload uploadOf(String file) {
