@@ -276,15 +276,16 @@ public final class OrderlyStop {
       var groups =
           placement.layout().numbers().stream()
               .filter(group -> gate.refusal().isPresent() && writers.of(group).isLeading())
-              .map(
-                  group ->
-                      writers
-                          .of(group)
-                          .isDrained(placement.layout().firstSliceOf(group))
-                          .thenApply(isDrained -> Stream.of(group).filter(it -> isDrained)))
+              .map(this::groupIfDrained)
               .toList();
       return Stages.all(groups)
-          .thenApply(all -> all.stream().flatMap(it -> it).toArray(Integer[]::new));
+          .thenApply(all -> all.stream().flatMap(Optional::stream).toArray(Integer[]::new));
+    }
+
+    private CompletionStage<Optional<Integer>> groupIfDrained(int group) {
+      var answer = new CompletableFuture<Boolean>();
+      writers.of(group).checkDrained(placement.layout().firstSliceOf(group), answer::complete);
+      return answer.thenApply(isDrained -> isDrained ? Optional.of(group) : Optional.empty());
     }
 
     private CompletionStage<ArchiveReply> onArchive(String id) {

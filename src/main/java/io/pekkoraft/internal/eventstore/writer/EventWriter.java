@@ -4,8 +4,7 @@ import io.pekkoraft.internal.eventstore.EventRequest.Watch;
 import io.pekkoraft.internal.eventstore.Sender;
 import java.time.Duration;
 import java.util.List;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionStage;
+import java.util.function.Consumer;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.jspecify.annotations.Nullable;
 
@@ -57,16 +56,14 @@ public final class EventWriter {
    * writes that any writer has accepted are committed or have failed for good.
    *
    * @param slice any slice of the group
+   * @param callback must not block
    */
-  public CompletionStage<Boolean> isDrained(int slice) {
-    var result = new CompletableFuture<Boolean>();
+  public void checkDrained(int slice, Consumer<Boolean> callback) {
+    var end = Watch.end(slice);
     submit(
         List.of(
             new WriterRequest(
-                Sender.LOCAL,
-                Watch.end(slice),
-                (end, failure) -> result.complete(failure == null))));
-    return result;
+                Sender.LOCAL, end, (read, failure) -> callback.accept(failure == null))));
   }
 
   /** Whether a local peer takes itself for the leader. Does not wake the group. */

@@ -99,7 +99,8 @@ class EventWriterTest {
     var accepted = propose("A|1");
     one.isClosed = true;
     var refused = propose("A|2");
-    var early = one.writer.isDrained(0).toCompletableFuture();
+    var early = new CompletableFuture<Boolean>();
+    one.writer.checkDrained(0, early::complete);
     group.decide();
     assertThat(early).isCompletedWithValue(false);
 
@@ -107,7 +108,8 @@ class EventWriterTest {
     assertThat(accepted).isCompletedWithValue(Done.done());
     assertThat(refused).isCompletedExceptionally();
     assertThat(one.run(new Describe("A|2")).join().highestSequenceNr()).isZero();
-    var late = one.writer.isDrained(0).toCompletableFuture();
+    var late = new CompletableFuture<Boolean>();
+    one.writer.checkDrained(0, late::complete);
     group.settle();
     assertThat(late).isCompletedWithValue(true);
   }
