@@ -39,7 +39,8 @@ final class StandbyMutants {
             "a node finishes although it is beyond the cut",
             CUT,
             Story.PROMOTION,
-            in("StandbyData", "return !goal.includes(written) ||", "return false &&")),
+            in("StandbyData", "return !goal.includes(written) ||", "return false &&"),
+            in("StandbyData", "isFilled() && cut.includes(written)", "isFilled()")),
         mutant(
             "a node applies a segment that it has found after the freeze",
             CUT,

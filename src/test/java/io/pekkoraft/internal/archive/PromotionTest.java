@@ -139,6 +139,7 @@ class PromotionTest extends StandbyFixture {
   void segmentDuringPromotion() {
     var node = start(1);
     var content = writeSegment();
+    work();
     // Between the node's look at the standby, and its search of the archive.
     var isDecided = new AtomicBoolean();
     var decision = directory.resolve("coordination/standby/promotion");
