@@ -65,6 +65,9 @@ public final class BulkShop extends AllDirectives {
   private static final View<Long> STOCK = View.of("stock", Long.class);
   private static final String TAG = "deliveries";
 
+  /** A product without tags, to which a test can write without changing a query or the view. */
+  private static final String UNAUDITED = "unaudited";
+
   private static final int PAGE_EVENTS = 5000;
 
   private static final ObjectMapper JSON = new ObjectMapper();
@@ -141,6 +144,7 @@ public final class BulkShop extends AllDirectives {
                 path(
                     PathMatchers.segment("receive").slash(PathMatchers.integerSegment()),
                     this::receiveAll),
+                path("first-write", () -> onSuccess(receive(UNAUDITED, 1), this::json)),
                 path("view", () -> onSuccess(view(), this::json)),
                 path(
                     PathMatchers.segment("events-after").slash(PathMatchers.longSegment()),
@@ -296,7 +300,7 @@ public final class BulkShop extends AllDirectives {
 
     @Override
     public Set<String> tagsFor(Unit event) {
-      return Set.of(TAG);
+      return persistenceId().entityId().equals(UNAUDITED) ? Set.of() : Set.of(TAG);
     }
   }
 }

@@ -34,6 +34,11 @@ final class Disaster {
     return location("first");
   }
 
+  /** A restored cluster needs an archive of its own. */
+  void archiveElsewhere() {
+    archiveTo(location("second"));
+  }
+
   private String location(String name) {
     return cluster.directory().resolve("data/archive-" + name).toString();
   }
@@ -93,7 +98,7 @@ final class Disaster {
     assertThat(restored).isAfterOrEqualTo(shown);
 
     load.rewindTo(soldBy.floorEntry(restored).getValue());
-    archiveTo(location("second"));
+    archiveElsewhere();
     cluster.start(1, 2, 3);
     load.readProducts(); // Before a new sale could make up for a lost one.
     load.audit();

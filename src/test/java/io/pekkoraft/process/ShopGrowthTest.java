@@ -4,14 +4,12 @@ import static io.pekkoraft.Futures.awaitValue;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import io.pekkoraft.admin.backup.RestoreTarget;
-import io.pekkoraft.store.javadsl.Backups;
+import io.pekkoraft.TestMatrix;
 import io.pekkoraft.store.javadsl.RaftStore;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -31,9 +29,9 @@ import org.junit.jupiter.api.condition.OS;
 import shop.BulkShop;
 
 /**
- * One group grows under a projection and an archive. Then a node loses its disk, the group is
- * split, and the cluster is deleted and restored. The cases are the steps of one story; a missed
- * limit of memory or time fails only its own case. The long run is {@code -Dprocess.gigabytes=5
+ * One group grows under a projection and an archive. Then a node loses its disk, and a standby with
+ * two groups replaces the cluster. The cases are the steps of one story; a missed limit of memory
+ * or time fails only its own case. The long run is {@code -Dprocess.gigabytes=5
  * -Dprocess.assert-times=true}; see {@link StoreSize}.
  *
  * <p>The nodes have only the first-tier compiler, so their code is as fast at the first million as
@@ -64,6 +62,7 @@ class ShopGrowthTest {
   private ShopCluster cluster;
   private Deliveries deliveries;
   private Disaster archive;
+  private StandbyNodes standby;
   private Effort atLastStep;
 
   @BeforeAll
@@ -80,7 +79,7 @@ class ShopGrowthTest {
 
     cluster.set("shop.note-bytes = " + SIZE.noteBytes());
     cluster.set("pekko.cluster.sharding.rebalance-interval = 1h"); // A rebalance drops requests.
-    cluster.set("pekko-raft { archive.interval = 1s }");
+    cluster.set("pekko-raft.archive.interval = 1s");
     if (SIZE.isLarge()) {
       configureForLargeStore();
     } else {
@@ -117,6 +116,7 @@ class ShopGrowthTest {
 
   @AfterAll
   void stop() {
+    Optional.ofNullable(standby).ifPresent(StandbyNodes::close);
     cluster.close();
     deliveries.close();
   }
@@ -307,49 +307,72 @@ class ShopGrowthTest {
   }
 
   @Test
+  @Order(6)
+  @DisplayName("a standby with two groups catches up while writes go on")
+  void follow() throws Exception {
+    startLightLoad();
+    standby = new StandbyNodes(cluster, archive.location(), /* groups= */ 2);
+    deliveries.await(standby::progress, StandbyNodes.CAUGHT_UP::equals);
+    endStep("loading of the standby");
+    writeAndAudit();
+  }
+
+  @Test
   @Order(7)
-  @DisplayName(
-      "a deleted cluster is restored from its archive with the same events, stocks and view")
-  void restore() throws Exception {
-    deliveries.stop();
-    var end = Instant.now();
+  @DisplayName("after an orderly stop, the promoted standby has the same events, stocks and view")
+  void promote() throws Exception {
     var events = deliveries.auditEvents(cluster.node(1));
     endStep("audit of all events");
-    deliveries.await(archive::shown, end::isBefore);
-    cluster.report("the archive: %s", archive.status());
-    var nodes = cluster.nodes(1, 2, 3);
-    cluster.kill(1, 2, 3);
-    nodes.forEach(ShopNode::wipe);
-    endStep("deletion of the cluster");
-
-    var target = RestoreTarget.of(nodes.stream().map(ShopNode::dataDir).toList());
-    Backups.restoreArchive(
-        archive.location(),
-        Optional.empty(),
-        target,
-        progress -> cluster.reportProgress("%.0f %% are restored", 100 * progress.fraction()));
-    endStep("restore");
-    cluster.set("pekko-raft.archive.location = off");
     if (SIZE.isLarge()) {
-      cluster.set("pekko-raft.downing.lease = 10s"); // A new Pekko Cluster waits for three leases.
+      stopAll();
+      startAllAndWrite();
+      endStep("restart of all nodes");
     }
-    cluster.start(1, 2, 3);
-    endStep("start of the restored cluster");
+
+    stopAll();
+    standby.promote();
+    cluster.report("the standby is promoted after %s", Effort.since(atLastStep));
+    for (var node : cluster.nodes(1, 2, 3)) {
+      Files.move(node.dataDir(), node.dataDir().resolveSibling("former-" + node));
+      Files.move(standby.directoryOf(node), node.dataDir());
+      node.addJvmOption("-D" + TestMatrix.GROUPS + "=2");
+    }
+    archive.archiveElsewhere();
+    startAllAndWrite();
+    endStep("promotion, and start of all nodes");
 
     deliveries.audit();
     assertThat(deliveries.auditEvents(cluster.node(1)))
         .as("the hash of all events")
         .isEqualTo(events);
-    for (var node : nodes) {
+    for (var node : cluster.nodes(1, 2, 3)) {
       var handled = cluster.poll(() -> node.get("/handled"), ShopNode.Response::isOk);
-      assertThat(handled.body()).as("the events that the restored view lacked").isEqualTo("0");
+      assertThat(handled.body()).as("the events that the promoted view lacked").isEqualTo("0");
     }
     endStep("audit of stocks, view and all events");
+
+    startLightLoad();
+    writeAndAudit();
+  }
+
+  private void stopAll() {
+    cluster.signal("TERM", 1, 2, 3);
+    cluster.nodes(1, 2, 3).forEach(ShopNode::awaitExit);
+    cluster.report("all nodes have stopped after %s", Effort.since(atLastStep));
+  }
+
+  private void startAllAndWrite() throws Exception {
+    for (var node : cluster.nodes(1, 2, 3)) {
+      node.launch();
+    }
+    cluster.poll(() -> cluster.node(1).post("/first-write", ""), ShopNode.Response::isOk);
+    cluster.report("the first write is acknowledged after %s", Effort.since(atLastStep));
+    cluster.start(1, 2, 3);
   }
 
   @Test
   @Order(8)
-  @DisplayName("a pass of the scrub finds the restored replicas sound")
+  @DisplayName("a pass of the scrub finds the promoted replicas sound")
   void scrub() throws Exception {
     var node = cluster.node(1);
     deliveries.await(

@@ -10,24 +10,28 @@ import java.time.Duration;
 record StoreSize(long events, int noteBytes) {
   private static final int SMALL_NOTE_BYTES = 104;
 
-  /** A larger payload would be stored in pieces. */
-  private static final int LARGE_NOTE_BYTES = 30_000;
+  /** At least so much of the disk an event takes besides its note. */
+  private static final int KEY_BYTES = 70;
 
-  /** {@code -Dprocess.gigabytes} of large events, or else {@code -Dprocess.events} small ones. */
+  /**
+   * {@code -Dprocess.gigabytes} on each node in events of {@code -Dprocess.event-bytes}, or else
+   * {@code -Dprocess.events} small ones.
+   */
   static StoreSize requested() {
     var gigabytes = Double.parseDouble(System.getProperty("process.gigabytes", "0"));
+    int noteBytes = Integer.getInteger("process.event-bytes", 500);
     return gigabytes > 0
-        ? new StoreSize((long) Math.ceil(gigabytes * 1e9 / LARGE_NOTE_BYTES), LARGE_NOTE_BYTES)
+        ? new StoreSize((long) Math.ceil(gigabytes * 1e9 / (noteBytes + KEY_BYTES)), noteBytes)
         : new StoreSize(Long.getLong("process.events", 20_000), SMALL_NOTE_BYTES);
   }
 
-  /** Of all notes, and so the least that a replica takes on its disk. */
+  /** The least that a replica takes on its disk. */
   long bytes() {
-    return events * noteBytes;
+    return events * (noteBytes + KEY_BYTES);
   }
 
   boolean hasLargeEvents() {
-    return noteBytes == LARGE_NOTE_BYTES;
+    return noteBytes >= 10_000;
   }
 
   /** A smaller store does not outgrow the log with default settings. */
@@ -49,11 +53,10 @@ record StoreSize(long events, int noteBytes) {
   }
 
   /**
-   * A refill has up to two copies on each of three nodes. The archive takes up to three more, and
-   * logs and compactions two. An event has about 200 bytes besides its note, and the nodes keep a
-   * reserve.
+   * The cluster and its standby have three copies each, and the standby needs up to three more
+   * while it divides the group. The archive takes up to three, and the nodes keep a reserve.
    */
   long neededDiskBytes() {
-    return 11 * events * (noteBytes + 200) + (2L << 30);
+    return 12 * bytes() + (2L << 30);
   }
 }

@@ -1,0 +1,64 @@
+package io.pekkoraft.process;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.pekkoraft.tool.cli.Main;
+import io.pekkoraft.tool.cli.Shell;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+
+/** A process of {@code backup restore --follow} for each of the first three nodes of a cluster. */
+final class StandbyNodes implements AutoCloseable {
+  static final String CAUGHT_UP = "caught up";
+
+  private final ShopCluster cluster;
+  private final String archive;
+  private final List<Process> processes = new ArrayList<>();
+
+  StandbyNodes(ShopCluster cluster, String archive, int groups) throws IOException {
+    this.cluster = cluster;
+    this.archive = archive;
+    for (var node : cluster.nodes(1, 2, 3)) {
+      var command = Jvm.command(List.of("-XX:TieredStopAtLevel=4"), List.of(), Main.class);
+      command.addAll(List.of("backup", "restore", archive, directoryOf(node).toString()));
+      command.addAll(List.of("--follow", "--nodes=3", "--node=" + node, "--groups=" + groups));
+      processes.add(
+          new ProcessBuilder(command)
+              .redirectErrorStream(true)
+              .redirectOutput(cluster.directory().resolve("standby-" + node + ".log").toFile())
+              .start());
+    }
+  }
+
+  Path directoryOf(ShopNode node) {
+    return node.dataDir().resolveSibling("standby-" + node);
+  }
+
+  /** {@link #CAUGHT_UP}, or a text that changes while the nodes load. */
+  String progress() {
+    assertThat(processes).as("the processes of the standby").allMatch(Process::isAlive);
+    if (Shell.run("backup", "standby", archive, "--max-lag=15s").exitCode() == 0) {
+      return CAUGHT_UP;
+    }
+    return cluster.nodes(1, 2, 3).stream()
+            .map(node -> Footprint.sizeOf(directoryOf(node).toFile()) / 1000)
+            .toList()
+        + " kB";
+  }
+
+  /** Returns when all directories are finished. */
+  void promote() {
+    Shell.run("backup", "promote", archive).exits(0);
+    for (var process : processes) {
+      assertThat(process.onExit().orTimeout(4, TimeUnit.MINUTES).join().exitValue()).isZero();
+    }
+  }
+
+  @Override
+  public void close() {
+    processes.forEach(process -> process.destroyForcibly().onExit().join());
+  }
+}
