@@ -83,7 +83,7 @@ final class CopyMutants {
             Story.COPIES,
             edit(
                 "internal/eventstore/transfer/CheckpointLeases.java",
-                "replica.deleteCheckpoint(checkpoint.id());",
-                "")));
+                "clock.nanoTime() - expiryNanos.get(handle) > 0",
+                "false")));
   }
 }

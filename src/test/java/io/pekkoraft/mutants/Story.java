@@ -144,6 +144,7 @@ enum Story implements LongFunction<String> {
   ERASED_CHECKPOINTS(1, UpkeepStories::checkpoints),
   OPEN_VIEW(1, UpkeepStories::openView),
   ABANDONED_COPY(1, UpkeepStories::abandonedCopy),
+  LATE_COPY(1, UpkeepStories::lateCopy),
   MOVED_REPLICA(1, UpkeepStories::movedReplica),
   REQUEST_AND_COPY(1, UpkeepStories::requestAndCopy),
   LONG_PAUSE(2, LedgerStories::longPause),

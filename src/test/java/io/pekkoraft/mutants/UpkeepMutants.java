@@ -100,7 +100,12 @@ final class UpkeepMutants {
             "an erasure leaves an unfinished copy",
             DEADLINE,
             Story.ABANDONED_COPY,
-            edit(REPLICA_PASS, "peer.replica().copiedBytes()", "0L")),
+            edit(REPLICA_PASS, "node.schedule().isStalled(lastCopyProgress, node.now())", "false")),
+        mutant(
+            "an erasure leaves a copy that has no bytes yet",
+            DEADLINE,
+            Story.LATE_COPY,
+            edit(REPLICA_PASS, "peer.replica().discardCopy(); erasure =", "erasure =")),
         mutant(
             "an erasure leaves the outvoted files",
             DEADLINE,

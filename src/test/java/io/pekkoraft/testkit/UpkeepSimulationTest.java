@@ -55,6 +55,12 @@ class UpkeepSimulationTest {
   }
 
   @Test
+  @DisplayName("an erasure ends an unfinished copy whose first bytes are still under way")
+  void lateCopy() {
+    UpkeepStories.lateCopy(1);
+  }
+
+  @Test
   @DisplayName("a node that gets a copy after a requested erasure erases again before it confirms")
   void requestAndCopy() {
     UpkeepStories.requestAndCopy(1);

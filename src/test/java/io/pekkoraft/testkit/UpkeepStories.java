@@ -1,4 +1,8 @@
 package io.pekkoraft.testkit;
+import static org.assertj.core.api.Assertions.catchThrowable;
+import java.util.LinkedHashMap;
+import io.pekkoraft.internal.common.util.Bytes;
+import io.pekkoraft.internal.eventstore.rocksdb.StoredFile;
 
 import static io.pekkoraft.testkit.UpkeepLoad.ERASE_WITHIN;
 import static io.pekkoraft.testkit.UpkeepLoad.SCRUB_INTERVAL;
@@ -213,6 +217,36 @@ public final class UpkeepStories {
           assertThat(load.oracle.placesWith(secret.text(), receiver))
               .anyMatch(it -> it.contains("/copy/"));
           load.delete(secret);
+          load.oracle.runPastDeadline();
+        });
+  }
+
+  /** A copy has had no bytes when the pass begins, and gets them after its end. */
+  public static void lateCopy(long seed) {
+    UpkeepLoad.run(
+        seed,
+        3,
+        load -> {
+          var source = load.hosts.host(1);
+          var receiver = load.hosts.host(2);
+          var secret = load.writeToTables();
+          var checkpoint = load.read(source, it -> it.createCheckpoint(Purpose.COPY));
+          var copy = load.read(receiver, it -> it.beginCopy(checkpoint));
+          var underway = new LinkedHashMap<StoredFile, Bytes>();
+          for (var file : checkpoint.files()) {
+            underway.put(
+                file,
+                load.read(
+                    source, it -> it.readCheckpoint(checkpoint.id(), file.name(), 0, 1 << 20)));
+          }
+
+          load.delete(secret);
+          load.hosts.runFor(ERASE_WITHIN.multipliedBy(7).dividedBy(10));
+          underway.forEach(
+              (file, content) ->
+                  load.change(
+                      receiver, it -> catchThrowable(() -> copy.receive(file).append(content))));
+
           load.oracle.runPastDeadline();
         });
   }

@@ -75,7 +75,7 @@ public final class NewStore implements AutoCloseable {
   }
 
   private ReplicaView view() {
-    return new ReplicaView(engine(), 0, failure -> {});
+    return new ReplicaView(engine(), 0, failure -> failure);
   }
 
   /**

@@ -316,13 +316,16 @@ public final class Replica implements ReplicaStore {
         generation.database.engine(),
         generation.number,
         cause -> {
+          if (generation.isRetired()) {
+            return new StoreException(
+                "Replica "
+                    + name()
+                    + " has moved to another node, or was replaced by a copy, while it was read."
+                    + " Try again.");
+          }
           // A failed read loses no write, so the database stays open, unless its files are wrong.
-          if (!generation.isRetired()) {
-            source.fail(cause);
-          }
-          if (!generation.isRetired() && cause.isDamage()) {
-            generation.latch.fail(cause);
-          }
+          source.fail(cause);
+          return cause.isDamage() ? generation.latch.fail(cause) : cause;
         });
   }
 
@@ -560,9 +563,11 @@ public final class Replica implements ReplicaStore {
     return locked(
         () -> {
           requireOwnGroup(checkpoint);
-          existing();
-          node.onDropped()
-              .accept(checkpoint.replica().erasureMark().map(PendingErasure::at), false);
+          // An erasure discards a copy before it clears its mark, so one that resumes has it still.
+          if (!unfinishedCopy().equals(Optional.of(checkpoint))) {
+            node.onDropped()
+                .accept(checkpoint.replica().erasureMark().map(PendingErasure::at), false);
+          }
           copy = Optional.of(UnfinishedCopy.begin(files, directory.copy(), checkpoint));
           return copy.get();
         });
@@ -681,17 +686,17 @@ public final class Replica implements ReplicaStore {
     }
     return locked(
         () -> {
-          var stored = binding().stored();
-          if (!stored.position().equals(after)) {
+          var group = binding().group(); // The record of an empty replica names none.
+          var fence = binding().stored().fence();
+          if (!BatchPosition.of(group.value(), fence).equals(after)) {
             return false;
           }
           var batches = new ArrayList<Database.Batch>();
-          var fence = stored.fence();
           for (var mutations : page.batches()) {
             fence = fence.after(mutations);
-            batches.add(new Database.Batch(stored.group(), fence, mutations));
+            batches.add(new Database.Batch(group, fence, mutations));
           }
-          append(live.orElseThrow(), batches);
+          append(existingOrNew(), batches);
           return true;
         });
   }

@@ -6,17 +6,20 @@ import io.pekkoraft.internal.eventstore.rocksdb.StorageEngine;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.BiPredicate;
-import java.util.function.Consumer;
+import java.util.function.UnaryOperator;
 import java.util.function.Supplier;
 
 /** The data and the record of a replica at one moment. */
 final class ReplicaView implements StoreView, AutoCloseable {
   private final StorageEngine.View view;
   private final long generation;
-  private final Consumer<StoreException> onFailure;
+  private final UnaryOperator<StoreException> onFailure;
   private final StoredReplica stored;
 
-  ReplicaView(StorageEngine engine, long generation, Consumer<StoreException> onFailure) {
+  /**
+   * @param onFailure returns the exception for the reader
+   */
+  ReplicaView(StorageEngine engine, long generation, UnaryOperator<StoreException> onFailure) {
     this.generation = generation;
     this.onFailure = onFailure;
     this.view = reporting(engine::view);
@@ -89,9 +92,7 @@ final class ReplicaView implements StoreView, AutoCloseable {
   }
 
   private StoreException report(StorageEngine.Failure cause) {
-    var failure = StoreException.of(cause);
-    onFailure.accept(failure);
-    return failure;
+    return onFailure.apply(StoreException.of(cause));
   }
 
   @Override

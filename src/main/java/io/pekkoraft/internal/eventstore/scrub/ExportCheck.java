@@ -63,7 +63,7 @@ public final class ExportCheck {
         .thenCompose(done -> compareThrough(key, deadlineNanos));
   }
 
-  /** The view of an export outlives a replica that moves away. */
+  /** If the replica has moved away, the next page of the export fails, and says so. */
   private static Span unlessDamaged(Throwable failure) {
     if (Causes.unwrapped(failure) instanceof StoreException known && !known.isDamage()) {
       return Span.UNKNOWN;

@@ -1,4 +1,6 @@
 package io.pekkoraft.internal.eventstore.transfer;
+import io.pekkoraft.internal.common.util.Bytes;
+import io.pekkoraft.internal.eventstore.replica.StoreException;
 
 import io.pekkoraft.PeerId;
 import io.pekkoraft.internal.eventstore.replica.Backlog;
@@ -81,18 +83,32 @@ final class CheckpointHolder {
                 () ->
                     new IllegalStateException(
                         "the checkpoint no longer exists, because of its lease, a restart, an"
-                            + " erasure or damage"));
+                            + " erasure, a full disk or damage"));
     renew(handle);
     return checkpoint;
   }
 
   byte[] read(Read request) {
     var handle = request.checkpoint();
-    use(handle);
+    var file = use(handle).file(request.file()).orElseThrow();
     var length = Math.min(request.length(), CheckpointService.READ_BYTES);
-    var content =
-        replicaOf(handle).readCheckpoint(handle.id(), request.file(), request.offset(), length);
+    var content = read(handle, file, request.offset(), length);
     return content.size() == content.array().length ? content.array() : content.toArray();
+  }
+
+  /** A copy stays with its source, so it would ask for a bad sector for ever. */
+  private Bytes read(Handle handle, StoredFile file, long offset, int length) {
+    try {
+      return replicaOf(handle).readCheckpoint(handle.id(), file.name(), offset, length);
+    } catch (StoreException e) {
+      giveUp(handle, file);
+      throw e;
+    }
+  }
+
+  private void giveUp(Handle handle, StoredFile file) {
+    close(handle);
+    replicaOf(handle).verify(file); // The replica shares its tables with the checkpoint.
   }
 
   /** An empty page means that the replica has applied no later batch. */
@@ -125,17 +141,15 @@ final class CheckpointHolder {
     var handle = report.checkpoint();
     var file = use(handle).file(report.file()).orElseThrow();
     if (!isSound(handle, file)) {
-      close(handle);
-      replicaOf(handle).verify(file); // The replica shares its tables with the checkpoint.
+      giveUp(handle, file);
     }
   }
 
   private boolean isSound(Handle handle, StoredFile file) {
-    var replica = replicaOf(handle);
     var checksum = new CRC32C();
     for (var offset = 0L; offset < file.size(); offset += CheckpointService.READ_BYTES) {
       var length = (int) Math.min(CheckpointService.READ_BYTES, file.size() - offset);
-      checksum.update(replica.readCheckpoint(handle.id(), file.name(), offset, length).buffer());
+      checksum.update(read(handle, file, offset, length).buffer());
     }
     return (int) checksum.getValue() == file.checksum();
   }

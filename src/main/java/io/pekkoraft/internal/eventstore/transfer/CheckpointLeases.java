@@ -1,4 +1,6 @@
 package io.pekkoraft.internal.eventstore.transfer;
+import java.util.Set;
+import io.pekkoraft.internal.eventstore.rocksdb.StoredFile;
 
 import io.pekkoraft.internal.common.util.Job;
 import io.pekkoraft.internal.common.util.SystemClock;
@@ -18,6 +20,9 @@ import org.slf4j.LoggerFactory;
  * Deletes the checkpoints of this node that their readers no longer use. A reader may die at any
  * time, and its checkpoint keeps replaced files and all later batches on the disk. A checkpoint
  * that has survived a restart begins with a new lease.
+ *
+ * <p>A checkpoint in use is deleted too if its replaced files fill the disk. A full node stops
+ * writing, but its compactions go on, and beside a checkpoint they can double a replica's size.
  */
 final class CheckpointLeases implements Job {
   static final Duration SHORT = Duration.ofSeconds(60);
@@ -27,6 +32,12 @@ final class CheckpointLeases implements Job {
 
   private static final Logger LOG = LoggerFactory.getLogger(CheckpointLeases.class);
   private static final Duration CHECK_INTERVAL = Duration.ofSeconds(10);
+
+  /** While there are checkpoints. A compaction can use up the disk's reserve within seconds. */
+  private static final Duration BUSY_CHECK_INTERVAL = Duration.ofSeconds(1);
+
+  /** Comes out of the reserve, so that a full node can still be backed up, and hand over. */
+  static final int MAX_REPLACED_BYTES = 64 << 20;
 
   private final NodeStore store;
   private final SystemClock clock;
@@ -60,7 +71,7 @@ final class CheckpointLeases implements Job {
       }
     }
     expiryNanos.values().removeIf(expiry -> clock.nanoTime() - expiry > LONG.toNanos());
-    return Next.after(CHECK_INTERVAL);
+    return Next.after(expiryNanos.isEmpty() ? CHECK_INTERVAL : BUSY_CHECK_INTERVAL);
   }
 
   private void check(Replica replica, Checkpoint checkpoint) {
@@ -70,6 +81,21 @@ final class CheckpointLeases implements Job {
     } else if (clock.nanoTime() - expiryNanos.get(handle) > 0) {
       LOG.info("Replica {} deletes a checkpoint whose reader has stopped.", replica.name());
       replica.deleteCheckpoint(checkpoint.id());
+    } else if (store.isDiskFull() && replacedBytes(replica, checkpoint) > MAX_REPLACED_BYTES) {
+      LOG.warn(
+          "A copy or a backup of {} has to begin again, because the disk is nearly full, and its"
+              + " checkpoint keeps files that compactions have replaced. Enlarge the disk.",
+          replica.name());
+      replica.deleteCheckpoint(checkpoint.id());
     }
+  }
+
+  /** The size of the files that only the checkpoint still has. */
+  private static long replacedBytes(Replica replica, Checkpoint checkpoint) {
+    var live = Set.copyOf(replica.tables());
+    return checkpoint.files().stream()
+        .filter(file -> !live.contains(file))
+        .mapToLong(StoredFile::size)
+        .sum();
   }
 }

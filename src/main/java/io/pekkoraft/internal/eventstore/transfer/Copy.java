@@ -47,6 +47,8 @@ final class Copy {
    */
   static final Duration MIN_PATIENCE = Duration.ofSeconds(5);
 
+  static final Duration SPACE_RECHECK = Duration.ofMinutes(5);
+
   /** The copy waits for a source about as long as it would take to fetch its files again. */
   private static final long BYTES_PER_SECOND_OF_PATIENCE = 32 << 20;
 
@@ -81,6 +83,9 @@ final class Copy {
   /** The first failure since the copy last advanced, with the reason of the latest one. */
   private record Failure(long sinceNanos, String reason) {}
 
+  /** The last attempt has found that the disk lacks space. */
+  private record Shortage(long sinceNanos, long requiredBytes) {}
+
   private record Pull(BatchPosition after, CompletableFuture<Backlog.Page> page) {}
 
   private final Replica replica;
@@ -105,8 +110,7 @@ final class Copy {
   /** What another source would have to send again. After a restart, all of it is assumed. */
   private long bytesAtStake;
 
-  /** The free space without which another attempt is useless. */
-  private long requiredBytes;
+  private Optional<Shortage> shortage = Optional.empty();
 
   // What the states OPENING, FETCHING and CATCHING_UP wait for.
   private CompletableFuture<RemoteCheckpoint> opening;
@@ -214,12 +218,12 @@ final class Copy {
   // Opening a checkpoint.
 
   private Next open(boolean isTurnFree) {
+    if (waitsForSpace()) {
+      return Next.after(RETRY_DELAY);
+    }
     if (!isBusy() && !isTurnFree) {
       hasTurn = false;
       failure = Optional.empty();
-      return Next.after(RETRY_DELAY);
-    }
-    if (requiredBytes > 0 && setup.store().spareBytes() < requiredBytes) {
       return Next.after(RETRY_DELAY);
     }
     hasTurn = true;
@@ -237,6 +241,14 @@ final class Copy {
       }
     }
     return Next.when(opening);
+  }
+
+  /** It tries again from time to time, because deletions may have made the source smaller. */
+  private boolean waitsForSpace() {
+    return shortage
+        .filter(it -> setup.store().spareBytes() < it.requiredBytes())
+        .filter(it -> !hasPassed(SPACE_RECHECK, it.sinceNanos()))
+        .isPresent();
   }
 
   private CompletableFuture<RemoteCheckpoint> openAt(PeerId peer, Optional<Long> earlier) {
@@ -313,8 +325,9 @@ final class Copy {
   /** The source must not retain its writes until an operator has enlarged this disk. */
   private void requireSpace(long bytes) {
     var lacking = bytes - setup.store().spareBytes();
-    requiredBytes = lacking > 0 ? bytes : 0;
+    shortage = Optional.empty();
     if (lacking > 0) {
+      shortage = Optional.of(new Shortage(now(), bytes));
       source.ifPresent(RemoteCheckpoint::close);
       throw new IllegalStateException(
           "the disk lacks "

@@ -364,13 +364,50 @@ class ReplicaCopyTest {
   }
 
   @Test
+  @DisplayName("an empty replica takes the batches after the checkpoint of an empty source")
+  void emptySource() {
+    var source = new Node(0);
+    var start = source.checkpoint().position();
+    source.apply(put(1, 1));
+
+    assertThat(receiver.replica.catchUp(start, source.replica.batchesAfter(start, 1))).isTrue();
+
+    assertThat(receiver.replica.position()).isEqualTo(source.replica.position());
+  }
+
+  @Test
+  @DisplayName("a copy that resumes leaves no further mark for the erasure")
+  void oneMark() {
+    var checkpoint = first.checkpoint();
+    receiver.replica.beginCopy(checkpoint);
+    var dropped = receiver.store.dropped();
+    assertThat(dropped.marks()).hasSize(1);
+    dropped.clear(dropped.marks());
+
+    receiver.replica.beginCopy(checkpoint);
+
+    assertThat(dropped.marks()).isEmpty();
+  }
+
+  @Test
+  @DisplayName("a view of a replica that has moved away says so, instead of ending early")
+  void viewAcrossRemoval() {
+    try (var view = first.replica.pin()) {
+      var page = view.page(Bytes.EMPTY, 1);
+      first.store.erase("g", PEER);
+
+      assertThatThrownBy(() -> view.page(page.nextKey(), 1)).hasMessageContaining("has moved");
+    }
+  }
+
+  @Test
   @DisplayName("a view of the data that a copy replaces fails, and does not stop the peer")
   void viewAcrossSwitch() {
     receiver.apply(first.log.get(0));
     try (var view = receiver.replica.pin()) {
       finish(first, first.checkpoint());
 
-      assertThatThrownBy(() -> view.page(Bytes.EMPTY, 1)).isInstanceOf(StoreException.class);
+      assertThatThrownBy(() -> view.page(Bytes.EMPTY, 1)).hasMessageContaining("replaced by a copy");
       assertThat(receiver.failures).isEmpty();
     }
   }

@@ -35,7 +35,7 @@ public final class StoreDamage {
       var results = new ArrayList<T>();
       for (var database : BitFlips.files(dataDirectory.resolve("state"), "\\d+")) {
         try (var engine = files.openReadOnly(database);
-            var view = new ReplicaView(engine, 0, failure -> {})) {
+            var view = new ReplicaView(engine, 0, failure -> failure)) {
           results.add(reader.apply(view));
         }
       }

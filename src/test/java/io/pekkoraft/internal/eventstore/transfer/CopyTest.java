@@ -321,6 +321,70 @@ class CopyTest {
   }
 
   @Test
+  @DisplayName("a copy that lacks space still says so after another copy has had its turn")
+  void spaceAndTurns() {
+    rig.receiver.spareBytes = ALL_BYTES - 1;
+    rig.stepFor(Duration.ofSeconds(7));
+    new LogReplay(rig.second.store, "h", rig.second.peer, CopyRig.ID, List.of(rig.put(1, 10)));
+    new LogReplay(rig.receiver.store, "h", rig.receiver.peer, CopyRig.ID, List.of());
+    var other = rig.receiver.store.replica("h", rig.receiver.peer);
+
+    rig.receiver.copies.request(other, rig.second.peer, 1);
+    rig.stepUntil(() -> other.stored().lastBatch() == 1);
+    rig.stepFor(Duration.ofSeconds(7));
+
+    assertThat(rig.problem()).hasValueSatisfying(it -> assertThat(it).contains("the disk lacks"));
+  }
+
+  @Test
+  @DisplayName("a copy that lacks space goes on when deletions have made its source smaller")
+  void sourceShrinks() {
+    rig.receiver.spareBytes = ALL_BYTES - 1;
+    rig.stepFor(Duration.ofSeconds(7));
+
+    rig.commit(delete(1, Instant.EPOCH));
+    rig.first.store.reclaimSpace();
+    rig.idle(Copy.SPACE_RECHECK);
+
+    rig.finish();
+  }
+
+  @Test
+  @DisplayName("a file that its source can't read ends the checkpoint, and not the copy")
+  void unreadableFile() {
+    rig.stepUntil(() -> rig.network.checkpoints() > 0);
+    rig.fill(2, 10); // The eighth flush compacts.
+    var files = disk(rig.first.peer);
+    files.allFiles().keySet().stream().filter(it -> it.endsWith("4.sst")).forEach(files::delete);
+
+    rig.finish();
+
+    assertThat(rig.network.checkpoints()).isEqualTo(2);
+  }
+
+  @Test
+  @DisplayName("a full disk ends a checkpoint only if that keeps many replaced files")
+  void fullDisk() {
+    var large = new byte[CheckpointLeases.MAX_REPLACED_BYTES];
+    rig.first.apply(Mutations.builder().put(new byte[] {9}, large).delete(new byte[1]).build());
+    var replica = rig.first.replica();
+    openFirst(Checkpoint.Purpose.BACKUP);
+    rig.first.spareBytes = -1;
+    rig.idle(Duration.ofSeconds(1));
+    assertThat(replica.checkpointIds()).as("while it shares its files").hasSize(1);
+
+    rig.first.spareBytes = 0;
+    rig.first.apply(delete(9, Instant.EPOCH));
+    replica.beginErasure().orElseThrow().rewrite();
+    rig.idle(Duration.ofSeconds(1));
+    assertThat(replica.checkpointIds()).as("while the disk has space").hasSize(1);
+
+    rig.first.spareBytes = -1;
+    rig.idle(Duration.ofSeconds(1));
+    assertThat(replica.checkpointIds()).isEmpty();
+  }
+
+  @Test
   @DisplayName("copies take turns, and one that stands still lets the next one begin")
   void turns() {
     new LogReplay(rig.second.store, "h", rig.second.peer, CopyRig.ID, List.of(rig.put(1, 10)));
