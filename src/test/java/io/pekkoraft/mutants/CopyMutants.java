@@ -48,7 +48,7 @@ final class CopyMutants {
             "a source keeps a table that a copy has found damaged",
             EXACT,
             Story.COPIES,
-            edit(HOLDER, "replicaOf(handle).verify(file);", "")),
+            edit(HOLDER, "replicaOf(handle).files().verify(file);", "")),
         mutant(
             "a snapshot is installed before the copied batches are durable",
             "thesis §5.2",

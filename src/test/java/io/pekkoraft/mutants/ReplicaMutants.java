@@ -16,6 +16,8 @@ final class ReplicaMutants {
   private static final String PACKAGE = "internal/eventstore/replica/";
   private static final String REPLICA = PACKAGE + "Replica.java";
   private static final String DIRECTORY = PACKAGE + "ReplicaDirectory.java";
+  private static final String COPY = PACKAGE + "UnfinishedCopy.java";
+  private static final String CHECKPOINTS = PACKAGE + "HeldCheckpoints.java";
   private static final String RETENTION = PACKAGE + "Retention.java";
 
   private ReplicaMutants() {}
@@ -54,14 +56,14 @@ final class ReplicaMutants {
             EXACT,
             Story.REPLICA_FILES,
             edit(
-                REPLICA,
-                "!database.record().position().equals(complete.checkpoint().position())",
+                COPY,
+                "!database.record().position().equals(checkpoint.position())",
                 "false")),
         mutant(
             "the mark of a copy is not durable before the switch",
             "own: a copy has no vote until it is compared",
             Story.REPLICA_FILES,
-            edit(REPLICA, "database.engine().flush();", "")),
+            edit(COPY, "database.engine().flush();", "")),
         mutant(
             "an erasure that has ended forgets the deletions since its begin",
             ERASURE,
@@ -77,18 +79,16 @@ final class ReplicaMutants {
             RETAINED,
             Story.REPLICA_FILES,
             edit(
-                PACKAGE + "HeldCheckpoints.java",
-                "begin(id, found.get().position().batch());",
+                CHECKPOINTS,
+                "found.ifPresent(it -> begin(id, it.position().batch()));",
                 "")),
         mutant(
             "the newest checkpoint decides what is retained",
             RETAINED,
             Story.REPLICA_FILES,
             edit(
-                RETENTION,
-                "checkpoints.values().stream().reduce(forArchive, Math::min)",
-                "Math.min(forArchive,"
-                    + " checkpoints.values().stream().reduce(Math::max).orElse(ALL))")),
+                CHECKPOINTS, "retainedAfter.values().stream().reduce(Math::min)",
+                "retainedAfter.values().stream().reduce(Math::max)")),
         mutant(
             "the batches of a checkpoint count against the limit of the archive",
             RETAINED,

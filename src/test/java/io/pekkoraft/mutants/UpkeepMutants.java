@@ -27,7 +27,7 @@ final class UpkeepMutants {
             "the scrub ignores the checksum of a table",
             FOUND,
             Story.UNREAD_DAMAGE,
-            edit(SCRUB + "TableScan.java", "replica.verify(table);", "")),
+            edit(SCRUB + "TableScan.java", "files.verify(table);", "")),
         mutant(
             "an outvoted replica goes on",
             FOUND,

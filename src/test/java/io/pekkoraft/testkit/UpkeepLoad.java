@@ -150,7 +150,7 @@ final class UpkeepLoad {
   /** Flips a bit in a table of the first group. */
   void flipBit(Host host) {
     change(host, Replica::flush);
-    var table = hosts.anyOf(read(host, Replica::tables));
+    var table = hosts.anyOf(read(host, it -> it.files().tables()));
     var file = databaseOf(host).resolve(table.name());
     host.expectDamageOf(GROUP);
     hosts.disturb("a bit flips in " + file + " of " + host);

@@ -1,4 +1,6 @@
 package io.pekkoraft.internal.eventstore.replica;
+import java.nio.file.Path;
+import io.pekkoraft.internal.eventstore.rocksdb.StoreFiles;
 
 import io.pekkoraft.internal.eventstore.rocksdb.StorageEngine;
 import java.util.Optional;
@@ -12,14 +14,16 @@ import java.util.function.Function;
  */
 final class Generation {
   final long number;
+  final Path directory;
   final Database database;
   final FailureLatch latch;
 
   /** Once set, the engine is closed on purpose, so its exceptions no longer stop the peer. */
   private volatile boolean isRetired;
 
-  Generation(long number, Database database, FailureLatch latch) {
+  Generation(long number, Path directory, Database database, FailureLatch latch) {
     this.number = number;
+    this.directory = directory;
     this.database = database;
     this.latch = latch;
   }
@@ -32,6 +36,34 @@ final class Generation {
   void retire() {
     isRetired = true;
     database.close();
+  }
+
+  /** A view whose failures stop a run of the peer. */
+  ReplicaView view(ReplicaBinding source) {
+    return new ReplicaView(database.engine(), number, cause -> failRead(source, cause));
+  }
+
+  private StoreException failRead(ReplicaBinding source, StoreException cause) {
+    if (isRetired) {
+      return new StoreException(
+          "Replica "
+              + source.replica().name()
+              + " has moved to another node, or was replaced by a copy, while it was read. Try"
+              + " again.");
+    }
+    // A failed read loses no write, so the database stays open, unless its files are wrong.
+    source.fail(cause);
+    return cause.isDamage() ? latch.fail(cause) : cause;
+  }
+
+  /** The record in a checkpoint of this database, which has the same damage if it has any. */
+  StoredReplica recordIn(StoreFiles files, Path checkpoint) {
+    try (var engine = files.openReadOnly(checkpoint)) {
+      return StoredReplica.of(engine);
+    } catch (StorageEngine.Damaged e) {
+      check(StorageEngine::verify);
+      throw e;
+    }
   }
 
   /** Changes the database. The caller holds the replica's lock. */

@@ -177,7 +177,7 @@ public final class NodeStore implements Extension, AutoCloseable {
   /** About what the scrub counts for the files, and for comparing so many replicas. Blocks. */
   public long scrubBytes(int compared) {
     return replicas().stream()
-        .map(Replica::size)
+        .map(replica -> replica.files().size())
         .mapToLong(
             it ->
                 it.fileBytes()
@@ -242,9 +242,9 @@ public final class NodeStore implements Extension, AutoCloseable {
     return shared.environment().spareBytes().getAsLong();
   }
 
-  /** See {@link Replica#diskBytes}. */
+  /** See {@link ReplicaFiles#diskBytes}. */
   public long sizeOf(String group, PeerId peer) {
-    return replica(group, peer).diskBytes();
+    return replica(group, peer).files().diskBytes();
   }
 
   /**

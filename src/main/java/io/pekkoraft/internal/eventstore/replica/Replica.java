@@ -9,13 +9,10 @@ import io.pekkoraft.internal.common.util.Bytes;
 import io.pekkoraft.internal.eventstore.Workload;
 import io.pekkoraft.internal.eventstore.rocksdb.StorageEngine;
 import io.pekkoraft.internal.eventstore.rocksdb.StoreFiles;
-import io.pekkoraft.internal.eventstore.rocksdb.StoredFile;
-import io.pekkoraft.internal.raft.rules.diagnosis.Diagnosis;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Locale;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -50,6 +47,7 @@ public final class Replica implements ReplicaStore {
   private final StoreFiles files;
   private final BatchQueue queue;
   private final BatchWaiters waiters;
+  private final HeldCheckpoints checkpoints;
 
   /** Fails with the database, and is then replaced. Each run of the peer keeps its own. */
   private final AtomicReference<FailureLatch> latch = new AtomicReference<>(new FailureLatch());
@@ -61,7 +59,6 @@ public final class Replica implements ReplicaStore {
 
   private final ReplicaDirectory directory;
   private final Retention retention;
-  private final HeldCheckpoints checkpoints;
 
   /** The open views that are told of each stored batch, for a comparison between replicas. */
   private final List<PinnedView> recordingViews = new ArrayList<>();
@@ -98,8 +95,8 @@ public final class Replica implements ReplicaStore {
     this.waiters = new BatchWaiters(readers(Workload.QUERY));
     this.directory =
         new ReplicaDirectory(files, node.directory(), group, peer, node.environment().clock());
-    this.retention = new Retention(name(), node.limits());
-    this.checkpoints = new HeldCheckpoints(retention);
+    this.checkpoints = new HeldCheckpoints(group, peer, files, directory);
+    this.retention = new Retention(name(), node.limits(), checkpoints);
   }
 
   public String group() {
@@ -164,7 +161,7 @@ public final class Replica implements ReplicaStore {
     directory.cleanUp();
     if (openedUnder.isEmpty()) {
       // Before any batch is stored, because a checkpoint retains those that the log replays.
-      checkpoints.load(files, directory);
+      checkpoints.load();
       copy = UnfinishedCopy.load(files, directory.copy());
     }
     var number = directory.live();
@@ -181,15 +178,16 @@ public final class Replica implements ReplicaStore {
       }
       // They share the damaged files.
       checkpoints.ids().forEach(checkpoints::end);
-      deleteEndedCheckpoints();
+      checkpoints.deleteEnded();
       node.quarantine().add(directory, number.get(), damage);
     }
   }
 
   private void open(long number, FailureLatch current) {
-    var database = new Database(files, directory.generation(number), node.environment().clock());
+    var path = directory.generation(number);
+    var database = new Database(files, path, node.environment().clock());
     retainedBytes = database.backlog().bytes();
-    live = Optional.of(new Generation(number, database, current));
+    live = Optional.of(new Generation(number, path, database, current));
   }
 
   /** Like {@link #existing}, but creates an empty database if there is none. */
@@ -311,22 +309,7 @@ public final class Replica implements ReplicaStore {
 
   /** A view that lacks the queued batches. */
   ReplicaView view(ReplicaBinding source) {
-    var generation = working().orElseGet(() -> locked(() -> openFor(source)));
-    return new ReplicaView(
-        generation.database.engine(),
-        generation.number,
-        cause -> {
-          if (generation.isRetired()) {
-            return new StoreException(
-                "Replica "
-                    + name()
-                    + " has moved to another node, or was replaced by a copy, while it was read."
-                    + " Try again.");
-          }
-          // A failed read loses no write, so the database stays open, unless its files are wrong.
-          source.fail(cause);
-          return cause.isDamage() ? generation.latch.fail(cause) : cause;
-        });
+    return working().orElseGet(() -> locked(() -> openFor(source))).view(source);
   }
 
   /** A run that has failed must not create the directory of a removed replica again. */
@@ -344,7 +327,7 @@ public final class Replica implements ReplicaStore {
             () -> {
               T value;
               try {
-                value = readNow(minBatch, reader);
+                value = binding().read(minBatch, waiters.lastStored() < minBatch, reader);
               } catch (RuntimeException | Error e) {
                 result.completeExceptionally(e);
                 return;
@@ -354,21 +337,6 @@ public final class Replica implements ReplicaStore {
     return result;
   }
 
-  private <T> T readNow(long minBatch, Function<StoreView, T> reader) {
-    try (var view = binding().view(waiters.lastStored() < minBatch)) {
-      if (view.lastBatch() < minBatch) {
-        throw new StoreException(
-            String.format(
-                Locale.ROOT,
-                "Replica %s has applied batch %d, but not yet batch %d. Try again shortly.",
-                name(),
-                view.lastBatch(),
-                minBatch));
-      }
-      return reader.apply(view);
-    }
-  }
-
   @Override
   public CompletableFuture<Long> whenStored(long batch) {
     return waiters.whenStored(batch);
@@ -376,11 +344,7 @@ public final class Replica implements ReplicaStore {
 
   @Override
   public Optional<String> writeRefusal() {
-    return binding
-        .map(ReplicaBinding::fullVoters)
-        .filter(full -> !full.isEmpty())
-        .map(full -> Diagnosis.writesRefused(PeerId.sorted(full)))
-        .map(problem -> "Replica " + name() + " " + problem.description());
+    return binding.flatMap(ReplicaBinding::writeRefusal);
   }
 
   /** Pins the data after all batches that the peer has applied. The peer must run here. */
@@ -448,16 +412,7 @@ public final class Replica implements ReplicaStore {
   public Checkpoint createCheckpoint(Checkpoint.Purpose purpose) {
     var source = binding();
     long id = locked(() -> beginCheckpoint(source));
-    var made = Optional.<Checkpoint>empty();
-    try {
-      made = Optional.of(StoreException.translating(() -> fillCheckpoint(id, purpose, source)));
-    } finally {
-      synchronized (lock) {
-        made = checkpoints.finish(id, made);
-      }
-      deleteEndedCheckpoints();
-    }
-    return made.orElseThrow(() -> noCheckpoint(id));
+    return checkpoints.make(id, purpose, source.group(), () -> locked(() -> openFor(source)));
   }
 
   private long beginCheckpoint(ReplicaBinding source) {
@@ -467,93 +422,36 @@ public final class Replica implements ReplicaStore {
     return id;
   }
 
-  private Checkpoint fillCheckpoint(long id, Checkpoint.Purpose purpose, ReplicaBinding source) {
-    var generation = locked(() -> openFor(source));
-    var path = directory.checkpoint(id);
-    generation.persist(StorageEngine::flush);
-    files.createDirectory(path);
-    var linked = generation.inspect(it -> it.checkpoint(path)).orElseThrow(() -> noCheckpoint(id));
-    // The flush may have included later batches, so only the files know their position.
-    StoredReplica record;
-    try (var engine = files.openReadOnly(path)) {
-      record = StoredReplica.of(engine);
-    } catch (StorageEngine.Damaged e) {
-      generation.check(StorageEngine::verify);
-      throw e;
-    }
-    var named = record.lastBatch() == 0 ? record.at(source.group(), record.fence()) : record;
-    var checkpoint = new Checkpoint(group, peer, id, purpose, named, linked);
-    if (purpose == Checkpoint.Purpose.COPY) {
-      checkpoint.writeTo(files, path);
-    }
-    return checkpoint;
-  }
-
-  private StoreException noCheckpoint(long id) {
-    return new StoreException(
-        "Replica "
-            + name()
-            + " no longer has the checkpoint "
-            + id
-            + ": its node has restarted, its lease has ended, an erasure was due, or its files are"
-            + " damaged.");
-  }
-
-  private <T> T ofCheckpoints(Function<HeldCheckpoints, T> query) {
-    return locked(
-        () -> {
-          existing();
-          return query.apply(checkpoints);
-        });
+  /** The first use of a replica finds the checkpoints of an earlier process. */
+  private HeldCheckpoints loadedCheckpoints() {
+    locked(this::existing);
+    return checkpoints;
   }
 
   /** The checkpoints that can be read. */
   public List<Checkpoint> checkpoints() {
-    return ofCheckpoints(HeldCheckpoints::complete);
+    return loadedCheckpoints().complete();
   }
 
   /** The ids of all checkpoints that may have files, also while they are made or deleted. */
   public Set<Long> checkpointIds() {
-    return ofCheckpoints(HeldCheckpoints::ids);
+    return loadedCheckpoints().ids();
   }
 
   /** Reads raw bytes, which the reader must verify; fewer than {@code maxBytes} at the end. */
   public Bytes readCheckpoint(long id, String file, long offset, int maxBytes) {
-    var checkpoint = ofCheckpoints(it -> it.find(id)).orElseThrow(() -> noCheckpoint(id));
-    if (checkpoint.file(file).isEmpty() || offset < 0) {
-      throw new IllegalArgumentException("The checkpoint has no byte " + offset + " of " + file);
-    }
-    var path = directory.checkpoint(id).resolve(file);
-    return StoreException.translating(() -> files.read(path, offset, maxBytes));
+    return loadedCheckpoints().read(id, file, offset, maxBytes);
   }
 
   /** Idempotent. A checkpoint that is still being made is deleted when that has ended. */
   public void deleteCheckpoint(long id) {
-    runLocked(
-        () -> {
-          existing();
-          checkpoints.end(id);
-          working().ifPresent(this::releaseUnneeded);
-        });
-    deleteEndedCheckpoints();
+    loadedCheckpoints().end(id);
+    releaseAndDelete();
   }
 
-  private void deleteEndedCheckpoints() {
-    for (var next = locked(checkpoints::beginDeletion);
-        next.isPresent();
-        next = locked(checkpoints::beginDeletion)) {
-      long id = next.get();
-      var isDeleted = false;
-      try {
-        StoreException.translating(
-            () -> Checkpoint.deleteDirectory(files, directory.checkpoint(id)));
-        isDeleted = true;
-      } finally {
-        synchronized (lock) {
-          checkpoints.endDeletion(id, isDeleted);
-        }
-      }
-    }
+  private void releaseAndDelete() {
+    runLocked(() -> working().ifPresent(this::releaseUnneeded));
+    checkpoints.deleteEnded();
   }
 
   // The copy of another replica.
@@ -562,7 +460,7 @@ public final class Replica implements ReplicaStore {
   public UnfinishedCopy beginCopy(Checkpoint checkpoint) {
     return locked(
         () -> {
-          requireOwnGroup(checkpoint);
+          binding().requireOwnGroup(checkpoint);
           // An erasure discards a copy before it clears its mark, so one that resumes has it still.
           if (!unfinishedCopy().equals(Optional.of(checkpoint))) {
             node.onDropped()
@@ -571,20 +469,6 @@ public final class Replica implements ReplicaStore {
           copy = Optional.of(UnfinishedCopy.begin(files, directory.copy(), checkpoint));
           return copy.get();
         });
-  }
-
-  private void requireOwnGroup(Checkpoint checkpoint) {
-    var source = binding();
-    source.requireWorking();
-    if (!checkpoint.replica().group().equals(source.group())) {
-      throw new StoreException(
-          String.format(
-              Locale.ROOT,
-              "Replica %s of the group with the id %s takes no copy from the group %s.",
-              name(),
-              source.group(),
-              checkpoint.replica().group()));
-    }
   }
 
   /** The source of the copy, from {@link #beginCopy} until {@link #discardCopy}. */
@@ -598,12 +482,7 @@ public final class Replica implements ReplicaStore {
 
   /** How many bytes of an unfinished copy have arrived; 0 after the switch. */
   public long copiedBytes() {
-    return StoreException.translating(
-        () ->
-            files.list(directory.copy()).stream()
-                .filter(name -> !Checkpoint.isManifest(name))
-                .mapToLong(name -> files.size(directory.copy().resolve(name)).orElse(0))
-                .sum());
+    return StoreException.translating(() -> UnfinishedCopy.bytesIn(files, directory.copy()));
   }
 
   /** Ends a copy, whether or not the replica has switched to it. Idempotent. */
@@ -628,7 +507,7 @@ public final class Replica implements ReplicaStore {
     return locked(
         () -> {
           var complete = copy.orElseThrow(() -> new StoreException("The copy was discarded."));
-          requireOwnGroup(complete.checkpoint());
+          binding().requireOwnGroup(complete.checkpoint());
           var isNewer = binding().stored().lastBatch() < complete.checkpoint().position().batch();
           if (isNewer) {
             prepare(complete);
@@ -639,18 +518,11 @@ public final class Replica implements ReplicaStore {
         });
   }
 
-  /** Builds the next generation, and marks it as a copy. A failure leaves the live one as it is. */
+  /** Builds the next generation. A failure leaves the live one as it is. */
   private void prepare(UnfinishedCopy complete) {
     files.delete(directory.unused());
     try {
-      complete.linkInto(directory.unused());
-      try (var database = new Database(files, directory.unused(), node.environment().clock())) {
-        if (!database.record().position().equals(complete.checkpoint().position())) {
-          throw new StorageEngine.Damaged("The files of a copy don't match their manifest.");
-        }
-        database.replace(database.record().withCopy(true));
-        database.engine().flush();
-      }
+      complete.buildIn(directory.unused(), node.environment().clock());
     } catch (StorageEngine.Failure e) {
       // The next opening deletes these links, if this fails too.
       currentLatch().guard(() -> files.delete(directory.unused()));
@@ -708,49 +580,9 @@ public final class Replica implements ReplicaStore {
     return locked(this::existing).map(it -> it.number).orElse(0L);
   }
 
-  private <T> Optional<T> inspect(Function<StorageEngine, T> task) {
-    return locked(this::existing).flatMap(it -> it.inspect(task));
-  }
-
-  /** About how many bytes of the disk the data takes. */
-  public long diskBytes() {
-    return inspect(engine -> engine.estimateSize(DATA)).orElse(0L);
-  }
-
-  /** See {@link StorageEngine#size}. */
-  public StorageEngine.Size size() {
-    return inspect(StorageEngine::size).orElse(new StorageEngine.Size(0, 0, 0));
-  }
-
-  /** The tables of the live database, the oldest first. */
-  public List<StoredFile> tables() {
-    return inspect(StorageEngine::tables).orElse(List.of());
-  }
-
-  /** Reads raw bytes of a table, past the cache; empty if the live database has no such file. */
-  public Optional<Bytes> readTable(String name, long offset, int maxBytes) {
-    var table = directory.generation(generation()).resolve(name);
-    try {
-      return Optional.of(files.read(table, offset, maxBytes));
-    } catch (StorageEngine.Failure e) {
-      return StoreException.translating(
-          () -> {
-            if (files.size(table).isPresent()) {
-              throw e;
-            }
-            return Optional.empty();
-          });
-    }
-  }
-
-  /** Reads a table if the live database has it. Damage stops the peer, as when a read finds it. */
-  public void verify(StoredFile table) {
-    locked(this::existing).ifPresent(it -> it.check(engine -> engine.verify(table)));
-  }
-
-  /** Like {@link #verify}, for the files that list the tables. */
-  public void verifyManifest() {
-    locked(this::existing).ifPresent(it -> it.check(StorageEngine::verifyManifest));
+  /** Does not block. */
+  public ReplicaFiles files() {
+    return new ReplicaFiles(files, () -> locked(this::existing));
   }
 
   /** Records that all data of a generation was compared, and is sound, if that is still live. */
@@ -831,8 +663,7 @@ public final class Replica implements ReplicaStore {
 
   /** Deletes the checkpoints and batches that are no longer needed, and frees their space. */
   void deleteUnneeded() {
-    runLocked(() -> working().ifPresent(this::releaseUnneeded));
-    deleteEndedCheckpoints();
+    releaseAndDelete();
     locked(() -> working().filter(it -> it.database.takeLargeRelease()))
         .ifPresent(it -> it.persist(engine -> engine.compact(BATCHES)));
   }

@@ -1,4 +1,7 @@
 package io.pekkoraft.internal.eventstore.replica;
+import java.util.Locale;
+import java.util.function.Function;
+import io.pekkoraft.internal.raft.rules.diagnosis.Diagnosis;
 
 import io.pekkoraft.PeerId;
 import io.pekkoraft.admin.GroupId;
@@ -184,6 +187,22 @@ final class ReplicaBinding implements DiskState {
     return view;
   }
 
+  /** See {@link ReplicaStore#read} and {@link #view}. */
+  <T> T read(long minBatch, boolean withQueued, Function<StoreView, T> reader) {
+    try (var view = view(withQueued)) {
+      if (view.lastBatch() < minBatch) {
+        throw new StoreException(
+            String.format(
+                Locale.ROOT,
+                "Replica %s has applied batch %d, but not yet batch %d. Try again shortly.",
+                replica.name(),
+                view.lastBatch(),
+                minBatch));
+      }
+      return reader.apply(view);
+    }
+  }
+
   /** The record after all batches that the peer has applied. */
   StoredReplica stored() {
     requireWorking();
@@ -230,6 +249,19 @@ final class ReplicaBinding implements DiskState {
     }
   }
 
+  void requireOwnGroup(Checkpoint checkpoint) {
+    requireWorking();
+    if (!checkpoint.replica().group().equals(group)) {
+      throw new StoreException(
+          String.format(
+              Locale.ROOT,
+              "Replica %s of the group with the id %s takes no copy from the group %s.",
+              replica.name(),
+              group,
+              checkpoint.replica().group()));
+    }
+  }
+
   @Override
   public void requestCopy(PeerId leader) {
     copier.get().request(replica, leader, missedBatch);
@@ -252,7 +284,11 @@ final class ReplicaBinding implements DiskState {
     fullVoters = full;
   }
 
-  Set<PeerId> fullVoters() {
-    return fullVoters;
+  /** See {@link ReplicaStore#writeRefusal}. */
+  Optional<String> writeRefusal() {
+    return Optional.of(fullVoters)
+        .filter(full -> !full.isEmpty())
+        .map(full -> Diagnosis.writesRefused(PeerId.sorted(full)))
+        .map(problem -> "Replica " + replica.name() + " " + problem.description());
   }
 }

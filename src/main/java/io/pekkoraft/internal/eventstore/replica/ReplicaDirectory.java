@@ -25,7 +25,7 @@ import java.util.stream.Stream;
  * </pre>
  *
  * Numbers begin at the wall clock's milliseconds, so that none is used again after the directory
- * was deleted. Not thread-safe.
+ * was deleted. Any thread may ask for a path; the other methods are for one thread at a time.
  */
 final class ReplicaDirectory {
   static final String DAMAGED = "damaged-";

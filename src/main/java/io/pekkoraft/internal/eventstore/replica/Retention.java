@@ -1,7 +1,5 @@
 package io.pekkoraft.internal.eventstore.replica;
 
-import java.util.HashMap;
-import java.util.Map;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -16,49 +14,40 @@ final class Retention {
 
   private final String replica;
   private final StoreLimits limits;
-
-  /** The batch at which each checkpoint was begun, by its id. */
-  private final Map<Long, Long> checkpoints = new HashMap<>();
+  private final HeldCheckpoints checkpoints;
 
   private long archivedThrough;
 
-  Retention(String replica, StoreLimits limits) {
+  Retention(String replica, StoreLimits limits, HeldCheckpoints checkpoints) {
     this.replica = replica;
     this.limits = limits;
+    this.checkpoints = checkpoints;
   }
 
   void archived(long batch) {
     archivedThrough = batch;
   }
 
-  void hold(long checkpoint, long afterBatch) {
-    checkpoints.put(checkpoint, afterBatch);
-  }
-
-  void endHold(long checkpoint) {
-    checkpoints.remove(checkpoint);
-  }
-
   /** Whether new batches must be kept. */
   boolean hasReaders() {
-    return !checkpoints.isEmpty() || limits.archiveBytes() > 0;
+    return checkpoints.retainedAfter().isPresent() || limits.archiveBytes() > 0;
   }
 
   /** The last batch that no reader needs. */
   long unneededThrough() {
     var forArchive = limits.archiveBytes() > 0 ? archivedThrough : ALL;
-    return checkpoints.values().stream().reduce(forArchive, Math::min);
+    return Math.min(forArchive, checkpoints.retainedAfter().orElse(ALL));
   }
 
   /** Gives up the readers that have too much waiting for them, and returns whether it has. */
   boolean giveUpIfTooLarge(Backlog backlog, long lastBatch) {
-    if (!checkpoints.isEmpty() && backlog.bytes() > limits.checkpointBytes()) {
+    if (checkpoints.retainedAfter().isPresent() && backlog.bytes() > limits.checkpointBytes()) {
       LOG.warn(
           "The batches that {} keeps for copies and backups have taken half of the spare disk"
               + " space, so it drops them, and these may begin again. Check that their receivers"
               + " run and keep up with the writes, or enlarge the disk.",
           replica);
-      checkpoints.clear();
+      checkpoints.stopRetaining();
       return true;
     }
     // What only a checkpoint needs does not count against the archive.

@@ -1,4 +1,5 @@
 package io.pekkoraft.internal.eventstore.replica;
+import io.pekkoraft.internal.common.util.SystemClock;
 
 import io.pekkoraft.internal.common.util.Bytes;
 import io.pekkoraft.internal.eventstore.rocksdb.StorageEngine;
@@ -51,6 +52,14 @@ public final class UnfinishedCopy {
     return found.map(checkpoint -> new UnfinishedCopy(files, directory, checkpoint));
   }
 
+  /** How many bytes have arrived in the directory of a copy. */
+  static long bytesIn(StoreFiles files, Path directory) {
+    return files.list(directory).stream()
+        .filter(name -> !Checkpoint.isManifest(name))
+        .mapToLong(name -> files.size(directory.resolve(name)).orElse(0))
+        .sum();
+  }
+
   private static String finalName(StoredFile file) {
     return file.name() + "." + file.size() + "." + Integer.toHexString(file.checksum());
   }
@@ -81,15 +90,22 @@ public final class UnfinishedCopy {
   }
 
   /**
-   * Durably builds the database in an empty directory. The copy keeps its own links, so a crash
-   * before the switch costs no file.
+   * Durably builds the database in an empty directory, and marks it as a copy. This object keeps
+   * its own links, so a crash before the switch costs no file.
    */
-  void linkInto(Path target) {
+  void buildIn(Path target, SystemClock clock) {
     files.createDirectory(target);
     for (var file : checkpoint.files()) {
       files.link(directory.resolve(finalName(file)), target.resolve(file.name()));
     }
     files.sync(target);
+    try (var database = new Database(files, target, clock)) {
+      if (!database.record().position().equals(checkpoint.position())) {
+        throw new StorageEngine.Damaged("The files of a copy don't match their manifest.");
+      }
+      database.replace(database.record().withCopy(true));
+      database.engine().flush();
+    }
   }
 
   /** Takes the bytes of one file in their order. Not thread-safe. */

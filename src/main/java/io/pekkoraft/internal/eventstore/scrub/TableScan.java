@@ -1,4 +1,5 @@
 package io.pekkoraft.internal.eventstore.scrub;
+import io.pekkoraft.internal.eventstore.replica.ReplicaFiles;
 
 import io.pekkoraft.internal.common.files.FileScan;
 import io.pekkoraft.internal.common.util.Bytes;
@@ -22,7 +23,7 @@ import java.util.zip.CRC32C;
 final class TableScan implements FileScan {
   private static final int READ_BYTES = 256 * 1024;
 
-  private final Replica replica;
+  private final ReplicaFiles files;
   private final LongConsumer onVerified;
   private final Deque<StoredFile> unread = new ArrayDeque<>();
   private final CRC32C checksum = new CRC32C();
@@ -35,10 +36,10 @@ final class TableScan implements FileScan {
    * @param onVerified gets the number of each table that it has passed
    */
   TableScan(Replica replica, long lastTable, LongConsumer onVerified) {
-    this.replica = replica;
+    this.files = replica.files();
     this.onVerified = onVerified;
-    replica.verifyManifest();
-    replica.tables().stream()
+    files.verifyManifest();
+    files.tables().stream()
         .filter(table -> numberOf(table) < lastTable)
         .sorted(Comparator.comparingLong(TableScan::numberOf).reversed())
         .forEach(unread::add);
@@ -62,7 +63,7 @@ final class TableScan implements FileScan {
     if (piece.size() < READ_BYTES) {
       if (offset != table.size() || (int) checksum.getValue() != table.checksum()) {
         // A compaction may have deleted the table, which only the replica can tell from damage.
-        replica.verify(table);
+        files.verify(table);
       }
       onVerified.accept(numberOf(unread.remove()));
       checksum.reset();
@@ -73,8 +74,8 @@ final class TableScan implements FileScan {
 
   private Bytes read(StoredFile table) {
     try {
-      return replica.readTable(table.name(), offset, READ_BYTES).orElse(Bytes.EMPTY);
-    } catch (StoreException badSector) {
+      return files.readTable(table.name(), offset, READ_BYTES);
+    } catch (StoreException deletedOrUnreadable) {
       return Bytes.EMPTY;
     }
   }

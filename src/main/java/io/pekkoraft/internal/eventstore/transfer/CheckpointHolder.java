@@ -108,7 +108,7 @@ final class CheckpointHolder {
 
   private void giveUp(Handle handle, StoredFile file) {
     close(handle);
-    replicaOf(handle).verify(file); // The replica shares its tables with the checkpoint.
+    replicaOf(handle).files().verify(file); // The replica shares its tables with the checkpoint.
   }
 
   /** An empty page means that the replica has applied no later batch. */

@@ -92,7 +92,7 @@ final class CheckpointLeases implements Job {
 
   /** The size of the files that only the checkpoint still has. */
   private static long replacedBytes(Replica replica, Checkpoint checkpoint) {
-    var live = Set.copyOf(replica.tables());
+    var live = Set.copyOf(replica.files().tables());
     return checkpoint.files().stream()
         .filter(file -> !live.contains(file))
         .mapToLong(StoredFile::size)

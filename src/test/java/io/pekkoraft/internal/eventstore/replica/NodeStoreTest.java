@@ -343,7 +343,7 @@ class NodeStoreTest {
       var p2 = new Run("p2").put("a", 1);
       replica("p1").createCheckpoint(Checkpoint.Purpose.COPY);
       var export = store.pin("g", PeerId.of("p1"));
-      var table = replica("p1").tables().get(0);
+      var table = replica("p1").files().tables().get(0);
       BitFlips.flipMiddle(BitFlips.files(directory, table.name()).get(0));
       p1.deleteAt(DELETED);
 
@@ -352,7 +352,7 @@ class NodeStoreTest {
                 switch (finder) {
                   case "read" -> p1.content();
                   case "compaction" -> replica("p1").beginErasure().orElseThrow().rewrite();
-                  default -> replica("p1").verify(table);
+                  default -> replica("p1").files().verify(table);
                 }
               })
           .hasMessageContaining("is damaged");
@@ -587,8 +587,8 @@ class NodeStoreTest {
         store = real;
         new Run("p1").put("a", 300_000).disk.flush();
 
-        assertThat(replica("p1").size().fileBytes()).isBetween(1_000L, 10_000L);
-        assertThat(replica("p1").size().uncompressedBytes()).isBetween(300_000L, 301_000L);
+        assertThat(replica("p1").files().size().fileBytes()).isBetween(1_000L, 10_000L);
+        assertThat(replica("p1").files().size().uncompressedBytes()).isBetween(300_000L, 301_000L);
       }
     }
   }

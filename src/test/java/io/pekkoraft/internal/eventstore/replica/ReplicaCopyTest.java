@@ -299,7 +299,7 @@ class ReplicaCopyTest {
 
     assertThatThrownBy(() -> pull(first, checkpoint, KEYS)).hasMessageContaining("wrong checksum");
     assertThatThrownBy(receiver.replica::switchToCopy).isInstanceOf(StoreException.class);
-    assertThatThrownBy(() -> first.replica.verify(table)).hasMessageContaining("is damaged");
+    assertThatThrownBy(() -> first.replica.files().verify(table)).hasMessageContaining("is damaged");
 
     assertThat(first.failures).hasSize(1);
     assertThat(first.replica.checkpoints()).isEmpty();
@@ -586,7 +586,7 @@ class ReplicaCopyTest {
         finish(first, checkpoint);
         first.replica.deleteCheckpoint(checkpoint.id());
 
-        receiver.replica.tables().forEach(receiver.replica::verify);
+        receiver.replica.files().tables().forEach(receiver.replica.files()::verify);
         assertThat(BitFlips.files(directory, "CURRENT")).as("one for each node").hasSize(2);
       } finally {
         first.store.close();

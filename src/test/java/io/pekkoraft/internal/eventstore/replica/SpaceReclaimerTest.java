@@ -54,11 +54,11 @@ class SpaceReclaimerTest {
 
   /** A compaction takes a second. */
   private boolean compacts() {
-    var before = replica().tables();
+    var before = replica().files().tables();
     secondsPerWrite = 1;
     store.reclaimSpace();
     secondsPerWrite = 0;
-    return !replica().tables().equals(before);
+    return !replica().files().tables().equals(before);
   }
 
   @Test

@@ -57,7 +57,7 @@ class RocksCopyTest {
   @DisplayName("a flipped bit in a table, which RocksDB would open, stops its source")
   void flipInSource() throws IOException {
     var replica = rig.first.replica();
-    var table = replica.tables().get(1).name();
+    var table = replica.files().tables().get(1).name();
     var file = rig.first.directory.resolve("g.first/" + replica.generation()).resolve(table);
     var content = Files.readAllBytes(file);
     content[content.length / 2] ^= 1;
