@@ -55,10 +55,7 @@ final class ReplicaMutants {
             "the files of a copy are not compared with the position in their manifest",
             EXACT,
             Story.REPLICA_FILES,
-            edit(
-                COPY,
-                "!database.record().position().equals(checkpoint.position())",
-                "false")),
+            edit(COPY, "!database.record().position().equals(checkpoint.position())", "false")),
         mutant(
             "the mark of a copy is not durable before the switch",
             "own: a copy has no vote until it is compared",
@@ -78,16 +75,14 @@ final class ReplicaMutants {
             "a checkpoint retains no batches after a restart",
             RETAINED,
             Story.REPLICA_FILES,
-            edit(
-                CHECKPOINTS,
-                "found.ifPresent(it -> begin(id, it.position().batch()));",
-                "")),
+            edit(CHECKPOINTS, "found.ifPresent(it -> begin(id, it.position().batch()));", "")),
         mutant(
             "the newest checkpoint decides what is retained",
             RETAINED,
             Story.REPLICA_FILES,
             edit(
-                CHECKPOINTS, "retainedAfter.values().stream().reduce(Math::min)",
+                CHECKPOINTS,
+                "retainedAfter.values().stream().reduce(Math::min)",
                 "retainedAfter.values().stream().reduce(Math::max)")),
         mutant(
             "the batches of a checkpoint count against the limit of the archive",

@@ -1,20 +1,20 @@
 package io.pekkoraft.testkit;
-import static org.assertj.core.api.Assertions.catchThrowable;
-import java.util.LinkedHashMap;
-import io.pekkoraft.internal.common.util.Bytes;
-import io.pekkoraft.internal.eventstore.rocksdb.StoredFile;
 
 import static io.pekkoraft.testkit.UpkeepLoad.ERASE_WITHIN;
 import static io.pekkoraft.testkit.UpkeepLoad.SCRUB_INTERVAL;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.catchThrowable;
 
 import io.pekkoraft.internal.adminapi.ErasureApi.ErasureReport;
 import io.pekkoraft.internal.adminapi.ErasureApi.ErasureRequest;
+import io.pekkoraft.internal.common.util.Bytes;
 import io.pekkoraft.internal.eventstore.replica.Checkpoint.Purpose;
 import io.pekkoraft.internal.eventstore.replica.Quarantine;
 import io.pekkoraft.internal.eventstore.replica.Replica;
+import io.pekkoraft.internal.eventstore.rocksdb.StoredFile;
 import io.pekkoraft.internal.node.Node;
 import java.time.Duration;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.function.Supplier;
 

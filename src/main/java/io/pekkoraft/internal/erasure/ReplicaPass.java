@@ -211,7 +211,8 @@ final class ReplicaPass {
       node.client().ask(new Describe(left.get(0)), TIMEOUT);
       return state;
     }
-    // The peer is up to date, so it needs no copy. One that has had no bytes yet may still get some.
+    // The peer is up to date, so it needs no copy. One that has had no bytes yet may still get
+    // some.
     peer.replica().discardCopy();
     erasure = peer.replica().beginErasure();
     olderCheckpoints = List.copyOf(peer.replica().checkpointIds());

@@ -1,8 +1,8 @@
 package io.pekkoraft.internal.eventstore.replica;
-import java.nio.file.Path;
-import io.pekkoraft.internal.eventstore.rocksdb.StoreFiles;
 
 import io.pekkoraft.internal.eventstore.rocksdb.StorageEngine;
+import io.pekkoraft.internal.eventstore.rocksdb.StoreFiles;
+import java.nio.file.Path;
 import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.function.Function;

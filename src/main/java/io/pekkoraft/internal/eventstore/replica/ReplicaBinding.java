@@ -1,13 +1,13 @@
 package io.pekkoraft.internal.eventstore.replica;
-import java.util.Locale;
-import java.util.function.Function;
-import io.pekkoraft.internal.raft.rules.diagnosis.Diagnosis;
 
 import io.pekkoraft.PeerId;
 import io.pekkoraft.admin.GroupId;
 import io.pekkoraft.internal.raft.persistence.DiskState;
+import io.pekkoraft.internal.raft.rules.diagnosis.Diagnosis;
+import java.util.Locale;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Function;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 

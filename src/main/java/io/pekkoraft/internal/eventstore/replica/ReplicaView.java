@@ -6,8 +6,8 @@ import io.pekkoraft.internal.eventstore.rocksdb.StorageEngine;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.BiPredicate;
-import java.util.function.UnaryOperator;
 import java.util.function.Supplier;
+import java.util.function.UnaryOperator;
 
 /** The data and the record of a replica at one moment. */
 final class ReplicaView implements StoreView, AutoCloseable {

@@ -1,7 +1,7 @@
 package io.pekkoraft.internal.eventstore.replica;
-import io.pekkoraft.internal.common.util.SystemClock;
 
 import io.pekkoraft.internal.common.util.Bytes;
+import io.pekkoraft.internal.common.util.SystemClock;
 import io.pekkoraft.internal.eventstore.rocksdb.StorageEngine;
 import io.pekkoraft.internal.eventstore.rocksdb.StoreFiles;
 import io.pekkoraft.internal.eventstore.rocksdb.StoredFile;

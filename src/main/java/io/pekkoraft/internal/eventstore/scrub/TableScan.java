@@ -1,9 +1,9 @@
 package io.pekkoraft.internal.eventstore.scrub;
-import io.pekkoraft.internal.eventstore.replica.ReplicaFiles;
 
 import io.pekkoraft.internal.common.files.FileScan;
 import io.pekkoraft.internal.common.util.Bytes;
 import io.pekkoraft.internal.eventstore.replica.Replica;
+import io.pekkoraft.internal.eventstore.replica.ReplicaFiles;
 import io.pekkoraft.internal.eventstore.replica.StoreException;
 import io.pekkoraft.internal.eventstore.rocksdb.StoredFile;
 import java.util.ArrayDeque;

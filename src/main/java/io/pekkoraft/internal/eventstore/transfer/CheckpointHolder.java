@@ -1,8 +1,7 @@
 package io.pekkoraft.internal.eventstore.transfer;
-import io.pekkoraft.internal.common.util.Bytes;
-import io.pekkoraft.internal.eventstore.replica.StoreException;
 
 import io.pekkoraft.PeerId;
+import io.pekkoraft.internal.common.util.Bytes;
 import io.pekkoraft.internal.eventstore.replica.Backlog;
 import io.pekkoraft.internal.eventstore.replica.BatchPosition;
 import io.pekkoraft.internal.eventstore.replica.Checkpoint;
@@ -10,6 +9,7 @@ import io.pekkoraft.internal.eventstore.replica.Checkpoint.Purpose;
 import io.pekkoraft.internal.eventstore.replica.Mutations;
 import io.pekkoraft.internal.eventstore.replica.NodeStore;
 import io.pekkoraft.internal.eventstore.replica.Replica;
+import io.pekkoraft.internal.eventstore.replica.StoreException;
 import io.pekkoraft.internal.eventstore.rocksdb.StoredFile;
 import java.time.Duration;
 import java.util.Optional;

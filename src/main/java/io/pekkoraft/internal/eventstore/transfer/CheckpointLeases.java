@@ -1,6 +1,4 @@
 package io.pekkoraft.internal.eventstore.transfer;
-import java.util.Set;
-import io.pekkoraft.internal.eventstore.rocksdb.StoredFile;
 
 import io.pekkoraft.internal.common.util.Job;
 import io.pekkoraft.internal.common.util.SystemClock;
@@ -9,10 +7,12 @@ import io.pekkoraft.internal.eventstore.replica.Checkpoint.Purpose;
 import io.pekkoraft.internal.eventstore.replica.NodeStore;
 import io.pekkoraft.internal.eventstore.replica.Replica;
 import io.pekkoraft.internal.eventstore.replica.StoreException;
+import io.pekkoraft.internal.eventstore.rocksdb.StoredFile;
 import io.pekkoraft.internal.eventstore.transfer.CheckpointHolder.Handle;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.Set;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 

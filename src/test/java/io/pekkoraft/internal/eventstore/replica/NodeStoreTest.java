@@ -573,7 +573,7 @@ class NodeStoreTest {
 
         store.erase("g", PeerId.of("p1"));
 
-        assertThatThrownBy(() -> view.page(Bytes.EMPTY, 1)).hasMessageContaining("is closed");
+        assertThatThrownBy(() -> view.page(Bytes.EMPTY, 1)).hasMessageContaining("has moved");
         assertThatThrownBy(() -> run.put("b", 1).disk.view(true))
             .isInstanceOf(StoreException.class);
         assertThat(BitFlips.files(directory, "g.p1")).isEmpty();

@@ -299,7 +299,8 @@ class ReplicaCopyTest {
 
     assertThatThrownBy(() -> pull(first, checkpoint, KEYS)).hasMessageContaining("wrong checksum");
     assertThatThrownBy(receiver.replica::switchToCopy).isInstanceOf(StoreException.class);
-    assertThatThrownBy(() -> first.replica.files().verify(table)).hasMessageContaining("is damaged");
+    assertThatThrownBy(() -> first.replica.files().verify(table))
+        .hasMessageContaining("is damaged");
 
     assertThat(first.failures).hasSize(1);
     assertThat(first.replica.checkpoints()).isEmpty();
@@ -390,24 +391,14 @@ class ReplicaCopyTest {
   }
 
   @Test
-  @DisplayName("a view of a replica that has moved away says so, instead of ending early")
-  void viewAcrossRemoval() {
-    try (var view = first.replica.pin()) {
-      var page = view.page(Bytes.EMPTY, 1);
-      first.store.erase("g", PEER);
-
-      assertThatThrownBy(() -> view.page(page.nextKey(), 1)).hasMessageContaining("has moved");
-    }
-  }
-
-  @Test
   @DisplayName("a view of the data that a copy replaces fails, and does not stop the peer")
   void viewAcrossSwitch() {
     receiver.apply(first.log.get(0));
     try (var view = receiver.replica.pin()) {
       finish(first, first.checkpoint());
 
-      assertThatThrownBy(() -> view.page(Bytes.EMPTY, 1)).hasMessageContaining("replaced by a copy");
+      assertThatThrownBy(() -> view.page(Bytes.EMPTY, 1))
+          .hasMessageContaining("replaced by a copy");
       assertThat(receiver.failures).isEmpty();
     }
   }
