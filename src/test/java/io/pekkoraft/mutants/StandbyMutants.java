@@ -55,7 +55,12 @@ final class StandbyMutants {
             "a promotion goes on although the former cluster has resumed",
             LOSSLESS,
             Story.PROMOTION,
-            in("Promotion", "offer.stop().filter(stops::promote)", "offer.stop()")),
+            in("Promotion", "stops.promote(end, plan.id())", "true")),
+        mutant(
+            "two standbys of one archive are promoted",
+            LOSSLESS,
+            Story.PROMOTION,
+            edit("internal/archive/ArchivedStops.java", "!id.startsWith(standby + \".\")", "false")),
         mutant(
             "a copy of a standby's directory founds its peers again",
             VOTES,

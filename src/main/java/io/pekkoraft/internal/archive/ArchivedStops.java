@@ -16,7 +16,7 @@ import java.util.stream.LongStream;
  *   stops/N            a {@link Stop} has begun
  *   stops/N.final      its {@link FinalSegment}
  *   stops/N.resumed    the cluster accepts writes again, which voids that segment
- *   promoted           a standby has taken over; it contains a random ID
+ *   promoted           a standby has taken over; its ID is that of the standby and a random part
  *   stops/ID.revoked   that promotion was given up
  * </pre>
  *
@@ -45,32 +45,38 @@ public record ArchivedStops(Archive archive) {
   /**
    * Shuts the former cluster out, unless it has resumed since a final segment. It can be repeated.
    *
-   * @return whether that segment is still the end, and now stays so
+   * @param standby the id of the standby that takes over
+   * @return whether that segment is still the end and now stays so, and no other standby was first
    */
-  public boolean promote(FinalSegment end) {
+  public boolean promote(FinalSegment end, String standby) {
     if (!isStillTheEnd(end)) {
       return false;
     }
-    var isFirst = createPromotion();
+    var isFirst = createPromotion(standby);
     var hasWon = isStillTheEnd(end);
     if (isFirst && !hasWon) {
       revokePromotion();
     }
-    return hasWon;
+    return hasWon && !isOtherPromoted(standby);
   }
 
   /** Lets each node of the former cluster refuse writes, as soon as it notices. */
-  public void promoteByForce() {
-    createPromotion();
+  public void promoteByForce(String standby) {
+    createPromotion(standby);
+  }
+
+  /** Whether a second standby of this archive has taken over. */
+  public boolean isOtherPromoted(String standby) {
+    return promotion().filter(id -> !id.startsWith(standby + ".")).isPresent();
   }
 
   private boolean isStillTheEnd(FinalSegment end) {
     return finalSegment().equals(Optional.of(end));
   }
 
-  private boolean createPromotion() {
-    return promotion().isEmpty()
-        && archive.store().create(PROMOTED, UUID.randomUUID().toString().getBytes(UTF_8));
+  private boolean createPromotion(String standby) {
+    var id = standby + "." + UUID.randomUUID();
+    return promotion().isEmpty() && archive.store().create(PROMOTED, id.getBytes(UTF_8));
   }
 
   // For the cluster.

@@ -39,12 +39,13 @@ public record Coordination(ObjectStore store) {
   /**
    * What the nodes restore.
    *
+   * @param id random, and tells this standby from another one of the same archive
    * @param options those of the command, which must be equal on all nodes
    * @param source identifies the archived cluster
    * @param end empty for a standby, which follows the archive
    */
   record Plan(
-      String options, long source, int nodes, NewCluster.Shape shape, Optional<ArchivedState> end) {
+      String id, String options, long source, int nodes, NewCluster.Shape shape, Optional<ArchivedState> end) {
 
     /**
      * @throws IllegalStateException if the archive is that of another cluster

@@ -119,6 +119,9 @@ public final class Promotion {
       var stop = stops.finalSegment();
       tail.refresh();
       plan.requireSource(tail, coordination);
+      if (stops.isOtherPromoted(plan.id())) {
+        losses.add("Another standby was promoted, and its cluster may have acknowledged writes.");
+      }
       try {
         if (stop.isPresent()) {
           return new Offer(Optional.of(tail.after(stop.get())), stop, losses);
@@ -234,12 +237,12 @@ public final class Promotion {
   /** Returns whether the archive now tells the former cluster to refuse writes. */
   private boolean shutOut(Offer offer, boolean isForced) {
     try {
-      if (offer.stop().filter(stops::promote).isPresent()) {
+      if (offer.stop().filter(end -> stops.promote(end, plan.id())).isPresent()) {
         return true;
       } else if (!isForced) {
-        throw refusal("The former cluster has just started again.");
+        throw refusal("The former cluster has just started again, or another standby has won.");
       } else if (offer.state().isPresent()) {
-        stops.promoteByForce();
+        stops.promoteByForce(plan.id());
       }
       return offer.state().isPresent();
     } catch (BackupException e) {

@@ -1,4 +1,5 @@
 package io.pekkoraft.internal.standby;
+import java.util.UUID;
 
 import io.pekkoraft.admin.backup.BackupException;
 import io.pekkoraft.admin.backup.BackupProgress;
@@ -262,8 +263,9 @@ public final class Standby implements Job {
     tail.refresh();
     var shape = RestorePlan.shapeOf(tail.newestBase(), options.target(), options.nodes());
     var end = options.end().map(tail::at);
+    var id = UUID.randomUUID().toString();
     return coordination.propose(
-        new Coordination.Plan(options.shared(), tail.clusterId(), options.nodes(), shape, end));
+        new Coordination.Plan(id, options.shared(), tail.clusterId(), options.nodes(), shape, end));
   }
 
   /** Whatever this directory has, the peers of its node may have voted elsewhere. */

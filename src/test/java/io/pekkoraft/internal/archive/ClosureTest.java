@@ -67,7 +67,7 @@ class ClosureTest {
     connectArchive();
     assertThat(node.isOpenAfterCheck()).isTrue();
     assertThat(stops.finalSegment()).isEmpty();
-    assertThat(stops.promote(end)).isFalse();
+    assertThat(stops.promote(end, "standby")).isFalse();
     assertThat(stops.promotion()).isEmpty();
 
     cutOffArchive();
@@ -109,7 +109,7 @@ class ClosureTest {
   void missedStop() {
     var first = close(true);
     var second = stops.begin(true, List.of()).orElseThrow();
-    assertThat(stops.promote(first)).as("the earlier final segment counts").isFalse();
+    assertThat(stops.promote(first, "standby")).as("the earlier final segment counts").isFalse();
     assertThat(node.isOpenAfterCheck()).isFalse();
 
     stops.resume(second.number());
@@ -130,18 +130,18 @@ class ClosureTest {
   @DisplayName("after a promotion, a start neither opens the node nor voids the final segment")
   void promoted() {
     var end = close(false);
-    assertThat(stops.promote(end)).isTrue();
+    assertThat(stops.promote(end, "standby")).isTrue();
     node.restart(store);
     assertThat(node.isOpenAfterCheck()).isFalse();
     assertThat(node.closure.problems().get(0).description()).contains("was promoted");
-    assertThat(stops.promote(end)).as("repeated").isTrue();
+    assertThat(stops.promote(end, "standby")).as("repeated").isTrue();
   }
 
   @Test
   @DisplayName(
       "a forced promotion closes a running node until it is revoked, not until it vanishes")
   void forced() {
-    stops.promoteByForce();
+    stops.promoteByForce("standby");
     assertThat(node.isOpenAfterCheck()).isFalse();
 
     var mounted = store.objects;
@@ -195,7 +195,7 @@ class ClosureTest {
         var isPromoted = new AtomicBoolean();
         var hasOpened = new AtomicBoolean();
         Runnable start = () -> hasOpened.set(world.node.isOpenAfterCheck());
-        Runnable promote = () -> isPromoted.set(world.stops.promote(end));
+        Runnable promote = () -> isPromoted.set(world.stops.promote(end, "standby"));
         overlaps =
             isStartOuter
                 ? world.interleave(access, start, promote)

@@ -91,7 +91,7 @@ class OrderlyStopTest {
     ctl("open").exits(0);
 
     // A forced promotion is given up.
-    stops.promoteByForce();
+    stops.promoteByForce("standby");
     assertThat(ctl("open").exits(1).err()).contains("standby was promoted");
     ctl("open --force").exits(0);
 

@@ -75,6 +75,21 @@ class PromotionTest extends StandbyFixture {
   }
 
   @Test
+  @DisplayName("of two standbys, only one is promoted, also if they try at the same time")
+  void twoStandbys() {
+    start(1);
+    stopCluster();
+    var last = stops().finalSegment().orElseThrow();
+
+    during("createPromotion", () -> assertThat(stops().promote(last, "other")).isTrue());
+    assertRefused(/* isForced= */ false, "another standby has won");
+    assertRefused(/* isForced= */ false, "Another standby was promoted");
+
+    assertThat(stops().promote(last, "other")).isTrue();
+    assertThat(promote(/* isForced= */ true).losses()).hasSize(1);
+  }
+
+  @Test
   @DisplayName("a read-only archive suffices only if the former cluster can't resume by itself")
   void readOnlyArchive() {
     start(1);
