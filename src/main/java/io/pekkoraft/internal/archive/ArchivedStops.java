@@ -13,6 +13,7 @@ import java.util.stream.LongStream;
  * The objects through which a cluster and its standby agree on which of them may accept writes.
  *
  * <pre>
+ *   standby/announced  a standby follows this archive, or has done so
  *   stops/N            a {@link Stop} has begun
  *   stops/N.final      its {@link FinalSegment}
  *   stops/N.resumed    the cluster accepts writes again, which voids that segment
@@ -33,8 +34,14 @@ public record ArchivedStops(Archive archive) {
   private static final String RESUMED = ".resumed";
   private static final String REVOKED = ".revoked";
   private static final String PROMOTED = "promoted";
+  private static final String ANNOUNCED = "standby/announced";
 
   // For a standby.
+
+  /** Asks for a final segment whenever all nodes shut down. */
+  public void announceStandby() {
+    mark(ANNOUNCED);
+  }
 
   /** That of the newest stop; empty if it has none, or the cluster has resumed since. */
   public Optional<FinalSegment> finalSegment() {
@@ -80,6 +87,10 @@ public record ArchivedStops(Archive archive) {
   }
 
   // For the cluster.
+
+  boolean hasStandby() {
+    return archive.has(ANNOUNCED);
+  }
 
   /** Empty if another node has begun a stop at the same moment. */
   Optional<Stop> begin(boolean isHeld, List<PeerId> peers) {

@@ -28,7 +28,8 @@ import org.slf4j.LoggerFactory;
  * others.
  *
  * <p>In a shutdown, each node runs an attempt. It ends at once unless all nodes are stopping.
- * Otherwise it keeps its node running until the first node has done the work.
+ * Otherwise it keeps its node running until the first node has done the work. Without a standby,
+ * that node only lets the archive catch up, because closed nodes need the archive for their start.
  */
 final class StopAttempt implements Job {
   private static final Logger LOG = LoggerFactory.getLogger(StopAttempt.class);
@@ -169,6 +170,8 @@ final class StopAttempt implements Job {
   private State onCaughtUp(Optional<Archived> archived) {
     if (archived.isEmpty()) {
       return waitFor("No node writes the archive.");
+    } else if (isShutdown && !stops.hasStandby()) {
+      return State.ENDING;
     } else if (stops.promotion().isPresent()) {
       return giveUp("A standby has already been promoted.");
     }

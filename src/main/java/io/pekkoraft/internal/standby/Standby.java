@@ -1,4 +1,5 @@
 package io.pekkoraft.internal.standby;
+import io.pekkoraft.internal.archive.ArchivedStops;
 import java.util.UUID;
 
 import io.pekkoraft.admin.backup.BackupException;
@@ -64,6 +65,7 @@ public final class Standby implements Job {
 
   private Optional<Coordination.Decision> decision = Optional.empty();
   private boolean isFrozen;
+  private boolean hasAnnounced;
 
   /** Whether the last step had nothing to do, so that the next one polls in any case. */
   private boolean isIdle = true;
@@ -325,6 +327,7 @@ public final class Standby implements Job {
     isFrozen = coordination.isFrozen();
     if (!isFrozen && mayReadArchive) {
       refresh();
+      announceOnce();
       var found = plan.end().map(ArchivedState::cut).or(() -> Optional.of(tail.end()));
       // Only a look after the search proves that the promotion will find this segment too.
       isFrozen = !found.equals(goal) && coordination.isFrozen();
@@ -332,6 +335,23 @@ public final class Standby implements Job {
     }
     if (isFrozen || plan.end().isPresent()) {
       decision = coordination.decision();
+    }
+  }
+
+  private void announceOnce() {
+    if (hasAnnounced || plan.end().isPresent()) {
+      return;
+    }
+    hasAnnounced = true;
+    try {
+      new ArchivedStops(archive).announceStandby();
+    } catch (BackupException e) {
+      environment
+          .out()
+          .accept(
+              "This node can't announce the standby in the archive, so a planned failover needs"
+                  + " `pekko-raft ctl close`. "
+                  + e.getMessage());
     }
   }
 

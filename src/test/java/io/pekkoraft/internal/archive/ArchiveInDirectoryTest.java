@@ -59,9 +59,6 @@ class ArchiveInDirectoryTest {
       }
       """;
 
-  /** After an orderly stop, writes would wait for the archive; see {@link ClosureTest}. */
-  private static final String OPEN_WITHOUT_ARCHIVE = "pekko-raft.archive.final-segment = off\n";
-
   @TempDir Path directory;
   @AutoClose private PersistenceSystems systems;
   private Path archive;
@@ -110,7 +107,7 @@ class ArchiveInDirectoryTest {
     PersistenceSystems.stop(first);
     Files.move(archive.getParent(), directory.resolve("share"));
 
-    var node = systems.start("data", archiving() + OPEN_WITHOUT_ARCHIVE);
+    var node = systems.start("data", archiving());
     await(Notebook.write(node, ID, "b"));
     awaitProblem(node, "has vanished");
     assertThatThrownBy(() -> await(RaftStore.get(node).backups().requestBase()))
@@ -155,7 +152,7 @@ class ArchiveInDirectoryTest {
     var share = Files.move(archive, directory.resolve("share"));
     var obstacle = Files.createFile(directory.resolve("obstacle"));
     Files.createSymbolicLink(archive, obstacle);
-    var node = systems.start("data", archiving() + OPEN_WITHOUT_ARCHIVE);
+    var node = systems.start("data", archiving());
     await(Notebook.write(node, ID, "b"));
     Files.move(Files.createSymbolicLink(directory.resolve("link"), share), archive, ATOMIC_MOVE);
 

@@ -75,6 +75,7 @@ class OrderlyStopTest {
     var backups = RaftStore.get(nodes.system("n1")).backups();
     awaitValue(() -> backups.archive().orElseThrow().newest(), Optional::isPresent);
     var standby = follow(location);
+    awaitValue(stops::hasStandby, Boolean.TRUE::equals);
 
     // All nodes stop, and start again.
     write(1);

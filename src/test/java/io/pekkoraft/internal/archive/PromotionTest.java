@@ -90,6 +90,26 @@ class PromotionTest extends StandbyFixture {
   }
 
   @Test
+  @DisplayName("a standby announces itself in the archive, and also follows if it may not")
+  void announcement() {
+    store.upload =
+        upload -> {
+          throw store.failure("", new IOException("access denied"));
+        };
+    var node = start(1);
+    assertThat(node.lines).anyMatch(line -> line.contains("ctl close"));
+    assertThat(states()).containsExactly("following");
+    assertThat(stops().hasStandby()).isFalse();
+
+    store.upload = Runnable::run;
+    node.stop();
+    node.start();
+    work();
+
+    assertThat(stops().hasStandby()).isTrue();
+  }
+
+  @Test
   @DisplayName("a read-only archive suffices only if the former cluster can't resume by itself")
   void readOnlyArchive() {
     start(1);

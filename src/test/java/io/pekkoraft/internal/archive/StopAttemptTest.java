@@ -207,6 +207,7 @@ class StopAttemptTest {
   @Test
   @DisplayName("a shutdown closes nothing and does not wait while another node keeps running")
   void rollingRestart() {
+    stops.announceStandby();
     progress.put(S1, Progress.WAITING);
     progress.put(S2, Progress.WAITING);
     assertThat(run(attempt(S1, true))).isEqualTo("ends");
@@ -214,8 +215,20 @@ class StopAttemptTest {
   }
 
   @Test
+  @DisplayName("without a standby, a shutdown of all nodes archives everything, and closes nothing")
+  void noStandby() {
+    progress.replaceAll((peer, running) -> Progress.WAITING);
+
+    assertThat(run(attempt(S1, true))).isEqualTo("ends");
+
+    assertThat(segments).isOne();
+    assertNothingClosed();
+  }
+
+  @Test
   @DisplayName("the shutdown of a node that reaches no other closes nothing")
   void lastNode() {
+    stops.announceStandby();
     progress.putAll(Map.of(S1, Progress.WAITING, S2, Progress.LEAVING));
     progress.remove(S3);
     assertThat(run(attempt(S1, true))).isEqualTo("ends");
@@ -226,6 +239,7 @@ class StopAttemptTest {
   @DisplayName(
       "when all nodes stop, the first one closes them after the last application has ended")
   void shutdown() {
+    stops.announceStandby();
     progress.putAll(Map.of(S1, Progress.WAITING, S2, Progress.WAITING, S3, Progress.STOPPING));
     var first = attempt(S1, true);
     assertThat(run(first)).isEqualTo("waits");
