@@ -670,6 +670,11 @@ final class Archiver implements Job {
     return Duration.ofNanos(nanoTime.getAsLong() - status.confirmedNanos());
   }
 
+  /** Whether this node has ever confirmed a segment at this location. May read its disk. */
+  boolean hasSeenSegment() {
+    return Optional.ofNullable(lastSeen).orElseGet(readLastSeen).segmentId().isPresent();
+  }
+
   /** Empty while the node starts. */
   Optional<ArchiveReport> report() {
     var now = status;

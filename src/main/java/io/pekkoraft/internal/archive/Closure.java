@@ -1,4 +1,5 @@
 package io.pekkoraft.internal.archive;
+import java.util.function.BooleanSupplier;
 
 import io.pekkoraft.admin.Problem;
 import io.pekkoraft.admin.backup.BackupException;
@@ -162,10 +163,14 @@ public final class Closure {
     save(new Mark(Optional.of(stop), mark.promotion(), Optional.empty()));
   }
 
-  /** Opens or closes the node as the archive says, and tells when to look again. Blocks. */
-  Next check(ArchivedStops archived) {
+  /**
+   * Opens or closes the node as the archive says, and tells when to look again. Blocks.
+   *
+   * @param hasUsedArchive whether this node has ever confirmed a segment at this location
+   */
+  Next check(ArchivedStops archived, BooleanSupplier hasUsedArchive) {
     try {
-      follow(archived);
+      follow(archived, hasUsedArchive);
       problem = Optional.empty();
     } catch (BackupException | UncheckedIOException e) {
       var isNews = problem.isEmpty();
@@ -179,30 +184,41 @@ public final class Closure {
     return Next.after(isSettled ? CHECK_WHILE_OPEN : CHECK_WHILE_CLOSED);
   }
 
-  private void follow(ArchivedStops archived) {
+  private void follow(ArchivedStops archived, BooleanSupplier hasUsedArchive) {
     if (mark.overridden().filter(archived::has).isPresent()) {
       archived.resume(mark.overridden().get().number());
       save(new Mark(mark.stop(), mark.promotion(), Optional.empty()));
     }
     if (isEnabled) {
-      followPromotion(archived);
+      followPromotion(archived, hasUsedArchive);
       if (mark.promotion().isEmpty()) {
         mark.stop().ifPresent(stop -> followStop(archived, stop));
       }
     }
   }
 
-  private void followPromotion(ArchivedStops archived) {
+  /**
+   * The promoted cluster, or another restore, may be started with the former one's location by
+   * mistake. The archive refuses it, but the promotion there must not close it.
+   */
+  private void followPromotion(ArchivedStops archived, BooleanSupplier hasUsedArchive) {
     var promotion =
-        archived.promotion().or(() -> mark.promotion().filter(it -> !archived.isRevoked(it)));
+        archived.promotion().filter(it -> state() != State.OPEN || hasUsedArchive.getAsBoolean());
+    if (promotion.isEmpty() && mark.promotion().filter(it -> !archived.isRevoked(it)).isPresent()) {
+      throw otherLocation(archived);
+    }
     if (!promotion.equals(mark.promotion())) {
       save(new Mark(mark.stop(), promotion, mark.overridden()));
     }
   }
 
+  private static BackupException otherLocation(ArchivedStops archived) {
+    return archived.archive().refused("is not the one that this node had when it was closed.");
+  }
+
   private void followStop(ArchivedStops archived, Stop stop) {
     if (!archived.has(stop)) {
-      throw archived.archive().refused("is not the one that this node had when it was closed.");
+      throw otherLocation(archived);
     }
     if (mustResume) {
       archived.resume(stop.number());

@@ -1,4 +1,6 @@
 package io.pekkoraft.internal.archive;
+import java.util.function.BooleanSupplier;
+import io.pekkoraft.internal.common.util.Job;
 
 import io.pekkoraft.PeerId;
 import io.pekkoraft.admin.backup.BackupException;
@@ -66,6 +68,7 @@ public final class OrderlyStop {
   private final Supplier<CompletionStage<ArchiveNode.Archived>> archiveAll;
   private final Executor threads;
   private final Closure closure;
+  private final BooleanSupplier hasUsedArchive;
   private final OffloadedJob closureJob;
   private final Nodes nodes;
 
@@ -79,6 +82,7 @@ public final class OrderlyStop {
       new AtomicReference<>(CompletableFuture.completedFuture(Done.done()));
 
   /**
+   * @param hasUsedArchive see {@link Closure#check}
    * @param archiveAll see {@link ArchiveNode#archiveAll}
    * @param threads may be blocked by the archive's location
    */
@@ -87,6 +91,7 @@ public final class OrderlyStop {
       EventGroups data,
       Closure closure,
       ArchivedStops stops,
+      BooleanSupplier hasUsedArchive,
       Supplier<CompletionStage<ArchiveNode.Archived>> archiveAll,
       Executor threads) {
     this.system = system;
@@ -97,9 +102,14 @@ public final class OrderlyStop {
     this.archiveAll = archiveAll;
     this.threads = threads;
     this.closure = closure;
+    this.hasUsedArchive = hasUsedArchive;
     this.closureJob = new OffloadedJob(threads);
     this.nodes = new Nodes();
-    closureJob.start(system, "raft-closure", () -> closure.check(stops));
+    closureJob.start(system, "raft-closure", this::checkClosure);
+  }
+
+  private Job.Next checkClosure() {
+    return closure.check(stops, hasUsedArchive);
   }
 
   // The operator's commands.
@@ -329,7 +339,7 @@ public final class OrderlyStop {
     }
 
     private CompletionStage<Report> onEnd() {
-      return CompletableFuture.runAsync(() -> closure.check(stops), closureJob)
+      return CompletableFuture.runAsync(OrderlyStop.this::checkClosure, closureJob)
           .thenApply(
               checked -> {
                 if (progress == Progress.WAITING) {

@@ -10,6 +10,7 @@ final class ClosingNode {
   private Optional<ArchivedStops> stops;
   WriteGate gate;
   Closure closure;
+  boolean hasUsedArchive = true;
 
   ClosingNode(ObjectStore store) {
     restart(store);
@@ -31,7 +32,7 @@ final class ClosingNode {
   }
 
   boolean isOpenAfterCheck() {
-    stops.ifPresent(closure::check);
+    stops.ifPresent(archived -> closure.check(archived, () -> hasUsedArchive));
     return isOpen();
   }
 }

@@ -148,9 +148,20 @@ class ClosureTest {
     store.objects = new TreeMap<>();
     node.restart(store);
     assertThat(node.isOpenAfterCheck()).isFalse();
+    assertThat(node.closure.problems().get(0).description()).contains("is not the one");
 
     store.objects = mounted;
     stops.revokePromotion();
+    assertThat(node.isOpenAfterCheck()).isTrue();
+  }
+
+  @Test
+  @DisplayName("a promotion does not close the new cluster, if that is given the former's location")
+  void successor() {
+    stops.promoteByForce("standby");
+
+    node.hasUsedArchive = false;
+
     assertThat(node.isOpenAfterCheck()).isTrue();
   }
 

@@ -108,8 +108,7 @@ class OrderlyStopTest {
     for (var name : NODES) {
       nodes.kill(name);
     }
-    nodes.configure("pekko-raft.archive.location = off");
-    start("standby");
+    start("standby"); // The operator has forgotten to change the archive's location.
     write(4);
   }
 
