@@ -237,6 +237,7 @@ public final class Standby implements Job {
       throw coordination.inUse(
           "has the options `" + plan.options() + "`, and not `" + options.shared() + "`");
     }
+    directory.requireSource(plan.source());
     decision = coordination.decision();
     if (decision.filter(it -> !it.cluster().has(directory.id())).isPresent()) {
       return joinWithoutData(decision.get());

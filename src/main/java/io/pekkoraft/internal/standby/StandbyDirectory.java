@@ -31,6 +31,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <pre>
  *   unfinished-restore/standby        the note of this class
+ *   unfinished-restore/source         the id of the archived cluster
  *   unfinished-restore/current, next  see {@link StandbyReplay}
  *   unfinished-restore/snapshots-ID/  copies of the snapshots of plain groups and machine groups
  *   unfinished-restore/result/        the future content of the data directory
@@ -42,6 +43,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class StandbyDirectory implements AutoCloseable {
   private static final String NOTE = "standby";
+  private static final String SOURCE = "source";
   private static final String SNAPSHOTS = "snapshots-";
   private static final String RESULT = "result";
   private static final String RESTORED_FROM = "restored-from";
@@ -145,6 +147,28 @@ final class StandbyDirectory implements AutoCloseable {
 
   String id() {
     return note.id();
+  }
+
+  /**
+   * Binds this directory to one archived cluster, so that no promotion takes the data of another.
+   *
+   * @throws IllegalStateException if it has followed another one
+   */
+  void requireSource(long cluster) {
+    var file = NodeFile.in(staged.toString(), SOURCE, Long.class);
+    onDisk(
+        () -> {
+          var saved = file.read();
+          if (saved.isEmpty()) {
+            file.write(cluster);
+          } else if (saved.get() != cluster) {
+            throw new IllegalStateException(
+                "["
+                    + path
+                    + "] has the data of another cluster. Check the archive's location, or empty"
+                    + " the directory.");
+          }
+        });
   }
 
   /** Where the {@link StandbyReplay} keeps its data. */

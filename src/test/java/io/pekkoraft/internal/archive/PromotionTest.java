@@ -350,7 +350,7 @@ class PromotionTest extends StandbyFixture {
 
   @Test
   @DisplayName("a node with other options, without a place, or with another archive is refused")
-  void foreignNodes() {
+  void foreignNodes() throws IOException {
     start(1).stop();
 
     assertCannotJoin(new Node("n2", "", 2), "`--nodes 1 --follow`, and not `--nodes 2 --follow`");
@@ -359,6 +359,9 @@ class PromotionTest extends StandbyFixture {
     other.catchUp();
     archive = other.archive;
     assertCannotJoin(nodes.get(0), "another cluster");
+
+    DataDirectory.deleteTree(directory.resolve("coordination"));
+    assertCannotJoin(nodes.get(0), "has the data of another cluster");
   }
 
   @Test
