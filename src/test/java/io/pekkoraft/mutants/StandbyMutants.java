@@ -34,7 +34,7 @@ final class StandbyMutants {
             "a standby keeps the data before a gap for ever",
             ERASURE,
             Story.STANDBY,
-            in("StandbyReplay", "erasure.isOverdue(it.cut().time())", "false")),
+            in("StandbyReplay", "erasure.isOverdue(data.cut().time())", "false")),
         mutant(
             "a node finishes although it is beyond the cut",
             CUT,

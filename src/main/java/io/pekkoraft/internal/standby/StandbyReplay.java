@@ -127,6 +127,7 @@ final class StandbyReplay implements AutoCloseable {
       if (e.reason() != BackupException.Reason.DAMAGED) {
         throw e;
       }
+      discardIfOverdue(data);
       // The segment may yet appear in a replicated bucket, and an older base would need it too.
       beginAgain(goal, data.cut().segment() + 2, () -> e);
       return;
@@ -134,7 +135,7 @@ final class StandbyReplay implements AutoCloseable {
     if (step.isPresent()) {
       data.apply(step.get(), goal);
     } else {
-      discardCurrentIfOverdue();
+      discardIfOverdue(data);
       var problem = "does not continue the data of " + data.cut().time();
       beginAgain(goal, 0, () -> noBase(problem + ", and has no usable base backup after that"));
     }
@@ -178,14 +179,19 @@ final class StandbyReplay implements AutoCloseable {
       all().forEach(StandbyData::flush);
     }
     if (next.isPresent()) {
-      discardCurrentIfOverdue();
+      current.ifPresent(this::discardIfOverdue);
     }
     erasure.advance(all().flatMap(data -> data.stores().stream()).toList());
   }
 
   /** Data that the archive does not continue never learns of the later deletions. */
-  private void discardCurrentIfOverdue() {
-    if (current.filter(it -> erasure.isOverdue(it.cut().time())).isPresent()) {
+  private void discardIfOverdue(StandbyData data) {
+    if (!erasure.isOverdue(data.cut().time())) {
+      return;
+    }
+    if (next.equals(Optional.of(data))) {
+      discardNext();
+    } else {
       discardCurrent();
     }
   }

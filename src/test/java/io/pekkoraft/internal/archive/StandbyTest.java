@@ -310,4 +310,27 @@ class StandbyTest extends StandbyFixture {
 
     assertThat(node).matches(hasSecret.negate());
   }
+
+  @Test
+  @DisplayName("so is data before a lost segment, which may have had a deletion")
+  void erasureBeforeLostSegment() {
+    eraseWithin = Duration.ofMinutes(20);
+    var node = start(1);
+    var hasSecret = writeSecret();
+    workAfterMinute();
+    workAfterMinute();
+    node.stop();
+    writeSegment();
+    var lost = lastSegmentWithWrite();
+    writeSegment();
+    store.objects.remove(lost);
+    node.start();
+    work();
+    assertThat(node).matches(hasSecret);
+
+    cluster.pass(eraseWithin);
+    work();
+
+    assertThat(node).matches(hasSecret.negate());
+  }
 }
