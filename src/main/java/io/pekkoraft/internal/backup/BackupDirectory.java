@@ -45,16 +45,16 @@ import java.util.zip.CheckedInputStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads a backup: the {@link BackupManifest}, its data files, and {@code SHA256SUMS} in the format
- * of {@code sha256sum}. The files of checkpoints have their CRC-32C in the manifest instead. The
- * methods block, and throw a {@link BackupException}.
+ * Reads a backup: the {@link BackupManifest}, its data files, and the file {@code checksums}, whose
+ * lines have a file's name and its SHA-256. The files of checkpoints have their CRC-32C in the
+ * manifest instead. The methods block, and throw a {@link BackupException}.
  */
 public final class BackupDirectory {
-  public static final String CHECKSUMS = "SHA256SUMS";
+  public static final String CHECKSUMS = "checksums";
 
   public static final String MANIFEST = BackupManifest.FILE;
   private static final Pattern CHECKSUM_LINE =
-      Pattern.compile("([0-9a-f]{64})  ((?:[\\w-]+/)?[^\\s/\\\\]+)");
+      Pattern.compile("((?:[\\w-]+/)?[^\\s/\\\\]+) ([0-9a-f]{64})");
   private static final String CHECKSUM_OF_NOTHING =
       HexFormat.of().formatHex(Sha256.newDigest().digest());
   private static final int BUFFER_BYTES = 256 << 10;
@@ -81,18 +81,13 @@ public final class BackupDirectory {
   public BackupDirectory(ObjectStore store, String folder) {
     this.store = store;
     this.folder = folder;
-    var lines =
-        store
-            .get(folder + CHECKSUMS)
-            .orElseThrow(
-                () -> damaged("is incomplete, or is no backup: it has no file " + CHECKSUMS));
-
+    var lines = store.get(folder + CHECKSUMS).orElseThrow(this::withoutChecksums);
     for (var line : new String(lines, ISO_8859_1).lines().toList()) {
       var match = CHECKSUM_LINE.matcher(line);
       if (!match.matches()) {
         throw damaged("is damaged: " + CHECKSUMS + " has an invalid line");
       }
-      checksums.put(match.group(2), match.group(1));
+      checksums.put(match.group(1), match.group(2));
     }
     findSize(MANIFEST);
     try {
@@ -113,6 +108,16 @@ public final class BackupDirectory {
     manifest.files().forEach(this::require);
     IntStream.range(0, manifest.eventGroups()).forEach(this::requireSizes);
     this.bytes = dataFiles().stream().mapToLong(file -> sizes.get(require(file))).sum();
+  }
+
+  /** A backup of another format need not have that file, and is refused for its format. */
+  private BackupException withoutChecksums() {
+    try {
+      store.get(folder + MANIFEST).ifPresent(BackupManifest::parse);
+    } catch (IllegalArgumentException unreadable) {
+      // The missing file says enough.
+    }
+    return damaged("is incomplete, or is no backup: it has no file " + CHECKSUMS);
   }
 
   /** A listing may leave objects out. */

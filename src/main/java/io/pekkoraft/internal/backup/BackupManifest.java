@@ -125,7 +125,7 @@ record BackupManifest(
     return Placement.groupName(group) + "/" + file.name();
   }
 
-  /** Whether the manifest has the checksum of a file, so that {@code SHA256SUMS} needs none. */
+  /** Whether the manifest has the checksum of a file, so that {@code checksums} needs none. */
   static boolean isOfCheckpoint(String file) {
     return file.contains("/") && !file.endsWith("/batches");
   }

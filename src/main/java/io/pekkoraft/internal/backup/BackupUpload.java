@@ -45,7 +45,7 @@ public final class BackupUpload implements AutoCloseable {
     uploadOf(file).complete();
     close();
     if (!BackupManifest.isOfCheckpoint(file)) {
-      checksums.append(HexFormat.of().formatHex(digest.digest()) + "  " + file + "\n");
+      checksums.append(file + " " + HexFormat.of().formatHex(digest.digest()) + "\n");
     }
   }
 

@@ -301,10 +301,10 @@ class ArchiveRulesTest extends ArchiveFixture {
       assertThat(eventsAt(times.get(Math.max(0, hour - 1)))).isEqualTo(Math.max(1, hour));
     }
     assertThat(verify()).hasSize(1);
-    assertThat(store.named("SHA256SUMS")).hasSize(4);
+    assertThat(store.named("checksums")).hasSize(4);
     assertThat(eventsAt(cluster.now().minus(Duration.ofHours(3)))).isEqualTo(4);
 
-    var secondBase = store.named("SHA256SUMS").get(1).replace("SHA256SUMS", "");
+    var secondBase = store.named("checksums").get(1).replace("checksums", "");
     var table = store.named(".sst").stream().filter(it -> it.startsWith(secondBase)).findFirst();
     store.objects.get(table.orElseThrow())[5] ^= 1;
     cluster.runFor(Duration.ofMinutes(60));

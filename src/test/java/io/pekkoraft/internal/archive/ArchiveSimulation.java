@@ -367,6 +367,6 @@ public final class ArchiveSimulation {
     var oldest =
         cluster.now().minus(settings.retention()).minus(settings.baseInterval().multipliedBy(3));
     assertThat(cluster.archive.planner().verify(progress -> {}).get(0).first()).isAfter(oldest);
-    assertThat(store.named("SHA256SUMS")).hasSizeLessThan(12);
+    assertThat(store.named("checksums")).hasSizeLessThan(12);
   }
 }

@@ -90,7 +90,7 @@ class ArchiveTimeTest extends ArchiveFixture {
     var old = store.named("generation-");
     cluster.runFor(Duration.ofMinutes(270));
     assertThat(store.objects).doesNotContainKeys(old.toArray(String[]::new));
-    assertThat(store.named("SHA256SUMS")).hasSizeBetween(4, 5);
+    assertThat(store.named("checksums")).hasSizeBetween(4, 5);
   }
 
   @Test

@@ -89,7 +89,7 @@ class ArchivedMachinesTest extends ArchiveFixture {
   void unfinishedSet() {
     var first = storeBoth();
     storeBoth();
-    store.objects.remove(lastObject("SHA256SUMS"));
+    store.objects.remove(lastObject("checksums"));
 
     assertThat(newest()).isEqualTo(Map.of("jobs", first, "locks", first));
     verify();

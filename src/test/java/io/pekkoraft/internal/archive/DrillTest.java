@@ -26,10 +26,10 @@ class DrillTest extends ArchiveFixture {
 
   /** Runs a task between the cut of the next base and that of its drill. */
   private void duringNextBase(Runnable task) {
-    var bases = store.named("SHA256SUMS").size();
+    var bases = store.named("checksums").size();
     store.hook =
         () -> {
-          if (store.named("SHA256SUMS").size() > bases) {
+          if (store.named("checksums").size() > bases) {
             store.hook = () -> {};
             task.run();
           }

@@ -60,7 +60,7 @@ class StandbyTest extends StandbyFixture {
   @DisplayName("a standby outlives its base backup, and segments that are lost after it has them")
   void outlivesItsChain() {
     var node = start(1);
-    var firstBase = store.named("SHA256SUMS").get(0);
+    var firstBase = store.named("checksums").get(0);
     for (var hour = 0; hour < 6; hour++) {
       writeToAllGroups();
       cluster.runFor(Duration.ofMinutes(65));

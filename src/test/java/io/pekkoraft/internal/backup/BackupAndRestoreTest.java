@@ -340,8 +340,8 @@ class BackupAndRestoreTest {
     var manifest = "{\"format\": 99}".getBytes(UTF_8);
     Files.write(copy.resolve("manifest.json"), manifest);
     Files.writeString(
-        copy.resolve("SHA256SUMS"),
-        HexFormat.of().formatHex(Sha256.newDigest().digest(manifest)) + "  manifest.json\n");
+        copy.resolve("checksums"),
+        "manifest.json " + HexFormat.of().formatHex(Sha256.newDigest().digest(manifest)));
 
     assertThat(restore(copy, directory.resolve("n1")).exits(1).err())
         .contains("has format version 99");

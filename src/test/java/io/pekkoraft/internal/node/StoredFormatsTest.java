@@ -310,8 +310,8 @@ class StoredFormatsTest {
     var manifest = "{\"format\": 99}".getBytes(UTF_8);
     Files.write(directory.resolve("backup/manifest.json"), manifest);
     Files.writeString(
-        directory.resolve("backup/SHA256SUMS"),
-        HexFormat.of().formatHex(Sha256.newDigest().digest(manifest)) + "  manifest.json");
+        directory.resolve("backup/checksums"),
+        "manifest.json " + HexFormat.of().formatHex(Sha256.newDigest().digest(manifest)));
     var before = contents();
 
     assertRefused("has format version 99");
