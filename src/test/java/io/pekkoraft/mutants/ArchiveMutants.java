@@ -139,6 +139,11 @@ final class ArchiveMutants {
                 "cluster.survey().thenAccept(it -> cluster.trimBacklog(it.stream().map("
                     + "ArchivedCluster.Survey::newest).toList())); followArchiver(all);")),
         mutant(
+            "a survey takes the replica that has applied least",
+            PREFIX,
+            Story.ARCHIVE_REQUESTS,
+            in("RunningCluster", "Collections.max(positions,", "Collections.min(positions,")),
+        mutant(
             "expiry does not wait for the retention",
             STAYS,
             Story.ARCHIVE_EXPIRY,

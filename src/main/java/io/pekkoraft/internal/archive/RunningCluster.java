@@ -326,11 +326,16 @@ final class RunningCluster implements ArchivedCluster {
               + " pekko-raft.archive.location.");
     }
     return new Survey(
-        Collections.max(positions, Comparator.comparingLong(BatchPosition::batch)),
+        newestOf(positions),
         2 * answers.stream().filter(replica -> replica.report().isApplied()).count()
             > placement.peers(group).size(),
         answers.size() >= placement.peers(group).size(),
         answers.stream().map(replica -> backlogOn(replica.node())).toList());
+  }
+
+  /** A majority only vouches for this one; see {@link #hasAppliedItsLog}. */
+  static BatchPosition newestOf(List<BatchPosition> positions) {
+    return Collections.max(positions, Comparator.comparingLong(BatchPosition::batch));
   }
 
   /** The caller hashes each page, which must not take the thread of a connection. */

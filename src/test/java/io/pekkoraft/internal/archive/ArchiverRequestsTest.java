@@ -1,4 +1,6 @@
 package io.pekkoraft.internal.archive;
+import io.pekkoraft.internal.eventstore.replica.BatchPosition;
+import java.util.List;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -35,6 +37,15 @@ class ArchiverRequestsTest extends ArchiveFixture {
 
   private int eventsIn(Catalog catalog) {
     return eventsAt(new RestorePoint.AtOffset(catalog.end().offset()));
+  }
+
+  @Test
+  @DisplayName("a round goes as far as the newest replica, since the others may lack a commit")
+  void newestReplica() {
+    var newest = new BatchPosition(1, 9, 0);
+    var replicas = List.of(new BatchPosition(1, 8, 0), newest, new BatchPosition(1, 7, 0));
+
+    assertThat(RunningCluster.newestOf(replicas)).isEqualTo(newest);
   }
 
   @Test
