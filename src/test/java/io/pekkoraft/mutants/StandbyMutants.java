@@ -60,7 +60,8 @@ final class StandbyMutants {
             "two standbys of one archive are promoted",
             LOSSLESS,
             Story.PROMOTION,
-            edit("internal/archive/ArchivedStops.java", "!id.startsWith(standby + \".\")", "false")),
+            edit(
+                "internal/archive/ArchivedStops.java", "!id.startsWith(standby + \".\")", "false")),
         mutant(
             "a copy of a standby's directory founds its peers again",
             VOTES,

@@ -202,7 +202,13 @@ public final class ArchiveNode {
     ready.thenRun(this::startJobs);
     this.orderlyStop =
         new OrderlyStop(
-            system, data, closure, new ArchivedStops(archive), archiver::hasSeenSegment, this::archiveAll, threads);
+            system,
+            data,
+            closure,
+            new ArchivedStops(archive),
+            archiver::hasSeenSegment,
+            this::archiveAll,
+            threads);
     orderlyStop.joinShutdown(ready.toCompletableFuture());
     if (Placement.hasDataDir(system)) {
       var started = ready.toCompletableFuture();

@@ -1,5 +1,4 @@
 package io.pekkoraft.internal.archive;
-import java.util.function.BooleanSupplier;
 
 import io.pekkoraft.admin.Problem;
 import io.pekkoraft.admin.backup.BackupException;
@@ -16,6 +15,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.slf4j.Logger;

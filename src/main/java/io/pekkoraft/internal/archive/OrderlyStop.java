@@ -1,12 +1,11 @@
 package io.pekkoraft.internal.archive;
-import java.util.function.BooleanSupplier;
-import io.pekkoraft.internal.common.util.Job;
 
 import io.pekkoraft.PeerId;
 import io.pekkoraft.admin.backup.BackupException;
 import io.pekkoraft.internal.backup.EventGroups;
 import io.pekkoraft.internal.common.util.Ask;
 import io.pekkoraft.internal.common.util.Causes;
+import io.pekkoraft.internal.common.util.Job;
 import io.pekkoraft.internal.common.util.Stages;
 import io.pekkoraft.internal.common.util.SystemClock;
 import io.pekkoraft.internal.eventstore.writer.EventWriters;
@@ -26,6 +25,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.Stream;

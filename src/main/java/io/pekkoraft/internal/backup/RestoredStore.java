@@ -75,10 +75,11 @@ final class RestoredStore {
         });
   }
 
-  /** An earlier run has stopped while it gave the replicas their ids, which this run draws anew. */
+  /**
+   * An earlier run has stopped while it gave the replicas their ids, which this run draws anew. The
+   * note changes last, so that no replica with a former id outlasts a further crash.
+   */
   private void beginAgain(Increments increments, RestoreProgress notes) {
-    notes.advance(0, increments.resumeToken(), () -> {});
-    notes.save(() -> {});
     try {
       for (var directory : directories) {
         DataDirectory.deleteTree(stagingIn(directory));
@@ -86,6 +87,8 @@ final class RestoredStore {
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
+    notes.advance(0, increments.resumeToken(), () -> {});
+    notes.save(() -> {});
   }
 
   private IntStream numbers() {

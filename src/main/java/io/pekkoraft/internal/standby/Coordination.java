@@ -45,7 +45,12 @@ public record Coordination(ObjectStore store) {
    * @param end empty for a standby, which follows the archive
    */
   record Plan(
-      String id, String options, long source, int nodes, NewCluster.Shape shape, Optional<ArchivedState> end) {
+      String id,
+      String options,
+      long source,
+      int nodes,
+      NewCluster.Shape shape,
+      Optional<ArchivedState> end) {
 
     /**
      * @throws IllegalStateException if the archive is that of another cluster

@@ -1,6 +1,4 @@
 package io.pekkoraft.internal.standby;
-import io.pekkoraft.internal.archive.ArchivedStops;
-import java.util.UUID;
 
 import io.pekkoraft.admin.backup.BackupException;
 import io.pekkoraft.admin.backup.BackupProgress;
@@ -9,6 +7,7 @@ import io.pekkoraft.internal.archive.Archive;
 import io.pekkoraft.internal.archive.ArchiveCut;
 import io.pekkoraft.internal.archive.ArchiveTail;
 import io.pekkoraft.internal.archive.ArchivedState;
+import io.pekkoraft.internal.archive.ArchivedStops;
 import io.pekkoraft.internal.archive.RestorePoint;
 import io.pekkoraft.internal.backup.RestorePlan;
 import io.pekkoraft.internal.common.util.Job;
@@ -23,6 +22,7 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
 import java.util.TreeSet;
+import java.util.UUID;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;

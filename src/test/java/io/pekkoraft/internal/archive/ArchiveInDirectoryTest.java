@@ -17,6 +17,7 @@ import io.pekkoraft.Slow;
 import io.pekkoraft.admin.ClusterStatus;
 import io.pekkoraft.admin.PlacementStatus;
 import io.pekkoraft.admin.backup.ArchiveStatus;
+import io.pekkoraft.admin.backup.BackupProgress;
 import io.pekkoraft.admin.backup.RestoreTarget;
 import io.pekkoraft.internal.common.clock.LogicalClock;
 import io.pekkoraft.internal.common.util.EpochMicros;
@@ -34,6 +35,8 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
+import java.util.concurrent.CancellationException;
+import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.apache.pekko.actor.CoordinatedShutdown;
 import org.apache.pekko.actor.typed.ActorSystem;
@@ -48,6 +51,7 @@ import org.slf4j.LoggerFactory;
 @Slow
 class ArchiveInDirectoryTest {
   private static final String ID = "Note|1";
+  private static final String ONE_GROUP = "pekko-raft.event-store.groups = 1\n";
 
   /** No round comes by itself. */
   private static final String RARE_ROUNDS =
@@ -117,6 +121,36 @@ class ArchiveInDirectoryTest {
     Files.move(directory.resolve("share"), archive.getParent());
     assertThat(restored(Optional.of(awaitArchived(node)))).isEqualTo("ab");
     assertThat(status(node).warnings()).isEmpty();
+  }
+
+  @Test
+  @DisplayName("a restore that was killed while it gave the replicas their ids begins again")
+  void killedAtIds() throws Exception {
+    var first = systems.start("data", archiving() + ONE_GROUP);
+    await(Notebook.write(first, ID, "a"));
+    awaitArchived(first);
+    await(Notebook.write(first, ID, "b"));
+    awaitArchived(first);
+    PersistenceSystems.stop(first);
+    var target = RestoreTarget.of(List.of(directory.resolve("new")));
+    var state = directory.resolve("new/unfinished-restore/state");
+    Consumer<BackupProgress> endWhenFilled =
+        progress -> {
+          if (Files.exists(state.resolve("events-0"))) {
+            throw new CancellationException();
+          }
+        };
+    assertThatThrownBy(
+            () ->
+                Backups.restoreArchive(archive.toString(), Optional.empty(), target, endWhenFilled))
+        .hasMessageContaining("Repeat it to resume");
+    var adopted = Files.createDirectory(state.resolve("events-0.former"));
+    Files.move(state.resolve("events-0"), adopted.resolve("1"));
+
+    Backups.restoreArchive(archive.toString(), Optional.empty(), target, progress -> {});
+
+    assertThat(directory.resolve("new/state/events-0.former")).doesNotExist();
+    assertThat(await(Notebook.write(systems.start("new", ONE_GROUP), ID, "c"))).isEqualTo("abc");
   }
 
   @Test

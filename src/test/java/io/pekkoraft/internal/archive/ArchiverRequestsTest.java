@@ -1,10 +1,10 @@
 package io.pekkoraft.internal.archive;
-import io.pekkoraft.internal.eventstore.replica.BatchPosition;
-import java.util.List;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.pekkoraft.internal.eventstore.replica.BatchPosition;
 import java.io.IOException;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;

@@ -3,6 +3,7 @@ package io.pekkoraft.internal.standby;
 import static io.pekkoraft.Futures.await;
 import static io.pekkoraft.Futures.awaitUntil;
 import static io.pekkoraft.Futures.awaitValue;
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -23,6 +24,7 @@ import io.pekkoraft.internal.archive.RestorePoint;
 import io.pekkoraft.internal.common.files.DataDirectory;
 import io.pekkoraft.internal.common.util.Job;
 import io.pekkoraft.internal.common.util.SystemClock;
+import io.pekkoraft.internal.eventstore.EventRequest;
 import io.pekkoraft.internal.eventstore.rocksdb.LocalFiles;
 import io.pekkoraft.internal.eventstore.rocksdb.StoreFiles;
 import io.pekkoraft.internal.node.Node;
@@ -35,8 +37,10 @@ import io.pekkoraft.store.javadsl.RaftStore;
 import io.pekkoraft.tool.cli.Main;
 import io.pekkoraft.tool.cli.Shell;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.lang.ProcessBuilder.Redirect;
 import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
@@ -274,6 +278,56 @@ class StandbyOverNodesTest {
       assertThat(await(Notebook.write(nodes.system("n1"), "Note|1", "c"))).isEqualTo("abc");
       for (var group : List.of(tickets, Node.get(nodes.system("n1")).groups().get(0))) {
         awaitUntil(() -> await(group.admin().members()).configuration().voters().size() == 3);
+      }
+    }
+  }
+
+  private static boolean anyFileHas(Path directory, String text) throws IOException {
+    try (var all = Files.walk(directory)) {
+      for (var file : all.filter(Files::isRegularFile).toList()) {
+        if (Files.readString(file, ISO_8859_1).contains(text)) {
+          return true;
+        }
+      }
+      return false;
+    } catch (NoSuchFileException | UncheckedIOException replacedMeanwhile) {
+      return anyFileHas(directory, text);
+    }
+  }
+
+  @Test
+  @DisplayName("a standby with another number of groups erases a deleted event from its real files")
+  void erasure() throws Exception {
+    var secret = "Q7ZK2XW9JM4VB8RT";
+    var data = directory.resolve("standby");
+    var target = RestoreTarget.of(List.of(data)).withGroups(2);
+    var options =
+        new Standby.Options(data, "n1", "", 1, target, Optional.empty(), Duration.ofSeconds(1));
+    try (var files = new LocalFiles(16 << 20);
+        var systems = new PersistenceSystems(directory);
+        var source = Archive.at(archive())) {
+      var former = systems.start("former", archiving());
+      awaitArchived(former);
+      var environment =
+          new Standby.Environment(files, SystemClock.JDK, commands, line -> {}, progress -> {});
+      var node = new Standby(source, new Coordination(source.store()), options, environment);
+      try {
+        await(Notebook.write(former, "Note|1", secret));
+        awaitArchived(former);
+        work(node);
+        node.flush();
+        assertThat(anyFileHas(data, secret)).isTrue();
+
+        var deletion = new EventRequest.DeleteEvents("Note|1", 1);
+        await(Node.get(former).client().ask(deletion, Notebook.TIMEOUT));
+
+        awaitUntil(
+            () -> {
+              work(node);
+              return !anyFileHas(data, secret);
+            });
+      } finally {
+        node.close();
       }
     }
   }

@@ -204,6 +204,28 @@ class RegroupingTest {
   }
 
   @Test
+  @DisplayName("imported events, whose offsets name no slice, are divided and deleted like others")
+  void importedEvents() {
+    var old = new Groups(1);
+    var offset = 0L;
+    for (var id : IDS) {
+      old.execute(EventRequest.Append.imported(id, append(id, 1, 1).events(), List.of(++offset)));
+    }
+    var followed = old.regrouped(3);
+    assertThat(followed.read(FEEDS.get(0))).hasSameSizeAs(IDS).isEqualTo(old.read(FEEDS.get(0)));
+
+    var changes = Mutations.builder();
+    content(old.all().get(0)).keySet().forEach(key -> changes.delete(key.toArray()));
+    new Regrouping(new GroupLayout(1), new GroupLayout(3))
+        .divide(changes.build(), 0)
+        .forEach((group, part) -> followed.all().get(group).write(part));
+
+    assertThat(followed.all())
+        .flatMap(group -> content(group).keySet())
+        .noneMatch(key -> Index.hasKind(key.toArray()[0]));
+  }
+
+  @Test
   @DisplayName("entries keep their offsets")
   void sameOffsets() {
     var old = new Groups(1);
