@@ -280,7 +280,7 @@ public final class Closure {
   /** Why this node is not ready. Thread-safe. */
   public List<Problem> problems() {
     return whyNotReady.stream()
-        .map(it -> Problem.notReady("The cluster is closed for writes.").withAdvice(it))
+        .map(it -> Problem.notReady("This node accepts no writes.").withAdvice(it))
         .toList();
   }
 }
