@@ -177,8 +177,8 @@ final class ArchiveCommands {
                 "The cluster is closed for writes, and the archive has all that it has"
                     + " acknowledged.");
             ctl.println(
-                "Promote the standby with `pekko-raft backup promote`, or go back with `pekko-raft"
-                    + " ctl open`.");
+                "Promote the standby with `pekko-raft backup promote ARCHIVE`, or go back with"
+                    + " `pekko-raft ctl open`.");
           });
     }
   }

@@ -106,8 +106,8 @@ public final class DataDirectory {
           "A restore into ["
               + directory
               + "] is running or was interrupted. Wait for it, or repeat its command. That of a"
-              + " standby ends after `pekko-raft backup promote`. If the command refuses the"
-              + " directory, empty all its data directories first.");
+              + " standby ends after `pekko-raft backup promote ARCHIVE`. If the command refuses"
+              + " the directory, empty all its data directories first.");
     }
   }
 
