@@ -70,6 +70,9 @@ public final class Replica implements ReplicaStore {
   /** The latch under which the directory was last read; empty before the first use. */
   private Optional<FailureLatch> openedUnder = Optional.empty();
 
+  /** The mark of a database that has failed, until it is open again or in the quarantine. */
+  private Optional<PendingErasure> erasureAtFailure = Optional.empty();
+
   private boolean isClosed;
 
   /**
@@ -149,12 +152,13 @@ public final class Replica implements ReplicaStore {
     if (!openedUnder.equals(Optional.of(current))) {
       current.guard(() -> recover(current));
       openedUnder = Optional.of(current);
+      erasureAtFailure = Optional.empty();
     }
     return live;
   }
 
   private void recover(FailureLatch current) {
-    var knownErasure = live.flatMap(Replica::erasureOf);
+    live.ifPresent(failed -> erasureAtFailure = erasureOf(failed));
     live.ifPresent(failed -> failed.database.close());
     live = Optional.empty();
     files.claim(node.directory());
@@ -170,7 +174,7 @@ public final class Replica implements ReplicaStore {
     } catch (StorageEngine.Damaged damage) {
       node.quarantine().requireEnabled(damage);
       var isOutvoted = node.quarantine().isOutvoted(directory.generation(number.get()));
-      node.onDropped().accept(knownErasure, !isOutvoted);
+      node.onDropped().accept(erasureAtFailure, !isOutvoted);
       if (copiedBytes() == 0) {
         // The damage may come from the source of the last copy, so the next must not resume there.
         Checkpoint.deleteDirectory(files, directory.copy());
@@ -636,9 +640,18 @@ public final class Replica implements ReplicaStore {
     return generation.database.record().erasureMark().map(PendingErasure::at);
   }
 
-  /** Empty if all deletions that the peer has applied are erased from the live database. */
+  /**
+   * Empty if all deletions that the peer has applied are erased from the live database. If that has
+   * failed, the last known mark counts, so that the node still notices a missed deadline.
+   */
   public Optional<PendingErasure> pendingErasure() {
-    return locked(() -> upToDate().flatMap(Replica::erasureOf));
+    synchronized (lock) {
+      try {
+        return locked(() -> upToDate().flatMap(Replica::erasureOf));
+      } catch (StoreException e) {
+        return live.flatMap(Replica::erasureOf).or(() -> erasureAtFailure);
+      }
+    }
   }
 
   /** Covers each deletion that the peer has applied. Empty without a {@link #pendingErasure}. */

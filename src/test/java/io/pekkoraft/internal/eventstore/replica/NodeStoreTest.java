@@ -377,6 +377,19 @@ class NodeStoreTest {
   }
 
   @Test
+  @DisplayName("a replica that can't be opened hides neither its own deletions nor those of others")
+  void pendingErasureBesideDamage() {
+    new Run("p1").deleteAt(DELETED.plusSeconds(1)).disk.flush();
+    replica("p1").markDamaged(replica("p1").generation(), "it differs", false);
+    assertThatThrownBy(replica("p1")::stored).hasMessageContaining("No other node");
+    assertThat(store.pendingErasure().orElseThrow().since()).isEqualTo(DELETED.plusSeconds(1));
+
+    new Run("p2").deleteAt(DELETED);
+
+    assertThat(store.pendingErasure().orElseThrow().since()).isEqualTo(DELETED);
+  }
+
+  @Test
   @DisplayName("an outvoted database is kept across restarts, until it is released")
   void outvoted() {
     new Run("p1").put("a", 1).disk.flush();
