@@ -47,8 +47,21 @@ record NewestSegment(
             .mapToLong(it -> Long.parseLong(it.group(1)))
             .max();
     var last = (int) lastExisting(archive::hasBegun, listed.orElse(0));
-    // Looks one generation further, because the newest marker may itself be lost.
-    return searchBackwards(archive, last, last + 1, number -> listedIn(archive, number));
+    var marked = searchBackwards(archive, last, last, number -> listedIn(archive, number));
+    if (listedIn(archive, last + 1).isEmpty()) {
+      return marked;
+    }
+    // The newest marker may be lost. But the folder may also be a remnant of an emptied archive,
+    // into which an upload has arrived late. Its segments are then older by their ids.
+    var unmarked = searchBackwards(archive, last, last + 1, number -> listedIn(archive, number));
+    return unmarked.precedes(marked) ? marked : unmarked;
+  }
+
+  private boolean precedes(NewestSegment other) {
+    return other
+        .catalog
+        .flatMap(it -> catalog.filter(own -> own.precedes(it.segmentId())))
+        .isPresent();
   }
 
   /** Searches from a segment that a node has seen, without listings. For a running cluster. */

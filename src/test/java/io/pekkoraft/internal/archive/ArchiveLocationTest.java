@@ -91,6 +91,28 @@ class ArchiveLocationTest extends ArchiveFixture {
   }
 
   @Test
+  @DisplayName("an upload that arrives late in an emptied location does not hide the new archive")
+  void remnant() {
+    writeAndArchive();
+    cluster.restartAfter(Duration.ZERO);
+    writeAndArchive();
+    var former = store.objects;
+    var late =
+        store.named("generation-2/").stream()
+            .filter(it -> it.endsWith("/segment-1"))
+            .findAny()
+            .orElseThrow();
+    store.objects = new TreeMap<>();
+    assertRefusedOnAllNodes(cluster, "has vanished or is empty");
+    cluster.archiver().archiver.overrideOwnershipCheck();
+    cluster.catchUp();
+
+    store.objects.put(late, former.get(late));
+
+    assertThat(eventsAt(writeAndArchive())).isEqualTo(3);
+  }
+
+  @Test
   @DisplayName("a location that has gone back is a problem until an operator overrides the check")
   void goneBack() {
     var first = writeAndArchive();
