@@ -6,6 +6,7 @@ import io.pekkoraft.admin.backup.RestoreResult;
 import io.pekkoraft.admin.backup.RestoreTarget;
 import io.pekkoraft.internal.backup.BackupNode;
 import io.pekkoraft.internal.backup.BackupWriter;
+import io.pekkoraft.internal.common.files.DataDirectory;
 import io.pekkoraft.internal.common.files.FormatMarker;
 import io.pekkoraft.internal.common.util.GroupLayout;
 import io.pekkoraft.internal.node.Node;
@@ -13,14 +14,14 @@ import io.pekkoraft.internal.placement.Placement;
 import io.pekkoraft.internal.placement.plan.PlacementTable;
 import io.pekkoraft.store.javadsl.Backups;
 import io.pekkoraft.tool.migration.MigrationNode;
-import java.io.File;
+import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.UUID;
 import java.util.function.Consumer;
-import java.util.stream.Stream;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Parameters;
 
@@ -90,8 +91,15 @@ final class ToClusterCommand extends JournalCommand.DirectoryCommand {
       backUp(groups, backup, listener);
       return Backups.restore(backup, RestoreTarget.of(targets).withCluster(true), listener);
     } finally {
-      Stream.ofNullable(backup.toFile().listFiles()).flatMap(Stream::of).forEach(File::delete);
-      backup.toFile().delete();
+      delete(backup);
+    }
+  }
+
+  private static void delete(Path backup) {
+    try {
+      DataDirectory.deleteTree(backup);
+    } catch (IOException e) {
+      throw new UncheckedIOException("Delete [" + backup + "], which has a copy of the data.", e);
     }
   }
 
