@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.pekkoraft.ChildJvm;
 import io.pekkoraft.FullTier;
+import io.pekkoraft.PeerId;
 import io.pekkoraft.Slow;
 import io.pekkoraft.internal.eventstore.BitFlips;
 import java.nio.file.Files;
@@ -79,7 +80,10 @@ class NativeMemoryTest {
 
   public static void main(String[] arguments) {
     try {
-      NodeStore.get(ActorSystem.create(Behaviors.empty(), "app")).open();
+      var store = NodeStore.get(ActorSystem.create(Behaviors.empty(), "app"));
+      var replica = store.replica("g", PeerId.of("p1"));
+      replica.attach().enqueue(Fence.INITIAL, Mutations.NONE); // It creates the database.
+      replica.stored();
     } finally {
       Runtime.getRuntime().halt(0);
     }
