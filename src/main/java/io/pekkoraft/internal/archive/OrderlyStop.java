@@ -178,6 +178,11 @@ public final class OrderlyStop {
         || !config.hasPath("pekko.coordinated-shutdown.phases." + PHASE)) {
       return;
     }
+    var earlierPhases = "pekko.coordinated-shutdown.phases.cluster-exiting-done.depends-on";
+    if (!config.getStringList(earlierPhases).contains(PHASE)) {
+      LOG.warn(
+          "A stop of all nodes may archive no final segment. Add {} to {}.", PHASE, earlierPhases);
+    }
     var shutdown = CoordinatedShutdown.get(system);
     shutdown.addTask(
         CoordinatedShutdown.PhaseBeforeServiceUnbind(),
