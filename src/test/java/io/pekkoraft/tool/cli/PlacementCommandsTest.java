@@ -16,7 +16,7 @@ class PlacementCommandsTest {
     var statuses = List.of(200, 503).iterator();
     var content =
         """
-        {"status": STATUS, "detail": "status STATUS", "layout": {"groups": ["events-0"]}, "withoutQuorum": [],
+        {"status": STATUS, "detail": "status STATUS", "groups": 1, "withoutQuorum": [],
          "moves": [], "dataDirs": [{"peer": "s1", "node": "n1", "state": "draining", "replicas": 1}]}
         """;
     try (var server = StubServer.start(statuses::next, content)) {
@@ -34,8 +34,11 @@ class PlacementCommandsTest {
         {"id": "1", "lostNodes": ["n2", "n3"],
          "groups": [{"name": "events-0", "node": "n1", "last": {"index": 7, "term": 2},
                      "lastWrite": "2026-03-02T09:15:42.123Z"},
-                    {"name": "events-1", "node": "n1"}],
-         "dataDirs": [], "moves": [], "layout": {"groups": ["events-0"]}, "withoutQuorum": []}
+                    {"name": "events-1", "node": "n1"}]}
+        """;
+    var placement =
+        """
+        {"groups": 2, "dataDirs": [], "moves": [], "withoutQuorum": []}
         """;
     try (var server =
         StubServer.start(
@@ -43,7 +46,7 @@ class PlacementCommandsTest {
               requests.incrementAndGet();
               return 200;
             },
-            plan)) {
+            () -> requests.get() % 3 == 0 ? placement : plan)) {
       var recover = new String[] {"recover", "-e", server.endpoint(), "n2", "n3"};
 
       assertThat(Shell.run(recover).exits(ExitCode.FAILED).out())
@@ -74,7 +77,7 @@ class PlacementCommandsTest {
   void refill() throws IOException {
     var content =
         """
-        {"layout": {"groups": ["events-0"]}, "withoutQuorum": [],
+        {"groups": 1, "withoutQuorum": [],
          "moves": [{"group": "events-0", "from": "n1", "to": "n1", "progress": 0.4}],
          "dataDirs": [{"peer": "s1", "node": "n1", "state": "lost"},
                       {"peer": "s5", "node": "n1", "state": "up", "whyNoReplica": "It is new."},
@@ -94,7 +97,7 @@ class PlacementCommandsTest {
       throws IOException {
     var content =
         """
-        {"status": STATUS, "detail": "status STATUS", "layout": {"groups": ["events-0"]}, "withoutQuorum": ["%s"],
+        {"status": STATUS, "detail": "status STATUS", "groups": 1, "withoutQuorum": ["%s"],
          "moves": [], "dataDirs": [{"peer": "s1", "node": "n1", "state": "lost"}]}
         """;
     try (var server =
