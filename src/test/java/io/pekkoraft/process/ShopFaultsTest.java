@@ -6,6 +6,7 @@ import io.pekkoraft.FourEventLoops;
 import io.pekkoraft.TestMatrix;
 import io.pekkoraft.internal.common.util.Slices;
 import io.pekkoraft.internal.eventstore.ProjectionRequests;
+import io.pekkoraft.store.javadsl.RaftStore;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -207,9 +208,9 @@ class ShopFaultsTest {
     }
 
     int leaderOfView() throws Exception {
-      var groups = cluster.admin("/raft/placement").json().at("/layout/groups");
+      var groups = cluster.admin("/raft/placement").json().get("groups").asInt();
       var slice = Slices.sliceOf(ProjectionRequests.idOf(Sales.SALES.name()));
-      var leader = cluster.leaderOf(groups.get(Slices.groupOfSlice(slice, groups.size())).asText());
+      var leader = cluster.leaderOf(RaftStore.groupName(Slices.groupOfSlice(slice, groups)));
       cluster.report("%s leads the group of the view", leader);
       return leader.number();
     }
