@@ -42,7 +42,6 @@ class ConfigLayoutsTest {
       include classpath("pekko-raft-test")
       """;
 
-  private static final String PHASES = "pekko.coordinated-shutdown.phases.";
   private static final Path BARE_FILE = Path.of("node-" + UUID.randomUUID() + ".conf");
 
   @TempDir private static Path resources;
@@ -119,26 +118,9 @@ class ConfigLayoutsTest {
   void noLists(String name) {
     var settings = ConfigFactory.parseResources(name + ".conf").resolve();
 
-    // The next test has the second of these lists, and the first is that of our own phase.
-    var pekko =
-        settings
-            .withoutPath("pekko-raft")
-            .withoutPath(PHASES + "pekko-raft-final-segment")
-            .withoutPath(PHASES + "cluster-exiting-done.depends-on");
-    assertThat(pekko.entrySet())
+    assertThat(settings.withoutPath("pekko-raft").entrySet())
         .isNotEmpty()
         .noneMatch(it -> it.getValue().valueType() == ConfigValueType.LIST);
-  }
-
-  @Test
-  @DisplayName("the phase of the final segment is added to an application's own phases")
-  void ownPhase() {
-    var list = PHASES + "cluster-exiting-done.depends-on";
-    var settings = ConfigFactory.parseString(list + " = [own]\n" + SETTINGS).resolve();
-
-    assertThat(settings.getStringList(list)).containsExactly("own", "pekko-raft-final-segment");
-    assertThat(settings.getStringList(PHASES + "pekko-raft-final-segment.depends-on"))
-        .containsExactly("cluster-exiting");
   }
 
   @ParameterizedTest
