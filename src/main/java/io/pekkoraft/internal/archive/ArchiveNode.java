@@ -29,8 +29,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Executor;
-import java.util.concurrent.SynchronousQueue;
-import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.BooleanSupplier;
@@ -53,6 +51,10 @@ public final class ArchiveNode {
   private static final Logger LOG = LoggerFactory.getLogger(ArchiveNode.class);
   private static final Logger AUDIT = LoggerFactory.getLogger("io.pekkoraft.audit");
   private static final Duration FAILING_AFTER = Duration.ofSeconds(30);
+
+  /** Below the 10 s that Pekko gives the termination. A request to the location may hang. */
+  private static final Duration TERMINATION_PATIENCE = Duration.ofSeconds(5);
+
   private static final int SEGMENT_BYTES = 8 << 20;
 
   /** After repeated failures, the background tasks wait for at most this many intervals. */
@@ -143,7 +145,10 @@ public final class ArchiveNode {
     this.settings = settings;
     this.archive =
         simulated.map(it -> new Archive(it.store)).orElseGet(() -> Archive.at(settings.location()));
-    this.threads = simulated.isPresent() ? RaftDispatchers.blocking(system) : newThreadPool(system);
+    this.threads =
+        simulated.isPresent()
+            ? RaftDispatchers.blocking(system)
+            : new ArchiveThreads(system.name() + "-pekko-raft.archive");
     this.segments = runner("segments", 1);
     this.bases = runner("bases", MAX_BASE_BACKOFF);
     this.snapshots = runner("snapshots", MAX_MACHINE_BACKOFF);
@@ -151,11 +156,7 @@ public final class ArchiveNode {
     this.cluster = new RunningCluster(system, data, client, new Requests());
     this.reads =
         new ArchiveReads(
-            archive,
-            client,
-            scratch,
-            damage -> cluster.broadcastDamage(damage).join(),
-            RaftDispatchers.clients(system));
+            archive, client, scratch, damage -> cluster.broadcastDamage(damage).join(), threads);
     var environment =
         new Archiver.Environment(
             ClusterClock.get(system),
@@ -198,7 +199,7 @@ public final class ArchiveNode {
             threads,
             throttle());
 
-    system.classicSystem().registerOnTermination((Runnable) terminated::countDown);
+    system.classicSystem().registerOnTermination((Runnable) this::endWork);
     ready.thenRun(this::startJobs);
     this.orderlyStop =
         new OrderlyStop(
@@ -222,20 +223,16 @@ public final class ArchiveNode {
     }
   }
 
-  /** A thread that hangs on the location must not keep the JVM alive. Idle threads end. */
-  private static Executor newThreadPool(ActorSystem<?> system) {
-    var name = system.name() + "-pekko-raft.archive";
-    return new ThreadPoolExecutor(
-        0,
-        Integer.MAX_VALUE,
-        10,
-        TimeUnit.SECONDS,
-        new SynchronousQueue<>(),
-        body -> {
-          var thread = new Thread(body, name);
-          thread.setDaemon(true);
-          return thread;
-        });
+  /**
+   * Lets the termination wait for the archive's threads. Otherwise, the drill or a base backup
+   * could change files that the next start, or whoever deletes the directory, takes for its own.
+   */
+  private void endWork() {
+    terminated.countDown();
+    reads.cancel();
+    if (threads instanceof ArchiveThreads own && !own.awaitIdle(TERMINATION_PATIENCE)) {
+      LOG.info("This node terminates while its work on the archive still waits for a reply.");
+    }
   }
 
   private Runner runner(String subject, int maxBackoff) {

@@ -189,6 +189,13 @@ public final class ArchiveReads {
         .thenApply(result -> new Outcome<>(read.progress, Optional.ofNullable((T) result)));
   }
 
+  /** Ends the read that is running, at its next report of progress. */
+  synchronized void cancel() {
+    if (current != null) {
+      forget(current, current.requests);
+    }
+  }
+
   private synchronized void forget(Read read, int lastRequest) {
     if (current == read && read.requests == lastRequest) {
       read.result.cancel(false);
