@@ -6,6 +6,7 @@ import io.pekkoraft.internal.backup.EventGroups;
 import io.pekkoraft.internal.common.util.Ask;
 import io.pekkoraft.internal.common.util.Causes;
 import io.pekkoraft.internal.common.util.Job;
+import io.pekkoraft.internal.common.util.ShutdownPhases;
 import io.pekkoraft.internal.common.util.Stages;
 import io.pekkoraft.internal.common.util.SystemClock;
 import io.pekkoraft.internal.eventstore.writer.EventWriters;
@@ -44,9 +45,6 @@ import org.slf4j.LoggerFactory;
 public final class OrderlyStop {
   private static final Logger LOG = LoggerFactory.getLogger(OrderlyStop.class);
   private static final Logger AUDIT = LoggerFactory.getLogger("io.pekkoraft.audit");
-
-  /** After the application has stopped, and before the peers withdraw from their groups. */
-  private static final String PHASE = "pekko-raft-final-segment";
 
   /**
    * How long a node lets its singletons stop before it takes part. Pekko's singleton may wait for
@@ -172,17 +170,12 @@ public final class OrderlyStop {
    * @param ready a node that has not started takes no part
    */
   void joinShutdown(CompletableFuture<?> ready) {
-    var config = system.settings().config();
-    if (!Placement.hasDataDir(system)
-        || !closure.isEnabled()
-        || !config.hasPath("pekko.coordinated-shutdown.phases." + PHASE)) {
-      return;
+    if (Placement.hasDataDir(system) && closure.isEnabled()) {
+      ShutdownPhases.of(system).finalSegment().ifPresent(phase -> joinShutdown(phase, ready));
     }
-    var earlierPhases = "pekko.coordinated-shutdown.phases.cluster-exiting-done.depends-on";
-    if (!config.getStringList(earlierPhases).contains(PHASE)) {
-      LOG.warn(
-          "A stop of all nodes may archive no final segment. Add {} to {}.", PHASE, earlierPhases);
-    }
+  }
+
+  private void joinShutdown(String phase, CompletableFuture<?> ready) {
     var shutdown = CoordinatedShutdown.get(system);
     shutdown.addTask(
         CoordinatedShutdown.PhaseBeforeServiceUnbind(),
@@ -200,8 +193,8 @@ public final class OrderlyStop {
           return CompletableFuture.completedStage(Done.done());
         });
     shutdown.addTask(
-        PHASE,
-        PHASE,
+        phase,
+        "pekko-raft-final-segment",
         () -> {
           hasApplicationStopped.complete(Done.done());
           return released;
@@ -209,14 +202,14 @@ public final class OrderlyStop {
     hasApplicationStopped.whenComplete(
         (done, isLate) -> {
           if (ready.isDone() && !ready.isCompletedExceptionally() && gate.refusal().isEmpty()) {
-            awaitFinalSegment(Duration.ofNanos(shutdown.timeout(PHASE).toNanos() * 9 / 10));
+            awaitFinalSegment(phase, Duration.ofNanos(shutdown.timeout(phase).toNanos() * 9 / 10));
           } else {
             released.complete(Done.done());
           }
         });
   }
 
-  private void awaitFinalSegment(Duration limit) {
+  private void awaitFinalSegment(String phase, Duration limit) {
     progress = ClosingNodes.Progress.WAITING;
     var result = startAttempt(/* isShutdown= */ true);
     released.runAfterEither(system.getWhenTerminated(), () -> result.complete(Done.done()));
@@ -228,7 +221,7 @@ public final class OrderlyStop {
                 LOG.warn(
                     "This node stops, although the archive may have no final segment. To give the"
                         + " nodes more time, raise pekko.coordinated-shutdown.phases.{}.timeout.",
-                    PHASE);
+                    phase);
               }
               released.complete(Done.done());
             });

@@ -59,6 +59,7 @@ class ArchiveInDirectoryTest {
       pekko-raft.archive.interval = 1h
       pekko.coordinated-shutdown.phases {
         cluster-exiting-done.timeout = 90s
+        cluster-shutdown.timeout = 90s
         before-actor-system-terminate.timeout = 90s
       }
       """;
@@ -271,6 +272,7 @@ class ArchiveInDirectoryTest {
             "data",
             archiving()
                 + "pekko.coordinated-shutdown.phases { cluster-exiting-done.timeout = 200ms,"
+                + " cluster-shutdown.timeout = 200ms,"
                 + " before-actor-system-terminate.timeout = 200ms }");
     await(Notebook.write(node, ID, "a"));
     awaitProblem(node, "can't be accessed");
