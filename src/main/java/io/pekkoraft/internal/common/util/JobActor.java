@@ -25,7 +25,10 @@ import org.slf4j.LoggerFactory;
 public final class JobActor<J extends Job> {
   private static final Logger LOG = LoggerFactory.getLogger(JobActor.class);
 
-  /** A job handles the failures that it expects. After any other, it goes on slowly. */
+  /**
+   * A job handles the failures that it expects. After any other, it goes on slowly. That includes a
+   * missing class and a stack overflow, for which Pekko would end the JVM.
+   */
   private static final Duration PAUSE_AFTER_ERROR = Duration.ofSeconds(10);
 
   private final String name;
@@ -77,7 +80,7 @@ public final class JobActor<J extends Job> {
             () -> {
               try {
                 result.complete(function.apply(job));
-              } catch (RuntimeException e) {
+              } catch (RuntimeException | LinkageError | StackOverflowError e) {
                 result.completeExceptionally(e);
               }
             }));
@@ -122,7 +125,7 @@ public final class JobActor<J extends Job> {
     private Next tryStep() {
       try {
         return job.step();
-      } catch (RuntimeException e) {
+      } catch (RuntimeException | LinkageError | StackOverflowError e) {
         LOG.error("A step of [{}] has failed, and is repeated. Please report this.", name, e);
         return Next.after(PAUSE_AFTER_ERROR);
       }
