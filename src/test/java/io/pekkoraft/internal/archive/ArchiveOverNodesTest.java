@@ -39,6 +39,7 @@ import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
@@ -89,7 +90,11 @@ class ArchiveOverNodesTest {
   }
 
   private String archiving() {
-    return PATIENT + "pekko-raft.archive { interval = 200ms, location = \"" + location + "\" }";
+    return archivingTo(location);
+  }
+
+  private static String archivingTo(String archive) {
+    return PATIENT + "pekko-raft.archive { interval = 200ms, location = \"" + archive + "\" }";
   }
 
   private static ArchiveStatus status(ActorSystem<?> node) {
@@ -402,5 +407,40 @@ class ArchiveOverNodesTest {
     assertThat(eventsAfter(order.get(restored.size() - 1).offset(), system)).hasSize(1);
     assertThatThrownBy(() -> eventsAfter(lost.offset(), system)).hasMessageContaining("restore");
     PersistenceSystems.stop(system);
+  }
+
+  /** A promotion shuts its cluster out, so this test has a store and an archive of its own. */
+  @Test
+  @Order(7)
+  @DisplayName("a standby follows an archive in S3, and its promotion loses no acknowledged write")
+  void standby() throws Exception {
+    var archive = s3.location("followed");
+    var former = systems.start("former", archivingTo(archive));
+    await(Notebook.write(former, "Note|1", "a"));
+    awaitValue(() -> status(former).newest(), Optional::isPresent);
+    var port = await(RaftManagement.bind(former, "127.0.0.1", 0)).localAddress().getPort();
+    var data = directory.resolve("standby").toString();
+    var thread = Executors.newSingleThreadExecutor();
+    try {
+      var standby =
+          CompletableFuture.supplyAsync(
+              () -> Shell.run("backup", "restore", archive, data, "--follow"), thread);
+      Shell.untilSuccess(() -> Shell.run("backup", "standby", archive, "--max-lag", "5m"));
+      assertThat(Shell.run("backup", "promote", archive).exits(1).err())
+          .contains("no final segment");
+      await(Notebook.write(former, "Note|1", "b"));
+
+      Shell.run("ctl", "-e", "http://127.0.0.1:" + port, "close").exits(0);
+      assertThat(Shell.run("backup", "promote", archive).exits(0).out())
+          .contains("No acknowledged write is lost")
+          .doesNotContain("NOT shut out");
+      await(standby).exits(0);
+    } finally {
+      thread.shutdownNow();
+    }
+    PersistenceSystems.stop(former);
+
+    var promoted = systems.start("standby", PATIENT);
+    assertThat(await(Notebook.write(promoted, "Note|1", "c"))).isEqualTo("abc");
   }
 }
