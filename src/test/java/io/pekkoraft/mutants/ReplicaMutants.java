@@ -90,6 +90,29 @@ final class ReplicaMutants {
             Story.REPLICA_FILES,
             edit(RETENTION, "!backlog.hasAnyThrough(archivedThrough)", "true")),
         mutant(
+            "a page of a view is used without its checksum",
+            "own: an export has exactly the data of its view",
+            Story.COMPRESSED_PAGES,
+            edit(
+                PACKAGE + "CompressedPage.java",
+                "Checksum.of(plain) != bytes.buffer().getInt(Integer.BYTES)",
+                "false")),
+        mutant(
+            "a removed replica is taken to have missed no deletion",
+            ERASURE,
+            Story.NODE_STORE,
+            edit(REPLICA, "Replica::erasureOf), true)", "Replica::erasureOf), false)")),
+        mutant(
+            "outvoted files forget their deletions in a restart",
+            ERASURE,
+            Story.NODE_STORE,
+            edit(REPLICA, "node.onDropped().accept(erasureOf(damaged), false);", "")),
+        mutant(
+            "a replica that returns gets the generation of a removed one",
+            "own: the scrub reads all of a new replica",
+            Story.NODE_STORE,
+            edit(DIRECTORY, "clock.wallMicros() / 1000", "0")),
+        mutant(
             "a peer goes on after its database has lost writes",
             FAILURE,
             Story.NODE_STORE,

@@ -105,6 +105,7 @@ enum Story implements LongFunction<String> {
   CRASH_AFTER_COPY(10, StoreStories::crashAfterCopy),
   COPIES(1, new UnitTests("eventstore.transfer.CopyTest")),
   REPLICA_FILES(1, new UnitTests("eventstore.replica.ReplicaCopyTest")),
+  COMPRESSED_PAGES(1, new UnitTests("eventstore.replica.CompressedPageTest")),
   NODE_STORE(1, new UnitTests("eventstore.replica.NodeStoreTest")),
   WRITER(1, new UnitTests("eventstore.writer.EventWriterTest")),
   FENCING(1, new UnitTests("eventstore.writer.FencingTest")),

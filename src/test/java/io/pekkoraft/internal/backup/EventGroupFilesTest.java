@@ -4,15 +4,23 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.pekkoraft.PeerId;
 import io.pekkoraft.admin.GroupId;
+import io.pekkoraft.internal.adminapi.AdminJson;
 import io.pekkoraft.internal.backup.EventGroupFiles.CheckedFile;
 import io.pekkoraft.internal.backup.EventGroupFiles.LaterBatches;
 import io.pekkoraft.internal.common.util.Bytes;
+import io.pekkoraft.internal.common.util.FormatVersions;
 import io.pekkoraft.internal.eventstore.replica.Backlog;
 import io.pekkoraft.internal.eventstore.replica.BatchPosition;
+import io.pekkoraft.internal.eventstore.replica.Checkpoint;
+import io.pekkoraft.internal.eventstore.replica.Fence;
 import io.pekkoraft.internal.eventstore.replica.Mutations;
+import io.pekkoraft.internal.eventstore.replica.StoredReplica;
 import io.pekkoraft.internal.eventstore.rocksdb.StoredFile;
+import java.time.Instant;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.DisplayName;
@@ -96,5 +104,26 @@ class EventGroupFilesTest {
     assertThat(end).isNotDone();
     report.complete(null);
     assertThatThrownBy(end::join).hasMessageContaining("1.sst does not match its checksum");
+  }
+
+  @Test
+  @DisplayName("the manifest says when the scrub last compared the source with the other replicas")
+  void lastScrub() {
+    var scrubbed = Optional.of(Instant.parse("2026-01-01T00:00:00Z"));
+    var fence = new Fence(1, 0, 0, List.of());
+    var source = new StoredReplica(GroupId.of(7), fence, false, Optional.empty(), scrubbed);
+    var files = List.of(new StoredFile("CURRENT", 16, 7));
+    var checkpoint =
+        new Checkpoint("events-0", PeerId.of("s1"), 1, Checkpoint.Purpose.BACKUP, source, files);
+    var groups = List.of(BackupManifest.EventGroup.of(checkpoint, CHECKPOINT));
+    var format = FormatVersions.SUPPORTED.newest();
+    var time = "2026-01-02T00:00:00Z";
+
+    var json =
+        AdminJson.write(
+            new BackupManifest(
+                format, "", time, groups, 0, false, List.of(), List.of(), List.of()));
+
+    assertThat(BackupManifest.parse(json).checkpoints().get(0).lastScrub()).isEqualTo(scrubbed);
   }
 }

@@ -25,6 +25,7 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Queue;
+import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Nested;
 import org.junit.jupiter.api.Test;
@@ -43,6 +44,7 @@ class NodeStoreTest {
       new SimulatedFiles(() -> 0, () -> failsWrites, () -> failsReads);
   private final Queue<Runnable> writerThread = new ArrayDeque<>();
   private long spareBytes = 1;
+  private SystemClock clock = SystemClock.JDK;
   private NodeStore store = restart();
 
   private NodeStore restart() {
@@ -56,7 +58,7 @@ class NodeStoreTest {
             workload -> Runnable::run,
             10_000,
             () -> spareBytes,
-            SystemClock.JDK));
+            clock));
   }
 
   private static NodeStore realStore(Path dataDirectory) {
@@ -528,6 +530,89 @@ class NodeStoreTest {
     replica("p1").beginErasure().orElseThrow().end();
     store = restart();
     assertThat(replica("p1").pendingErasure()).isEmpty();
+  }
+
+  /**
+   * @param mayHaveMissedDeletions makes the erasure due within minutes after a start
+   */
+  private void assertPendingAfterRestart(boolean mayHaveMissedDeletions) {
+    store = restart();
+    assertThat(store.pendingErasure())
+        .hasValueSatisfying(
+            pending -> {
+              assertThat(pending.since()).isEqualTo(DELETED);
+              assertThat(pending.hasDroppedReplica()).isEqualTo(mayHaveMissedDeletions);
+            });
+  }
+
+  @Test
+  @DisplayName("a removed replica leaves the time of its deletion, and may have missed older ones")
+  void erasureOfRemovedReplica() {
+    new Run("p1").deleteAt(DELETED).disk.flush();
+
+    store.erase("g", PeerId.of("p1"));
+
+    assertPendingAfterRestart(true);
+  }
+
+  @Test
+  @DisplayName("a damaged replica leaves the time of its deletion, and may have missed older ones")
+  void erasureOfDamagedReplica() {
+    new Run("p1").deleteAt(DELETED).disk.flush();
+    replica("p1").markDamaged(replica("p1").generation(), "it differs", false);
+
+    store.quarantine().enableIf(() -> true);
+    store.open();
+
+    assertPendingAfterRestart(true);
+  }
+
+  @Test
+  @DisplayName("outvoted files keep the deadline of their deletion, and get no earlier one")
+  void erasureOfOutvotedReplica() {
+    new Run("p1").deleteAt(DELETED).disk.flush();
+    replica("p1").markDamaged(replica("p1").generation(), "it differs", true);
+
+    store = restart();
+    store.quarantine().enableIf(() -> true);
+    store.open();
+
+    assertPendingAfterRestart(false);
+  }
+
+  @Test
+  @DisplayName("a save of the scrub's position removes the key that an interrupted one has left")
+  void unfinishedScrubPosition() {
+    files.createDirectory(store.directory());
+    files.append(store.directory().resolve("SCRUB.new"), Bytes.wrap("secret".getBytes(UTF_8)));
+    assertThat(store.readScrubPosition()).isEmpty();
+
+    store.saveScrubPosition(new byte[] {1});
+
+    assertThat(files.allFiles().values()).noneMatch(it -> new String(it, UTF_8).contains("secret"));
+    assertThat(store.readScrubPosition().orElseThrow()).containsExactly(1);
+  }
+
+  @Test
+  @DisplayName("a replica that returns has a new generation, so the scrub begins at its first key")
+  void generationAfterRemoval() {
+    var micros = new AtomicLong(1000 * DELETED.toEpochMilli());
+    clock =
+        new SystemClock() {
+          @Override
+          public long wallMicros() {
+            return micros.addAndGet(1000);
+          }
+        };
+    store = restart();
+    new Run("p1").put("a", 1).disk.flush();
+    var former = replica("p1").generation();
+    store.erase("g", PeerId.of("p1"));
+
+    store = restart();
+    new Run("p1").put("a", 1).disk.flush();
+
+    assertThat(replica("p1").generation()).isGreaterThan(former);
   }
 
   @Test
