@@ -169,7 +169,10 @@ final class JournalMutants {
             "a restore does not sync the files that it has copied",
             SOUND,
             Story.RESTORED_FILES,
-            edit(STAGED, "forEach(writers, file.name(), files::sync);", "")),
+            edit(
+                STAGED,
+                "syncs.start(() -> copies.forEach(copy -> files.sync(copy.resolve(file.name()))));",
+                "")),
         mutant(
             "a backup trusts the pause of the writers",
             CUT,

@@ -125,11 +125,14 @@ public final class StagedGroups implements AutoCloseable {
     }
   }
 
-  /** Each copy has a thread that writes a chunk while the next one is read. */
+  /**
+   * Each copy has a thread that writes a chunk while the next one is read. A further thread syncs
+   * the previous file meanwhile.
+   */
   private void copyCheckpoint(
       BackupDirectory backup, int group, List<Path> copies, LongConsumer progress) {
     var writers = new TreeMap<Path, PipelineStage>();
-    try {
+    try (var syncs = new PipelineStage("restore-sync")) {
       copies.forEach(copy -> writers.put(copy, new PipelineStage("restore-copy")));
       for (var file : backup.manifest().checkpoints().get(group).files()) {
         backup.readChunks(
@@ -138,9 +141,10 @@ public final class StagedGroups implements AutoCloseable {
               forEach(writers, file.name(), target -> files.append(target, Bytes.wrap(chunk)));
               progress.accept(chunk.length);
             });
-        forEach(writers, file.name(), files::sync);
+        writers.values().forEach(PipelineStage::await);
+        syncs.start(() -> copies.forEach(copy -> files.sync(copy.resolve(file.name()))));
       }
-      writers.values().forEach(PipelineStage::await);
+      syncs.await();
     } finally {
       writers.values().forEach(PipelineStage::close);
     }
