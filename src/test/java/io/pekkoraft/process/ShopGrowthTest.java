@@ -34,9 +34,8 @@ import shop.BulkShop;
  * or time fails only its own case. The long run is {@code -Dprocess.gigabytes=5
  * -Dprocess.assert-times=true}; see {@link StoreSize}.
  *
- * <p>The nodes have only the first-tier compiler, so their code is as fast at the first million as
- * at the last. The time that Pekko's own threads take for an event therefore shows the speed of the
- * machine, which drifts, and the report corrects the rate by it.
+ * <p>The time that Pekko's own threads take for an event shows the speed of the machine, which
+ * drifts, and how far the compilers are. The report corrects the rate by it.
  */
 @Processes
 @EnabledOnOs(OS.LINUX)
@@ -49,13 +48,6 @@ class ShopGrowthTest {
   private static final double MAX_GROWTH = 1.5;
 
   private static final String GROUP = "--group=" + RaftStore.groupName(0);
-
-  /** The checksums of a base would take minutes without the second-tier compiler. */
-  private static final String OPTIMIZE_ONLY_DIGESTS =
-      """
-      [{match: "sun/security/provider/*.*", c2: {Exclude: false}},
-       {match: "*.*", c2: {Exclude: true}}]
-      """;
 
   private final List<Sample> samples = new ArrayList<>();
   private final List<Restart> restarts = new ArrayList<>();
@@ -90,7 +82,7 @@ class ShopGrowthTest {
     endStep("start");
   }
 
-  private void configureForLargeStore() throws IOException {
+  private void configureForLargeStore() {
     cluster.set("pekko-raft { event-store.copy-rate = 1 GiB, proposals.max-command-size = 1 MiB }");
     // A downed node would end the run, and all nodes wait for the same busy disk.
     cluster.set("pekko-raft { downing.lease = 30s, leadership.disk-timeout = 30s }");
@@ -99,18 +91,10 @@ class ShopGrowthTest {
     cluster.set(
         "pekko-raft { heartbeat-interval = 100ms, election-timeout { min = 1s, max = 2s } }");
     cluster.set("pekko-raft.node.unreachable-after = 3s");
-    var directives =
-        Files.writeString(cluster.directory().resolve("compiler.json"), OPTIMIZE_ONLY_DIGESTS);
     for (var node : cluster.nodes(1, 2, 3)) {
       // The whole heap is resident from the start, so that only other memory can grow.
       List.of("-Xms1g", "-Xmx1g", "-Xmn512m", "-XX:+AlwaysPreTouch").forEach(node::addJvmOption);
       node.addJvmOption("-XX:TieredStopAtLevel=4");
-      node.addJvmOption("-XX:CompilerDirectivesFile=" + directives);
-      node.addJvmOption("-XX:-DisplayVMOutput"); // It would name each excluded method.
-      for (var unused :
-          List.of("Calls", "VirtualCalls", "InlinedCalls", "Branches", "Checkcasts")) {
-        node.addJvmOption("-XX:-C1Profile" + unused);
-      }
     }
   }
 
@@ -527,7 +511,7 @@ class ShopGrowthTest {
               micros(""),
               pekkoMicros(),
               micros("rocksdb"),
-              micros("C1 "));
+              micros("C1 ") + micros("C2 "));
     }
   }
 
