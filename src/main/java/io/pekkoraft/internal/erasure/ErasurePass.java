@@ -8,6 +8,7 @@ import io.pekkoraft.internal.eventstore.replica.StoreException;
 import io.pekkoraft.internal.raft.wal.WalExtension;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -18,6 +19,7 @@ import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.apache.pekko.Done;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -26,6 +28,10 @@ import org.slf4j.LoggerFactory;
  * Removes all data that was deleted before the pass began from the files of this node. Its states
  * visit each place that may still have such data. Only at the end does it remove the marks that say
  * that an erasure is pending. So the node may crash anywhere, and then repeats the pass.
+ *
+ * <p>A replica that keeps failing, or a quarantine that stays, must not cost the other replicas
+ * their deadline. So when that is near, the pass visits its states without them, removes the marks
+ * of the others, and begins a further <em>round</em>. The node's erasure stays pending meanwhile.
  */
 final class ErasurePass {
   private static final Logger LOG = LoggerFactory.getLogger(Erasure.class);
@@ -66,6 +72,7 @@ final class ErasurePass {
   private final List<OldCheckpoint> checkpoints = new ArrayList<>();
   private final Set<Long> scratchCopies = new TreeSet<>();
   private State state = State.ERASING_REPLICAS;
+  private Instant roundBegan;
 
   /** What the state has begun, and waits for. */
   private Optional<CompletableFuture<?>> awaited = Optional.empty();
@@ -74,6 +81,7 @@ final class ErasurePass {
 
   ErasurePass(ErasingNode node) {
     this.node = node;
+    this.roundBegan = node.now();
     this.dropped = node.store().dropped().marks();
     LocalPeer.allOf(node)
         .forEach(peer -> replicas.put(peer, new ReplicaPass(node, peer, !dropped.isEmpty())));
@@ -87,8 +95,12 @@ final class ErasurePass {
     var names = new TreeSet<String>();
     for (var peer : LocalPeer.allOf(node)) {
       var replica = peer.replica();
-      names.add(replica.name() + " " + replica.generation());
-      replica.unfinishedCopy().map(Checkpoint::id).ifPresent(id -> names.add("copy " + id));
+      try {
+        names.add(replica.name() + " " + replica.generation());
+        replica.unfinishedCopy().map(Checkpoint::id).ifPresent(id -> names.add("copy " + id));
+      } catch (StoreException cannotOpen) {
+        names.add(replica.name() + " unknown");
+      }
     }
     return names;
   }
@@ -112,7 +124,7 @@ final class ErasurePass {
       case REWRITING_WAL -> await(() -> node.inBackground(this::rewriteWal), this::afterWal);
       case SAVING_SCRUB_POSITION -> await(node.scrub()::savePosition, this::afterScrubPosition);
       case ENDING_CHECKPOINTS -> endCheckpoints(patience);
-      case EMPTYING_QUARANTINE -> emptyQuarantine();
+      case EMPTYING_QUARANTINE -> emptyQuarantine(patience);
     };
   }
 
@@ -133,7 +145,7 @@ final class ErasurePass {
   }
 
   private Next eraseReplicas(Patience patience) {
-    return await(() -> askReplicas(patience), this::advanceReplicas);
+    return await(() -> askReplicas(patience), () -> advanceReplicas(patience));
   }
 
   private CompletionStage<?> askReplicas(Patience patience) {
@@ -148,17 +160,33 @@ final class ErasurePass {
         .exceptionally(seenByItsReplica -> null);
   }
 
-  private Next advanceReplicas() {
+  private Next advanceReplicas(Patience patience) {
     var hasAdvanced = false;
     for (var replica : replicas.values()) {
       hasAdvanced |= replica.advance();
     }
-    if (!replicas.values().stream().allMatch(ReplicaPass::isDone)) {
+    if (!areAllDone() && !(areOthersFailing() && mayEndRound(patience))) {
       return hasAdvanced ? Next.NOW : Next.IDLE;
     }
-    var hasErased =
-        !dropped.isEmpty() || replicas.values().stream().anyMatch(ReplicaPass::hasErased);
+    var hasErased = !dropped.isEmpty() || done().anyMatch(ReplicaPass::hasErased);
     return enter(hasErased ? State.REWRITING_WAL : State.EMPTYING_QUARANTINE);
+  }
+
+  private Stream<ReplicaPass> done() {
+    return replicas.values().stream().filter(ReplicaPass::isDone);
+  }
+
+  private boolean areAllDone() {
+    return done().count() == replicas.size();
+  }
+
+  private boolean areOthersFailing() {
+    return done().findAny().isPresent()
+        && replicas.values().stream().allMatch(it -> it.isDone() || it.isFailing());
+  }
+
+  private boolean mayEndRound(Patience patience) {
+    return patience == Patience.NONE && node.schedule().mayRepeat(roundBegan, node.now());
   }
 
   private Done rewriteWal() {
@@ -175,7 +203,10 @@ final class ErasurePass {
   }
 
   private Next afterScrubPosition() {
-    for (var replica : node.store().replicas()) {
+    var failing = replicas.keySet().stream().filter(it -> !replicas.get(it).isDone());
+    var sound = new ArrayList<>(node.store().replicas());
+    sound.removeAll(failing.map(LocalPeer::replica).toList());
+    for (var replica : sound) {
       replica.checkpointIds().forEach(id -> checkpoints.add(new OldCheckpoint(replica, id)));
     }
     scratchCopies.addAll(node.scratch().inUse());
@@ -206,15 +237,24 @@ final class ErasurePass {
   }
 
   /** The scrub deletes the files, but only when their group has a quorum of sound replicas. */
-  private Next emptyQuarantine() {
+  private Next emptyQuarantine(Patience patience) {
     var quarantine = node.store().quarantine();
     quarantine.release("An erasure");
-    if (!quarantine.entries().isEmpty()) {
-      return Next.IDLE;
+    if (!areAllDone() || !quarantine.entries().isEmpty()) {
+      return mayEndRound(patience) ? beginRound() : Next.IDLE;
     }
     replicas.values().forEach(ErasurePass::end);
     node.store().dropped().clear(dropped);
     return Next.END;
+  }
+
+  /** The replicas that are done begin again, for the deletions that they have had meanwhile. */
+  private Next beginRound() {
+    done().forEach(ErasurePass::end);
+    replicas.replaceAll(
+        (peer, pass) -> pass.isDone() ? new ReplicaPass(node, peer, /* isLogDue= */ false) : pass);
+    roundBegan = node.now();
+    return enter(State.ERASING_REPLICAS);
   }
 
   private static void end(ReplicaPass replica) {

@@ -72,9 +72,13 @@ record ErasureSchedule(Duration eraseWithin) {
    * one after another at half time, and each would cause a pass of its own.
    */
   boolean isTooSoon(Instant deletedAt, Instant lastPass, Instant now) {
-    var eighth = eraseWithin.dividedBy(8);
-    return now.isBefore(lastPass.plus(eighth))
-        && now.isBefore(deletedAt.plus(eighth.multipliedBy(5)));
+    return !mayRepeat(lastPass, now)
+        && now.isBefore(deletedAt.plus(eraseWithin.dividedBy(8).multipliedBy(5)));
+  }
+
+  /** Whether enough time has passed to rewrite the same files again. */
+  boolean mayRepeat(Instant lastBegan, Instant now) {
+    return !now.isBefore(lastBegan.plus(eraseWithin.dividedBy(8)));
   }
 
   /**

@@ -95,6 +95,11 @@ final class ReplicaPass {
     return state == State.DONE;
   }
 
+  /** Whether its last step has failed, for example because the replica can't be opened. */
+  boolean isFailing() {
+    return failure.isPresent();
+  }
+
   boolean isRewriting() {
     return rewrite.isPresent();
   }

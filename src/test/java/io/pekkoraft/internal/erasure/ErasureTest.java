@@ -288,6 +288,23 @@ class ErasureTest {
     awaitErasure(node);
   }
 
+  @Test
+  @DisplayName("a replica that can't be opened does not hold up the erasure of the others")
+  void besideDamage() throws Exception {
+    var twoGroups = "pekko-raft.event-store.groups = 2\n";
+    var node = systems.start("one", SETTINGS + SHORT_DEADLINE + twoGroups);
+    var sound = Node.get(node).client().layout().numberOfSlice(Slices.sliceOf("State|a"));
+    store(node, state(1, secret));
+    var other = NodeStore.get(node).replica(RaftStore.groupName(1 - sound), LocalPlacement.PEER);
+    other.markDamaged(awaitValue(other::generation, it -> it > 0), "is wrong", false);
+
+    store(node, state(2, kept));
+
+    awaitErasure(node);
+    assertErased(directory.resolve("one"));
+    assertThat(catchThrowable(other::stored)).hasMessageContaining("No other node");
+  }
+
   /** Leaves a view that never runs, and an entity with the secret that this view would read. */
   private void secretForStalledView(ActorSystem<?> node) throws Exception {
     store(node, snapshot(kept));

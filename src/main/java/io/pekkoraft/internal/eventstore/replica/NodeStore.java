@@ -166,12 +166,20 @@ public final class NodeStore implements Extension, AutoCloseable {
     return replicas.values().stream().filter(it -> it.isAttached() || onDisk.contains(it)).toList();
   }
 
-  /** The names of the replicas that have data or an unfinished copy. Blocks. */
+  /** The names of the replicas that have data or an unfinished copy, or can't tell. Blocks. */
   public Set<String> replicaNames() {
     return replicas().stream()
-        .filter(it -> it.stored().lastBatch() > 0 || it.unfinishedCopy().isPresent())
+        .filter(NodeStore::mayHaveData)
         .map(Replica::name)
         .collect(Collectors.toCollection(TreeSet::new));
+  }
+
+  private static boolean mayHaveData(Replica replica) {
+    try {
+      return replica.stored().lastBatch() > 0 || replica.unfinishedCopy().isPresent();
+    } catch (StoreException cannotOpen) {
+      return true;
+    }
   }
 
   /** About what the scrub counts for the files, and for comparing so many replicas. Blocks. */
