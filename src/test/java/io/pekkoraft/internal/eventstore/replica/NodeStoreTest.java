@@ -54,11 +54,7 @@ class NodeStoreTest {
         files,
         SimulatedStore.DIRECTORY,
         new NodeStore.Environment(
-            writerThread::add,
-            workload -> Runnable::run,
-            10_000,
-            () -> spareBytes,
-            clock));
+            writerThread::add, workload -> Runnable::run, 10_000, () -> spareBytes, clock));
   }
 
   private static NodeStore realStore(Path dataDirectory) {
