@@ -65,10 +65,11 @@ record FoundingRules(ClusterRules rules) {
 
   /**
    * Whether no process is left to hold a member lease, after these members were replaced. A single
-   * one may have been a founder that was still waiting for earlier members.
+   * one may have been a founder that was still waiting for earlier members. A restored cluster has
+   * had none.
    */
   boolean areLeasesVoid(List<NodeIncarnation> replaced) {
-    return replaced.size() > 1
+    return replaced.size() != 1
         && haveRestarted(replaced)
         && rules.directory().areAllPresent(table());
   }

@@ -113,6 +113,26 @@ class ClusterFounderTest {
   }
 
   @Test
+  @DisplayName("the founder of a restored cluster waits for no lease, because it had no members")
+  void restored() {
+    table = table.withMembers(List.of());
+
+    run(3, leader.seeing(voter, node(3)));
+
+    assertThat(hasFounded()).isTrue();
+  }
+
+  @Test
+  @DisplayName("without recorded members, a founder waits for the lease of a node that is missing")
+  void unrecorded() {
+    table = table.withMembers(List.of());
+
+    run(8, leader.seeing(voter));
+
+    assertThat(hasFounded()).isFalse();
+  }
+
+  @Test
   @DisplayName("a founder that has restarted while it waited for leases waits again")
   void founderRestarted() {
     table = table.withMembers(List.of(NodeIncarnation.of(address(1), 11)));
