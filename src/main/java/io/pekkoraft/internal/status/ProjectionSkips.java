@@ -161,36 +161,53 @@ public record ProjectionSkips(
 
   /** Fails if the order can have no effect any more. */
   private CompletionStage<Boolean> isFollowed(long generation, String key, String offset) {
+    // The order is read last. Otherwise the instance could skip the event and fail at the next one
+    // between the two reads, which would look as if it had passed the event without a skip.
+    return failingAt(generation, key)
+        .thenCompose(
+            at ->
+                stored
+                    .state(Optional.empty())
+                    .thenApply(
+                        served ->
+                            served
+                                .in(generation)
+                                .orElseThrow(
+                                    () ->
+                                        notSkipped(
+                                            key, offset, Optional.empty(), "was rebuilt or dropped")))
+                    .thenCompose(state -> isFollowed(state, at, key, offset)));
+  }
+
+  private CompletionStage<Optional<String>> failingAt(long generation, String key) {
     return stored
         .state(Optional.empty())
         .thenCompose(
-            served -> {
-              var state =
-                  served
-                      .in(generation)
-                      .orElseThrow(
-                          () ->
-                              notSkipped(key, offset, Optional.empty(), "was rebuilt or dropped"));
-              if (state.skips().orderOf(key).equals(Optional.of(offset))) {
-                return monitor
+            served ->
+                monitor
                     .status(served)
-                    .thenApply(status -> failingAt(statusOf(state, served, status), key))
                     .thenApply(
-                        at -> {
-                          if (at.isPresent() && !at.get().equals(offset)) {
-                            throw notSkipped(key, offset, at, "has processed it");
-                          }
-                          return false;
-                        });
+                        status ->
+                            served
+                                .in(generation)
+                                .flatMap(state -> failingAt(statusOf(state, served, status), key))));
+  }
+
+  private CompletionStage<Boolean> isFollowed(
+      ProjectionState state, Optional<String> failingAt, String key, String offset) {
+    if (state.skips().orderOf(key).equals(Optional.of(offset))) {
+      if (failingAt.isPresent() && !failingAt.get().equals(offset)) {
+        throw notSkipped(key, offset, failingAt, "has processed it");
+      }
+      return completedStage(false);
+    }
+    return isListed(state, key, offset)
+        .thenApply(
+            isListed -> {
+              if (!isListed && !state.skips().hasUnlisted()) {
+                throw notSkipped(key, offset, Optional.empty(), "has got another order");
               }
-              return isListed(state, key, offset)
-                  .thenApply(
-                      isListed -> {
-                        if (!isListed && !state.skips().hasUnlisted()) {
-                          throw notSkipped(key, offset, Optional.empty(), "has got another order");
-                        }
-                        return true;
-                      });
+              return true;
             });
   }
 

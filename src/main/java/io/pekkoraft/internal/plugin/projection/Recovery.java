@@ -80,7 +80,10 @@ final class Recovery<E> {
     }
     var isOrdered = run.skips.isOrdered(envelope);
     var endsRun = retriesLeft == 0 && !isOrdered && !rule.skipsAfter(cause);
-    run.report(new Progress.EnvelopeFailed(cause, envelope.place(), envelope.reference(), endsRun));
+    // An operator who sees a later failure before the skip takes the ordered event as processed.
+    if (endsRun || !run.skips.hasUnstoredOrder()) {
+      run.report(new Progress.EnvelopeFailed(cause, envelope.place(), envelope.reference(), endsRun));
+    }
     if (endsRun) {
       LOG.warn("The handler of {} has failed at {}.", run.id, envelope.place());
       throw new CompletionException(cause);

@@ -56,6 +56,11 @@ final class RunSkips {
     return order.isPresent() && order.get().equals(envelope.reference());
   }
 
+  /** Whether the run has followed the operator's order, but not committed that yet. */
+  boolean hasUnstoredOrder() {
+    return withOffset.stream().anyMatch(it -> it.skip().reason() == Reason.OPERATOR);
+  }
+
   Skip skipOf(String reference, Reason reason, Throwable cause) {
     return new Skip(id.key(), reference, reason, cause.getClass().getName(), clock.read().millis());
   }
