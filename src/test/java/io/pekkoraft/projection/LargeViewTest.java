@@ -108,8 +108,11 @@ class LargeViewTest {
 
     private void rebuildWith(int rows) throws Exception {
       sourceSize.set(rows);
-      await(RaftStore.get(system).projections().rebuild(VIEW.name(), /* force= */ true));
-      await(RaftStore.get(system).projections().finishRebuild(VIEW.name()));
+      var admin = RaftStore.get(system).projections();
+      await(admin.rebuild(VIEW.name(), /* force= */ true));
+      // After an empty view, the rebuild is ahead at once, and may finish by itself.
+      await(admin.finishRebuild(VIEW.name()).exceptionally(finished -> null));
+      assertThat(await(admin.status(VIEW.name())).rebuild()).isEmpty();
     }
 
     /** Reads all rows, and measures while the consumer stands still in the middle. */
