@@ -175,7 +175,10 @@ public record ProjectionSkips(
                                 .orElseThrow(
                                     () ->
                                         notSkipped(
-                                            key, offset, Optional.empty(), "was rebuilt or dropped")))
+                                            key,
+                                            offset,
+                                            Optional.empty(),
+                                            "was rebuilt or dropped")))
                     .thenCompose(state -> isFollowed(state, at, key, offset)));
   }
 
@@ -190,7 +193,8 @@ public record ProjectionSkips(
                         status ->
                             served
                                 .in(generation)
-                                .flatMap(state -> failingAt(statusOf(state, served, status), key))));
+                                .flatMap(
+                                    state -> failingAt(statusOf(state, served, status), key))));
   }
 
   private CompletionStage<Boolean> isFollowed(

@@ -82,7 +82,8 @@ final class Recovery<E> {
     var endsRun = retriesLeft == 0 && !isOrdered && !rule.skipsAfter(cause);
     // An operator who sees a later failure before the skip takes the ordered event as processed.
     if (endsRun || !run.skips.hasUnstoredOrder()) {
-      run.report(new Progress.EnvelopeFailed(cause, envelope.place(), envelope.reference(), endsRun));
+      run.report(
+          new Progress.EnvelopeFailed(cause, envelope.place(), envelope.reference(), endsRun));
     }
     if (endsRun) {
       LOG.warn("The handler of {} has failed at {}.", run.id, envelope.place());
