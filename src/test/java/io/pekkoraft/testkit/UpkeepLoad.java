@@ -187,15 +187,22 @@ final class UpkeepLoad {
 
   /** Requires that each replica of the first group gets its vote, and that none is in dispute. */
   void awaitAllConfirmed() {
-    for (var host : holders()) {
-      awaitSlowly(
-          host + " has compared its replica",
-          () -> {
-            var stored = read(host, Replica::stored);
-            return !stored.isCopy() && stored.lastScrub().isPresent();
-          });
-      assertThat(statusOf(host).disputed()).isEmpty();
-    }
+    // A node that has just joined may take a replica over meanwhile.
+    List<Host> checked;
+    do {
+      checked = holders();
+      for (var host : checked) {
+        awaitSlowly(
+            host + " has compared its replica",
+            () -> !holders().contains(host) || isConfirmed(host));
+        assertThat(statusOf(host).disputed()).isEmpty();
+      }
+    } while (!checked.equals(holders()));
+  }
+
+  private boolean isConfirmed(Host host) {
+    var stored = read(host, Replica::stored);
+    return !stored.isCopy() && stored.lastScrub().isPresent();
   }
 
   /** Requires that a host replaces a generation of its replica, and is found sound afterwards. */
