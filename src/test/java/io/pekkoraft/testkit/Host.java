@@ -146,7 +146,20 @@ final class Host {
       }
       hosts.record(this + " refuses to start, because its disk has failed");
       kill();
+      restartLater();
     }
+  }
+
+  /** As a supervisor would. Otherwise the host would stay down after its disk has recovered. */
+  private void restartLater() {
+    var refusedStart = starts;
+    hosts.later(
+        Duration.ofSeconds(1),
+        () -> {
+          if (starts == refusedStart && hosts.all().contains(this)) {
+            start();
+          }
+        });
   }
 
   private ActorSystemSetup setup(Config config) {
