@@ -114,7 +114,11 @@ final class MembershipChurn {
   /** Whether the group keeps a quorum of intact peers if {@code victim} loses data now. */
   boolean canLoseData(PeerId victim) {
     changesInFlight.removeIf(change -> change.get().isPresent());
-    return changesInFlight.isEmpty() && cluster.oracles().configurations().canLoseDisk(victim);
+    // After a lost quorum, only the survivor has a configuration, and the group is recovered from
+    // it.
+    return !hasLostQuorum
+        && changesInFlight.isEmpty()
+        && cluster.oracles().configurations().canLoseDisk(victim);
   }
 
   private void replaceAllDisksExcept(PeerId survivor) {
