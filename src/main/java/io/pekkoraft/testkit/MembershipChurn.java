@@ -114,8 +114,7 @@ final class MembershipChurn {
   /** Whether the group keeps a quorum of intact peers if {@code victim} loses data now. */
   boolean canLoseData(PeerId victim) {
     changesInFlight.removeIf(change -> change.get().isPresent());
-    // After a lost quorum, only the survivor has a configuration, and the group is recovered from
-    // it.
+    // After a lost quorum, only the survivor still has the group's data and its configuration.
     return !hasLostQuorum
         && changesInFlight.isEmpty()
         && cluster.oracles().configurations().canLoseDisk(victim);

@@ -21,7 +21,6 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.Function;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
@@ -103,43 +102,17 @@ final class EventOracle {
   }
 
   private void requireAll(Map<Long, Payload> expected, String id, Host host, String group) {
-    var entries = read(host, group, view -> feed(view, id));
-    if (entries.size() < expected.size()) {
-      awaitLastBatch(host, group);
-      entries = read(host, group, view -> feed(view, id));
-    }
     var stored = new HashMap<Long, Payload>();
-    for (var entry : entries) {
+    for (var entry :
+        hosts
+            .resultOf(host.readReplica(group, view -> feed(view, id)))
+            .orElseThrow(() -> new AssertionError(host + " can't read " + group))) {
       assertThat(entry.number())
           .as("the next event of %s on %s", group, host)
           .isEqualTo(stored.size() + 1);
       stored.put(entry.number(), entry.payload().orElseThrow());
     }
     assertThat(stored).as("the events of %s on %s", group, host).containsAllEntriesOf(expected);
-  }
-
-  /**
-   * Waits until a replica has the batches that another one has now. A partition may have swallowed
-   * a request of its copy, which is repeated only after a timeout of up to a minute.
-   */
-  private void awaitLastBatch(Host host, String group) {
-    var lastBatch =
-        hosts.running().stream()
-            .filter(other -> hosts.groupsOn(other).contains(group))
-            .mapToLong(other -> read(other, group, StoreView::lastBatch))
-            .max()
-            .orElseThrow();
-    var deadline = hosts.time().plusSeconds(70);
-    while (read(host, group, StoreView::lastBatch) < lastBatch) {
-      assertThat(hosts.time()).as("%s of %s has caught up", group, host).isLessThan(deadline);
-      hosts.runFor(Duration.ofSeconds(1));
-    }
-  }
-
-  private <R> R read(Host host, String group, Function<StoreView, R> reader) {
-    return hosts
-        .resultOf(host.readReplica(group, reader))
-        .orElseThrow(() -> new AssertionError(host + " can't read " + group));
   }
 
   /** Reads through an index, in which an event that was stored twice has two entries. */

@@ -52,6 +52,9 @@ final class Copy {
   /** The copy waits for a source about as long as it would take to fetch its files again. */
   private static final long BYTES_PER_SECOND_OF_PATIENCE = 32 << 20;
 
+  /** If the leader's offers pause for longer, this node was probably cut off. */
+  static final Duration SILENCE = Duration.ofSeconds(2);
+
   private static final Duration RETRY_DELAY = Duration.ofMillis(500);
   private static final Duration POLL_INTERVAL = Duration.ofMillis(50);
   private static final int PAGE_BYTES = 512 << 10;
@@ -93,6 +96,7 @@ final class Copy {
   private State state = State.WAITING;
   private Optional<Request> request = Optional.empty();
   private long requestedNanos;
+  private long requestIntervalNanos;
   private long pauseEndNanos;
   private boolean hasTurn;
 
@@ -133,8 +137,26 @@ final class Copy {
   }
 
   void request(PeerId leader, long batch) {
+    // Offers that are always far apart must not interrupt a slow source again and again.
+    var interval = now() - requestedNanos;
+    var wasCutOff = interval > Math.max(SILENCE.toNanos(), 2 * requestIntervalNanos);
+    if (wasCutOff && awaitsReply()) {
+      // The partition has probably swallowed the request, and its timeout can be a minute.
+      state = State.WAITING;
+      pull = Optional.empty();
+    }
     request = Optional.of(new Request(leader, batch));
     requestedNanos = now();
+    requestIntervalNanos = interval;
+  }
+
+  private boolean awaitsReply() {
+    return switch (state) {
+      case WAITING -> false;
+      case OPENING -> !opening.isDone();
+      case FETCHING -> files.awaitsPiece();
+      case CATCHING_UP, STANDING_BY -> pull.filter(it -> !it.page().isDone()).isPresent();
+    };
   }
 
   /** Whether the other copies have to wait for this one. */

@@ -41,6 +41,10 @@ final class FileFetcher {
     return missingBytes;
   }
 
+  boolean awaitsPiece() {
+    return piece.filter(it -> !it.isDone()).isPresent();
+  }
+
   /** The same piece until it is stored. */
   CompletableFuture<Bytes> nextPiece() {
     if (piece.isEmpty()) {

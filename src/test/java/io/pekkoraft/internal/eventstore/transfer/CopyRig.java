@@ -64,6 +64,10 @@ final class CopyRig {
     final List<Mutations> log = new ArrayList<>();
     long spareBytes = Long.MAX_VALUE;
     boolean isReachable = true;
+
+    /** Requests to this node get no reply, and never time out. */
+    boolean swallowsRequests;
+
     NodeStore store;
     CheckpointService service;
     Copies copies;
@@ -97,6 +101,9 @@ final class CopyRig {
     @Override
     public <R> CompletableFuture<R> carry(
         PeerId to, Supplier<CompletableFuture<R>> answer, Duration timeout) {
+      if (nodes.get(to).swallowsRequests) {
+        return new CompletableFuture<>();
+      }
       return nodes.get(to).isReachable
           ? answer.get()
           : CompletableFuture.failedFuture(new IllegalStateException("no connection to " + to));

@@ -115,6 +115,18 @@ class CopyTest {
   }
 
   @Test
+  @DisplayName("a copy repeats a lost request as soon as the leader's offers arrive again")
+  void partition() {
+    rig.copyHalf();
+    rig.first.swallowsRequests = true;
+    rig.stepFor(Duration.ofSeconds(1));
+    rig.idle(Copy.SILENCE.multipliedBy(2));
+    rig.first.swallowsRequests = false;
+    rig.finish();
+    assertThat(rig.network.checkpoints()).isOne();
+  }
+
+  @Test
   @DisplayName("after a power cut of both sides, a copy finds its source and its files again")
   void restart() {
     rig.copyHalf();
