@@ -1,6 +1,7 @@
 package io.pekkoraft.internal.eventstore.reader;
 
 import io.pekkoraft.internal.eventstore.EventRequest.Fetch;
+import io.pekkoraft.internal.eventstore.EventRequest.Watch;
 import io.pekkoraft.internal.eventstore.FeedPage;
 import io.pekkoraft.internal.eventstore.FeedPage.Entry;
 import io.pekkoraft.internal.eventstore.SequenceRange;
@@ -60,6 +61,9 @@ final class Cursor {
   /** Reading ahead again would only displace the pages of another reader. */
   private boolean wasDropped;
 
+  /** Whether a page may have events whose deletion was acknowledged before the query began. */
+  private boolean mayReadStale;
+
   Cursor(Readers readers, FeedReader reader, FeedQuery rest, GroupWatch group) {
     this.readers = readers;
     this.reader = reader;
@@ -67,6 +71,7 @@ final class Cursor {
     this.readTo = rest.after();
     this.numbers = rest.numbers();
     this.changedTo = group.lastOffset();
+    this.mayReadStale = !reader.isForProjection(); // A projection gets deleted events anyway.
   }
 
   int topic() {
@@ -80,6 +85,15 @@ final class Cursor {
   void changedUpTo(long offset) {
     readTo = completeTo();
     changedTo = Math.max(changedTo, offset);
+  }
+
+  /**
+   * Has each fetch reach an offset that was read linearizably. A deposed writer lacks it, and can't
+   * answer. An idle one may not know for long that it is deposed.
+   */
+  void requireWritesUpTo(long lastOffset) {
+    changedUpTo(lastOffset);
+    mayReadStale = false;
   }
 
   private long fetchableTo() {
@@ -165,6 +179,25 @@ final class Cursor {
 
   void fetch(Runnable onDone) {
     isQueued = false;
+    if (!mayReadStale) {
+      fetchPage(onDone);
+      return;
+    }
+    readers.ask(
+        Watch.end(group.slice),
+        (progress, failure) -> {
+          if (failure == null) {
+            requireWritesUpTo(progress.lastOffset());
+            fetchPage(onDone);
+          } else {
+            isFetching = false;
+            failed(failure);
+            onDone.run();
+          }
+        });
+  }
+
+  private void fetchPage(Runnable onDone) {
     var bytes = Math.min(pageBytes, readers.budget.maxPageBytes());
     pageBytes = 2 * bytes;
     var request =
@@ -186,13 +219,19 @@ final class Cursor {
             reader.advance(); // The entries before this page were dropped meanwhile.
           } else if (failure == null) {
             received(page);
-          } else if (FeedReader.isOutage(failure)) {
-            group.failed(failure);
           } else {
-            reader.failed(failure);
+            failed(failure);
           }
           onDone.run();
         });
+  }
+
+  private void failed(Throwable failure) {
+    if (FeedReader.isOutage(failure)) {
+      group.failed(failure);
+    } else {
+      reader.failed(failure);
+    }
   }
 
   private void received(FeedPage page) {

@@ -156,6 +156,7 @@ public final class FeedReader {
             new Watch(group.slice, group.lastOffset(), 0, false),
             progress -> {
               end = Math.max(end, progress.lastOffset());
+              cursor.requireWritesUpTo(progress.lastOffset());
               group.learn(progress);
             });
       }

@@ -9,6 +9,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.pekkoraft.RaftException.NotLeader;
 import io.pekkoraft.internal.eventstore.EventRequest.Append;
 import io.pekkoraft.internal.eventstore.EventRequest.SaveState;
+import io.pekkoraft.internal.eventstore.EventRequest.Watch;
 import io.pekkoraft.internal.eventstore.Feed;
 import io.pekkoraft.internal.eventstore.Feed.Kind;
 import io.pekkoraft.internal.eventstore.FeedPage.Entry;
@@ -109,6 +110,24 @@ class ReadersTest {
     store.regainQuorum();
     pass(Duration.ofMillis(100));
     assertThat(queued).allMatch(entries -> !entries.getNow(List.of()).isEmpty());
+  }
+
+  @Test
+  @DisplayName("a live reader learns the end of a group linearizably, before its first page only")
+  void deposedWriter() {
+    useGroups(1);
+    writeToRandomGroups(1000);
+    var requests = new ArrayList<String>();
+    store.beforeEachRequest(
+        request -> {
+          if (!(request instanceof Watch watch && watch.waits())) {
+            requests.add(request.getClass().getSimpleName());
+          }
+        });
+
+    next(open(TAG, true));
+
+    assertThat(requests).containsExactly("Watch", "Fetch", "Fetch");
   }
 
   private void writeToRandomGroups(int events) {
