@@ -2,6 +2,7 @@ package io.pekkoraft.internal.raft.role;
 
 import io.pekkoraft.LogIndex;
 import io.pekkoraft.admin.Explanation;
+import io.pekkoraft.admin.LogPosition;
 import io.pekkoraft.admin.Problem;
 import io.pekkoraft.admin.RaftStatus;
 import io.pekkoraft.internal.common.values.RaftStatusValue;
@@ -38,7 +39,7 @@ record PeerInspector(Peer peer, PeerState state, RoleTransitions transitions, Ro
         state.membership().latest(),
         state.hasIncarnationMismatch(),
         role.isQuiescent(),
-        peer.applyLoop().catchUpTarget(),
+        catchUpTarget(),
         state.groupId(),
         peer.otherGroupDetector().problem(),
         peer.diskStallDetector().isStalled(),
@@ -50,6 +51,12 @@ record PeerInspector(Peer peer, PeerState state, RoleTransitions transitions, Ro
         peer.applier().runtime().timers().size(),
         peer.applier().runtime().version(),
         peer.applier().supportedVersion());
+  }
+
+  /** A peer that waits for a snapshot can't help a quorum, however few entries it lacks. */
+  private LogIndex catchUpTarget() {
+    var ofSnapshot = role.incomingSnapshot().map(LogPosition::index).orElse(LogIndex.ZERO);
+    return peer.applyLoop().catchUpTarget().max(ofSnapshot);
   }
 
   /** The peer's details, with at most {@code maxEntries} entries from the end of its log. */

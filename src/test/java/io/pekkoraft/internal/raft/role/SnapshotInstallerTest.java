@@ -109,6 +109,17 @@ class SnapshotInstallerTest {
     }
 
     @Test
+    @DisplayName("a follower that waits for a snapshot has not caught up, however little it lacks")
+    void isBehind() {
+      var follower = given().inTerm(2).follower();
+      follower.receives(append(2, P2, at(term(0), index(0)), 1, entry(2, "a")));
+      assertThat(follower.status().hasCaughtUp()).isTrue();
+      follower.receives(probe(META));
+      follower.receives(new Opened(follower.drainSnapshotWrites(Open.class).get(0).attempt(), 0));
+      assertThat(follower.status().hasCaughtUp()).isFalse();
+    }
+
+    @Test
     @DisplayName("the leader's first chunk opens a file, and the reply contains the file's length")
     void opensAFile() {
       var follower = given().inTerm(2).follower();
