@@ -70,7 +70,7 @@ final class ViewWait {
                             + ". Wait only after the event is stored. For a durable state, use"
                             + " awaitCurrent.");
                   }
-                  return new WaitGoal.Event(persistenceId, place);
+                  return new WaitGoal.Event(persistenceId, sequenceNr, place);
                 });
     return new ViewWait(stored, watches, subject).begin(goal);
   }

@@ -10,6 +10,7 @@ import io.pekkoraft.internal.eventstore.Offsets;
 import io.pekkoraft.internal.eventstore.Positions;
 import io.pekkoraft.internal.eventstore.Positions.Position;
 import io.pekkoraft.internal.eventstore.ProjectionRequests.EventPlace;
+import io.pekkoraft.internal.eventstore.ProjectionRequests.LocateEvent;
 import io.pekkoraft.internal.eventstore.ProjectionRequests.ReadSkips;
 import io.pekkoraft.internal.eventstore.ProjectionState;
 import io.pekkoraft.internal.eventstore.Skip;
@@ -44,7 +45,7 @@ sealed interface WaitGoal {
   CompletionStage<Boolean> isLeftOut(StoredProjection stored, ProjectionState state);
 
   /** An event, and the earlier ones of its entity. */
-  record Event(String persistenceId, EventPlace place) implements WaitGoal {
+  record Event(String persistenceId, long sequenceNr, EventPlace place) implements WaitGoal {
     @Override
     public long upTo() {
       return place.offset();
@@ -102,11 +103,24 @@ sealed interface WaitGoal {
                 + " may lack the event, because that is deleted, and the store no longer knows its"
                 + " tags. Use awaitCurrent, which names the tags.");
       }
-      var mayBeInGap =
-          isGone && state.gap().acceptedTo() == 0
-              ? hasMissed(stored, state)
-              : completedStage(isGone);
+      var mayBeInGap = isGone ? hasAnyGap(stored, state) : isSweptMeanwhile(stored, state);
       return mayBeInGap.thenCombine(isSkipped(stored, state), Boolean::logicalOr);
+    }
+
+    private CompletionStage<Boolean> hasAnyGap(StoredProjection stored, ProjectionState state) {
+      return state.gap().acceptedTo() == 0 ? hasMissed(stored, state) : completedStage(true);
+    }
+
+    /** The event was stored when the wait began. To pass it unread, a view must store a gap. */
+    private CompletionStage<Boolean> isSweptMeanwhile(
+        StoredProjection stored, ProjectionState state) {
+      if (!state.gap().isMissed() && state.gap().acceptedTo() < place.offset()) {
+        return completedStage(false);
+      }
+      return stored
+          .client()
+          .ask(new LocateEvent(persistenceId, sequenceNr), stored.timeout())
+          .thenApply(now -> now.tags().isEmpty());
     }
 
     /** The instance for the event's tag may then be one that has never started. */

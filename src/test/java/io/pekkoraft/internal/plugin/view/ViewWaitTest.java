@@ -268,6 +268,22 @@ class ViewWaitTest implements EventClient {
   }
 
   @Test
+  @DisplayName("a wait fails if its event is swept meanwhile, and the view passes the gap")
+  void sweptDuringWait() {
+    startTag("a");
+    write(ORDER, 1, "a");
+    var second = write(ORDER, 2, "a");
+    var waits = List.of(awaitEvent(ORDER, 1), awaitEvent(ORDER, 2));
+
+    deleteAndSweep(ORDER, 1);
+    execute(new RecordGap(VIEW, 0, /* isAccepted= */ false));
+    commit("a", second);
+
+    assertThat(failureOf(waits.get(0))).hasMessageContaining("missed");
+    assertThat(waits.get(1).result).isCompleted();
+  }
+
+  @Test
   @DisplayName("the instance of one tag does not stand for a swept event, whose tags are unknown")
   void sweptUnderAnotherTag() {
     startTag("a");
