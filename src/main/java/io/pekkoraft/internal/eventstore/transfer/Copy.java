@@ -380,7 +380,6 @@ final class Copy {
       LOG.info("Replica {} has caught up with the source of its copy.", replica.name());
       state = State.STANDING_BY;
       hasTurn = false;
-      failure = Optional.empty();
     }
     if (page.batches().isEmpty()) {
       return satisfiesRequest(own) ? Next.NOW : awaitSource();
@@ -410,10 +409,11 @@ final class Copy {
     if (failure.isEmpty()) {
       LOG.warn("Replica {} tries again, because {}", replica.name(), reason);
     }
-    noteFailure(reason);
-    if (Causes.unwrapped(cause) instanceof TimeoutException) {
+    // A single timeout is more likely a lost request than a slow source.
+    if (failure.isPresent() && Causes.unwrapped(cause) instanceof TimeoutException) {
       timeout = Collections.min(List.of(timeout.multipliedBy(2), CheckpointService.TIMEOUT));
     }
+    noteFailure(reason);
     state = State.WAITING;
     pull = Optional.empty();
     return pause(RETRY_DELAY);
