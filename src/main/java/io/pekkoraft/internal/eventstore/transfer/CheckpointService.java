@@ -44,7 +44,7 @@ public final class CheckpointService {
   public static final Duration LEASE = CheckpointLeases.SHORT;
 
   /** To open a checkpoint, the holder flushes the replica, and links all of its files. */
-  static final Duration TIMEOUT = Duration.ofSeconds(60);
+  private static final Duration TIMEOUT = Duration.ofSeconds(60);
 
   private final Network network;
   private final Executor blocking;
@@ -61,6 +61,15 @@ public final class CheckpointService {
     /** Begins to answer one kind of request, and returns the way to send it. */
     <Q, R> Endpoint<Q, R> serve(
         String name, Class<Q> request, Class<R> reply, Function<Q, CompletionStage<R>> handler);
+  }
+
+  /** Gives up on a reply before {@link #TIMEOUT}. */
+  interface Limit {
+    Limit NONE = new Limit() {};
+
+    default <R> CompletableFuture<R> on(CompletableFuture<R> reply) {
+      return reply;
+    }
   }
 
   /** See {@link TypedService#call}. */
@@ -141,21 +150,21 @@ public final class CheckpointService {
    */
   public CompletableFuture<RemoteCheckpoint> open(int group, PeerId peer, Optional<Address> node) {
     var request = new Open(Placement.groupName(group), peer, Purpose.BACKUP, Optional.empty());
-    return open(request, node, TIMEOUT);
+    return open(request, node, Limit.NONE);
   }
 
   /**
-   * @param timeout of this request, and of each later one
+   * @param limit of this request, and of each later one
    */
-  CompletableFuture<RemoteCheckpoint> open(Open request, Optional<Address> node, Duration timeout) {
-    return opening
-        .call(node, request, timeout)
-        .thenApply(manifest -> new RemoteCheckpoint(manifest, node, timeout));
+  CompletableFuture<RemoteCheckpoint> open(Open request, Optional<Address> node, Limit limit) {
+    return limit
+        .on(opening.call(node, request, TIMEOUT))
+        .thenApply(manifest -> new RemoteCheckpoint(manifest, node, limit));
   }
 
   /** A checkpoint that was opened earlier, and may be gone. */
   RemoteCheckpoint attach(Checkpoint manifest, Optional<Address> node) {
-    return new RemoteCheckpoint(manifest, node, TIMEOUT);
+    return new RemoteCheckpoint(manifest, node, Limit.NONE);
   }
 
   /**
@@ -166,13 +175,13 @@ public final class CheckpointService {
     private final Checkpoint manifest;
     private final Handle handle;
     private final Optional<Address> node;
-    private final Duration timeout;
+    private final Limit limit;
 
-    private RemoteCheckpoint(Checkpoint manifest, Optional<Address> node, Duration timeout) {
+    private RemoteCheckpoint(Checkpoint manifest, Optional<Address> node, Limit limit) {
       this.manifest = manifest;
       this.handle = Handle.of(manifest);
       this.node = node;
-      this.timeout = timeout;
+      this.limit = limit;
     }
 
     public Checkpoint manifest() {
@@ -191,8 +200,8 @@ public final class CheckpointService {
       return new FileReader(
           manifest.file(file).orElseThrow().size(),
           (offset, length) ->
-              reading
-                  .call(node, new Read(handle, file, offset, length), timeout)
+              limit
+                  .on(reading.call(node, new Read(handle, file, offset, length), TIMEOUT))
                   .thenApply(Bytes::wrap));
     }
 
@@ -204,8 +213,8 @@ public final class CheckpointService {
      * @param maxBytes about the size of a full page; at most 512 KiB
      */
     public CompletableFuture<Backlog.Page> batchesAfter(BatchPosition after, int maxBytes) {
-      return readingBatches
-          .call(node, new ReadBatches(handle, after, maxBytes), timeout)
+      return limit
+          .on(readingBatches.call(node, new ReadBatches(handle, after, maxBytes), TIMEOUT))
           .thenApply(page -> requireContinues(after, page));
     }
 

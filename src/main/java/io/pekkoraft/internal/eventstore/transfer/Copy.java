@@ -15,11 +15,8 @@ import io.pekkoraft.internal.eventstore.transfer.CheckpointHolder.Open;
 import io.pekkoraft.internal.eventstore.transfer.CheckpointService.RemoteCheckpoint;
 import io.pekkoraft.internal.raft.persistence.DiskState.CopyProgress;
 import java.time.Duration;
-import java.util.Collections;
-import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeoutException;
 import java.util.function.Function;
 import org.apache.pekko.actor.Address;
 import org.slf4j.Logger;
@@ -93,15 +90,13 @@ final class Copy {
 
   private final Replica replica;
   private final Setup setup;
+  private final ReplyTimeout timeout;
   private State state = State.WAITING;
   private Optional<Request> request = Optional.empty();
   private long requestedNanos;
   private long requestIntervalNanos;
   private long pauseEndNanos;
   private boolean hasTurn;
-
-  /** Short at first, because the group may wait for this copy. It grows if that is too short. */
-  private Duration timeout = Duration.ofSeconds(3);
 
   private Optional<Failure> failure = Optional.empty();
 
@@ -124,6 +119,7 @@ final class Copy {
   Copy(Replica replica, Setup setup) {
     this.replica = replica;
     this.setup = setup;
+    this.timeout = new ReplyTimeout(setup.clock());
     this.requestedNanos = now();
     this.pauseEndNanos = now();
   }
@@ -409,10 +405,7 @@ final class Copy {
     if (failure.isEmpty()) {
       LOG.warn("Replica {} tries again, because {}", replica.name(), reason);
     }
-    // A single timeout is more likely a lost request than a slow source.
-    if (failure.isPresent() && Causes.unwrapped(cause) instanceof TimeoutException) {
-      timeout = Collections.min(List.of(timeout.multipliedBy(2), CheckpointService.TIMEOUT));
-    }
+
     noteFailure(reason);
     state = State.WAITING;
     pull = Optional.empty();

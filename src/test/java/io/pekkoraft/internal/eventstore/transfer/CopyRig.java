@@ -51,6 +51,11 @@ final class CopyRig {
         public long nanoTime() {
           return nanos;
         }
+
+        @Override
+        public <T> CompletableFuture<T> orTimeout(CompletableFuture<T> future, Duration timeout) {
+          return future;
+        }
       };
 
   /** Opens the disk of a node, at each start. */

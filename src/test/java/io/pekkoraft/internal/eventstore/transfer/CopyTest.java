@@ -71,7 +71,7 @@ class CopyTest {
     var request = new Open(CopyRig.GROUP, rig.first.peer, purpose, Optional.empty());
     return rig.receiver
         .service
-        .open(request, TestNetwork.nodeOf(rig.first.peer), CheckpointService.TIMEOUT)
+        .open(request, TestNetwork.nodeOf(rig.first.peer), CheckpointService.Limit.NONE)
         .join();
   }
 
