@@ -19,9 +19,9 @@ import org.slf4j.LoggerFactory;
 
 /**
  * The unanswered requests of a group. A request is ready when the one before it for the same
- * persistence id has ended, so it is always decided on committed data. The queue outlives the
- * sessions of its writer, so a request that one of them leaves keeps its place among those of its
- * id.
+ * persistence id has ended, or is a read that has its result. So it is always decided on committed
+ * data. The queue outlives the sessions of its writer, so a request that one of them leaves keeps
+ * its place among those of its id.
  */
 final class JobQueue {
 
@@ -89,6 +89,11 @@ final class JobQueue {
   private void add(WriterRequest job) {
     unanswered.add(job);
     accounts.get(job.workload).add(job.bytes);
+    queueForId(job);
+  }
+
+  private void queueForId(WriterRequest job) {
+    job.holdsId = true;
     var previous =
         job.request instanceof IdRequest<?> ofId ? lastById.put(ofId.persistenceId(), job) : null;
     if (previous == null) {
@@ -117,11 +122,27 @@ final class JobQueue {
 
   /** Makes a job ready again that has had no effect, or gives it up. */
   void retry(WriterRequest job, RaftException reason) {
-    if (++job.attempts < MAX_ATTEMPTS) {
+    if (++job.attempts >= MAX_ATTEMPTS) {
+      end(job, null, reason);
+    } else if (job.holdsId) {
       ready.add(job);
     } else {
-      end(job, null, reason);
+      queueForId(job);
     }
+  }
+
+  /**
+   * Lets the next request of a job's id begin. A read that has its result only waits for a round
+   * trip to a quorum. If each waited for its own, the reads of one id could pile up without end.
+   */
+  void releaseId(WriterRequest job) {
+    if (job.next != null) {
+      ready.add(job.next);
+    } else if (job.holdsId && job.request instanceof IdRequest<?> ofId) {
+      lastById.remove(ofId.persistenceId());
+    }
+    job.holdsId = false;
+    job.next = null;
   }
 
   void refuseReady(RaftException reason) {
@@ -142,11 +163,7 @@ final class JobQueue {
       return; // It was abandoned.
     }
     accounts.get(job.workload).add(-job.bytes);
-    if (job.next != null) {
-      ready.add(job.next);
-    } else if (job.request instanceof IdRequest<?> ofId) {
-      lastById.remove(ofId.persistenceId());
-    }
+    releaseId(job);
     reply(job, result, failure);
   }
 

@@ -2,6 +2,7 @@ package io.pekkoraft.internal.eventstore.writer;
 
 import io.pekkoraft.internal.eventstore.EventRequest.Fetch;
 import io.pekkoraft.internal.eventstore.FeedPage;
+import io.pekkoraft.internal.eventstore.Workload;
 import io.pekkoraft.internal.eventstore.replica.Fence;
 import io.pekkoraft.internal.eventstore.writer.WriterMessage.Confirmed;
 import io.pekkoraft.internal.eventstore.writer.WriterMessage.ReadFailed;
@@ -44,6 +45,9 @@ final class ReadConfirmations {
       jobs.end(job, result, null);
     } else {
       unconfirmed.waiting.add(new Reply(job, result, null));
+      if (job.workload == Workload.RECOVERY) {
+        jobs.releaseId(job);
+      }
     }
   }
 

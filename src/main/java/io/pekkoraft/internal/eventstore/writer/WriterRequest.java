@@ -25,6 +25,9 @@ public final class WriterRequest {
   /** The number of epochs that have ended while they executed the request, without an effect. */
   int attempts;
 
+  /** Whether the later requests of its persistence id wait for it. */
+  boolean holdsId;
+
   /** The next request of the same persistence id. */
   @Nullable WriterRequest next;
 

@@ -93,6 +93,22 @@ class EventWriterTest {
   }
 
   @Test
+  @DisplayName("the reads of one id share a confirmation, and a write behind them does not wait")
+  void readsOfOneId() {
+    one.run(append("A|1", 1, 1));
+    var before = group.fenceReads;
+
+    var reads = IntStream.range(0, 30).mapToObj(i -> one.submit(new Describe("A|1"))).toList();
+    one.submit(append("A|1", 2, 2));
+    group.decide();
+    assertThat(group.uncommitted).hasSize(1);
+    group.settle();
+
+    assertThat(reads).allMatch(read -> read.join().highestSequenceNr() == 1);
+    assertThat(group.fenceReads - before).isOne();
+  }
+
+  @Test
   @DisplayName(
       "a closed node refuses writes, serves reads, and is drained when its writes have ended")
   void closed() {

@@ -1,0 +1,52 @@
+package io.pekkoraft.internal.eventstore.writer;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.pekkoraft.internal.eventstore.EventRequest;
+import io.pekkoraft.internal.eventstore.EventRequest.DeleteEvents;
+import io.pekkoraft.internal.eventstore.EventRequest.Describe;
+import io.pekkoraft.internal.eventstore.Sender;
+import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Test;
+
+class JobQueueTest {
+  private final JobQueue jobs = new JobQueue(new QueueBudget(1 << 20, 1 << 20), 1);
+
+  private WriterRequest offer(EventRequest<?> request) {
+    var job = new WriterRequest(Sender.LOCAL, request, (result, failure) -> {});
+    jobs.offer(job);
+    return job;
+  }
+
+  /** Takes a read that has its result, and the write behind it. */
+  private WriterRequest writeBehind(WriterRequest read) {
+    var write = offer(new DeleteEvents("A|1", 1));
+    assertThat(jobs.takeReady()).isSameAs(read);
+    jobs.releaseId(read);
+    assertThat(jobs.takeReady()).isSameAs(write);
+    return write;
+  }
+
+  @Test
+  @DisplayName("a read that is tried again waits for the write that has passed it")
+  void retry() {
+    var read = offer(new Describe("A|1"));
+    var write = writeBehind(read);
+
+    jobs.retry(read, WriterSession.superseded());
+    assertThat(jobs.hasReady()).isFalse();
+    jobs.end(write, null, null);
+    assertThat(jobs.takeReady()).isSameAs(read);
+  }
+
+  @Test
+  @DisplayName("the end of a read does not free the id that a later write holds")
+  void end() {
+    var read = offer(new Describe("A|1"));
+    writeBehind(read);
+
+    jobs.end(read, null, null);
+    offer(new Describe("A|1"));
+    assertThat(jobs.hasReady()).isFalse();
+  }
+}
