@@ -118,12 +118,13 @@ public final class StopStories {
       writeFor(Duration.ofMillis(1500));
       hosts.runFor(isEarly ? delay : Duration.ZERO);
       var coordinator = hosts.anyOf(hosts.running());
-      var closed = operate(coordinator, OrderlyStop::close);
+      var process = coordinator.process(); // A host that downs itself starts another one.
+ var closed = operate(coordinator, OrderlyStop::close);
       hosts.runFor(Duration.ofSeconds(1));
       hosts.await(
           "the attempt has ended",
           Duration.ofMinutes(2),
-          () -> closed.isDone() || !coordinator.isRunning());
+          () -> closed.isDone() || !process.isAlive());
 
       victim.start();
       writeFor(Duration.ofMillis(200));
