@@ -119,7 +119,7 @@ public final class StopStories {
       hosts.runFor(isEarly ? delay : Duration.ZERO);
       var coordinator = hosts.anyOf(hosts.running());
       var process = coordinator.process(); // A host that downs itself starts another one.
- var closed = operate(coordinator, OrderlyStop::close);
+      var closed = operate(coordinator, OrderlyStop::close);
       hosts.runFor(Duration.ofSeconds(1));
       hosts.await(
           "the attempt has ended",

@@ -56,7 +56,8 @@ public record Gaps(StoredProjection stored, long generation) {
   }
 
   private static boolean isBeginning(ProjectionState state, Feed feed) {
-    return Positions.of(state).stream().noneMatch(it -> hasBegun(it) && it.feed().mayOverlap(feed));
+    return Positions.of(state).stream()
+        .noneMatch(it -> hasBegun(state, it) && it.feed().mayOverlap(feed));
   }
 
   /** Why a feed that begins now would lack events, if it would. */
@@ -90,8 +91,11 @@ public record Gaps(StoredProjection stored, long generation) {
                     : Optional.of("events of its source were deleted").filter(it -> isSwept));
   }
 
-  private static boolean hasBegun(Position position) {
-    return position.instance().isPresent() || position.processedTo() > 0;
+  /** Slices that an instance has given up have begun, also if it has processed nothing of them. */
+  private static boolean hasBegun(ProjectionState state, Position position) {
+    return position.instance().isPresent()
+        || state.instances().stream()
+            .anyMatch(it -> it.ownership().feeds().contains(position.feed()));
   }
 
   private IllegalStateException refusal(String key, String objection) {
@@ -150,7 +154,9 @@ public record Gaps(StoredProjection stored, long generation) {
    */
   public CompletionStage<Boolean> hasMissed(ProjectionState state) {
     return isBehindSweep(
-        state, it -> hasBegun(it) ? it.offset() : OptionalLong.empty(), /* mayBeStale= */ true);
+        state,
+        it -> hasBegun(state, it) ? it.offset() : OptionalLong.empty(),
+        /* mayBeStale= */ true);
   }
 
   /**
