@@ -63,7 +63,7 @@ final class CopyMutants {
             "a copy waits forever for a lost source",
             RESUME,
             Story.COPIES,
-            edit(COPY, "hasLostPatience() && !former.equals(leader)", "false")),
+            edit(COPY, "failure.isPresent() && !former.equals(leader)", "false")),
         mutant(
             "a source hides that it has not retained its batches",
             RESUME,

@@ -15,8 +15,11 @@ import io.pekkoraft.internal.eventstore.transfer.CheckpointHolder.Open;
 import io.pekkoraft.internal.eventstore.transfer.CheckpointService.RemoteCheckpoint;
 import io.pekkoraft.internal.raft.persistence.DiskState.CopyProgress;
 import java.time.Duration;
+import java.util.Collections;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeoutException;
 import java.util.function.Function;
 import org.apache.pekko.actor.Address;
 import org.slf4j.Logger;
@@ -254,11 +257,25 @@ final class Copy {
     } else {
       var former = earlier.get().peer();
       opening = openAt(former, Optional.of(earlier.get().id()));
-      if (hasLostPatience() && !former.equals(leader)) {
-        opening = opening.exceptionallyCompose(failed -> openAt(leader, Optional.empty()));
+      if (failure.isPresent() && !former.equals(leader)) {
+        opening = orAtLeaderAfter(patienceLeft(), opening, leader);
       }
     }
     return Next.when(opening);
+  }
+
+  /** The group may have no quorum without this copy, so no request may outlast its patience. */
+  private CompletableFuture<RemoteCheckpoint> orAtLeaderAfter(
+      Duration patience, CompletableFuture<RemoteCheckpoint> atFormer, PeerId leader) {
+    var endNanos = now() + patience.toNanos();
+    return setup
+        .clock()
+        .orTimeout(atFormer, Collections.max(List.of(patience, RETRY_DELAY)).plus(POLL_INTERVAL))
+        .exceptionallyCompose(
+            failed ->
+                now() - endNanos > 0
+                    ? openAt(leader, Optional.empty())
+                    : CompletableFuture.failedFuture(failed));
   }
 
   /** It tries again from time to time, because deletions may have made the source smaller. */
@@ -274,10 +291,11 @@ final class Copy {
     return setup.checkpoints().open(open, setup.nodeOf().apply(peer), timeout);
   }
 
-  private boolean hasLostPatience() {
+  /** How much longer it waits for a source that has failed; negative if it has waited enough. */
+  private Duration patienceLeft() {
     var seconds =
         Math.min(bytesAtStake / BYTES_PER_SECOND_OF_PATIENCE, CheckpointLeases.LONG.toSeconds());
-    return hasFailedFor(MIN_PATIENCE.plusSeconds(seconds));
+    return MIN_PATIENCE.plusSeconds(seconds).minusNanos(now() - failure.orElseThrow().sinceNanos());
   }
 
   private Next begin(BatchPosition own) {
@@ -387,8 +405,9 @@ final class Copy {
 
   /** The source may be cut off from its leader, or have left the group. */
   private Next awaitSource() {
-    noteFailure("its source has not applied the batches that the leader's snapshot includes");
-    if (hasLostPatience()) {
+    noteFailure(
+        "its source has not applied the batches that the leader's snapshot includes", now());
+    if (patienceLeft().isNegative()) {
       abandonSource();
       state = State.WAITING;
     }
@@ -406,14 +425,16 @@ final class Copy {
       LOG.warn("Replica {} tries again, because {}", replica.name(), reason);
     }
 
-    noteFailure(reason);
+    // A source that has not answered in time has been silent for a while already.
+    var isSilent = Causes.unwrapped(cause) instanceof TimeoutException;
+    noteFailure(reason, now() - (isSilent ? ReplyTimeout.MIN.toNanos() : 0));
     state = State.WAITING;
     pull = Optional.empty();
     return pause(RETRY_DELAY);
   }
 
-  private void noteFailure(String reason) {
-    var since = failure.map(Failure::sinceNanos).orElseGet(this::now);
+  private void noteFailure(String reason, long sinceNanos) {
+    var since = failure.map(Failure::sinceNanos).orElse(sinceNanos);
     failure = Optional.of(new Failure(since, reason));
   }
 }
