@@ -63,6 +63,7 @@ final class Routes extends AllDirectives {
     }
     return concat(
         pathEnd(() -> get(() -> ask(id, Product.Get::new))),
+        path("days", () -> get(() -> respond(sales.days(id)))),
         change("receive", units -> receive(id, units)),
         change("sell", units -> ask(id, replyTo -> new Product.Sell(units, replyTo))));
   }

@@ -3,10 +3,17 @@ package shop;
 import io.pekkoraft.persistence.javadsl.RaftReadJournal;
 import io.pekkoraft.projection.View;
 import io.pekkoraft.projection.ViewIndex;
+import io.pekkoraft.projection.ViewKey;
 import io.pekkoraft.projection.ViewRow;
+import io.pekkoraft.projection.ViewTable;
 import io.pekkoraft.projection.javadsl.RaftProjection;
 import io.pekkoraft.projection.javadsl.ShardedProjection;
 import io.pekkoraft.projection.javadsl.ViewReader;
+import java.time.Instant;
+import java.time.LocalDate;
+import java.time.ZoneOffset;
+import java.time.temporal.ChronoUnit;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -26,7 +33,7 @@ import org.apache.pekko.stream.javadsl.Source;
  * node reads the view. It lacks the sales that the projection has not reached yet.
  */
 public final class Sales {
-  /** A row of the view. Its key is the product. */
+  /** A row of the view's unnamed table. Its key is the product. */
   public record Total(String product, long units) implements CborSerializable {
     Total plus(int sold) {
       return new Total(product, units + sold);
@@ -34,9 +41,16 @@ public final class Sales {
   }
 
   public static final ViewIndex<Total, Number> UNITS = ViewIndex.number("units", Total::units);
-  public static final View<Total> SALES = View.of("sales", Total.class).withIndex(UNITS);
+
+  /** The units of each product on each day. Its compound key sorts the days of a product. */
+  static final ViewTable<Long> DAYS =
+      ViewTable.of("days", Long.class).withKey(String.class, Instant.class);
+
+  public static final View<Total> SALES =
+      View.of("sales", Total.class).withIndex(UNITS).withTable(DAYS);
 
   private static final int MAX_BESTSELLERS = 100;
+  private static final int MAX_DAYS = 30;
 
   private final ActorSystem<?> system;
   private final ViewReader<Total> reader;
@@ -62,6 +76,8 @@ public final class Sales {
           if (envelope.event() instanceof Product.Sold sold) {
             var product = PersistenceId.extractEntityId(envelope.persistenceId());
             rows.update(product, new Total(product, 0), total -> total.plus(sold.units()));
+            var day = Instant.ofEpochMilli(envelope.timestamp()).truncatedTo(ChronoUnit.DAYS);
+            rows.table(DAYS).update(ViewKey.of(product, day), 0L, units -> units + sold.units());
           }
         });
   }
@@ -81,6 +97,21 @@ public final class Sales {
   public CompletionStage<List<Total>> bestsellers(long minUnits) {
     var bestsellers = reader.stream(SALES.by(UNITS).atLeast(minUnits).descending());
     return collect(bestsellers.take(MAX_BESTSELLERS));
+  }
+
+  /** The units of a product on its last 30 days with sales, by their dates in UTC. */
+  public CompletionStage<Map<String, Long>> days(String product) {
+    return reader
+        .page(DAYS.byKey().within(product).descending(), MAX_DAYS)
+        .thenApply(
+            page -> {
+              var days = new LinkedHashMap<String, Long>();
+              for (var row : page.rows()) {
+                var date = LocalDate.ofInstant(row.compoundKey().instant(1), ZoneOffset.UTC);
+                days.put(date.toString(), row.value());
+              }
+              return days;
+            });
   }
 
   private CompletionStage<List<Total>> collect(Source<ViewRow<Total>, ?> rows) {

@@ -45,5 +45,7 @@ class SalesTest {
                 assertEquals(
                     List.of(new Sales.Total("tea", 5)),
                     sales.bestsellers(1).toCompletableFuture().join()));
+    var days = sales.days("tea").toCompletableFuture().join();
+    assertEquals(5, days.values().stream().mapToLong(Long::longValue).sum());
   }
 }

@@ -1,8 +1,8 @@
 package stacks
 
 import io.pekkoraft.persistence.scaladsl.RaftReadJournal
-import io.pekkoraft.projection.scaladsl.{RaftProjection, ShardedProjection, ViewReader}
-import io.pekkoraft.projection.{View, ViewIndex}
+import io.pekkoraft.projection.scaladsl.{InMemoryTables, RaftProjection, ShardedProjection, ViewHandler, ViewReader}
+import io.pekkoraft.projection.{View, ViewIndex, ViewKey, ViewTable}
 import java.util.concurrent.LinkedBlockingQueue
 import org.apache.pekko.Done
 import org.apache.pekko.actor.typed.ActorSystem
@@ -17,6 +17,7 @@ import org.apache.pekko.projection.{HandlerRecoveryStrategy, Projection, Project
 import org.apache.pekko.stream.scaladsl.{FlowWithContext, Sink}
 import scala.concurrent.duration._
 import scala.concurrent.{Await, Future}
+import scala.jdk.CollectionConverters._
 
 /** Runs each factory of the Scala API on an empty store. It compiles as Scala 2.13 and as Scala 3. */
 object ProjectionCheck {
@@ -50,6 +51,7 @@ private class ProjectionCheck(implicit system: ActorSystem[OrderPlaced]) {
     orders.foreach(system ! _)
     checkView()
     checkScalaNumbers()
+    checkTables()
     checkWaits()
     checkHandlers()
     println("The Scala projections are correct")
@@ -76,6 +78,38 @@ private class ProjectionCheck(implicit system: ActorSystem[OrderPlaced]) {
     expect(List(1500L))(ViewReader.of(system, view).page(view.by(euros).above(9.5), 10).map(_.rows.map(_.value)))
   }
 
+  /** The same handler fills a view and tables in memory. It uses each operation of a transaction. */
+  private def checkTables(): Unit = {
+    val letters = ViewIndex.texts[OrderPlaced]("letters", _.city.map(_.toString).asJava)
+    val byCity = ViewIndex.compound[OrderPlaced](
+      "by-city", ViewIndex.text[OrderPlaced]("city", _.city), ViewIndex.number[OrderPlaced]("cents", _.cents))
+    val placed = ViewTable.of("placed", classOf[OrderPlaced]).withKey(classOf[String], classOf[Int]).withIndex(letters).withIndex(byCity)
+    val totals = ViewTable.of("totals", classOf[Long])
+    val view = View.of("tables").withTable(placed).withTable(totals)
+    val handler: ViewHandler[OrderPlaced, Void] = (rows, order) => {
+      val own = placed.byKey.within(order.customer)
+      val number = rows.query(own.descending, 1).headOption.fold(1)(_.compoundKey.number(1).intValue + 1)
+      rows.updateAll(own, (earlier: OrderPlaced) => earlier.copy(cents = earlier.cents + 1))
+      rows.table(placed).put(ViewKey.of(order.customer, number), order)
+      rows.deleteAll(placed.by(byCity).within("Rome").above(800))
+      rows.table(totals).put(order.customer, rows.query(own).map(_.value.cents).sum)
+      rows.table(totals).put("all", rows.table(totals).getAll(List("ann", "bob")).values.sum + rows.count(placed.byKey))
+    }
+
+    start(RaftProjection.exactlyOnce(projectionId = id("tables"), sourceProvider = source, view = view) { (rows, envelope) =>
+      handler.process(rows, envelope.event)
+    })
+    val inMemory = InMemoryTables.of(system, view)
+    orders.foreach(inMemory.process(handler, _))
+
+    for (reader <- List(ViewReader.of(system, view), inMemory.reader)) {
+      expect(Map("all" -> 1503L, "bob" -> 0L))(reader.table(totals).getAll(List("all", "eve", "bob")))
+      expect(Some(701L))(reader.table(placed).get(ViewKey.of("ann", 1)).map(_.map(_.cents)))
+      expect(2L)(reader.count(placed.by(letters).atLeast("l")))
+      expect(List(800L))(reader.page(placed.by(byCity).within("Oslo").above(701), 10).map(_.rows.map(_.value.cents)))
+    }
+  }
+
   private def checkWaits(): Unit = {
     val view = View.of("counts", classOf[Long]).withVersion(2)
     val reader = ViewReader.of(system, view, "pekko-raft.persistence.journal")
@@ -97,7 +131,7 @@ private class ProjectionCheck(implicit system: ActorSystem[OrderPlaced]) {
   private def checkHandlers(): Unit = {
     val envelopes = handles(orders)(
       RaftProjection.atLeastOnce(id("single"), source, () => new SingleHandler).withSaveOffset(2, 50.millis))
-    handles(orders)(RaftProjection.atMostOnce(id("at-most-once"), source, () => new SingleHandler))
+    handles(orders)(RaftProjection.atMostOnce(projectionId = id("at-most-once"), sourceProvider = source, handler = () => new SingleHandler))
 
     val ofGroups = Handler[Seq[Envelope]](group => Future(record(group)))
     handles(orders)(RaftProjection.groupedWithin(id("grouped"), source, () => ofGroups).withGroup(2, 50.millis))

@@ -124,8 +124,22 @@ public record ProjectionStatus(
    *
    * @param bytes of its rows and index entries on one replica, before compression
    * @param incompleteIndexes the indexes that are still being filled, and answer no query yet
+   * @param tables sorted by their names. One that the application no longer declares keeps its rows
+   *     until a rebuild
    */
-  public record ViewSize(long rows, long bytes, List<String> incompleteIndexes) {}
+  public record ViewSize(
+      long rows, long bytes, List<String> incompleteIndexes, List<TableSize> tables) {}
+
+  /**
+   * The size of one table of a view.
+   *
+   * @param name empty for the unnamed table
+   * @param keyType the types of the parts of its keys, such as {@code text+number}
+   * @param isAddedLater whether it lacks the events that the view had processed when a release
+   *     added it
+   */
+  public record TableSize(
+      String name, String keyType, long rows, long bytes, boolean isAddedLater) {}
 
   /**
    * All projections, sorted by name.

@@ -1,5 +1,6 @@
 package io.pekkoraft.projection;
 
+import io.pekkoraft.internal.common.values.ValueType;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -7,27 +8,36 @@ import java.util.Objects;
 import java.util.Optional;
 import org.apache.pekko.annotation.ApiMayChange;
 import org.apache.pekko.annotation.InternalApi;
+import org.jspecify.annotations.Nullable;
 
 /**
- * Selects a range of a view's keys or of one index, and a direction. {@link View#byKey} and {@link
- * View#by} select all rows, and each condition narrows that. Immutable.
+ * Selects a range of a table's keys or of one index, and a direction. {@code byKey} and {@code by}
+ * select all rows, and each condition narrows that. Immutable.
  *
  * <pre>{@code
- * ORDERS.byKey().startingWith("customer-7/")
- * ORDERS.by(PLACED_AT).atLeast(monday).below(saturday).descending()
+ * ORDERS.by(PLACED_AT).atLeast(monday).below(saturday)
+ * ORDERS.by(CUSTOMER_AND_TIME).within("ann").atLeast(monday).descending()
+ * LINES.byKey().within("order-7")
  * }</pre>
  *
+ * <p>Of a compound key or index, a condition concerns the first part that {@link #within} has not
+ * fixed. If a value does not have the type of its part, the method throws an {@link
+ * IllegalArgumentException}.
+ *
  * @param <R> the type of the rows
- * @param <V> the type of the key or of the index's values
+ * @param <V> the type of the values in its conditions
  */
 public final class ViewQuery<R, V> {
-  private final Parts parts;
+  private final Parts<R> parts;
+  private final List<ValueType> types;
 
   /** The query as the library reads it. */
   @InternalApi
   @ApiMayChange
-  public record Parts(
+  public record Parts<R>(
+      ViewTable<R> table,
       Optional<String> index,
+      List<Optional<Object>> fixed,
       List<Map.Entry<Operator, Object>> conditions,
       boolean isDescending,
       Optional<String> pageToken) {}
@@ -42,12 +52,37 @@ public final class ViewQuery<R, V> {
     PREFIX
   }
 
-  ViewQuery(Optional<String> index) {
-    this(new Parts(index, List.of(), false, Optional.empty()));
+  ViewQuery(ViewTable<R> table, Optional<String> index, List<ValueType> types) {
+    this(new Parts<>(table, index, List.of(), List.of(), false, Optional.empty()), types);
   }
 
-  private ViewQuery(Parts parts) {
+  private ViewQuery(Parts<R> parts, List<ValueType> types) {
     this.parts = parts;
+    this.types = types;
+  }
+
+  /**
+   * Selects the rows whose compound key or value begins with these parts. Conditions that follow
+   * concern the next part.
+   *
+   * @param firstParts in an index, a part after the first may be null, which selects the rows that
+   *     lack it
+   * @throws IllegalStateException if the query has a condition already
+   */
+  public ViewQuery<R, Object> within(@Nullable Object... firstParts) {
+    if (!parts.conditions().isEmpty()) {
+      throw new IllegalStateException(
+          "Call within before the conditions, which concern the part after those that it fixes.");
+    }
+    var fixed = new ArrayList<>(parts.fixed());
+    for (var value : firstParts) {
+      var mayBeNull = parts.index().isPresent() && !fixed.isEmpty() && fixed.size() < types.size();
+      fixed.add(
+          value == null && mayBeNull
+              ? Optional.empty()
+              : Optional.of(checked(fixed.size(), value)));
+    }
+    return with(List.copyOf(fixed), parts.conditions(), parts.isDescending(), parts.pageToken());
   }
 
   /** Selects the rows with this value. */
@@ -76,21 +111,21 @@ public final class ViewQuery<R, V> {
   }
 
   /**
-   * Selects the rows whose key or text begins with a prefix.
+   * Selects the rows whose text begins with a prefix.
    *
-   * @throws IllegalArgumentException for an index on numbers or instants
+   * @throws IllegalArgumentException for a number or an instant
    */
   public ViewQuery<R, V> startingWith(V prefix) {
     if (!(prefix instanceof String)) {
       throw new IllegalArgumentException(
-          "Only a key or a text has a prefix. Use atLeast and below.");
+          "Only a text has a prefix. Use atLeast and below, or within for a compound key.");
     }
     return and(Operator.PREFIX, prefix);
   }
 
   /** Delivers the last row first. */
   public ViewQuery<R, V> descending() {
-    return new ViewQuery<>(new Parts(parts.index(), parts.conditions(), true, parts.pageToken()));
+    return with(parts.fixed(), parts.conditions(), true, parts.pageToken());
   }
 
   /**
@@ -101,22 +136,47 @@ public final class ViewQuery<R, V> {
    *     row unencrypted
    */
   public ViewQuery<R, V> after(String pageToken) {
-    return new ViewQuery<>(
-        new Parts(parts.index(), parts.conditions(), parts.isDescending(), Optional.of(pageToken)));
+    return with(parts.fixed(), parts.conditions(), parts.isDescending(), Optional.of(pageToken));
   }
 
   /** For the library. */
   @InternalApi
-  public Parts parts() {
+  public Parts<R> parts() {
     return parts;
   }
 
   private ViewQuery<R, V> and(Operator operator, Object value) {
     var conditions = new ArrayList<>(parts.conditions());
-    conditions.add(
-        Map.entry(
-            operator, Objects.requireNonNull(value, "The value of a condition must not be null")));
+    conditions.add(Map.entry(operator, checked(parts.fixed().size(), value)));
+    return with(parts.fixed(), List.copyOf(conditions), parts.isDescending(), parts.pageToken());
+  }
+
+  /** A value of another type would silently select no row. */
+  private Object checked(int position, @Nullable Object value) {
+    Objects.requireNonNull(value, "The value of a condition must not be null");
+    if (position >= types.size() || !types.get(position).has(value)) {
+      throw new IllegalArgumentException(
+          parts.index().map("Index "::concat).orElse("The key")
+              + " of "
+              + parts.table()
+              + " has the parts "
+              + types
+              + ", so part "
+              + (position + 1)
+              + " can't be compared with a "
+              + value.getClass().getName()
+              + ". Fix the first parts with within, and give conditions for the next.");
+    }
+    return ValueType.normalized(value);
+  }
+
+  private <W> ViewQuery<R, W> with(
+      List<Optional<Object>> fixed,
+      List<Map.Entry<Operator, Object>> conditions,
+      boolean isDescending,
+      Optional<String> pageToken) {
     return new ViewQuery<>(
-        new Parts(parts.index(), List.copyOf(conditions), parts.isDescending(), parts.pageToken()));
+        new Parts<>(parts.table(), parts.index(), fixed, conditions, isDescending, pageToken),
+        types);
   }
 }

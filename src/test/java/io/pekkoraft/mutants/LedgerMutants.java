@@ -68,7 +68,7 @@ final class LedgerMutants {
             "ledger: an older release overwrites the row of a newer one",
             "own: an older release drops nothing that a newer one has written",
             Story.SECOND_RELEASE,
-            edit("internal/eventstore/schema/Commits.java", "row.version() > version", "false")),
+            edit("internal/eventstore/schema/Commits.java", "highestVersion > version", "false")),
         mutant(
             "ledger: a wait ends while the view is behind",
             CURRENT,

@@ -63,7 +63,8 @@ final class Mutants {
             SliceMutants.all(),
             LedgerMutants.all(),
             WaitMutants.all(),
-            ViewMutants.all())
+            ViewMutants.all(),
+            TableMutants.all())
         .flatMap(Function.identity());
   }
 }

@@ -24,12 +24,12 @@ final class ReleaseMutants {
             "release: an older release overwrites the row of a newer one",
             KEPT,
             Story.GENERATIONS,
-            edit(COMMITS, "row.version() > version", "false")),
+            edit(COMMITS, "highestVersion > version", "false")),
         mutant(
             "release: the only writer does not look at the version of a row",
             KEPT,
             Story.GENERATIONS,
-            edit(COMMITS, "&& !mayBeNewer", "")),
+            edit(COMMITS, "view.newest().version() > transaction.version()", "false")),
         mutant(
             "release: rows with other fields keep their version",
             KEPT,

@@ -14,6 +14,7 @@ import io.pekkoraft.testkit.LedgerChaos;
 import io.pekkoraft.testkit.LedgerStories;
 import io.pekkoraft.testkit.NotificationChaos;
 import io.pekkoraft.testkit.NotificationStories;
+import io.pekkoraft.testkit.ShelfLoad;
 import io.pekkoraft.testkit.StopStories;
 import io.pekkoraft.testkit.TimerChaos;
 import io.pekkoraft.testkit.TimerStories;
@@ -130,6 +131,10 @@ enum Story implements LongFunction<String> {
   MISSED_REBUILD(10, ViewStories::missedRebuild),
   SLOW_INSTANCE(5, ViewStories::slowInstance),
   NEW_INDEX(10, ViewStories::newIndex),
+  OVERLAPPING_RANGES(5, ShelfLoad::overlappingRanges),
+  LARGE_CHANGES(10, ShelfLoad::largeChanges),
+  VIEW_CHANGE(1, new UnitTests("eventstore.schema.ViewChangeTest")),
+  EMPTY_RANGES(1, new UnitTests("eventstore.rocksdb.EmptyRangesTest")),
   VIEW_WITH_SLOW_CLOCK(5, ViewStories::skewedClocks),
   GENERATIONS(1, new UnitTests("eventstore.schema.GenerationsTest")),
   REBUILD_RULES(1, new UnitTests("eventstore.RebuildRulesTest")),

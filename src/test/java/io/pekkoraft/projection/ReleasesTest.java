@@ -12,6 +12,7 @@ import io.pekkoraft.internal.common.util.Stages;
 import io.pekkoraft.internal.eventstore.EventRecord;
 import io.pekkoraft.internal.eventstore.EventRequest.Append;
 import io.pekkoraft.internal.eventstore.ProjectionRequests.ReadRows;
+import io.pekkoraft.internal.eventstore.TestRows;
 import io.pekkoraft.internal.plugin.PluginStore;
 import io.pekkoraft.persistence.javadsl.RaftReadJournal;
 import io.pekkoraft.projection.javadsl.RaftProjection;
@@ -317,16 +318,16 @@ class ReleasesTest extends ProjectionFixture {
             .filter(it -> Slices.sliceOf(it) < 512)
             .findFirst()
             .orElseThrow();
-    var inRebuild = new ReadRows(name, 1, List.of(key));
+    var inRebuild = new ReadRows(name, 1, List.of(TestRows.key(key)));
 
     await(admin.rebuild(name, false));
     awaitStatus(it -> it.rebuild().orElseThrow().progress().view().isPresent());
-    awaitValue(() -> await(stored.read(inRebuild)).get(0).value(), Optional::isPresent);
+    awaitValue(() -> await(stored.read(inRebuild)).rows().get(0).value(), Optional::isPresent);
     assertThat(await(admin.status(name)).rebuild().orElseThrow().waitsFor())
         .hasValue("an instance for each part of its source");
 
     await(admin.deleteRow(name, key));
-    assertThat(await(stored.read(inRebuild)).get(0).value()).isEmpty();
+    assertThat(await(stored.read(inRebuild)).rows().get(0).value()).isEmpty();
 
     await(admin.cancelRebuild(name));
     assertThat(await(admin.status(name)).rebuild()).isEmpty();

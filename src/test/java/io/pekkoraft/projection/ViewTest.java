@@ -147,7 +147,12 @@ class ViewTest extends ProjectionFixture {
     assertThat(await(stored.state(Optional.empty())).view().orElseThrow().rows())
         .isEqualTo(all.size());
     for (var round = 0; round < 8; round++) {
-      new Order<>(view, all, view.byKey(), ViewRow::key, BY_CODE_POINTS)
+      new Order<>(
+              view,
+              all,
+              view.byKey(),
+              ViewRow::key,
+              Comparator.comparing(Object::toString, BY_CODE_POINTS))
           .check(anyText(), anyText());
       new Order<>(view, all, view.by(TEXT), row -> row.value().text(), BY_CODE_POINTS)
           .check(anyText(), anyText());
@@ -292,23 +297,38 @@ class ViewTest extends ProjectionFixture {
 
     var view =
         View.of(name, Object.class)
-            .withIndex(ViewIndex.text("text", row -> row instanceof String text ? text : null));
+            .withIndex(ViewIndex.text("text", row -> row instanceof String text ? text : null))
+            .withIndex(
+                ViewIndex.numbers(
+                    "each",
+                    row ->
+                        row instanceof Integer count
+                            ? IntStream.range(0, count).boxed().toList()
+                            : null));
     fill(view, 200, (rows, number) -> rows.put("old" + number, "x".repeat(1024)));
     var leaked = new AtomicReference<ViewTransaction<Object>>();
     Map<String, Consumer<ViewTransaction<Object>>> mistakes =
         Map.of(
-            "\"big\".* 100000 bytes; at most 9\\d{4} ", rows -> rows.put("big", new byte[100_000]),
-            "\"k+\".* key of 1025 bytes; at most 1024 ", rows -> rows.get("k".repeat(1025)),
+            "\"big\".* 100000 bytes; at most 9\\d{4} ",
+            rows -> rows.put("big", new byte[100_000]),
+            "\"k+\".* key of 1025 bytes; at most 1024 ",
+            rows -> rows.get("k".repeat(1025)),
             "\"long\".* indexed value of 1025 bytes; at most 1024 ",
-                rows -> rows.put("long", "x".repeat(1025)),
-            "\"odd\".* can't be serialized", rows -> rows.put("odd", new Object()),
-            "\"null\".* must not be null", rows -> rows.put("null", null),
-            "\"new4\".* limit of 19\\d{4} bytes",
-                rows -> IntStream.range(0, 9).forEach(it -> rows.put("new" + it, new byte[40_000])),
-            // Only the store knows the index entries that this deletes.
-            "\"old\\d+\".* limit of 19\\d{4} bytes",
-                rows -> IntStream.range(0, 200).forEach(it -> rows.delete("old" + it)),
-            "outside of its handler", rows -> leaked.get().delete("old1"));
+            rows -> rows.put("long", "x".repeat(1025)),
+            "\"odd\".* can't be serialized",
+            rows -> rows.put("odd", new Object()),
+            "\"null\".* must not be null",
+            rows -> rows.put("null", null),
+            "exceeds the limit of 32 MiB",
+            rows -> IntStream.range(0, 900).forEach(it -> rows.put("new" + it, new byte[40_000])),
+            "\"many\".* has 1001 values for index each:number.*; at most 1000 ",
+            rows -> rows.put("many", 1001),
+            "have the parts .text., but this one is a ViewKey of .text, number.",
+            rows -> rows.get(ViewKey.of("a", 1)),
+            "does not have table other",
+            rows -> rows.table(ViewTable.of("other", Long.class)).get("a"),
+            "outside of its handler",
+            rows -> leaked.get().delete("old1"));
 
     for (var mistake : mistakes.entrySet()) {
       stopAll();

@@ -60,7 +60,7 @@ record Booking(List<String> keys, long amount, long failsUntil) implements CborS
     Comparator<Long> order =
         index == BALANCE ? Comparator.naturalOrder() : Comparator.comparing(String::valueOf);
     return rows.stream()
-        .filter(row -> index.valueOf(row.value()).isPresent())
+        .filter(row -> !index.valuesOf(row.value()).get(0).isEmpty())
         .sorted(Comparator.comparing(ViewRow::value, order))
         .toList();
   }

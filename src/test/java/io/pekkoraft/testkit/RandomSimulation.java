@@ -31,6 +31,7 @@ enum RandomSimulation {
   PLACEMENT(4, PlacementChaos::run),
   MACHINE_GROUP(2, PlacementChaos::runWithMachine),
   VIEWS(4, ViewChaos::run),
+  SHELVES(2, ShelfLoad::chaos),
   UPKEEP(3, UpkeepStories::chaos),
   LEDGERS(4, LedgerChaos::run),
   ARCHIVE_ON_HOSTS(3, ArchiveStories::chaos),

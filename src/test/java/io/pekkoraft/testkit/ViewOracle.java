@@ -2,23 +2,25 @@ package io.pekkoraft.testkit;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.pekkoraft.internal.common.util.Bytes;
 import io.pekkoraft.internal.common.util.Slices;
 import io.pekkoraft.internal.eventstore.Offsets;
 import io.pekkoraft.internal.eventstore.ProjectionRequests;
+import io.pekkoraft.internal.eventstore.ProjectionRequests.Detail;
 import io.pekkoraft.internal.eventstore.ProjectionRequests.ReadProjection;
 import io.pekkoraft.internal.eventstore.ProjectionRequests.ReadSkips;
+import io.pekkoraft.internal.eventstore.ProjectionRequests.Scan;
 import io.pekkoraft.internal.eventstore.ProjectionRequests.ScanRows;
 import io.pekkoraft.internal.eventstore.ProjectionState;
 import io.pekkoraft.internal.eventstore.ProjectionState.StoredOffset;
 import io.pekkoraft.internal.eventstore.RecordInput;
+import io.pekkoraft.internal.eventstore.RowKeys;
 import io.pekkoraft.internal.eventstore.TestEvents;
 import io.pekkoraft.internal.eventstore.ViewState;
 import io.pekkoraft.internal.eventstore.client.PayloadCodec;
 import io.pekkoraft.internal.eventstore.replica.Mutations;
 import io.pekkoraft.internal.eventstore.replica.Mutations.Stamp;
 import io.pekkoraft.internal.eventstore.schema.InMemoryEventGroup;
-import io.pekkoraft.internal.plugin.view.RowRange;
+import io.pekkoraft.internal.plugin.view.RowCursor;
 import io.pekkoraft.projection.ViewIndex;
 import io.pekkoraft.projection.ViewQuery;
 import io.pekkoraft.projection.ViewRow;
@@ -159,17 +161,16 @@ final class ViewOracle {
   }
 
   private List<ViewRow<Long>> scan(ViewQuery<Long, ?> query) {
-    var range = RowRange.of(query);
-    var all =
-        new ScanRows(
-            VIEW,
-            range.index(),
-            Bytes.wrap(range.from()),
-            Bytes.wrap(range.to()),
-            false,
-            Integer.MAX_VALUE);
-    return store.execute(all).rows().stream()
-        .map(row -> new ViewRow<>(row.key(), (Long) codec.decode(row.value().orElseThrow())))
+    var all = new Scan(RowCursor.of(query).range(), Detail.VALUES, Integer.MAX_VALUE);
+    return store
+        .execute(new ScanRows(VIEW, ProjectionRequests.SERVED, List.of(all)))
+        .get(0)
+        .rows()
+        .stream()
+        .map(
+            row ->
+                new ViewRow<>(
+                    RowKeys.keyInTable(row.key()), (Long) codec.decode(row.value().orElseThrow())))
         .toList();
   }
 

@@ -68,6 +68,26 @@ class ViewSimulationTest {
   }
 
   @Test
+  @DisplayName("instances that query and change overlapping ranges take effect in a serial order")
+  void overlappingRanges() {
+    ShelfLoad.overlappingRanges(1);
+  }
+
+  @Test
+  @FullTier
+  @DisplayName("a large change is seen wholly or not at all, also if its leader is cut off")
+  void largeChanges() {
+    ShelfLoad.largeChanges(1);
+  }
+
+  @Test
+  @FullTier
+  @DisplayName("both hold under random faults")
+  void shelvesUnderFaults() {
+    ShelfLoad.chaos(1);
+  }
+
+  @Test
   @FullTier
   @DisplayName("under random faults a view is the fold of its events, and the seed replays the run")
   void replays() {

@@ -1,7 +1,10 @@
 package io.pekkoraft.internal.adminapi;
 
+import static com.fasterxml.jackson.annotation.JsonFormat.Feature.ACCEPT_SINGLE_VALUE_AS_ARRAY;
+import static com.fasterxml.jackson.annotation.JsonFormat.Feature.WRITE_SINGLE_ELEM_ARRAYS_UNWRAPPED;
 import static com.fasterxml.jackson.annotation.JsonInclude.Include.NON_ABSENT;
 
+import com.fasterxml.jackson.annotation.JsonFormat;
 import com.fasterxml.jackson.annotation.JsonInclude;
 import io.pekkoraft.admin.SkippedEvent;
 import java.time.Instant;
@@ -21,9 +24,21 @@ public interface ProjectionApi {
   record RebuildRequest(boolean force) {}
 
   @JsonInclude(NON_ABSENT)
-  record RowsRequest(Optional<String> prefix, Optional<String> after, Optional<Integer> limit) {}
+  record RowsRequest(
+      Optional<String> table,
+      Optional<List<String>> within,
+      Optional<String> prefix,
+      Optional<String> after,
+      Optional<Integer> limit) {}
 
-  record RowRequest(String key) {}
+  /**
+   * @param key a text, or the list of the parts of a compound key
+   */
+  @JsonInclude(NON_ABSENT)
+  record RowRequest(
+      Optional<String> table,
+      @JsonFormat(with = {ACCEPT_SINGLE_VALUE_AS_ARRAY, WRITE_SINGLE_ELEM_ARRAYS_UNWRAPPED})
+          List<String> key) {}
 
   record SkipRequest(String instance, String offset) {}
 

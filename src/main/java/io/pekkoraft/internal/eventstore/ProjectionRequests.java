@@ -47,6 +47,7 @@ public final class ProjectionRequests {
    * @param generation the request does nothing if it has ended
    * @param indexes the sorted ids of the view's indexes; empty if there is no view
    * @param sources none keeps the recorded ones
+   * @param tables of the view, without their numbers
    */
   public record Register(
       String name,
@@ -54,7 +55,8 @@ public final class ProjectionRequests {
       String key,
       Optional<List<String>> indexes,
       List<Feed> sources,
-      Release release)
+      Release release,
+      List<ViewState.Table> tables)
       implements ProjectionWrite<Registration> {
 
     public Register(
@@ -63,7 +65,7 @@ public final class ProjectionRequests {
         String key,
         Optional<List<String>> indexes,
         List<Feed> sources) {
-      this(name, generation, key, indexes, sources, Release.NONE);
+      this(name, generation, key, indexes, sources, Release.NONE, List.of());
     }
 
     @Override
@@ -86,7 +88,7 @@ public final class ProjectionRequests {
 
   /**
    * @param run a number that no other registration gets
-   * @param maxBytes of one commit
+   * @param maxBytes of a commit that fits one Raft command
    */
   public record Registration(long run, int maxBytes) {}
 
@@ -145,6 +147,7 @@ public final class ProjectionRequests {
       Optional<String> instance,
       List<String> indexes,
       List<RowRead> reads,
+      List<RangeRead> ranges,
       List<RowChange> changes,
       Reservation reservation,
       int version) {
@@ -155,11 +158,12 @@ public final class ProjectionRequests {
         List<RowRead> reads,
         List<RowChange> changes,
         Reservation reservation) {
-      this(instance, indexes, reads, changes, reservation, Release.NONE.version());
+      this(instance, indexes, reads, List.of(), changes, reservation, Release.NONE.version());
     }
 
     long bytes() {
       return reads.stream().mapToLong(read -> RowRead.bytesOf(read.key())).sum()
+          + ranges.stream().mapToLong(RangeRead::bytes).sum()
           + changes.stream().mapToLong(RowChange::bytes).sum();
     }
   }
@@ -182,6 +186,27 @@ public final class ProjectionRequests {
   }
 
   /**
+   * One page of a query that a handler has read. A row that enters the page or changes in it has a
+   * higher revision than all others, and one that only leaves it lowers the count. So these two
+   * numbers tell whether the page is still the same.
+   *
+   * @param end the position at which the next page begins; empty for the last page
+   * @param newest the highest revision of its rows; 0 if it has none
+   */
+  public record RangeRead(RowRange range, Optional<Bytes> end, long count, long newest) {
+    public static RangeRead of(RowRange range, RowPage page) {
+      var newest = page.rows().stream().mapToLong(Row::revision).max().orElse(0);
+      return new RangeRead(range, page.next(), page.count(), newest);
+    }
+
+    /** About what it adds to a request. */
+    public int bytes() {
+      return 3 * (range.from().size() + range.to().size()) + 32;
+    }
+  }
+
+  /**
+   * @param key see {@link RowKeys}
    * @param value empty to delete the row
    * @param indexKeys each is the id of an index and the row's value in it
    */
@@ -198,7 +223,7 @@ public final class ProjectionRequests {
   /** Only the first has changed offsets or rows. */
   public enum Outcome {
     COMMITTED,
-    /** A row has changed since it was read. */
+    /** A row or a range has changed since it was read. */
     CONFLICT,
     /** Another run has a {@link Reservation}. */
     BLOCKED,
@@ -385,9 +410,13 @@ public final class ProjectionRequests {
   public record RecordGap(String name, long generation, boolean isAccepted)
       implements ProjectionWrite<Done> {}
 
-  /** Reads the rows of the first keys, as many as fit one page. */
+  /**
+   * Reads the rows of the first keys, as many as fit one page. An absent row has no value.
+   *
+   * @param keys at least one
+   */
   public record ReadRows(String name, long inGeneration, List<String> keys)
-      implements ProjectionRead<List<Row>> {
+      implements ProjectionRead<RowPage> {
 
     public ReadRows(String name, List<String> keys) {
       this(name, SERVED, keys);
@@ -395,47 +424,49 @@ public final class ProjectionRequests {
   }
 
   /**
-   * @param revision the offset of the commit that has written it; 0 if it is absent
+   * @param revision is above that of each row which an earlier commit has written; 0 if the row is
+   *     absent
    */
   public record Row(String key, long revision, Optional<Payload> value) {}
 
   /**
-   * Reads a page of the rows in a range of positions. A position is the row's key in UTF-8, which
-   * in an index follows its index key. It fails with a {@link SequenceConflict} if the index is not
-   * complete.
-   *
-   * @param index its id; empty for the order of the keys
-   * @param to exclusive
+   * Reads a page for each of the first scans, at least one, until their bytes fill a reply. It
+   * fails with a {@link SequenceConflict} if an index is not complete.
    */
-  public record ScanRows(
-      String name,
-      long inGeneration,
-      Optional<String> index,
-      Bytes from,
-      Bytes to,
-      boolean isDescending,
-      int limit)
-      implements ProjectionRead<RowPage> {
+  public record ScanRows(String name, long inGeneration, List<Scan> scans)
+      implements ProjectionRead<List<RowPage>> {}
 
-    public ScanRows(
-        String name,
-        Optional<String> index,
-        Bytes from,
-        Bytes to,
-        boolean isDescending,
-        int limit) {
-      this(name, SERVED, index, from, to, isDescending, limit);
-    }
+  /**
+   * @param limit the most rows, from 1
+   */
+  public record Scan(RowRange range, Detail detail, int limit) {}
+
+  /** What a page has of its rows. */
+  public enum Detail {
+    COUNT,
+    /** The rows lack their values. */
+    KEYS,
+    VALUES
   }
 
   /**
-   * @param clearedIn see {@link Header#clearedIn}
-   * @param next the position of the first row that the page has no room for
+   * @param positions of the rows of a scan
+   * @param next the position of the first row that the page of a scan has no room for
    */
-  public record RowPage(long clearedIn, List<Row> rows, Optional<Bytes> next) {}
+  public record RowPage(
+      PageSource source, long count, List<Row> rows, List<Bytes> positions, Optional<Bytes> next) {}
 
-  /** Reads a page of the first or the last rows, with the index keys that are stored for them. */
-  public record SampleRows(String name, long inGeneration, boolean isFromEnd)
+  /**
+   * What a page was read from.
+   *
+   * @param clearedIn see {@link Header#clearedIn}
+   * @param largeChange see {@link ViewState.LargeChange#number}
+   * @param keyType of the table of its range or its first key; empty if there is no such table
+   */
+  public record PageSource(long clearedIn, long largeChange, Optional<String> keyType) {}
+
+  /** Reads a page of the first or the last rows of a table, with their stored index keys. */
+  public record SampleRows(String name, long inGeneration, String table, boolean isFromEnd)
       implements ProjectionRead<RowSample> {}
 
   /**

@@ -14,6 +14,8 @@ public enum SizeLimit {
   /** The events with their keys and index entries. The group's other writes wait behind them. */
   EVENTS(32, "An atomic write", "Persist fewer or smaller events at once."),
   STATE(32, "A durable state", "Divide the entity into smaller ones."),
+  /** The keys that a handler reads for one envelope, and its rows with their index entries. */
+  VIEW_CHANGE(32, "The change of a view", "Change fewer rows for one envelope."),
   /** One batch must be able to delete all pieces, with 23 bytes for each. */
   SNAPSHOT(72, "A snapshot", "Divide the entity into smaller ones."),
   /** Any request between nodes. */

@@ -1,37 +1,66 @@
 package io.pekkoraft.internal.eventstore;
 
 import io.pekkoraft.internal.common.util.Bytes;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.Stream;
 
 /**
  * The numbers of a view, which change in one commit with its rows.
  *
- * @param bytes of its rows and index entries, with their keys and before compression
+ * @param tables all that a release has declared in this generation, sorted by their names
  * @param lastWriter the run that has changed rows last; 0 for an operator
  * @param newest the release with the highest version that has started since the last rollback
  */
 public record ViewState(
-    long rows,
-    long bytes,
+    List<Table> tables,
     Indexes indexes,
     Optional<Reservation> reservation,
     long lastWriter,
-    Release newest) {
+    Release newest,
+    LargeChange largeChange) {
   public static final ViewState EMPTY =
       new ViewState(
-          0,
-          0,
+          List.of(),
           new Indexes(List.of(), List.of(), Optional.empty(), 0),
           Optional.empty(),
           0,
-          Release.NONE);
+          Release.NONE,
+          new LargeChange(0, 0));
+
+  /**
+   * @param keyType such as {@code text+number}
+   * @param isAddedLater whether the view had processed events when a release declared the table
+   * @param bytes of its rows and index entries, with their keys and before compression
+   */
+  public record Table(String name, String keyType, boolean isAddedLater, long rows, long bytes) {
+    public Table(String name, String keyType) {
+      this(name, keyType, false, 0, 0);
+    }
+
+    public Table plus(long moreRows, long moreBytes) {
+      return new Table(name, keyType, isAddedLater, rows + moreRows, bytes + moreBytes);
+    }
+  }
+
+  /**
+   * The latest commit that did not fit one Raft command.
+   *
+   * @param number no other such commit has it; 0 if there was none
+   * @param pieces how many it was staged in; 0 once all of them are applied
+   */
+  public record LargeChange(long number, int pieces) {
+    public boolean isUnfinished() {
+      return pieces > 0;
+    }
+  }
 
   /**
    * How a release of the application declares the view.
    *
    * @param version that the application gives, from 1
-   * @param shape a hash of the fields of the rows' class
+   * @param shape a hash of the tables, and of the fields of their rows
    */
   public record Release(int version, String shape) {
     /** Of an operator, or of a projection without a view. */
@@ -74,36 +103,58 @@ public record ViewState(
     }
   }
 
+  public long rows() {
+    return tables.stream().mapToLong(Table::rows).sum();
+  }
+
+  public long bytes() {
+    return tables.stream().mapToLong(Table::bytes).sum();
+  }
+
+  public Optional<Table> table(String name) {
+    return tables.stream().filter(it -> it.name().equals(name)).findAny();
+  }
+
+  /** Whether an index has all rows of its table, as any index of an empty table does. */
+  public boolean isComplete(String index) {
+    return indexes.complete().contains(index)
+        || table(RowKeys.tableOfIndex(index)).filter(it -> it.rows() > 0).isEmpty();
+  }
+
   /** The state in which rows are written with these indexes, from the write at an offset on. */
   public ViewState declaring(List<String> ids, long offset) {
     if (ids.equals(indexes.declared())) {
       return this;
     }
-    var stillComplete = ids.stream().filter(indexes.complete()::contains).toList();
-    return withIndexes(
-        rows == 0
-            ? new Indexes(ids, ids, Optional.empty(), offset)
-            : new Indexes(ids, stillComplete, Optional.of(Bytes.EMPTY), offset));
+    var complete = ids.stream().filter(this::isComplete).toList();
+    var backfillFrom = Optional.of(Bytes.EMPTY).filter(it -> rows() > 0);
+    return withIndexes(new Indexes(ids, complete, backfillFrom, offset));
+  }
+
+  /** Adds a table, or replaces the one with its name. */
+  public ViewState with(Table table) {
+    var others = tables.stream().filter(it -> !it.name().equals(table.name()));
+    var all = Stream.concat(others, Stream.of(table)).sorted(Comparator.comparing(Table::name));
+    return new ViewState(all.toList(), indexes, reservation, lastWriter, newest, largeChange);
   }
 
   public ViewState withIndexes(Indexes next) {
-    return new ViewState(rows, bytes, next, reservation, lastWriter, newest);
+    return new ViewState(tables, next, reservation, lastWriter, newest, largeChange);
   }
 
   public ViewState withReservation(Optional<Reservation> next) {
-    return new ViewState(rows, bytes, indexes, next, lastWriter, newest);
-  }
-
-  public ViewState plus(long moreRows, long moreBytes) {
-    return new ViewState(
-        rows + moreRows, bytes + moreBytes, indexes, reservation, lastWriter, newest);
+    return new ViewState(tables, indexes, next, lastWriter, newest, largeChange);
   }
 
   public ViewState withLastWriter(long run) {
-    return new ViewState(rows, bytes, indexes, reservation, run, newest);
+    return new ViewState(tables, indexes, reservation, run, newest, largeChange);
   }
 
   public ViewState withNewest(Release next) {
-    return new ViewState(rows, bytes, indexes, reservation, lastWriter, next);
+    return new ViewState(tables, indexes, reservation, lastWriter, next, largeChange);
+  }
+
+  public ViewState withLargeChange(LargeChange next) {
+    return new ViewState(tables, indexes, reservation, lastWriter, newest, next);
   }
 }

@@ -40,6 +40,8 @@ public enum Workload {
               || request instanceof EventRequest.ReplaceEvent
               || insertion.payloadBytes() > MAX_SMALL_BYTES;
       return isLarge ? LARGE_WRITE : WRITE;
+    } else if (request instanceof EventRequest.ProjectionWrite) {
+      return request.payloadBytes() > MAX_SMALL_BYTES ? LARGE_WRITE : WRITE;
     } else if (request instanceof Describe
         || request instanceof LoadSnapshot
         || request instanceof LoadState

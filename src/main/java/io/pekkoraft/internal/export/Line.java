@@ -1,5 +1,7 @@
 package io.pekkoraft.internal.export;
 
+import static com.fasterxml.jackson.annotation.JsonFormat.Feature.ACCEPT_SINGLE_VALUE_AS_ARRAY;
+import static com.fasterxml.jackson.annotation.JsonFormat.Feature.WRITE_SINGLE_ELEM_ARRAYS_UNWRAPPED;
 import static com.fasterxml.jackson.annotation.JsonFormat.Shape.STRING;
 
 import com.fasterxml.jackson.annotation.JsonFormat;
@@ -183,13 +185,27 @@ public sealed interface Line {
   /**
    * @param backfilling whether some rows have the entries of other indexes. The position is not
    *     exported, because it would be an encoded key of a row
+   * @param tables empty if the view has only an unnamed table whose keys are texts
    */
   record View(
       long rows,
       List<String> indexes,
       List<String> completeIndexes,
       @JsonInclude(JsonInclude.Include.NON_DEFAULT) boolean backfilling,
-      @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<Release> release) {}
+      @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<Release> release,
+      @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<List<Table>> tables) {}
+
+  /**
+   * @param name empty for the unnamed table
+   * @param keyType such as {@code text+number}
+   */
+  record Table(
+      String name,
+      String keyType,
+      @JsonInclude(JsonInclude.Include.NON_DEFAULT) boolean addedLater) {
+    /** The tables of a view whose line names none. */
+    public static final List<Table> PLAIN = List.of(new Table("", "text", false));
+  }
 
   /** The newest release that has written a view. */
   record Release(int version, String shape) {}
@@ -199,11 +215,15 @@ public sealed interface Line {
 
   /**
    * @param origin an export has it if the view has indexes
+   * @param table empty for the unnamed table
+   * @param key a text, or the list of the parts of a compound key
    * @param indexKeys only an export of 0.2.0 has them, in place of the origin
    */
   record Row(
       String projection,
-      String key,
+      @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<String> table,
+      @JsonFormat(with = {ACCEPT_SINGLE_VALUE_AS_ARRAY, WRITE_SINGLE_ELEM_ARRAYS_UNWRAPPED})
+          List<String> key,
       Value payload,
       Optional<RowOrigin> origin,
       Optional<List<byte[]>> indexKeys)

@@ -2,10 +2,12 @@ package io.pekkoraft.internal.export;
 
 import io.pekkoraft.internal.common.util.Namespace;
 import io.pekkoraft.internal.common.util.Slices;
+import io.pekkoraft.internal.common.values.KeyType;
 import io.pekkoraft.internal.eventstore.EventRecord;
 import io.pekkoraft.internal.eventstore.ImportRequests.OffsetRange;
 import io.pekkoraft.internal.eventstore.Ownership;
 import io.pekkoraft.internal.eventstore.ProjectionState;
+import io.pekkoraft.internal.eventstore.RowKeys;
 import io.pekkoraft.internal.eventstore.SnapshotRecord;
 import io.pekkoraft.internal.eventstore.StateRecord;
 import io.pekkoraft.internal.eventstore.ViewState;
@@ -16,6 +18,7 @@ import io.pekkoraft.internal.export.Line.Value;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Optional;
@@ -226,13 +229,22 @@ final class Lines {
       add(new Line.Offset(name, it.key(), it.isOfPartition(), it.value().map(Value::of)));
     }
     var hasIndexes = state.view().filter(it -> it.indexes().mayHaveEntries()).isPresent();
+    var keyTypes = new HashMap<String, KeyType>();
+    state
+        .view()
+        .ifPresent(
+            all ->
+                all.tables().forEach(it -> keyTypes.put(it.name(), KeyType.parse(it.keyType()))));
     group.rows(
         state,
         row -> {
+          var table = RowKeys.tableOf(row.key());
+          var key = keyTypes.get(table).decode(RowKeys.keyInTable(row.key()));
           add(
               new Line.Row(
                   name,
-                  row.key(),
+                  Optional.of(table).filter(it -> !it.equals(RowKeys.UNNAMED)),
+                  key.stream().map(Object::toString).toList(),
                   Value.of(row.value().orElseThrow()),
                   Optional.of(row).filter(it -> hasIndexes).map(RowOrigin::of),
                   Optional.empty()));
@@ -255,7 +267,11 @@ final class Lines {
         Optional.of(view.newest())
             .filter(it -> !it.equals(ViewState.Release.NONE))
             .map(it -> new Line.Release(it.version(), it.shape()));
+    var tables =
+        view.tables().stream()
+            .map(it -> new Line.Table(it.name(), it.keyType(), it.isAddedLater()));
+    var unlessPlain = Optional.of(tables.toList()).filter(it -> !it.equals(Line.Table.PLAIN));
     return new Line.View(
-        view.rows(), indexes.declared(), indexes.complete(), backfillFrom, release);
+        view.rows(), indexes.declared(), indexes.complete(), backfillFrom, release, unlessPlain);
   }
 }

@@ -14,6 +14,7 @@ import io.pekkoraft.internal.status.ProjectionMonitor;
 import io.pekkoraft.store.javadsl.ProjectionAdmin;
 import io.pekkoraft.store.javadsl.RaftStore;
 import java.nio.charset.StandardCharsets;
+import java.util.List;
 import java.util.NoSuchElementException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -40,8 +41,8 @@ import org.apache.pekko.http.javadsl.server.Route;
  *   POST /raft/projections/skip            {"instance", "offset"}     409 unless it fails there
  *   POST /raft/projections/skipped
  *   POST /raft/projections/set-offset      {"instance", "after" or "from", "force"?}
- *   POST /raft/projections/rows            {"prefix"?, "after"?, "limit"?}
- *   POST /raft/projections/row, delete-row {"key"}                    404 if there is no such row
+ *   POST /raft/projections/rows            {"table"?, "within"?, "prefix"?, "after"?, "limit"?}
+ *   POST /raft/projections/row, delete-row {"table"?, "key"}          404 if there is no such row
  * </pre>
  */
 final class ProjectionsRoute extends AdminDirectives {
@@ -118,18 +119,20 @@ final class ProjectionsRoute extends AdminDirectives {
 
   private CompletionStage<?> rows(String name, RowsRequest request) {
     var limit = request.limit().orElse(ProjectionAdmin.MAX_PAGE_SIZE);
-    return admin.rows(name, validKey(request.prefix().orElse("")), request.after(), limit);
+    var within = validKey(request.within().orElse(List.of()));
+    var prefix = validKey(List.of(request.prefix().orElse(""))).get(0);
+    return admin.rows(name, request.table().orElse(""), within, prefix, request.after(), limit);
   }
 
   private CompletionStage<?> row(String name, RowRequest request) {
     return admin
-        .row(name, validKey(request.key()))
+        .row(name, request.table().orElse(""), validKey(request.key()))
         .thenApply(it -> it.orElseThrow(() -> noRow(name)));
   }
 
   private CompletionStage<?> deleteRow(String name, RowRequest request) {
     return admin
-        .deleteRow(name, validKey(request.key()))
+        .deleteRow(name, request.table().orElse(""), validKey(request.key()))
         .thenAccept(
             existed -> {
               if (!existed) {
@@ -139,9 +142,13 @@ final class ProjectionsRoute extends AdminDirectives {
   }
 
   /** The store's own refusal would be logged with the key. */
-  private static String validKey(String key) {
-    require(StandardCharsets.UTF_8.newEncoder().canEncode(key), "A key must be valid Unicode.");
-    return key;
+  private static List<String> validKey(List<String> parts) {
+    for (var part : parts) {
+      require(
+          part != null && StandardCharsets.UTF_8.newEncoder().canEncode(part),
+          "A key must be valid Unicode.");
+    }
+    return parts;
   }
 
   private static NoSuchElementException noRow(String name) {

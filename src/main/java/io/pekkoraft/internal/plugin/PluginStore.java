@@ -12,7 +12,6 @@ import io.pekkoraft.internal.common.util.SystemClock;
 import io.pekkoraft.internal.eventstore.EventRequest.IdRequest;
 import io.pekkoraft.internal.eventstore.Payload;
 import io.pekkoraft.internal.eventstore.client.EventClient;
-import io.pekkoraft.internal.eventstore.client.PayloadCodec;
 import io.pekkoraft.internal.eventstore.reader.Readers;
 import io.pekkoraft.internal.group.EntityTraffic;
 import java.time.Duration;
@@ -25,7 +24,7 @@ import org.apache.pekko.actor.typed.DispatcherSelector;
 import scala.util.Try;
 
 /** The event store as one plugin uses it, with the settings of its section. Thread-safe. */
-public final class PluginStore {
+public final class PluginStore implements ApplicationValues {
   private static final String DISPATCHER = "replay-dispatcher";
 
   private final Plugins shared;
@@ -107,6 +106,7 @@ public final class PluginStore {
     return shared.codec.hasAsyncSerializer();
   }
 
+  @Override
   public boolean hasAsyncSerializerFor(Object value) {
     return shared.codec.hasAsyncSerializerFor(value);
   }
@@ -128,12 +128,12 @@ public final class PluginStore {
     return shared.serializers;
   }
 
-  /** See {@link PayloadCodec#encodeAsync}. */
+  @Override
   public CompletableFuture<Payload> encode(Object value) {
     return bounded(shared.codec.encodeAsync(value));
   }
 
-  /** See {@link PayloadCodec#decodeAsync}. */
+  @Override
   public CompletionStage<Object> decode(Payload payload) {
     return bounded(shared.codec.decodeAsync(payload));
   }
@@ -163,6 +163,7 @@ public final class PluginStore {
   }
 
   /** Completes on the executor and in the caller's trace, for callbacks of the application. */
+  @Override
   public <R> CompletionStage<R> forCaller(CompletionStage<R> stage) {
     var result = new CompletableFuture<R>();
     stage.whenCompleteAsync(TraceContext.wrap(Ask.completing(result)), executor);

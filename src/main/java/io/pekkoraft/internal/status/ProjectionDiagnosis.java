@@ -5,6 +5,7 @@ import io.pekkoraft.admin.ProjectionStatus.Failure;
 import io.pekkoraft.admin.ProjectionStatus.Instance;
 import io.pekkoraft.admin.ProjectionStatus.Rebuild;
 import io.pekkoraft.admin.ProjectionStatus.State;
+import io.pekkoraft.admin.ProjectionStatus.TableSize;
 import io.pekkoraft.admin.ProjectionStatus.ViewSize;
 import io.pekkoraft.internal.common.util.Stages;
 import io.pekkoraft.internal.eventstore.Feed;
@@ -188,7 +189,13 @@ record ProjectionDiagnosis(
 
   private static ViewSize sizeOf(ViewState view) {
     var indexes = view.indexes();
-    var incomplete = indexes.declared().stream().filter(id -> !indexes.complete().contains(id));
-    return new ViewSize(view.rows(), view.bytes(), incomplete.toList());
+    var incomplete = indexes.declared().stream().filter(id -> !view.isComplete(id));
+    var tables =
+        view.tables().stream()
+            .map(
+                it ->
+                    new TableSize(
+                        it.name(), it.keyType(), it.rows(), it.bytes(), it.isAddedLater()));
+    return new ViewSize(view.rows(), view.bytes(), incomplete.toList(), tables.toList());
   }
 }

@@ -6,6 +6,7 @@ import io.pekkoraft.internal.plugin.projection.HandlerProcessing.Mode;
 import io.pekkoraft.internal.plugin.projection.Processing;
 import io.pekkoraft.internal.plugin.projection.StoreProjection;
 import io.pekkoraft.internal.plugin.projection.ViewProcessing;
+import io.pekkoraft.internal.plugin.view.TableCall;
 import io.pekkoraft.projection.View;
 import java.util.List;
 import java.util.Optional;
@@ -51,17 +52,21 @@ public final class RaftProjection {
    * different keys may change the same rows. Envelopes that are waiting share a commit, so there is
    * nothing to group.
    *
-   * @param id its name must be that of the view
-   * @param source each envelope must have an offset of its own
-   * @throws IllegalArgumentException if the names differ
+   * @param projectionId its name must be that of the view, or the instance logs an error and ends
+   * @param sourceProvider each envelope must have an offset of its own
    */
   public static <O, E, R> ExactlyOnceProjection<O, E> exactlyOnce(
-      ProjectionId id, SourceProvider<O, E> source, View<R> view, ViewHandler<E, R> handler) {
+      ProjectionId projectionId,
+      SourceProvider<O, E> sourceProvider,
+      View<R> view,
+      ViewHandler<E, R> handler) {
     return create(
-        id,
-        source,
-        new ViewProcessing<E, R>(
-            id, view, envelope -> call -> handler.process(new ViewTransaction<>(call), envelope)));
+        projectionId,
+        sourceProvider,
+        new ViewProcessing<E>(
+            view,
+            envelope ->
+                call -> handler.process(new ViewTransaction<>(TableCall.of(call)), envelope)));
   }
 
   /**
@@ -72,10 +77,12 @@ public final class RaftProjection {
    * @param handler creates a handler for each start and restart
    */
   public static <O, E> AtLeastOnceProjection<O, E> atLeastOnce(
-      ProjectionId id, SourceProvider<O, E> source, Supplier<Handler<E>> handler) {
+      ProjectionId projectionId,
+      SourceProvider<O, E> sourceProvider,
+      Supplier<Handler<E>> handler) {
     return create(
-        id,
-        source,
+        projectionId,
+        sourceProvider,
         HandlerProcessing.ofSingle(Mode.AT_LEAST_ONCE, HandlerProcessing.adapt(handler)));
   }
 
@@ -87,10 +94,12 @@ public final class RaftProjection {
    * @param handler creates a handler for each start and restart
    */
   public static <O, E> GroupedProjection<O, E> groupedWithin(
-      ProjectionId id, SourceProvider<O, E> source, Supplier<Handler<List<E>>> handler) {
+      ProjectionId projectionId,
+      SourceProvider<O, E> sourceProvider,
+      Supplier<Handler<List<E>>> handler) {
     return create(
-        id,
-        source,
+        projectionId,
+        sourceProvider,
         new HandlerProcessing<E, List<E>>(
             Mode.GROUPED, HandlerProcessing.adapt(handler), group -> group));
   }
@@ -102,10 +111,10 @@ public final class RaftProjection {
    * leaves the flow. So prefer a filter in the source.
    */
   public static <O, E> AtLeastOnceFlowProjection<O, E> atLeastOnceFlow(
-      ProjectionId id,
-      SourceProvider<O, E> source,
+      ProjectionId projectionId,
+      SourceProvider<O, E> sourceProvider,
       FlowWithContext<E, ProjectionContext, Done, ProjectionContext, ?> handler) {
-    return create(id, source, Processing.ofFlow(handler));
+    return create(projectionId, sourceProvider, Processing.ofFlow(handler));
   }
 
   /**
@@ -115,10 +124,12 @@ public final class RaftProjection {
    * @param handler creates a handler for each start and restart
    */
   public static <O, E> AtMostOnceProjection<O, E> atMostOnce(
-      ProjectionId id, SourceProvider<O, E> source, Supplier<Handler<E>> handler) {
+      ProjectionId projectionId,
+      SourceProvider<O, E> sourceProvider,
+      Supplier<Handler<E>> handler) {
     return create(
-        id,
-        source,
+        projectionId,
+        sourceProvider,
         HandlerProcessing.ofSingle(Mode.AT_MOST_ONCE, HandlerProcessing.adapt(handler)));
   }
 
@@ -134,8 +145,8 @@ public final class RaftProjection {
    * @return a source for the factories of this class
    */
   public static <O, E> SourceProvider<O, E> withInitialOffset(
-      SourceProvider<O, E> source, Supplier<CompletionStage<Optional<O>>> offset) {
-    return EnvelopeSource.ofJava(source).withInitialOffset(offset);
+      SourceProvider<O, E> sourceProvider, Supplier<CompletionStage<Optional<O>>> offset) {
+    return EnvelopeSource.ofJava(sourceProvider).withInitialOffset(offset);
   }
 
   /**
@@ -145,8 +156,8 @@ public final class RaftProjection {
    *
    * @return a source for the factories of this class
    */
-  public static <O, E> SourceProvider<O, E> acceptingGap(SourceProvider<O, E> source) {
-    return EnvelopeSource.ofJava(source).acceptingGap();
+  public static <O, E> SourceProvider<O, E> acceptingGap(SourceProvider<O, E> sourceProvider) {
+    return EnvelopeSource.ofJava(sourceProvider).acceptingGap();
   }
 
   private static <O, E> StoreProjection<O, E> create(

@@ -4,10 +4,13 @@ import io.pekkoraft.RaftException;
 import io.pekkoraft.internal.plugin.PluginSections;
 import io.pekkoraft.internal.plugin.view.ViewReads;
 import io.pekkoraft.projection.View;
+import io.pekkoraft.projection.ViewKey;
 import io.pekkoraft.projection.ViewQuery;
 import io.pekkoraft.projection.ViewRow;
+import io.pekkoraft.projection.ViewTable;
 import java.time.Duration;
 import java.util.Collection;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 import org.apache.pekko.Done;
@@ -21,22 +24,29 @@ import org.apache.pekko.stream.javadsl.Source;
  *
  * <p>A read sees every commit of the projection that has ended before it began, and the projection
  * follows the events by a moment. To see a write, call {@link #awaitEvent} first. A view whose
- * projection has never run is empty. A read fails with a {@link RaftException} if the view's group
- * does not answer within {@code pekko-raft.persistence.timeout}, and with an {@link
- * IllegalStateException} if a row can't be deserialized, or an index is still being filled.
+ * projection has never run is empty, and the first read of it logs a warning. A read fails with a
+ * {@link RaftException} if the view's group does not answer within {@code
+ * pekko-raft.persistence.timeout}, and with an {@link IllegalStateException} if a row can't be
+ * deserialized, or an index is still being filled.
  *
- * <p>A result is read in parts of up to about 128 KiB, each at one instant; the first part of a
- * stream has at most 64 rows. A row that is not changed meanwhile is delivered once. A row whose
- * indexed value changes may be delivered at both places or at neither. After the switch of a
- * rebuild, the next part or page has the new rows. If the view is dropped meanwhile, the read fails
- * with an {@link IllegalStateException}.
+ * <p>The methods that take keys concern the view's unnamed table, or the one that {@link #table}
+ * has chosen. A query names its table itself. They throw an {@link IllegalArgumentException} for a
+ * table that the view does not declare, and for a key of another type than the table's.
  *
- * @param <R> the type of the rows
+ * <p>A change that exceeds one Raft command is seen wholly or not at all, by all methods but {@link
+ * #stream}; reads wait while it is applied. Apart from that, a result is read in parts of up to
+ * about 128 KiB, each at one instant; the first part of a stream has at most 64 rows, and a part of
+ * a count has 100 000. A row that is not changed meanwhile is delivered once. A row whose indexed
+ * value changes may be delivered at both places or at neither. After the switch of a rebuild, the
+ * next part or page has the new rows. If the view is dropped meanwhile, the read fails with an
+ * {@link IllegalStateException}.
+ *
+ * @param <R> the type of the rows in the table for the methods that take keys
  */
 public final class ViewReader<R> {
   private final ViewReads<R> reads;
 
-  private ViewReader(ViewReads<R> reads) {
+  ViewReader(ViewReads<R> reads) {
     this.reads = reads;
   }
 
@@ -52,7 +62,12 @@ public final class ViewReader<R> {
    */
   public static <R> ViewReader<R> of(
       ClassicActorSystemProvider system, View<R> view, String pluginId) {
-    return new ViewReader<>(new ViewReads<>(system, view, pluginId));
+    return new ViewReader<>(ViewReads.of(system, view, pluginId));
+  }
+
+  /** A reader for the keys of another table of the view. */
+  public <T> ViewReader<T> table(ViewTable<T> table) {
+    return new ViewReader<>(reads.table(table));
   }
 
   /**
@@ -96,18 +111,42 @@ public final class ViewReader<R> {
     return reads.get(key);
   }
 
+  /** Like {@link #get(String)}. */
+  public CompletionStage<Optional<R>> get(ViewKey key) {
+    return reads.get(key);
+  }
+
+  /**
+   * The rows that exist for some keys, in their order. It takes one request for about 128 KiB.
+   *
+   * @param keys up to 10 000 {@code String}s or {@code ViewKey}s
+   * @throws IllegalArgumentException if there are more
+   */
+  public <K> CompletionStage<Map<K, R>> getAll(Collection<K> keys) {
+    return reads.getAll(keys);
+  }
+
+  /**
+   * The number of rows of a query. The store counts them without sending any, but its time grows
+   * with their number. For a count of millions that is read often, let the handler keep it in a
+   * row.
+   */
+  public CompletionStage<Long> count(ViewQuery<?, ?> query) {
+    return reads.count(query);
+  }
+
   /**
    * The first rows of a query. Only the last page has fewer than the limit. It fails with an {@link
    * IllegalArgumentException} if the limit or the query's page token is invalid.
    *
    * @param limit from 1 to 10 000
    */
-  public CompletionStage<ViewPage<R>> page(ViewQuery<R, ?> query, int limit) {
+  public <T> CompletionStage<ViewPage<T>> page(ViewQuery<T, ?> query, int limit) {
     return reads.page(query, limit, ViewPage::new);
   }
 
   /** All rows of a query, which are read as the stream demands them. */
-  public Source<ViewRow<R>, NotUsed> stream(ViewQuery<R, ?> query) {
+  public <T> Source<ViewRow<T>, NotUsed> stream(ViewQuery<T, ?> query) {
     return reads.stream(query);
   }
 }

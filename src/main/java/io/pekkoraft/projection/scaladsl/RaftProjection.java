@@ -7,6 +7,7 @@ import io.pekkoraft.internal.plugin.projection.HandlerProcessing.Mode;
 import io.pekkoraft.internal.plugin.projection.Processing;
 import io.pekkoraft.internal.plugin.projection.StoreProjection;
 import io.pekkoraft.internal.plugin.projection.ViewProcessing;
+import io.pekkoraft.internal.plugin.view.TableCall;
 import io.pekkoraft.projection.View;
 import org.apache.pekko.Done;
 import org.apache.pekko.projection.ProjectionContext;
@@ -41,22 +42,21 @@ public final class RaftProjection {
    * nothing to group.
    *
    * <p>The handler follows like a second parameter list, so that Scala 2.13 infers its types:
-   * {@code exactlyOnce(id, source, view) { (rows, envelope) => ... }}.
+   * {@code exactlyOnce(projectionId, sourceProvider, view) { (rows, envelope) => ... }}.
    *
-   * @param id its name must be that of the view
-   * @param source each envelope must have an offset of its own
-   * @throws IllegalArgumentException if the names differ
+   * @param projectionId its name must be that of the view, or the instance logs an error and ends
+   * @param sourceProvider each envelope must have an offset of its own
    */
   public static <O, E, R> Function1<ViewHandler<E, R>, ExactlyOnceProjection<O, E>> exactlyOnce(
-      ProjectionId id, SourceProvider<O, E> source, View<R> view) {
+      ProjectionId projectionId, SourceProvider<O, E> sourceProvider, View<R> view) {
     return handler ->
         create(
-            id,
-            source,
-            new ViewProcessing<E, R>(
-                id,
+            projectionId,
+            sourceProvider,
+            new ViewProcessing<E>(
                 view,
-                envelope -> call -> handler.process(new ViewTransaction<>(call), envelope)));
+                envelope ->
+                    call -> handler.process(new ViewTransaction<>(TableCall.of(call)), envelope)));
   }
 
   /**
@@ -67,8 +67,11 @@ public final class RaftProjection {
    * @param handler creates a handler for each start and restart
    */
   public static <O, E> AtLeastOnceProjection<O, E> atLeastOnce(
-      ProjectionId id, SourceProvider<O, E> source, Function0<Handler<E>> handler) {
-    return create(id, source, HandlerProcessing.ofSingle(Mode.AT_LEAST_ONCE, handler));
+      ProjectionId projectionId,
+      SourceProvider<O, E> sourceProvider,
+      Function0<Handler<E>> handler) {
+    return create(
+        projectionId, sourceProvider, HandlerProcessing.ofSingle(Mode.AT_LEAST_ONCE, handler));
   }
 
   /**
@@ -79,10 +82,12 @@ public final class RaftProjection {
    * @param handler creates a handler for each start and restart
    */
   public static <O, E> GroupedProjection<O, E> groupedWithin(
-      ProjectionId id, SourceProvider<O, E> source, Function0<Handler<Seq<E>>> handler) {
+      ProjectionId projectionId,
+      SourceProvider<O, E> sourceProvider,
+      Function0<Handler<Seq<E>>> handler) {
     return create(
-        id,
-        source,
+        projectionId,
+        sourceProvider,
         new HandlerProcessing<E, Seq<E>>(
             Mode.GROUPED, handler, group -> CollectionConverters.asScala(group).toVector()));
   }
@@ -93,10 +98,10 @@ public final class RaftProjection {
    * duplicate them.
    */
   public static <O, E> AtLeastOnceFlowProjection<O, E> atLeastOnceFlow(
-      ProjectionId id,
-      SourceProvider<O, E> source,
+      ProjectionId projectionId,
+      SourceProvider<O, E> sourceProvider,
       FlowWithContext<E, ProjectionContext, Done, ProjectionContext, ?> handler) {
-    return create(id, source, Processing.ofFlow(handler.asJava()));
+    return create(projectionId, sourceProvider, Processing.ofFlow(handler.asJava()));
   }
 
   /**
@@ -106,8 +111,11 @@ public final class RaftProjection {
    * @param handler creates a handler for each start and restart
    */
   public static <O, E> AtMostOnceProjection<O, E> atMostOnce(
-      ProjectionId id, SourceProvider<O, E> source, Function0<Handler<E>> handler) {
-    return create(id, source, HandlerProcessing.ofSingle(Mode.AT_MOST_ONCE, handler));
+      ProjectionId projectionId,
+      SourceProvider<O, E> sourceProvider,
+      Function0<Handler<E>> handler) {
+    return create(
+        projectionId, sourceProvider, HandlerProcessing.ofSingle(Mode.AT_MOST_ONCE, handler));
   }
 
   /**
@@ -122,8 +130,8 @@ public final class RaftProjection {
    * @return a source for the factories of this class
    */
   public static <O, E> SourceProvider<O, E> withInitialOffset(
-      SourceProvider<O, E> source, Function0<Future<Option<O>>> offset) {
-    return EnvelopeSource.ofScala(source)
+      SourceProvider<O, E> sourceProvider, Function0<Future<Option<O>>> offset) {
+    return EnvelopeSource.ofScala(sourceProvider)
         .withInitialOffset(
             () -> PayloadCodec.toJava(offset.apply()).thenApply(OptionConverters::toJava));
   }
@@ -135,8 +143,8 @@ public final class RaftProjection {
    *
    * @return a source for the factories of this class
    */
-  public static <O, E> SourceProvider<O, E> acceptingGap(SourceProvider<O, E> source) {
-    return EnvelopeSource.ofScala(source).acceptingGap();
+  public static <O, E> SourceProvider<O, E> acceptingGap(SourceProvider<O, E> sourceProvider) {
+    return EnvelopeSource.ofScala(sourceProvider).acceptingGap();
   }
 
   private static <O, E> StoreProjection<O, E> create(

@@ -4,13 +4,17 @@ import io.pekkoraft.internal.plugin.PluginSections;
 import io.pekkoraft.internal.plugin.PluginStore;
 import io.pekkoraft.internal.plugin.view.ViewReads;
 import io.pekkoraft.projection.View;
+import io.pekkoraft.projection.ViewKey;
 import io.pekkoraft.projection.ViewQuery;
 import io.pekkoraft.projection.ViewRow;
+import io.pekkoraft.projection.ViewTable;
 import org.apache.pekko.Done;
 import org.apache.pekko.NotUsed;
 import org.apache.pekko.actor.ClassicActorSystemProvider;
 import org.apache.pekko.stream.scaladsl.Source;
 import scala.Option;
+import scala.collection.immutable.Map;
+import scala.collection.immutable.VectorMap;
 import scala.concurrent.Future;
 import scala.concurrent.duration.FiniteDuration;
 import scala.jdk.javaapi.CollectionConverters;
@@ -21,12 +25,12 @@ import scala.jdk.javaapi.OptionConverters;
  * Reads a {@link View}, on any node. {@link io.pekkoraft.projection.javadsl.ViewReader} has the
  * promises and the errors.
  *
- * @param <R> the type of the rows
+ * @param <R> the type of the rows in the table for the methods that take keys
  */
 public final class ViewReader<R> {
   private final ViewReads<R> reads;
 
-  private ViewReader(ViewReads<R> reads) {
+  ViewReader(ViewReads<R> reads) {
     this.reads = reads;
   }
 
@@ -42,7 +46,12 @@ public final class ViewReader<R> {
    */
   public static <R> ViewReader<R> of(
       ClassicActorSystemProvider system, View<R> view, String pluginId) {
-    return new ViewReader<>(new ViewReads<>(system, view, pluginId));
+    return new ViewReader<>(ViewReads.of(system, view, pluginId));
+  }
+
+  /** A reader for the keys of another table of the view. */
+  public <T> ViewReader<T> table(ViewTable<T> table) {
+    return new ViewReader<>(reads.table(table));
   }
 
   /**
@@ -74,12 +83,34 @@ public final class ViewReader<R> {
     return PluginStore.toScala(reads.get(key).thenApply(OptionConverters::toScala));
   }
 
+  /** The row with a key, if there is one. */
+  public Future<Option<R>> get(ViewKey key) {
+    return PluginStore.toScala(reads.get(key).thenApply(OptionConverters::toScala));
+  }
+
+  /**
+   * The rows that exist for some keys, in their order.
+   *
+   * @param keys up to 10 000 {@code String}s or {@code ViewKey}s
+   */
+  public <K> Future<Map<K, R>> getAll(scala.collection.Iterable<K> keys) {
+    return PluginStore.toScala(
+        reads
+            .getAll(CollectionConverters.asJavaCollection(keys))
+            .thenApply(rows -> VectorMap.from(CollectionConverters.asScala(rows))));
+  }
+
+  /** The number of rows of a query. A Java signature can't name Scala's {@code Long}. */
+  public Future<Long> count(ViewQuery<?, ?> query) {
+    return PluginStore.toScala(reads.count(query));
+  }
+
   /**
    * The first rows of a query. Only the last page has fewer than the limit.
    *
    * @param limit from 1 to 10 000
    */
-  public Future<ViewPage<R>> page(ViewQuery<R, ?> query, int limit) {
+  public <T> Future<ViewPage<T>> page(ViewQuery<T, ?> query, int limit) {
     return PluginStore.toScala(
         reads.page(
             query,
@@ -91,7 +122,7 @@ public final class ViewReader<R> {
   }
 
   /** All rows of a query, which are read as the stream demands them. */
-  public Source<ViewRow<R>, NotUsed> stream(ViewQuery<R, ?> query) {
+  public <T> Source<ViewRow<T>, NotUsed> stream(ViewQuery<T, ?> query) {
     return reads.stream(query).asScala();
   }
 }

@@ -3,44 +3,30 @@ package io.pekkoraft.store.javadsl;
 import static java.util.concurrent.CompletableFuture.completedStage;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.node.NullNode;
-import com.fasterxml.jackson.databind.node.TextNode;
 import io.pekkoraft.RaftException.Overloaded;
 import io.pekkoraft.admin.ProjectionStatus;
 import io.pekkoraft.admin.ProjectionStatus.State;
 import io.pekkoraft.admin.SkippedEvent;
-import io.pekkoraft.internal.common.util.ApplicationCode;
-import io.pekkoraft.internal.common.util.ApplicationCode.ApplicationFailure;
 import io.pekkoraft.internal.common.util.PrintableText;
 import io.pekkoraft.internal.common.util.RaftDispatchers;
-import io.pekkoraft.internal.common.util.Stages;
 import io.pekkoraft.internal.eventstore.Feed;
-import io.pekkoraft.internal.eventstore.Payload;
 import io.pekkoraft.internal.eventstore.Positions;
-import io.pekkoraft.internal.eventstore.ProjectionRequests;
 import io.pekkoraft.internal.eventstore.ProjectionRequests.ChangeRebuild;
 import io.pekkoraft.internal.eventstore.ProjectionRequests.ChangeRebuild.Step;
 import io.pekkoraft.internal.eventstore.ProjectionRequests.Clear;
-import io.pekkoraft.internal.eventstore.ProjectionRequests.Commit;
 import io.pekkoraft.internal.eventstore.ProjectionRequests.FeedOffset;
-import io.pekkoraft.internal.eventstore.ProjectionRequests.ReadRows;
 import io.pekkoraft.internal.eventstore.ProjectionRequests.RollBack;
-import io.pekkoraft.internal.eventstore.ProjectionRequests.RowChange;
-import io.pekkoraft.internal.eventstore.ProjectionRequests.RowRead;
-import io.pekkoraft.internal.eventstore.ProjectionRequests.Transaction;
 import io.pekkoraft.internal.eventstore.ProjectionState;
 import io.pekkoraft.internal.eventstore.ProjectionState.Header;
 import io.pekkoraft.internal.eventstore.RebuildRules;
-import io.pekkoraft.internal.eventstore.ViewState.Reservation;
+import io.pekkoraft.internal.eventstore.RowKeys;
 import io.pekkoraft.internal.eventstore.client.EventClient;
 import io.pekkoraft.internal.eventstore.client.PayloadCodec;
 import io.pekkoraft.internal.plugin.view.Gaps;
 import io.pekkoraft.internal.plugin.view.OffsetMove;
-import io.pekkoraft.internal.plugin.view.RowRange;
 import io.pekkoraft.internal.plugin.view.StoredProjection;
 import io.pekkoraft.internal.status.ProjectionMonitor;
 import io.pekkoraft.internal.status.ProjectionSkips;
-import io.pekkoraft.projection.View;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -66,14 +52,12 @@ import org.apache.pekko.annotation.ApiMayChange;
  * }</pre>
  *
  * <p>Thread-safe; callbacks may block. A stage fails with a {@link NoSuchElementException} if there
- * is no such projection, instance or view, and with a {@link io.pekkoraft.RaftException} if a group
- * does not answer within {@code pekko-raft.client.timeout}.
+ * is no such projection, instance, view or table, and with a {@link io.pekkoraft.RaftException} if
+ * a group does not answer within {@code pekko-raft.client.timeout}.
  */
 public final class ProjectionAdmin {
   /** The maximum {@code limit} of a page. */
   public static final int MAX_PAGE_SIZE = 1000;
-
-  private static final int DELETE_ATTEMPTS = 20;
 
   private final ActorSystem<?> system;
   private final EventClient client;
@@ -86,6 +70,7 @@ public final class ProjectionAdmin {
    * A row of a view, for a person to read. The application gets its objects from a {@code
    * ViewReader}.
    *
+   * @param key a compound one is written as in {@code (order-7, 3)}
    * @param value the row, if one of Pekko's Jackson serializers has written it, and otherwise its
    *     {@code toString} as a JSON string
    * @param unreadable why this node can't deserialize it; the value is then JSON's null
@@ -283,9 +268,10 @@ public final class ProjectionAdmin {
   }
 
   /**
-   * Lets a release with a lower {@link View#withVersion version} of the view overwrite the rows of
-   * a higher one, which drops the fields that it does not know. Call it when no node runs the newer
-   * release any more. The protection returns when a higher version starts again.
+   * Lets a release with a lower {@link io.pekkoraft.projection.View#withVersion version} of the
+   * view overwrite the rows of a higher one, which drops the fields that it does not know. Call it
+   * when no node runs the newer release any more. The protection returns when a higher version
+   * starts again.
    */
   public CompletionStage<Done> rollBack(String name) {
     return forCaller(
@@ -447,48 +433,58 @@ public final class ProjectionAdmin {
     }
   }
 
-  /**
-   * A page of the rows of a view, in the order of their keys. A page also ends at about 128 KiB.
-   *
-   * @param prefix of the keys; empty for all rows
-   * @param after the token of the previous page; empty for the first page
-   * @param limit from 1 to {@link #MAX_PAGE_SIZE}
-   * @return fails with an {@link IllegalStateException} if the view was dropped since the first
-   *     page
-   * @throws IllegalArgumentException if the limit is out of range, or the token is malformed
-   */
+  /** Like {@link #rows(String, String, List, String, Optional, int)}, for the unnamed table. */
   public CompletionStage<RowPage> rows(
       String name, String prefix, Optional<String> after, int limit) {
+    return rows(name, RowKeys.UNNAMED, List.of(), prefix, after, limit);
+  }
+
+  /**
+   * A page of the rows of a table, in the order of their keys. A page also ends at about 128 KiB.
+   *
+   * @param table its name; empty for the view's unnamed table
+   * @param within the first parts of a compound key. A number or an instant is written as in {@code
+   *     42} or {@code 2027-01-31T12:00:00Z}
+   * @param prefix of the keys, or of the part after those; empty for all rows
+   * @param after the token of the previous page; empty for the first page
+   * @param limit from 1 to {@link #MAX_PAGE_SIZE}
+   * @return fails with an {@link IllegalArgumentException} if the parts don't fit the table's keys
+   *     or the token is malformed, and with an {@link IllegalStateException} if the view was
+   *     dropped since the first page
+   * @throws IllegalArgumentException if the limit is out of range
+   */
+  public CompletionStage<RowPage> rows(
+      String name,
+      String table,
+      List<String> within,
+      String prefix,
+      Optional<String> after,
+      int limit) {
     if (limit < 1 || limit > MAX_PAGE_SIZE) {
       throw new IllegalArgumentException(
           "limit must be from 1 to " + MAX_PAGE_SIZE + ", but was " + limit + ".");
     }
-    var query = View.of("any", Object.class).byKey().startingWith(prefix);
-    var range = RowRange.of(after.map(query::after).orElse(query));
-    return forCaller(withView(name).thenCompose(state -> stored(name).scan(range, limit)))
-        .thenApplyAsync(
-            page ->
-                new RowPage(
-                    page.rows().stream().map(it -> show(it.key(), it.value().get())).toList(),
-                    range.tokenAfter(page)),
-            callbacks);
+    return forCaller(tableOf(name, table).thenCompose(it -> it.rows(within, prefix, after, limit)));
   }
 
-  /** The row of a view with a key, if there is one. */
+  /** The row with a key in the unnamed table of a view, if there is one. */
   public CompletionStage<Optional<Row>> row(String name, String key) {
-    return forCaller(withView(name).thenCompose(state -> stored(name).row(key)))
-        .thenApplyAsync(row -> row.value().map(value -> show(key, value)), callbacks);
+    return row(name, RowKeys.UNNAMED, List.of(key));
   }
 
-  private Row show(String key, Payload row) {
-    try {
-      var value =
-          ApplicationCode.call(
-              () -> codec.json(row).orElseGet(() -> TextNode.valueOf("" + codec.decode(row))));
-      return new Row(key, value, Optional.empty());
-    } catch (ApplicationFailure e) {
-      return new Row(key, NullNode.getInstance(), Optional.of(e.getMessage()));
-    }
+  /**
+   * The row with a key in a table, if there is one.
+   *
+   * @param key all its parts, written as for {@link #rows(String, String, List, String, Optional,
+   *     int)}
+   */
+  public CompletionStage<Optional<Row>> row(String name, String table, List<String> key) {
+    return forCaller(tableOf(name, table).thenCompose(it -> it.row(key)));
+  }
+
+  /** Like {@link #deleteRow(String, String, List)}, for the unnamed table. */
+  public CompletionStage<Boolean> deleteRow(String name, String key) {
+    return deleteRow(name, RowKeys.UNNAMED, List.of(key));
   }
 
   /**
@@ -496,53 +492,16 @@ public final class ProjectionAdmin {
    * {@code pekko-raft.event-store.erase-within}. No offset changes, so a later event or a rebuild
    * may create the row again.
    *
+   * @param key as for {@link #row(String, String, List)}
    * @return whether the row existed. Fails with {@link Overloaded} if it keeps changing
    */
-  public CompletionStage<Boolean> deleteRow(String name, String key) {
-    return forCaller(
-        withView(name)
-            .thenCompose(
-                state ->
-                    Stages.all(
-                        state.live().stream()
-                            .map(it -> deleteRow(name, it.header().generation(), key, 1))
-                            .toList()))
-            .thenApply(existed -> existed.contains(true)));
+  public CompletionStage<Boolean> deleteRow(String name, String table, List<String> key) {
+    return forCaller(tableOf(name, table).thenCompose(it -> it.delete(key)));
   }
 
-  private CompletionStage<Boolean> deleteRow(
-      String name, long generation, String key, int attempt) {
-    if (attempt > DELETE_ATTEMPTS) {
-      throw new Overloaded("The row keeps changing. Pause " + name + ", and delete it again.");
-    }
-    var stored = stored(name);
-    return stored
-        .read(new ReadRows(name, generation, List.of(key)))
-        .thenApply(rows -> rows.get(0).value().map(it -> deletion(name, generation, rows.get(0))))
-        .thenCompose(commit -> Stages.mapIfPresent(commit, stored::write))
-        .thenCompose(
-            outcome -> {
-              if (outcome.isEmpty()) {
-                return completedStage(attempt > 1); // The reply to an earlier attempt may be lost.
-              }
-              return switch (outcome.get()) {
-                case COMMITTED -> completedStage(true);
-                case INTERRUPTED -> completedStage(false); // Its generation has ended.
-                default -> deleteRow(name, generation, key, attempt + 1);
-              };
-            });
-  }
-
-  /** It names the row's revision, so that a delayed copy of it can't delete a later row. */
-  private static Commit deletion(String name, long generation, ProjectionRequests.Row row) {
-    var transaction =
-        new Transaction(
-            Optional.empty(),
-            List.of(),
-            List.of(RowRead.of(row)),
-            List.of(new RowChange(row.key(), Optional.empty(), List.of())),
-            new Reservation(0, 0, 0, 0));
-    return new Commit(name, generation, List.of(), Optional.of(transaction));
+  private CompletionStage<StoredTable> tableOf(String name, String table) {
+    return withView(name)
+        .thenApply(state -> new StoredTable(stored(name), state, table, codec, callbacks));
   }
 
   private CompletionStage<ProjectionState> existing(String name) {

@@ -212,8 +212,8 @@ public final class StoredEntities {
    * Deletes the events, snapshots and durable state of an entity, permanently. A running persistent
    * actor keeps its state until its next write, which fails. The payloads leave the disks within
    * {@code pekko-raft.event-store.erase-within}; the id and its highest sequence number stay, and
-   * so do the {@linkplain ProjectionAdmin#deleteRow rows of views}. Projections still get the
-   * events that they have not processed, for at most half of that time.
+   * so do the {@linkplain ProjectionAdmin#deleteRow(String, String) rows of views}. Projections
+   * still get the events that they have not processed, for at most half of that time.
    *
    * @return whether the entity existed. Fails with {@link Overloaded} if it keeps changing
    */

@@ -14,6 +14,7 @@ import io.pekkoraft.internal.common.util.PrintableText;
 import io.pekkoraft.store.javadsl.ProjectionAdmin.Row;
 import io.pekkoraft.store.javadsl.ProjectionAdmin.RowPage;
 import java.time.temporal.ChronoUnit;
+import java.util.List;
 import java.util.Optional;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -139,7 +140,33 @@ final class ProjectionCommands {
       status.view().stream()
           .flatMap(view -> view.incompleteIndexes().stream())
           .forEach(index -> ctl.println("Index " + index + " is being filled."));
+      status.view().ifPresent(view -> printTables(status.name(), view.tables()));
       printDeletions(status);
+    }
+
+    private void printTables(String view, List<ProjectionStatus.TableSize> tables) {
+      if (tables.stream().allMatch(it -> it.name().isEmpty() && it.keyType().equals("text"))) {
+        return;
+      }
+      var sizes = new Table("TABLE", "KEY", "ROWS", "SIZE");
+      tables.forEach(
+          it -> sizes.row(nameOf(it), it.keyType(), it.rows(), ClusterCommands.bytes(it.bytes())));
+      sizes.print(ctl.out());
+      for (var table : tables) {
+        if (table.isAddedLater()) {
+          ctl.println(
+              "Table "
+                  + nameOf(table)
+                  + " lacks the events from before it was added. If it needs them, run `ctl rebuild"
+                  + " "
+                  + view
+                  + "`.");
+        }
+      }
+    }
+
+    private static String nameOf(ProjectionStatus.TableSize table) {
+      return table.name().isEmpty() ? "(unnamed)" : table.name();
     }
 
     private void printDeletions(ProjectionStatus status) {
@@ -322,14 +349,37 @@ final class ProjectionCommands {
     }
   }
 
+  /** A subcommand that concerns one table of a view. */
+  abstract static class OfTable extends Named {
+    @Option(names = "--table", paramLabel = "TABLE", description = "For a view with named tables.")
+    private String table;
+
+    final Optional<String> table() {
+      return Optional.ofNullable(table);
+    }
+  }
+
   @Command(
       name = "rows",
       description = "Prints the rows of a view in the order of their keys, one on each line.")
-  static final class Rows extends Named {
-    @Parameters(index = "1", arity = "0..1", paramLabel = "KEY", description = "Key of one row.")
-    private String key;
+  static final class Rows extends OfTable {
+    @Parameters(
+        index = "1..*",
+        arity = "0..*",
+        paramLabel = "KEY",
+        description = "Key of one row, or each part of a compound key.")
+    private List<String> key;
 
-    @Option(names = "--prefix", paramLabel = "TEXT", description = "Beginning of the keys.")
+    @Option(
+        names = "--within",
+        paramLabel = "PART",
+        description = "First part of a compound key. Repeat it for the next part.")
+    private List<String> within;
+
+    @Option(
+        names = "--prefix",
+        paramLabel = "TEXT",
+        description = "Beginning of the keys, or of the part after those of --within.")
     private String prefix;
 
     @Override
@@ -337,16 +387,22 @@ final class ProjectionCommands {
       if (key == null) {
         EntityCommands.pages(this::fetch, RowPage::next)
             .forEach(it -> it.rows().forEach(this::print));
-      } else if (prefix == null) {
-        print(post("row", new RowRequest(key), Row.class));
+      } else if (prefix == null && within == null) {
+        print(post("row", new RowRequest(table(), key), Row.class));
       } else {
-        throw new CommandException(ExitCode.USAGE, "Use either a key or --prefix.");
+        throw new CommandException(ExitCode.USAGE, "Use either a key or --prefix and --within.");
       }
       return ExitCode.OK;
     }
 
     private RowPage fetch(Optional<String> after) {
-      var request = new RowsRequest(Optional.ofNullable(prefix), after, Optional.empty());
+      var request =
+          new RowsRequest(
+              table(),
+              Optional.ofNullable(within),
+              Optional.ofNullable(prefix),
+              after,
+              Optional.empty());
       return post("rows", request, RowPage.class);
     }
 
@@ -361,18 +417,23 @@ final class ProjectionCommands {
   }
 
   @Command(name = "delete-row", description = "Deletes one row of a view, with its index entries.")
-  static final class DeleteRow extends Named {
+  static final class DeleteRow extends OfTable {
     @Mixin private Confirmation confirmation;
 
-    @Parameters(index = "1", paramLabel = "KEY", description = "Key of the row.")
-    private String key;
+    @Parameters(
+        index = "1..*",
+        arity = "1..*",
+        paramLabel = "KEY",
+        description = "Key of the row, or each part of a compound key.")
+    private List<String> key;
 
     @Override
     public Integer call() {
-      confirmation.require(ctl, () -> "permanently deletes row " + key + " of view " + name);
+      var row = String.join(" ", key) + table().map(" in table "::concat).orElse("");
+      confirmation.require(ctl, () -> "permanently deletes row " + row + " of view " + name);
       return change(
           "delete-row",
-          new RowRequest(key),
+          new RowRequest(table(), key),
           "Deleted the row. A later event or a rebuild may create it again.");
     }
   }

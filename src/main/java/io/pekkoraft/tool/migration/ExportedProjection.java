@@ -2,6 +2,7 @@ package io.pekkoraft.tool.migration;
 
 import io.pekkoraft.internal.common.util.Bytes;
 import io.pekkoraft.internal.common.util.Stages;
+import io.pekkoraft.internal.common.values.KeyType;
 import io.pekkoraft.internal.eventstore.Feed;
 import io.pekkoraft.internal.eventstore.Gap;
 import io.pekkoraft.internal.eventstore.ImportRequests.ImportProjection;
@@ -19,6 +20,7 @@ import io.pekkoraft.internal.eventstore.ProjectionState.Pause;
 import io.pekkoraft.internal.eventstore.ProjectionState.StoredOffset;
 import io.pekkoraft.internal.eventstore.RecordInput;
 import io.pekkoraft.internal.eventstore.RecordOutput;
+import io.pekkoraft.internal.eventstore.RowKeys;
 import io.pekkoraft.internal.eventstore.Skip;
 import io.pekkoraft.internal.eventstore.Skips;
 import io.pekkoraft.internal.eventstore.ViewState;
@@ -30,18 +32,20 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
 
 /** One projection of an export. Its rows wait on disk until the entities are copied. */
 final class ExportedProjection {
-  private static final int COMMIT_BYTES = 256 << 10;
+  private static final int COMMIT_BYTES = 128 << 10;
 
   private final Line.Projection line;
   private final long number;
   private final Map<Map.Entry<String, Boolean>, StoredOffset> offsets = new HashMap<>();
   private final List<Skip> skips = new ArrayList<>();
+  private final Map<String, KeyType> keyTypes = new HashMap<>();
   private final Scratch.Table rows;
   private List<Instance> instances;
   private long rowCount;
@@ -57,6 +61,11 @@ final class ExportedProjection {
     this.number = number;
     this.rows = scan.table("rows-" + number);
     this.instances = line.instances().stream().map(ExportedProjection::instanceOf).toList();
+    for (var table : tables()) {
+      Passes.require(table.name().matches("[\\w.-]{0,64}"), "A table has an invalid `name`.");
+      var earlier = keyTypes.put(table.name(), KeyType.parse(table.keyType()));
+      Passes.require(earlier == null, "Two tables of the view have the same name.");
+    }
   }
 
   /** The later pause counts, and an export has the one that counts for each instance. */
@@ -85,7 +94,7 @@ final class ExportedProjection {
   }
 
   void add(Line.Row row) {
-    var key = Scratch.key(row.key());
+    var key = Scratch.key(storedKeyOf(row));
     Passes.require(rows.get(key).isEmpty(), "An earlier row of the view has the same key.");
     var payload = ExportedPayloads.of(row.payload());
     var indexKeys = row.origin().flatMap(it -> it.indexKeysOf(payload));
@@ -96,6 +105,29 @@ final class ExportedProjection {
     rows.put(key, value.list(indexKeys.orElse(List.of()), RecordOutput::bytes).toArray());
     rowCount++;
     lacksIndexKeys |= indexKeys.isEmpty();
+  }
+
+  private String storedKeyOf(Line.Row row) {
+    var table = row.table().orElse(RowKeys.UNNAMED);
+    Passes.require(
+        keyTypes.containsKey(table), "The `tables` of the view don't have that of the row.");
+    Passes.require(
+        row.key() != null && row.key().stream().allMatch(Objects::nonNull),
+        "The line needs a `key`.");
+    return RowKeys.of(table, keyTypes.get(table).parseAndEncode(row.key()));
+  }
+
+  private List<Line.Table> tables() {
+    return line.view().flatMap(Line.View::tables).orElse(Line.Table.PLAIN);
+  }
+
+  private ViewState emptyView(Line.View view) {
+    var state = ViewState.EMPTY.withIndexes(indexesOf(view)).withNewest(release());
+    for (var table : tables()) {
+      var keyType = keyTypes.get(table.name()).toString();
+      state = state.with(new ViewState.Table(table.name(), keyType, table.addedLater(), 0, 0));
+    }
+    return state;
   }
 
   void finish(ExportedOffsets moves) {
@@ -156,8 +188,7 @@ final class ExportedProjection {
     var start = line.start() == Origin.OUTDATED ? Origin.CREATED : line.start();
     var header =
         new Header(generation, isOutdated ? Origin.OUTDATED : start, new Pause(line.paused(), 1));
-    var view =
-        line.view().map(it -> ViewState.EMPTY.withIndexes(indexesOf(it)).withNewest(release()));
+    var view = line.view().map(this::emptyView);
     target.ask(
         new ImportProjection(
             new ProjectionState(
@@ -216,6 +247,7 @@ final class ExportedProjection {
         new Transaction(
             Optional.empty(),
             indexes,
+            List.of(),
             List.of(),
             changes,
             new Reservation(0, 0, 0, 0),

@@ -14,10 +14,11 @@ import io.pekkoraft.internal.eventstore.ProjectionRequests.Outcome;
 import io.pekkoraft.internal.eventstore.ProjectionRequests.ReadProjection;
 import io.pekkoraft.internal.eventstore.ProjectionRequests.Register;
 import io.pekkoraft.internal.eventstore.ProjectionRequests.RowChange;
-import io.pekkoraft.internal.eventstore.ProjectionRequests.ScanRows;
 import io.pekkoraft.internal.eventstore.ProjectionRequests.Transaction;
 import io.pekkoraft.internal.eventstore.ProjectionState;
 import io.pekkoraft.internal.eventstore.ProjectionState.StoredOffset;
+import io.pekkoraft.internal.eventstore.RowKeys;
+import io.pekkoraft.internal.eventstore.TestRows;
 import io.pekkoraft.internal.eventstore.ViewState.Reservation;
 import io.pekkoraft.internal.eventstore.schema.InMemoryEventGroup;
 import java.nio.ByteBuffer;
@@ -108,7 +109,9 @@ class ArchivedViewTest {
             (key, count) ->
                 changes.add(
                     new RowChange(
-                        key, payload(count), List.of(payload(count).orElseThrow().bytes()))));
+                        TestRows.key(key),
+                        payload(count),
+                        List.of(payload(count).orElseThrow().bytes()))));
     return new Commit(
         VIEW,
         state.header().generation(),
@@ -151,9 +154,8 @@ class ArchivedViewTest {
 
   private static List<Map.Entry<String, Long>> rows(
       InMemoryEventGroup group, Optional<String> index) {
-    var all = new ScanRows(VIEW, index, Bytes.EMPTY, Bytes.wrap(new byte[] {-1}), false, 100);
-    return group.execute(all).rows().stream()
-        .map(row -> Map.entry(row.key(), numberIn(row.value())))
+    return group.execute(TestRows.scan(VIEW, index, 100)).get(0).rows().stream()
+        .map(row -> Map.entry(RowKeys.keyInTable(row.key()), numberIn(row.value())))
         .toList();
   }
 

@@ -24,6 +24,7 @@ import io.pekkoraft.internal.eventstore.EventRequest;
 import io.pekkoraft.internal.eventstore.Payload;
 import io.pekkoraft.internal.eventstore.ProjectionRequests.Clear;
 import io.pekkoraft.internal.eventstore.ProjectionRequests.RowChange;
+import io.pekkoraft.internal.eventstore.RowKeys;
 import io.pekkoraft.internal.eventstore.SnapshotRecord;
 import io.pekkoraft.internal.eventstore.StateRecord;
 import io.pekkoraft.internal.eventstore.TestEvents;
@@ -370,6 +371,15 @@ class ErasureTest {
 
     store(node, TestRows.commit("view", secretRow("")));
     assertErases(node, TestRows.commit("view", TestRows.delete(secret.text())), "MANIFEST");
+
+    // Each of these two commits is staged, so its pieces have the secret too.
+    var many = IntStream.range(0, 4000).mapToObj(i -> secretRow("/" + i)).toList();
+    store(node, TestRows.commit("large", many.toArray(RowChange[]::new)));
+    assertThat(secret.filesIn(directory.resolve("one"))).isNotEmpty();
+    var deletions = many.stream().map(it -> TestRows.delete(RowKeys.keyInTable(it.key())));
+    store(node, TestRows.commit("large", deletions.toArray(RowChange[]::new)));
+    await(RaftStore.get(node).erase());
+    assertThat(secret.filesIn(directory.resolve("one"))).isEmpty();
 
     for (var view : List.of("rebuilt", "dropped")) {
       for (var from = 0; from < 600; from += 100) { // For several sweeps.

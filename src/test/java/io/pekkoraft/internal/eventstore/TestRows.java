@@ -2,8 +2,11 @@ package io.pekkoraft.internal.eventstore;
 
 import io.pekkoraft.internal.common.util.Bytes;
 import io.pekkoraft.internal.eventstore.ProjectionRequests.Commit;
+import io.pekkoraft.internal.eventstore.ProjectionRequests.Detail;
 import io.pekkoraft.internal.eventstore.ProjectionRequests.Register;
 import io.pekkoraft.internal.eventstore.ProjectionRequests.RowChange;
+import io.pekkoraft.internal.eventstore.ProjectionRequests.Scan;
+import io.pekkoraft.internal.eventstore.ProjectionRequests.ScanRows;
 import io.pekkoraft.internal.eventstore.ProjectionRequests.Transaction;
 import io.pekkoraft.internal.eventstore.ViewState.Reservation;
 import java.util.List;
@@ -36,15 +39,34 @@ public final class TestRows {
     return new Commit(view, 0, List.of(stored), Optional.empty());
   }
 
+  /** The stored key of a row in the unnamed table. */
+  public static String key(String key) {
+    return RowKeys.of(RowKeys.UNNAMED, key);
+  }
+
+  /** Reads the first rows of all tables, or of all indexes. */
+  public static ScanRows scan(String view, Optional<String> index, int limit) {
+    var all =
+        new RowRange(
+            RowKeys.UNNAMED,
+            index,
+            Bytes.EMPTY,
+            Bytes.wrap(new byte[] {-1}),
+            false,
+            Optional.empty());
+    return new ScanRows(
+        view, ProjectionRequests.SERVED, List.of(new Scan(all, Detail.VALUES, limit)));
+  }
+
   public static RowChange put(String key, String value, String... indexKeys) {
     return new RowChange(
-        key,
+        key(key),
         Optional.of(new Payload(20, "", utf8(value))),
         Stream.of(indexKeys).map(TestRows::utf8).toList());
   }
 
   public static RowChange delete(String key) {
-    return new RowChange(key, Optional.empty(), List.of());
+    return new RowChange(key(key), Optional.empty(), List.of());
   }
 
   public static Bytes utf8(String text) {

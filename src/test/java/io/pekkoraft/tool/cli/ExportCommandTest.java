@@ -160,7 +160,8 @@ class ExportCommandTest {
     await(persist("Product|cocoa", 1, new Received(5, ""), "product-1"));
     await(persist("Product|cocoa", 2, new Sold(2), "product-1"));
     await(ask(TestRows.register("sales", TestRows.INDEXES)));
-    var row = new RowChange("tea", Optional.of(payload(new Total("tea", 7))), List.of());
+    var row =
+        new RowChange(TestRows.key("tea"), Optional.of(payload(new Total("tea", 7))), List.of());
     await(ask(TestRows.commit("sales", row)));
 
     PageScripts.run(Path.of("docs/guide/export.md"), directory, this::tool);

@@ -20,6 +20,8 @@ import io.pekkoraft.admin.ProjectionStatus.State;
 import io.pekkoraft.admin.management.RaftManagement;
 import io.pekkoraft.persistence.javadsl.RaftReadJournal;
 import io.pekkoraft.projection.View;
+import io.pekkoraft.projection.ViewKey;
+import io.pekkoraft.projection.ViewTable;
 import io.pekkoraft.projection.javadsl.RaftProjection;
 import io.pekkoraft.store.javadsl.ProjectionAdmin;
 import io.pekkoraft.store.javadsl.RaftStore;
@@ -282,6 +284,40 @@ class ProjectionCommandsTest {
     isBroken.set(false);
     ctl("resume", "gives-up").exits(ExitCode.OK);
     awaitInstance("gives-up", it -> it.state() == State.RUNNING && it.offset().isPresent());
+  }
+
+  @Test
+  @DisplayName("ctl lists the tables of a view, and reads and deletes rows by compound keys")
+  void tables() throws Exception {
+    var entries = ViewTable.of("entries", Total.class).withKey(String.class, Long.class);
+    run(
+        RaftProjection.exactlyOnce(
+            ProjectionId.of("books", "all"),
+            deposits(),
+            View.of("books").withTable(entries),
+            (rows, envelope) -> {
+              for (var number : List.of(9, 10)) {
+                rows.table(entries)
+                    .put(ViewKey.of(envelope.persistenceId(), number), new Total(number));
+              }
+            }));
+    awaitRows("books", 4);
+
+    assertThat(ctl("projections", "books").out()).containsPattern("entries +text\\+number +4 ");
+    assertThat(ctl("rows", "books", "--table", "entries", "--within", "Account|bob").out().lines())
+        .containsExactly("(Account|bob, 9)  {\"cents\":9}", "(Account|bob, 10)  {\"cents\":10}");
+    assertThat(ctl("rows", "books").exits(ExitCode.FAILED).err()).contains("[entries] (--table)");
+    assertThat(ctl("rows", "books", "--table", "entries", "Account|bob", "x").err())
+        .contains("Part 2 of the key must be a valid number");
+    assertThat(ctl("delete-row", "books", "--table", "entries", "Account|bob", "--yes").err())
+        .contains("text+number, but this one has 1 parts");
+    ctl("delete-row", "books", "--table", "entries", "Account|bob", "9", "--yes")
+        .exits(ExitCode.OK);
+    assertThat(ctl("rows", "books", "--table", "entries", "--prefix", "Account|b").out().lines())
+        .hasSize(1);
+    ctl("pause", "books").exits(ExitCode.OK);
+    awaitInstance("books", it -> it.state() == State.PAUSED);
+    ctl("drop", "books", "--yes").exits(ExitCode.OK);
   }
 
   @Test

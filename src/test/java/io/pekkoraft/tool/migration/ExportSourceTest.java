@@ -43,6 +43,10 @@ import io.pekkoraft.internal.eventstore.TestRows;
 import io.pekkoraft.internal.node.Node;
 import io.pekkoraft.persistence.javadsl.RaftReadJournal;
 import io.pekkoraft.projection.View;
+import io.pekkoraft.projection.ViewIndex;
+import io.pekkoraft.projection.ViewKey;
+import io.pekkoraft.projection.ViewRow;
+import io.pekkoraft.projection.ViewTable;
 import io.pekkoraft.projection.javadsl.RaftProjection;
 import io.pekkoraft.projection.javadsl.ViewReader;
 import io.pekkoraft.store.javadsl.ProjectionAdmin;
@@ -257,6 +261,46 @@ class ExportSourceTest {
   void stop() {
     if (systems != null) {
       systems.close();
+    }
+  }
+
+  @Test
+  @DisplayName("tables keep their compound keys and indexes, which an export shows as they are")
+  void tables() throws Exception {
+    var length = ViewIndex.number("length", String::length);
+    var lines =
+        ViewTable.of("lines", String.class)
+            .withKey(String.class, Number.class, Instant.class)
+            .withIndex(length);
+    var view = View.of("tabled", String.class).withTable(lines);
+    var key = ViewKey.of("ü", -1.5, Instant.EPOCH);
+    try (var app = new App("tabled", 1)) {
+      app.persist("A|1", 1, "tea", "t", 0);
+      var projection =
+          RaftProjection.exactlyOnce(
+              ProjectionId.of("tabled", "all"),
+              EventSourcedProvider.<String>eventsByTag(
+                  app.system, RaftReadJournal.Identifier(), "t"),
+              view,
+              (rows, it) -> {
+                rows.put("last", it.event());
+                rows.table(lines).put(key, it.event());
+              });
+      app.system.systemActorOf(ProjectionBehavior.create(projection), "tabled", Props.empty());
+      app.awaitRow("tabled", "last", "tea");
+      app.export("tabled.jsonl");
+    }
+    assertThat(Files.readString(directory.resolve("tabled.jsonl")))
+        .contains(
+            "\"table\":\"lines\",\"key\":[\"ü\",\"-1.5\",\"1970-01-01T00:00:00Z\"]",
+            "\"key\":\"last\"");
+
+    Shell.run(migrate("tabled.jsonl", "tabled-copy", 2)).exits(0);
+
+    try (var app = new App("tabled-copy", 2)) {
+      app.awaitRow("tabled", "last", "tea");
+      assertThat(await(ViewReader.of(app.system, view).page(lines.by(length).equalTo(3), 9)).rows())
+          .containsExactly(new ViewRow<>(key, "tea"));
     }
   }
 

@@ -161,32 +161,38 @@ public final class RequestFormat {
           new Kind<>("delete-state/2", DeleteState.class, DONE),
           new Kind<>("list-ids/1", ListIds.class),
           new Kind<>("list-namespaces/1", ListNamespaces.class),
-          new Kind<>("register-projection/1", Register.class),
+          new Kind<>("register-projection/2", Register.class),
           new Kind<>("claim-slices/1", ClaimSlices.class, DONE),
-          new Kind<>("commit-projection/1", Commit.class),
+          new Kind<>("commit-projection/2", Commit.class),
           new Kind<>("backfill-indexes/1", Backfill.class),
           new Kind<>("pause-projection/1", SetPaused.class),
           new Kind<>("rebuild-view/1", ChangeRebuild.class),
           new Kind<>("roll-back-view/1", RollBack.class, DONE),
           new Kind<>("clear-projection/1", Clear.class, DONE),
-          new Kind<>("read-projection/1", ReadProjection.class),
-          new Kind<>("watch-projection/1", WatchProjection.class),
+          new Kind<>("read-projection/2", ReadProjection.class),
+          new Kind<>("watch-projection/2", WatchProjection.class),
           new Kind<>("find-backlog/1", FindBacklog.class),
           new Kind<>("locate-event/1", LocateEvent.class),
-          new Kind<>("list-projections/1", ListProjections.class),
+          new Kind<>("list-projections/2", ListProjections.class),
           new Kind<>("record-gap/1", RecordGap.class, DONE),
           new Kind<>("find-deletions/2", FindDeletions.class),
           new Kind<>(
-              "read-rows/1",
+              "read-rows/2",
               ReadRows.class,
-              new Format<>(RowFormat::writeRows, RowFormat::readRows)),
+              new Format<>(RowFormat::writePage, RowFormat::readPage)),
           new Kind<>("order-skip/1", OrderSkip.class),
           new Kind<>("read-skips/1", ReadSkips.class),
-          new Kind<>("scan-rows/1", ScanRows.class),
-          new Kind<>("sample-rows/1", SampleRows.class),
+          new Kind<>(
+              "scan-rows/2",
+              ScanRows.class,
+              new Format<>(RowFormat::writeScans, RowFormat::readScans),
+              new Format<>(
+                  (out, pages) -> out.list(pages, RowFormat::writePage),
+                  in -> in.list(RowFormat::readPage))),
+          new Kind<>("sample-rows/2", SampleRows.class),
           new Kind<>("import-slice/2", ImportSlice.class, DONE),
           new Kind<>("import-head/1", ImportHead.class, DONE),
-          new Kind<>("import-projection/1", ImportProjection.class, DONE));
+          new Kind<>("import-projection/2", ImportProjection.class, DONE));
 
   private RequestFormat() {}
 

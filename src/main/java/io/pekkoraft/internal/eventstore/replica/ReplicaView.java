@@ -70,6 +70,16 @@ final class ReplicaView implements StoreView, AutoCloseable {
   }
 
   @Override
+  public void scanChanging(
+      byte[] from, byte[] to, boolean isBackward, BiPredicate<byte[], byte[]> visitor) {
+    try {
+      view.scanChanging(DATA, from, to, isBackward, visitor);
+    } catch (StorageEngine.Failure e) {
+      throw report(e);
+    }
+  }
+
+  @Override
   public boolean tryScan(
       byte[] from, byte[] to, int maxSkipped, BiPredicate<byte[], byte[]> visitor) {
     return reporting(() -> view.tryScan(DATA, from, to, maxSkipped, visitor));

@@ -30,6 +30,19 @@ public interface StoreView {
   void scanBackward(byte[] from, byte[] to, BiPredicate<byte[], byte[]> visitor);
 
   /**
+   * Like {@link #scan} or {@link #scanBackward}, for a range that is read again and again while its
+   * keys are deleted and added. It remembers long runs of deleted keys, and jumps over them.
+   */
+  default void scanChanging(
+      byte[] from, byte[] to, boolean isBackward, BiPredicate<byte[], byte[]> visitor) {
+    if (isBackward) {
+      scanBackward(from, to, visitor);
+    } else {
+      scan(from, to, visitor);
+    }
+  }
+
+  /**
    * Like {@link #scan}, but may give up after {@code maxSkipped} deleted keys in a row, and then
    * returns false.
    */

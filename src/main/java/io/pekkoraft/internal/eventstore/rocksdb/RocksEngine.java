@@ -1,5 +1,7 @@
 package io.pekkoraft.internal.eventstore.rocksdb;
 
+import io.pekkoraft.internal.eventstore.rocksdb.EmptyRanges.Age;
+import io.pekkoraft.internal.eventstore.rocksdb.EmptyRanges.Span;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
@@ -20,6 +22,7 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import org.rocksdb.IngestExternalFileOptions;
 import org.rocksdb.LiveFileMetaData;
 import org.rocksdb.Range;
 import org.rocksdb.ReadOptions;
@@ -55,6 +58,9 @@ final class RocksEngine implements StorageEngine {
 
   /** The views that are open. */
   private final Set<RocksView> views = ConcurrentHashMap.newKeySet();
+
+  /** Of {@link KeySpace#DATA}. */
+  private final EmptyRanges emptyRanges = new EmptyRanges();
 
   private final Set<RocksTable> tables = ConcurrentHashMap.newKeySet();
   private final AtomicLong lastTable = new AtomicLong();
@@ -125,11 +131,15 @@ final class RocksEngine implements StorageEngine {
 
   @Override
   public void write(Consumer<Changes> content) {
+    var hasEmptyRanges = emptyRanges.beginWrite();
     try (var batch = new WriteBatch()) {
       content.accept(
           new Changes() {
             @Override
             public void put(KeySpace space, byte[] key, byte[] value) {
+              if (hasEmptyRanges && space == KeySpace.DATA) {
+                emptyRanges.put(key);
+              }
               run(() -> batch.put(key(space, key), value));
             }
 
@@ -145,6 +155,18 @@ final class RocksEngine implements StorageEngine {
           });
       run(() -> options.adaptShare(db));
       run(() -> db.write(options.write, batch));
+    } finally {
+      emptyRanges.endWrite();
+    }
+  }
+
+  private void ingest(TableFile file, IngestExternalFileOptions how) throws RocksDBException {
+    emptyRanges.beginWrite();
+    try {
+      emptyRanges.clear();
+      file.ingestInto(db, how);
+    } finally {
+      emptyRanges.endWrite();
     }
   }
 
@@ -356,12 +378,12 @@ final class RocksEngine implements StorageEngine {
     public void copyTo(StorageEngine target) {
       var other = (RocksEngine) target;
       ifOpen(() -> file.finishAndVerify(options));
-      other.run(() -> ifOpen(() -> file.ingestInto(other.db, other.options.copy)));
+      other.run(() -> ifOpen(() -> other.ingest(file, other.options.copy)));
     }
 
     @Override
     public void ingest() {
-      ifOpen(() -> file.ingestInto(db, options.move));
+      ifOpen(() -> RocksEngine.this.ingest(file, options.move));
       close();
     }
 
@@ -389,7 +411,9 @@ final class RocksEngine implements StorageEngine {
 
   /** Its native objects are freed once: by its user, or before the store closes. */
   private final class RocksView implements View {
+    private final long writesBefore = emptyRanges.writesEnded();
     private final Snapshot snapshot = db.getSnapshot();
+    private final Age age = new Age(writesBefore, emptyRanges.writesBegun());
     private final ReadOptions read = new ReadOptions().setSnapshot(snapshot);
 
     RocksView() {
@@ -438,6 +462,26 @@ final class RocksEngine implements StorageEngine {
       scan(
           new RocksScan(key(space, from), key(space, to), true, RocksScan.NO_LIMIT).backward(),
           visitor);
+    }
+
+    @Override
+    public void scanChanging(
+        KeySpace space,
+        byte[] from,
+        byte[] to,
+        boolean isBackward,
+        BiPredicate<byte[], byte[]> visitor) {
+      if (space != KeySpace.DATA) {
+        View.super.scanChanging(space, from, to, isBackward, visitor);
+        return;
+      }
+      JumpingScan.Pass pass =
+          (span, maxSkipped, each) ->
+              scan(
+                  new RocksScan(
+                      key(space, span.from()), key(space, span.to()), true, maxSkipped, isBackward),
+                  each);
+      new JumpingScan(emptyRanges, age, pass, visitor).run(new Span(from, to, isBackward));
     }
 
     @Override

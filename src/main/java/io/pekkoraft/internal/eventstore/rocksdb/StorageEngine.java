@@ -169,6 +169,20 @@ public interface StorageEngine extends AutoCloseable {
     /** Like {@link #scan}, in descending order. */
     void scanBackward(KeySpace space, byte[] from, byte[] to, BiPredicate<byte[], byte[]> visitor);
 
+    /** Like {@link #scan} in either direction. It may remember long runs of deleted keys. */
+    default void scanChanging(
+        KeySpace space,
+        byte[] from,
+        byte[] to,
+        boolean isBackward,
+        BiPredicate<byte[], byte[]> visitor) {
+      if (isBackward) {
+        scanBackward(space, from, to, visitor);
+      } else {
+        scan(space, from, Optional.of(to), visitor);
+      }
+    }
+
     /**
      * Like {@link #scan}, but may give up, and then returns false.
      *

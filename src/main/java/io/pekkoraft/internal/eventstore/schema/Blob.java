@@ -34,6 +34,11 @@ record Blob(Payload inline, int slice, long number, int pieces) {
     return new Payload(payload.serializerId(), payload.manifest(), Bytes.EMPTY);
   }
 
+  /** Pieces of any size, which are not put together. */
+  static Blob ofPieces(int slice, long number, int pieces) {
+    return new Blob(new Payload(0, "", Bytes.EMPTY), slice, number, pieces);
+  }
+
   static Blob read(RecordInput in) {
     return new Blob(in.payload(), in.integer(), in.number(), in.integer());
   }

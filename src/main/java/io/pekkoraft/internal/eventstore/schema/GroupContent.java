@@ -151,7 +151,8 @@ public record GroupContent(StoreView view) {
       name = projectionFrom(new ProjectionKeys(name.get(), Integer.MAX_VALUE).prefix);
     }
     return headers.stream()
-        .map(header -> ProjectionRules.stateOf(Keys.idOf(header), view))
+        .map(Keys::idOf)
+        .map(it -> ProjectionRules.stateOf(it, whole(it).view))
         .filter(
             it ->
                 it.header().exists()
@@ -159,6 +160,11 @@ public record GroupContent(StoreView view) {
                     || !it.instances().isEmpty()
                     || !it.offsets().isEmpty())
         .toList();
+  }
+
+  /** A large change of a view may be committed, and not yet applied. */
+  private GroupContent whole(String projection) {
+    return new GroupContent(ProjectionRules.withWholeChanges(projection, view));
   }
 
   private Optional<String> projectionFrom(byte[] from) {
@@ -169,18 +175,19 @@ public record GroupContent(StoreView view) {
 
   public void rows(ProjectionState projection, Consumer<RowChange> visitor) {
     var keys = new ProjectionKeys(projection.name(), projection.header().generation());
-    scan(
-        keys.row(""),
-        (key, value) -> {
-          var row = Rows.Stored.decode(value);
-          var rowKey = new String(keys.positionOf(key), UTF_8);
-          visitor.accept(new RowChange(rowKey, Optional.of(row.value()), row.indexKeys()));
-        });
+    whole(projection.name())
+        .scan(
+            keys.row(""),
+            (key, value) -> {
+              var row = Rows.Stored.decode(value);
+              var rowKey = new String(keys.positionOf(key), UTF_8);
+              visitor.accept(new RowChange(rowKey, Optional.of(row.value()), row.indexKeys()));
+            });
   }
 
   public List<Skip> skips(ProjectionState projection) {
     var keys = new ProjectionKeys(projection.name(), projection.header().generation());
-    return new SkipRules(keys, view).list();
+    return new SkipRules(keys, whole(projection.name()).view).list();
   }
 
   private void scan(byte[] prefix, BiConsumer<byte[], byte[]> visitor) {

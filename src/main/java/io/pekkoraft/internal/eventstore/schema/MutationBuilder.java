@@ -37,7 +37,9 @@ public final class MutationBuilder {
     /** Replies, and submits a {@link Sweep}. */
     SWEEP,
     /** Executes the request again instead of replying. */
-    REPEAT
+    REPEAT,
+    /** Of a read, which has no commit: executes it again after a {@link Sweep} of its view. */
+    WAIT
   }
 
   /** A change in the newest format. */

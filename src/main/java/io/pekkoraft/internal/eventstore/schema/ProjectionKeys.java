@@ -4,6 +4,7 @@ import io.pekkoraft.internal.common.util.Bytes;
 import io.pekkoraft.internal.common.util.Slices;
 import io.pekkoraft.internal.eventstore.ProjectionRequests;
 import io.pekkoraft.internal.eventstore.RecordOutput;
+import io.pekkoraft.internal.eventstore.RowKeys;
 import io.pekkoraft.internal.eventstore.Skip;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
@@ -20,7 +21,7 @@ import java.util.Arrays;
  *                         n key            an instance
  *                         o key            its offset
  *                         p key            the offset of a partition
- *                         r key            a row
+ *                         r key            a row: see {@link RowKeys}
  *                         s                the summary of its skips
  *                         t reference      a skip
  *                         x index-key key  an index entry, whose value is the row's key

@@ -16,8 +16,10 @@ import io.pekkoraft.internal.eventstore.Skip;
 import io.pekkoraft.internal.eventstore.Skips;
 import io.pekkoraft.internal.eventstore.ViewState;
 import io.pekkoraft.internal.eventstore.ViewState.Indexes;
+import io.pekkoraft.internal.eventstore.ViewState.LargeChange;
 import io.pekkoraft.internal.eventstore.ViewState.Release;
 import io.pekkoraft.internal.eventstore.ViewState.Reservation;
+import io.pekkoraft.internal.eventstore.ViewState.Table;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -137,8 +139,7 @@ final class ProjectionRecords {
 
   static byte[] encode(ViewState view) {
     return new RecordOutput()
-        .number(view.rows())
-        .number(view.bytes())
+        .list(view.tables(), ProjectionRecords::write)
         .list(view.indexes().declared(), RecordOutput::text)
         .list(view.indexes().complete(), RecordOutput::text)
         .optional(view.indexes().backfillFrom(), RecordOutput::bytes)
@@ -147,14 +148,15 @@ final class ProjectionRecords {
         .number(view.lastWriter())
         .number(view.newest().version())
         .text(view.newest().shape())
+        .number(view.largeChange().number())
+        .number(view.largeChange().pieces())
         .toArray();
   }
 
   static ViewState view(byte[] value) {
     var in = new RecordInput(value);
     return new ViewState(
-        in.number(),
-        in.number(),
+        in.list(it -> new Table(it.text(), it.text(), it.flag(), it.number(), it.number())),
         new Indexes(
             in.list(RecordInput::text),
             in.list(RecordInput::text),
@@ -162,7 +164,16 @@ final class ProjectionRecords {
             in.number()),
         in.optional(it -> new Reservation(it.number(), it.number(), it.number(), it.number())),
         in.number(),
-        in.hasMore() ? new Release(in.integer(), in.text()) : Release.NONE);
+        new Release(in.integer(), in.text()),
+        new LargeChange(in.number(), in.integer()));
+  }
+
+  private static void write(RecordOutput out, Table it) {
+    out.text(it.name())
+        .text(it.keyType())
+        .flag(it.isAddedLater())
+        .number(it.rows())
+        .number(it.bytes());
   }
 
   private static RecordOutput write(RecordOutput out, Pause pause) {

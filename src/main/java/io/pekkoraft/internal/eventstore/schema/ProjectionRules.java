@@ -20,6 +20,7 @@ import io.pekkoraft.internal.eventstore.ProjectionRequests.ListProjections;
 import io.pekkoraft.internal.eventstore.ProjectionRequests.LocateEvent;
 import io.pekkoraft.internal.eventstore.ProjectionRequests.OrderSkip;
 import io.pekkoraft.internal.eventstore.ProjectionRequests.Outcome;
+import io.pekkoraft.internal.eventstore.ProjectionRequests.PageSource;
 import io.pekkoraft.internal.eventstore.ProjectionRequests.ReadProjection;
 import io.pekkoraft.internal.eventstore.ProjectionRequests.ReadRows;
 import io.pekkoraft.internal.eventstore.ProjectionRequests.ReadSkips;
@@ -39,9 +40,11 @@ import io.pekkoraft.internal.eventstore.ProjectionState.Header;
 import io.pekkoraft.internal.eventstore.ProjectionState.Instance;
 import io.pekkoraft.internal.eventstore.ProjectionState.Origin;
 import io.pekkoraft.internal.eventstore.ProjectionState.Pause;
+import io.pekkoraft.internal.eventstore.RowKeys;
 import io.pekkoraft.internal.eventstore.SequenceConflict;
 import io.pekkoraft.internal.eventstore.ViewState;
 import io.pekkoraft.internal.eventstore.ViewState.Release;
+import io.pekkoraft.internal.eventstore.ViewState.Table;
 import io.pekkoraft.internal.eventstore.replica.StoreView;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -50,6 +53,7 @@ import java.util.Optional;
 import java.util.function.Function;
 import java.util.stream.Stream;
 import org.apache.pekko.Done;
+import org.jspecify.annotations.Nullable;
 
 /** Decides the requests of one projection. {@link Commits} and {@link Rows} have those for rows. */
 final class ProjectionRules {
@@ -63,6 +67,9 @@ final class ProjectionRules {
   private final Header header;
 
   private final ProjectionKeys keys;
+
+  /** Null until it is read. */
+  private @Nullable Optional<ViewState> view;
 
   private ProjectionRules(String name, StoreView store) {
     this(name, ProjectionRequests.SERVED, store);
@@ -80,11 +87,13 @@ final class ProjectionRules {
   /** Empty if the request does not concern projections. */
   static Optional<Decision<?>> decide(EventRequest<?> request, StoreView store) {
     if (request instanceof ProjectionWrite<?> write) {
-      return Optional.of(
-          new ProjectionRules(write.name(), write.inGeneration(), store).decide(write));
+      var rules = new ProjectionRules(write.name(), write.inGeneration(), store);
+      return Optional.of(rules.finishLargeChange().orElseGet(() -> rules.decide(write)));
     } else if (request instanceof ProjectionRead<?> read) {
+      var rules = new ProjectionRules(read.name(), read.inGeneration(), store);
       return Optional.of(
-          result(new ProjectionRules(read.name(), read.inGeneration(), store).answer(read)));
+          rules.mustWait(read) ? ProjectionRules::waitForSweep : result(rules.answer(read)));
+
     } else if (request instanceof ListProjections) {
       return Optional.of(result(list(store)));
     } else if (request instanceof FindDeletions find) {
@@ -95,9 +104,51 @@ final class ProjectionRules {
       return Optional.of(result(Backlogs.locate(locate, store)));
     } else if (request instanceof Sweep sweep) {
       return ProjectionRequests.nameOf(sweep.persistenceId())
-          .map(it -> new ProjectionRules(it, store).generations().sweep());
+          .map(it -> new ProjectionRules(it, store))
+          .map(rules -> rules.finishLargeChange().orElseGet(() -> rules.generations().sweep()));
     }
     return Optional.empty();
+  }
+
+  /**
+   * It precedes any other write of the projection, in whichever generation: see {@link ViewChange}.
+   */
+  private Optional<Decision<?>> finishLargeChange() {
+    var served = header == stored ? this : new ProjectionRules(name, store);
+    return served.live().stream()
+        .filter(ProjectionRules::hasUnfinishedChange)
+        .findAny()
+        .map(it -> ViewChange.applySome(it.keys, it.view().orElseThrow().largeChange(), store));
+  }
+
+  private boolean hasUnfinishedChange() {
+    return view().filter(it -> it.largeChange().isUnfinished()).isPresent();
+  }
+
+  /**
+   * Rows are half changed while a large change is applied. The state is as before that change,
+   * which suits all but an instance that is about to continue from its offset.
+   */
+  private boolean mustWait(ProjectionRead<?> read) {
+    if (read instanceof ReadProjection state) {
+      return state.key().isPresent()
+          && !state.mayBeStale()
+          && live().stream().anyMatch(ProjectionRules::hasUnfinishedChange);
+    }
+    return !(read instanceof WatchProjection) && hasUnfinishedChange();
+  }
+
+  private static Done waitForSweep(MutationBuilder change) {
+    change.followWith(MutationBuilder.FollowUp.WAIT);
+    return Done.done();
+  }
+
+  /** The data with the unfinished change of the served generation, if that has one. */
+  static StoreView withWholeChanges(String name, StoreView store) {
+    var rules = new ProjectionRules(name, store);
+    return rules.hasUnfinishedChange()
+        ? ViewChange.asIfApplied(rules.keys, rules.view().orElseThrow().largeChange(), store)
+        : store;
   }
 
   private Decision<?> decide(ProjectionWrite<?> write) {
@@ -159,10 +210,10 @@ final class ProjectionRules {
 
   private Object answer(ProjectionRead<?> read) {
     if (read instanceof ReadRows rows) {
-      return new Rows(keys, store).read(rows.keys());
+      return new Rows(keys, store).read(rows.keys(), sourceOf(RowKeys.tableOf(rows.keys().get(0))));
     } else if (read instanceof ScanRows scan) {
-      scan.index().ifPresent(this::requireComplete);
-      return new Rows(keys, store).scan(scan, header.clearedIn());
+      scan.scans().forEach(it -> it.range().index().ifPresent(this::requireComplete));
+      return new Rows(keys, store).scan(scan.scans(), this::sourceOf);
     } else if (read instanceof ReadSkips skips) {
       return skips.inGeneration() == header.generation()
           ? new SkipRules(keys, store).list()
@@ -171,15 +222,20 @@ final class ProjectionRules {
       return new WatchedState(WriterHandover.lastOffset(store), stateOf(name, store));
     } else if (read instanceof SampleRows sample) {
       var complete = view().orElse(ViewState.EMPTY).indexes().complete();
-      return new RowSample(complete, new Rows(keys, store).sample(sample.isFromEnd()));
+      return new RowSample(
+          complete, new Rows(keys, store).sample(sample.table(), sample.isFromEnd()));
     }
     return state(((ReadProjection) read).key());
   }
 
+  private PageSource sourceOf(String table) {
+    var state = view().orElse(ViewState.EMPTY);
+    return new PageSource(
+        header.clearedIn(), state.largeChange().number(), state.table(table).map(Table::keyType));
+  }
+
   private void requireComplete(String index) {
-    if (view()
-        .filter(view -> view.rows() > 0 && !view.indexes().complete().contains(index))
-        .isPresent()) {
+    if (!view().orElse(ViewState.EMPTY).isComplete(index)) {
       throw new SequenceConflict(
           "Index "
               + index
@@ -207,7 +263,10 @@ final class ProjectionRules {
   }
 
   private Optional<ViewState> view() {
-    return store.get(keys.view()).map(ProjectionRecords::view);
+    if (view == null) {
+      view = store.get(keys.view()).map(ProjectionRecords::view);
+    }
+    return view;
   }
 
   private ProjectionState state(Optional<String> key) {
@@ -300,6 +359,7 @@ final class ProjectionRules {
     requireExactView(request, state);
     var instance = new InstanceRules(keys, state).register(request);
     var newest = newestWith(request.release());
+    var view = withTablesOf(request, state);
     return change -> {
       var registration = new Registration(change.nextOffset(), change.room());
       if (!header.exists()) {
@@ -309,7 +369,6 @@ final class ProjectionRules {
       if (request.indexes().isPresent()) {
         // An index that the instance lacks stays complete until the instance writes a row.
         var ids = request.indexes().get();
-        var view = state.view().orElse(ViewState.EMPTY);
         var next =
             view.indexes().complete().containsAll(ids)
                 ? view
@@ -318,6 +377,31 @@ final class ProjectionRules {
       }
       return registration;
     };
+  }
+
+  /** Refuses other keys for a table, because neither release could read those of the other. */
+  private ViewState withTablesOf(Register request, ProjectionState state) {
+    var next = state.view().orElse(ViewState.EMPTY);
+    var hasBegun =
+        !next.tables().isEmpty() && state.offsets().stream().anyMatch(it -> it.value().isPresent());
+    for (var table : request.tables()) {
+      var known = next.table(table.name());
+      if (known.isEmpty()) {
+        next = next.with(new Table(table.name(), table.keyType(), hasBegun, 0, 0));
+      } else if (!known.get().keyType().equals(table.keyType())) {
+        throw new SequenceConflict(
+            (table.name().isEmpty() ? "View " : "Table " + table.name() + " of view ")
+                + name
+                + " has keys of the type "
+                + known.get().keyType()
+                + ", but this release declares "
+                + table.keyType()
+                + ". Declare a new table for the new keys, or run `pekko-raft ctl rebuild "
+                + name
+                + "` when all nodes have this release.");
+      }
+    }
+    return next;
   }
 
   /** Refuses a release that the versions of the rows could not keep from doing harm. */
@@ -330,7 +414,7 @@ final class ProjectionRules {
       throw new SequenceConflict(
           "The rows of view "
               + name
-              + " have other fields than in another release with version "
+              + " have other fields or tables than in another release with version "
               + own.version()
               + ", so one release would drop the fields of the other. Declare the view in the"
               + " newer release with withVersion("

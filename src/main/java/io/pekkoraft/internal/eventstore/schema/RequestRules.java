@@ -155,6 +155,12 @@ public final class RequestRules {
     }
 
     @Override
+    public void scanChanging(
+        byte[] from, byte[] to, boolean isBackward, BiPredicate<byte[], byte[]> visitor) {
+      view.scanChanging(from, to, isBackward, metered(visitor));
+    }
+
+    @Override
     public boolean tryScan(
         byte[] from, byte[] to, int maxSkipped, BiPredicate<byte[], byte[]> visitor) {
       var isComplete = view.tryScan(from, to, maxSkipped, metered(visitor));

@@ -69,6 +69,19 @@ final class Staging {
     }
   }
 
+  /** Stores each of these mutations as the value of one piece. */
+  void addPieces(Blob blob, List<Mutations> contents) {
+    blobs.add(blob);
+    var pieceKeys = blob.pieceKeys().iterator();
+    for (var content : contents) {
+      var key = pieceKeys.next();
+      add(
+          new Part(
+              Mutations.OVERHEAD + key.length + content.size(),
+              () -> Mutations.builder().put(key, content.bytes().toArray()).build()));
+    }
+  }
+
   /**
    * Returns the steps of the change. The list encodes a step when it is read. A change that fits
    * one step is atomic by itself, and needs no mark.

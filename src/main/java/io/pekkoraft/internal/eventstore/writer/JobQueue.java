@@ -5,14 +5,17 @@ import io.pekkoraft.RaftException.Overloaded;
 import io.pekkoraft.internal.eventstore.EventRequest.IdRequest;
 import io.pekkoraft.internal.eventstore.EventRequest.Sweep;
 import io.pekkoraft.internal.eventstore.Sender;
+import io.pekkoraft.internal.eventstore.SweepRequests.Swept;
 import io.pekkoraft.internal.eventstore.Workload;
 import java.util.ArrayDeque;
+import java.util.ArrayList;
 import java.util.Deque;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -45,6 +48,9 @@ final class JobQueue {
   private final Map<String, Sweep> unswept = new LinkedHashMap<>();
 
   private boolean isSweeping;
+
+  /** The reads that wait for a sweep of an id. */
+  private final Map<String, List<WriterRequest>> afterSweep = new LinkedHashMap<>();
 
   JobQueue(QueueBudget budget, int groups) {
     this.accounts = Workload.each(workload -> budget.open(workload, groups));
@@ -84,6 +90,22 @@ final class JobQueue {
   /** Unlike {@link #offer}, it passes a full queue, which must not stop the sweeps. */
   void addOwn(Sweep request, Runnable onEnd) {
     add(new WriterRequest(Sender.LOCAL, request, (result, failure) -> onEnd.run()));
+  }
+
+  /**
+   * Makes a read ready again when the large change of its view is applied. A sweep of the view's id
+   * follows the write that does that, or does it itself. If the sweep fails, so does the read.
+   */
+  void repeatAfterSweep(WriterRequest read, String id) {
+    if (afterSweep.putIfAbsent(id, new ArrayList<>()) == null) {
+      BiConsumer<@Nullable Swept, @Nullable Throwable> onEnd =
+          (swept, failure) ->
+              afterSweep
+                  .remove(id)
+                  .forEach(failure == null ? this::repeat : it -> end(it, null, failure));
+      add(new WriterRequest(Sender.LOCAL, new Sweep(id), onEnd));
+    }
+    afterSweep.get(id).add(read);
   }
 
   private void add(WriterRequest job) {

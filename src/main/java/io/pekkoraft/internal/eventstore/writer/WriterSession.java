@@ -7,8 +7,10 @@ import io.pekkoraft.RaftException.OutcomeUnknown;
 import io.pekkoraft.RaftException.Overloaded;
 import io.pekkoraft.internal.eventstore.EventRequest.Fetch;
 import io.pekkoraft.internal.eventstore.EventRequest.IdRequest;
+import io.pekkoraft.internal.eventstore.EventRequest.ProjectionRead;
 import io.pekkoraft.internal.eventstore.EventRequest.Sweep;
 import io.pekkoraft.internal.eventstore.EventRequest.Watch;
+import io.pekkoraft.internal.eventstore.ProjectionRequests;
 import io.pekkoraft.internal.eventstore.SequenceConflict;
 import io.pekkoraft.internal.eventstore.SweepRequests.ReadHeld;
 import io.pekkoraft.internal.eventstore.replica.Fence;
@@ -59,6 +61,7 @@ import org.jspecify.annotations.Nullable;
  * <pre>
  * jobs ─┬─▶ decider ─┬─ write ─▶ (snapshots) ─▶ pipeline ─▶ reply after the commit
  *       │            ├─ write during a pause ─▶ held
+ *       │            ├─ read of a half-changed view ─▶ jobs
  *       │            └─ read or refusal ─▶ confirmations ─▶ reply
  *       └─▶ watches   live queries that wait for a write
  * </pre>
@@ -226,7 +229,9 @@ final class WriterSession {
       refuse(job, reason);
       return;
     }
-    if (steps.isEmpty()) {
+    if (draft.change().followUp() == MutationBuilder.FollowUp.WAIT) {
+      jobs.repeatAfterSweep(job, ProjectionRequests.idOf(((ProjectionRead<?>) job.request).name()));
+    } else if (steps.isEmpty()) {
       confirmations.answer(job, result);
     } else if (state == SessionState.PAUSED) {
       held.add(job);

@@ -415,7 +415,10 @@ final class InstanceActor<O, E> {
 
   private Behavior<Message> failed(Throwable cause) {
     var failedRuns = progress.runFailed(cause);
-    if (restarts.maxRestarts() >= 0 && failedRuns > restarts.maxRestarts()) {
+    if (cause instanceof Processing.Misconfigured) {
+      LOG.error("{} can't start. {}", id, cause.getMessage());
+      return ended();
+    } else if (restarts.maxRestarts() >= 0 && failedRuns > restarts.maxRestarts()) {
       LOG.error(
           "{} has failed {} times in a row, and has no restarts left. Resume it when the cause is"
               + " gone.",

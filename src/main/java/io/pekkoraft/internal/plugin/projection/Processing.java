@@ -2,6 +2,7 @@ package io.pekkoraft.internal.plugin.projection;
 
 import io.pekkoraft.internal.eventstore.ProjectionState;
 import io.pekkoraft.internal.eventstore.ViewState.Release;
+import io.pekkoraft.internal.eventstore.ViewState.Table;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -10,6 +11,7 @@ import org.apache.pekko.Done;
 import org.apache.pekko.NotUsed;
 import org.apache.pekko.japi.Pair;
 import org.apache.pekko.projection.ProjectionContext;
+import org.apache.pekko.projection.ProjectionId;
 import org.apache.pekko.stream.javadsl.Flow;
 import org.apache.pekko.stream.javadsl.FlowWithContext;
 
@@ -34,7 +36,24 @@ public abstract class Processing<E> {
     }
   }
 
+  /**
+   * A mistake that only another release can mend, so the instance does not restart. If the factory
+   * threw it, Pekko's {@code ShardedDaemonProcess} would call that again several times a second.
+   */
+  static final class Misconfigured extends IllegalArgumentException {
+    private static final long serialVersionUID = 1L;
+
+    Misconfigured(String message) {
+      super(message);
+    }
+  }
+
   Processing() {}
+
+  /**
+   * @throws Misconfigured if it can't run under this id
+   */
+  void check(ProjectionId id) {}
 
   abstract Started<E> create(Run<?, E> run, boolean isStepwise);
 
@@ -51,6 +70,11 @@ public abstract class Processing<E> {
   /** The version of the view and the shape of its rows. */
   Release release() {
     return Release.NONE;
+  }
+
+  /** Of the view. */
+  List<Table> tables() {
+    return List.of();
   }
 
   /** At least once, with a flow as the handler. */

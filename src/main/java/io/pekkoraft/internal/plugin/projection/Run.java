@@ -184,6 +184,7 @@ final class Run<O, E> {
 
   private CompletionStage<Source<Done, NotUsed>> begin(boolean isStepwise) {
     tell(observer -> observer.started(id));
+    processing.check(id);
     if (begunIn.pauseOf(Optional.of(id.key())).isPaused() || isStopping()) {
       return CompletableFuture.completedStage(Source.<Done>never().via(untilStopped()));
     }
@@ -207,7 +208,13 @@ final class Run<O, E> {
   private CompletionStage<Registration> register(List<Feed> feeds) {
     return stored.write(
         new Register(
-            id.name(), generation(), id.key(), processing.indexes(), feeds, processing.release()));
+            id.name(),
+            generation(),
+            id.key(),
+            processing.indexes(),
+            feeds,
+            processing.release(),
+            processing.tables()));
   }
 
   /**

@@ -4,6 +4,7 @@ import io.pekkoraft.internal.eventstore.ProjectionState;
 import io.pekkoraft.internal.eventstore.ProjectionState.StoredOffset;
 import io.pekkoraft.internal.eventstore.Skip;
 import io.pekkoraft.internal.eventstore.ViewState.Release;
+import io.pekkoraft.internal.eventstore.ViewState.Table;
 import io.pekkoraft.internal.plugin.view.HandlerCall;
 import io.pekkoraft.internal.plugin.view.HandlerCall.Step;
 import io.pekkoraft.internal.plugin.view.ViewWriter;
@@ -25,28 +26,31 @@ import org.apache.pekko.stream.javadsl.Flow;
  * envelopes that have arrived during the last one, so no timer delays a row, and a rebuild has
  * large commits.
  */
-public final class ViewProcessing<E, R> extends Processing<E> {
+public final class ViewProcessing<E> extends Processing<E> {
   /** A larger envelope counts as several, so those that wait for a transaction take about 2 MiB. */
   private static final int BYTES_PER_STEP = 2048;
 
-  private final View<R> view;
-  private final Function<E, Step<R>> handler;
+  private final View<?> view;
+  private final Function<E, Step> handler;
 
-  /**
-   * @throws IllegalArgumentException if the projection is not named after the view
-   */
-  public ViewProcessing(ProjectionId id, View<R> view, Function<E, Step<R>> handler) {
+  public ViewProcessing(View<?> view, Function<E, Step> handler) {
+    this.view = view;
+    this.handler = handler;
+  }
+
+  @Override
+  void check(ProjectionId id) {
     if (!id.name().equals(view.name())) {
-      throw new IllegalArgumentException(
+      throw new Misconfigured(
           "A projection must have the name of its view, because their offsets and rows belong"
               + " together. Use ProjectionId.of(\""
               + view
               + "\", key) instead of "
               + id
               + ".");
+    } else if (view.tables().isEmpty()) {
+      throw new Misconfigured("View " + view + " has no table. Add one with withTable.");
     }
-    this.view = view;
-    this.handler = handler;
   }
 
   @Override
@@ -65,16 +69,21 @@ public final class ViewProcessing<E, R> extends Processing<E> {
   }
 
   @Override
+  List<Table> tables() {
+    return ViewWriter.tablesOf(view);
+  }
+
+  @Override
   Started<E> create(Run<?, E> run, boolean isStepwise) {
     return new Transactions(run, isStepwise);
   }
 
   /** Envelopes between which no commit may end. It is one, unless an adapter has split an event. */
-  private final class Indivisible implements Step<R> {
+  private final class Indivisible implements Step {
     final List<Received<E>> envelopes = new ArrayList<>(1);
 
     @Override
-    public void run(HandlerCall<R> call) throws Exception {
+    public void run(HandlerCall call) throws Exception {
       for (var received : envelopes) {
         handler.apply(received.envelope()).run(call);
       }
@@ -84,7 +93,7 @@ public final class ViewProcessing<E, R> extends Processing<E> {
   private final class Transactions implements Started<E> {
     final Run<?, E> run;
     final boolean isStepwise;
-    final ViewWriter<R> writer;
+    final ViewWriter writer;
     final Recovery<E> recovery;
 
     Indivisible open = new Indivisible();
@@ -92,7 +101,7 @@ public final class ViewProcessing<E, R> extends Processing<E> {
     Transactions(Run<?, E> run, boolean isStepwise) {
       this.run = run;
       this.isStepwise = isStepwise;
-      this.writer = new ViewWriter<>(run.system, run.instance(), view);
+      this.writer = new ViewWriter(run.system, run.instance(), view);
       this.recovery = new Recovery<>(run, true);
     }
 

@@ -1,24 +1,24 @@
 package io.pekkoraft.internal.plugin.view;
 
 import io.pekkoraft.internal.common.util.Bytes;
+import io.pekkoraft.internal.common.values.ValueType;
 import io.pekkoraft.internal.eventstore.RecordOutput;
 import java.io.ByteArrayOutputStream;
-import java.math.BigDecimal;
-import java.nio.ByteBuffer;
-import java.time.Instant;
-import java.util.Arrays;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.TreeSet;
+import java.util.function.Consumer;
 
 /**
- * Turns indexed values into bytes that sort as the values do. This is part of the format on disk.
- *
- * <p>In an index entry, the row's key follows these bytes. So each encoding marks its own end:
- * otherwise the value "a" of row "z" would sort after the value "ab". No row's key begins with
- * 0xff, so {@link #after} gives a bound behind all entries of a value.
+ * Builds the index keys of a row: the id of an index, and the parts of one value in it. The key of
+ * the row follows in an index entry. This is part of the format on disk.
  */
 final class IndexKeys {
-  private static final int LAST_BYTE = 0xff;
+  /** One of them precedes each part but the first, so that a null sorts last. */
+  static final int PRESENT = 1;
+
+  private static final int NULL = 2;
 
   private IndexKeys() {}
 
@@ -27,78 +27,63 @@ final class IndexKeys {
     return RecordOutput.utf8(index + "\0");
   }
 
-  /** Among the index keys of one row, that of an index. */
-  static Optional<Bytes> find(String index, List<Bytes> keys) {
-    var start = start(index);
+  /** Among the index keys of one row, those of an index. */
+  static List<Bytes> find(String index, List<Bytes> keys) {
+    var start = Bytes.wrap(start(index));
     return keys.stream()
-        .filter(key -> Arrays.equals(start, Arrays.copyOf(key.toArray(), start.length)))
-        .findFirst();
+        .filter(key -> key.size() >= start.size())
+        .filter(key -> start.equals(new Bytes(key.array(), key.offset(), start.size())))
+        .toList();
   }
 
   /**
-   * @param value a {@code String}, {@code Number} or {@code Instant}
+   * @param parts the first parts of a value, or all of them
    */
-  static byte[] of(String index, Object value) {
-    if (value instanceof String text) {
-      return append(ofPrefix(index, text), 0);
-    }
+  static byte[] of(String index, List<Optional<Object>> parts) {
     var key = new ByteArrayOutputStream();
     key.writeBytes(start(index));
-    key.writeBytes(
-        value instanceof Instant time
-            ? ByteBuffer.allocate(Long.BYTES + Integer.BYTES)
-                .putLong(time.getEpochSecond() ^ Long.MIN_VALUE)
-                .putInt(time.getNano())
-                .array()
-            : ofNumber(value));
-    return key.toByteArray();
-  }
-
-  /** A text ends with a zero byte, so each zero within it is followed by 0xff. */
-  static byte[] ofPrefix(String index, String text) {
-    var key = new ByteArrayOutputStream();
-    key.writeBytes(start(index));
-    for (var next : RecordOutput.utf8(text)) {
-      key.write(next);
-      if (next == 0) {
-        key.write(LAST_BYTE);
+    for (var at = 0; at < parts.size(); at++) {
+      if (at > 0) {
+        key.write(parts.get(at).isPresent() ? PRESENT : NULL);
       }
+      parts.get(at).ifPresent(value -> write(value, key));
     }
     return key.toByteArray();
   }
 
   /**
-   * The sign, the place of the decimal point, the digits and a zero byte: 120 is "+", 3, "12". For
-   * a negative number, all but the sign is inverted, because a greater magnitude sorts first.
+   * The keys of all combinations, sorted and without repetitions.
+   *
+   * @param values of a row, for each part of the index
    */
-  private static byte[] ofNumber(Object value) {
-    BigDecimal number;
-    try {
-      number = new BigDecimal(value.toString()).stripTrailingZeros();
-    } catch (NumberFormatException e) {
-      throw new IllegalArgumentException("An index takes only finite numbers, not " + value + ".");
-    }
-    var digits = RecordOutput.utf8(number.unscaledValue().abs() + "\0");
-    var key =
-        ByteBuffer.allocate(1 + Integer.BYTES + digits.length)
-            .put((byte) (number.signum() + 1))
-            .putInt(Math.subtractExact(number.precision(), number.scale()) ^ Integer.MIN_VALUE)
-            .put(digits)
-            .array();
-    for (var i = 1; number.signum() < 0 && i < key.length; i++) {
-      key[i] = (byte) ~key[i];
-    }
-    return key;
+  static List<Bytes> ofAll(String index, List<List<Object>> values) {
+    var keys = new TreeSet<>(Bytes::compareTo);
+    combine(values, new ArrayList<>(), parts -> keys.add(Bytes.wrap(of(index, parts))));
+    return List.copyOf(keys);
   }
 
-  /** A position behind all that continue these bytes with a text or a value. */
-  static byte[] after(byte[] beginning) {
-    return append(beginning, LAST_BYTE);
+  private static void combine(
+      List<List<Object>> values,
+      List<Optional<Object>> chosen,
+      Consumer<List<Optional<Object>>> out) {
+    var at = chosen.size();
+    if (at == values.size()) {
+      out.accept(chosen);
+      return;
+    }
+    var choices = new ArrayList<Optional<Object>>();
+    values.get(at).forEach(value -> choices.add(Optional.of(value)));
+    if (choices.isEmpty() && at > 0) {
+      choices.add(Optional.empty());
+    }
+    for (var choice : choices) {
+      chosen.add(choice);
+      combine(values, chosen, out);
+      chosen.remove(at);
+    }
   }
 
-  static byte[] append(byte[] bytes, int last) {
-    var longer = Arrays.copyOf(bytes, bytes.length + 1);
-    longer[bytes.length] = (byte) last;
-    return longer;
+  static void write(Object value, ByteArrayOutputStream out) {
+    ValueType.of(value.getClass()).orElseThrow().write(value, out);
   }
 }

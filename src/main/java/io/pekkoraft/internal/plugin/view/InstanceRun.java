@@ -1,5 +1,7 @@
 package io.pekkoraft.internal.plugin.view;
 
+import io.pekkoraft.RaftException.CommandRefused;
+import io.pekkoraft.internal.common.util.Causes;
 import io.pekkoraft.internal.eventstore.ProjectionRequests.Commit;
 import io.pekkoraft.internal.eventstore.ProjectionRequests.Outcome;
 import io.pekkoraft.internal.eventstore.ProjectionRequests.Registration;
@@ -8,6 +10,7 @@ import io.pekkoraft.internal.eventstore.ProjectionState.StoredOffset;
 import io.pekkoraft.internal.eventstore.Skip;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
 /**
@@ -32,6 +35,7 @@ public record InstanceRun(
       List<StoredOffset> offsets, List<Skip> skips, Optional<Transaction> transaction) {
     return stored
         .write(new Commit(stored.name(), generation, offsets, transaction, skips))
+        .exceptionallyCompose(InstanceRun::tooLargeAsOutcome)
         .thenApply(
             outcome -> {
               if (outcome == Outcome.INTERRUPTED) {
@@ -54,5 +58,13 @@ public record InstanceRun(
               }
               return outcome;
             });
+  }
+
+  /** The size of a transaction is estimated, and a request between nodes has a limit of its own. */
+  private static CompletionStage<Outcome> tooLargeAsOutcome(Throwable failure) {
+    return Causes.unwrapped(failure) instanceof CommandRefused refused
+            && refused.reason() == CommandRefused.Reason.TOO_LARGE
+        ? CompletableFuture.completedStage(Outcome.TOO_LARGE)
+        : CompletableFuture.failedStage(failure);
   }
 }

@@ -1,49 +1,54 @@
 package io.pekkoraft.internal.plugin.view;
 
-import io.pekkoraft.internal.common.util.PrintableText;
-import io.pekkoraft.internal.eventstore.Payload;
-import io.pekkoraft.internal.eventstore.ProjectionRequests.Row;
 import io.pekkoraft.internal.eventstore.ProjectionRequests.RowChange;
 import io.pekkoraft.internal.eventstore.ProjectionRequests.RowRead;
 import io.pekkoraft.internal.eventstore.ProjectionRequests.Transaction;
+import io.pekkoraft.internal.eventstore.SizeLimit;
 import io.pekkoraft.internal.eventstore.ViewState.Reservation;
 import io.pekkoraft.internal.plugin.view.HandlerCall.Step;
+import io.pekkoraft.internal.plugin.view.LoadedRows.Misses;
+import io.pekkoraft.internal.plugin.view.LoadedRows.Range;
 import java.util.Comparator;
-import java.util.HashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.TreeMap;
-import java.util.TreeSet;
 
 /**
  * One transaction on its node: the rows that it has loaded, and the changes of its envelopes.
  *
  * <p>A request for each row that a handler reads would limit a projection to one event per round
- * trip. So a call that misses a row is discarded, and the calls for the later envelopes are made
- * too, only to see which rows they miss. One request loads all of those, and the calls are
+ * trip. So a call that misses a row or a range is discarded, and the calls for the later envelopes
+ * are made too, only to see what they miss. One request loads all of that, and the calls are
  * repeated. For 500 events that each update a row, that makes one read and one commit. Calvin calls
  * this a reconnaissance query (Thomson et al., 2012, §3.2.1).
+ *
+ * <p>A handler that looks up something for each of 2 000 rows would be called 2 000 times that way.
+ * So after a few discarded calls for an envelope, the next one waits for its rows.
  */
-final class RowBuffer<R> {
+final class RowBuffer {
   /** With more loaded bytes, a transaction takes no further envelopes. */
   private static final int MAX_LOADED_BYTES = 1 << 20;
 
-  /** Of a commit. */
+  private static final int MAX_DISCARDED_CALLS = 4;
+
+  /** Of a commit that fits one Raft command. Only a single step may make a larger one. */
   final int maxBytes;
 
-  private final RowCodec<R> codec;
-  private final List<? extends Step<R>> steps;
-  private final Map<String, Row> loaded = new HashMap<>();
+  final ViewCodec codec;
+  final LoadedRows loaded;
+  final RowChanges changes = new RowChanges();
 
-  // Sorted, because the store looks up and inserts neighboring keys faster.
-  private final Set<String> reads = new TreeSet<>();
-  private final Map<String, RowChange> changes = new TreeMap<>();
+  private final List<? extends Step> steps;
+  private final Set<String> reads = new LinkedHashSet<>();
+  private final Set<Range> ranges = new LinkedHashSet<>();
 
-  private long loadedBytes;
-  private int bytes;
+  private long readBytes;
   private int done;
+
+  /** For the step that is next. */
+  private int discardedCalls;
+
   private boolean isFull;
 
   /** False once trials have found nothing, as when each key follows from the step before it. */
@@ -51,75 +56,66 @@ final class RowBuffer<R> {
 
   private Optional<Throwable> failure = Optional.empty();
 
-  RowBuffer(RowCodec<R> codec, List<? extends Step<R>> steps, int maxBytes) {
+  /**
+   * @param needed by the next step
+   * @param expected those, and what later steps will probably need
+   */
+  record Load(Misses needed, Misses expected) {}
+
+  RowBuffer(ViewCodec codec, InstanceRun run, List<? extends Step> steps) {
     this.codec = codec;
+    this.loaded = new LoadedRows(run);
     this.steps = steps;
-    this.maxBytes = maxBytes;
+    this.maxBytes = run.registration().maxBytes();
   }
 
-  /**
-   * Runs the next steps. Returns the keys to load before it can go on; none when it is to commit.
-   */
-  List<String> run() {
-    for (; done < steps.size(); done++) {
-      var call = new HandlerCall<>(this, codec);
-      var thrown = call.run(steps.get(done));
-      var needsRows = !call.missed.isEmpty();
+  /** Runs the next steps. Returns what to load before it can go on; empty when it is to commit. */
+  Optional<Load> run() {
+    for (; done < steps.size(); done++, discardedCalls = 0) {
       // The sizes are estimates, so a quarter stays free.
+      var room = maxBytes / 4 * 3 - readBytes - changes.bytes();
+      if (done > 0 && room <= 0) {
+        isFull = true;
+        break;
+      }
+      var call = new HandlerCall(this, discardedCalls >= MAX_DISCARDED_CALLS);
+      var thrown = call.run(steps.get(done));
       isFull =
           done > 0
-              && (bytes + call.bytes > maxBytes / 4 * 3
-                  || needsRows && loadedBytes > MAX_LOADED_BYTES);
+              && (call.bytes() > room || call.hasMissed() && loaded.bytes() > MAX_LOADED_BYTES);
       if (isFull) {
         break;
-      } else if (needsRows) {
-        return withLaterMisses(call.missed);
+      } else if (call.hasMissed() && loaded.bytes() > LoadedRows.MAX_BYTES) {
+        thrown = Optional.of(readsTooMuch());
+      } else if (call.hasMissed()) {
+        discardedCalls++;
+        return Optional.of(new Load(call.missed, withLaterMisses(call.missed)));
       }
       reads.addAll(call.reads);
+      ranges.addAll(call.ranges);
       if (thrown.isPresent()) {
         // A later step is left to the next transaction, so that the earlier ones are committed.
         failure = thrown.filter(it -> done == 0);
         break;
       }
-      bytes += call.bytes;
-      call.changes.forEach(
-          (key, change) ->
-              bytes -=
-                  Optional.ofNullable(changes.put(key, change)).map(RowChange::bytes).orElse(0));
+      readBytes += call.bytes() - call.changes.bytes();
+      changes.putAll(call.changes);
     }
-    return List.of();
+    return Optional.empty();
   }
 
-  private List<String> withLaterMisses(Set<String> missed) {
-    var own = missed.size();
-    var room = areTrialsUseful && loadedBytes <= MAX_LOADED_BYTES ? maxBytes : 0;
+  private Misses withLaterMisses(Misses own) {
+    var all = new Misses();
+    all.addAll(own);
+    long room = areTrialsUseful && loaded.bytes() <= MAX_LOADED_BYTES ? maxBytes : 0;
     for (var next = done + 1; next < steps.size() && room > 0; next++) {
-      var trial = new HandlerCall<>(this, codec);
+      var trial = new HandlerCall(this, /* waits= */ false);
       trial.run(steps.get(next)); // It lacks the changes before it, so its failure means nothing.
-      missed.addAll(trial.missed);
-      room -= trial.bytes;
+      all.addAll(trial.missed);
+      room -= trial.bytes();
     }
-    areTrialsUseful = missed.size() > own;
-    return List.copyOf(missed);
-  }
-
-  void load(List<Row> rows) {
-    for (var row : rows) {
-      loaded.put(row.key(), row);
-      loadedBytes += new RowChange(row.key(), row.value(), List.of()).bytes();
-    }
-  }
-
-  boolean hasLoaded(String key) {
-    return loaded.containsKey(key);
-  }
-
-  boolean hasChanged(String key) {
-    return changes.containsKey(key);
-  }
-
-  Optional<Payload> valueOf(String key) {
-    return hasChanged(key) ? changes.get(key).value() : loaded.get(key).value();
+    areTrialsUseful = all.size() > own.size();
+    return all;
   }
 
   /** How many steps the transaction has. */
@@ -136,36 +132,35 @@ final class RowBuffer<R> {
     return failure;
   }
 
+  /** The keys are sorted, because the store looks up and inserts neighboring keys faster. */
   Transaction toTransaction(String instance, Reservation reservation) {
-    var revisions =
-        reads.stream().filter(this::hasLoaded).map(loaded::get).map(RowRead::of).toList();
     return new Transaction(
         Optional.of(instance),
         codec.indexIds,
-        revisions,
-        List.copyOf(changes.values()),
+        reads.stream().filter(loaded::has).sorted().map(loaded::get).map(RowRead::of).toList(),
+        ranges.stream().flatMap(range -> range.reads.stream()).toList(),
+        changes.all().stream().sorted(Comparator.comparing(RowChange::key)).toList(),
         reservation,
         codec.view.version());
   }
 
-  /** For a transaction that the store has refused. */
   RuntimeException tooLarge() {
-    return tooLarge(
-        changes.values().stream()
-            .max(Comparator.comparingInt(RowChange::bytes))
-            .map(RowChange::key)
-            .orElse(""));
+    return new RowFault.Unstorable(
+        "The change of view "
+            + codec.view
+            + " for one envelope exceeds the limit of "
+            + (SizeLimit.VIEW_CHANGE.bytes() >> 20)
+            + " MiB for its keys, rows and index entries. Nothing of it was stored. Change fewer"
+            + " rows for an envelope, for example by keeping a value in one row instead of copying"
+            + " it into many.");
   }
 
-  RuntimeException tooLarge(String key) {
+  private RuntimeException readsTooMuch() {
     return new RowFault.Unstorable(
-        "With row \""
-            + PrintableText.line(key)
-            + "\", the transaction of one envelope in view "
+        "The handler of view "
             + codec.view
-            + " exceeds the limit of "
-            + maxBytes
-            + " bytes for its keys, rows and index entries. Change fewer rows for an envelope, or"
-            + " raise pekko-raft.proposals.max-command-size.");
+            + " reads more than "
+            + (LoadedRows.MAX_BYTES >> 20)
+            + " MiB for one envelope. Give its query a limit, or keep a sum in a row of its own.");
   }
 }

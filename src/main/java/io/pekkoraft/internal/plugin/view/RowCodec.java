@@ -4,47 +4,102 @@ import io.pekkoraft.internal.common.util.Bytes;
 import io.pekkoraft.internal.common.util.Causes;
 import io.pekkoraft.internal.common.util.PrintableText;
 import io.pekkoraft.internal.common.util.Stages;
+import io.pekkoraft.internal.common.values.KeyType;
+import io.pekkoraft.internal.common.values.ValueType;
 import io.pekkoraft.internal.eventstore.Payload;
 import io.pekkoraft.internal.eventstore.ProjectionRequests.RowChange;
 import io.pekkoraft.internal.eventstore.RecordOutput;
-import io.pekkoraft.internal.plugin.PluginStore;
-import io.pekkoraft.projection.View;
+import io.pekkoraft.internal.eventstore.RowKeys;
+import io.pekkoraft.internal.plugin.ApplicationValues;
 import io.pekkoraft.projection.ViewIndex;
+import io.pekkoraft.projection.ViewKey;
+import io.pekkoraft.projection.ViewRow;
+import io.pekkoraft.projection.ViewTable;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.TimeoutException;
 
-/** Serializes the rows of a view, and computes their index keys. Each error names the row. */
+/**
+ * Serializes the rows of one table, and computes their stored keys and index keys. Each error names
+ * the row.
+ */
 final class RowCodec<R> {
-  /** Of a key, and of an indexed text. */
+  /** Of a key, and of an indexed value. */
   private static final int MAX_KEY_BYTES = 1024;
 
-  final View<R> view;
+  /** Of one row in one index. */
+  private static final int MAX_VALUES = 1000;
 
-  /** Sorted, so that their order in the declaration does not matter. */
-  final List<String> indexIds;
+  final ViewTable<R> table;
 
-  private final PluginStore store;
+  private final ApplicationValues serializer;
+  private final String view;
+  private final KeyType keyType;
 
-  RowCodec(PluginStore store, View<R> view) {
-    this.store = store;
+  RowCodec(ApplicationValues serializer, String view, ViewTable<R> table) {
+    this.serializer = serializer;
     this.view = view;
-    this.indexIds = ViewWriter.indexIdsOf(view);
+    this.table = table;
+    this.keyType = KeyType.parse(table.keyType());
+  }
+
+  /**
+   * The key as the store has it.
+   *
+   * @param key a {@code String} or a {@code ViewKey}
+   * @throws IllegalArgumentException if it has another type than the keys of the table
+   */
+  String storedKey(Object key) {
+    Objects.requireNonNull(key, "The key of a row must not be null");
+    if (key instanceof String text && keyType.equals(KeyType.TEXT)) {
+      return RowKeys.of(table.name(), text);
+    } else if (key instanceof ViewKey compound && keyType.has(compound.parts())) {
+      return RowKeys.of(table.name(), keyType.encode(compound.parts()));
+    }
+    var types =
+        key instanceof ViewKey compound
+            ? "a ViewKey of "
+                + compound.parts().stream().map(it -> ValueType.of(it.getClass()).get()).toList()
+            : "a " + key.getClass().getName();
+    throw new IllegalArgumentException(
+        "The keys of "
+            + this
+            + " have the parts "
+            + keyType.parts()
+            + ", but this one is "
+            + types
+            + ". Pass ViewKey.of with the types that withKey declares.");
+  }
+
+  /** Like {@link #storedKey}, for a handler, whose keys become part of a commit. */
+  String validKey(Object key) {
+    var stored = storedKey(key);
+    var bytes = keyType.equals(KeyType.TEXT) ? RecordOutput.utf8(stored).length : stored.length();
+    requireFit(stored, "a key", bytes - table.name().length() - 1, MAX_KEY_BYTES, "");
+    return stored;
+  }
+
+  ViewRow<R> rowOf(String key, Payload payload) {
+    return new ViewRow<>(keyOf(key), decode(key, payload));
+  }
+
+  private ViewKey keyOf(String stored) {
+    return new ViewKey(keyType.decode(RowKeys.keyInTable(stored)));
   }
 
   R decode(String key, Payload payload) {
     try {
       // Scala's classOf[Long] is the primitive type.
       @SuppressWarnings("unchecked")
-      var row = (R) Stages.await(store.decode(payload));
-      return view.rowType().isPrimitive() ? row : view.rowType().cast(row);
+      var row = (R) Stages.await(serializer.decode(payload));
+      return table.rowType().isPrimitive() ? row : table.rowType().cast(row);
     } catch (Exception e) {
       throw new RowFault.Unreadable(
           nameOf(key)
               + " can't be deserialized as "
-              + view.rowType().getName()
+              + table.rowType().getName()
               + ": "
               + e
               + ". Deploy a serializer or a migration that reads it, or rebuild the view.",
@@ -52,16 +107,19 @@ final class RowCodec<R> {
     }
   }
 
+  /**
+   * @param maxBytes of a Raft command, which must have room for the row with its index keys
+   */
   RowChange encode(String key, R row, int maxBytes) {
     if (row == null) {
       throw new RowFault.Unstorable(nameOf(key) + " must not be null. Delete it instead.");
     }
     Payload payload;
     try {
-      payload = Stages.await(store.encode(row));
+      payload = Stages.await(serializer.encode(row));
     } catch (Exception e) {
       var message = nameOf(key) + " can't be stored: " + e.getMessage();
-      throw store.hasAsyncSerializerFor(row)
+      throw serializer.hasAsyncSerializerFor(row)
           ? new RowFault.SerializerFailed(message, e)
           : new RowFault.Unstorable(message, e);
     }
@@ -69,12 +127,19 @@ final class RowCodec<R> {
         key,
         "a value",
         payload.bytes().size(),
-        maxBytes,
+        maxBytes / 2,
         " Divide it into several rows, or raise pekko-raft.proposals.max-command-size.");
-    var indexKeys = indexKeys(key, payload);
-    if (indexKeys.size() < indexIds.size()) {
-      requireIndexedFieldsKept(key, row, indexKeys);
+    var indexKeys = new ArrayList<Bytes>();
+    if (!table.indexes().isEmpty()) {
+      var readBack = decode(key, payload);
+      for (var index : table.indexes()) {
+        var values = valuesOf(index, key, readBack);
+        requireIndexedFieldsKept(index, key, row, values);
+        indexKeys.addAll(indexKeys(index, key, values));
+      }
     }
+    var indexBytes = indexKeys.stream().mapToInt(Bytes::size).sum();
+    requireFit(key, "indexed values", indexBytes, maxBytes / 4, " Index fewer or shorter ones.");
     return new RowChange(key, Optional.of(payload), indexKeys);
   }
 
@@ -84,38 +149,70 @@ final class RowCodec<R> {
    */
   List<Bytes> indexKeys(String key, Payload payload) {
     var keys = new ArrayList<Bytes>();
-    if (!indexIds.isEmpty()) {
+    if (!table.indexes().isEmpty()) {
       var row = decode(key, payload);
-      view.indexes().forEach(index -> indexKey(index, key, row).ifPresent(keys::add));
+      table.indexes().forEach(it -> keys.addAll(indexKeys(it, key, valuesOf(it, key, row))));
     }
     return keys;
   }
 
-  private Optional<Bytes> indexKey(ViewIndex<R, ?> index, String key, R row) {
-    Optional<byte[]> indexKey;
+  private List<List<Object>> valuesOf(ViewIndex<R, ?> index, String key, R row) {
     try {
-      indexKey = index.valueOf(row).map(value -> IndexKeys.of(index.id(), value));
+      return index.valuesOf(row);
     } catch (RuntimeException e) {
+      throw noValidValue(index, key, e);
+    }
+  }
+
+  private List<Bytes> indexKeys(ViewIndex<R, ?> index, String key, List<List<Object>> values) {
+    var combinations = 1.0;
+    for (var part : values) {
+      combinations *= Math.max(1, part.size());
+    }
+    if (combinations > MAX_VALUES) {
       throw new RowFault.Unstorable(
           nameOf(key)
-              + ", as its serializer reads it, has no valid value for index "
+              + " has "
+              + (long) combinations
+              + " values for index "
               + index
-              + ": "
-              + e,
-          e);
+              + "; at most "
+              + MAX_VALUES
+              + " are allowed. Give each a row of its own.");
     }
-    if (indexKey.isPresent()) {
-      var bytes = indexKey.get().length - index.id().length() - 2; // Without the two ends.
+    var id = idOf(index);
+    List<Bytes> keys;
+    try {
+      keys = IndexKeys.ofAll(id, values);
+    } catch (RuntimeException e) {
+      throw noValidValue(index, key, e);
+    }
+    for (var indexKey : keys) {
+      var bytes = indexKey.size() - id.length() - 2; // Without the two ends.
       requireFit(
           key, "an indexed value", bytes, MAX_KEY_BYTES, " Index only its beginning, or a hash.");
     }
-    return indexKey.map(Bytes::wrap);
+    return keys;
   }
 
-  private void requireIndexedFieldsKept(String key, R original, List<Bytes> indexKeys) {
-    for (var index : view.indexes()) {
-      if (IndexKeys.find(index.id(), indexKeys).isEmpty()
-          && indexKey(index, key, original).isPresent()) {
+  private String idOf(ViewIndex<R, ?> index) {
+    return RowKeys.indexId(table.name(), index.id());
+  }
+
+  private RuntimeException noValidValue(ViewIndex<R, ?> index, String key, RuntimeException cause) {
+    return new RowFault.Unstorable(
+        nameOf(key)
+            + ", as its serializer reads it, has no valid value for index "
+            + index
+            + ": "
+            + cause,
+        cause);
+  }
+
+  private void requireIndexedFieldsKept(
+      ViewIndex<R, ?> index, String key, R original, List<List<Object>> readBack) {
+    for (var part = 0; part < readBack.size(); part++) {
+      if (readBack.get(part).isEmpty() && !valuesOf(index, key, original).get(part).isEmpty()) {
         throw new RowFault.Unstorable(
             nameOf(key)
                 + " loses its value for index "
@@ -136,26 +233,22 @@ final class RowCodec<R> {
       }
       return; // Such a row fails only what needs it, so that a handler can still replace it.
     }
-    for (var index : view.indexes()) {
-      var storedKey = IndexKeys.find(index.id(), stored.indexKeys());
-      if (completeIndexes.contains(index.id())
-          && !indexKey(index, stored.key(), row).equals(storedKey)) {
+    for (var index : table.indexes()) {
+      if (completeIndexes.contains(idOf(index))
+          && !indexKeys(index, stored.key(), valuesOf(index, stored.key(), row))
+              .equals(IndexKeys.find(idOf(index), stored.indexKeys()))) {
+
         throw new IllegalStateException(
             "Index "
                 + index
-                + " of view "
-                + view
+                + " of "
+                + this
                 + " now computes another value for a stored row, so queries would miss rows. If"
                 + " you have changed its function or migrated its field, give the index a new"
                 + " name, which fills it again. Its value must not depend on the time or the"
                 + " node.");
       }
     }
-  }
-
-  void requireValid(String key) {
-    var bytes = RecordOutput.utf8(Objects.requireNonNull(key, "The key of a row must not be null"));
-    requireFit(key, "a key", bytes.length, MAX_KEY_BYTES, "");
   }
 
   private void requireFit(String key, String part, int bytes, int limit, String remedy) {
@@ -173,7 +266,12 @@ final class RowCodec<R> {
     }
   }
 
-  private String nameOf(String key) {
-    return "Row \"" + PrintableText.line(key) + "\" of view " + view;
+  String nameOf(String key) {
+    return "Row \"" + PrintableText.line(keyOf(key).toString()) + "\" of " + this;
+  }
+
+  @Override
+  public String toString() {
+    return (table.name().isEmpty() ? "" : table + " in ") + "view " + view;
   }
 }

@@ -1,6 +1,7 @@
 package io.pekkoraft.internal.plugin.view;
 
 import com.fasterxml.jackson.annotation.JsonSubTypes;
+import io.pekkoraft.projection.View;
 import java.lang.reflect.Field;
 import java.lang.reflect.GenericArrayType;
 import java.lang.reflect.Modifier;
@@ -35,8 +36,19 @@ final class RowShape {
 
   private RowShape() {}
 
+  static String of(View<?> view) {
+    return hashOf(
+        view.tables().stream()
+            .map(table -> table.name() + ":" + of(table.rowType()))
+            .sorted()
+            .collect(Collectors.joining(",")));
+  }
+
   static String of(Class<?> rowType) {
-    var description = new RowShape().describe(rowType);
+    return hashOf(new RowShape().describe(rowType));
+  }
+
+  private static String hashOf(String description) {
     return UUID.nameUUIDFromBytes(description.getBytes(StandardCharsets.UTF_8)).toString();
   }
 

@@ -1,14 +1,14 @@
 package io.pekkoraft.internal.plugin.view;
 
-import io.pekkoraft.internal.common.util.Bytes;
 import io.pekkoraft.internal.common.util.Causes;
 import io.pekkoraft.internal.eventstore.EventRequest.ProjectionRead;
 import io.pekkoraft.internal.eventstore.EventRequest.ProjectionWrite;
+import io.pekkoraft.internal.eventstore.ProjectionRequests;
 import io.pekkoraft.internal.eventstore.ProjectionRequests.ClaimSlices;
+import io.pekkoraft.internal.eventstore.ProjectionRequests.Detail;
 import io.pekkoraft.internal.eventstore.ProjectionRequests.ReadProjection;
-import io.pekkoraft.internal.eventstore.ProjectionRequests.ReadRows;
-import io.pekkoraft.internal.eventstore.ProjectionRequests.Row;
 import io.pekkoraft.internal.eventstore.ProjectionRequests.RowPage;
+import io.pekkoraft.internal.eventstore.ProjectionRequests.Scan;
 import io.pekkoraft.internal.eventstore.ProjectionRequests.ScanRows;
 import io.pekkoraft.internal.eventstore.ProjectionRequests.SetPaused;
 import io.pekkoraft.internal.eventstore.ProjectionState;
@@ -62,19 +62,11 @@ public record StoredProjection(String name, EventClient client, Duration timeout
         : CompletableFuture.completedStage(polled);
   }
 
-  public CompletionStage<Row> row(String key) {
-    return read(new ReadRows(name, List.of(key))).thenApply(rows -> rows.get(0));
-  }
-
   /** Fails with an {@link IllegalStateException} if the page could lack rows. */
-  public CompletionStage<RowPage> scan(RowRange range, int limit) {
-    return read(new ScanRows(
-            name,
-            range.index(),
-            Bytes.wrap(range.from()),
-            Bytes.wrap(range.to()),
-            range.isDescending(),
-            limit))
+  public CompletionStage<RowPage> scan(RowCursor cursor, Detail detail, int limit) {
+    var scans = List.of(new Scan(cursor.range(), detail, limit));
+    return read(new ScanRows(name, ProjectionRequests.SERVED, scans))
+        .thenApply(pages -> pages.get(0))
         .exceptionallyCompose(
             failure ->
                 CompletableFuture.failedStage(
@@ -83,7 +75,8 @@ public record StoredProjection(String name, EventClient client, Duration timeout
                         : failure))
         .thenApply(
             page -> {
-              if (page.clearedIn() != range.clearedIn().orElse(page.clearedIn())) {
+              var clearedIn = page.source().clearedIn();
+              if (clearedIn != cursor.clearedIn().orElse(clearedIn)) {
                 throw new IllegalStateException(
                     "View " + name + " was dropped during the query. Begin it again.");
               }

@@ -2,26 +2,32 @@ package io.pekkoraft.internal.plugin.view;
 
 import io.pekkoraft.internal.common.clock.ClusterClock;
 import io.pekkoraft.internal.common.util.Bytes;
+import io.pekkoraft.internal.common.util.Causes;
 import io.pekkoraft.internal.common.util.RaftDispatchers;
 import io.pekkoraft.internal.common.util.Timers;
+import io.pekkoraft.internal.common.values.ValueType;
 import io.pekkoraft.internal.eventstore.ProjectionRequests.Backfill;
+import io.pekkoraft.internal.eventstore.ProjectionRequests.Detail;
 import io.pekkoraft.internal.eventstore.ProjectionRequests.IndexedRow;
 import io.pekkoraft.internal.eventstore.ProjectionRequests.Outcome;
-import io.pekkoraft.internal.eventstore.ProjectionRequests.ReadRows;
 import io.pekkoraft.internal.eventstore.ProjectionRequests.Register;
 import io.pekkoraft.internal.eventstore.ProjectionRequests.Row;
 import io.pekkoraft.internal.eventstore.ProjectionRequests.SampleRows;
+import io.pekkoraft.internal.eventstore.ProjectionRequests.Scan;
 import io.pekkoraft.internal.eventstore.ProjectionRequests.ScanRows;
 import io.pekkoraft.internal.eventstore.ProjectionState;
 import io.pekkoraft.internal.eventstore.ProjectionState.StoredOffset;
+import io.pekkoraft.internal.eventstore.RowKeys;
+import io.pekkoraft.internal.eventstore.RowRange;
 import io.pekkoraft.internal.eventstore.Skip;
 import io.pekkoraft.internal.eventstore.ViewState;
 import io.pekkoraft.internal.eventstore.ViewState.Release;
 import io.pekkoraft.internal.eventstore.ViewState.Reservation;
+import io.pekkoraft.internal.eventstore.ViewState.Table;
 import io.pekkoraft.internal.plugin.PluginStore;
 import io.pekkoraft.internal.plugin.view.HandlerCall.Step;
+import io.pekkoraft.internal.plugin.view.LoadedRows.Misses;
 import io.pekkoraft.projection.View;
-import io.pekkoraft.projection.ViewIndex;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -30,10 +36,14 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.IntFunction;
 import org.apache.pekko.Done;
 import org.apache.pekko.actor.typed.ActorSystem;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 import scala.concurrent.ExecutionContextExecutor;
 
 /** Commits the transactions of one run of an instance, one at a time, and fills new indexes. */
-public final class ViewWriter<R> {
+public final class ViewWriter {
+  private static final Logger LOG = LoggerFactory.getLogger(ViewWriter.class);
+
   /** The most envelopes in a transaction. */
   public static final int MAX_STEPS = 1024;
 
@@ -43,59 +53,82 @@ public final class ViewWriter<R> {
   private static final long MIN_RESERVATION_MILLIS = 1_000;
   private static final long MAX_RESERVATION_MILLIS = 30_000;
   private static final Duration BLOCKED_PAUSE = Duration.ofMillis(5);
+  private static final Duration INDEX_PAUSE = Duration.ofMillis(250);
   private static final int BACKFILL_ROWS = 256;
 
   private final ActorSystem<?> system;
   private final InstanceRun run;
-  private final RowCodec<R> codec;
+  private final ViewCodec codec;
   private final ClusterClock clock;
   private final ExecutionContextExecutor handlers;
 
   /** About how many steps fill a transaction. The rows of further ones would be loaded in vain. */
   private int window = MAX_STEPS;
 
+  private boolean hasWaitedForIndex;
+
   /**
-   * @param steps how many are committed; 0 after a failure
+   * @param steps how many are committed; 0 after a failure, and while a handler needs an index that
+   *     is being filled
    * @param skips that are stored with them
    * @param failure of the handler in the first step, or the reason why its changes can't be stored
    */
   public record Result(int steps, List<Skip> skips, Optional<Throwable> failure) {}
 
-  public ViewWriter(ActorSystem<?> system, InstanceRun run, View<R> view) {
+  public ViewWriter(ActorSystem<?> system, InstanceRun run, View<?> view) {
+    this(system, run, new ViewCodec(PluginStore.get(system), view));
+  }
+
+  ViewWriter(ActorSystem<?> system, InstanceRun run, ViewCodec codec) {
     this.system = system;
     this.run = run;
-    this.codec = new RowCodec<>(PluginStore.get(system), view);
+    this.codec = codec;
     this.clock = ClusterClock.get(system);
     this.handlers = RaftDispatchers.projections(system);
   }
 
   public static Release releaseOf(View<?> view) {
-    return new Release(view.version(), RowShape.of(view.rowType()));
+    return new Release(view.version(), RowShape.of(view));
   }
 
   public static List<String> indexIdsOf(View<?> view) {
-    return view.indexes().stream().map(ViewIndex::id).sorted().toList();
+    return view.tables().stream()
+        .flatMap(
+            table -> table.indexes().stream().map(it -> RowKeys.indexId(table.name(), it.id())))
+        .sorted()
+        .toList();
+  }
+
+  public static List<Table> tablesOf(View<?> view) {
+    return view.tables().stream().map(it -> new Table(it.name(), it.keyType())).toList();
   }
 
   /**
    * Fails if an index has kept its name, but computes other values than those that are stored. Call
    * it before the first commit. Functions can't be compared, and a view may be too large to read at
-   * each start, so it tries them on the first and the last rows.
+   * each start, so it tries them on the first and the last rows of each table.
    */
   public CompletionStage<Done> checkIndexes() {
-    return codec.indexIds.isEmpty()
-        ? CompletableFuture.completedStage(Done.done())
-        : checkSample(false).thenCompose(done -> checkSample(true));
+    var checked = CompletableFuture.completedStage(Done.done());
+    for (var table : codec.tables()) {
+      if (!table.table.indexes().isEmpty()) {
+        checked =
+            checked
+                .thenCompose(done -> checkSample(table, false))
+                .thenCompose(done -> checkSample(table, true));
+      }
+    }
+    return checked;
   }
 
-  private CompletionStage<Done> checkSample(boolean isFromEnd) {
+  private CompletionStage<Done> checkSample(RowCodec<?> table, boolean isFromEnd) {
     return run.stored()
-        .read(new SampleRows(run.stored().name(), run.generation(), isFromEnd))
+        .read(new SampleRows(run.stored().name(), run.generation(), table.table.name(), isFromEnd))
         .thenApplyAsync(
             sample -> {
               sample
                   .rows()
-                  .forEach(row -> codec.requireSameIndexKeys(row, sample.completeIndexes()));
+                  .forEach(row -> table.requireSameIndexKeys(row, sample.completeIndexes()));
               return Done.done();
             },
             handlers);
@@ -109,22 +142,41 @@ public final class ViewWriter<R> {
    * @param skipsBefore gives the skips that those offsets pass
    */
   public CompletionStage<Result> commitSome(
-      List<? extends Step<R>> steps,
+      List<? extends Step> steps,
       IntFunction<List<StoredOffset>> offsetsAfter,
       IntFunction<List<Skip>> skipsBefore) {
-    return new Attempts(steps, offsetsAfter, skipsBefore).next();
+    return new Attempts(steps, offsetsAfter, skipsBefore)
+        .next()
+        .exceptionallyCompose(this::awaitIndex);
+  }
+
+  /** The run must go on, because it fills the index beside its transactions. */
+  private CompletionStage<Result> awaitIndex(Throwable failure) {
+    if (!(Causes.unwrapped(failure) instanceof LoadedRows.IndexIncomplete refusal)) {
+      return CompletableFuture.failedStage(failure);
+    } else if (!hasWaitedForIndex) {
+      hasWaitedForIndex = true;
+      LOG.info("The handler of instance {} waits: {}", run.key(), refusal.getMessage());
+    }
+    return paused(INDEX_PAUSE, new Result(0, List.of(), Optional.empty()));
+  }
+
+  private <T> CompletionStage<T> paused(Duration pause, T result) {
+    var elapsed = new CompletableFuture<T>();
+    Timers.once(system.scheduler(), pause, () -> elapsed.complete(result), handlers);
+    return elapsed;
   }
 
   /** Repeats a transaction until it meets no conflict. */
   private final class Attempts {
-    final List<? extends Step<R>> steps;
+    final List<? extends Step> steps;
     final IntFunction<List<StoredOffset>> offsetsAfter;
     final IntFunction<List<Skip>> skipsBefore;
     final long waitingSince = clock.read().millis();
     int conflicts;
 
     Attempts(
-        List<? extends Step<R>> steps,
+        List<? extends Step> steps,
         IntFunction<List<StoredOffset>> offsetsAfter,
         IntFunction<List<Skip>> skipsBefore) {
       this.steps = steps;
@@ -133,45 +185,47 @@ public final class ViewWriter<R> {
     }
 
     CompletionStage<Result> next() {
-      var buffer =
-          new RowBuffer<>(
-              codec,
-              steps.subList(0, Math.min(window, steps.size())),
-              run.registration().maxBytes());
-      return runHandlers(buffer, List.of());
+      var buffer = new RowBuffer(codec, run, steps.subList(0, Math.min(window, steps.size())));
+      return CompletableFuture.completedStage(buffer).thenComposeAsync(this::runHandlers, handlers);
     }
 
-    CompletionStage<Result> runHandlers(RowBuffer<R> buffer, List<Row> loaded) {
-      return CompletableFuture.completedStage(loaded)
+    CompletionStage<Result> runHandlers(RowBuffer buffer) {
+      return buffer
+          .run()
+          .map(it -> load(buffer, it.needed(), it.expected()))
+          .orElseGet(() -> commit(buffer));
+    }
+
+    /** The handlers run again only when all pages are there, however many those are. */
+    CompletionStage<Result> load(RowBuffer buffer, Misses needed, Misses expected) {
+      return buffer
+          .loaded
+          .fetch(expected)
           .thenComposeAsync(
-              rows -> {
-                buffer.load(rows);
-                var missing = buffer.run();
-                return missing.isEmpty()
-                    ? commit(buffer)
-                    : run.stored()
-                        .read(new ReadRows(run.stored().name(), run.generation(), missing))
-                        .thenCompose(more -> runHandlers(buffer, more));
+              add -> {
+                add.run();
+                return buffer.loaded.lacks(needed)
+                    ? load(buffer, needed, needed)
+                    : runHandlers(buffer);
               },
               handlers);
     }
 
     /** After a failure, it only checks the reads: outdated rows may have caused it. */
-    CompletionStage<Result> commit(RowBuffer<R> buffer) {
+    CompletionStage<Result> commit(RowBuffer buffer) {
       var transaction = buffer.toTransaction(run.key(), reservation());
       var skips = skipsBefore.apply(buffer.done());
       return run.commit(offsetsAfter.apply(buffer.done()), skips, Optional.of(transaction))
           .thenComposeAsync(outcome -> after(outcome, buffer, skips), handlers);
     }
 
-    CompletionStage<Result> after(Outcome outcome, RowBuffer<R> buffer, List<Skip> skips) {
+    CompletionStage<Result> after(Outcome outcome, RowBuffer buffer, List<Skip> skips) {
       if (outcome == Outcome.CONFLICT) {
         conflicts++;
         return next();
       } else if (outcome == Outcome.BLOCKED) {
-        var pause = new CompletableFuture<RowBuffer<R>>();
-        Timers.once(system.scheduler(), BLOCKED_PAUSE, () -> pause.complete(buffer), handlers);
-        return pause.thenCompose(this::commit);
+        return paused(BLOCKED_PAUSE, buffer).thenCompose(this::commit);
+
       } else if (outcome == Outcome.TOO_LARGE) {
         window = Math.max(1, buffer.done() / 2);
         return buffer.done() > 1
@@ -233,17 +287,19 @@ public final class ViewWriter<R> {
                             List.of()))
                     .thenApply(declared -> false);
               }
-              var rest =
-                  new ScanRows(
-                      stored.name(),
-                      run.generation(),
+              var ofAllTables =
+                  new RowRange(
+                      RowKeys.UNNAMED,
                       Optional.empty(),
                       indexes.get().backfillFrom().orElseThrow(),
-                      Bytes.wrap(IndexKeys.after(new byte[0])),
+                      Bytes.wrap(new byte[] {(byte) ValueType.LAST_BYTE}),
                       false,
-                      BACKFILL_ROWS);
+                      Optional.empty());
+              var scan = new Scan(ofAllTables, Detail.VALUES, BACKFILL_ROWS);
+
               return stored
-                  .read(rest)
+                  .read(new ScanRows(stored.name(), run.generation(), List.of(scan)))
+                  .thenApply(pages -> pages.get(0))
                   .thenComposeAsync(
                       page ->
                           stored.write(
@@ -258,7 +314,6 @@ public final class ViewWriter<R> {
   }
 
   private IndexedRow indexed(Row row) {
-    var value = row.value().orElseThrow();
-    return new IndexedRow(row.key(), row.revision(), codec.indexKeys(row.key(), value));
+    return new IndexedRow(row.key(), row.revision(), codec.indexKeys(row));
   }
 }

@@ -43,7 +43,7 @@ function draw({ projections, silentGroups, silentNodes }, access, now) {
   for (const { name, state, view, instances, skipped, partitionOffsets, rebuild, gap, heldBack } of projections) {
     const [heading, body] = bodies.get(name);
     // The numbers change all the time, and must not take the focus from a button.
-    redraw(heading, { name, state, gap, access, skipped, hasView: view !== null, hasFailed: instances.some((it) => it.lastFailure) }, headingRow);
+    redraw(heading, { name, state, gap, access, skipped, tables: view && view.tables.map((it) => it.name), hasFailed: instances.some((it) => it.lastFailure) }, headingRow);
     text(heading.querySelector('small'), [view && size(view), rebuild && rebuildText(rebuild), GAPS[gap]?.text,
       heldBack && `holds back ${plural(heldBack.events, 'deleted event')}`].filter(Boolean).join('; '));
     redraw(body, [instances.map((it) => ({ ...it, lastFailure: it.lastFailure && age(it.lastFailure.time, now) })), partitionOffsets],
@@ -54,6 +54,7 @@ function draw({ projections, silentGroups, silentNodes }, access, now) {
 const badge = (state) => el('span', { class: `state ${COLORS[state] ?? ''}` }, state);
 
 const size = (view) => [`${number(view.rows)} ${view.rows === 1 ? 'row' : 'rows'}`, bytes(view.bytes),
+  ...view.tables.filter((it) => it.name).map((it) => `${number(it.rows)} in ${it.name}${it.isAddedLater ? ' (lacks earlier events)' : ''}`),
   ...view.incompleteIndexes.map((index) => `filling index ${index}`)].join(', ');
 
 function rebuildText({ progress: { state, view, instances }, waitsFor }) {
@@ -61,7 +62,7 @@ function rebuildText({ progress: { state, view, instances }, waitsFor }) {
   return [`rebuild ${state}`, view && size(view), lag && `${duration(lag)} behind`, waitsFor && `waits for ${waitsFor}`].filter(Boolean).join(', ');
 }
 
-function headingRow({ name, state, gap, access, skipped, hasView, hasFailed }) {
+function headingRow({ name, state, gap, access, skipped, tables, hasFailed }) {
   const button = (isOffered, label, onclick) => (isOffered ? el('button', { type: 'button', name: label, 'aria-label': `${label}: ${name}`, onclick }, label) : '');
   return [el('tr', {},
     el('th', { scope: 'row' }, name, el('small')),
@@ -71,7 +72,7 @@ function headingRow({ name, state, gap, access, skipped, hasView, hasFailed }) {
       GAPS[gap] ? el('span', { class: `state ${GAPS[gap].color}` }, 'incomplete') : '',
       skipped ? el('span', { class: 'state degraded' }, `${number(skipped)} skipped`) : '',
       button(access.payloads && skipped, 'Skipped events', () => showSkipped(name)),
-      button(access.payloads && hasView, 'Rows', () => showRows(name, '')),
+      ...(tables ?? []).map((table) => button(access.payloads, table ? `Rows of ${table}` : 'Rows', () => showRows(name, table, ''))),
       button(access.changes && state !== 'paused', 'Pause', () => change('pause', name, `Paused ${name}.`)),
       button(access.changes && ['paused', 'stopped'].includes(state), 'Resume', () => change('resume', name, `Resumed ${name}.`)))))];
 }
@@ -134,16 +135,17 @@ function showSkipped(name) {
   });
 }
 
-function showRows(name, prefix, after) {
+function showRows(name, table, prefix, after) {
+  const title = table ? `table ${table} of ${name}` : name;
   $('row-prefix').value = prefix;
   $('row-search').onsubmit = (event) => {
     event.preventDefault();
-    showRows(name, $('row-prefix').value);
+    showRows(name, table, $('row-prefix').value);
   };
-  send('rows', name, { prefix, after, limit: PAGE }, ({ rows, next }) => {
+  send('rows', name, { table, prefix, after, limit: PAGE }, ({ rows, next }) => {
     rows.forEach(({ key, value, unreadable }) => addDetail(key, '', unreadable ? `It can't be read: ${unreadable}` : JSON.stringify(value, null, 2)));
     $('more-rows').hidden = next === null;
-    $('more-rows').onclick = () => showRows(name, prefix, next);
-    return $('details').children.length ? `Rows of ${name}, in the order of their keys.` : `${name} has no ${prefix ? 'such row' : 'rows'}.`;
+    $('more-rows').onclick = () => showRows(name, table, prefix, next);
+    return $('details').children.length ? `Rows of ${title}, in the order of their keys.` : `${table ? `Table ${table}` : name} has no ${prefix ? 'such row' : 'rows'}.`;
   });
 }

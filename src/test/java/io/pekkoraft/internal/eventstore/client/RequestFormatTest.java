@@ -39,6 +39,7 @@ import io.pekkoraft.internal.eventstore.ProjectionRequests.ChangeRebuild;
 import io.pekkoraft.internal.eventstore.ProjectionRequests.ClaimSlices;
 import io.pekkoraft.internal.eventstore.ProjectionRequests.Clear;
 import io.pekkoraft.internal.eventstore.ProjectionRequests.Commit;
+import io.pekkoraft.internal.eventstore.ProjectionRequests.Detail;
 import io.pekkoraft.internal.eventstore.ProjectionRequests.EventPlace;
 import io.pekkoraft.internal.eventstore.ProjectionRequests.FeedOffset;
 import io.pekkoraft.internal.eventstore.ProjectionRequests.FindBacklog;
@@ -47,12 +48,14 @@ import io.pekkoraft.internal.eventstore.ProjectionRequests.IndexedRow;
 import io.pekkoraft.internal.eventstore.ProjectionRequests.ListProjections;
 import io.pekkoraft.internal.eventstore.ProjectionRequests.LocateEvent;
 import io.pekkoraft.internal.eventstore.ProjectionRequests.OrderSkip;
+import io.pekkoraft.internal.eventstore.ProjectionRequests.RangeRead;
 import io.pekkoraft.internal.eventstore.ProjectionRequests.ReadProjection;
 import io.pekkoraft.internal.eventstore.ProjectionRequests.ReadRows;
 import io.pekkoraft.internal.eventstore.ProjectionRequests.ReadSkips;
 import io.pekkoraft.internal.eventstore.ProjectionRequests.RollBack;
 import io.pekkoraft.internal.eventstore.ProjectionRequests.RowRead;
 import io.pekkoraft.internal.eventstore.ProjectionRequests.SampleRows;
+import io.pekkoraft.internal.eventstore.ProjectionRequests.Scan;
 import io.pekkoraft.internal.eventstore.ProjectionRequests.ScanRows;
 import io.pekkoraft.internal.eventstore.ProjectionRequests.SetPaused;
 import io.pekkoraft.internal.eventstore.ProjectionRequests.Transaction;
@@ -60,6 +63,7 @@ import io.pekkoraft.internal.eventstore.ProjectionRequests.WatchProjection;
 import io.pekkoraft.internal.eventstore.ProjectionState.StoredOffset;
 import io.pekkoraft.internal.eventstore.RecordInput;
 import io.pekkoraft.internal.eventstore.RecordOutput;
+import io.pekkoraft.internal.eventstore.RowRange;
 import io.pekkoraft.internal.eventstore.Sender;
 import io.pekkoraft.internal.eventstore.SequenceRange;
 import io.pekkoraft.internal.eventstore.SnapshotCriteria;
@@ -136,20 +140,30 @@ class RequestFormatTest {
   @DisplayName("the same holds for the requests of projections")
   void goldenFilesOfProjections() {
     var offset = new StoredOffset("k", false, 1, 2, Optional.of(TestEvents.payload(3)));
+    var range =
+        new RowRange(
+            "",
+            Optional.of("i"),
+            Bytes.EMPTY,
+            TestRows.utf8("z"),
+            true,
+            Optional.of(TestRows.utf8("yz")));
     var transaction =
         new Transaction(
             Optional.of("k"),
             TestRows.INDEXES,
             List.of(new RowRead("a", 0, 0)),
+            List.of(new RangeRead(range, Optional.of(TestRows.utf8("x")), 0, 0)),
             List.of(TestRows.put("a", "1", "x"), TestRows.put("b", "2", "y"), TestRows.delete("c")),
-            new Reservation(2, 3, 4, 5));
+            new Reservation(2, 3, 4, 5),
+            0);
     var indexed = new IndexedRow("a", 6, List.of(TestRows.utf8("z")));
     Stream.<EventRequest<?>>of(
             TestRows.register("v", TestRows.INDEXES),
             new Commit("v", 0, List.of(offset), Optional.of(transaction)),
-            new ReadRows("v", List.of("a", "c")),
-            new ScanRows("v", Optional.of("i"), Bytes.EMPTY, TestRows.utf8("z"), true, 1),
-            new SampleRows("v", 0, true),
+            new ReadRows("v", List.of(TestRows.key("a"), TestRows.key("c"))),
+            new ScanRows("v", 0, List.of(new Scan(range, Detail.VALUES, 1))),
+            new SampleRows("v", 0, "", true),
             new OrderSkip("v", 0, "a", "7"),
             new ReadSkips("v", 0),
             new Backfill("v", 0, 7, List.of(indexed), Optional.of(TestRows.utf8("b"))),

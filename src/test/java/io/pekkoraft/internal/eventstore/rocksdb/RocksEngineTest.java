@@ -12,14 +12,18 @@ import io.pekkoraft.ChildJvm;
 import io.pekkoraft.Marker;
 import io.pekkoraft.internal.eventstore.BitFlips;
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collections;
 import java.util.List;
 import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Function;
+import java.util.function.IntFunction;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.RepeatedTest;
@@ -76,6 +80,46 @@ class RocksEngineTest extends StorageEngineContract {
           }
         });
     store.flush();
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  @DisplayName(
+      "a scan that jumps over deleted keys finds a new key among them, and an older view those"
+          + " keys")
+  void scanChanging(boolean isBackward) {
+    IntFunction<byte[]> key = number -> ByteBuffer.allocate(Integer.BYTES).putInt(number).array();
+    Function<StorageEngine.View, List<Integer>> scan =
+        view -> {
+          var found = new ArrayList<Integer>();
+          try (view) {
+            view.scanChanging(
+                DATA,
+                key.apply(0),
+                key.apply(9999),
+                isBackward,
+                (it, value) -> found.add(ByteBuffer.wrap(it).getInt()));
+          }
+          return found.stream().sorted().toList();
+        };
+    store.write(
+        changes ->
+            IntStream.rangeClosed(0, 5000)
+                .forEach(it -> changes.put(DATA, key.apply(it), new byte[0])));
+    var older = store.view();
+    store.write(
+        changes -> IntStream.range(1, 5000).forEach(it -> changes.delete(DATA, key.apply(it))));
+
+    assertThat(scan.apply(store.view())).containsExactly(0, 5000);
+    assertThat(scan.apply(store.view())).containsExactly(0, 5000);
+    assertThat(scan.apply(older)).hasSize(5001);
+    store.write(changes -> changes.put(DATA, key.apply(2000), new byte[0]));
+    assertThat(scan.apply(store.view())).containsExactly(0, 2000, 5000);
+    try (var table = store.newTable()) {
+      table.add(put -> put.accept(key.apply(3000), new byte[0]));
+      table.ingest();
+    }
+    assertThat(scan.apply(store.view())).containsExactly(0, 2000, 3000, 5000);
   }
 
   @Test

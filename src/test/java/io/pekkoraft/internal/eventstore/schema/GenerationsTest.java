@@ -49,7 +49,8 @@ class GenerationsTest {
   }
 
   private void register(long generation, Release release) {
-    group.execute(new Register(NAME, generation, "a", Optional.of(List.of()), List.of(), release));
+    group.execute(
+        new Register(NAME, generation, "a", Optional.of(List.of()), List.of(), release, List.of()));
   }
 
   private ProjectionState state() {
@@ -63,12 +64,14 @@ class GenerationsTest {
             .flatMap(it -> it.offsets().stream())
             .findFirst()
             .orElse(StoredOffset.initial("a", false));
-    var row = group.execute(new ReadRows(NAME, generation, List.of(key))).get(0);
+    var row =
+        group.execute(new ReadRows(NAME, generation, List.of(TestRows.key(key)))).rows().get(0);
     var transaction =
         new Transaction(
             Optional.of("a"),
             List.of(),
             List.of(RowRead.of(row)),
+            List.of(),
             List.of(TestRows.put(key, "value")),
             new Reservation(7, 0, 0, 0),
             release.version());
@@ -86,8 +89,8 @@ class GenerationsTest {
   }
 
   private boolean isServed(String key) {
-    var read = new ReadRows(NAME, ProjectionRequests.SERVED, List.of(key));
-    return group.execute(read).get(0).value().isPresent();
+    var read = new ReadRows(NAME, ProjectionRequests.SERVED, List.of(TestRows.key(key)));
+    return group.execute(read).rows().get(0).value().isPresent();
   }
 
   private Set<Long> generationsOnDisk() {

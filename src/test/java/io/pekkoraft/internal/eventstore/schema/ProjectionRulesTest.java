@@ -69,7 +69,7 @@ class ProjectionRulesTest {
             .filter(it -> it.key().equals(instance))
             .findFirst()
             .orElse(StoredOffset.initial(instance, false));
-    var row = group.execute(new ReadRows(NAME, List.of(key))).get(0);
+    var row = group.execute(new ReadRows(NAME, List.of(TestRows.key(key)))).rows().get(0);
     return new Commit(
         NAME,
         state().header().generation(),
@@ -79,7 +79,7 @@ class ProjectionRulesTest {
                 Optional.of(instance),
                 List.of(),
                 List.of(RowRead.of(row)),
-                List.of(new RowChange(key, value(1), List.of())),
+                List.of(new RowChange(row.key(), value(1), List.of())),
                 reservation)));
   }
 
@@ -146,7 +146,8 @@ class ProjectionRulesTest {
     var view = state().view().orElseThrow();
     assertThat(view.indexes().mayHaveEntries()).isFalse();
     assertThat(view.rows()).isEqualTo(3);
-    assertThat(view.bytes()).isEqualTo(3L * new RowChange("a", value(1), List.of()).bytes());
+    assertThat(view.bytes())
+        .isEqualTo(3L * new RowChange(TestRows.key("a"), value(1), List.of()).bytes());
   }
 
   @Test

@@ -364,11 +364,16 @@ class RequestRulesTest {
     store.execute(TestRows.commit("v", TestRows.delete("b")));
 
     store.execute(
-        new Backfill("v", 0, indexes().changedAt(), List.of(), Optional.of(TestRows.utf8("b"))));
-    assertThat(indexes().backfillFrom()).contains(TestRows.utf8("c"));
+        new Backfill(
+            "v",
+            0,
+            indexes().changedAt(),
+            List.of(),
+            Optional.of(TestRows.utf8(TestRows.key("b")))));
+    assertThat(indexes().backfillFrom()).contains(TestRows.utf8(TestRows.key("c")));
 
     store.execute(TestRows.commit("v", TestRows.delete("c"), TestRows.delete("d")));
-    assertThat(indexes().backfillFrom()).contains(TestRows.utf8("e"));
+    assertThat(indexes().backfillFrom()).contains(TestRows.utf8(TestRows.key("e")));
 
     store.execute(TestRows.commit("v", TestRows.delete("e")));
     assertThat(indexes().backfillFrom().orElseThrow().toArray()).containsExactly(0xff);

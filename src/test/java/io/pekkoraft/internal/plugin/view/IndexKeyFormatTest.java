@@ -2,10 +2,14 @@ package io.pekkoraft.internal.plugin.view;
 
 import io.pekkoraft.GoldenFile;
 import io.pekkoraft.internal.common.util.Bytes;
+import io.pekkoraft.internal.common.values.KeyType;
 import io.pekkoraft.internal.eventstore.RecordOutput;
+import io.pekkoraft.internal.eventstore.RowKeys;
 import io.pekkoraft.projection.ViewIndex;
 import java.math.BigDecimal;
 import java.time.Instant;
+import java.util.List;
+import java.util.Optional;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
@@ -23,9 +27,20 @@ class IndexKeyFormatTest {
     GoldenFile.matching("store/index-keys/7", keys.toArray());
   }
 
+  @Test
+  @DisplayName("compound index keys and compound keys match their golden file")
+  void compound() {
+    List<Object> parts = List.of("a\0", -1.5, Instant.ofEpochSecond(3, 4));
+    var values = List.of(parts.subList(0, 1), List.<Object>of(), List.<Object>of(2, 1));
+    IndexKeys.ofAll("t/c:text+instant+number[]", values).forEach(keys::bytes);
+    keys.text(RowKeys.of("t", KeyType.parse("text+number+instant").encode(parts)));
+
+    GoldenFile.matching("store/compound-keys/8", keys.toArray());
+  }
+
   private void add(ViewIndex<?, ?> index, Object... values) {
     for (var value : values) {
-      keys.bytes(Bytes.wrap(IndexKeys.of(index.id(), value)));
+      keys.bytes(Bytes.wrap(IndexKeys.of(index.id(), List.of(Optional.of(value)))));
     }
   }
 }

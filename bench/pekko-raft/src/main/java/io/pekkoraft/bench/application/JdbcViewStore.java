@@ -26,6 +26,7 @@ import org.apache.pekko.projection.jdbc.javadsl.JdbcProjection;
 /** Views in tables of the journal's PostgreSQL server, which {@link JdbcProjection} fills. */
 final class JdbcViewStore implements ViewStore {
   static final int GROUP = 500;
+  static final String TUNED_READ_JOURNAL = "tuned-read-journal";
   private static final String UPSERT =
       "insert into %s as counter values (?, ?) on conflict (id) do update set cents = counter.cents"
           + " + excluded.cents";
@@ -61,7 +62,7 @@ final class JdbcViewStore implements ViewStore {
     var isTuned = mode == Mode.GROUPED_TUNED || mode == Mode.BATCHED_TUNED;
     var source =
         EventSourcedProvider.<Deposited>eventsByTag(
-            system, isTuned ? "tuned-read-journal" : readJournal(), Account.TAG);
+            system, isTuned ? TUNED_READ_JOURNAL : readJournal(), Account.TAG);
     var upsert = UPSERT.formatted(view);
     if (mode == Mode.EXACTLY_ONCE) {
       BiConsumer<Session, EventEnvelope<Deposited>> handler =
@@ -107,7 +108,11 @@ final class JdbcViewStore implements ViewStore {
     return counters;
   }
 
-  private Session begin() {
+  Connection connection() throws SQLException {
+    return pool.getConnection();
+  }
+
+  Session begin() {
     try {
       var connection = pool.getConnection();
       connection.setAutoCommit(false);
@@ -117,7 +122,7 @@ final class JdbcViewStore implements ViewStore {
     }
   }
 
-  private record Session(Connection connection) implements JdbcSession {
+  record Session(Connection connection) implements JdbcSession {
     void upsertEach(String upsert, List<EventEnvelope<Deposited>> group) {
       try (var statement = connection.prepareStatement(upsert)) {
         for (var envelope : group) {

@@ -22,7 +22,7 @@ import org.apache.pekko.stream.javadsl.Source;
 /** Compares lookups in a small and a large view. The counter of each row is the row's number. */
 record Lookups(ActorSystem<?> system, int largeRows) {
   static final int SMALL_ROWS = 1000;
-  private static final int ROWS_PER_ENVELOPE = 100;
+  static final int ROWS_PER_ENVELOPE = 100;
 
   /** Fills both views, and checks all their rows. */
   void fill() throws InterruptedException {
@@ -64,6 +64,30 @@ record Lookups(ActorSystem<?> system, int largeRows) {
     return List.of(Views.Times.of(small), Views.Times.of(large));
   }
 
+  /** Reads 100 rows of the large view one after the other, and 100 others at once, in turns. */
+  List<Views.Times> measureLists(Duration duration) {
+    var reader = ViewReader.of(system, viewOf(largeRows));
+    var single = new Histogram(3);
+    var list = new Histogram(3);
+    for (var began = System.nanoTime(); System.nanoTime() - began < duration.toNanos(); ) {
+      single.recordValue(IntStream.range(0, 100).mapToLong(it -> nanosOfLookup(largeRows)).sum());
+      var keys =
+          ThreadLocalRandom.current()
+              .ints(0, largeRows)
+              .distinct()
+              .limit(100)
+              .mapToObj(Lookups::keyOf)
+              .toList();
+      var asked = System.nanoTime();
+      var rows = reader.getAll(keys).toCompletableFuture().join();
+      list.recordValue(System.nanoTime() - asked);
+      if (!rows.values().stream().map(it -> keyOf(it.cents())).toList().equals(keys)) {
+        throw new IllegalStateException("The rows of " + keys + " are " + rows);
+      }
+    }
+    return List.of(Views.Times.of(single), Views.Times.of(list));
+  }
+
   private long nanosOfLookup(int size) {
     var reader = ViewReader.of(system, viewOf(size));
     var number = ThreadLocalRandom.current().nextInt(size);
@@ -87,7 +111,7 @@ record Lookups(ActorSystem<?> system, int largeRows) {
   /**
    * Each envelope is the number of its first row. The projection runs once, so it never resumes.
    */
-  private static final class FirstRows extends SourceProvider<Integer, Integer> {
+  static final class FirstRows extends SourceProvider<Integer, Integer> {
     private final int size;
 
     FirstRows(int size) {

@@ -44,6 +44,7 @@ final class Nodes implements AutoCloseable {
           List.of(
               "-DNODE=" + number,
               "-DNODES=" + count,
+              "-Dbench.home=" + System.getProperty("bench.home", "."),
               "-Dconfig.resource=application/" + setup.backend() + ".conf",
               "-Dorg.slf4j.simpleLogger.showDateTime=true",
               "-cp",

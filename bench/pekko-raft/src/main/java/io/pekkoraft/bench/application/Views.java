@@ -127,6 +127,40 @@ final class Views {
     }
   }
 
+  /** See {@link Lookups#measureLists}. */
+  record LookUpLists(int rows, long millis) implements Task {
+    @Override
+    public Result runOn(Views node) {
+      return new Result(
+          0, 0, new Lookups(node.system, rows).measureLists(Duration.ofMillis(millis)));
+    }
+  }
+
+  /** See {@link Churn#measure}. */
+  record ReadAfterUpdates(String view, int updates) implements Task {
+    @Override
+    public Result runOn(Views node) throws InterruptedException {
+      return new Result(0, 0, new Churn(node.system).measure(view, updates));
+    }
+  }
+
+  /** See {@link OrderBooks#write}. */
+  record WriteOrders(int events) implements Task {
+    @Override
+    public Result runOn(Views node) {
+      new OrderBooks(node.system, node.store).write(events);
+      return Result.NONE;
+    }
+  }
+
+  /** See {@link OrderBooks#build}. */
+  record BuildOrders(String view, Mode mode, int events) implements Task {
+    @Override
+    public Result runOn(Views node) throws Exception {
+      return new OrderBooks(node.system, node.store).build(view, mode, events);
+    }
+  }
+
   record Result(long events, long nanos, List<Times> times) {
     static final Result NONE = new Result(0, 0, List.of());
   }

@@ -6,9 +6,11 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.Callable;
 import java.util.concurrent.TimeUnit;
@@ -36,7 +38,14 @@ public final class ViewsBenchmark implements Callable<Integer> {
     DELAY,
     WAIT,
     LOOKUP,
-    RETENTION
+    KEYS,
+    CHURN,
+    TABLES,
+    RETENTION;
+
+    boolean needsDeposits() {
+      return !List.of(LOOKUP, KEYS, CHURN, TABLES).contains(this);
+    }
   }
 
   @Option(
@@ -51,7 +60,7 @@ public final class ViewsBenchmark implements Callable<Integer> {
       names = "--parts",
       split = ",",
       paramLabel = "PART",
-      defaultValue = "rebuild,delay,wait,lookup,retention")
+      defaultValue = "rebuild,delay,wait,lookup,keys,churn,tables,retention")
   private List<Part> parts;
 
   @Option(names = "--events", paramLabel = "COUNT", description = "In each journal, at least")
@@ -59,6 +68,15 @@ public final class ViewsBenchmark implements Callable<Integer> {
 
   @Option(names = "--rows", paramLabel = "COUNT", description = "Of the large view for lookups")
   private int rows = 1_000_000;
+
+  @Option(names = "--updates", paramLabel = "COUNT", description = "In the part churn")
+  private int updates = 1_000_000;
+
+  @Option(
+      names = "--orders",
+      paramLabel = "EVENTS",
+      description = "In the part tables, a multiple of 500")
+  private int orderEvents = 30_000;
 
   @Option(names = "--rate", paramLabel = "WRITES", description = "Per second, in the part delay")
   private int rate = 500;
@@ -105,6 +123,11 @@ public final class ViewsBenchmark implements Callable<Integer> {
 
   /** The figures of the current part: by table, by row, and by round. */
   private final Map<String, Map<String, List<Double>>> tables = new LinkedHashMap<>();
+
+  private final Set<Trial> withRows = new HashSet<>();
+
+  /** What each build of the part tables must end with; 0 before the first. */
+  private long orderRows;
 
   private int rebuilds;
   private Report report;
@@ -156,6 +179,15 @@ public final class ViewsBenchmark implements Callable<Integer> {
       if (parts.contains(Part.LOOKUP)) {
         measure(ours, this::prepareLookups, trial -> lookUp(trial, 1000 * seconds / 4));
       }
+      if (parts.contains(Part.KEYS)) {
+        measure(ours, this::prepareLookups, trial -> lookUpLists(trial, 1000 * seconds / 2));
+      }
+      if (parts.contains(Part.CHURN)) {
+        measure(ours, trial -> {}, this::readAfterUpdates);
+      }
+      if (parts.contains(Part.TABLES)) {
+        measure(trials, this::prepareOrders, this::buildOrders);
+      }
       // It comes last, because no view can be built or verified once events are deleted.
       if (parts.contains(Part.RETENTION)) {
         measure(
@@ -178,7 +210,9 @@ public final class ViewsBenchmark implements Callable<Integer> {
     options.addAll(jvmOptions);
     trial.start(options);
     note("%s has started", trial);
-    if (parts.stream().anyMatch(part -> part != Part.LOOKUP)) {
+    projectingNode.put(
+        trial, setup.backend().isRaft() ? (trial.leader() + (isOnLeader ? 0 : 1)) % NODES : 1);
+    if (parts.stream().anyMatch(Part::needsDeposits)) {
       // Commands time out while the shards start.
       trial.measure(Case.READS_256, Load.onceEach(Load.Kind.READ, FILL.accounts()));
       note("%s has started its accounts", trial);
@@ -316,9 +350,11 @@ public final class ViewsBenchmark implements Callable<Integer> {
   }
 
   private void prepareLookups(Trial trial) throws IOException {
-    trial.run(trial.leader(), new Views.FillRows(rows));
-    trial.flush();
-    note("%s has a view of %d rows", trial, rows);
+    if (withRows.add(trial)) {
+      trial.run(trial.leader(), new Views.FillRows(rows));
+      trial.flush();
+      note("%s has a view of %d rows", trial, rows);
+    }
     lookUp(trial, 1000 * warmUp / 8);
   }
 
@@ -333,6 +369,50 @@ public final class ViewsBenchmark implements Callable<Integer> {
           Lookups.SMALL_ROWS + " rows",
           1000 * times.get(0).p50Millis());
       note("%s: small view %s; large view %s", title, times.get(0), times.get(1));
+    }
+  }
+
+  private void lookUpLists(Trial trial, long millis) throws IOException {
+    var times = run(trial, new Views.LookUpLists(rows, millis)).times();
+    var title = "100 rows by their keys on " + trial + ", p50 in ms";
+    add(title, "100 single reads in turn", times.get(0).p50Millis());
+    add(title, "getAll", times.get(1).p50Millis());
+    note("%s: single reads %s; getAll %s", trial, times.get(0), times.get(1));
+  }
+
+  private void readAfterUpdates(Trial trial) throws IOException {
+    var times = run(trial, new Views.ReadAfterUpdates("churn_" + rebuilds++, updates)).times();
+    var title = "first page of an index on " + trial + ", p50 in microseconds";
+    add(title, "a fresh view", 1000 * times.get(0).p50Millis());
+    add(title, "the first read after the updates", 1000 * times.get(1).p50Millis());
+    add(title, "the following reads", 1000 * times.get(2).p50Millis());
+    note(
+        "%s: fresh %s; first read %s; following reads %s",
+        trial, times.get(0), times.get(1), times.get(2));
+  }
+
+  private void prepareOrders(Trial trial) throws IOException {
+    run(trial, new Views.WriteOrders(orderEvents));
+    trial.analyze();
+    var end = System.nanoTime() + TimeUnit.SECONDS.toNanos(warmUp);
+    do {
+      buildOrders(trial);
+    } while (System.nanoTime() - end < 0);
+  }
+
+  private void buildOrders(Trial trial) throws IOException {
+    var isRaft = trial.setup().backend().isRaft();
+    for (var mode :
+        isRaft ? List.of(Mode.EXACTLY_ONCE) : List.of(Mode.GROUPED, Mode.GROUPED_TUNED)) {
+      var built = run(trial, new Views.BuildOrders("orders_" + rebuilds++, mode, orderEvents));
+      if (orderRows != 0 && built.events() != orderRows) {
+        throw new IllegalStateException(
+            "One build has " + orderRows + " rows, and another " + built.events());
+      }
+      orderRows = built.events();
+      var perSecond = orderEvents * 1e9 / built.nanos();
+      add("rebuild of three tables, events per second", trial + ", " + mode.label, perSecond);
+      note("%s, %s: %d rows, %.0f events per second", trial, mode.label, orderRows, perSecond);
     }
   }
 

@@ -3,6 +3,7 @@ package io.pekkoraft.internal.eventstore.schema;
 import io.pekkoraft.internal.eventstore.EventRequest;
 import io.pekkoraft.internal.eventstore.EventRequest.IdRequest;
 import io.pekkoraft.internal.eventstore.EventRequest.Sweep;
+import io.pekkoraft.internal.eventstore.ProjectionRequests;
 import io.pekkoraft.internal.eventstore.replica.Mutations;
 import java.util.function.LongSupplier;
 
@@ -37,6 +38,11 @@ public final class InMemoryEventGroup extends InMemoryView {
           request instanceof Sweep sweep
               ? sweep
               : new Sweep(((IdRequest<?>) request).persistenceId()));
+    }
+    if (change.followUp() == MutationBuilder.FollowUp.WAIT) {
+      execute(
+          new Sweep(ProjectionRequests.idOf(((EventRequest.ProjectionRead<?>) request).name())));
+      return execute(request);
     }
     return change.followUp() == MutationBuilder.FollowUp.REPEAT ? execute(request) : result;
   }

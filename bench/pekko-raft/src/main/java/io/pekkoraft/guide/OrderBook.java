@@ -1,0 +1,1 @@
+../../../../../../../../src/test/java/io/pekkoraft/guide/OrderBook.java

@@ -1,0 +1,20 @@
+package io.pekkoraft.internal.plugin;
+
+import io.pekkoraft.internal.eventstore.Payload;
+import io.pekkoraft.internal.eventstore.client.PayloadCodec;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+
+/** How the application's objects become payloads, and how results get back to its threads. */
+public interface ApplicationValues {
+  /** See {@link PayloadCodec#encodeAsync}. */
+  CompletableFuture<Payload> encode(Object value);
+
+  /** See {@link PayloadCodec#decodeAsync}. */
+  CompletionStage<Object> decode(Payload payload);
+
+  boolean hasAsyncSerializerFor(Object value);
+
+  /** Completes on a thread that the application's callbacks may use. */
+  <R> CompletionStage<R> forCaller(CompletionStage<R> stage);
+}

@@ -1,0 +1,101 @@
+package io.pekkoraft.mutants;
+
+import static io.pekkoraft.mutants.Mutant.edit;
+import static io.pekkoraft.mutants.Mutant.mutant;
+
+import java.util.stream.Stream;
+
+/** Mutants (deliberate mistakes) in the queries of handlers, and in large changes of a view. */
+final class TableMutants {
+  private static final String SERIAL = "own: the instances of a view take effect in a serial order";
+  private static final String WHOLE = "own: a large change is seen wholly or not at all";
+  private static final String NO_MISS = "own: a scan finds each key of its snapshot";
+  private static final String ROWS = "internal/eventstore/schema/Rows.java";
+  private static final String RULES = "internal/eventstore/schema/ProjectionRules.java";
+  private static final String CHANGE = "internal/eventstore/schema/ViewChange.java";
+  private static final String RANGES = "internal/eventstore/rocksdb/EmptyRanges.java";
+
+  private TableMutants() {}
+
+  static Stream<Mutant> all() {
+    return Stream.of(
+        mutant(
+            "view: a commit passes although a range has changed",
+            SERIAL,
+            Story.OVERLAPPING_RANGES,
+            edit(
+                "internal/eventstore/schema/Commits.java",
+                "allMatch(this::isUnchanged)",
+                "allMatch(any -> true)")),
+        mutant(
+            "view: a range is checked only by the number of its rows",
+            SERIAL,
+            Story.OVERLAPPING_RANGES,
+            edit(ROWS, "Math.max(0, revisions.getMax())", "read.newest()")),
+        mutant(
+            "view: a range is checked only by its newest row",
+            SERIAL,
+            Story.VIEW_CHANGE,
+            edit(ROWS, "revisions.getCount(), newest", "read.count(), newest")),
+        mutant(
+            "view: a query misses the changes of earlier envelopes in its transaction",
+            SERIAL,
+            Story.OVERLAPPING_RANGES,
+            edit(
+                "internal/plugin/view/HandlerCall.java",
+                "found.addAll(buffer.changes.find(range, limit, changes::has));",
+                "")),
+        mutant(
+            "view: a read does not wait while a large change is applied",
+            WHOLE,
+            Story.LARGE_CHANGES,
+            edit(RULES, "!(read instanceof WatchProjection) && hasUnfinishedChange()", "false")),
+        mutant(
+            "view: a page has parts from before and after a large change",
+            WHOLE,
+            Story.LARGE_CHANGES,
+            edit(
+                "internal/plugin/view/ViewReads.java",
+                "latest != largeChange.orElse(latest)",
+                "false")),
+        mutant(
+            "view: a write passes a large change that is half applied",
+            WHOLE,
+            Story.VIEW_CHANGE,
+            edit(
+                RULES,
+                "rules.finishLargeChange().orElseGet(() -> rules.decide(write))",
+                "rules.decide(write)")),
+        mutant(
+            "view: an export has the applied part of a large change",
+            WHOLE,
+            Story.LARGE_CHANGES,
+            edit(
+                "internal/eventstore/schema/GroupContent.java",
+                "whole(projection.name()) .scan(",
+                "scan(")),
+        mutant(
+            "view: a new writer leaves a large change half applied",
+            WHOLE,
+            Story.VIEW_CHANGE,
+            edit(CHANGE, "change.put(idKeys.sweepMark(), sweepFrom);", "")),
+        mutant(
+            "view: the offsets of a large change move before its rows",
+            WHOLE,
+            Story.VIEW_CHANGE,
+            edit(
+                CHANGE,
+                "change.followWith(afterCommit);",
+                "change.followWith(afterCommit); change.addAll(offsets);")),
+        mutant(
+            "view: a range of tombstones is proven by a snapshot that lacks an earlier write",
+            NO_MISS,
+            Story.EMPTY_RANGES,
+            edit(RANGES, "range.watchedSince <= snapshot.atLeast", "true")),
+        mutant(
+            "view: an older snapshot jumps over keys that were deleted after it",
+            NO_MISS,
+            Story.EMPTY_RANGES,
+            edit(RANGES, "range.provenAt <= snapshot.atLeast", "range.provenAt != UNPROVEN")));
+  }
+}
