@@ -135,11 +135,11 @@ public record ProjectionStatus(
    *
    * @param name empty for the unnamed table
    * @param keyType the types of the parts of its keys, such as {@code text+number}
-   * @param isAddedLater whether it lacks the events that the view had processed when a release
-   *     added it
+   * @param lacksEvents whether a release that does not declare it has processed events, before it
+   *     was added or after it was removed
    */
   public record TableSize(
-      String name, String keyType, long rows, long bytes, boolean isAddedLater) {}
+      String name, String keyType, long rows, long bytes, boolean lacksEvents) {}
 
   /**
    * All projections, sorted by name.

@@ -133,6 +133,7 @@ enum Story implements LongFunction<String> {
   NEW_INDEX(10, ViewStories::newIndex),
   OVERLAPPING_RANGES(5, ShelfLoad::overlappingRanges),
   LARGE_CHANGES(10, ShelfLoad::largeChanges),
+  ROW_BUFFER(1, new UnitTests("plugin.view.RowBufferTest")),
   VIEW_CHANGE(1, new UnitTests("eventstore.schema.ViewChangeTest")),
   EMPTY_RANGES(1, new UnitTests("eventstore.rocksdb.EmptyRangesTest")),
   VIEW_WITH_SLOW_CLOCK(5, ViewStories::skewedClocks),

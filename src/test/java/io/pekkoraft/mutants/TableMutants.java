@@ -46,6 +46,14 @@ final class TableMutants {
                 "found.addAll(buffer.changes.find(range, limit, changes::has));",
                 "")),
         mutant(
+            "view: an update by a query takes its row from an older lookup",
+            SERIAL,
+            Story.ROW_BUFFER,
+            edit(
+                "internal/plugin/view/HandlerCall.java",
+                "isChanged(match.key()) ? valueOf(match.key()) : match.value()",
+                "valueOf(match.key())")),
+        mutant(
             "view: a read does not wait while a large change is applied",
             WHOLE,
             Story.LARGE_CHANGES,

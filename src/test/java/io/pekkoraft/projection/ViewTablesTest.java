@@ -90,7 +90,11 @@ class ViewTablesTest extends ProjectionFixture {
     ViewHandler<Long, byte[]> handler =
         (rows, number) -> {
           for (var row = 0; row < List.of(500, 520, 1).get(number.intValue() - 1); row++) {
-            rows.put(number + "/" + row, new byte[64 << 10]);
+            try {
+              rows.put(number + "/" + row, new byte[64 << 10]);
+            } catch (IllegalArgumentException tooLarge) {
+              return; // That must not commit the rows before it.
+            }
           }
         };
 
@@ -131,6 +135,28 @@ class ViewTablesTest extends ProjectionFixture {
   }
 
   @Test
+  @DisplayName("a handler that loops until it sees its own change ends, also in a discarded call")
+  void loops() throws Exception {
+    var view = View.of(name, Long.class);
+
+    fill(
+        view,
+        50,
+        (rows, number) -> {
+          rows.get("count");
+          rows.update("other" + number, 0L, it -> it);
+          while (rows.get("count").orElse(0L) < 2 * number) {
+            rows.update("count", 0L, it -> it + 1);
+          }
+          while (rows.count(view.byKey().startingWith("row")) < number) {
+            rows.put("row" + number, number);
+          }
+        });
+
+    assertThat(await(ViewReader.of(system, view).get("count"))).hasValue(100L);
+  }
+
+  @Test
   @DisplayName("a handler that queries a new index waits until its own run has filled it")
   void newIndexOfHandler() throws Exception {
     fill(
@@ -144,7 +170,8 @@ class ViewTablesTest extends ProjectionFixture {
   }
 
   @Test
-  @DisplayName("a later table needs a higher version, and is reported until a rebuild")
+  @DisplayName(
+      "a table that is added or removed needs a higher version, and is reported until a rebuild")
   void newTable() throws Exception {
     var first = View.of(name, Long.class);
     var second = first.withTable(ORDERS);
@@ -163,11 +190,13 @@ class ViewTablesTest extends ProjectionFixture {
     clear(false);
     fill(second.withVersion(2), 2, handler);
     assertThat(lateTables()).isEmpty();
+    fill(first.withVersion(3), 3, (rows, number) -> {});
+    assertThat(lateTables()).containsExactly("orders");
   }
 
   private Stream<String> lateTables() throws Exception {
     var view = await(RaftStore.get(system).projections().status(name)).view().orElseThrow();
-    return view.tables().stream().filter(TableSize::isAddedLater).map(TableSize::name);
+    return view.tables().stream().filter(TableSize::lacksEvents).map(TableSize::name);
   }
 
   @Test

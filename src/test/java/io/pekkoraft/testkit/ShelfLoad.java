@@ -43,6 +43,9 @@ public final class ShelfLoad {
           Kind.COMPARE,
           Kind.RAISE,
           Kind.RAISE,
+          Kind.TOUCH,
+          Kind.TOUCH,
+          Kind.TOUCH,
           Kind.MOVE_HIGHEST,
           Kind.CLEAR);
 

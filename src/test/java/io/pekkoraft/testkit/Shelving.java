@@ -33,6 +33,8 @@ record Shelving(Kind kind, int number, int shelf, int height) implements CborSer
     MOVE_HIGHEST,
     /** Removes the boxes of a shelf. */
     CLEAR,
+    /** Raises the first box of a shelf, which it looks up by its key. */
+    TOUCH,
     /** Rewrites all panels, which takes several Raft commands. */
     PAINT
   }
@@ -82,6 +84,7 @@ record Shelving(Kind kind, int number, int shelf, int height) implements CborSer
           boxes.put(own, box.value() / 2);
         }
       }
+      case TOUCH -> boxes.update(ViewKey.of(shelf, 0), 0L, it -> (it + 1) % 4);
       case CLEAR -> rows.deleteAll(BOXES.byKey().within(shelf));
       case PAINT -> {
         IntStream.range(0, PANEL_COUNT)
@@ -103,6 +106,8 @@ record Shelving(Kind kind, int number, int shelf, int height) implements CborSer
           boxes.descendingKeySet().stream()
               .max(Comparator.comparing(boxes::get))
               .ifPresent(highest -> boxes.put(own, boxes.remove(highest) / 2));
+      case TOUCH ->
+          boxes.put(List.of(shelf, 0), (boxes.getOrDefault(List.of(shelf, 0), 0L) + 1) % 4);
       case CLEAR -> boxes.keySet().removeIf(it -> it.get(0) == shelf);
       case PAINT -> {
         model.panels = Collections.nCopies(PANEL_COUNT, paint());

@@ -214,9 +214,14 @@ public final class ProjectionRequests {
     /** About what it adds to a batch. */
     public int bytes() {
       var keyBytes = key.length() + 40;
-      return keyBytes
-          + value.map(row -> row.manifest().length() + row.bytes().size()).orElse(0)
-          + indexKeys.stream().mapToInt(index -> 2 * (keyBytes + index.size())).sum();
+      var bytes = keyBytes;
+      if (value.isPresent()) {
+        bytes += value.get().manifest().length() + value.get().bytes().size();
+      }
+      for (var indexKey : indexKeys) {
+        bytes += 2 * (keyBytes + indexKey.size());
+      }
+      return bytes;
     }
   }
 

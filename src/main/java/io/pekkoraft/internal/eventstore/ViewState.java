@@ -31,16 +31,16 @@ public record ViewState(
 
   /**
    * @param keyType such as {@code text+number}
-   * @param isAddedLater whether the view had processed events when a release declared the table
+   * @param lacksEvents whether a release without the table has processed events
    * @param bytes of its rows and index entries, with their keys and before compression
    */
-  public record Table(String name, String keyType, boolean isAddedLater, long rows, long bytes) {
+  public record Table(String name, String keyType, boolean lacksEvents, long rows, long bytes) {
     public Table(String name, String keyType) {
       this(name, keyType, false, 0, 0);
     }
 
     public Table plus(long moreRows, long moreBytes) {
-      return new Table(name, keyType, isAddedLater, rows + moreRows, bytes + moreBytes);
+      return new Table(name, keyType, lacksEvents, rows + moreRows, bytes + moreBytes);
     }
   }
 

@@ -27,7 +27,10 @@ public enum Workload {
   LARGE_WRITE,
   RECOVERY,
   QUERY,
-  DELETION;
+  DELETION,
+  /** Rows by their keys. Like a scan, it may wait for a large change of its view. */
+  VIEW_LOOKUP,
+  VIEW_SCAN;
 
   private static final int MAX_SMALL_BYTES = 256 << 10;
   private static final int MAX_SMALL_EVENTS = 256;
@@ -46,9 +49,12 @@ public enum Workload {
         || request instanceof LoadSnapshot
         || request instanceof LoadState
         || request instanceof Recover
-        || request instanceof Replay
-        || request instanceof ProjectionRequests.ReadRows) {
+        || request instanceof Replay) {
       return RECOVERY;
+    } else if (request instanceof ProjectionRequests.ReadRows) {
+      return VIEW_LOOKUP;
+    } else if (request instanceof ProjectionRequests.ScanRows) {
+      return VIEW_SCAN;
     } else if (request instanceof DeleteEvents
         || request instanceof DeleteSnapshots
         || request instanceof EventRequest.Prune

@@ -202,7 +202,7 @@ public sealed interface Line {
   record Table(
       String name,
       String keyType,
-      @JsonInclude(JsonInclude.Include.NON_DEFAULT) boolean addedLater) {
+      @JsonInclude(JsonInclude.Include.NON_DEFAULT) boolean lacksEvents) {
     /** The tables of a view whose line names none. */
     public static final List<Table> PLAIN = List.of(new Table("", "text", false));
   }

@@ -268,8 +268,7 @@ final class Lines {
             .filter(it -> !it.equals(ViewState.Release.NONE))
             .map(it -> new Line.Release(it.version(), it.shape()));
     var tables =
-        view.tables().stream()
-            .map(it -> new Line.Table(it.name(), it.keyType(), it.isAddedLater()));
+        view.tables().stream().map(it -> new Line.Table(it.name(), it.keyType(), it.lacksEvents()));
     var unlessPlain = Optional.of(tables.toList()).filter(it -> !it.equals(Line.Table.PLAIN));
     return new Line.View(
         view.rows(), indexes.declared(), indexes.complete(), backfillFrom, release, unlessPlain);

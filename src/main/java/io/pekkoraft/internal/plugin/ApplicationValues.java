@@ -4,11 +4,12 @@ import io.pekkoraft.internal.eventstore.Payload;
 import io.pekkoraft.internal.eventstore.client.PayloadCodec;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.function.Consumer;
 
 /** How the application's objects become payloads, and how results get back to its threads. */
 public interface ApplicationValues {
-  /** See {@link PayloadCodec#encodeAsync}. */
-  CompletableFuture<Payload> encode(Object value);
+  /** See {@link PayloadCodec#encodeAsync(Object, Consumer)}. */
+  CompletableFuture<Payload> encode(Object value, Consumer<Object> onReadBack);
 
   /** See {@link PayloadCodec#decodeAsync}. */
   CompletionStage<Object> decode(Payload payload);

@@ -19,6 +19,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
+import java.util.function.Consumer;
 import org.apache.pekko.actor.ClassicActorSystemProvider;
 import org.apache.pekko.actor.typed.DispatcherSelector;
 import scala.util.Try;
@@ -128,9 +129,14 @@ public final class PluginStore implements ApplicationValues {
     return shared.serializers;
   }
 
-  @Override
+  /** Serializes a value, and checks that it can be read back. */
   public CompletableFuture<Payload> encode(Object value) {
     return bounded(shared.codec.encodeAsync(value));
+  }
+
+  @Override
+  public CompletableFuture<Payload> encode(Object value, Consumer<Object> onReadBack) {
+    return bounded(shared.codec.encodeAsync(value, onReadBack));
   }
 
   @Override

@@ -195,7 +195,7 @@ record ProjectionDiagnosis(
             .map(
                 it ->
                     new TableSize(
-                        it.name(), it.keyType(), it.rows(), it.bytes(), it.isAddedLater()));
+                        it.name(), it.keyType(), it.rows(), it.bytes(), it.lacksEvents()));
     return new ViewSize(view.rows(), view.bytes(), incomplete.toList(), tables.toList());
   }
 }

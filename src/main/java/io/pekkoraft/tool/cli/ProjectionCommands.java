@@ -153,12 +153,11 @@ final class ProjectionCommands {
           it -> sizes.row(nameOf(it), it.keyType(), it.rows(), ClusterCommands.bytes(it.bytes())));
       sizes.print(ctl.out());
       for (var table : tables) {
-        if (table.isAddedLater()) {
+        if (table.lacksEvents()) {
           ctl.println(
               "Table "
                   + nameOf(table)
-                  + " lacks the events from before it was added. If it needs them, run `ctl rebuild"
-                  + " "
+                  + " lacks the events of releases that did not declare it. Run `ctl rebuild "
                   + view
                   + "`.");
         }

@@ -125,7 +125,7 @@ final class ExportedProjection {
     var state = ViewState.EMPTY.withIndexes(indexesOf(view)).withNewest(release());
     for (var table : tables()) {
       var keyType = keyTypes.get(table.name()).toString();
-      state = state.with(new ViewState.Table(table.name(), keyType, table.addedLater(), 0, 0));
+      state = state.with(new ViewState.Table(table.name(), keyType, table.lacksEvents(), 0, 0));
     }
     return state;
   }

@@ -10,14 +10,18 @@ import io.pekkoraft.internal.eventstore.Payload;
 import io.pekkoraft.internal.eventstore.ProjectionRequests;
 import io.pekkoraft.internal.eventstore.ProjectionRequests.Clear;
 import io.pekkoraft.internal.eventstore.ProjectionRequests.Commit;
+import io.pekkoraft.internal.eventstore.ProjectionRequests.Detail;
 import io.pekkoraft.internal.eventstore.ProjectionRequests.Outcome;
 import io.pekkoraft.internal.eventstore.ProjectionRequests.ReadProjection;
 import io.pekkoraft.internal.eventstore.ProjectionRequests.Register;
 import io.pekkoraft.internal.eventstore.ProjectionRequests.RowChange;
+import io.pekkoraft.internal.eventstore.ProjectionRequests.Scan;
+import io.pekkoraft.internal.eventstore.ProjectionRequests.ScanRows;
 import io.pekkoraft.internal.eventstore.ProjectionRequests.Transaction;
 import io.pekkoraft.internal.eventstore.ProjectionState;
 import io.pekkoraft.internal.eventstore.ProjectionState.StoredOffset;
 import io.pekkoraft.internal.eventstore.RowKeys;
+import io.pekkoraft.internal.eventstore.RowRange;
 import io.pekkoraft.internal.eventstore.TestRows;
 import io.pekkoraft.internal.eventstore.ViewState.Reservation;
 import io.pekkoraft.internal.eventstore.schema.InMemoryEventGroup;
@@ -46,6 +50,7 @@ class ArchivedViewTest {
   private static final String INSTANCE = "a";
   private static final String INDEX = "count:text";
   private static final int ROUNDS = 8;
+  private static final int WIDE_ROWS = 20;
 
   private final ModelCluster cluster = new ModelCluster(100, new MemoryStore(), 3);
   private final Random random = new Random(1);
@@ -112,10 +117,17 @@ class ArchivedViewTest {
                         TestRows.key(key),
                         payload(count),
                         List.of(payload(count).orElseThrow().bytes()))));
+    var last = events.get(events.size() - 1).offset();
+    if (offsetIn(state).revision() == 2) {
+      // They make the commit a large change, which a restore may cut at any of its writes.
+      var wide = Optional.of(new Payload(1, "", Bytes.wrap(new byte[30_000])));
+      IntStream.range(0, WIDE_ROWS)
+          .forEach(it -> changes.add(new RowChange(RowKeys.of("wide", "" + it), wide, List.of())));
+    }
     return new Commit(
         VIEW,
         state.header().generation(),
-        List.of(offsetIn(state).next(1, payload(events.get(events.size() - 1).offset()))),
+        List.of(offsetIn(state).next(1, payload(last))),
         Optional.of(
             new Transaction(
                 Optional.of(INSTANCE),
@@ -129,7 +141,14 @@ class ArchivedViewTest {
   private long restoreAndCheck(RestorePoint point) {
     var groups = cluster.restore(point);
     var own = groups.get(Slices.groupOf(ProjectionRequests.idOf(VIEW), groups.size()));
-    var offset = numberIn(offsetIn(own.execute(readState())).value());
+    var wide = new Scan(RowRange.of("wide", false), Detail.COUNT, 100);
+    var wideRows =
+        own.execute(new ScanRows(VIEW, ProjectionRequests.SERVED, List.of(wide))).get(0).count();
+    var stored = offsetIn(own.execute(readState()));
+    assertThat(wideRows)
+        .as("the rows of the large change at %s", point)
+        .isEqualTo(stored.revision() > 2 ? WIDE_ROWS : 0);
+    var offset = numberIn(stored.value());
     var events = eventsUpTo(offset, groups);
     assertThat(events)
         .as("the events up to the view's offset at %s", point)
@@ -155,6 +174,7 @@ class ArchivedViewTest {
   private static List<Map.Entry<String, Long>> rows(
       InMemoryEventGroup group, Optional<String> index) {
     return group.execute(TestRows.scan(VIEW, index, 100)).get(0).rows().stream()
+        .filter(row -> RowKeys.tableOf(row.key()).equals(RowKeys.UNNAMED))
         .map(row -> Map.entry(RowKeys.keyInTable(row.key()), numberIn(row.value())))
         .toList();
   }

@@ -22,8 +22,11 @@ import io.pekkoraft.internal.common.util.Slices;
 import io.pekkoraft.internal.eventstore.EventRecord;
 import io.pekkoraft.internal.eventstore.EventRequest;
 import io.pekkoraft.internal.eventstore.Payload;
+import io.pekkoraft.internal.eventstore.Positions;
 import io.pekkoraft.internal.eventstore.ProjectionRequests.Clear;
+import io.pekkoraft.internal.eventstore.ProjectionRequests.Commit;
 import io.pekkoraft.internal.eventstore.ProjectionRequests.RowChange;
+import io.pekkoraft.internal.eventstore.ProjectionState.StoredOffset;
 import io.pekkoraft.internal.eventstore.RowKeys;
 import io.pekkoraft.internal.eventstore.SnapshotRecord;
 import io.pekkoraft.internal.eventstore.StateRecord;
@@ -377,7 +380,9 @@ class ErasureTest {
     store(node, TestRows.commit("large", many.toArray(RowChange[]::new)));
     assertThat(secret.filesIn(directory.resolve("one"))).isNotEmpty();
     var deletions = many.stream().map(it -> TestRows.delete(RowKeys.keyInTable(it.key())));
-    store(node, TestRows.commit("large", deletions.toArray(RowChange[]::new)));
+    var offset = StoredOffset.initial("k", false).next(1, Optional.of(Positions.payloadOf(1)));
+    var transaction = TestRows.commit("large", deletions.toArray(RowChange[]::new)).transaction();
+    store(node, new Commit("large", 0, List.of(offset), transaction));
     await(RaftStore.get(node).erase());
     assertThat(secret.filesIn(directory.resolve("one"))).isEmpty();
 

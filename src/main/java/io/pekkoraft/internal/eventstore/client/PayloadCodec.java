@@ -14,6 +14,7 @@ import io.pekkoraft.internal.raft.serialization.Deserializer;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 import org.apache.pekko.actor.typed.ActorSystem;
@@ -43,7 +44,14 @@ public final class PayloadCodec {
    * @return fails with {@link CommandRefused} if either step fails
    */
   public CompletableFuture<Payload> encodeAsync(Object value) {
-    return start(() -> withTransportInformation(() -> write(value)))
+    return encodeAsync(value, readBack -> {});
+  }
+
+  /**
+   * @param onReadBack gets the value as it was read back, unless that is a type of the library
+   */
+  public CompletableFuture<Payload> encodeAsync(Object value, Consumer<Object> onReadBack) {
+    return start(() -> withTransportInformation(() -> write(value, onReadBack)))
         .exceptionally(
             failure -> {
               var described = new ApplicationFailure(Causes.unwrapped(failure));
@@ -58,16 +66,18 @@ public final class PayloadCodec {
             });
   }
 
-  private CompletionStage<Payload> write(Object value) {
+  private CompletionStage<Payload> write(Object value, Consumer<Object> onReadBack) {
     var serializer = serialization.findSerializerFor(value);
     var manifest = Serializers.manifestFor(serializer, value);
     if (serializer instanceof AsyncSerializer async) {
       return toJava(async.toBinaryAsync(value))
           .thenApply(bytes -> new Payload(serializer.identifier(), manifest, Bytes.wrap(bytes)))
-          .thenCompose(payload -> decodeAsync(payload).thenApply(readBack -> payload));
+          .thenCompose(
+              payload -> decodeAsync(payload).thenAccept(onReadBack).thenApply(done -> payload));
     }
     var bytes = serializer.toBinary(value);
-    deserializer.requireReadable(bytes, serializer, manifest);
+    Optional.ofNullable(deserializer.requireReadable(bytes, serializer, manifest))
+        .ifPresent(onReadBack);
     return CompletableFuture.completedFuture(
         new Payload(serializer.identifier(), manifest, Bytes.wrap(bytes)));
   }

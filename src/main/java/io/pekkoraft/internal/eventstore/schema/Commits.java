@@ -24,6 +24,7 @@ import io.pekkoraft.internal.eventstore.schema.MutationBuilder.FollowUp;
 import io.pekkoraft.internal.eventstore.schema.Rows.Stored;
 import java.util.Collection;
 import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -40,6 +41,9 @@ import java.util.stream.Collectors;
 final class Commits {
   /** A write of a backfill ends after the row that exceeds it, so it nearly always fits a batch. */
   private static final int BACKFILL_BYTES = 64 << 10;
+
+  /** What the objects for an index key take on the heap. */
+  private static final int INDEX_KEY_OVERHEAD = 48;
 
   private final ProjectionKeys keys;
   private final StoreView store;
@@ -60,6 +64,9 @@ final class Commits {
 
   /** The highest version among the rows that the request has read or changes. */
   private int highestVersion;
+
+  /** Of the index keys that the changed rows had before. */
+  private long formerIndexBytes;
 
   private final ViewChange batch;
 
@@ -106,7 +113,7 @@ final class Commits {
       return change -> addIfItFits(offsets, change);
     }
     // Only a commit with offsets recognizes itself when it is decided again.
-    var afterCommit = commit.offsets().isEmpty() ? FollowUp.SWEEP : FollowUp.REPEAT;
+    var afterCommit = commit.offsets().isEmpty() ? FollowUp.SWEEP : FollowUp.REPEAT_AND_SWEEP;
     return new Commits(keys, view.orElse(ViewState.EMPTY), store)
         .decide(commit.transaction().get(), offsets.build(), afterCommit);
   }
@@ -124,6 +131,8 @@ final class Commits {
     var isCurrent = validate(transaction, before);
     if (transaction.instance().isPresent() && hasNewerRow(transaction.version(), before)) {
       return change -> Outcome.NEWER_ROW;
+    } else if (isCurrent && formerIndexBytes > ViewChange.MAX_BYTES) {
+      return change -> Outcome.TOO_LARGE;
     }
     var own = transaction.reservation();
     var write =
@@ -157,6 +166,8 @@ final class Commits {
     var run = transaction.reservation().run();
     var isOnlyWriter = run != 0 && run == view.lastWriter();
     var mayBeNewer = view.newest().version() > transaction.version();
+    var changed = new LinkedHashSet<String>();
+    transaction.changes().forEach(row -> changed.add(row.key()));
     for (var read : transaction.reads()) {
       if (isOnlyWriter && read.revision() == 0) {
         storedBytes.put(read.key(), 0);
@@ -164,13 +175,21 @@ final class Commits {
         storedBytes.put(read.key(), read.rowBytes());
         stored.put(read.key(), Stored.at(read.revision()));
       } else {
-        load(read.key(), Stored::withoutValue);
+        load(
+            read.key(),
+            changed.contains(read.key()) ? this::toReplace : row -> Stored.at(row.revision()));
       }
     }
-    transaction.changes().forEach(row -> load(row.key(), Stored::withoutValue));
+    changed.forEach(key -> load(key, this::toReplace));
     return transaction.reads().stream().noneMatch(read -> read.revision() != revisionOf(read.key()))
         && (isOnlyWriter && !mayBeNewer
             || transaction.ranges().stream().allMatch(this::isUnchanged));
+  }
+
+  /** Keeps the index keys of a row, unless deleting all such entries would be too large anyway. */
+  private Stored toReplace(Stored row) {
+    row.indexKeys().forEach(key -> formerIndexBytes += key.size() + INDEX_KEY_OVERHEAD);
+    return formerIndexBytes > ViewChange.MAX_BYTES ? Stored.at(row.revision()) : row.withoutValue();
   }
 
   private boolean isUnchanged(RangeRead read) {

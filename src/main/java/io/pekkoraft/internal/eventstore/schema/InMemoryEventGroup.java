@@ -33,7 +33,7 @@ public final class InMemoryEventGroup extends InMemoryView {
       WriterHandover.putLastOffset(batch, change.lastOffset());
       write(batch.build());
     }
-    if (change.followUp() == MutationBuilder.FollowUp.SWEEP) {
+    if (change.followUp().sweeps()) {
       execute(
           request instanceof Sweep sweep
               ? sweep
@@ -44,6 +44,6 @@ public final class InMemoryEventGroup extends InMemoryView {
           new Sweep(ProjectionRequests.idOf(((EventRequest.ProjectionRead<?>) request).name())));
       return execute(request);
     }
-    return change.followUp() == MutationBuilder.FollowUp.REPEAT ? execute(request) : result;
+    return change.followUp().repeats() ? execute(request) : result;
   }
 }

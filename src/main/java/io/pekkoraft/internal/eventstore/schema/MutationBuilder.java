@@ -38,8 +38,18 @@ public final class MutationBuilder {
     SWEEP,
     /** Executes the request again instead of replying. */
     REPEAT,
+    /** Like {@link #REPEAT}. A sweep follows the request, even if that is refused the next time. */
+    REPEAT_AND_SWEEP,
     /** Of a read, which has no commit: executes it again after a {@link Sweep} of its view. */
-    WAIT
+    WAIT;
+
+    public boolean repeats() {
+      return this == REPEAT || this == REPEAT_AND_SWEEP;
+    }
+
+    public boolean sweeps() {
+      return this == SWEEP || this == REPEAT_AND_SWEEP;
+    }
   }
 
   /** A change in the newest format. */

@@ -171,7 +171,7 @@ final class ProjectionRecords {
   private static void write(RecordOutput out, Table it) {
     out.text(it.name())
         .text(it.keyType())
-        .flag(it.isAddedLater())
+        .flag(it.lacksEvents())
         .number(it.rows())
         .number(it.bytes());
   }

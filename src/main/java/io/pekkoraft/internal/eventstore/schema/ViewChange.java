@@ -33,7 +33,7 @@ import org.apache.pekko.Done;
  */
 final class ViewChange {
   /** A commit also deletes the former index entries, which its request does not name. */
-  private static final long MAX_BYTES = 3L * SizeLimit.VIEW_CHANGE.bytes();
+  static final long MAX_BYTES = 3L * SizeLimit.VIEW_CHANGE.bytes();
 
   /** What a write reads to apply it. That fills a batch of the default size. */
   private static final int BYTES_PER_STEP = 192 << 10;

@@ -332,12 +332,12 @@ final class WriterSession {
     if (!job.request.addsData() && write.head().filter(Head::hasUnswept).isPresent()) {
       sweeper.heldBackAt(write.lastOffset());
     }
-    if (write.followUp() == MutationBuilder.FollowUp.REPEAT) {
+    if (write.followUp().repeats()) {
       jobs.repeat(job); // The write was only a part of the job's work.
-      return;
+    } else {
+      jobs.end(job, write.result(), null);
     }
-    jobs.end(job, write.result(), null);
-    if (write.followUp() == MutationBuilder.FollowUp.SWEEP) {
+    if (write.followUp().sweeps()) {
       // A deletion only hides the keys; this removes them.
       jobs.sweep(job.request instanceof Sweep sweep ? sweep : new Sweep(job.persistenceId()));
     }

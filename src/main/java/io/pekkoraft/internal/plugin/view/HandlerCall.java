@@ -11,6 +11,7 @@ import io.pekkoraft.internal.eventstore.SizeLimit;
 import io.pekkoraft.internal.plugin.view.LoadedRows.Misses;
 import io.pekkoraft.internal.plugin.view.LoadedRows.Range;
 import java.util.Collection;
+import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Optional;
@@ -37,8 +38,13 @@ public final class HandlerCall {
   private final RowBuffer buffer;
   private final LoadedRows loaded;
 
-  /** Whether the call waits for what it misses, instead of being discarded. */
-  private final boolean waits;
+  private final Mode mode;
+
+  /**
+   * The keys whose puts were left out, because the call is discarded anyway. A read that might
+   * depend on them ends it, or a handler that loops until it sees its own change would never end.
+   */
+  private final Set<String> leftOut = new HashSet<>();
 
   private long readBytes;
   private volatile @Nullable Thread caller;
@@ -46,17 +52,30 @@ public final class HandlerCall {
   /** It is no failure of the handler, even if the handler catches it. */
   private @Nullable Throwable storeFailure;
 
+  /** The call fails with it even if the handler catches it, or half a change would be committed. */
+  private @Nullable RuntimeException overflow;
+
+  /** What a call does about rows that are not loaded. */
+  enum Mode {
+    /** It records them, and is discarded. */
+    RECORD,
+    /** The same, but it is discarded in any case. */
+    TRIAL,
+    /** It waits for them. */
+    WAIT
+  }
+
   /** The handler with its envelope. */
   @FunctionalInterface
   public interface Step {
     void run(HandlerCall call) throws Exception;
   }
 
-  HandlerCall(RowBuffer buffer, boolean waits) {
+  HandlerCall(RowBuffer buffer, Mode mode) {
     this.buffer = buffer;
     this.codec = buffer.codec;
     this.loaded = buffer.loaded;
-    this.waits = waits;
+    this.mode = mode;
   }
 
   /** Returns what the handler has thrown. */
@@ -76,7 +95,7 @@ public final class HandlerCall {
     if (storeFailure != null) {
       throw new CompletionException(storeFailure);
     }
-    return thrown;
+    return overflow == null ? thrown : Optional.of(overflow);
   }
 
   /** About what the call adds to a commit. */
@@ -99,7 +118,9 @@ public final class HandlerCall {
   boolean read(Collection<String> keys) {
     var areKnown = true;
     for (var key : keys) {
-      if (!isChanged(key)) {
+      if (leftOut.contains(key)) {
+        areKnown = false;
+      } else if (!isChanged(key)) {
         readBytes += reads.add(key) ? RowRead.bytesOf(key) : 0;
         if (!loaded.has(key)) {
           missed.keys.add(key);
@@ -108,7 +129,7 @@ public final class HandlerCall {
       }
     }
     requireRoom();
-    return areKnown || awaitMissed();
+    return areKnown || mode == Mode.WAIT && awaitMissed();
   }
 
   /** Of a row that is known. */
@@ -119,6 +140,14 @@ public final class HandlerCall {
     return buffer.changes.has(key) ? buffer.changes.valueOf(key) : loaded.get(key).value();
   }
 
+  /**
+   * Of a row that a query has found. A lookup may have loaded another revision of it, which the
+   * validation of the range would not cover.
+   */
+  Optional<Payload> valueOf(Match match) {
+    return isChanged(match.key()) ? valueOf(match.key()) : match.value();
+  }
+
   /** Records the read of a range, and returns its first rows; empty if they are not known. */
   Optional<List<Match>> find(RowRange range, Detail detail, int limit) {
     var stored = loaded.rangeOf(range, detail);
@@ -127,7 +156,7 @@ public final class HandlerCall {
     while (true) {
       var found = merge(stored, range, limit);
       if (stored.isComplete() || found.size() == limit) {
-        return Optional.of(found);
+        return Optional.of(found).filter(it -> leftOut.isEmpty());
       }
       // Changes may hide any number of stored rows, so their number at least doubles.
       long has = stored.matches.size();
@@ -156,13 +185,23 @@ public final class HandlerCall {
   /** Returns whether all that the call has missed is loaded now. */
   private boolean awaitMissed() {
     try {
-      while (waits && storeFailure == null && loaded.lacks(missed)) {
+      while (mode == Mode.WAIT && storeFailure == null && loaded.lacks(missed)) {
         Stages.await(loaded.fetch(missed)).run();
       }
     } catch (RuntimeException e) {
       storeFailure = e;
     }
     return !hasMissed();
+  }
+
+  /** Returns false if the call will be discarded. It then spares itself the put of this key. */
+  boolean mayPut(String key) {
+    var isDiscarded = mode == Mode.TRIAL || hasMissed();
+    if (isDiscarded) {
+      readBytes += leftOut.add(key) ? RowRead.bytesOf(key) : 0;
+      requireRoom();
+    }
+    return !isDiscarded;
   }
 
   <R> void put(RowCodec<R> table, String key, R row) {
@@ -177,7 +216,8 @@ public final class HandlerCall {
 
   private void requireRoom() {
     if (bytes() > SizeLimit.VIEW_CHANGE.bytes()) {
-      throw buffer.tooLarge();
+      overflow = buffer.tooLarge();
+      throw overflow;
     }
   }
 

@@ -36,6 +36,9 @@ final class LoadedRows {
   /** Twice what a handler can change, so that it can read all of that. */
   static final long MAX_BYTES = 2L * SizeLimit.VIEW_CHANGE.bytes();
 
+  /** What the objects for a row of a query take, apart from its bytes. */
+  private static final int MATCH_BYTES = 96;
+
   // Of one request. A reply rarely has room for more.
   private static final int MAX_KEYS = 2048;
   private static final int MAX_SCANS = 512;
@@ -191,6 +194,7 @@ final class LoadedRows {
     range.rest = page.next().map(scanned::continuedAt);
     for (var at = 0; at < page.rows().size(); at++) {
       var row = counted(page.rows().get(at));
+      bytes += page.positions().get(at).size() + MATCH_BYTES;
       range.matches.add(new Match(page.positions().get(at), row.key(), row.value()));
       if (range.detail == Detail.VALUES) {
         rows.putIfAbsent(row.key(), row);

@@ -16,6 +16,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.function.Consumer;
 import org.apache.pekko.actor.ClassicActorSystemProvider;
 import org.apache.pekko.actor.typed.javadsl.Adapter;
 
@@ -47,10 +48,10 @@ public final class MemoryView<R> {
   }
 
   /** The plugin's own need its settings, which a unit test should not. */
-  private record Values(PayloadCodec codec) implements ApplicationValues {
+  record Values(PayloadCodec codec) implements ApplicationValues {
     @Override
-    public CompletableFuture<Payload> encode(Object value) {
-      return codec.encodeAsync(value);
+    public CompletableFuture<Payload> encode(Object value, Consumer<Object> onReadBack) {
+      return codec.encodeAsync(value, onReadBack);
     }
 
     @Override

@@ -5,6 +5,7 @@ import io.pekkoraft.internal.eventstore.ProjectionRequests.RowRead;
 import io.pekkoraft.internal.eventstore.ProjectionRequests.Transaction;
 import io.pekkoraft.internal.eventstore.SizeLimit;
 import io.pekkoraft.internal.eventstore.ViewState.Reservation;
+import io.pekkoraft.internal.plugin.view.HandlerCall.Mode;
 import io.pekkoraft.internal.plugin.view.HandlerCall.Step;
 import io.pekkoraft.internal.plugin.view.LoadedRows.Misses;
 import io.pekkoraft.internal.plugin.view.LoadedRows.Range;
@@ -43,6 +44,9 @@ final class RowBuffer {
   private final Set<String> reads = new LinkedHashSet<>();
   private final Set<Range> ranges = new LinkedHashSet<>();
 
+  /** How many each step has had; the maximum once a trial has missed nothing. */
+  private final int[] trials;
+
   private long readBytes;
   private int done;
 
@@ -66,6 +70,7 @@ final class RowBuffer {
     this.codec = codec;
     this.loaded = new LoadedRows(run);
     this.steps = steps;
+    this.trials = new int[steps.size()];
     this.maxBytes = run.registration().maxBytes();
   }
 
@@ -78,7 +83,8 @@ final class RowBuffer {
         isFull = true;
         break;
       }
-      var call = new HandlerCall(this, discardedCalls >= MAX_DISCARDED_CALLS);
+      var call =
+          new HandlerCall(this, discardedCalls < MAX_DISCARDED_CALLS ? Mode.RECORD : Mode.WAIT);
       var thrown = call.run(steps.get(done));
       isFull =
           done > 0
@@ -109,8 +115,12 @@ final class RowBuffer {
     all.addAll(own);
     long room = areTrialsUseful && loaded.bytes() <= MAX_LOADED_BYTES ? maxBytes : 0;
     for (var next = done + 1; next < steps.size() && room > 0; next++) {
-      var trial = new HandlerCall(this, /* waits= */ false);
+      if (trials[next] == MAX_DISCARDED_CALLS) {
+        continue;
+      }
+      var trial = new HandlerCall(this, Mode.TRIAL);
       trial.run(steps.get(next)); // It lacks the changes before it, so its failure means nothing.
+      trials[next] = trial.hasMissed() ? trials[next] + 1 : MAX_DISCARDED_CALLS;
       all.addAll(trial.missed);
       room -= trial.bytes();
     }
@@ -150,9 +160,9 @@ final class RowBuffer {
             + codec.view
             + " for one envelope exceeds the limit of "
             + (SizeLimit.VIEW_CHANGE.bytes() >> 20)
-            + " MiB for its keys, rows and index entries. Nothing of it was stored. Change fewer"
-            + " rows for an envelope, for example by keeping a value in one row instead of copying"
-            + " it into many.");
+            + " MiB for its rows, their index entries, and the keys that it reads. Nothing of it"
+            + " was stored. Change fewer rows for an envelope, for example by keeping a value in"
+            + " one row instead of copying it into many.");
   }
 
   private RuntimeException readsTooMuch() {

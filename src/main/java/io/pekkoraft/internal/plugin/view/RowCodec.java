@@ -20,6 +20,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.TimeoutException;
+import java.util.concurrent.atomic.AtomicReference;
 
 /**
  * Serializes the rows of one table, and computes their stored keys and index keys. Each error names
@@ -115,8 +116,9 @@ final class RowCodec<R> {
       throw new RowFault.Unstorable(nameOf(key) + " must not be null. Delete it instead.");
     }
     Payload payload;
+    var checked = new AtomicReference<>();
     try {
-      payload = Stages.await(serializer.encode(row));
+      payload = Stages.await(serializer.encode(row, checked::set));
     } catch (Exception e) {
       var message = nameOf(key) + " can't be stored: " + e.getMessage();
       throw serializer.hasAsyncSerializerFor(row)
@@ -131,7 +133,10 @@ final class RowCodec<R> {
         " Divide it into several rows, or raise pekko-raft.proposals.max-command-size.");
     var indexKeys = new ArrayList<Bytes>();
     if (!table.indexes().isEmpty()) {
-      var readBack = decode(key, payload);
+      var readBack =
+          table.rowType().isInstance(checked.get())
+              ? table.rowType().cast(checked.get())
+              : decode(key, payload);
       for (var index : table.indexes()) {
         var values = valuesOf(index, key, readBack);
         requireIndexedFieldsKept(index, key, row, values);

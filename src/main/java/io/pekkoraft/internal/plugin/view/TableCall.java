@@ -59,13 +59,17 @@ public final class TableCall<R> {
 
   public void put(Object key, R row) {
     var codec = codec();
-    call.put(codec, codec.validKey(key), row);
+    var stored = codec.validKey(key);
+    if (call.mayPut(stored)) {
+      call.put(codec, stored, row);
+    }
   }
 
   public void update(Object key, R initial, UnaryOperator<R> change) {
     var codec = codec();
     var stored = codec.validKey(key);
-    if (call.read(List.of(stored)) && !call.hasMissed()) {
+    call.read(List.of(stored));
+    if (call.mayPut(stored)) {
       call.put(codec, stored, change.apply(valueOf(codec, stored).orElse(initial)));
     }
   }
@@ -92,9 +96,11 @@ public final class TableCall<R> {
   public <T> void updateAll(ViewQuery<T, ?> query, UnaryOperator<T> change) {
     var codec = codecOf(query);
     for (var match : find(query, Detail.VALUES, ALL).orElse(List.of())) {
-      if (!call.hasMissed()) {
+      if (call.mayPut(match.key())) {
         // The function may itself have changed or deleted the row.
-        valueOf(codec, match.key()).ifPresent(it -> call.put(codec, match.key(), change.apply(it)));
+        call.valueOf(match)
+            .ifPresent(
+                it -> call.put(codec, match.key(), change.apply(codec.decode(match.key(), it))));
       }
     }
   }

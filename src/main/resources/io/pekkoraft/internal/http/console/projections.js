@@ -54,7 +54,7 @@ function draw({ projections, silentGroups, silentNodes }, access, now) {
 const badge = (state) => el('span', { class: `state ${COLORS[state] ?? ''}` }, state);
 
 const size = (view) => [`${number(view.rows)} ${view.rows === 1 ? 'row' : 'rows'}`, bytes(view.bytes),
-  ...view.tables.filter((it) => it.name).map((it) => `${number(it.rows)} in ${it.name}${it.isAddedLater ? ' (lacks earlier events)' : ''}`),
+  ...view.tables.filter((it) => it.name).map((it) => `${number(it.rows)} in ${it.name}${it.lacksEvents ? ' (lacks events)' : ''}`),
   ...view.incompleteIndexes.map((index) => `filling index ${index}`)].join(', ');
 
 function rebuildText({ progress: { state, view, instances }, waitsFor }) {

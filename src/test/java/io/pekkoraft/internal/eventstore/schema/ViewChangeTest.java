@@ -21,7 +21,6 @@ import io.pekkoraft.internal.eventstore.RowRange;
 import io.pekkoraft.internal.eventstore.TestRows;
 import io.pekkoraft.internal.eventstore.ViewState.Reservation;
 import io.pekkoraft.internal.eventstore.replica.Mutations;
-import io.pekkoraft.internal.eventstore.schema.MutationBuilder.FollowUp;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -136,7 +135,7 @@ class ViewChangeTest {
         group.write(batch.build());
         copies.add(copyOf(group));
       }
-    } while (change.followUp() == FollowUp.REPEAT);
+    } while (change.followUp().repeats());
     return copies;
   }
 

@@ -10,7 +10,7 @@ import org.junit.jupiter.api.Test;
 class QueueBudgetTest {
   private static final int MIB = 1 << 20;
 
-  private final QueueBudget budget = new QueueBudget(16 * MIB, 8 * MIB);
+  private final QueueBudget budget = new QueueBudget(24 * MIB, 8 * MIB);
 
   private static long fill(QueueBudget.Account account) {
     while (account.hasRoom()) {
@@ -28,7 +28,7 @@ class QueueBudgetTest {
             .mapToLong(QueueBudgetTest::fill)
             .summaryStatistics();
 
-    assertThat(sizes.getSum()).isEqualTo(24 * MIB);
+    assertThat(sizes.getSum()).isEqualTo(32 * MIB);
     assertThat(sizes.getMin()).isEqualTo(MIB / 8);
   }
 
@@ -39,6 +39,6 @@ class QueueBudgetTest {
     first.add(-fill(first));
     budget.open(Workload.LARGE_WRITE, 16).add(64 * MIB);
 
-    assertThat(fill(budget.open(Workload.WRITE, 16))).isEqualTo(8 * MIB + MIB / 8);
+    assertThat(fill(budget.open(Workload.WRITE, 16))).isEqualTo(12 * MIB + MIB / 8);
   }
 }
