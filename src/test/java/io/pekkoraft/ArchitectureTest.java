@@ -213,7 +213,7 @@ class ArchitectureTest {
   /** The public records that are complete by their meaning, and never gain a component. */
   private static final String FIXED_VALUES =
       ".*[.](LogIndex|Term|LogPosition|PeerId|GroupId|Incarnation|Effect|IndexedResult|Notification|ReadConsistency[$].*"
-          + "|Configuration|VersionedConfiguration|MembershipChange|RestorableRange|ViewRow|ViewPage)";
+          + "|Configuration|VersionedConfiguration|MembershipChange|RestorableRange|ViewKey|ViewRow|ViewPage)";
 
   static final ArchRule PUBLIC_RECORDS_ARE_FIXED_OR_MARKED =
       classes()
@@ -567,7 +567,7 @@ class ArchitectureTest {
           // Pekko prescribes these names.
           .resideOutsideOfPackage("io.pekkoraft.internal.plugin..")
           .and()
-          .haveNameNotMatching("getInstance|getSettings")
+          .haveNameNotMatching("getInstance|getSettings|getAll")
           .and()
           .areDeclaredInClassesThat()
           .areNotAssignableTo("org.apache.pekko.actor.ActorRef")
