@@ -87,7 +87,7 @@
       <properties>
         <scala>3</scala>
         <scala-compiler>3.3.4</scala-compiler>
-        <other-scala>none</other-scala>
+        <other-scala>**/NamedArguments.scala</other-scala>
       </properties>
     </profile>
     <profile>

@@ -96,7 +96,7 @@ private class ProjectionCheck(implicit system: ActorSystem[OrderPlaced]) {
       rows.table(totals).put("all", rows.table(totals).getAll(List("ann", "bob")).values.sum + rows.count(placed.byKey))
     }
 
-    start(RaftProjection.exactlyOnce(projectionId = id("tables"), sourceProvider = source, view = view) { (rows, envelope) =>
+    start(RaftProjection.exactlyOnce(id("tables"), source, view) { (rows, envelope) =>
       handler.process(rows, envelope.event)
     })
     val inMemory = InMemoryTables.of(system, view)
@@ -131,7 +131,7 @@ private class ProjectionCheck(implicit system: ActorSystem[OrderPlaced]) {
   private def checkHandlers(): Unit = {
     val envelopes = handles(orders)(
       RaftProjection.atLeastOnce(id("single"), source, () => new SingleHandler).withSaveOffset(2, 50.millis))
-    handles(orders)(RaftProjection.atMostOnce(projectionId = id("at-most-once"), sourceProvider = source, handler = () => new SingleHandler))
+    handles(orders)(RaftProjection.atMostOnce(id("at-most-once"), source, () => new SingleHandler))
 
     val ofGroups = Handler[Seq[Envelope]](group => Future(record(group)))
     handles(orders)(RaftProjection.groupedWithin(id("grouped"), source, () => ofGroups).withGroup(2, 50.millis))

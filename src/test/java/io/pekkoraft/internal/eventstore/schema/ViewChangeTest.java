@@ -30,9 +30,6 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.Arguments;
-import org.junit.jupiter.params.provider.MethodSource;
 
 /**
  * The validation of ranges, and a change of many rows that is cut off after each of its batches.
@@ -67,26 +64,33 @@ class ViewChangeTest {
     return new Commit(NAME, 0, offsets, Optional.of(transaction));
   }
 
-  static Stream<Arguments> otherChanges() {
-    return Stream.of(
-        Arguments.of("a row enters", Outcome.CONFLICT, List.of(TestRows.put("z", "", "c"))),
-        Arguments.of("an older row leaves", Outcome.CONFLICT, List.of(TestRows.put("b", "", "x"))),
-        Arguments.of(
-            "a row changes in place", Outcome.CONFLICT, List.of(TestRows.put("b", "new", "b"))),
-        Arguments.of(
-            "a row replaces another",
-            Outcome.CONFLICT,
-            List.of(TestRows.delete("b"), TestRows.put("c", "", "c"))),
-        Arguments.of(
-            "a row enters before the page", Outcome.COMMITTED, List.of(TestRows.put("a", "", "a"))),
-        Arguments.of(
-            "the row after the page leaves", Outcome.COMMITTED, List.of(TestRows.delete("f"))));
+  @Test
+  @DisplayName("a page that a handler has read conflicts with exactly the changes within it")
+  void phantoms() {
+    assertThat(commitAfter(TestRows.put("z", "", "c")))
+        .as("a row enters")
+        .isEqualTo(Outcome.CONFLICT);
+    assertThat(commitAfter(TestRows.put("b", "", "x")))
+        .as("an older row leaves")
+        .isEqualTo(Outcome.CONFLICT);
+    assertThat(commitAfter(TestRows.put("b", "new", "b")))
+        .as("a row changes in place")
+        .isEqualTo(Outcome.CONFLICT);
+    assertThat(commitAfter(TestRows.delete("b"), TestRows.put("c", "", "c")))
+        .as("a row replaces another")
+        .isEqualTo(Outcome.CONFLICT);
+    assertThat(commitAfter(TestRows.put("a", "", "a")))
+        .as("a row enters before the page")
+        .isEqualTo(Outcome.COMMITTED);
+    assertThat(commitAfter(TestRows.delete("f")))
+        .as("the row after the page leaves")
+        .isEqualTo(Outcome.COMMITTED);
   }
 
-  @ParameterizedTest(name = "{0}: {1}")
-  @MethodSource("otherChanges")
-  @DisplayName("a page that a handler has read conflicts with exactly the changes within it")
-  void phantoms(String description, Outcome expected, List<RowChange> changes) {
+  /** Reads the page with the rows b and d, lets another instance commit, and then commits. */
+  private Outcome commitAfter(RowChange... changes) {
+    var group = copyOf(this.group);
+
     List.of("b", "d", "f")
         .forEach(it -> group.execute(TestRows.commit(NAME, TestRows.put(it, "", it))));
     var range =
@@ -95,11 +99,11 @@ class ViewChangeTest {
     var page =
         group.execute(new ScanRows(NAME, 0, List.of(new Scan(range, Detail.KEYS, 2)))).get(0);
 
-    group.execute(TestRows.commit(NAME, changes.toArray(RowChange[]::new)));
+    group.execute(TestRows.commit(NAME, changes));
 
     var late =
         commit(List.of(), List.of(RangeRead.of(range, page)), List.of(TestRows.put("sum", "")));
-    assertThat(group.execute(late)).isEqualTo(expected);
+    return group.execute(late);
   }
 
   /** Replaces half of the rows, deletes the other half, and moves the offset. */
