@@ -163,24 +163,23 @@ class SkipsTest extends ProjectionFixture {
             case 3 -> rows.put("unserializable", new Object());
             case 4 -> rows.put("k".repeat(1025), "long key");
             case 5 -> rows.put("null", null);
-            case 6 -> IntStream.range(0, 9).forEach(it -> rows.put("many" + it, new byte[40_000]));
-            // Only the store knows the index entries that this deletes.
-            case 7 -> IntStream.rangeClosed(1, 200).forEach(it -> rows.delete("row" + it));
+            case 6 ->
+                IntStream.range(0, 900).forEach(it -> rows.put("many" + it, new byte[40_000]));
             default -> {}
           }
         };
 
     spawn(
-        RaftProjection.exactlyOnce(id, new Numbers(208), view, handler)
+        RaftProjection.exactlyOnce(id, new Numbers(207), view, handler)
             .withRecoveryStrategy(HandlerRecoveryStrategy.skip()));
 
-    awaitOffset(208L);
+    awaitOffset(207L);
     assertThat(skipped())
         .allMatch(it -> it.reason() == Reason.STRATEGY && it.persistenceId().isEmpty())
         .extracting(SkippedEvent::offset)
-        .containsExactly("201", "202", "203", "204", "205", "206", "207");
+        .containsExactly("201", "202", "203", "204", "205", "206");
     var status = await(admin().status(name));
-    assertThat(status.skipped()).isEqualTo(7);
+    assertThat(status.skipped()).isEqualTo(6);
     assertThat(status.view().orElseThrow().rows()).isEqualTo(201);
   }
 

@@ -7,6 +7,7 @@ import io.pekkoraft.internal.common.util.GroupLayout;
 import io.pekkoraft.internal.common.util.Stages;
 import io.pekkoraft.internal.eventstore.EventRequest;
 import io.pekkoraft.internal.eventstore.ProjectionRequests.Register;
+import io.pekkoraft.internal.eventstore.ProjectionRequests.Registration;
 import io.pekkoraft.internal.eventstore.ProjectionRequests.ScanRows;
 import io.pekkoraft.internal.eventstore.client.EventClient;
 import io.pekkoraft.internal.eventstore.client.PayloadCodec;
@@ -67,6 +68,23 @@ class RowBufferTest {
         new ViewWriter(kit.system(), new InstanceRun(stored, instance, 0, registration), codec)
             .commitSome(steps, count -> List.of(), count -> List.of());
     assertThat(Stages.await(result).failure()).isEmpty();
+  }
+
+  @Test
+  @DisplayName("a change that only the store finds too large is a failure of its envelope")
+  void refusedByStore() {
+    var view = View.of(VIEW.name(), byte[].class);
+    var stored = new StoredProjection(view.name(), client, Duration.ZERO);
+    var run = new InstanceRun(stored, "a", 0, new Registration(1, 1 << 20));
+    var codec = new ViewCodec(new MemoryView.Values(new PayloadCodec(kit.system())), view);
+    Step step = call -> TableCall.<byte[]>of(call).put("large", new byte[200 << 10]);
+
+    var result =
+        new ViewWriter(kit.system(), run, codec)
+            .commitSome(List.of(step), count -> List.of(), count -> List.of());
+
+    assertThat(Stages.await(result).failure()).containsInstanceOf(RowFault.Unstorable.class);
+    assertThat(group.lastBatch()).isZero();
   }
 
   @Test
