@@ -63,6 +63,7 @@ nav:
       - Use the journal:
           - Switch an application: docs/guide/persistence.md
           - Add a view: docs/guide/views.md
+          - Translate SQL tables: docs/guide/tables.md
           - Run a projection: docs/guide/projections.md
           - Read from Kafka: docs/guide/kafka.md
           - Run a batch job: docs/guide/jobs.md

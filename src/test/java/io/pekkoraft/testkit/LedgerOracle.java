@@ -8,6 +8,7 @@ import io.pekkoraft.internal.eventstore.ProjectionRequests.ReadProjection;
 import io.pekkoraft.internal.eventstore.ProjectionRequests.ReadSkips;
 import io.pekkoraft.internal.eventstore.ProjectionState;
 import io.pekkoraft.internal.eventstore.RecordInput;
+import io.pekkoraft.internal.eventstore.RowKeys;
 import io.pekkoraft.internal.eventstore.TestEvents;
 import io.pekkoraft.internal.eventstore.client.PayloadCodec;
 import io.pekkoraft.internal.eventstore.replica.Mutations;
@@ -256,7 +257,10 @@ final class LedgerOracle {
     var generation = generations.get((long) in.getInt());
     if (name.equals(Ledger.NAME) && in.get() == 'r') {
       storedRows.put(Bytes.wrap(key), generation);
-      generation.put(text(in, in.remaining()), (Ledger) codec.decode(payloadOf(value)), offset);
+      generation.put(
+          RowKeys.keyInTable(text(in, in.remaining())),
+          (Ledger) codec.decode(payloadOf(value)),
+          offset);
     }
   }
 
