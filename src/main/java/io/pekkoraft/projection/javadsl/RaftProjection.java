@@ -41,7 +41,8 @@ import org.apache.pekko.stream.javadsl.FlowWithContext;
  * <p>The application adds {@code pekko-projection-core}. Any source works whose offsets Pekko can
  * serialize, and so does a {@code MergeableOffset} of those. The settings under {@code
  * pekko.projection} apply; {@code max-restarts} counts the restarts since the last stored offset.
- * The name and the key of an id may each have 255 characters.
+ * The name and the key of an id may each have 255 characters. The name must be valid in an actor's
+ * name; ASCII letters, digits, '.', '-' and '_' are.
  */
 public final class RaftProjection {
   private RaftProjection() {}

@@ -1,6 +1,7 @@
 package io.pekkoraft.projection.javadsl;
 
 import io.pekkoraft.internal.common.util.Slices;
+import io.pekkoraft.internal.plugin.projection.StoreProjection;
 import java.util.Objects;
 import java.util.Optional;
 import org.apache.pekko.actor.typed.ActorSystem;
@@ -48,7 +49,7 @@ public final class ShardedProjection {
    *
    * @param name of the projection, and of its view if it has one
    * @param instances from 1 to 1024
-   * @throws IllegalArgumentException if the number is out of range
+   * @throws IllegalArgumentException if the name is invalid, or the number is out of range
    */
   public static void init(ActorSystem<?> system, String name, int instances, Factory factory) {
     init(system, name, instances, ShardedDaemonProcessSettings.create(system), factory);
@@ -70,6 +71,8 @@ public final class ShardedProjection {
       throw new IllegalArgumentException(
           "instances must be from 1 to " + Slices.COUNT + ", but was " + instances + ".");
     }
+    // A daemon would start again and fail with it several times a second.
+    StoreProjection.requireValid(ProjectionId.of(name, "0-" + (Slices.COUNT - 1)));
     // Under one name, the releases would share their daemons: a node would be asked for numbers
     // that it does not have, and during a rollout some slices would have no instance.
     var daemons = name + "-" + instances;

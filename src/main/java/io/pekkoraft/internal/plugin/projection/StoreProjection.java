@@ -55,6 +55,16 @@ public final class StoreProjection<O, E>
 
   public StoreProjection(ProjectionId id, EnvelopeSource<O, E> source, Processing<E> processing) {
     this(id, source, processing, Options.none());
+    requireValid(id);
+  }
+
+  /**
+   * This can't wait for the run like {@link Processing#check}, because Pekko's {@code
+   * ProjectionBehavior} itself fails with such a name.
+   *
+   * @throws IllegalArgumentException if no projection can have this id
+   */
+  public static void requireValid(ProjectionId id) {
     if (id.name().length() > MAX_NAME_LENGTH || id.key().length() > MAX_NAME_LENGTH) {
       throw new IllegalArgumentException(
           "The name and the key of " + id + " may each have " + MAX_NAME_LENGTH + " characters.");

@@ -1,0 +1,49 @@
+package io.pekkoraft.projection;
+
+import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
+
+import io.pekkoraft.projection.javadsl.RaftProjection;
+import io.pekkoraft.projection.javadsl.ShardedProjection;
+import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
+import org.apache.pekko.projection.Projection;
+import org.apache.pekko.projection.ProjectionId;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Test;
+
+/** Where a name that a projection can't have is refused. */
+class InvalidNamesTest {
+  private static final ActorTestKit KIT = ActorTestKit.create();
+
+  @AfterAll
+  static void stop() {
+    KIT.shutdownTestKit();
+  }
+
+  private static Projection<?> projection(ProjectionId id) {
+    return RaftProjection.atLeastOnce(id, new Numbers(1), () -> null);
+  }
+
+  private static void init(String name) {
+    ShardedProjection.init(KIT.system(), name, 4, (id, minSlice, maxSlice) -> projection(id));
+  }
+
+  @Test
+  @DisplayName("a factory refuses a name that Pekko can't give to an actor")
+  void factory() {
+    assertThatIllegalArgumentException()
+        .isThrownBy(() -> projection(ProjectionId.of("order book", "1")))
+        .withMessageContaining("only ASCII letters");
+  }
+
+  @Test
+  @DisplayName("init refuses an invalid name once, before a daemon can fail with it repeatedly")
+  void sharded() {
+    assertThatIllegalArgumentException()
+        .isThrownBy(() -> init("order book"))
+        .withMessageContaining("only ASCII letters");
+    assertThatIllegalArgumentException()
+        .isThrownBy(() -> init("a".repeat(256)))
+        .withMessageContaining("255 characters");
+  }
+}
