@@ -10,16 +10,21 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.pekkoraft.RaftException.Overloaded;
 import io.pekkoraft.internal.common.util.Ask;
+import io.pekkoraft.internal.eventstore.EventRequest;
 import io.pekkoraft.internal.eventstore.EventRequest.DeleteEvents;
 import io.pekkoraft.internal.eventstore.EventRequest.Describe;
 import io.pekkoraft.internal.eventstore.EventRequest.Fetch;
 import io.pekkoraft.internal.eventstore.EventRequest.SaveSnapshot;
 import io.pekkoraft.internal.eventstore.Feed;
 import io.pekkoraft.internal.eventstore.Loaded;
+import io.pekkoraft.internal.eventstore.ProjectionRequests.ReadRows;
 import io.pekkoraft.internal.eventstore.Sender;
+import io.pekkoraft.internal.eventstore.TestRows;
 import io.pekkoraft.internal.node.Node;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
 import java.util.stream.IntStream;
 import org.apache.pekko.Done;
 import org.junit.jupiter.api.BeforeEach;
@@ -58,6 +63,44 @@ class WritesComeFirstTest {
     group.reads.clear();
 
     assertThat(commitsUntil(one.submit(append("A|1", 1, 1)))).isOne();
+  }
+
+  @Test
+  @DisplayName("thousands of lookups in views that wait for the disk hold up no other kind of read")
+  void lookupStorm() {
+    stall(WritesComeFirstTest::lookup);
+
+    assertOthersAreServed(scan("other"));
+  }
+
+  @Test
+  @DisplayName("thousands of scans of views that wait for the disk hold up no other kind of read")
+  void scanStorm() {
+    stall(WritesComeFirstTest::scan);
+
+    assertOthersAreServed(lookup("other"));
+  }
+
+  private static EventRequest<?> lookup(String view) {
+    return new ReadRows(view, List.of(TestRows.key("a")));
+  }
+
+  private static EventRequest<?> scan(String view) {
+    return TestRows.scan(view, Optional.empty(), 1);
+  }
+
+  /** Submits a request for each of many views. The reads that they begin never end. */
+  private void stall(Function<String, EventRequest<?>> request) {
+    IntStream.range(0, 2000).forEach(view -> one.submit(request.apply("view" + view)));
+    group.host.runTasks();
+    group.reads.clear();
+  }
+
+  private void assertOthersAreServed(EventRequest<?> otherViewRead) {
+    assertThat(one.run(otherViewRead)).isCompleted();
+    assertThat(one.run(recover("A|1"))).isCompleted();
+    assertThat(one.run(new Fetch(0, new Feed(Feed.Kind.EVENTS_BY_TAG, "a"), 0))).isCompleted();
+    assertThat(one.run(append("A|1", 1, 1))).isCompleted();
   }
 
   @Test
