@@ -53,8 +53,10 @@ function draw({ projections, silentGroups, silentNodes }, access, now) {
 
 const badge = (state) => el('span', { class: `state ${COLORS[state] ?? ''}` }, state);
 
-const size = (view) => [`${number(view.rows)} ${view.rows === 1 ? 'row' : 'rows'}`, bytes(view.bytes),
-  ...view.tables.filter((it) => it.name).map((it) => `${number(it.rows)} in ${it.name}${it.lacksEvents ? ' (lacks events)' : ''}`),
+const rowCount = (rows) => `${number(rows)} ${rows === 1 ? 'row' : 'rows'}`;
+
+const size = (view) => [rowCount(view.rows), bytes(view.bytes),
+  ...view.tables.filter((it) => it.name).map((it) => `${rowCount(it.rows)} in ${it.name}${it.lacksEvents ? ' (lacks events)' : ''}`),
   ...view.incompleteIndexes.map((index) => `filling index ${index}`)].join(', ');
 
 function rebuildText({ progress: { state, view, instances }, waitsFor }) {
@@ -64,7 +66,8 @@ function rebuildText({ progress: { state, view, instances }, waitsFor }) {
 
 function headingRow({ name, state, gap, access, skipped, tables, hasFailed }) {
   const button = (isOffered, label, onclick) => (isOffered ? el('button', { type: 'button', name: label, 'aria-label': `${label}: ${name}`, onclick }, label) : '');
-  return [el('tr', {},
+  const tableButtons = (access.payloads ? tables ?? [] : []).filter(Boolean).map((table) => button(true, `Rows of ${table}`, () => showRows(name, table, '')));
+  const heading = el('tr', {},
     el('th', { scope: 'row' }, name, el('small')),
     el('td', {}, badge(state)),
     el('td', { colspan: 4 }, el('div', { class: 'inline' },
@@ -72,9 +75,11 @@ function headingRow({ name, state, gap, access, skipped, tables, hasFailed }) {
       GAPS[gap] ? el('span', { class: `state ${GAPS[gap].color}` }, 'incomplete') : '',
       skipped ? el('span', { class: 'state degraded' }, `${number(skipped)} skipped`) : '',
       button(access.payloads && skipped, 'Skipped events', () => showSkipped(name)),
-      ...(tables ?? []).map((table) => button(access.payloads, table ? `Rows of ${table}` : 'Rows', () => showRows(name, table, ''))),
+      button(access.payloads && tables?.includes(''), 'Rows', () => showRows(name, '', '')),
       button(access.changes && state !== 'paused', 'Pause', () => change('pause', name, `Paused ${name}.`)),
-      button(access.changes && ['paused', 'stopped'].includes(state), 'Resume', () => change('resume', name, `Resumed ${name}.`)))))];
+      button(access.changes && ['paused', 'stopped'].includes(state), 'Resume', () => change('resume', name, `Resumed ${name}.`)))));
+  // A view has up to 32 named tables, so their buttons get the whole width.
+  return tableButtons.length ? [heading, el('tr', { class: 'tables' }, el('td', { colspan: 6 }, el('div', { class: 'inline' }, ...tableButtons)))] : [heading];
 }
 
 function instanceRow({ key, state, nodes, offset, lagMillis, failuresInARow, lastFailure }) {

@@ -16,6 +16,8 @@ import io.pekkoraft.internal.eventstore.TestEvents;
 import io.pekkoraft.internal.node.Node;
 import io.pekkoraft.persistence.javadsl.RaftReadJournal;
 import io.pekkoraft.projection.View;
+import io.pekkoraft.projection.ViewKey;
+import io.pekkoraft.projection.ViewTable;
 import io.pekkoraft.projection.javadsl.RaftProjection;
 import io.pekkoraft.store.javadsl.RaftStore;
 import io.pekkoraft.tool.cli.Shell;
@@ -384,6 +386,54 @@ class ConsoleBrowserTest {
     await(admin.setOffset("last-sales", view.projectionId().key(), 0, /* force= */ true));
     awaitText("[data-projection=last-sales]", "incomplete");
     awaitText("[data-projection=last-sales]", "a gap was accepted");
+  }
+
+  @Test
+  @Order(2)
+  @DisplayName("each named table of a view has a button, which pages and searches only its rows")
+  void namedTables() throws Exception {
+    sell("E1");
+    var n4 = nodes.get("n4");
+    var shows = ViewTable.of("shows", String.class);
+    var seats = ViewTable.of("seats-by-row", String.class).withKey(String.class, Integer.class);
+    var view =
+        RaftProjection.exactlyOnce(
+            ProjectionId.of("seating", "0-1023"),
+            EventSourcedProvider.eventsBySlices(n4, RaftReadJournal.Identifier(), "Show", 0, 1023),
+            View.of("seating").withTable(shows).withTable(seats),
+            (rows, envelope) -> {
+              rows.table(shows).put("hamlet", "Hamlet");
+              for (var seat = 0; seat < 60; seat++) {
+                rows.table(seats).put(ViewKey.of(seat < 57 ? "A" : "B", seat), "free");
+              }
+            });
+    n4.systemActorOf(ProjectionBehavior.create(view), "seating", Props.empty());
+    browser.run("sessionStorage.setItem('pekko-raft-token', '" + TOKEN + "')");
+
+    awaitText("[data-projection=seating]", "61 rows");
+    assertThat(browser.text("[data-projection=seating]"))
+        .contains("1 row in shows", "60 rows in seats-by-row");
+    assertThat(browser.count("[data-projection=seating] [name=Rows]")).isZero();
+
+    browser.click("[data-projection=seating] [name='Rows of seats-by-row']");
+    awaitRows("Rows of table seats-by-row of seating", 50);
+    browser.click("#more-rows");
+    awaitRows("Rows of table seats-by-row of seating", 60);
+    assertThat(browser.find("#more-rows").isDisplayed()).isFalse();
+    browser.find("#row-prefix").sendKeys("B\n");
+    awaitRows("Rows of table seats-by-row of seating", 3);
+    assertSaysFirst("tables", HEALTHY);
+
+    browser.click("[data-projection=seating] [name='Rows of shows']");
+    awaitRows("Rows of table shows of seating", 1);
+    assertThat(browser.text("#details")).contains("hamlet", "\"Hamlet\"");
+    browser.find("#row-prefix").sendKeys("B\n");
+    awaitRows("Table shows has no such row.", 0);
+  }
+
+  private void awaitRows(String note, int count) {
+    awaitText("#details-note", note);
+    browser.await(count + " rows are shown", () -> browser.count("#details li") == count);
   }
 
   @Test
