@@ -14,6 +14,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Function;
 import java.util.stream.Stream;
 import org.apache.pekko.Done;
@@ -96,6 +97,12 @@ public final class ViewProcessing<E> extends Processing<E> {
     final ViewWriter writer;
     final Recovery<E> recovery;
 
+    /** The steps that are taken from the stream, but not committed. */
+    final List<Indivisible> steps = new ArrayList<>();
+
+    /** The batches that the stream has begun, and will hand over after these steps. */
+    final AtomicInteger waitingBatches = new AtomicInteger();
+
     Indivisible open = new Indivisible();
 
     Transactions(Run<?, E> run, boolean isStepwise) {
@@ -117,13 +124,21 @@ public final class ViewProcessing<E> extends Processing<E> {
           .batchWeighted(
               isStepwise ? 1 : ViewWriter.MAX_STEPS,
               step -> 1 + step.envelopes.get(0).bytes() / BYTES_PER_STEP,
-              first -> new ArrayList<>(List.of(first)),
-              (steps, next) -> {
-                steps.add(next);
-                return steps;
+              first -> {
+                waitingBatches.incrementAndGet();
+                return new ArrayList<>(List.of(first));
+              },
+              (batch, next) -> {
+                batch.add(next);
+                return batch;
               })
-          .mapAsync(
-              1, steps -> run.awaited(run.sourcesRecorded().thenCompose(done -> commitAll(steps))));
+          .mapAsync(1, this::take);
+    }
+
+    CompletionStage<Done> take(List<Indivisible> batch) {
+      waitingBatches.decrementAndGet();
+      steps.addAll(batch);
+      return run.awaited(run.sourcesRecorded().thenCompose(done -> commitAll()));
     }
 
     List<Indivisible> collect(Received<E> received) {
@@ -133,26 +148,33 @@ public final class ViewProcessing<E> extends Processing<E> {
       return step == open ? List.of() : List.of(step);
     }
 
-    /** Removes each step from the list when it is committed. */
-    CompletionStage<Done> commitAll(List<Indivisible> steps) {
+    /**
+     * Commits the steps, but leaves a small rest to the next batch if that is waiting. If 1 010 of
+     * 1 024 steps fit a transaction, the other 14 would take as many round trips again.
+     */
+    CompletionStage<Done> commitAll() {
       if (steps.isEmpty() || run.isStopping()) {
         return CompletableFuture.completedStage(Done.done());
       }
       var first = steps.get(0).envelopes.get(0);
+      var before = steps.size();
       return recovery
-          .apply(first, () -> commitSome(steps))
+          .apply(first, this::commitSome)
           .thenCompose(
               skip -> {
                 if (skip.isEmpty()) {
-                  return commitAll(steps);
+                  var isRestSmall = steps.size() < before - steps.size();
+                  return isRestSmall && waitingBatches.get() > 0
+                      ? CompletableFuture.completedStage(Done.done())
+                      : commitAll();
                 }
                 var skipped = steps.remove(0).envelopes;
                 run.skips.addEach(skipped, skip.get());
-                return run.saveAfter(skipped).thenCompose(done -> commitAll(steps));
+                return run.saveAfter(skipped).thenCompose(done -> commitAll());
               });
     }
 
-    CompletionStage<Optional<Throwable>> commitSome(List<Indivisible> steps) {
+    CompletionStage<Optional<Throwable>> commitSome() {
       return run.backOnExecutor(
               writer.commitSome(
                   steps,
@@ -174,17 +196,17 @@ public final class ViewProcessing<E> extends Processing<E> {
               });
     }
 
-    List<StoredOffset> offsetsAfter(List<Indivisible> steps) {
+    List<StoredOffset> offsetsAfter(List<Indivisible> some) {
       return run.offsets.after(
-          envelopesOf(steps).map(Received::offset), run.instance().registration().run());
+          envelopesOf(some).map(Received::offset), run.instance().registration().run());
     }
 
-    List<Skip> skipsBefore(List<Indivisible> steps) {
-      return run.skips.passedBy(envelopesOf(steps).map(Received::offset).toList());
+    List<Skip> skipsBefore(List<Indivisible> some) {
+      return run.skips.passedBy(envelopesOf(some).map(Received::offset).toList());
     }
 
-    Stream<Received<E>> envelopesOf(List<Indivisible> steps) {
-      return steps.stream().flatMap(step -> step.envelopes.stream());
+    Stream<Received<E>> envelopesOf(List<Indivisible> some) {
+      return some.stream().flatMap(step -> step.envelopes.stream());
     }
 
     /** A backfill rewrites the keys of all indexes, so it must not begin before their check. */
