@@ -12,8 +12,15 @@ public record ViewRow<R>(ViewKey compoundKey, R value) {
     this(ViewKey.of(key), value);
   }
 
-  /** The key, if that is a text. Of any other key, it is a form for people to read. */
+  /**
+   * The key of a row in a table whose keys are texts.
+   *
+   * @throws IllegalStateException for any other key, of which {@link #compoundKey} has the parts
+   */
   public String key() {
-    return compoundKey.toString();
+    if (compoundKey.parts().size() == 1 && compoundKey.parts().get(0) instanceof String text) {
+      return text;
+    }
+    throw new IllegalStateException("The key of this row is no text. Use compoundKey() instead.");
   }
 }

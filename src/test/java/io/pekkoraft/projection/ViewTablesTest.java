@@ -83,6 +83,15 @@ class ViewTablesTest extends ProjectionFixture {
   }
 
   @Test
+  @DisplayName("a row refuses to give a compound key as a text, which would select no row")
+  void compoundKeyIsNoText() {
+    assertThat(new ViewRow<>(ViewKey.of("o1"), 1L).key()).isEqualTo("o1");
+    assertThatThrownBy(new ViewRow<>(ViewKey.of("o1", 1), 1L)::key)
+        .hasMessageContaining("compoundKey()");
+    assertThatThrownBy(new ViewRow<>(ViewKey.of(1), 1L)::key).hasMessageContaining("compoundKey()");
+  }
+
+  @Test
   @Slow
   @DisplayName("one envelope changes 31 MiB, and a larger change is left to the recovery strategy")
   void largestChange() throws Exception {

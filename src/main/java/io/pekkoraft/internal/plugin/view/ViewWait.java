@@ -199,7 +199,9 @@ final class ViewWait {
             ? "is at offset " + position.processedTo() + ", and must reach " + target
             : "has an offset that is no Sequence of this event store";
     var key = position.instance().get();
-    return "Instance " + key + (isPaused ? " is paused. It " : " ") + place + ".";
+    return isPaused
+        ? "Instance " + key + " is paused. It " + place + "."
+        : "Instance " + key + " " + place + ". It is behind, or its handler keeps failing.";
   }
 
   private String advice() {
