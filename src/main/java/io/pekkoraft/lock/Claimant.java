@@ -82,7 +82,7 @@ final class Claimant {
   private final Request request;
   private final LongConsumer waitsSince;
   private final CompletableFuture<Done> ended = new CompletableFuture<>();
-  private ClaimView view;
+  private KnownClaim known;
   private boolean awaitsReply;
   private boolean isStopping;
 
@@ -99,7 +99,7 @@ final class Claimant {
     this.id = id;
     this.request = request;
     this.waitsSince = waitsSince;
-    this.view = ClaimView.initial(id, request.timeToLive(), now());
+    this.known = KnownClaim.initial(id, request.timeToLive(), now());
   }
 
   /**
@@ -150,10 +150,10 @@ final class Claimant {
 
   private Behavior<Message> onAnswerToWaiter(Answered answered) {
     note(answered);
-    return switch (view.latest().status()) {
+    return switch (known.latest().status()) {
       case HOLDS -> holdIfFresh();
       case WAITS, ENDED -> {
-        waitsSince.accept(view.latest().index());
+        waitsSince.accept(known.latest().index());
         yield Behaviors.same();
       }
       case BUSY -> stopAfter(() -> request.result().complete(Optional.empty()));
@@ -163,7 +163,7 @@ final class Claimant {
   }
 
   private Behavior<Message> onNotified(Notified notified) {
-    view = view.notified(notified.report());
+    known = known.notified(notified.report());
     return holdIfFresh();
   }
 
@@ -182,21 +182,21 @@ final class Claimant {
   }
 
   private Behavior<Message> holdIfFresh() {
-    if (!view.isFreshGrant(now())) {
+    if (!known.isFreshGrant(now())) {
       return Behaviors.same();
     }
     var self = context.getSelf();
     var lock =
         new HeldLock(
             request.lock(),
-            view.latest().token(),
-            view.validUntil(),
+            known.latest().token(),
+            known.validUntil(),
             environment.clock(),
             () -> {
               self.tell(Signal.RELEASE);
               return ended.minimalCompletionStage();
             });
-    startTimer(Signal.DEADLINE, view.validUntil());
+    startTimer(Signal.DEADLINE, known.validUntil());
     environment.callbacks().execute(() -> request.result().complete(Optional.of(lock)));
     return holding(lock);
   }
@@ -216,11 +216,11 @@ final class Claimant {
 
   private Behavior<Message> onAnswerToHolder(HeldLock lock, Answered answered) {
     note(answered);
-    if (view.latest().token() != lock.token()) {
+    if (known.latest().token() != lock.token()) {
       return lose(lock, lock.isHeld() ? Reason.REVOKED : Reason.NOT_RENEWED);
     }
-    if (lock.extendUntil(view.validUntil())) {
-      startTimer(Signal.DEADLINE, view.validUntil());
+    if (lock.extendUntil(known.validUntil())) {
+      startTimer(Signal.DEADLINE, known.validUntil());
     }
     return Behaviors.same();
   }
@@ -279,8 +279,8 @@ final class Claimant {
 
   private void note(Answered answered) {
     awaitsReply = false;
-    view = view.answered(answered.reply(), answered.sentAt());
-    startTimer(Signal.SEND, view.renewAt());
+    known = known.answered(answered.reply(), answered.sentAt());
+    startTimer(Signal.SEND, known.renewAt());
   }
 
   private Behavior<Message> retry(Throwable cause) {

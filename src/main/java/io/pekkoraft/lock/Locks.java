@@ -119,7 +119,7 @@ public final class Locks {
   }
 
   /**
-   * A view of this client that acquires locks with another time to live. That is how long a dead
+   * A copy of this client that acquires locks with another time to live. That is how long a dead
    * holder blocks its lock. A holder outlasts an election, a pause or a partition of up to 60 % of
    * it, with the default of {@code pekko-raft.reads.max-clock-drift}.
    *
@@ -180,7 +180,7 @@ public final class Locks {
   }
 
   /**
-   * Closes this client and its views. Waiters leave their queues and fail. Locks that are still
+   * Closes this client and its copies. Waiters leave their queues and fail. Locks that are still
    * held are {@linkplain HeldLock#lost lost} and then expire, so release them first.
    *
    * @return completes when the client has stopped

@@ -82,7 +82,7 @@ final class JournalMutants {
             Story.FEEDS,
             edit(
                 "internal/eventstore/schema/FeedScan.java",
-                "OffsetGaps.contain(view, seen)",
+                "OffsetGaps.contain(handle, seen)",
                 "false")),
         mutant(
             "a deletion leaves the event at which its batch was full",
@@ -179,7 +179,7 @@ final class JournalMutants {
             Story.BACKUP_CUT,
             edit(
                 "internal/backup/ConsistentCut.java",
-                "latest.get(group).lastBatch() != views.get(group)",
+                "latest.get(group).lastBatch() != handles.get(group)",
                 "false")),
         mutant(
             "a backup checks a view before all views exist",

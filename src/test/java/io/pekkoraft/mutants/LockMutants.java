@@ -12,7 +12,7 @@ final class LockMutants {
   private static final String HAND_OVER = "own: the oldest live waiter gets the lock at once";
   private static final String MACHINE = "lock/LockMachine.java";
   private static final String CLAIMANT = "lock/Claimant.java";
-  private static final String VIEW = "lock/ClaimView.java";
+  private static final String KNOWN_CLAIM = "lock/KnownClaim.java";
 
   private LockMutants() {}
 
@@ -54,8 +54,8 @@ final class LockMutants {
             Story.UNRENEWED_GRANT,
             edit(
                 CLAIMANT,
-                "view.notified(notified.report())",
-                "view.answered(notified.report(), now())")),
+                "known.notified(notified.report())",
+                "known.answered(notified.report(), now())")),
         mutant(
             "a lock's renewal does not start the timer again",
             EXCLUSION,

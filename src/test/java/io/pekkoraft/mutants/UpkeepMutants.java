@@ -52,8 +52,8 @@ final class UpkeepMutants {
             Story.BUSY_SCRUB,
             edit(
                 SCRUB + "SpanComparison.java",
-                "node.digest(view, batch,",
-                "node.digest(view, view.lastBatch(),")),
+                "node.digest(handle, batch,",
+                "node.digest(handle, handle.lastBatch(),")),
         mutant(
             "damaged files are deleted without a sound quorum",
             KEPT,
@@ -95,7 +95,7 @@ final class UpkeepMutants {
             "an erasure does not wait for older views",
             DEADLINE,
             Story.OPEN_VIEW,
-            edit(REPLICA_PASS, "erasure.get().whenViewsEnd()", "() -> true")),
+            edit(REPLICA_PASS, "erasure.get().whenHandlesEnd()", "() -> true")),
         mutant(
             "an erasure leaves an unfinished copy",
             DEADLINE,

@@ -7,7 +7,7 @@ import io.pekkoraft.internal.archive.SimulatedArchive;
 import io.pekkoraft.internal.common.clock.ClusterClock;
 import io.pekkoraft.internal.common.util.Bytes;
 import io.pekkoraft.internal.eventstore.replica.Mutations;
-import io.pekkoraft.internal.eventstore.replica.StoreView;
+import io.pekkoraft.internal.eventstore.replica.ReadHandle;
 import io.pekkoraft.internal.eventstore.schema.WriterHandover;
 import java.time.Duration;
 import java.time.Instant;
@@ -135,9 +135,9 @@ final class ArchiveOracle {
     }
   }
 
-  private static Map<Bytes, Bytes> contentOf(StoreView view) {
+  private static Map<Bytes, Bytes> contentOf(ReadHandle handle) {
     var content = new HashMap<Bytes, Bytes>();
-    view.scan(
+    handle.scan(
         new byte[0],
         new byte[] {-1},
         (key, value) -> {

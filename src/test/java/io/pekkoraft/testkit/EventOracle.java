@@ -11,7 +11,7 @@ import io.pekkoraft.internal.eventstore.Feed;
 import io.pekkoraft.internal.eventstore.FeedPage;
 import io.pekkoraft.internal.eventstore.Payload;
 import io.pekkoraft.internal.eventstore.TestEvents;
-import io.pekkoraft.internal.eventstore.replica.StoreView;
+import io.pekkoraft.internal.eventstore.replica.ReadHandle;
 import io.pekkoraft.internal.placement.Placement;
 import java.time.Duration;
 import java.util.HashMap;
@@ -105,7 +105,7 @@ final class EventOracle {
     var stored = new HashMap<Long, Payload>();
     for (var entry :
         hosts
-            .resultOf(host.readReplica(group, view -> feed(view, id)))
+            .resultOf(host.readReplica(group, handle -> feed(handle, id)))
             .orElseThrow(() -> new AssertionError(host + " can't read " + group))) {
       assertThat(entry.number())
           .as("the next event of %s on %s", group, host)
@@ -116,8 +116,8 @@ final class EventOracle {
   }
 
   /** Reads through an index, in which an event that was stored twice has two entries. */
-  private static List<FeedPage.Entry> feed(StoreView view, String id) {
-    return TestEvents.entries(view, new Feed(Feed.Kind.EVENTS_BY_TYPE, TYPE)).stream()
+  private static List<FeedPage.Entry> feed(ReadHandle handle, String id) {
+    return TestEvents.entries(handle, new Feed(Feed.Kind.EVENTS_BY_TYPE, TYPE)).stream()
         .filter(entry -> entry.persistenceId().equals(id))
         .toList();
   }

@@ -14,8 +14,8 @@ import io.pekkoraft.internal.common.util.SystemClock;
 import io.pekkoraft.internal.downing.DowningActor;
 import io.pekkoraft.internal.eventstore.EventRequest;
 import io.pekkoraft.internal.eventstore.replica.NodeStore;
+import io.pekkoraft.internal.eventstore.replica.ReadHandle;
 import io.pekkoraft.internal.eventstore.replica.StoreException;
-import io.pekkoraft.internal.eventstore.replica.StoreView;
 import io.pekkoraft.internal.eventstore.writer.WriterRequest;
 import io.pekkoraft.internal.group.SimulatedRuntime;
 import io.pekkoraft.internal.node.NodeEnvironment;
@@ -367,7 +367,7 @@ final class Host {
   }
 
   /** Reads this host's own replica of a group. */
-  <R> CompletableFuture<R> readReplica(String group, Function<StoreView, R> reader) {
+  <R> CompletableFuture<R> readReplica(String group, Function<ReadHandle, R> reader) {
     var peer = PlacementTable.peerOn(hosts.table().dataDirNumberOf(dataDirId()).orElseThrow());
     return request(
         () -> NodeStore.get(process.system()).replica(group, peer).read(0, reader::apply));

@@ -42,7 +42,7 @@ final class SimulatedEngine implements StorageEngine {
   private final NavigableMap<byte[], NavigableMap<Long, Optional<byte[]>>> versions =
       new TreeMap<>(Arrays::compareUnsigned);
 
-  private final List<Snapshot> views = new ArrayList<>();
+  private final List<Snapshot> handles = new ArrayList<>();
   private SimulatedTable unflushed = new SimulatedTable();
   private Manifest manifest = new Manifest(List.of(), 0);
   private long lastWrite;
@@ -231,13 +231,13 @@ final class SimulatedEngine implements StorageEngine {
     return () -> true;
   }
 
-  /** Forgets the values that no view can see, and returns tables with the others. */
+  /** Forgets the values that no read handle can see, and returns tables with the others. */
   private List<SimulatedTable> visibleValues() {
     var tables = new ArrayList<SimulatedTable>();
     for (var entry : versions.entrySet()) {
       var values = entry.getValue();
       var visible = new HashSet<>(List.of(values.lastKey()));
-      views.forEach(view -> visible.add(values.floorKey(view.write)));
+      handles.forEach(handle -> visible.add(values.floorKey(handle.write)));
       values.keySet().retainAll(visible);
       if (values.values().stream().anyMatch(Optional::isPresent)) {
         if (tables.isEmpty() || tables.get(tables.size() - 1).size() > TABLE_BYTES) {
@@ -251,9 +251,9 @@ final class SimulatedEngine implements StorageEngine {
   }
 
   @Override
-  public BooleanSupplier whenViewsEnd() {
-    var older = inMemory(() -> List.copyOf(views));
-    return () -> files.reliably(() -> isClosed || Collections.disjoint(views, older));
+  public BooleanSupplier whenHandlesEnd() {
+    var older = inMemory(() -> List.copyOf(handles));
+    return () -> files.reliably(() -> isClosed || Collections.disjoint(handles, older));
   }
 
   @Override
@@ -318,7 +318,7 @@ final class SimulatedEngine implements StorageEngine {
   }
 
   @Override
-  public View view() {
+  public Handle handle() {
     return inMemory(Snapshot::new);
   }
 
@@ -362,11 +362,11 @@ final class SimulatedEngine implements StorageEngine {
     }
   }
 
-  private final class Snapshot implements View {
+  private final class Snapshot implements Handle {
     private final long write = lastWrite;
 
     Snapshot() {
-      views.add(this);
+      handles.add(this);
     }
 
     @Override
@@ -404,7 +404,7 @@ final class SimulatedEngine implements StorageEngine {
 
     @Override
     public void close() {
-      files.reliably(() -> views.remove(this));
+      files.reliably(() -> handles.remove(this));
     }
   }
 }

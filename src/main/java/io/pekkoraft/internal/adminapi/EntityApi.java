@@ -69,7 +69,7 @@ public interface EntityApi {
       Instant timestamp,
       Optional<String> adapterManifest,
       List<String> tags,
-      PayloadView payload) {}
+      ShownPayload payload) {}
 
   /**
    * Only one of the last three components is present.
@@ -81,7 +81,7 @@ public interface EntityApi {
    * @param unreadable why the node can't show the value
    */
   @JsonInclude(NON_ABSENT)
-  record PayloadView(
+  record ShownPayload(
       int serializerId,
       String manifest,
       int size,
@@ -89,7 +89,7 @@ public interface EntityApi {
       Optional<JsonNode> json,
       Optional<String> text,
       Optional<String> unreadable) {
-    public PayloadView {
+    public ShownPayload {
       // Jackson reads a missing tree as a NullNode.
       json = json.filter(tree -> text.isEmpty() && unreadable.isEmpty());
     }

@@ -2,7 +2,7 @@ package io.pekkoraft.internal.archive;
 
 import io.pekkoraft.admin.backup.BackupException;
 import io.pekkoraft.internal.backup.BackupDirectory;
-import io.pekkoraft.internal.backup.GroupViews;
+import io.pekkoraft.internal.backup.GroupHandles;
 import io.pekkoraft.internal.backup.ScratchSpace;
 import io.pekkoraft.internal.common.clock.ClusterClock;
 import io.pekkoraft.internal.common.values.RestoreDrillValue;
@@ -56,12 +56,12 @@ final class Drill {
   /**
    * What the drill needs of its node.
    *
-   * @param store opens views of the running store, which pauses the writes briefly
+   * @param store opens read handles of the running store, which pauses the writes briefly
    * @param throttle gets the size of each read, and may pause
    * @param eraseWithin see {@code pekko-raft.event-store.erase-within}
    */
   record Node(
-      Supplier<GroupViews> store,
+      Supplier<GroupHandles> store,
       ScratchSpace scratch,
       ClusterClock clock,
       IntConsumer throttle,
@@ -100,11 +100,11 @@ final class Drill {
   private Expected readStore(BaseBackup base) {
     // A damaged base is reported by step 3.
     Archive.damageOf(() -> requirePossible(base, archive.base(base)));
-    try (var views = node.store().get()) {
+    try (var handles = node.store().get()) {
       var fingerprints = new ArrayList<Fingerprint>();
-      for (var group = 0; group < views.positions().size(); group++) {
+      for (var group = 0; group < handles.positions().size(); group++) {
         var fingerprint = new Fingerprint();
-        views.readPages(
+        handles.readPages(
             group,
             page -> {
               fingerprint.add(page);
@@ -112,7 +112,7 @@ final class Drill {
             });
         fingerprints.add(fingerprint);
       }
-      return new Expected(base, views.positions(), fingerprints);
+      return new Expected(base, handles.positions(), fingerprints);
     }
   }
 

@@ -6,7 +6,7 @@ import io.pekkoraft.internal.common.files.DataDirectory;
 import io.pekkoraft.internal.common.util.ExtensionKey;
 import io.pekkoraft.internal.common.util.RaftDispatchers;
 import io.pekkoraft.internal.common.util.SystemClock;
-import io.pekkoraft.internal.group.SnapshotExports;
+import io.pekkoraft.internal.group.LocalSnapshots;
 import io.pekkoraft.internal.transport.node.RaftNode;
 import io.pekkoraft.internal.transport.node.TypedService;
 import java.io.InputStream;
@@ -119,7 +119,7 @@ public final class BackupNode implements Extension {
     return RaftNode.find(system).stream()
         .flatMap(
             node -> {
-              var groups = SnapshotExports.get(system).groups();
+              var groups = LocalSnapshots.get(system).groups();
               eventGroups.ifPresent(
                   data -> data.groups().forEach(it -> groups.add(it.admin().name())));
               return groups.stream()

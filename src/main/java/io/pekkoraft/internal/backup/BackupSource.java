@@ -11,7 +11,7 @@ import io.pekkoraft.internal.common.util.SystemClock;
 import io.pekkoraft.internal.eventstore.replica.BatchPosition;
 import io.pekkoraft.internal.eventstore.rocksdb.StorageEngine;
 import io.pekkoraft.internal.group.GroupNames;
-import io.pekkoraft.internal.group.SnapshotExports;
+import io.pekkoraft.internal.group.LocalSnapshots;
 import io.pekkoraft.internal.placement.Placement;
 import io.pekkoraft.internal.placement.plan.PlacementTable;
 import java.nio.file.Files;
@@ -45,7 +45,7 @@ public final class BackupSource implements BackupContent {
   private final BackupNode node;
   private final BooleanSupplier isCancelled;
   private final Instant began;
-  private final List<SnapshotExports.Export> snapshots = new ArrayList<>();
+  private final List<LocalSnapshots.Taken> snapshots = new ArrayList<>();
   private final List<BackupManifest.PlainGroup> plainGroups = new ArrayList<>();
   private MachineCopies machines = MachineCopies.NONE;
 
@@ -93,7 +93,7 @@ public final class BackupSource implements BackupContent {
 
   /** Whether a backup from this node has groups that the placement does not run. */
   public static boolean hasPlainGroups(ActorSystem<?> system) {
-    return SnapshotExports.get(system).groups().stream().anyMatch(name -> isPlain(system, name));
+    return LocalSnapshots.get(system).groups().stream().anyMatch(name -> isPlain(system, name));
   }
 
   private static boolean isPlain(ActorSystem<?> system, String group) {
@@ -102,8 +102,8 @@ public final class BackupSource implements BackupContent {
 
   /** Blocks if there are plain groups. */
   private void takeSnapshots(boolean hasEventGroups) {
-    var exports = SnapshotExports.get(system);
-    var names = exports.groups();
+    var local = LocalSnapshots.get(system);
+    var names = local.groups();
     if (hasEventGroups) {
       names.removeIf(name -> !isPlain(system, name));
     } else if (names.contains(PlacementTable.GROUP) || hasEventStore()) {
@@ -111,16 +111,16 @@ public final class BackupSource implements BackupContent {
     } else if (names.isEmpty()) {
       throw new IllegalStateException("This node has not started an event store or any group yet.");
     }
-    names.forEach(name -> takeSnapshot(exports, name));
+    names.forEach(name -> takeSnapshot(local, name));
   }
 
   private boolean hasEventStore() {
     return Files.isDirectory(Path.of(DataDirectory.of(system), StorageEngine.DIRECTORY));
   }
 
-  private void takeSnapshot(SnapshotExports exports, String group) {
-    var barrier = patiently(() -> exports.confirmedLeader(group).lastIndex());
-    var snapshot = patiently(() -> exports.export(group, barrier));
+  private void takeSnapshot(LocalSnapshots local, String group) {
+    var barrier = patiently(() -> local.confirmedLeader(group).lastIndex());
+    var snapshot = patiently(() -> local.take(group, barrier));
     snapshots.add(snapshot);
     plainGroups.add(
         new BackupManifest.PlainGroup(

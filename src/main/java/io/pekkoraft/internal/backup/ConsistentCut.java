@@ -9,10 +9,10 @@ import io.pekkoraft.internal.common.util.SystemClock;
 import io.pekkoraft.internal.eventstore.replica.BatchPosition;
 import io.pekkoraft.internal.eventstore.replica.Fence;
 import io.pekkoraft.internal.eventstore.replica.Mutations;
-import io.pekkoraft.internal.eventstore.replica.PinnedView;
+import io.pekkoraft.internal.eventstore.replica.PinnedHandle;
 import io.pekkoraft.internal.eventstore.replica.ReplicaCommand;
-import io.pekkoraft.internal.eventstore.transfer.ViewService;
-import io.pekkoraft.internal.eventstore.transfer.ViewService.RemoteView;
+import io.pekkoraft.internal.eventstore.transfer.ReadHandleService;
+import io.pekkoraft.internal.eventstore.transfer.ReadHandleService.RemoteHandle;
 import io.pekkoraft.internal.placement.Placement;
 import java.time.Duration;
 import java.util.List;
@@ -25,23 +25,23 @@ import java.util.function.Supplier;
 import java.util.stream.IntStream;
 
 /**
- * The last batch of each event group at one instant, and read-only views of the groups at these
- * batches. A backup needs only the batches; an export and the restore drill read the views. The
- * node of each group's leader holds its view.
+ * The last batch of each event group at one instant, and read handles of the groups at these
+ * batches. A backup needs only the batches; an export and the restore drill read the handles. The
+ * node of each group's leader holds its handle.
  *
- * <p>Views that are taken one after the other would not do. If an order is written to group 0 just
- * after its view, and the payment to group 1 just before its view, the backup has a payment without
- * an order.
+ * <p>Handles that are taken one after the other would not do. If an order is written to group 0
+ * just after its handle, and the payment to group 1 just before its handle, the backup has a
+ * payment without an order.
  *
  * <p>So the cut collects twice (Afek et al., "Atomic Snapshots of Shared Memory", 1993). First it
- * pauses each writer and takes a view, say at batches 900 and 450. When all views exist, it reads
- * each group's last batch linearizably. If these are still 900 and 450, both groups were in these
- * states between the two passes. Otherwise the attempt fails. The pause only makes success likely,
- * so no clock, leader change or lost message can make a wrong cut pass.
+ * pauses each writer and takes a handle, say at batches 900 and 450. When all handles exist, it
+ * reads each group's last batch linearizably. If these are still 900 and 450, both groups were in
+ * these states between the two passes. Otherwise the attempt fails. The pause only makes success
+ * likely, so no clock, leader change or lost message can make a wrong cut pass.
  *
  * <p>For one reader.
  */
-public final class ConsistentCut implements GroupViews {
+public final class ConsistentCut implements GroupHandles {
 
   /** For how long attempts are repeated, for example during an election. */
   static final Duration PATIENCE = Duration.ofSeconds(20);
@@ -51,15 +51,17 @@ public final class ConsistentCut implements GroupViews {
 
   private static final Duration LOCATE_TIMEOUT = Duration.ofSeconds(10);
 
-  private final List<RemoteView> views;
+  private final List<RemoteHandle> handles;
   private final List<Fence> fences;
   private final SystemClock clock;
 
-  /** When the views were last renewed. Their nodes close them unless that happens regularly. */
+  /**
+   * When the read handles were last renewed. Their nodes close them unless that happens regularly.
+   */
   private long renewedNanos;
 
-  private ConsistentCut(List<RemoteView> views, List<Fence> fences, SystemClock clock) {
-    this.views = views;
+  private ConsistentCut(List<RemoteHandle> handles, List<Fence> fences, SystemClock clock) {
+    this.handles = handles;
     this.fences = fences;
     this.clock = clock;
     renew();
@@ -107,34 +109,34 @@ public final class ConsistentCut implements GroupViews {
 
   static CompletableFuture<ConsistentCut> attempt(
       EventGroups data, List<PeerId> leaders, SystemClock clock) {
-    var views =
+    var handles =
         IntStream.range(0, leaders.size())
             .mapToObj(
                 group -> {
                   var leader = leaders.get(group);
-                  return data.views().open(group, leader, data.placement().nodeOf(leader));
+                  return data.handles().open(group, leader, data.placement().nodeOf(leader));
                 })
             .toList();
-    var limit = ViewService.MAX_PAUSE;
+    var limit = ReadHandleService.MAX_PAUSE;
     return collectTwice(
             leaders.size(),
-            group -> clock.orTimeout(views.get(group).thenApply(RemoteView::lastBatch), limit),
+            group -> clock.orTimeout(handles.get(group).thenApply(RemoteHandle::lastBatch), limit),
             group -> clock.orTimeout(readFence(data, group).copy(), limit))
         .thenCompose(
-            fences -> Stages.all(views).thenApply(all -> new ConsistentCut(all, fences, clock)))
+            fences -> Stages.all(handles).thenApply(all -> new ConsistentCut(all, fences, clock)))
         .whenComplete(
             (cut, failure) -> {
               if (failure != null) {
-                // A view that opens only after the attempt has failed is closed then.
-                views.forEach(view -> view.thenAccept(RemoteView::close));
+                // A read handle that opens only after the attempt has failed is closed then.
+                handles.forEach(handle -> handle.thenAccept(RemoteHandle::close));
               }
             });
   }
 
   /**
-   * Fails with an {@link IllegalStateException} unless the views show one instant.
+   * Fails with an {@link IllegalStateException} unless the read handles show one instant.
    *
-   * @param hold takes the view of a group, and returns its last batch
+   * @param hold takes the handle of a group, and returns its last batch
    * @param read returns the present fence of a group
    */
   static CompletableFuture<List<Fence>> collectTwice(
@@ -143,14 +145,14 @@ public final class ConsistentCut implements GroupViews {
       IntFunction<CompletionStage<Fence>> read) {
     return forAll(groups, hold, "did not pause")
         .thenCompose(
-            views ->
+            handles ->
                 forAll(groups, read, "did not answer")
-                    .thenApply(latest -> requireUnchanged(views, latest)));
+                    .thenApply(latest -> requireUnchanged(handles, latest)));
   }
 
-  private static List<Fence> requireUnchanged(List<Long> views, List<Fence> latest) {
-    for (var group = 0; group < views.size(); group++) {
-      if (latest.get(group).lastBatch() != views.get(group)) {
+  private static List<Fence> requireUnchanged(List<Long> handles, List<Fence> latest) {
+    for (var group = 0; group < handles.size(); group++) {
+      if (latest.get(group).lastBatch() != handles.get(group)) {
         throw new IllegalStateException(
             "Group " + Placement.groupName(group) + " has changed while it should pause.");
       }
@@ -221,8 +223,8 @@ public final class ConsistentCut implements GroupViews {
 
   @Override
   public List<BatchPosition> positions() {
-    return IntStream.range(0, views.size())
-        .mapToObj(group -> BatchPosition.of(views.get(group).groupId(), fences.get(group)))
+    return IntStream.range(0, handles.size())
+        .mapToObj(group -> BatchPosition.of(handles.get(group).groupId(), fences.get(group)))
         .toList();
   }
 
@@ -234,26 +236,26 @@ public final class ConsistentCut implements GroupViews {
     }
   }
 
-  private PinnedView.Page page(int group, Bytes from) {
-    return view(group).page(from, PinnedView.PAGE_BYTES, /* isCompared= */ false);
+  private PinnedHandle.Page page(int group, Bytes from) {
+    return handle(group).page(from, PinnedHandle.PAGE_BYTES, /* isCompared= */ false);
   }
 
-  /** The view of a group. Get it anew for each page. */
-  public RemoteView view(int group) {
-    // Keeps the views of the groups whose turn comes later.
-    if (clock.nanoTime() - renewedNanos > ViewService.LEASE.toNanos() / 6) {
+  /** The read handle of a group. Get it anew for each page. */
+  public RemoteHandle handle(int group) {
+    // Keeps the read handles of the groups whose turn comes later.
+    if (clock.nanoTime() - renewedNanos > ReadHandleService.LEASE.toNanos() / 6) {
       renew();
     }
-    return views.get(group);
+    return handles.get(group);
   }
 
   private void renew() {
     renewedNanos = clock.nanoTime();
-    views.forEach(RemoteView::renew);
+    handles.forEach(RemoteHandle::renew);
   }
 
   @Override
   public void close() {
-    views.forEach(RemoteView::close);
+    handles.forEach(RemoteHandle::close);
   }
 }

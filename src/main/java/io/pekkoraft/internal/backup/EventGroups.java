@@ -2,7 +2,7 @@ package io.pekkoraft.internal.backup;
 
 import io.pekkoraft.internal.common.util.GroupLayout;
 import io.pekkoraft.internal.eventstore.transfer.CheckpointService;
-import io.pekkoraft.internal.eventstore.transfer.ViewService;
+import io.pekkoraft.internal.eventstore.transfer.ReadHandleService;
 import io.pekkoraft.internal.eventstore.writer.EventWriters;
 import io.pekkoraft.internal.placement.Placement;
 import io.pekkoraft.javadsl.RaftGroup;
@@ -12,7 +12,7 @@ import java.util.List;
 public record EventGroups(
     Placement placement,
     EventWriters writers,
-    ViewService views,
+    ReadHandleService handles,
     CheckpointService checkpoints,
     MachineSnapshots machines) {
 

@@ -135,7 +135,7 @@ public final class GroupRewrite {
     }
     for (var group : regrouping.to().numbers()) {
       for (var store : staged.notAdopted(group)) {
-        store.write(store.read(view -> regrouping.finish(view, group)));
+        store.write(store.read(handle -> regrouping.finish(handle, group)));
       }
     }
   }

@@ -7,7 +7,7 @@ import io.pekkoraft.internal.common.files.DataDirectory;
 import io.pekkoraft.internal.common.util.Bytes;
 import io.pekkoraft.internal.common.util.Causes;
 import io.pekkoraft.internal.common.util.RaftDispatchers;
-import io.pekkoraft.internal.group.SnapshotExports;
+import io.pekkoraft.internal.group.LocalSnapshots;
 import io.pekkoraft.internal.placement.Placement;
 import io.pekkoraft.internal.raft.rules.snapshot.SnapshotException;
 import io.pekkoraft.internal.raft.rules.snapshot.SnapshotMeta;
@@ -48,7 +48,7 @@ public final class MachineSnapshots {
 
   private final ActorSystem<?> system;
   private final Placement placement;
-  private final SnapshotExports exports;
+  private final LocalSnapshots local;
   private final TypedService<Take, SnapshotMeta> takes;
   private final TypedService<Read, Chunk> reads;
 
@@ -90,7 +90,7 @@ public final class MachineSnapshots {
   public MachineSnapshots(ActorSystem<?> system, Placement placement) {
     this.system = system;
     this.placement = placement;
-    this.exports = SnapshotExports.get(system);
+    this.local = LocalSnapshots.get(system);
     var mayBlock = RaftDispatchers.clients(system);
     this.takes =
         new TypedService<>(
@@ -109,14 +109,14 @@ public final class MachineSnapshots {
   }
 
   private SnapshotMeta answer(Take take) {
-    var export = exports.export(take.group(), take.barrier());
-    export.content().close();
-    return export.meta();
+    var taken = local.take(take.group(), take.barrier());
+    taken.content().close();
+    return taken.meta();
   }
 
   private Chunk answer(Read read) {
     return new Chunk(
-        exports.read(read.group(), read.peer(), read.snapshot().id(), read.offset(), CHUNK_BYTES));
+        local.read(read.group(), read.peer(), read.snapshot().id(), read.offset(), CHUNK_BYTES));
   }
 
   /** The groups that have data, as far as this node knows. */
@@ -129,7 +129,7 @@ public final class MachineSnapshots {
     var indexes = new TreeMap<String, Optional<LogIndex>>();
     for (var group : groups()) {
       try {
-        indexes.put(group, Optional.of(exports.confirmedLeader(group).lastIndex()));
+        indexes.put(group, Optional.of(local.confirmedLeader(group).lastIndex()));
       } catch (SnapshotException noLeader) {
         indexes.put(group, Optional.empty());
       }
@@ -172,7 +172,7 @@ public final class MachineSnapshots {
   }
 
   private Copy copy(String group, BooleanSupplier isCancelled) {
-    var leader = exports.confirmedLeader(group);
+    var leader = local.confirmedLeader(group);
     var node = placement.nodeOf(leader.id());
     // A busy leader needs a moment to apply the entries that it had appended.
     var meta =

@@ -8,8 +8,8 @@ import io.pekkoraft.internal.common.util.PipelineStage;
 import io.pekkoraft.internal.eventstore.replica.BatchPosition;
 import io.pekkoraft.internal.eventstore.replica.Mutations;
 import io.pekkoraft.internal.eventstore.replica.NewStore;
-import io.pekkoraft.internal.eventstore.replica.PinnedView;
-import io.pekkoraft.internal.eventstore.replica.StoreView;
+import io.pekkoraft.internal.eventstore.replica.PinnedHandle;
+import io.pekkoraft.internal.eventstore.replica.ReadHandle;
 import io.pekkoraft.internal.eventstore.rocksdb.StorageEngine;
 import io.pekkoraft.internal.eventstore.rocksdb.StoreFiles;
 import io.pekkoraft.internal.eventstore.schema.TimeMark;
@@ -223,8 +223,8 @@ public final class StagedGroups implements AutoCloseable {
   /** Passes on all keys of a group, as pages of puts in ascending order. */
   public void readPages(int group, Consumer<Mutations> pages) {
     var store = replicasOf(group).get(0);
-    var page = store.page(Bytes.EMPTY, PinnedView.PAGE_BYTES);
-    for (; page.puts().size() > 0; page = store.page(page.nextKey(), PinnedView.PAGE_BYTES)) {
+    var page = store.page(Bytes.EMPTY, PinnedHandle.PAGE_BYTES);
+    for (; page.puts().size() > 0; page = store.page(page.nextKey(), PinnedHandle.PAGE_BYTES)) {
       pages.accept(page.puts());
     }
   }
@@ -241,13 +241,13 @@ public final class StagedGroups implements AutoCloseable {
   public long offsetBound(long nowMicros) {
     return directories.keySet().stream()
         .flatMap(group -> notAdopted(group).stream())
-        .mapToLong(store -> store.read(view -> boundOf(view, nowMicros)))
+        .mapToLong(store -> store.read(handle -> boundOf(handle, nowMicros)))
         .reduce(0, Math::max);
   }
 
-  private static long boundOf(StoreView view, long nowMicros) {
-    var handover = WriterHandover.read(view);
-    long discarded = TimeMark.readLast(view).map(mark -> mark.boundAt(nowMicros)).orElse(0L);
+  private static long boundOf(ReadHandle handle, long nowMicros) {
+    var handover = WriterHandover.read(handle);
+    long discarded = TimeMark.readLast(handle).map(mark -> mark.boundAt(nowMicros)).orElse(0L);
     return Math.max(Math.max(handover.lastOffset(), handover.ceiling()), discarded);
   }
 
@@ -257,7 +257,7 @@ public final class StagedGroups implements AutoCloseable {
    */
   public void raiseCeiling(int group, long atLeast, long nowMicros) {
     for (var store : notAdopted(group)) {
-      long own = store.read(view -> boundOf(view, nowMicros));
+      long own = store.read(handle -> boundOf(handle, nowMicros));
       store.write(WriterHandover.raiseCeiling(Math.max(atLeast, own)));
     }
   }

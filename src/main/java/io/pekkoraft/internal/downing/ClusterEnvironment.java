@@ -104,13 +104,13 @@ final class ClusterEnvironment implements Environment {
 
   @Override
   public Optional<PlacementTable> table() {
-    return downing.placement().flatMap(placement -> placement.view().table());
+    return downing.placement().flatMap(placement -> placement.known().table());
   }
 
   @Override
   public Optional<Integer> ownDataDir() {
-    var view = placement().view();
-    return view.ownDataDir().filter(number -> !view.refused().isDone());
+    var known = placement().known();
+    return known.ownDataDir().filter(number -> !known.refused().isDone());
   }
 
   @Override
@@ -118,7 +118,7 @@ final class ClusterEnvironment implements Environment {
     var table = table().orElseThrow();
     var present = new HashMap<Integer, Long>();
     placement()
-        .view()
+        .known()
         .directory()
         .orElseThrow()
         .present()
@@ -155,7 +155,7 @@ final class ClusterEnvironment implements Environment {
   @Override
   public void send(int voter, Renewal renewal) {
     placement()
-        .view()
+        .known()
         .of(PlacementTable.GROUP, PlacementTable.peerOn(voter))
         .ifPresent(node -> send(node, renewal));
   }

@@ -49,7 +49,7 @@ public final class Downing implements Extension {
   /** The number of members that this cluster has evicted for a failure so far. */
   public Optional<Long> evictionCount() {
     return placement()
-        .flatMap(started -> started.view().table())
+        .flatMap(started -> started.known().table())
         .map(PlacementTable::evictionsForFailures);
   }
 }

@@ -37,7 +37,7 @@ final class ReplicaPass {
     SYNCING_LOG("its disk"),
     DISCARDING_LOG("a snapshot of %s, and for followers that are behind"),
     RELEASING_BATCHES("the archive, a backup or a copy to read the last writes of %s"),
-    CLOSING_VIEWS("an export or a restore drill to end"),
+    CLOSING_HANDLES("an export or a restore drill to end"),
     REWRITING("RocksDB to rewrite the files of %s"),
     DELETING_FILES("RocksDB to delete the old files of %s"),
     DONE("nothing");
@@ -75,7 +75,7 @@ final class ReplicaPass {
   /** The records of the WAL that must go. */
   private Optional<StoredEvents> oldRecords = Optional.empty();
 
-  /** What {@code CLOSING_VIEWS} or {@code DELETING_FILES} waits for. */
+  /** What {@code CLOSING_HANDLES} or {@code DELETING_FILES} waits for. */
   private BooleanSupplier condition = () -> true;
 
   private Optional<CompletableFuture<BooleanSupplier>> rewrite = Optional.empty();
@@ -166,7 +166,7 @@ final class ReplicaPass {
       case SYNCING_LOG -> when(peer.isDurable(applied), this::onDurable);
       case DISCARDING_LOG -> discardLog(patience);
       case RELEASING_BATCHES -> enter(releaseBatches(patience));
-      case CLOSING_VIEWS -> enterIf(condition.getAsBoolean(), State.REWRITING);
+      case CLOSING_HANDLES -> enterIf(condition.getAsBoolean(), State.REWRITING);
       case REWRITING -> enter(rewrite(mayRewrite));
       case DELETING_FILES -> enterIf(condition.getAsBoolean(), State.DONE);
       case DONE -> enter(state);
@@ -278,9 +278,9 @@ final class ReplicaPass {
     if (erasure.get().hasRetainedWrites()) {
       return state;
     }
-    // A compaction keeps a value while an older view can see it.
-    condition = erasure.get().whenViewsEnd();
-    return State.CLOSING_VIEWS;
+    // A compaction keeps a value while an older read handle can see it.
+    condition = erasure.get().whenHandlesEnd();
+    return State.CLOSING_HANDLES;
   }
 
   private State rewrite(boolean mayBegin) {

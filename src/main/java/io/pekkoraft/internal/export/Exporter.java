@@ -18,7 +18,7 @@ import io.pekkoraft.internal.eventstore.Offsets;
 import io.pekkoraft.internal.eventstore.SequenceConflict;
 import io.pekkoraft.internal.eventstore.SequenceRange;
 import io.pekkoraft.internal.eventstore.client.EventClient;
-import io.pekkoraft.internal.eventstore.replica.PinnedView.Page;
+import io.pekkoraft.internal.eventstore.replica.PinnedHandle.Page;
 import io.pekkoraft.internal.eventstore.schema.GroupContent;
 import io.pekkoraft.internal.export.Line.Selection;
 import java.io.IOException;
@@ -50,7 +50,7 @@ public record Exporter(
           .disable(StreamWriteFeature.AUTO_CLOSE_TARGET, StreamWriteFeature.FLUSH_PASSED_TO_STREAM)
           .build();
 
-  /** Blocks until the export has ended, and its views are released. */
+  /** Blocks until the export has ended, and its read handles are released. */
   public void run() {
     try {
       selection.after().ifPresent(this::requireOfThisHistory);
@@ -112,9 +112,9 @@ public record Exporter(
     Function<Bytes, Page> pageFrom =
         key -> {
           showLife();
-          return cut.view(index).page(key, PagedView.PAGE_BYTES, !selection.isPartial());
+          return cut.handle(index).page(key, PagedHandle.PAGE_BYTES, !selection.isPartial());
         };
-    return new GroupContent(new PagedView(cut.view(index).lastBatch(), pageFrom));
+    return new GroupContent(new PagedHandle(cut.handle(index).lastBatch(), pageFrom));
   }
 
   private void write(Object line) {

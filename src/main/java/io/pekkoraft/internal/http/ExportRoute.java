@@ -1,7 +1,7 @@
 package io.pekkoraft.internal.http;
 
 import io.pekkoraft.internal.common.util.Namespace;
-import io.pekkoraft.internal.eventstore.transfer.ViewService;
+import io.pekkoraft.internal.eventstore.transfer.ReadHandleService;
 import io.pekkoraft.internal.export.Exporter;
 import io.pekkoraft.internal.export.Line.Selection;
 import io.pekkoraft.internal.node.Node;
@@ -101,7 +101,7 @@ final class ExportRoute extends AdminDirectives {
           .offer(chunk)
           .handle((result, failure) -> result == QueueOfferResult.enqueued())
           .toCompletableFuture()
-          .completeOnTimeout(false, ViewService.LEASE.toMillis(), TimeUnit.MILLISECONDS)
+          .completeOnTimeout(false, ReadHandleService.LEASE.toMillis(), TimeUnit.MILLISECONDS)
           .join();
     }
   }

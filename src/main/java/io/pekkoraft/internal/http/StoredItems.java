@@ -6,7 +6,7 @@ import io.pekkoraft.admin.StoredPayload;
 import io.pekkoraft.admin.StoredSnapshot;
 import io.pekkoraft.admin.StoredState;
 import io.pekkoraft.internal.adminapi.EntityApi.Item;
-import io.pekkoraft.internal.adminapi.EntityApi.PayloadView;
+import io.pekkoraft.internal.adminapi.EntityApi.ShownPayload;
 import io.pekkoraft.internal.common.util.ApplicationCode;
 import io.pekkoraft.internal.common.util.ApplicationCode.ApplicationFailure;
 import io.pekkoraft.internal.common.util.Bytes;
@@ -63,7 +63,7 @@ final class StoredItems {
         payload(state, entities));
   }
 
-  static PayloadView payload(StoredPayload stored, StoredEntities entities) {
+  static ShownPayload payload(StoredPayload stored, StoredEntities entities) {
     var bytes = StoredValues.payloadOf(stored).bytes();
     var base64 = Optional.of(bytes).filter(it -> it.size() <= MAX_SHOWN_BYTES).map(Bytes::toArray);
     var json = Optional.<JsonNode>empty();
@@ -81,7 +81,7 @@ final class StoredItems {
         unreadable = Optional.of(e.getMessage());
       }
     }
-    return new PayloadView(
+    return new ShownPayload(
         stored.serializerId(), stored.manifest(), bytes.size(), base64, json, text, unreadable);
   }
 }

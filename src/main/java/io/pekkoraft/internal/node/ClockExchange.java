@@ -93,7 +93,7 @@ final class ClockExchange {
     }
     new HybridClock(LogicalClock.get(system), clock).keepBias();
     if (placement instanceof ClusterPlacement cluster) {
-      cluster.view().table().ifPresent(table -> askSources(table, cluster.view().ownDataDir()));
+      cluster.known().table().ifPresent(table -> askSources(table, cluster.known().ownDataDir()));
     }
     log(ClockStatus.of(clock));
   }

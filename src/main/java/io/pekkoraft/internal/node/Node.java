@@ -30,7 +30,7 @@ import io.pekkoraft.internal.eventstore.scrub.Scrub;
 import io.pekkoraft.internal.eventstore.scrub.ScrubStatus;
 import io.pekkoraft.internal.eventstore.transfer.CheckpointService;
 import io.pekkoraft.internal.eventstore.transfer.Copies;
-import io.pekkoraft.internal.eventstore.transfer.ViewService;
+import io.pekkoraft.internal.eventstore.transfer.ReadHandleService;
 import io.pekkoraft.internal.eventstore.writer.EventWriters;
 import io.pekkoraft.internal.eventstore.writer.SweepSetup;
 import io.pekkoraft.internal.placement.ClusterPlacement;
@@ -39,7 +39,7 @@ import io.pekkoraft.internal.placement.Placement;
 import io.pekkoraft.internal.placement.PlacementOperations;
 import io.pekkoraft.internal.placement.StartupRequest;
 import io.pekkoraft.internal.placement.StoreSettings;
-import io.pekkoraft.internal.placement.cluster.MembershipView;
+import io.pekkoraft.internal.placement.cluster.MembershipDiagnosis;
 import io.pekkoraft.internal.status.ClusterMonitor;
 import io.pekkoraft.internal.status.ProjectionMonitor;
 import io.pekkoraft.internal.status.RolloutLatch;
@@ -179,7 +179,7 @@ public final class Node implements Extension {
         new EventGroups(
             placement,
             writers,
-            new ViewService(system, placement.node(), writers, scrub),
+            new ReadHandleService(system, placement.node(), writers, scrub),
             checkpoints,
             new MachineSnapshots(system, placement));
     BackupNode.get(system).include(data);
@@ -282,7 +282,7 @@ public final class Node implements Extension {
             () ->
                 placement
                     .membership()
-                    .flatMap(MembershipView::readinessProblem)
+                    .flatMap(MembershipDiagnosis::readinessProblem)
                     .map(Problem::notReady)
                     .stream()
                     .toList());

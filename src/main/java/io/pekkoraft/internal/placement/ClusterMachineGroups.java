@@ -7,7 +7,7 @@ import io.pekkoraft.internal.group.GroupNames;
 import io.pekkoraft.internal.placement.driver.GroupClients;
 import io.pekkoraft.internal.placement.driver.PlacementGroup;
 import io.pekkoraft.internal.placement.gossip.NodeReport;
-import io.pekkoraft.internal.placement.node.PlacementView;
+import io.pekkoraft.internal.placement.node.KnownPlacement;
 import io.pekkoraft.internal.placement.plan.MachinePlanner;
 import io.pekkoraft.internal.placement.plan.PlacementTable;
 import io.pekkoraft.internal.placement.plan.PlacementTable.MachineState;
@@ -37,18 +37,18 @@ final class ClusterMachineGroups implements MachineGroups {
   private static final Duration INIT_PATIENCE = Duration.ofMinutes(1);
 
   private final ActorSystem<?> system;
-  private final PlacementView view;
+  private final KnownPlacement known;
   private final GroupClients groups;
   private final Supplier<PlacementOperations> operations;
   private final long startedAtNanos;
 
   ClusterMachineGroups(
       ActorSystem<?> system,
-      PlacementView view,
+      KnownPlacement known,
       GroupClients groups,
       Supplier<PlacementOperations> operations) {
     this.system = system;
-    this.view = view;
+    this.known = known;
     this.groups = groups;
     this.operations = operations;
     this.startedAtNanos = SystemClock.of(system).nanoTime();
@@ -62,28 +62,28 @@ final class ClusterMachineGroups implements MachineGroups {
       throw MachineChecks.nameOfPlainGroup(name);
     }
     groups.of(name); // Tells the transport where the peers of this group are.
-    view.machines().add(name, checked);
+    known.machines().add(name, checked);
     return RaftGroup.placed(system, name, settings, () -> whyClosed(name));
   }
 
   private Optional<String> whyClosed(String name) {
-    var table = view.table();
+    var table = known.table();
     if (table.isEmpty()) {
       return Optional.of(
           "The machine group "
               + name
               + " waits for the cluster to form. "
-              + view.problem().map(Problem::description).orElse(""));
+              + known.problem().map(Problem::description).orElse(""));
     } else if (table.get().isServingMachine(name)) {
       return Optional.empty();
-    } else if (view.machines().find(name).isEmpty()) {
+    } else if (known.machines().find(name).isEmpty()) {
       return Optional.of(MachineChecks.deleted(name));
     }
     return planner(table.get()).problemOf(name).map(Problem::description);
   }
 
   private MachinePlanner planner(PlacementTable table) {
-    return MachinePlanner.of(table, view.observation());
+    return MachinePlanner.of(table, known.observation());
   }
 
   @Override
@@ -102,12 +102,12 @@ final class ClusterMachineGroups implements MachineGroups {
 
   /** This node, and those that it reaches. */
   private Stream<NodeReport> nodes() {
-    return view.directory().stream().flatMap(directory -> directory.sharingTable().stream());
+    return known.directory().stream().flatMap(directory -> directory.sharingTable().stream());
   }
 
   @Override
   public SortedMap<String, MachineState> states() {
-    return view.table().map(PlacementTable::machines).orElse(Collections.emptySortedMap());
+    return known.table().map(PlacementTable::machines).orElse(Collections.emptySortedMap());
   }
 
   @Override
@@ -124,7 +124,7 @@ final class ClusterMachineGroups implements MachineGroups {
   public List<Problem> problems() {
     var names = new TreeSet<>(states().keySet());
     nodes().forEach(node -> names.addAll(node.machines()));
-    return view.table().map(this::planner).stream()
+    return known.table().map(this::planner).stream()
         .flatMap(planner -> names.stream().flatMap(name -> planner.problemOf(name).stream()))
         .toList();
   }
@@ -135,10 +135,10 @@ final class ClusterMachineGroups implements MachineGroups {
     if (SystemClock.of(system).nanoTime() - startedAtNanos > INIT_PATIENCE.toNanos()) {
       return List.of();
     }
-    var own = view.ownGroups();
+    var own = known.ownGroups();
     return serving().stream()
-        .filter(name -> own.contains(name) && view.machines().find(name).isEmpty())
-        .filter(name -> !view.observation().machines().of(name).isEmpty())
+        .filter(name -> own.contains(name) && known.machines().find(name).isEmpty())
+        .filter(name -> !known.observation().machines().of(name).isEmpty())
         .map(
             name ->
                 Problem.notReady(

@@ -8,7 +8,7 @@ import io.pekkoraft.internal.common.util.FormatVersions;
 import io.pekkoraft.internal.common.util.GroupLayout;
 import io.pekkoraft.internal.common.util.RaftDispatchers;
 import io.pekkoraft.internal.group.PeerFactory;
-import io.pekkoraft.internal.placement.cluster.MembershipView;
+import io.pekkoraft.internal.placement.cluster.MembershipDiagnosis;
 import io.pekkoraft.internal.placement.cluster.NodeRoster;
 import io.pekkoraft.internal.placement.cluster.OrderlyLeave;
 import io.pekkoraft.internal.placement.cluster.PekkoCluster;
@@ -17,12 +17,12 @@ import io.pekkoraft.internal.placement.driver.GroupClients;
 import io.pekkoraft.internal.placement.driver.PlacementStateMachine;
 import io.pekkoraft.internal.placement.gossip.NodeReport;
 import io.pekkoraft.internal.placement.node.DurableStorage;
+import io.pekkoraft.internal.placement.node.KnownPlacement;
 import io.pekkoraft.internal.placement.node.OwnDataDir;
 import io.pekkoraft.internal.placement.node.PlacementActor;
 import io.pekkoraft.internal.placement.node.PlacementFiles;
 import io.pekkoraft.internal.placement.node.PlacementSettings;
 import io.pekkoraft.internal.placement.node.PlacementStorage;
-import io.pekkoraft.internal.placement.node.PlacementView;
 import io.pekkoraft.internal.placement.plan.Eviction;
 import io.pekkoraft.internal.placement.plan.NodeIncarnation;
 import io.pekkoraft.internal.placement.plan.PlacementTable;
@@ -47,7 +47,7 @@ public final class ClusterPlacement implements Placement {
   private final ActorSystem<?> system;
   private final RaftNode node;
   private final PlacementSettings settings;
-  private final PlacementView placementView;
+  private final KnownPlacement knownPlacement;
   private final Placement.Setup setup;
   private final GroupClients groups;
   private final PekkoCluster cluster;
@@ -88,20 +88,20 @@ public final class ClusterPlacement implements Placement {
     if (mismatch.isPresent()) {
       throw new IllegalArgumentException(mismatch.get());
     }
-    this.placementView = new PlacementView();
+    this.knownPlacement = new KnownPlacement();
     this.node = RaftNode.get(system);
     node.requireSupported(setup.raft());
     this.settings = PlacementSettings.create(configOf(system), node.address());
-    this.groups = new GroupClients(system, placementView, setup.groups(), setup.raft());
+    this.groups = new GroupClients(system, knownPlacement, setup.groups(), setup.raft());
     this.machines =
-        new ClusterMachineGroups(system, placementView, groups, () -> operations.orElseThrow());
+        new ClusterMachineGroups(system, knownPlacement, groups, () -> operations.orElseThrow());
     if (directory.isPresent()) {
       PeerFactory.validateAndOpenJournal(
           system, PlacementTable.GROUP, new PlacementStateMachine(), setup.raft());
     }
     this.ownDataDir =
         directory.map(
-            files -> new OwnDataDir(system, files, placementView, groups, setup.machine()));
+            files -> new OwnDataDir(system, files, knownPlacement, groups, setup.machine()));
   }
 
   private static Config configOf(ActorSystem<?> system) {
@@ -139,7 +139,7 @@ public final class ClusterPlacement implements Placement {
                     settings,
                     setup.groups(),
                     setup.replicas(),
-                    placementView,
+                    knownPlacement,
                     ownDataDir,
                     groups,
                     cluster)),
@@ -150,7 +150,7 @@ public final class ClusterPlacement implements Placement {
     operations =
         Optional.of(
             new PlacementOperations(
-                system, placementView, groups, lastWrites, actor, setup.replicas()));
+                system, knownPlacement, groups, lastWrites, actor, setup.replicas()));
   }
 
   @Override
@@ -168,33 +168,33 @@ public final class ClusterPlacement implements Placement {
     return new GroupLayout(setup.groups());
   }
 
-  public PlacementView view() {
-    return placementView;
+  public KnownPlacement known() {
+    return knownPlacement;
   }
 
   @Override
   public CompletionStage<Done> placed() {
-    return placementView.placed();
+    return knownPlacement.placed();
   }
 
   @Override
   public CompletionStage<Done> opened() {
-    return placementView.opened();
+    return knownPlacement.opened();
   }
 
   @Override
   public boolean isInUnverifiedCluster() {
-    return !placementView.clusterVerified().isDone() && !cluster.members().isEmpty();
+    return !knownPlacement.clusterVerified().isDone() && !cluster.members().isEmpty();
   }
 
   @Override
   public CompletionStage<Done> clusterVerified() {
-    return placementView.clusterVerified();
+    return knownPlacement.clusterVerified();
   }
 
   @Override
   public CompletionStage<Throwable> refused() {
-    return placementView.refused();
+    return knownPlacement.refused();
   }
 
   @Override
@@ -204,18 +204,18 @@ public final class ClusterPlacement implements Placement {
 
   @Override
   public int replicas() {
-    return placementView.table().map(PlacementTable::replicas).orElse(setup.replicas());
+    return knownPlacement.table().map(PlacementTable::replicas).orElse(setup.replicas());
   }
 
   @Override
   public List<PeerId> peers(int group) {
-    return List.copyOf(placementView.peers(Placement.groupName(group)));
+    return List.copyOf(knownPlacement.peers(Placement.groupName(group)));
   }
 
   @Override
   public Map<String, List<PeerId>> peersByGroup() {
     var peers = new TreeMap<String, List<PeerId>>();
-    placementView
+    knownPlacement
         .table()
         .ifPresent(
             table -> {
@@ -236,7 +236,7 @@ public final class ClusterPlacement implements Placement {
   @Override
   public Optional<Address> nodeOf(PeerId peer) {
     // Another process at the same address may have another data directory.
-    return placementView
+    return knownPlacement
         .ownerOf(peer)
         .filter(owner -> !node.hasEnded(owner.address(), owner.uid()))
         .map(NodeReport::address);
@@ -248,19 +248,19 @@ public final class ClusterPlacement implements Placement {
   }
 
   @Override
-  public Optional<MembershipView> membership() {
-    return placementView
+  public Optional<MembershipDiagnosis> membership() {
+    return knownPlacement
         .table()
         .flatMap(
             table ->
-                placementView
+                knownPlacement
                     .directory()
-                    .map(directory -> new MembershipView(cluster, directory, table)));
+                    .map(directory -> new MembershipDiagnosis(cluster, directory, table)));
   }
 
   @Override
   public Map<String, NodeRoster.Entry> roster() {
-    return placementView.roster();
+    return knownPlacement.roster();
   }
 
   @Override
@@ -270,12 +270,12 @@ public final class ClusterPlacement implements Placement {
 
   @Override
   public List<Eviction> evictions() {
-    return placementView.table().map(PlacementTable::evictions).orElse(List.of());
+    return knownPlacement.table().map(PlacementTable::evictions).orElse(List.of());
   }
 
   @Override
   public int formatVersion() {
-    return placementView
+    return knownPlacement
         .table()
         .map(PlacementTable::formatVersion)
         .orElse(FormatVersions.SUPPORTED.oldest());
@@ -288,7 +288,7 @@ public final class ClusterPlacement implements Placement {
 
   @Override
   public List<Problem> problems() {
-    return placementView
+    return knownPlacement
         .problem()
         .or(this::notFormedProblem)
         .or(this::unverifiedClusterProblem)
@@ -311,7 +311,7 @@ public final class ClusterPlacement implements Placement {
 
   /** The placement group needs all of its founders to form. */
   private Optional<Problem> notFormedProblem() {
-    return placementView
+    return knownPlacement
         .table()
         .filter(table -> table.version() == 0)
         .map(
@@ -330,19 +330,20 @@ public final class ClusterPlacement implements Placement {
   }
 
   private List<Problem> notStartedProblems() {
-    var missing = new TreeSet<>(placementView.ownGroups());
+    var missing = new TreeSet<>(knownPlacement.ownGroups());
     ownDataDir.map(OwnDataDir::runningGroups).ifPresent(missing::removeAll);
     missing.removeIf(
         group ->
-            machines.states().containsKey(group) && placementView.machines().find(group).isEmpty());
-    return placementView.ownDataDir().map(PlacementTable::peerOn).stream()
+            machines.states().containsKey(group)
+                && knownPlacement.machines().find(group).isEmpty());
+    return knownPlacement.ownDataDir().map(PlacementTable::peerOn).stream()
         .flatMap(
             self ->
                 missing.stream()
                     .filter(
                         group ->
-                            !placementView.isMoving(group, self)
-                                && !placementView.isInactive(group))
+                            !knownPlacement.isMoving(group, self)
+                                && !knownPlacement.isInactive(group))
                     .map(group -> Problem.notStarted(group + "/" + self + " has not started.")))
         .toList();
   }
@@ -353,7 +354,7 @@ public final class ClusterPlacement implements Placement {
   }
 
   private String nodeName(PeerId peer) {
-    return placementView.table().stream()
+    return knownPlacement.table().stream()
         .flatMap(table -> table.dataDirs().entrySet().stream())
         .filter(dataDir -> PlacementTable.peerOn(dataDir.getKey()).equals(peer))
         .map(dataDir -> dataDir.getValue().node())

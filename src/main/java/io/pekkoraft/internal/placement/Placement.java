@@ -6,7 +6,7 @@ import io.pekkoraft.internal.common.settings.LogSize;
 import io.pekkoraft.internal.common.settings.PeerSettings;
 import io.pekkoraft.internal.common.util.GroupLayout;
 import io.pekkoraft.internal.group.MovableStateMachine;
-import io.pekkoraft.internal.placement.cluster.MembershipView;
+import io.pekkoraft.internal.placement.cluster.MembershipDiagnosis;
 import io.pekkoraft.internal.placement.cluster.NodeRoster;
 import io.pekkoraft.internal.placement.plan.Eviction;
 import io.pekkoraft.internal.placement.plan.NodeIncarnation;
@@ -147,7 +147,7 @@ public interface Placement {
   }
 
   /** Empty without a cluster, and until this node has a placement table. */
-  default Optional<MembershipView> membership() {
+  default Optional<MembershipDiagnosis> membership() {
     return Optional.empty();
   }
 

@@ -11,8 +11,8 @@ import io.pekkoraft.internal.common.values.PlacementStatusValue.DataDirValue;
 import io.pekkoraft.internal.common.values.PlacementStatusValue.MoveValue;
 import io.pekkoraft.internal.placement.driver.GroupClients;
 import io.pekkoraft.internal.placement.driver.PlacementGroup;
+import io.pekkoraft.internal.placement.node.KnownPlacement;
 import io.pekkoraft.internal.placement.node.PlacementActor;
-import io.pekkoraft.internal.placement.node.PlacementView;
 import io.pekkoraft.internal.placement.plan.Eviction;
 import io.pekkoraft.internal.placement.plan.MachinePlanner;
 import io.pekkoraft.internal.placement.plan.PlacementRules;
@@ -44,7 +44,7 @@ public final class PlacementOperations {
   private static final Duration APPLY_TIMEOUT = Duration.ofSeconds(5);
 
   private final ActorSystem<?> system;
-  private final PlacementView placementView;
+  private final KnownPlacement knownPlacement;
   private final GroupClients groups;
   private final LastWrites lastWrites;
   private final PlacementGroup placementGroup;
@@ -53,13 +53,13 @@ public final class PlacementOperations {
 
   PlacementOperations(
       ActorSystem<?> system,
-      PlacementView placementView,
+      KnownPlacement knownPlacement,
       GroupClients groups,
       LastWrites lastWrites,
       ActorRef<PlacementActor.Message> actor,
       int configuredReplicas) {
     this.system = system;
-    this.placementView = placementView;
+    this.knownPlacement = knownPlacement;
     this.groups = groups;
     this.lastWrites = lastWrites;
     this.placementGroup = new PlacementGroup(groups);
@@ -78,7 +78,7 @@ public final class PlacementOperations {
 
   /** Like {@link #status}, but empty while this node knows no placement. */
   public Optional<CompletionStage<PlacementStatus>> statusIfKnown() {
-    return placementView.table().map(this::status);
+    return knownPlacement.table().map(this::status);
   }
 
   private CompletionStage<PlacementStatus> status(PlacementTable table) {
@@ -118,7 +118,7 @@ public final class PlacementOperations {
 
   private PlacementStatus placementStatus(PlacementTable table, List<PlacementStatus.Move> moves) {
     var leaderCounts = new HashMap<String, Integer>();
-    var observation = placementView.observation();
+    var observation = knownPlacement.observation();
     var leaders = observation.leaders();
     for (var dataDir : observation.dataDirs()) {
       leaderCounts.put(
@@ -290,7 +290,7 @@ public final class PlacementOperations {
                 PlacementRules.withReplicas(
                     table,
                     replicas,
-                    PlacementRules.dataDirNumbers(table, placementView.observation().dataDirs())))
+                    PlacementRules.dataDirNumbers(table, knownPlacement.observation().dataDirs())))
         .thenCompose(this::applyLocally);
   }
 
@@ -308,7 +308,7 @@ public final class PlacementOperations {
   }
 
   public RecoveryOperations recovery() {
-    return new RecoveryOperations(placementView, groups, lastWrites, this::applyLocally);
+    return new RecoveryOperations(knownPlacement, groups, lastWrites, this::applyLocally);
   }
 
   Upgrade upgrade() {
@@ -317,7 +317,7 @@ public final class PlacementOperations {
 
   private UpgradeStatus upgradeStatus(PlacementTable table) {
     var directory =
-        placementView
+        knownPlacement
             .directory()
             .filter(known -> known.self().open())
             .orElseThrow(

@@ -9,7 +9,7 @@ import io.pekkoraft.internal.common.values.RecoveryPlanValue;
 import io.pekkoraft.internal.common.values.RecoveryPlanValue.GroupValue;
 import io.pekkoraft.internal.placement.driver.GroupClients;
 import io.pekkoraft.internal.placement.driver.PlacementGroup;
-import io.pekkoraft.internal.placement.node.PlacementView;
+import io.pekkoraft.internal.placement.node.KnownPlacement;
 import io.pekkoraft.internal.placement.plan.PlacementRules;
 import io.pekkoraft.internal.placement.plan.PlacementTable;
 import io.pekkoraft.internal.placement.plan.QuorumRecovery;
@@ -39,18 +39,18 @@ public final class RecoveryOperations {
   /** Lets a recovered table supersede the versions that only lost data directories have. */
   private static final long SKIPPED_VERSIONS = 1_000_000;
 
-  private final PlacementView view;
+  private final KnownPlacement known;
   private final GroupClients groups;
   private final LastWrites lastWrites;
   private final PlacementGroup placementGroup;
   private final Function<PlacementTable, CompletionStage<Done>> applyLocally;
 
   RecoveryOperations(
-      PlacementView view,
+      KnownPlacement known,
       GroupClients groups,
       LastWrites lastWrites,
       Function<PlacementTable, CompletionStage<Done>> applyLocally) {
-    this.view = view;
+    this.known = known;
     this.groups = groups;
     this.lastWrites = lastWrites;
     this.placementGroup = new PlacementGroup(groups);
@@ -75,9 +75,10 @@ public final class RecoveryOperations {
   /** The data directories that neither this node nor a node that it reaches can reach. */
   private SortedSet<Integer> absentDataDirs(PlacementTable table) {
     var absent = new TreeSet<>(table.dataDirs().keySet());
-    for (var present : PlacementRules.dataDirNumbers(table, view.observation().dataDirs())) {
+    for (var present : PlacementRules.dataDirNumbers(table, known.observation().dataDirs())) {
       absent.remove(present);
-      view.ownerOf(PlacementTable.peerOn(present))
+      known
+          .ownerOf(PlacementTable.peerOn(present))
           .ifPresent(
               report ->
                   absent.removeIf(
@@ -148,7 +149,7 @@ public final class RecoveryOperations {
   /** Without the placement group, the table reaches the other nodes by gossip alone. */
   private CompletionStage<Done> replaceTable(QuorumRecovery recovery) {
     // A newer table may have switched to other groups, which an older one would delete.
-    if (!view.dataDirsWithVersion(recovery.table().version() + 1).isEmpty()) {
+    if (!known.dataDirsWithVersion(recovery.table().version() + 1).isEmpty()) {
       throw QuorumRecovery.outdatedPlan();
     }
     var next =
@@ -159,7 +160,7 @@ public final class RecoveryOperations {
         .apply(next)
         .thenApply(
             done -> {
-              if (view.table().orElseThrow().version() < next.version()) {
+              if (known.table().orElseThrow().version() < next.version()) {
                 throw new IllegalStateException(
                     "This node has not saved the recovered placement yet. Check its log and its"
                         + " disk, then ask for a new plan.");
@@ -169,11 +170,11 @@ public final class RecoveryOperations {
   }
 
   private CompletionStage<QuorumRecovery> examine(Set<String> lostNodes) {
-    return CompletableFuture.completedStage(view.table())
+    return CompletableFuture.completedStage(known.table())
         .thenCompose(
-            known -> {
+            found -> {
               var table =
-                  known.filter(stored -> stored.version() > 0).orElseThrow(PlacementGroup::noTable);
+                  found.filter(stored -> stored.version() > 0).orElseThrow(PlacementGroup::noTable);
               var lost = lostDataDirs(table, lostNodes);
               var statuses = new ConcurrentHashMap<String, Map<PeerId, RaftStatus>>();
               var asked = new ArrayList<CompletionStage<Void>>();

@@ -11,8 +11,8 @@ import io.pekkoraft.internal.adminapi.EntityApi.IdsRequest;
 import io.pekkoraft.internal.adminapi.EntityApi.Item;
 import io.pekkoraft.internal.adminapi.EntityApi.ItemsPage;
 import io.pekkoraft.internal.adminapi.EntityApi.NamespaceNames;
-import io.pekkoraft.internal.adminapi.EntityApi.PayloadView;
 import io.pekkoraft.internal.adminapi.EntityApi.ReadRequest;
+import io.pekkoraft.internal.adminapi.EntityApi.ShownPayload;
 import java.time.Instant;
 import java.util.List;
 import java.util.Locale;
@@ -43,7 +43,7 @@ final class EntityCommands {
   }
 
   /** The simple name of the class, and the value. */
-  static String text(PayloadView payload) {
+  static String text(ShownPayload payload) {
     var size = ClusterCommands.bytes(payload.size());
     return payload
         .json()

@@ -5,7 +5,7 @@ import io.pekkoraft.admin.RaftEvent;
 import io.pekkoraft.internal.group.GroupPeers;
 import io.pekkoraft.internal.group.MessageListeners;
 import io.pekkoraft.javadsl.RaftAdmin;
-import io.pekkoraft.tool.dashboard.GroupStateJson.PeerView;
+import io.pekkoraft.tool.dashboard.GroupStateJson.ObservedPeer;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -48,7 +48,7 @@ final class GroupObserver extends AbstractBehavior<GroupObserver.Message> {
   private final MessageSampler messageSampler;
   private final EventHistory history;
   private final List<ConnectedPage> pages = new ArrayList<>();
-  private final SortedMap<PeerId, PeerView> peerViews = new TreeMap<>();
+  private final SortedMap<PeerId, ObservedPeer> observedPeers = new TreeMap<>();
   private final Set<PeerId> pendingPolls = new HashSet<>();
 
   sealed interface Message {}
@@ -67,7 +67,7 @@ final class GroupObserver extends AbstractBehavior<GroupObserver.Message> {
 
   private record PublishSamples() implements Message {}
 
-  private record Polled(PeerView peerView) implements Message {}
+  private record Polled(ObservedPeer observedPeer) implements Message {}
 
   private GroupObserver(
       ActorContext<Message> context,
@@ -130,7 +130,7 @@ final class GroupObserver extends AbstractBehavior<GroupObserver.Message> {
   }
 
   private void startObserving() {
-    peerViews.clear();
+    observedPeers.clear();
     // Discards the samples and latencies from the last time that a page was connected.
     messageSampler.takeSamples();
     messageSampler.takeLatencies();
@@ -185,34 +185,36 @@ final class GroupObserver extends AbstractBehavior<GroupObserver.Message> {
       publishState();
     }
     var peers = admin.peers();
-    peerViews.keySet().retainAll(peers); // A replica may have moved away.
+    observedPeers.keySet().retainAll(peers); // A replica may have moved away.
     for (var peer : peers) {
       if (pendingPolls.add(peer)) {
         getContext()
             .pipeToSelf(
                 poll(peer),
-                (peerView, failure) ->
-                    new Polled(failure == null ? peerView : PeerView.of(peer, Optional.empty())));
+                (observedPeer, failure) ->
+                    new Polled(
+                        failure == null ? observedPeer : ObservedPeer.of(peer, Optional.empty())));
       }
     }
     return this;
   }
 
-  private CompletionStage<PeerView> poll(PeerId peer) {
+  private CompletionStage<ObservedPeer> poll(PeerId peer) {
     return GroupPeers.inspect(
             getContext().getSystem(), groupName, peer, settings.logEntries(), INSPECT_TIMEOUT)
         .thenCompose(
             details ->
                 details
-                    .<CompletionStage<PeerView>>map(
-                        found -> CompletableFuture.completedStage(PeerView.of(peer, found)))
+                    .<CompletionStage<ObservedPeer>>map(
+                        found -> CompletableFuture.completedStage(ObservedPeer.of(peer, found)))
                     .orElseGet(
-                        () -> admin.status(peer).thenApply(status -> PeerView.of(peer, status))));
+                        () ->
+                            admin.status(peer).thenApply(status -> ObservedPeer.of(peer, status))));
   }
 
   private Behavior<Message> onPolled(Polled polled) {
-    pendingPolls.remove(polled.peerView().peer());
-    peerViews.put(polled.peerView().peer(), polled.peerView());
+    pendingPolls.remove(polled.observedPeer().peer());
+    observedPeers.put(polled.observedPeer().peer(), polled.observedPeer());
     if (pendingPolls.isEmpty()) {
       publishState();
     }
@@ -220,11 +222,11 @@ final class GroupObserver extends AbstractBehavior<GroupObserver.Message> {
   }
 
   private void publishState() {
-    if (!pages.isEmpty() && !peerViews.isEmpty()) {
+    if (!pages.isEmpty() && !observedPeers.isEmpty()) {
       var now = System.currentTimeMillis();
       var frame =
           new GroupStateJson(
-              groupName, now, peerViews.values(), isolated(), messageSampler.takeLatencies());
+              groupName, now, observedPeers.values(), isolated(), messageSampler.takeLatencies());
       tellAll(DashboardMessages.message("frame", frame.json(labels)));
     }
   }

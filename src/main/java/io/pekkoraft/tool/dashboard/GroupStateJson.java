@@ -32,14 +32,14 @@ import java.util.SortedSet;
 record GroupStateJson(
     String group,
     long timestampMillis,
-    Collection<PeerView> peerViews,
+    Collection<ObservedPeer> observedPeers,
     SortedSet<PeerId> isolated,
     MessageSampler.BatchLatencies batchLatencies) {
   private static final JsonNodeFactory JSON = JsonNodeFactory.instance;
 
   private Optional<RaftStatus> leader() {
     return GroupPeers.leaderAmong(
-        peerViews.stream().flatMap(peerView -> peerView.status().stream()).toList());
+        observedPeers.stream().flatMap(observedPeer -> observedPeer.status().stream()).toList());
   }
 
   ObjectNode json(EntryLabels labels) {
@@ -49,11 +49,11 @@ record GroupStateJson(
     var addedPositions = new HashSet<LogPosition>();
     var peers = json.putArray("peers");
     var entries = JSON.arrayNode();
-    for (var peerView : peerViews) {
-      var peer = peers.addObject().put("id", peerView.peer().value());
-      peer.put("isolated", isolated.contains(peerView.peer()));
-      peerView.status().ifPresent(status -> putStatus(peer, status));
-      peerView
+    for (var observedPeer : observedPeers) {
+      var peer = peers.addObject().put("id", observedPeer.peer().value());
+      peer.put("isolated", isolated.contains(observedPeer.peer()));
+      observedPeer.status().ifPresent(status -> putStatus(peer, status));
+      observedPeer
           .details()
           .ifPresent(
               details -> {
@@ -78,8 +78,8 @@ record GroupStateJson(
         .map(RaftStatus::configuration)
         .or(
             () ->
-                peerViews.stream()
-                    .flatMap(peerView -> peerView.status().stream())
+                observedPeers.stream()
+                    .flatMap(observedPeer -> observedPeer.status().stream())
                     .map(RaftStatus::configuration)
                     .max(Comparator.comparing(VersionedConfiguration::version)));
   }
@@ -158,13 +158,13 @@ record GroupStateJson(
    * @param status empty when the peer does not answer
    * @param details the peer's status and log tail; present only for a peer in this actor system
    */
-  record PeerView(PeerId peer, Optional<RaftStatus> status, Optional<PeerDetails> details) {
-    static PeerView of(PeerId peer, PeerDetails details) {
-      return new PeerView(peer, Optional.of(details.status()), Optional.of(details));
+  record ObservedPeer(PeerId peer, Optional<RaftStatus> status, Optional<PeerDetails> details) {
+    static ObservedPeer of(PeerId peer, PeerDetails details) {
+      return new ObservedPeer(peer, Optional.of(details.status()), Optional.of(details));
     }
 
-    static PeerView of(PeerId peer, Optional<RaftStatus> status) {
-      return new PeerView(peer, status, Optional.empty());
+    static ObservedPeer of(PeerId peer, Optional<RaftStatus> status) {
+      return new ObservedPeer(peer, status, Optional.empty());
     }
   }
 }

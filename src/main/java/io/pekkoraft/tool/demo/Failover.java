@@ -1,7 +1,7 @@
 package io.pekkoraft.tool.demo;
 
 import io.pekkoraft.internal.adminapi.AdminJson;
-import io.pekkoraft.tool.demo.NodeObserver.NodeView;
+import io.pekkoraft.tool.demo.NodeObserver.ObservedNode;
 import io.pekkoraft.tool.demo.SalesLedger.Audit;
 import io.pekkoraft.tool.demo.TicketOfficeNodes.NodeSlot.Phase;
 import java.util.EnumMap;
@@ -16,7 +16,7 @@ import java.util.TreeMap;
  * milliseconds since 1970. Not thread-safe.
  */
 final class Failover {
-  private final NodeView killed;
+  private final ObservedNode killed;
   private final long killedAt;
   private final Map<Step, Long> steps = new EnumMap<>(Step.class);
   private final Map<String, String> movedShards = new TreeMap<>();
@@ -47,14 +47,14 @@ final class Failover {
    * @param movedShards the new node of each shard that runs again
    */
   record Report(
-      NodeView killed,
+      ObservedNode killed,
       long killedAt,
       Map<String, Long> steps,
       Optional<Leader> leader,
       Map<String, String> movedShards,
       Optional<Audit> audit) {}
 
-  Failover(NodeView killed, long killedAt) {
+  Failover(ObservedNode killed, long killedAt) {
     this.killed = killed;
     this.killedAt = killedAt;
   }
@@ -71,11 +71,11 @@ final class Failover {
     steps.putIfAbsent(step, Math.max(0, time - killedAt));
   }
 
-  void observe(List<NodeView> nodes, long now) {
+  void observe(List<ObservedNode> nodes, long now) {
     var running = nodes.stream().filter(node -> node.state() == Phase.UP).toList();
     // A leader that has lost its quorum keeps its role for an election timeout.
     if (leader.isEmpty() && running.size() > nodes.size() / 2) {
-      running.stream().filter(NodeView::leads).findFirst().ifPresent(this::onLeader);
+      running.stream().filter(ObservedNode::leads).findFirst().ifPresent(this::onLeader);
     }
     var lost = killed.shards().stream().map(NodeObserver.Shard::id).toList();
     for (var node : running) {
@@ -90,7 +90,7 @@ final class Failover {
     }
   }
 
-  private void onLeader(NodeView node) {
+  private void onLeader(ObservedNode node) {
     var since = node.roles().get(node.roles().size() - 1).from();
     leader = Optional.of(new Leader(node.id(), node.term(), since > killedAt));
     reach(Step.LEADER, since);

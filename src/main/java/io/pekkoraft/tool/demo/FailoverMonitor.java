@@ -2,7 +2,7 @@ package io.pekkoraft.tool.demo;
 
 import io.pekkoraft.internal.common.util.Stages;
 import io.pekkoraft.tool.demo.Failover.Step;
-import io.pekkoraft.tool.demo.NodeObserver.NodeView;
+import io.pekkoraft.tool.demo.NodeObserver.ObservedNode;
 import io.pekkoraft.tool.demo.SalesLedger.Audit;
 import java.time.Duration;
 import java.util.List;
@@ -35,7 +35,7 @@ final class FailoverMonitor {
    */
   record State(
       long at,
-      List<NodeView> nodes,
+      List<ObservedNode> nodes,
       long confirmed,
       Map<Long, Integer> salesBySecond,
       Optional<Failover.Report> failover) {}
@@ -52,7 +52,7 @@ final class FailoverMonitor {
   synchronized State state() {
     return new State(
         System.currentTimeMillis(),
-        nodes.views(),
+        nodes.observedNodes(),
         ledger.confirmed(),
         ledger.salesBySecond(),
         latest.map(Failover::report));
@@ -60,7 +60,7 @@ final class FailoverMonitor {
 
   synchronized void kill(String id) {
     var member = nodes.requireRunning(id).cluster().selfUniqueAddress();
-    var failover = new Failover(nodes.slot(id).view(), System.currentTimeMillis());
+    var failover = new Failover(nodes.slot(id).observed(), System.currentTimeMillis());
     nodes.kill(id);
     latest = Optional.of(failover);
     Source.tick(POLL_INTERVAL, POLL_INTERVAL, failover)
@@ -78,7 +78,7 @@ final class FailoverMonitor {
   /** Records the completed steps, and returns whether only the audit remains. */
   private synchronized boolean observe(Failover failover, UniqueAddress killed) {
     var now = System.currentTimeMillis();
-    failover.observe(nodes.views(), now);
+    failover.observe(nodes.observedNodes(), now);
     if (nodes.running().anyMatch(node -> node.isInClusterWithout(killed))) {
       failover.reach(Step.REMOVED, now);
     }

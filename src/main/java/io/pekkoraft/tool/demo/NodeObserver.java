@@ -59,7 +59,7 @@ final class NodeObserver {
    * @param roles the latest roles, the oldest first
    * @param console the URL of the node's console
    */
-  record NodeView(
+  record ObservedNode(
       String id,
       Phase state,
       String role,
@@ -78,9 +78,9 @@ final class NodeObserver {
     addRole(DOWN, 0);
   }
 
-  synchronized NodeView view(Phase phase) {
+  synchronized ObservedNode observed(Phase phase) {
     var current = roles.getLast();
-    return new NodeView(
+    return new ObservedNode(
         id,
         phase,
         current.role(),

@@ -9,10 +9,10 @@ import io.pekkoraft.tool.dashboard.ServerSentEvents;
 import io.pekkoraft.tool.demo.TicketOffice.Buy;
 import io.pekkoraft.tool.demo.TicketOffice.Cancel;
 import io.pekkoraft.tool.demo.TicketOffice.Command;
+import io.pekkoraft.tool.demo.TicketOffice.GetShow;
 import io.pekkoraft.tool.demo.TicketOffice.Reply;
 import io.pekkoraft.tool.demo.TicketOffice.Show;
 import io.pekkoraft.tool.demo.TicketOffice.Taken;
-import io.pekkoraft.tool.demo.TicketOffice.View;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.SortedMap;
@@ -63,7 +63,7 @@ final class ShowsRoute extends AllDirectives {
     var show = PathMatchers.segment("shows").slash().concat(PathMatchers.segment());
     var seat = show.slash("seats").slash().concat(PathMatchers.segment());
     return concat(
-        path(show, name -> get(() -> completeWithFuture(view(name)))),
+        path(show, name -> get(() -> completeWithFuture(getShow(name)))),
         path(show.slash("events"), name -> get(() -> events(name))),
         path(
             seat,
@@ -94,9 +94,9 @@ final class ShowsRoute extends AllDirectives {
         .thenApply(ShowsRoute::response);
   }
 
-  private CompletionStage<HttpResponse> view(String name) {
+  private CompletionStage<HttpResponse> getShow(String name) {
     return shows
-        .ask(requireValidName("show", name), View::new, askTimeout)
+        .ask(requireValidName("show", name), GetShow::new, askTimeout)
         .handle(ShowsRoute::replyOrThrow)
         .thenApply(show -> RaftJson.ok(seatsOf(name, show)));
   }
@@ -121,7 +121,7 @@ final class ShowsRoute extends AllDirectives {
 
   private CompletionStage<ServerSentEvent> poll(String show) {
     return shows
-        .ask(show, View::new, POLL_TIMEOUT)
+        .ask(show, GetShow::new, POLL_TIMEOUT)
         .thenApply(state -> ServerSentEvent.create(AdminJson.tree(seatsOf(show, state)).toString()))
         .exceptionally(noReply -> NO_REPLY);
   }

@@ -41,7 +41,7 @@ public final class TicketOffice
   public record Cancel(String seat, String customer, ActorRef<Reply> replyTo) implements Command {}
 
   /** Reads the state of the show. */
-  public record View(ActorRef<Show> replyTo) implements Command {}
+  public record GetShow(ActorRef<Show> replyTo) implements Command {}
 
   /** The reply to {@link Buy} or {@link Cancel}. */
   public sealed interface Reply extends CborSerializable {}
@@ -110,7 +110,7 @@ public final class TicketOffice
         .onCommand(
             Cancel.class,
             (show, cancel) -> effect(SeatRules.cancel(show, cancel), cancel.replyTo()))
-        .onCommand(View.class, (show, view) -> Effect().reply(view.replyTo(), show))
+        .onCommand(GetShow.class, (show, get) -> Effect().reply(get.replyTo(), show))
         .build();
   }
 

@@ -2,7 +2,7 @@ package io.pekkoraft.tool.demo;
 
 import com.typesafe.config.Config;
 import io.pekkoraft.internal.common.util.Stages;
-import io.pekkoraft.tool.demo.TicketOffice.View;
+import io.pekkoraft.tool.demo.TicketOffice.GetShow;
 import java.time.Duration;
 import java.util.Locale;
 import java.util.concurrent.CompletionException;
@@ -69,7 +69,7 @@ public final class TicketOfficeDemo {
     var ledger = new SalesLedger();
     var shows = new RetryingShows(nodes, ledger);
     var timeout = Duration.ofSeconds(NODES_TIMEOUT_SECONDS);
-    awaitAll(Customers.SHOWS.stream().map(show -> shows.ask(show, View::new, timeout)));
+    awaitAll(Customers.SHOWS.stream().map(show -> shows.ask(show, GetShow::new, timeout)));
     Customers.start(httpSystem, shows);
     return new Launcher.Running(
         Directives.concat(

@@ -6,7 +6,7 @@ import com.typesafe.config.ConfigFactory;
 import io.pekkoraft.internal.adminapi.AdminJson;
 import io.pekkoraft.internal.common.util.Stages;
 import io.pekkoraft.internal.http.ProblemException;
-import io.pekkoraft.tool.demo.NodeObserver.NodeView;
+import io.pekkoraft.tool.demo.NodeObserver.ObservedNode;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.BindException;
@@ -114,8 +114,8 @@ final class TicketOfficeNodes {
   }
 
   /** All nodes, including those that are down, in the order of their ids. */
-  List<NodeView> views() {
-    return slots.values().stream().map(NodeSlot::view).toList();
+  List<ObservedNode> observedNodes() {
+    return slots.values().stream().map(NodeSlot::observed).toList();
   }
 
   /**
@@ -291,8 +291,8 @@ final class TicketOfficeNodes {
       return starting ? Phase.STARTING : Phase.DOWN;
     }
 
-    synchronized NodeView view() {
-      return observer.view(phase());
+    synchronized ObservedNode observed() {
+      return observer.observed(phase());
     }
 
     /** The running node; empty when it is down. */

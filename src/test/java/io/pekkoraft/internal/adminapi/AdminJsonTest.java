@@ -14,7 +14,7 @@ import io.pekkoraft.admin.RaftStatus.FollowerStatus;
 import io.pekkoraft.admin.RaftStatus.FollowerStatus.State;
 import io.pekkoraft.admin.RaftStatus.Role;
 import io.pekkoraft.admin.VersionedConfiguration;
-import io.pekkoraft.internal.adminapi.EntityApi.PayloadView;
+import io.pekkoraft.internal.adminapi.EntityApi.ShownPayload;
 import io.pekkoraft.internal.adminapi.GroupApi.PeerStatus;
 import io.pekkoraft.internal.common.values.RaftStatusValue;
 import io.pekkoraft.internal.common.values.RaftStatusValue.FollowerValue;
@@ -104,7 +104,7 @@ class AdminJsonTest {
           {"serializerId":33,"manifest":"Sold","size":2,"base64":"AQI=",%s}\
           """
               .formatted(content);
-      var event = AdminJson.read(json.getBytes(StandardCharsets.UTF_8), PayloadView.class);
+      var event = AdminJson.read(json.getBytes(StandardCharsets.UTF_8), ShownPayload.class);
       assertThat(AdminJson.tree(event)).hasToString(json);
     }
   }

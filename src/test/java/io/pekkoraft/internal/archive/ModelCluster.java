@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.pekkoraft.admin.backup.ArchiveStatus;
 import io.pekkoraft.admin.backup.BackupException;
-import io.pekkoraft.internal.backup.GroupViews;
+import io.pekkoraft.internal.backup.GroupHandles;
 import io.pekkoraft.internal.backup.ModelBackup;
 import io.pekkoraft.internal.backup.ScratchSpace;
 import io.pekkoraft.internal.backup.StagedGroups;
@@ -25,7 +25,7 @@ import io.pekkoraft.internal.eventstore.replica.Backlog;
 import io.pekkoraft.internal.eventstore.replica.BatchPosition;
 import io.pekkoraft.internal.eventstore.replica.Fence;
 import io.pekkoraft.internal.eventstore.replica.Mutations;
-import io.pekkoraft.internal.eventstore.replica.StoreView;
+import io.pekkoraft.internal.eventstore.replica.ReadHandle;
 import io.pekkoraft.internal.eventstore.schema.InMemoryEventGroup;
 import io.pekkoraft.internal.eventstore.writer.HybridClock;
 import io.pekkoraft.internal.eventstore.writer.LoggedGroup;
@@ -296,7 +296,7 @@ final class ModelCluster {
     }
 
     private BackgroundTasks.Task drill(DamageCheck damageCheck) {
-      var node = new Drill.Node(this::views, scratch, clock, size -> {}, ERASE_WITHIN);
+      var node = new Drill.Node(this::handles, scratch, clock, size -> {}, ERASE_WITHIN);
       var drill = new Drill(archive, archiver, damageCheck, node);
       return BackgroundTasks.Task.onAnotherThread(Runnable::run, drill::advance);
     }
@@ -431,22 +431,23 @@ final class ModelCluster {
 
     @Override
     public CompletableFuture<ModelBackup> openCut() {
-      var views = views();
+      var handles = handles();
       var groups =
-          IntStream.range(0, views.keys().size())
+          IntStream.range(0, handles.keys().size())
               .mapToObj(
-                  it -> new ModelBackup.Group(views.positions().get(it), views.keys().get(it)));
+                  it -> new ModelBackup.Group(handles.positions().get(it), handles.keys().get(it)));
       return completedFuture(new ModelBackup(now(), groups.toList()));
     }
 
-    private Views views() {
+    private Handles handles() {
       wakings++;
       beforeFences.run();
-      return new Views(each(Group::end), each(it -> pages.apply(keysOf(it.logged.data(), ""))));
+      return new Handles(each(Group::end), each(it -> pages.apply(keysOf(it.logged.data(), ""))));
     }
   }
 
-  private record Views(List<BatchPosition> positions, List<Mutations> keys) implements GroupViews {
+  private record Handles(List<BatchPosition> positions, List<Mutations> keys)
+      implements GroupHandles {
 
     @Override
     public void readPages(int group, Consumer<Mutations> pages) {
@@ -586,13 +587,13 @@ final class ModelCluster {
   }
 
   /** All keys but the ceiling, which each round may raise. */
-  static Mutations content(StoreView view) {
-    return keysOf(view, "c");
+  static Mutations content(ReadHandle handle) {
+    return keysOf(handle, "c");
   }
 
-  private static Mutations keysOf(StoreView view, String withoutKinds) {
+  private static Mutations keysOf(ReadHandle handle, String withoutKinds) {
     var puts = Mutations.builder();
-    view.scan(
+    handle.scan(
         new byte[0],
         new byte[] {-1},
         (key, value) -> withoutKinds.indexOf(key[0]) >= 0 || puts.put(key, value).size() > 0);

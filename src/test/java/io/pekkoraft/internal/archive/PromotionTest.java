@@ -45,8 +45,8 @@ class PromotionTest extends StandbyFixture {
     for (var node : nodes) {
       node.assertHas(content);
       assertThat(node.loads()).isOne();
-      assertThat(node.read(view -> WriterHandover.read(view).ceiling()))
-          .isEqualTo(nodes.get(0).read(view -> WriterHandover.read(view).ceiling()))
+      assertThat(node.read(handle -> WriterHandover.read(handle).ceiling()))
+          .isEqualTo(nodes.get(0).read(handle -> WriterHandover.read(handle).ceiling()))
           .allMatch(ceiling -> ceiling >= catalog().end().offset());
     }
     assertThat(states()).containsOnly("promoted");

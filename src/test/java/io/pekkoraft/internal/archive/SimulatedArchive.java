@@ -1,7 +1,7 @@
 package io.pekkoraft.internal.archive;
 
 import io.pekkoraft.internal.eventstore.replica.BatchPosition;
-import io.pekkoraft.internal.eventstore.replica.StoreView;
+import io.pekkoraft.internal.eventstore.replica.ReadHandle;
 import java.io.IOException;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -40,7 +40,7 @@ public final class SimulatedArchive {
    * @param offset it should have the writes up to this one
    * @param lastBatches for each group, the last batch that it has as a whole
    */
-  public record Restored(long offset, List<Long> lastBatches, List<? extends StoreView> groups) {}
+  public record Restored(long offset, List<Long> lastBatches, List<? extends ReadHandle> groups) {}
 
   public SimulatedArchive() {
     intact.objects = store.objects;

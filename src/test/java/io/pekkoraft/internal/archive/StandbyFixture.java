@@ -11,7 +11,7 @@ import io.pekkoraft.internal.common.util.Job;
 import io.pekkoraft.internal.common.util.SystemClock;
 import io.pekkoraft.internal.eventstore.replica.Mutations;
 import io.pekkoraft.internal.eventstore.replica.NewStore;
-import io.pekkoraft.internal.eventstore.replica.StoreView;
+import io.pekkoraft.internal.eventstore.replica.ReadHandle;
 import io.pekkoraft.internal.objectstore.DirectoryStore;
 import io.pekkoraft.internal.placement.node.PlacementFiles;
 import io.pekkoraft.internal.standby.Coordination;
@@ -144,7 +144,7 @@ abstract class StandbyFixture extends ArchiveFixture {
           .toList();
     }
 
-    <T> List<T> read(Function<StoreView, T> reader) {
+    <T> List<T> read(Function<ReadHandle, T> reader) {
       var results = new ArrayList<T>();
       for (var replica : replicas()) {
         try (var database = new NewStore(files, replica)) {

@@ -235,7 +235,7 @@ class StandbyTest extends StandbyFixture {
     promote(/* isForced= */ true);
 
     var feed = new Feed(Feed.Kind.EVENTS_BY_TAG, "a");
-    var entries = node.read(view -> TestEvents.entries(view, feed));
+    var entries = node.read(handle -> TestEvents.entries(handle, feed));
     assertThat(entries).hasSize(2);
     assertThat(entries.stream().flatMap(List::stream)).containsExactlyInAnyOrderElementsOf(order);
     assertThat(node.read(WriterHandover::read))

@@ -119,7 +119,10 @@ class BackupOverNodesTest {
     awaitUntil(() -> await(RaftStore.get(nodes.system("n1")).placement().status()).balanced());
   }
 
-  /** Delays the views of one node. Otherwise all views are taken within the time of one write. */
+  /**
+   * Delays the read handles of one node. Otherwise all handles are taken within the time of one
+   * write.
+   */
   private void stall(String node, int millis) {
     var system = nodes.system(node);
     var threads = "pekko-raft.blocking-dispatcher.thread-pool-executor.fixed-pool-size";

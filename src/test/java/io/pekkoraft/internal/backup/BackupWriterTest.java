@@ -92,10 +92,10 @@ class BackupWriterTest {
     var unfinished =
         Arrays.copyOf(whole, whole.length - Frame.of(Kind.END_OF_FILE).encode().limit());
     var restart = Frame.of(Kind.RESTART).encode().array();
-    var failure = Frame.failure("The view is lost.").encode().array();
+    var failure = Frame.failure("The read handle is lost.").encode().array();
 
     assertThatThrownBy(() -> write(concat(unfinished, restart, unfinished, failure)))
-        .hasMessage("The view is lost.");
+        .hasMessage("The read handle is lost.");
     assertThat(directory).isEmptyDirectory();
     assertThat(write(concat(unfinished, restart, stream(30))))
         .isEqualTo(Backups.verify(directory.resolve("backup")));

@@ -20,34 +20,35 @@ class ConsistentCutTest {
   /**
    * Before the cut's request with the given number, each group commits a batch, despite its pause.
    */
-  private static List<Long> viewsWithWritesBefore(int request) {
+  private static List<Long> handlesWithWritesBefore(int request) {
     var requests = new AtomicInteger();
     IntFunction<CompletionStage<Long>> lastBatch =
         group ->
             CompletableFuture.completedStage(requests.getAndIncrement() < request ? 1000L : 1001L);
-    var views = new ArrayList<Long>();
+    var handles = new ArrayList<Long>();
     ConsistentCut.collectTwice(
             GROUPS,
-            group -> lastBatch.apply(group).whenComplete((view, failure) -> views.add(view)),
+            group -> lastBatch.apply(group).whenComplete((handle, failure) -> handles.add(handle)),
             group -> lastBatch.apply(group).thenApply(batch -> new Fence(1, batch, 0, List.of())))
         .join();
-    return views;
+    return handles;
   }
 
   @Test
   @DisplayName("groups that stand still give a cut")
   void still() {
-    assertThat(viewsWithWritesBefore(2 * GROUPS)).containsExactly(1000L, 1000L, 1000L);
+    assertThat(handlesWithWritesBefore(2 * GROUPS)).containsExactly(1000L, 1000L, 1000L);
   }
 
   @Test
   @DisplayName(
-      "a cut fails if the groups change at any point between its first view and its last read")
+      "a cut fails if the groups change at any point between its first read handle and its last"
+          + " read")
   void changed() {
     IntStream.range(1, 2 * GROUPS)
         .forEach(
             request ->
-                assertThatThrownBy(() -> viewsWithWritesBefore(request))
+                assertThatThrownBy(() -> handlesWithWritesBefore(request))
                     .hasMessageContaining("has changed while it should pause"));
   }
 }

@@ -11,7 +11,7 @@ import io.pekkoraft.internal.eventstore.EventRequest.DeleteEntity;
 import io.pekkoraft.internal.eventstore.TestEvents;
 import io.pekkoraft.internal.eventstore.replica.BatchPosition;
 import io.pekkoraft.internal.eventstore.replica.Mutations;
-import io.pekkoraft.internal.eventstore.replica.StoreView;
+import io.pekkoraft.internal.eventstore.replica.ReadHandle;
 import io.pekkoraft.internal.eventstore.schema.InMemoryEventGroup;
 import io.pekkoraft.internal.eventstore.schema.OfflineRegrouping;
 import io.pekkoraft.internal.eventstore.schema.WriterHandover;
@@ -83,9 +83,9 @@ class GroupRewriteTest {
     old.get(Slices.groupOfSlice(request.slice(), OLD_COUNT)).execute(request);
   }
 
-  private static Map<Bytes, Bytes> content(StoreView view) {
+  private static Map<Bytes, Bytes> content(ReadHandle handle) {
     var content = new HashMap<Bytes, Bytes>();
-    view.scan(
+    handle.scan(
         new byte[0],
         new byte[] {-1},
         (key, value) -> content.put(Bytes.wrap(key), Bytes.wrap(value)) == null);

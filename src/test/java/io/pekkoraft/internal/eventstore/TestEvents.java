@@ -9,7 +9,7 @@ import io.pekkoraft.internal.eventstore.EventRequest.Append;
 import io.pekkoraft.internal.eventstore.EventRequest.Fetch;
 import io.pekkoraft.internal.eventstore.EventRequest.Recover;
 import io.pekkoraft.internal.eventstore.EventRequest.Replay;
-import io.pekkoraft.internal.eventstore.replica.StoreView;
+import io.pekkoraft.internal.eventstore.replica.ReadHandle;
 import io.pekkoraft.internal.eventstore.schema.MutationBuilder;
 import io.pekkoraft.internal.eventstore.schema.RequestRules;
 import io.pekkoraft.internal.placement.plan.Eviction;
@@ -77,9 +77,10 @@ public final class TestEvents {
   }
 
   /** The first letter of each stored key. */
-  public static String keyKinds(StoreView view) {
+  public static String keyKinds(ReadHandle handle) {
     var kinds = new StringBuilder();
-    view.scan(new byte[0], new byte[] {-1}, (key, value) -> !kinds.append((char) key[0]).isEmpty());
+    handle.scan(
+        new byte[0], new byte[] {-1}, (key, value) -> !kinds.append((char) key[0]).isEmpty());
     return kinds.toString();
   }
 
@@ -99,10 +100,10 @@ public final class TestEvents {
   }
 
   /** All pages of a feed in one group. */
-  public static List<FeedPage> pages(StoreView view, Feed feed) {
+  public static List<FeedPage> pages(ReadHandle handle, Feed feed) {
     var pages = new ArrayList<FeedPage>();
     for (var next = Optional.of(new Fetch(0, feed, 0)); next.isPresent(); ) {
-      var decision = RequestRules.decideSome(List.of(next.get()), view).get(0).decision();
+      var decision = RequestRules.decideSome(List.of(next.get()), handle).get(0).decision();
       var page = (FeedPage) decision.applyTo(new MutationBuilder(0, 0, 0, MAX_BATCH_BYTES));
       pages.add(page);
       next = next.get().next(page);
@@ -110,7 +111,7 @@ public final class TestEvents {
     return pages;
   }
 
-  public static List<FeedPage.Entry> entries(StoreView view, Feed feed) {
-    return pages(view, feed).stream().flatMap(page -> page.entries().stream()).toList();
+  public static List<FeedPage.Entry> entries(ReadHandle handle, Feed feed) {
+    return pages(handle, feed).stream().flatMap(page -> page.entries().stream()).toList();
   }
 }

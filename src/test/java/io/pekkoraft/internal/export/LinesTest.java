@@ -26,8 +26,8 @@ import io.pekkoraft.internal.eventstore.ProjectionRequests.SetPaused;
 import io.pekkoraft.internal.eventstore.ProjectionState.StoredOffset;
 import io.pekkoraft.internal.eventstore.TestRows;
 import io.pekkoraft.internal.eventstore.replica.Mutations;
-import io.pekkoraft.internal.eventstore.replica.PinnedView.Page;
-import io.pekkoraft.internal.eventstore.replica.StoreView;
+import io.pekkoraft.internal.eventstore.replica.PinnedHandle.Page;
+import io.pekkoraft.internal.eventstore.replica.ReadHandle;
 import io.pekkoraft.internal.eventstore.schema.GroupContent;
 import io.pekkoraft.internal.eventstore.schema.InMemoryEventGroup;
 import io.pekkoraft.internal.eventstore.schema.MutationBuilder;
@@ -63,21 +63,21 @@ class LinesTest {
         new byte[] {-1},
         (key, value) -> {
           last.set(key);
-          return puts.put(key, value).size() < PagedView.PAGE_BYTES;
+          return puts.put(key, value).size() < PagedHandle.PAGE_BYTES;
         });
     return new Page(puts.build(), Bytes.wrap(Arrays.copyOf(last.get(), last.get().length + 1)));
   }
 
-  private static List<JsonNode> export(StoreView view, Selection selection, long next) {
+  private static List<JsonNode> export(ReadHandle handle, Selection selection, long next) {
     var json = LineJson.builder().build();
     var lines = new ArrayList<JsonNode>();
     new Lines(selection, next, line -> lines.add(json.valueToTree(line)))
-        .write(Instant.EPOCH, () -> Stream.of(new GroupContent(view)));
+        .write(Instant.EPOCH, () -> Stream.of(new GroupContent(handle)));
     return lines;
   }
 
   private List<JsonNode> export() {
-    return export(new PagedView(0, this::page), ALL, lastOffset());
+    return export(new PagedHandle(0, this::page), ALL, lastOffset());
   }
 
   private long lastOffset() {

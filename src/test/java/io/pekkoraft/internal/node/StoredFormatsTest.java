@@ -22,8 +22,8 @@ import io.pekkoraft.admin.backup.RestoreDrill;
 import io.pekkoraft.admin.backup.RestoreTarget;
 import io.pekkoraft.internal.common.files.FormatMarker;
 import io.pekkoraft.internal.common.util.Sha256;
+import io.pekkoraft.internal.eventstore.replica.ReadHandle;
 import io.pekkoraft.internal.eventstore.replica.StoreDamage;
-import io.pekkoraft.internal.eventstore.replica.StoreView;
 import io.pekkoraft.javadsl.RaftGroup;
 import io.pekkoraft.persistence.javadsl.RaftReadJournal;
 import io.pekkoraft.projection.View;
@@ -252,9 +252,9 @@ class StoredFormatsTest {
         .containsOnly(Account.class.getName(), SumMachine.class.getName());
   }
 
-  private static String textOf(StoreView view) {
+  private static String textOf(ReadHandle handle) {
     var parts = new ArrayList<byte[]>();
-    view.scan(new byte[0], new byte[] {-1}, (key, value) -> parts.addAll(List.of(key, value)));
+    handle.scan(new byte[0], new byte[] {-1}, (key, value) -> parts.addAll(List.of(key, value)));
     return parts.stream().map(part -> new String(part, UTF_8)).toList().toString();
   }
 

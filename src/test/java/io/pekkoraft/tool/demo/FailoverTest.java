@@ -3,7 +3,7 @@ package io.pekkoraft.tool.demo;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.pekkoraft.Slow;
-import io.pekkoraft.tool.demo.NodeObserver.NodeView;
+import io.pekkoraft.tool.demo.NodeObserver.ObservedNode;
 import io.pekkoraft.tool.demo.TicketOfficeNodes.NodeSlot.Phase;
 import java.util.List;
 import java.util.Map;
@@ -15,12 +15,12 @@ import org.junit.jupiter.api.Test;
 @Slow
 class FailoverTest {
   private static final long KILLED_AT = 1000;
-  private static final NodeView DOWN = node("n1", "DOWN", KILLED_AT);
+  private static final ObservedNode DOWN = node("n1", "DOWN", KILLED_AT);
 
   private final Failover failover = new Failover(node("n1", "FOLLOWER", 0, "1", "2"), KILLED_AT);
 
-  private static NodeView node(String id, String role, long since, String... shards) {
-    return new NodeView(
+  private static ObservedNode node(String id, String role, long since, String... shards) {
+    return new ObservedNode(
         id,
         role.equals("DOWN") ? Phase.DOWN : Phase.UP,
         role,

@@ -49,8 +49,8 @@ public final class Backlog {
   public record Page(List<Mutations> batches, long digest) {}
 
   Backlog(StorageEngine engine) {
-    try (var view = engine.view()) {
-      view.scanBackward(
+    try (var handle = engine.handle()) {
+      handle.scanBackward(
           BATCHES,
           key(0),
           key(NO_BATCH),
@@ -59,7 +59,7 @@ public final class Backlog {
             endOffset = offsetIn(value) + value.length;
             return false;
           });
-      beginAt(view, 0);
+      beginAt(handle, 0);
     }
   }
 
@@ -79,8 +79,8 @@ public final class Backlog {
     return new Mutations(new Bytes(value, HEADER_BYTES, value.length - HEADER_BYTES));
   }
 
-  private void beginAt(StorageEngine.View view, long batch) {
-    var found = view.ceiling(BATCHES, key(batch));
+  private void beginAt(StorageEngine.Handle handle, long batch) {
+    var found = handle.ceiling(BATCHES, key(batch));
     first = found.map(entry -> numberOf(entry.getKey())).orElse(NO_BATCH);
     firstOffset = found.map(entry -> offsetIn(entry.getValue())).orElse(endOffset);
   }
@@ -118,15 +118,15 @@ public final class Backlog {
             LongStream.range(first, end).forEach(number -> changes.delete(BATCHES, key(number)));
           }
         });
-    try (var view = engine.view()) {
-      beginAt(view, end);
+    try (var handle = engine.handle()) {
+      beginAt(handle, end);
     }
   }
 
   /** Whether a kept batch up to this one has a write, and thus maybe a payload. */
-  static boolean hasWriteThrough(StorageEngine.View view, long batch) {
+  static boolean hasWriteThrough(StorageEngine.Handle handle, long batch) {
     var stamps = new ArrayList<Mutations.Stamp>();
-    view.scan(
+    handle.scan(
         BATCHES,
         key(0),
         Optional.of(key(batch + 1)),
@@ -135,16 +135,16 @@ public final class Backlog {
   }
 
   static Page read(StorageEngine engine, BatchPosition after, int maxBytes) {
-    try (var view = engine.view()) {
-      return read(view, after, maxBytes);
+    try (var handle = engine.handle()) {
+      return read(handle, after, maxBytes);
     }
   }
 
-  private static Page read(StorageEngine.View view, BatchPosition after, int maxBytes) {
+  private static Page read(StorageEngine.Handle handle, BatchPosition after, int maxBytes) {
     var batches = new ArrayList<Mutations>();
     var digest = after.digest();
     for (var size = 0; batches.isEmpty() || size < maxBytes; ) {
-      var value = view.get(BATCHES, key(after.batch() + batches.size() + 1)).orElse(null);
+      var value = handle.get(BATCHES, key(after.batch() + batches.size() + 1)).orElse(null);
       if (value == null) {
         break;
       }

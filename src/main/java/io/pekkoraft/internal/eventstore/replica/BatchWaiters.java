@@ -38,7 +38,7 @@ final class BatchWaiters {
     waiting.remove(result);
   }
 
-  /** Called when new views end with {@code batch}. */
+  /** Called when new read handles end with {@code batch}. */
   void stored(long batch) {
     lastStored = batch;
     // The callbacks of readers must not delay the next write.

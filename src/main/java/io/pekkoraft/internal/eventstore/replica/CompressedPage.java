@@ -7,7 +7,7 @@ import net.jpountz.lz4.LZ4Exception;
 import net.jpountz.lz4.LZ4Factory;
 
 /**
- * Consecutive keys with their values, as the pages of a view travel between nodes.
+ * Consecutive keys with their values, as the pages of a read handle travel between nodes.
  *
  * <pre>
  *   size of the {@link Mutations} (4 bytes), their CRC-32C (4 bytes), an LZ4 block with them

@@ -38,9 +38,9 @@ final class Generation {
     database.close();
   }
 
-  /** A view whose failures stop a run of the peer. */
-  ReplicaView view(ReplicaBinding source) {
-    return new ReplicaView(database.engine(), number, cause -> failRead(source, cause));
+  /** A read handle whose failures stop a run of the peer. */
+  ReplicaHandle handle(ReplicaBinding source) {
+    return new ReplicaHandle(database.engine(), number, cause -> failRead(source, cause));
   }
 
   private StoreException failRead(ReplicaBinding source, StoreException cause) {

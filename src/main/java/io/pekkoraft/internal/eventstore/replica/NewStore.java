@@ -74,24 +74,24 @@ public final class NewStore implements AutoCloseable {
     return database.engine();
   }
 
-  private ReplicaView view() {
-    return new ReplicaView(engine(), 0, failure -> failure);
+  private ReplicaHandle handle() {
+    return new ReplicaHandle(engine(), 0, failure -> failure);
   }
 
   /**
    * @throws StoreException if the disk fails
    */
-  public <T> T read(Function<StoreView, T> reader) {
-    try (var view = view()) {
-      return reader.apply(view);
+  public <T> T read(Function<ReadHandle, T> reader) {
+    try (var handle = handle()) {
+      return reader.apply(handle);
     }
   }
 
-  /** See {@link PinnedView#page}. */
-  public PinnedView.Page page(Bytes from, int maxBytes) {
-    var page = new PinnedView.PageBuilder(from.toArray(), maxBytes);
-    try (var view = view()) {
-      view.scan(
+  /** See {@link PinnedHandle#page}. */
+  public PinnedHandle.Page page(Bytes from, int maxBytes) {
+    var page = new PinnedHandle.PageBuilder(from.toArray(), maxBytes);
+    try (var handle = handle()) {
+      handle.scan(
           from.toArray(),
           Optional.empty(),
           (key, value) -> {
@@ -115,7 +115,7 @@ public final class NewStore implements AutoCloseable {
     synchronized (this) {
       database.beginErasure();
     }
-    await(engine().whenViewsEnd());
+    await(engine().whenHandlesEnd());
     await(engine().rewrite());
     synchronized (this) {
       database.endErasure();

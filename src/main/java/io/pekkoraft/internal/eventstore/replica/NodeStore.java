@@ -189,7 +189,7 @@ public final class NodeStore implements Extension, AutoCloseable {
         .mapToLong(
             it ->
                 it.fileBytes()
-                    + compared * (it.uncompressedBytes() + it.keys() * PinnedView.KEY_COST))
+                    + compared * (it.uncompressedBytes() + it.keys() * PinnedHandle.KEY_COST))
         .sum();
   }
 
@@ -226,12 +226,12 @@ public final class NodeStore implements Extension, AutoCloseable {
   }
 
   /** See {@link Replica#pin}. */
-  public PinnedView pin(String group, PeerId peer) {
+  public PinnedHandle pin(String group, PeerId peer) {
     return replica(group, peer).pin();
   }
 
   /** See {@link Replica#pinAndRecord}. */
-  public PinnedView pinAndRecord(String group, PeerId peer) {
+  public PinnedHandle pinAndRecord(String group, PeerId peer) {
     return replica(group, peer).pinAndRecord();
   }
 

@@ -60,8 +60,10 @@ public final class Replica implements ReplicaStore {
   private final ReplicaDirectory directory;
   private final Retention retention;
 
-  /** The open views that are told of each stored batch, for a comparison between replicas. */
-  private final List<PinnedView> recordingViews = new ArrayList<>();
+  /**
+   * The open read handles that are told of each stored batch, for a comparison between replicas.
+   */
+  private final List<PinnedHandle> recordingHandles = new ArrayList<>();
 
   private volatile Optional<Generation> live = Optional.empty();
   private volatile long retainedBytes;
@@ -277,12 +279,12 @@ public final class Replica implements ReplicaStore {
     var generation = existingOrNew();
     var stored = generation.database.record();
     var batches = new ArrayList<Database.Batch>();
-    recordingViews.removeIf(PinnedView::isClosed);
+    recordingHandles.removeIf(PinnedHandle::isClosed);
     for (var batch : queued) {
       if (batch.source().isNext(batch.fence(), stored)) {
         stored = stored.at(batch.source().group(), batch.fence());
         batches.add(new Database.Batch(stored.group(), batch.fence(), batch.mutations()));
-        recordingViews.forEach(view -> view.record(batch));
+        recordingHandles.forEach(handle -> handle.record(batch));
       }
     }
     append(generation, batches);
@@ -311,9 +313,9 @@ public final class Replica implements ReplicaStore {
 
   // Reading.
 
-  /** A view that lacks the queued batches. */
-  ReplicaView view(ReplicaBinding source) {
-    return working().orElseGet(() -> locked(() -> openFor(source))).view(source);
+  /** A read handle that lacks the queued batches. */
+  ReplicaHandle handle(ReplicaBinding source) {
+    return working().orElseGet(() -> locked(() -> openFor(source))).handle(source);
   }
 
   /** A run that has failed must not create the directory of a removed replica again. */
@@ -324,7 +326,7 @@ public final class Replica implements ReplicaStore {
 
   @Override
   public <T> CompletionStage<T> read(
-      Workload workload, long minBatch, Function<StoreView, T> reader) {
+      Workload workload, long minBatch, Function<ReadHandle, T> reader) {
     var result = new CompletableFuture<T>();
     readers(workload)
         .execute(
@@ -352,18 +354,20 @@ public final class Replica implements ReplicaStore {
   }
 
   /** Pins the data after all batches that the peer has applied. The peer must run here. */
-  public PinnedView pin() {
+  public PinnedHandle pin() {
     var source = binding();
-    return new PinnedView(source, source.view(true));
+    return new PinnedHandle(source, source.handle(true));
   }
 
-  /** Like {@link #pin}, but the view also records the following batches, for a comparison. */
-  public PinnedView pinAndRecord() {
+  /**
+   * Like {@link #pin}, but the read handle also records the following batches, for a comparison.
+   */
+  public PinnedHandle pinAndRecord() {
     return locked(
         () -> {
-          var view = pin();
-          recordingViews.add(view);
-          return view;
+          var handle = pin();
+          recordingHandles.add(handle);
+          return handle;
         });
   }
 

@@ -171,35 +171,35 @@ final class ReplicaBinding implements DiskState {
   }
 
   /**
-   * @param withQueued whether the view must include the queued batches
+   * @param withQueued whether the read handle must include the queued batches
    */
-  ReplicaView view(boolean withQueued) {
+  ReplicaHandle handle(boolean withQueued) {
     // Until the log has confirmed the data, the queue may hold the batch that refutes it.
     if (withQueued || !matchesLog) {
       replica.writeQueued();
     }
-    var view = replica.view(this);
-    checkGroup(view.stored());
+    var handle = replica.handle(this);
+    checkGroup(handle.stored());
     if (hasFailed()) {
-      view.close();
+      handle.close();
       requireWorking();
     }
-    return view;
+    return handle;
   }
 
-  /** See {@link ReplicaStore#read} and {@link #view}. */
-  <T> T read(long minBatch, boolean withQueued, Function<StoreView, T> reader) {
-    try (var view = view(withQueued)) {
-      if (view.lastBatch() < minBatch) {
+  /** See {@link ReplicaStore#read} and {@link #handle}. */
+  <T> T read(long minBatch, boolean withQueued, Function<ReadHandle, T> reader) {
+    try (var handle = handle(withQueued)) {
+      if (handle.lastBatch() < minBatch) {
         throw new StoreException(
             String.format(
                 Locale.ROOT,
                 "Replica %s has applied batch %d, but not yet batch %d. Try again shortly.",
                 replica.name(),
-                view.lastBatch(),
+                handle.lastBatch(),
                 minBatch));
       }
-      return reader.apply(view);
+      return reader.apply(handle);
     }
   }
 

@@ -31,14 +31,16 @@ public final class ReplicaErasure {
   }
 
   private boolean hasRetainedWrites(StorageEngine engine) {
-    try (var view = engine.view()) {
-      return Backlog.hasWriteThrough(view, lastBatch);
+    try (var handle = engine.handle()) {
+      return Backlog.hasWriteThrough(handle, lastBatch);
     }
   }
 
-  /** A test of whether the views that are open now have ended. A rewrite keeps what they see. */
-  public BooleanSupplier whenViewsEnd() {
-    return generation.inspect(StorageEngine::whenViewsEnd).orElse(() -> true);
+  /**
+   * A test of whether the read handles that are open now have ended. A rewrite keeps what they see.
+   */
+  public BooleanSupplier whenHandlesEnd() {
+    return generation.inspect(StorageEngine::whenHandlesEnd).orElse(() -> true);
   }
 
   /**

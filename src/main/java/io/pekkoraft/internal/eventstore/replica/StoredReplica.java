@@ -38,15 +38,15 @@ public record StoredReplica(
   private static final long NO_TIME = Long.MIN_VALUE;
 
   /** Empty for a new database. */
-  static Optional<StoredReplica> in(StorageEngine.View view) {
-    return view.get(RECORD, KEY).map(StoredReplica::decode);
+  static Optional<StoredReplica> in(StorageEngine.Handle handle) {
+    return handle.get(RECORD, KEY).map(StoredReplica::decode);
   }
 
   /** The record of a database. */
   static StoredReplica of(StorageEngine engine) {
-    try (var view = engine.view()) {
-      var record = in(view);
-      if (record.isEmpty() && view.ceiling(DATA, new byte[0]).isPresent()) {
+    try (var handle = engine.handle()) {
+      var record = in(handle);
+      if (record.isEmpty() && handle.ceiling(DATA, new byte[0]).isPresent()) {
         throw engine.markDamaged("it has data, but no record of its replica");
       }
       return record.orElse(NONE);

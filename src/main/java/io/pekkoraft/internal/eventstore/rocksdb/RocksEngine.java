@@ -56,8 +56,8 @@ final class RocksEngine implements StorageEngine {
   /** Each call holds the read lock, because a call after {@link #close} would crash the JVM. */
   private final ReadWriteLock usage = new ReentrantReadWriteLock();
 
-  /** The views that are open. */
-  private final Set<RocksView> views = ConcurrentHashMap.newKeySet();
+  /** The read handles that are open. */
+  private final Set<RocksHandle> handles = ConcurrentHashMap.newKeySet();
 
   /** Of {@link KeySpace#DATA}. */
   private final EmptyRanges emptyRanges = new EmptyRanges();
@@ -176,8 +176,8 @@ final class RocksEngine implements StorageEngine {
   }
 
   @Override
-  public View view() {
-    return call(RocksView::new);
+  public Handle handle() {
+    return call(RocksHandle::new);
   }
 
   @Override
@@ -213,15 +213,16 @@ final class RocksEngine implements StorageEngine {
 
   @Override
   public void compact(KeySpace space) {
-    // Nothing newer ever reaches the released batches in the last level, which a view has kept.
+    // Nothing newer ever reaches the released batches in the last level, which a read handle has
+    // kept.
     var how = space == KeySpace.BATCHES ? options.rewrite : options.compact;
     run(() -> db.compactRange(db.getDefaultColumnFamily(), key(space, FIRST), end(space), how));
   }
 
   @Override
-  public BooleanSupplier whenViewsEnd() {
-    var older = List.copyOf(views);
-    return () -> Collections.disjoint(views, older);
+  public BooleanSupplier whenHandlesEnd() {
+    var older = List.copyOf(handles);
+    return () -> Collections.disjoint(handles, older);
   }
 
   /**
@@ -280,7 +281,8 @@ final class RocksEngine implements StorageEngine {
 
   @Override
   public Size size() {
-    // RocksDB can add them up too, but then blocks all new views until it has read each table.
+    // RocksDB can add them up too, but then blocks all new read handles until it has read each
+    // table.
     var tables = call(() -> db.getPropertiesOfAllTables()).values();
     return new Size(
         call(() -> db.getLongProperty("rocksdb.live-sst-files-size")),
@@ -332,8 +334,8 @@ final class RocksEngine implements StorageEngine {
     usage.writeLock().lock();
     try {
       closed = true;
-      // A view refers to the database, and the database to its options.
-      views.forEach(RocksView::close);
+      // A read handle refers to the database, and the database to its options.
+      handles.forEach(RocksHandle::close);
       tables.forEach(RocksTable::closeQuietly);
       db.close();
       options.close();
@@ -410,19 +412,19 @@ final class RocksEngine implements StorageEngine {
   }
 
   /** Its native objects are freed once: by its user, or before the store closes. */
-  private final class RocksView implements View {
+  private final class RocksHandle implements Handle {
     private final long writesBefore = emptyRanges.writesEnded();
     private final Snapshot snapshot = db.getSnapshot();
     private final Age age = new Age(writesBefore, emptyRanges.writesBegun());
     private final ReadOptions read = new ReadOptions().setSnapshot(snapshot);
 
-    RocksView() {
-      views.add(this);
+    RocksHandle() {
+      handles.add(this);
     }
 
     private void requireOpen() {
-      if (!views.contains(this)) {
-        throw new IllegalStateException("A view must not be used after it is closed.");
+      if (!handles.contains(this)) {
+        throw new IllegalStateException("A read handle must not be used after it is closed.");
       }
     }
 
@@ -472,7 +474,7 @@ final class RocksEngine implements StorageEngine {
         boolean isBackward,
         BiPredicate<byte[], byte[]> visitor) {
       if (space != KeySpace.DATA) {
-        View.super.scanChanging(space, from, to, isBackward, visitor);
+        Handle.super.scanChanging(space, from, to, isBackward, visitor);
         return;
       }
       JumpingScan.Pass pass =
@@ -506,7 +508,7 @@ final class RocksEngine implements StorageEngine {
     public void close() {
       usage.readLock().lock();
       try {
-        if (views.remove(this)) {
+        if (handles.remove(this)) {
           read.close();
           db.releaseSnapshot(snapshot);
         }

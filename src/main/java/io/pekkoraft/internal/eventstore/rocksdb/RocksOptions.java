@@ -56,7 +56,8 @@ final class RocksOptions implements AutoCloseable {
       own(new CompactRangeOptions()).setExclusiveManualCompaction(false).setCanceled(false);
 
   /**
-   * Also rewrites the last level, where a value stays that a view needed at its last compaction.
+   * Also rewrites the last level, where a value stays that a read handle needed at its last
+   * compaction.
    */
   final CompactRangeOptions rewrite =
       own(new CompactRangeOptions())

@@ -44,7 +44,7 @@ public interface StorageEngine extends AutoCloseable {
   Table newTable();
 
   /** The current content, which later writes do not change. */
-  View view();
+  Handle handle();
 
   /** Makes all earlier writes durable. */
   void flush();
@@ -63,15 +63,15 @@ public interface StorageEngine extends AutoCloseable {
   /** What all tables hold, including values that await a compaction. Opens each table. */
   Size size();
 
-  /** Frees the disk space of the deleted keys that no view needs. */
+  /** Frees the disk space of the deleted keys that no read handle needs. */
   void compact(KeySpace space);
 
-  /** Returns a test of whether all views that are open now have been closed. */
-  BooleanSupplier whenViewsEnd();
+  /** Returns a test of whether all read handles that are open now have been closed. */
+  BooleanSupplier whenHandlesEnd();
 
   /**
    * Rewrites all files without the keys and values that are deleted or replaced, unless an open
-   * view can see them. That takes as long as a compaction of all data.
+   * read handle can see them. That takes as long as a compaction of all data.
    *
    * @return a test of whether the former files are gone
    */
@@ -108,7 +108,9 @@ public interface StorageEngine extends AutoCloseable {
    */
   Damaged markDamaged(String reason);
 
-  /** Waits for running calls and ends all views. Unflushed writes may be lost. Idempotent. */
+  /**
+   * Waits for running calls and ends all read handles. Unflushed writes may be lost. Idempotent.
+   */
   @Override
   void close();
 
@@ -149,7 +151,7 @@ public interface StorageEngine extends AutoCloseable {
   }
 
   /** The content at one moment. For one thread at a time. */
-  interface View extends AutoCloseable {
+  interface Handle extends AutoCloseable {
     Optional<byte[]> get(KeySpace space, byte[] key);
 
     /** The values in the order of their keys. */

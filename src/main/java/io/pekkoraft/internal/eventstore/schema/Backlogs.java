@@ -10,7 +10,7 @@ import io.pekkoraft.internal.eventstore.ProjectionRequests.LocateEvent;
 import io.pekkoraft.internal.eventstore.RecordInput;
 import io.pekkoraft.internal.eventstore.SourceBacklog;
 import io.pekkoraft.internal.eventstore.SourceBacklog.Waiting;
-import io.pekkoraft.internal.eventstore.replica.StoreView;
+import io.pekkoraft.internal.eventstore.replica.ReadHandle;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
@@ -28,29 +28,29 @@ final class Backlogs {
   /** Bounds a search among deleted keys: see {@link IndexScan}. */
   private static final int MAX_STEPS = 192;
 
-  private final StoreView view;
+  private final ReadHandle handle;
   private final Feed feed;
   private int entries;
   private OptionalLong timestamp = OptionalLong.empty();
 
-  private Backlogs(StoreView view, Feed feed) {
-    this.view = view;
+  private Backlogs(ReadHandle handle, Feed feed) {
+    this.handle = handle;
     this.feed = feed;
   }
 
-  static SourceBacklog find(FindBacklog request, StoreView view) {
-    var end = WriterHandover.lastOffset(view);
+  static SourceBacklog find(FindBacklog request, ReadHandle handle) {
+    var end = WriterHandover.lastOffset(handle);
     var waiting =
         request.positions().stream()
             .flatMap(
                 position -> {
                   var to = Math.min(end, SourceBacklog.targetOf(position, request.upTo()));
-                  return oldestBehind(position, to, view).stream();
+                  return oldestBehind(position, to, handle).stream();
                 });
     return new SourceBacklog(end, waiting.toList());
   }
 
-  private static Optional<Waiting> oldestBehind(Position position, long to, StoreView view) {
+  private static Optional<Waiting> oldestBehind(Position position, long to, ReadHandle handle) {
     var feed = position.feed();
     var index =
         switch (feed.kind()) {
@@ -63,11 +63,11 @@ final class Backlogs {
         };
     var names =
         feed.kind() == Feed.Kind.ALL_EVENTS
-            ? IndexNames.of(view, index).stream().filter(Namespace.of(feed.name())::contains)
+            ? IndexNames.of(handle, index).stream().filter(Namespace.of(feed.name())::contains)
             : Stream.of(feed.name());
     return names
-        .map(name -> new IndexScan(view, index, name, position.processedTo()))
-        .flatMap(scan -> new Backlogs(view, feed).firstTimestamp(scan, to).stream().boxed())
+        .map(name -> new IndexScan(handle, index, name, position.processedTo()))
+        .flatMap(scan -> new Backlogs(handle, feed).firstTimestamp(scan, to).stream().boxed())
         .min(Comparator.naturalOrder())
         .map(timestamp -> new Waiting(position, timestamp));
   }
@@ -94,21 +94,23 @@ final class Backlogs {
 
   private Optional<Long> timestampOf(Keys keys, long number) {
     return feed.isOfStates()
-        ? view.get(keys.state()).map(value -> States.Stored.decode(value).timestamp())
-        : view.get(keys.event(number))
+        ? handle.get(keys.state()).map(value -> States.Stored.decode(value).timestamp())
+        : handle
+            .get(keys.event(number))
             .map(value -> Events.Stored.decode(value).event().timestamp());
   }
 
-  static EventPlace locate(LocateEvent request, StoreView view) {
-    var highest = Head.require(view, request.persistenceId()).highest();
+  static EventPlace locate(LocateEvent request, ReadHandle handle) {
+    var highest = Head.require(handle, request.persistenceId()).highest();
     var key = new Keys(request.persistenceId()).event(request.sequenceNr());
-    return view.get(key)
+    return handle
+        .get(key)
         .map(Events.Stored::decode)
         .map(
             it ->
                 new EventPlace(
                     highest, it.offset(), Optional.of(List.copyOf(it.event().sortedTags()))))
         .orElseGet(
-            () -> new EventPlace(highest, WriterHandover.lastOffset(view), Optional.empty()));
+            () -> new EventPlace(highest, WriterHandover.lastOffset(handle), Optional.empty()));
   }
 }

@@ -5,7 +5,7 @@ import io.pekkoraft.internal.eventstore.Payload;
 import io.pekkoraft.internal.eventstore.RecordInput;
 import io.pekkoraft.internal.eventstore.RecordOutput;
 import io.pekkoraft.internal.eventstore.replica.Mutations;
-import io.pekkoraft.internal.eventstore.replica.StoreView;
+import io.pekkoraft.internal.eventstore.replica.ReadHandle;
 import java.nio.ByteBuffer;
 import java.util.List;
 
@@ -51,23 +51,24 @@ record Blob(Payload inline, int slice, long number, int pieces) {
     return Keys.pieces(slice, number, pieces);
   }
 
-  Payload load(StoreView view) {
+  Payload load(ReadHandle handle) {
     if (pieces == 0) {
       return inline;
     }
     var keys = pieceKeys();
     // The last piece gives the size, so the memory is reserved before the rest is read.
-    var last = piece(keys.get(pieces - 1), view);
+    var last = piece(keys.get(pieces - 1), handle);
     var size = (pieces - 1) * PIECE_BYTES + last.length;
-    view.reserve(size);
+    handle.reserve(size);
     var whole = ByteBuffer.allocate(size);
-    keys.subList(0, pieces - 1).forEach(key -> whole.put(piece(key, view)));
+    keys.subList(0, pieces - 1).forEach(key -> whole.put(piece(key, handle)));
     whole.put(last);
     return new Payload(inline.serializerId(), inline.manifest(), Bytes.wrap(whole.array()));
   }
 
-  private byte[] piece(byte[] key, StoreView view) {
-    return view.get(key)
+  private byte[] piece(byte[] key, ReadHandle handle) {
+    return handle
+        .get(key)
         .orElseThrow(() -> MissingData.of("A piece of a large payload in slice " + slice));
   }
 }

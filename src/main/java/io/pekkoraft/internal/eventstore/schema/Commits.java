@@ -19,7 +19,7 @@ import io.pekkoraft.internal.eventstore.ViewState.Indexes;
 import io.pekkoraft.internal.eventstore.ViewState.Reservation;
 import io.pekkoraft.internal.eventstore.ViewState.Table;
 import io.pekkoraft.internal.eventstore.replica.Mutations;
-import io.pekkoraft.internal.eventstore.replica.StoreView;
+import io.pekkoraft.internal.eventstore.replica.ReadHandle;
 import io.pekkoraft.internal.eventstore.schema.MutationBuilder.FollowUp;
 import io.pekkoraft.internal.eventstore.schema.Rows.Stored;
 import java.util.Collection;
@@ -46,7 +46,7 @@ final class Commits {
   private static final int INDEX_KEY_OVERHEAD = 48;
 
   private final ProjectionKeys keys;
-  private final StoreView store;
+  private final ReadHandle store;
   private final ViewState before;
   private final Rows rows;
 
@@ -73,7 +73,7 @@ final class Commits {
   /** The new numbers of the tables that the request changes. */
   private final Map<String, Table> tables = new LinkedHashMap<>();
 
-  private Commits(ProjectionKeys keys, ViewState before, StoreView store) {
+  private Commits(ProjectionKeys keys, ViewState before, ReadHandle store) {
     this.keys = keys;
     this.store = store;
     this.before = before;
@@ -83,7 +83,7 @@ final class Commits {
   }
 
   static Decision<Outcome> decide(
-      Commit commit, ProjectionKeys keys, Optional<ViewState> view, StoreView store) {
+      Commit commit, ProjectionKeys keys, Optional<ViewState> view, ReadHandle store) {
     var offsets = Mutations.builder();
     var repeated = 0;
     for (var offset : commit.offsets()) {
@@ -269,7 +269,7 @@ final class Commits {
   }
 
   static Decision<Boolean> decide(
-      Backfill backfill, ProjectionKeys keys, ViewState view, StoreView store) {
+      Backfill backfill, ProjectionKeys keys, ViewState view, ReadHandle store) {
     return backfill.basedOn() != view.indexes().changedAt()
         ? change -> false
         : new Commits(keys, view, store).backfill(backfill);

@@ -14,7 +14,7 @@ import io.pekkoraft.internal.eventstore.SnapshotCriteria;
 import io.pekkoraft.internal.eventstore.SweepRequests.Swept;
 import io.pekkoraft.internal.eventstore.replica.EarlierDeletion;
 import io.pekkoraft.internal.eventstore.replica.Mutations;
-import io.pekkoraft.internal.eventstore.replica.StoreView;
+import io.pekkoraft.internal.eventstore.replica.ReadHandle;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -39,7 +39,7 @@ final class Deletion {
   private final String id;
   private final Keys keys;
   private final Head before;
-  private final StoreView view;
+  private final ReadHandle handle;
   private final Garbage garbage = new Garbage();
   private final DeletionMarks deleted;
   private final boolean isMarked;
@@ -58,16 +58,16 @@ final class Deletion {
 
   private Mutations raisedMarks = Mutations.NONE;
 
-  Deletion(String persistenceId, Head head, StoreView view, Supplier<Holds> readHolds) {
+  Deletion(String persistenceId, Head head, ReadHandle handle, Supplier<Holds> readHolds) {
     this.id = persistenceId;
     this.keys = new Keys(persistenceId);
     this.before = head;
     this.head = head;
-    this.view = view;
+    this.handle = handle;
     this.readHolds = readHolds;
     this.deleted = new DeletionMarks(persistenceId);
-    this.isMarked = view.get(keys.sweepMark()).isPresent();
-    this.held = head.hasUnswept() ? HeldEvents.read(keys, view) : HeldEvents.NONE;
+    this.isMarked = handle.get(keys.sweepMark()).isPresent();
+    this.held = head.hasUnswept() ? HeldEvents.read(keys, handle) : HeldEvents.NONE;
   }
 
   private Holds holds() {
@@ -84,15 +84,15 @@ final class Deletion {
 
   Decision<?> prune(Prune request) {
     var snapshots = request.snapshots();
-    if (RepairFence.isOutdated(request, view)) {
+    if (RepairFence.isOutdated(request, handle)) {
       // Only a repetition passes, whose first attempt has raised the fence.
-      requireUnchanged(snapshots.isPresent() && !Snapshots.hasAny(keys, snapshots.get(), view));
+      requireUnchanged(snapshots.isPresent() && !Snapshots.hasAny(keys, snapshots.get(), handle));
       return change -> Done.done();
     }
     requireUnchanged(head.deletedTo() < request.firstKeptEvent());
     request
         .keptSnapshot()
-        .ifPresent(it -> requireUnchanged(view.get(keys.snapshot(it)).isPresent()));
+        .ifPresent(it -> requireUnchanged(handle.get(keys.snapshot(it)).isPresent()));
     return snapshots.isPresent()
         ? ofSnapshots(snapshots.get(), request.keptSnapshot())
         : ofEvents(request.firstKeptEvent() - 1);
@@ -100,11 +100,11 @@ final class Deletion {
 
   /** Only the loss of the newest snapshot changes a recovery, and so outdates a running actor. */
   private Decision<?> ofSnapshots(SnapshotCriteria criteria, Optional<Long> kept) {
-    var deletion = Snapshots.delete(new DeleteSnapshots(id, criteria), view);
+    var deletion = Snapshots.delete(new DeleteSnapshots(id, criteria), handle);
     if (kept.filter(it -> it > criteria.maxSequenceNr()).isPresent()) {
       return deletion;
     }
-    requireUnchanged(Snapshots.newestSequenceNr(keys, view) <= criteria.maxSequenceNr());
+    requireUnchanged(Snapshots.newestSequenceNr(keys, handle) <= criteria.maxSequenceNr());
     return asRepair(deletion);
   }
 
@@ -135,7 +135,7 @@ final class Deletion {
 
   /** The projections that have yet to learn that the durable state was deleted. */
   private List<String> readersOfTombstone() {
-    return States.find(id, head, view)
+    return States.find(id, head, handle)
         .filter(state -> state.blob().isEmpty() && state.offset() > holds().expiredTo())
         .map(state -> holds().holdersOf(state.offset(), feed -> state.isIn(feed, id)))
         .orElse(List.of());
@@ -155,14 +155,14 @@ final class Deletion {
       head.requireHighest(id, request.expectedSequenceNr());
     } else if (head.exists()) {
       requireUnchanged(
-          request.expectedVersion().get().equals(new Inspection(id, head, view).version()));
+          request.expectedVersion().get().equals(new Inspection(id, head, handle).version()));
     }
     var keepsState = request.keepsState() && head.revision() > 0;
     if (!head.exists() || keepsState && head.highest() == head.erasedAt() && !hasSnapshots()) {
       return change -> head.highest();
     }
-    RepairFence.requireCurrent(request, view);
-    var state = States.find(id, head, view).filter(it -> !keepsState);
+    RepairFence.requireCurrent(request, handle);
+    var state = States.find(id, head, handle).filter(it -> !keepsState);
     erase(state);
     return change -> {
       if (keepsState) {
@@ -203,7 +203,7 @@ final class Deletion {
       head = head.withoutSequenceNrs();
     }
     if (request.revision() > 0 && head.revision() > 0) {
-      var state = States.find(id, head, view);
+      var state = States.find(id, head, handle);
       requireUnchanged(
           head.revision() == request.revision() && state.flatMap(States.Stored::blob).isEmpty());
       garbage.offer(keys.state(), 0, dependentKeys(state));
@@ -215,7 +215,7 @@ final class Deletion {
     if (head.equals(before)) {
       return change -> Done.done();
     }
-    RepairFence.requireCurrent(request, view);
+    RepairFence.requireCurrent(request, handle);
     return asRepair(sweep());
   }
 
@@ -226,7 +226,7 @@ final class Deletion {
   }
 
   private boolean hasSnapshots() {
-    return !Snapshots.list(keys, head, 1, view).isEmpty();
+    return !Snapshots.list(keys, head, 1, handle).isEmpty();
   }
 
   private byte[] idEntry() {
@@ -238,7 +238,7 @@ final class Deletion {
   }
 
   Decision<Boolean> purge() {
-    erase(States.find(id, head, view));
+    erase(States.find(id, head, handle));
     // The head goes last, because it hides the keys that are left.
     head = garbage.hasMore() ? head.withRevision(0) : Head.NONE;
     return change -> {
@@ -253,7 +253,7 @@ final class Deletion {
     // First, because only the first record is certain to be accepted, and no later sweep would find
     // these keys.
     garbage.offer(idEntry(), 0, dependentKeys(state));
-    head = head.erased(Snapshots.newestSequenceNr(keys, view));
+    head = head.erased(Snapshots.newestSequenceNr(keys, handle));
     collect();
   }
 
@@ -263,10 +263,10 @@ final class Deletion {
       // If the batch fills up, collectEvent lowers sweptTo again.
       var from = keys.event(head.sweptTo() + 1);
       head = head.withSweptTo(head.deletedTo());
-      view.scan(from, Keys.after(keys.event(head.deletedTo())), this::collectEvent);
-      raisedMarks = deleted.raise(view);
+      handle.scan(from, Keys.after(keys.event(head.deletedTo())), this::collectEvent);
+      raisedMarks = deleted.raise(handle);
     }
-    Snapshots.collect(keys, SnapshotCriteria.upTo(head.erasedAt() - 1), view, garbage);
+    Snapshots.collect(keys, SnapshotCriteria.upTo(head.erasedAt() - 1), handle, garbage);
   }
 
   private boolean collectEvent(byte[] key, byte[] value) {

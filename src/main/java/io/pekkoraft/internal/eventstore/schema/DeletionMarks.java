@@ -12,7 +12,7 @@ import io.pekkoraft.internal.eventstore.ProjectionRequests.FindDeletions;
 import io.pekkoraft.internal.eventstore.RecordInput;
 import io.pekkoraft.internal.eventstore.RecordOutput;
 import io.pekkoraft.internal.eventstore.replica.Mutations;
-import io.pekkoraft.internal.eventstore.replica.StoreView;
+import io.pekkoraft.internal.eventstore.replica.ReadHandle;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
@@ -80,10 +80,10 @@ final class DeletionMarks {
   }
 
   /** The changes that raise the stored marks. */
-  Mutations raise(StoreView view) {
+  Mutations raise(ReadHandle handle) {
     var changes = Mutations.builder();
     for (var mark : marks()) {
-      var stored = storedOffset(slice, mark.topic(), view);
+      var stored = storedOffset(slice, mark.topic(), handle);
       if (stored < mark.offset()) {
         if (stored > 0) {
           changes.delete(Keys.sweptEvent(mark.topic(), stored, slice));
@@ -101,8 +101,8 @@ final class DeletionMarks {
   }
 
   /** 0 if there is no mark. */
-  static long storedOffset(int slice, int topic, StoreView view) {
-    return view.get(Keys.deletionMark(slice, topic)).map(DeletionMarks::offsetIn).orElse(0L);
+  static long storedOffset(int slice, int topic, ReadHandle handle) {
+    return handle.get(Keys.deletionMark(slice, topic)).map(DeletionMarks::offsetIn).orElse(0L);
   }
 
   private static long offsetIn(byte[] value) {
@@ -122,10 +122,10 @@ final class DeletionMarks {
   }
 
   /** Whether an event of a feed with an offset above {@code after} was swept. In doubt, it was. */
-  static boolean hasGap(Feed feed, long after, StoreView view) {
+  static boolean hasGap(Feed feed, long after, ReadHandle handle) {
     var found = new ArrayList<byte[]>();
     for (var topic : topicsOf(feed)) {
-      view.scan(
+      handle.scan(
           Keys.sweptEvent(topic, after, Slices.COUNT),
           Keys.sweptEvent(topic, Long.MAX_VALUE, Slices.COUNT),
           (key, value) -> !(feed.contains(Keys.sliceOf(key)) && found.add(key)));
@@ -133,12 +133,12 @@ final class DeletionMarks {
     return !found.isEmpty();
   }
 
-  static List<FeedOffset> find(FindDeletions request, StoreView view) {
+  static List<FeedOffset> find(FindDeletions request, ReadHandle handle) {
     var found = new ArrayList<FeedOffset>();
     for (var start : request.starts()) {
       var feed = start.feed();
       for (var topic : topicsOf(feed)) {
-        view.scanBackward(
+        handle.scanBackward(
             Keys.sweptEvent(topic, start.offset(), Slices.COUNT),
             Keys.sweptEvent(topic, Long.MAX_VALUE, Slices.COUNT),
             (key, value) -> {

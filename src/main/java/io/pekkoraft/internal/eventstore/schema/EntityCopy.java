@@ -7,7 +7,7 @@ import io.pekkoraft.internal.eventstore.EventRequest.Undelete;
 import io.pekkoraft.internal.eventstore.SequenceConflict;
 import io.pekkoraft.internal.eventstore.SnapshotCriteria;
 import io.pekkoraft.internal.eventstore.replica.Mutations;
-import io.pekkoraft.internal.eventstore.replica.StoreView;
+import io.pekkoraft.internal.eventstore.replica.ReadHandle;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -20,7 +20,7 @@ public final class EntityCopy {
   private final String id;
   private final Keys keys;
   private final long maxBytes;
-  private final InMemoryView data = new InMemoryView();
+  private final InMemoryHandle data = new InMemoryHandle();
   private long bytes;
 
   public EntityCopy(String persistenceId, long maxBytes) {
@@ -50,7 +50,7 @@ public final class EntityCopy {
    *
    * @throws CommandRefused if the copy gets too large
    */
-  public EntityCopy addFrom(StoreView group) {
+  public EntityCopy addFrom(ReadHandle group) {
     for (var prefix : keys.ownedPrefixes()) {
       group.scan(
           prefix,

@@ -1,6 +1,6 @@
 package io.pekkoraft.internal.eventstore.schema;
 
-import io.pekkoraft.internal.eventstore.replica.StoreView;
+import io.pekkoraft.internal.eventstore.replica.ReadHandle;
 import java.util.stream.LongStream;
 
 /**
@@ -15,7 +15,7 @@ final class EventScan {
   private final String id;
   private final Keys keys;
   private final Head head;
-  private final StoreView view;
+  private final ReadHandle handle;
 
   /** The events up to this number were visited, or are not asked for. */
   private long reached;
@@ -30,11 +30,11 @@ final class EventScan {
     boolean visit(Events.Stored event, int bytes);
   }
 
-  EventScan(String id, Head head, StoreView view) {
+  EventScan(String id, Head head, ReadHandle handle) {
     this.id = id;
     this.keys = new Keys(id);
     this.head = head;
-    this.view = view;
+    this.handle = handle;
   }
 
   /** Visits the events that are not deleted. Both bounds are inclusive. */
@@ -48,7 +48,7 @@ final class EventScan {
     if (to - from < MAX_LOOKUPS) {
       LongStream.rangeClosed(from, to)
           .takeWhile(number -> !isStopped)
-          .forEach(number -> view.get(keys.event(number)).ifPresent(it -> visit(it, visitor)));
+          .forEach(number -> handle.get(keys.event(number)).ifPresent(it -> visit(it, visitor)));
     } else {
       scan(from, to, visitor);
     }
@@ -62,7 +62,8 @@ final class EventScan {
   }
 
   private void scan(long from, long to, Visitor visitor) {
-    view.scan(keys.event(from), Keys.after(keys.event(to)), (key, value) -> visit(value, visitor));
+    handle.scan(
+        keys.event(from), Keys.after(keys.event(to)), (key, value) -> visit(value, visitor));
   }
 
   private boolean visit(byte[] value, Visitor visitor) {

@@ -9,7 +9,7 @@ import io.pekkoraft.internal.eventstore.RecordOutput;
 import io.pekkoraft.internal.eventstore.SequenceConflict;
 import io.pekkoraft.internal.eventstore.SizeLimit;
 import io.pekkoraft.internal.eventstore.replica.Mutations;
-import io.pekkoraft.internal.eventstore.replica.StoreView;
+import io.pekkoraft.internal.eventstore.replica.ReadHandle;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -69,8 +69,8 @@ final class Events {
       return event.sequenceNr() - 1 - skipped;
     }
 
-    EventRecord load(StoreView view) {
-      return blob.map(present -> event.withPayload(present.load(view))).orElse(event);
+    EventRecord load(ReadHandle handle) {
+      return blob.map(present -> event.withPayload(present.load(handle))).orElse(event);
     }
 
     /** The index keys and the pieces. */
@@ -100,9 +100,9 @@ final class Events {
   }
 
   /** Empty if the event is deleted, or was never stored. */
-  static Optional<Stored> find(Keys keys, long sequenceNr, Head head, StoreView view) {
+  static Optional<Stored> find(Keys keys, long sequenceNr, Head head, ReadHandle handle) {
     return head.deletedTo() < sequenceNr && sequenceNr <= head.highest()
-        ? view.get(keys.event(sequenceNr)).map(Stored::decode)
+        ? handle.get(keys.event(sequenceNr)).map(Stored::decode)
         : Optional.empty();
   }
 
@@ -183,13 +183,15 @@ final class Events {
    * that those of another actor do not pass. Timestamps are left out, because the store may have
    * set them.
    */
-  static Done requireRepetition(Append request, Head head, StoreView view) {
+  static Done requireRepetition(Append request, Head head, ReadHandle handle) {
     var keys = new Keys(request.persistenceId());
     Predicate<EventRecord> isStored =
         event ->
             event.sequenceNr() <= head.highest()
-                && view.get(keys.event(event.sequenceNr()))
-                    .map(value -> Stored.decode(value).load(view).withTimestamp(event.timestamp()))
+                && handle
+                    .get(keys.event(event.sequenceNr()))
+                    .map(
+                        value -> Stored.decode(value).load(handle).withTimestamp(event.timestamp()))
                     .filter(event::equals)
                     .isPresent();
     if (!request.events().stream().allMatch(isStored)) {
@@ -205,20 +207,20 @@ final class Events {
     return Done.done();
   }
 
-  static EventPage replay(Replay request, Head head, StoreView view) {
-    return replayUntil(stored -> false, request, head, view);
+  static EventPage replay(Replay request, Head head, ReadHandle handle) {
+    return replayUntil(stored -> false, request, head, handle);
   }
 
   /** Ends the page before an event whose payload has pieces. */
-  static EventPage replaySmall(Replay request, Head head, StoreView view) {
-    return replayUntil(stored -> stored.blob().isPresent(), request, head, view);
+  static EventPage replaySmall(Replay request, Head head, ReadHandle handle) {
+    return replayUntil(stored -> stored.blob().isPresent(), request, head, handle);
   }
 
   private static EventPage replayUntil(
-      Predicate<Stored> endsPage, Replay request, Head head, StoreView view) {
-    var page = new Page(request.max(), endsPage, view);
+      Predicate<Stored> endsPage, Replay request, Head head, ReadHandle handle) {
+    var page = new Page(request.max(), endsPage, handle);
     if (request.max() > 0) {
-      new EventScan(request.persistenceId(), head, view)
+      new EventScan(request.persistenceId(), head, handle)
           .run(request.fromSequenceNr(), request.toSequenceNr(), page::offer);
     }
     return new EventPage(
@@ -230,13 +232,13 @@ final class Events {
     private final List<Long> offsets = new ArrayList<>();
     private final long max;
     private final Predicate<Stored> endsPage;
-    private final StoreView view;
+    private final ReadHandle handle;
     private int bytes;
     private boolean hasMore;
 
-    Page(long max, Predicate<Stored> endsPage, StoreView view) {
+    Page(long max, Predicate<Stored> endsPage, ReadHandle handle) {
       this.endsPage = endsPage;
-      this.view = view;
+      this.handle = handle;
       this.max = max;
     }
 
@@ -244,7 +246,7 @@ final class Events {
     boolean offer(Stored stored, int size) {
       hasMore |= events.size() >= max || bytes >= PAGE_BYTES || endsPage.test(stored);
       if (!hasMore) {
-        var event = stored.load(view);
+        var event = stored.load(handle);
         events.add(event);
         offsets.add(stored.offset());
         bytes += Math.max(size, event.payload().bytes().size());

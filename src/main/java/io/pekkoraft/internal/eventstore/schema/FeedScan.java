@@ -9,7 +9,7 @@ import io.pekkoraft.internal.eventstore.FeedPage.Entry;
 import io.pekkoraft.internal.eventstore.Offsets;
 import io.pekkoraft.internal.eventstore.RecordInput;
 import io.pekkoraft.internal.eventstore.SequenceConflict;
-import io.pekkoraft.internal.eventstore.replica.StoreView;
+import io.pekkoraft.internal.eventstore.replica.ReadHandle;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.LinkedHashMap;
@@ -46,7 +46,7 @@ final class FeedScan {
   private record Reference(long offset, String persistenceId, long number) {}
 
   private final Fetch request;
-  private final StoreView view;
+  private final ReadHandle handle;
   private final long end;
   private final Map<String, Head> heads = new LinkedHashMap<>();
 
@@ -59,20 +59,20 @@ final class FeedScan {
   private long bytes;
   private int nextBytes;
 
-  private FeedScan(Fetch request, StoreView view) {
+  private FeedScan(Fetch request, ReadHandle handle) {
     this.request = request;
-    this.view = view;
-    this.end = WriterHandover.lastOffset(view);
+    this.handle = handle;
+    this.end = WriterHandover.lastOffset(handle);
     this.readTo = request.to();
   }
 
-  static FeedPage read(Fetch request, StoreView view) {
-    return new FeedScan(request, view).read();
+  static FeedPage read(Fetch request, ReadHandle handle) {
+    return new FeedScan(request, handle).read();
   }
 
   private FeedPage read() {
     var seen = request.seen();
-    if (!Offsets.isImported(seen) && (seen > end || OffsetGaps.contain(view, seen))) {
+    if (!Offsets.isImported(seen) && (seen > end || OffsetGaps.contain(handle, seen))) {
       throw new SequenceConflict("offset " + seen + " belongs to another history");
     }
     var name = request.feed().name();
@@ -89,9 +89,9 @@ final class FeedScan {
         references.values().stream()
             .filter(reference -> request.feed().contains(Slices.sliceOf(reference.persistenceId())))
             .toList());
-    // In the same view as the entries, so no sweep can pass between the two.
+    // In the same read handle as the entries, so no sweep can pass between the two.
     var hasGap =
-        request.isForProjection() && DeletionMarks.hasGap(request.feed(), request.after(), view);
+        request.isForProjection() && DeletionMarks.hasGap(request.feed(), request.after(), handle);
     return new FeedPage(entries, readTo, end, nextBytes, hasGap);
   }
 
@@ -110,11 +110,11 @@ final class FeedScan {
   }
 
   private void replay(String id) {
-    var head = Head.require(view, id);
+    var head = Head.require(handle, id);
     if (head.highest() >= request.numbers().to()) {
       readTo = Long.MAX_VALUE; // No later event is in the range.
     }
-    new EventScan(id, head, view)
+    new EventScan(id, head, handle)
         .run(
             request.numbers().from(),
             request.numbers().to(),
@@ -129,7 +129,7 @@ final class FeedScan {
 
   /** Merges the indexes of the entity types, so that a write needs no further key. */
   private void collectAllTypes(Namespace namespace) {
-    var types = IndexNames.of(view, Index.EVENTS_BY_TYPE).stream().filter(namespace::contains);
+    var types = IndexNames.of(handle, Index.EVENTS_BY_TYPE).stream().filter(namespace::contains);
     collect(Index.EVENTS_BY_TYPE, types.toArray(String[]::new));
   }
 
@@ -153,7 +153,7 @@ final class FeedScan {
   /** Only an id with a mark has hidden events, so a page without marks needs no heads. */
   private boolean mayHave(byte[] marks) {
     var found = new ArrayList<byte[]>();
-    return !view.tryScan(
+    return !handle.tryScan(
             marks, Keys.endOf(marks), MAX_DELETED_MARKS, (key, value) -> !found.add(key))
         || !found.isEmpty();
   }
@@ -172,7 +172,7 @@ final class FeedScan {
     int hiddenEntries;
 
     Collector(Index index, String name) {
-      this.scan = new IndexScan(view, index, name, request.after());
+      this.scan = new IndexScan(handle, index, name, request.after());
     }
 
     boolean visit(byte[] key, byte[] value) {
@@ -206,7 +206,7 @@ final class FeedScan {
   }
 
   private Head headOf(Reference reference) {
-    return heads.computeIfAbsent(reference.persistenceId(), id -> Head.require(view, id));
+    return heads.computeIfAbsent(reference.persistenceId(), id -> Head.require(handle, id));
   }
 
   private void load(List<Reference> wanted) {
@@ -234,7 +234,7 @@ final class FeedScan {
   private List<Optional<byte[]>> lookUp(List<Reference> some) {
     return request.feed().kind() == Feed.Kind.IDS
         ? Collections.nCopies(some.size(), Optional.empty())
-        : view.multiGet(some.stream().map(this::keyOf).toList());
+        : handle.multiGet(some.stream().map(this::keyOf).toList());
   }
 
   private byte[] keyOf(Reference reference) {
@@ -251,7 +251,7 @@ final class FeedScan {
     if (request.feed().isOfStates()) {
       var state = value.orElseThrow(() -> MissingData.state(name, reference.number()));
       return Optional.of(
-          Entry.of(reference.offset(), name, States.Stored.decode(state).load(view)));
+          Entry.of(reference.offset(), name, States.Stored.decode(state).load(handle)));
     }
     // The deletion of an event that was already missing leaves its index entries.
     if (value.isEmpty() && !isHidden(reference) && !isDeleted(reference)) {
@@ -261,6 +261,6 @@ final class FeedScan {
   }
 
   private Entry entryOf(String id, Events.Stored stored) {
-    return Entry.of(stored.offset(), id, stored.load(view));
+    return Entry.of(stored.offset(), id, stored.load(handle));
   }
 }

@@ -5,7 +5,7 @@ import io.pekkoraft.internal.eventstore.RecordInput;
 import io.pekkoraft.internal.eventstore.RecordOutput;
 import io.pekkoraft.internal.eventstore.Sender;
 import io.pekkoraft.internal.eventstore.replica.Mutations;
-import io.pekkoraft.internal.eventstore.replica.StoreView;
+import io.pekkoraft.internal.eventstore.replica.ReadHandle;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -29,9 +29,10 @@ public final class FencedNodes {
     this.uids = new LinkedHashSet<>(uids);
   }
 
-  static FencedNodes read(StoreView view) {
+  static FencedNodes read(ReadHandle handle) {
     return new FencedNodes(
-        view.get(Keys.FENCED_NODES)
+        handle
+            .get(Keys.FENCED_NODES)
             .map(value -> new RecordInput(value).list(RecordInput::number))
             .orElse(List.of()));
   }

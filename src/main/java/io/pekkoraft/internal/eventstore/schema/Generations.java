@@ -11,7 +11,7 @@ import io.pekkoraft.internal.eventstore.ProjectionState.Origin;
 import io.pekkoraft.internal.eventstore.ProjectionState.Pause;
 import io.pekkoraft.internal.eventstore.ProjectionState.Rebuild.Phase;
 import io.pekkoraft.internal.eventstore.SweepRequests.Swept;
-import io.pekkoraft.internal.eventstore.replica.StoreView;
+import io.pekkoraft.internal.eventstore.replica.ReadHandle;
 import java.util.ArrayDeque;
 import java.util.Arrays;
 import java.util.List;
@@ -32,12 +32,12 @@ final class Generations {
 
   private final String name;
   private final Header header;
-  private final StoreView store;
+  private final ReadHandle store;
 
   /** Its value is the next key to delete, so that no batch passes the keys that are deleted. */
   private final byte[] sweepMark;
 
-  Generations(String name, Header header, StoreView store) {
+  Generations(String name, Header header, ReadHandle store) {
     this.name = name;
     this.header = header;
     this.store = store;

@@ -11,7 +11,7 @@ import io.pekkoraft.internal.eventstore.Skip;
 import io.pekkoraft.internal.eventstore.SnapshotCriteria;
 import io.pekkoraft.internal.eventstore.SnapshotRecord;
 import io.pekkoraft.internal.eventstore.StateRecord;
-import io.pekkoraft.internal.eventstore.replica.StoreView;
+import io.pekkoraft.internal.eventstore.replica.ReadHandle;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collection;
@@ -32,7 +32,7 @@ import java.util.function.ObjLongConsumer;
  * leaves out the keys of unfinished changes and those that await their sweep, and it fails where
  * data is missing.
  */
-public record GroupContent(StoreView view) {
+public record GroupContent(ReadHandle handle) {
   /** Gets the events of one id. */
   public interface EventVisitor {
     /**
@@ -42,7 +42,7 @@ public record GroupContent(StoreView view) {
   }
 
   public long lastOffset() {
-    return WriterHandover.lastOffset(view);
+    return WriterHandover.lastOffset(handle);
   }
 
   public void heads(BiConsumer<String, Head> visitor) {
@@ -59,31 +59,31 @@ public record GroupContent(StoreView view) {
           if (isWanted.test(stored.offset(), stored.event().tags())) {
             var sinceDeleted = stored.event().sequenceNr() - 1 - head.deletedTo();
             visitor.visit(
-                stored.load(view), stored.offset(), Math.min(stored.skipped(), sinceDeleted));
+                stored.load(handle), stored.offset(), Math.min(stored.skipped(), sinceDeleted));
           }
           return true;
         };
-    new EventScan(id, head, view).run(1, Long.MAX_VALUE, ifWanted);
+    new EventScan(id, head, handle).run(1, Long.MAX_VALUE, ifWanted);
   }
 
   /** Whether the last event of an id has at most this offset, and so all its events have. */
   public boolean endsBy(String id, Head head, long offset) {
-    var last = view.get(new Keys(id).event(head.highest()));
+    var last = handle.get(new Keys(id).event(head.highest()));
     return last.isPresent() && Events.Stored.decode(last.get()).offset() <= offset;
   }
 
   /** The newest first. */
   public void snapshots(String id, Head head, Consumer<SnapshotRecord> visitor) {
-    var next = Snapshots.load(id, SnapshotCriteria.ALL, head, view);
+    var next = Snapshots.load(id, SnapshotCriteria.ALL, head, handle);
     while (next.isPresent()) {
       visitor.accept(next.get());
-      next = Snapshots.load(id, SnapshotCriteria.upTo(next.get().sequenceNr() - 1), head, view);
+      next = Snapshots.load(id, SnapshotCriteria.upTo(next.get().sequenceNr() - 1), head, handle);
     }
   }
 
   /** Visits the durable state or its tombstone, with its offset. */
   public void state(String id, Head head, ObjLongConsumer<StateRecord> visitor) {
-    States.read(id, head, view).ifPresent(it -> visitor.accept(it.load(view), it.offset()));
+    States.read(id, head, handle).ifPresent(it -> visitor.accept(it.load(handle), it.offset()));
   }
 
   /**
@@ -103,7 +103,7 @@ public record GroupContent(StoreView view) {
         Keys.SWEPT_EVENTS,
         (key, value) -> {
           var mark = DeletionMarks.ofTopic(key);
-          if (mark.offset() > DeletionMarks.storedOffset(mark.slice(), mark.topic(), view)) {
+          if (mark.offset() > DeletionMarks.storedOffset(mark.slice(), mark.topic(), handle)) {
             add.accept(mark); // It is left over from two sweeps at the same time.
           }
         });
@@ -119,9 +119,9 @@ public record GroupContent(StoreView view) {
 
   private List<DeletionMark> marksOfUnswept(String id) {
     var keys = new Keys(id);
-    var head = Head.read(view, id);
+    var head = Head.read(handle, id);
     var marks = new DeletionMarks(id);
-    view.scan(
+    handle.scan(
         Keys.after(keys.event(head.sweptTo())),
         Keys.after(keys.event(head.deletedTo())),
         (key, value) -> {
@@ -134,7 +134,7 @@ public record GroupContent(StoreView view) {
 
   /** The ranges up to {@code end} from which a slice of this group lets no query resume. */
   public List<OffsetRange> gaps(int slice, long end) {
-    return OffsetGaps.of(view, slice, end);
+    return OffsetGaps.of(handle, slice, end);
   }
 
   public void refusedOffsets(LongConsumer visitor) {
@@ -152,7 +152,7 @@ public record GroupContent(StoreView view) {
     }
     return headers.stream()
         .map(Keys::idOf)
-        .map(it -> ProjectionRules.stateOf(it, whole(it).view))
+        .map(it -> ProjectionRules.stateOf(it, whole(it).handle))
         .filter(
             it ->
                 it.header().exists()
@@ -164,12 +164,12 @@ public record GroupContent(StoreView view) {
 
   /** A large change of a view may be committed, and not yet applied. */
   private GroupContent whole(String projection) {
-    return new GroupContent(ProjectionRules.withWholeChanges(projection, view));
+    return new GroupContent(ProjectionRules.withWholeChanges(projection, handle));
   }
 
   private Optional<String> projectionFrom(byte[] from) {
     var first = new ArrayList<byte[]>();
-    view.scan(from, Keys.endOf(ProjectionKeys.CONTENT), (key, value) -> !first.add(key));
+    handle.scan(from, Keys.endOf(ProjectionKeys.CONTENT), (key, value) -> !first.add(key));
     return first.stream().findFirst().map(ProjectionKeys::nameOf);
   }
 
@@ -187,11 +187,11 @@ public record GroupContent(StoreView view) {
 
   public List<Skip> skips(ProjectionState projection) {
     var keys = new ProjectionKeys(projection.name(), projection.header().generation());
-    return new SkipRules(keys, whole(projection.name()).view).list();
+    return new SkipRules(keys, whole(projection.name()).handle).list();
   }
 
   private void scan(byte[] prefix, BiConsumer<byte[], byte[]> visitor) {
-    view.scan(
+    handle.scan(
         prefix,
         Keys.endOf(prefix),
         (key, value) -> {

@@ -4,7 +4,7 @@ import io.pekkoraft.internal.eventstore.IdSummary;
 import io.pekkoraft.internal.eventstore.RecordInput;
 import io.pekkoraft.internal.eventstore.RecordOutput;
 import io.pekkoraft.internal.eventstore.SequenceConflict;
-import io.pekkoraft.internal.eventstore.replica.StoreView;
+import io.pekkoraft.internal.eventstore.replica.ReadHandle;
 
 /**
  * The numbers of a persistence id. They decide which of its keys count, so one write of the head
@@ -33,20 +33,20 @@ public record Head(
   /** The head of an id that has no keys. */
   static final Head NONE = new Head(0, 0, 0, 0, 0, 0, false, false);
 
-  static Head read(StoreView view, String persistenceId) {
-    return view.get(new Keys(persistenceId).head()).map(Head::decode).orElse(NONE);
+  static Head read(ReadHandle handle, String persistenceId) {
+    return handle.get(new Keys(persistenceId).head()).map(Head::decode).orElse(NONE);
   }
 
   /**
    * Like {@link #read}, but refuses an id that has data and no head. It would pass for a new one,
    * and its next write would replace that data. Only lookups are used, which Bloom filters answer.
    */
-  static Head require(StoreView view, String persistenceId) {
-    var head = read(view, persistenceId);
+  static Head require(ReadHandle handle, String persistenceId) {
+    var head = read(handle, persistenceId);
     if (head == NONE) {
       var keys = new Keys(persistenceId);
-      if (view.get(keys.state()).isPresent()
-          || view.get(keys.event(1)).isPresent() && view.get(keys.stagingMark()).isEmpty()) {
+      if (handle.get(keys.state()).isPresent()
+          || handle.get(keys.event(1)).isPresent() && handle.get(keys.stagingMark()).isEmpty()) {
         throw MissingData.of("The record with the sequence numbers of " + persistenceId);
       }
     }

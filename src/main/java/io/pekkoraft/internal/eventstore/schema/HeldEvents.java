@@ -7,7 +7,7 @@ import io.pekkoraft.internal.eventstore.Feed;
 import io.pekkoraft.internal.eventstore.Holds;
 import io.pekkoraft.internal.eventstore.RecordInput;
 import io.pekkoraft.internal.eventstore.RecordOutput;
-import io.pekkoraft.internal.eventstore.replica.StoreView;
+import io.pekkoraft.internal.eventstore.replica.ReadHandle;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -36,8 +36,8 @@ public record HeldEvents(List<Step> steps) {
   public record Found(
       String id, long deletion, long events, boolean isKept, List<String> holders) {}
 
-  static HeldEvents read(Keys keys, StoreView view) {
-    return view.get(keys.holdMark()).map(HeldEvents::decode).orElse(NONE);
+  static HeldEvents read(Keys keys, ReadHandle handle) {
+    return handle.get(keys.holdMark()).map(HeldEvents::decode).orElse(NONE);
   }
 
   private static HeldEvents decode(byte[] value) {
@@ -101,24 +101,24 @@ public record HeldEvents(List<Step> steps) {
    *
    * @param after the last id of the previous page; empty for the first page
    */
-  public static List<Found> find(StoreView view, String after, int limit, Holds holds) {
+  public static List<Found> find(ReadHandle handle, String after, int limit, Holds holds) {
     var found = new ArrayList<Found>();
-    view.scan(
+    handle.scan(
         after.isEmpty() ? Keys.HOLD_MARKS : Keys.after(new Keys(after).holdMark()),
         Keys.endOf(Keys.HOLD_MARKS),
         (key, value) -> {
-          found.add(decode(value).judge(Keys.idOf(key), view, holds));
+          found.add(decode(value).judge(Keys.idOf(key), handle, holds));
           return found.size() < limit;
         });
     return found;
   }
 
-  private Found judge(String id, StoreView view, Holds holds) {
+  private Found judge(String id, ReadHandle handle, Holds holds) {
     var keys = new Keys(id);
-    var head = Head.read(view, id);
+    var head = Head.read(handle, id);
     var deletion = steps.get(0).deletion();
     var first = new ArrayList<Events.Stored>();
-    view.scan(
+    handle.scan(
         keys.event(head.sweptTo() + 1),
         Keys.after(keys.event(head.deletedTo())),
         (key, value) -> !first.add(Events.Stored.decode(value)));

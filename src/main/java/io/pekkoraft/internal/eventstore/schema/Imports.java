@@ -8,7 +8,7 @@ import io.pekkoraft.internal.eventstore.RecordInput;
 import io.pekkoraft.internal.eventstore.RecordOutput;
 import io.pekkoraft.internal.eventstore.SequenceConflict;
 import io.pekkoraft.internal.eventstore.replica.Mutations;
-import io.pekkoraft.internal.eventstore.replica.StoreView;
+import io.pekkoraft.internal.eventstore.replica.ReadHandle;
 import java.util.ArrayList;
 import java.util.List;
 import org.apache.pekko.Done;
@@ -22,20 +22,21 @@ final class Imports {
   private Imports() {}
 
   /** The offsets up to the result were assigned by another journal or store. */
-  static long lastOffset(StoreView view, int slice) {
-    return view.get(Keys.lastImportedOffset(slice))
+  static long lastOffset(ReadHandle handle, int slice) {
+    return handle
+        .get(Keys.lastImportedOffset(slice))
         .map(value -> new RecordInput(value).number())
         .orElse(Offsets.IMPORT_LIMIT - 1);
   }
 
   /** The first gaps of the imported history that end at or above an offset. */
-  static List<OffsetRange> gaps(StoreView view, int slice, long from, int limit) {
+  static List<OffsetRange> gaps(ReadHandle handle, int slice, long from, int limit) {
     var gaps = new ArrayList<OffsetRange>();
-    var record = view.get(Keys.lastImportedOffset(slice)).map(RecordInput::new);
+    var record = handle.get(Keys.lastImportedOffset(slice)).map(RecordInput::new);
     if (record.isPresent()) {
       var last = record.get().number();
       var gapSet = (int) record.get().number();
-      view.scan(
+      handle.scan(
           Keys.importedGap(slice, gapSet, from),
           Keys.importedGap(slice, gapSet, last + 1),
           (key, value) -> {

@@ -8,7 +8,7 @@ import io.pekkoraft.internal.eventstore.replica.Mutations;
 import java.util.function.LongSupplier;
 
 /** Applies the rules to a sorted map, without Raft. Not thread-safe. */
-public final class InMemoryEventGroup extends InMemoryView {
+public final class InMemoryEventGroup extends InMemoryHandle {
   private final int maxStepBytes;
   private final LongSupplier wallClock;
 

@@ -2,7 +2,7 @@ package io.pekkoraft.internal.eventstore.schema;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.pekkoraft.internal.eventstore.replica.StoreView;
+import io.pekkoraft.internal.eventstore.replica.ReadHandle;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -19,20 +19,20 @@ final class IndexNames {
   /** The kind of the index and the length of the name. */
   private static final int HEADER_BYTES = 3;
 
-  private final StoreView view;
+  private final ReadHandle handle;
   private final byte[] end;
   private byte[] from;
   private @Nullable String found;
 
-  private IndexNames(StoreView view, Index index) {
-    this.view = view;
+  private IndexNames(ReadHandle handle, Index index) {
+    this.handle = handle;
     this.from = new byte[] {(byte) index.kind()};
     this.end = Keys.endOf(from);
   }
 
-  static List<String> of(StoreView view, Index index) {
+  static List<String> of(ReadHandle handle, Index index) {
     var names = new ArrayList<String>();
-    for (var scan = new IndexNames(view, index); scan.findNext(); ) {
+    for (var scan = new IndexNames(handle, index); scan.findNext(); ) {
       names.add(scan.found);
       scan.from = Keys.indexEntry(index, scan.found, Long.MAX_VALUE);
     }
@@ -41,10 +41,10 @@ final class IndexNames {
 
   private boolean findNext() {
     found = null;
-    if (!view.tryScan(from, end, IndexScan.MAX_SKIPPED, this::take)) {
+    if (!handle.tryScan(from, end, IndexScan.MAX_SKIPPED, this::take)) {
       findDeleted();
       if (found == null) {
-        view.scan(from, end, this::take); // A compaction has changed the answers of the probes.
+        handle.scan(from, end, this::take); // A compaction has changed the answers of the probes.
       }
     }
     return found != null;
@@ -87,6 +87,6 @@ final class IndexNames {
 
   private boolean isEmptyBefore(byte[] key) {
     return Arrays.compareUnsigned(key, from) <= 0
-        || view.tryScan(from, key, MAX_SKIPPED_BY_PROBE, this::take) && found == null;
+        || handle.tryScan(from, key, MAX_SKIPPED_BY_PROBE, this::take) && found == null;
   }
 }

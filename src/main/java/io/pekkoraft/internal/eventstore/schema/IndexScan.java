@@ -1,6 +1,6 @@
 package io.pekkoraft.internal.eventstore.schema;
 
-import io.pekkoraft.internal.eventstore.replica.StoreView;
+import io.pekkoraft.internal.eventstore.replica.ReadHandle;
 import java.util.function.BiPredicate;
 
 /**
@@ -11,7 +11,7 @@ final class IndexScan {
   /** RocksDB passes them in about a millisecond. */
   static final int MAX_SKIPPED = 4096;
 
-  private final StoreView view;
+  private final ReadHandle handle;
   private final Index index;
   private final String name;
   private long position;
@@ -21,8 +21,8 @@ final class IndexScan {
 
   private boolean isStopped;
 
-  IndexScan(StoreView view, Index index, String name, long after) {
-    this.view = view;
+  IndexScan(ReadHandle handle, Index index, String name, long after) {
+    this.handle = handle;
     this.index = index;
     this.name = name;
     this.position = after;
@@ -39,7 +39,7 @@ final class IndexScan {
       stride = Math.min(stride, to - position);
       var last = position + stride;
       var isComplete =
-          view.tryScan(
+          handle.tryScan(
               Keys.indexEntry(index, name, position + 1),
               Keys.indexEntry(index, name, last + 1),
               // The range can't shrink further, so this step must not give up.

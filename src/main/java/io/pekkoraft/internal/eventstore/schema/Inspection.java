@@ -4,7 +4,7 @@ import io.pekkoraft.internal.eventstore.EventRequest.Append;
 import io.pekkoraft.internal.eventstore.Feed.Kind;
 import io.pekkoraft.internal.eventstore.Inventory;
 import io.pekkoraft.internal.eventstore.SequenceRange;
-import io.pekkoraft.internal.eventstore.replica.StoreView;
+import io.pekkoraft.internal.eventstore.replica.ReadHandle;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -21,27 +21,27 @@ final class Inspection {
   private final String id;
   private final Keys keys;
   private final Head head;
-  private final StoreView view;
+  private final ReadHandle handle;
   private final Map<Integer, Long> lastOffsets = new TreeMap<>();
   private long eventBytes;
   private long unreadTo;
   private long expected;
   private long lastGap;
 
-  Inspection(String persistenceId, Head head, StoreView view) {
+  Inspection(String persistenceId, Head head, ReadHandle handle) {
     this.id = persistenceId;
     this.keys = new Keys(persistenceId);
     this.head = head;
-    this.view = view;
+    this.handle = handle;
   }
 
   /** The offsets tell two histories apart that have reached the same number after a reset. */
   String version() {
     var snapshot =
-        Snapshots.list(keys, head, 1, view).stream()
+        Snapshots.list(keys, head, 1, handle).stream()
             .map(it -> "-" + it.sequenceNr() + "-" + it.timestamp())
             .findFirst();
-    var since = Math.max(head.firstOffset(), RepairFence.repairedAt(keys, view));
+    var since = Math.max(head.firstOffset(), RepairFence.repairedAt(keys, handle));
     return since + "-" + head.highest() + "-" + head.revision() + snapshot.orElse("");
   }
 
@@ -50,14 +50,14 @@ final class Inspection {
     var to = Math.min(events.to(), head.highest());
     if (from <= to) {
       expected = to;
-      view.scanBackward(keys.event(from), Keys.after(keys.event(to)), this::visit);
+      handle.scanBackward(keys.event(from), Keys.after(keys.event(to)), this::visit);
     }
     var times = new ArrayList<>(List.of(0L));
-    Events.find(keys, head.highest(), head, view)
+    Events.find(keys, head.highest(), head, handle)
         .ifPresent(it -> times.add(it.event().timestamp()));
-    var snapshots = Snapshots.list(keys, head, Integer.MAX_VALUE, view);
+    var snapshots = Snapshots.list(keys, head, Integer.MAX_VALUE, handle);
     snapshots.forEach(it -> times.add(it.timestamp()));
-    var stateOrTombstone = States.find(id, head, view);
+    var stateOrTombstone = States.find(id, head, handle);
     var state = stateOrTombstone.filter(it -> it.blob().isPresent());
     state.ifPresent(it -> times.add(it.timestamp()));
     stateOrTombstone.ifPresent(
@@ -73,8 +73,8 @@ final class Inspection {
         snapshots,
         state.isPresent(),
         Collections.max(times),
-        Replacement.lastOffset(keys, view),
-        RepairFence.repairedAt(keys, view),
+        Replacement.lastOffset(keys, handle),
+        RepairFence.repairedAt(keys, handle),
         lastOffsets,
         unreadTo,
         lastGap);
@@ -84,7 +84,7 @@ final class Inspection {
   private long firstEvent() {
     var found = new ArrayList<Long>();
     if (head.deletedTo() < head.highest()) {
-      view.scan(
+      handle.scan(
           keys.event(head.deletedTo() + 1),
           Keys.after(keys.event(head.highest())),
           (key, value) -> !found.add(Keys.numberOf(key)));

@@ -2,7 +2,7 @@ package io.pekkoraft.internal.eventstore.schema;
 
 import io.pekkoraft.internal.common.util.Namespace;
 import io.pekkoraft.internal.eventstore.EventRequest.ListNamespaces;
-import io.pekkoraft.internal.eventstore.replica.StoreView;
+import io.pekkoraft.internal.eventstore.replica.ReadHandle;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -15,24 +15,24 @@ import java.util.TreeSet;
 final class NamespaceScan {
   private NamespaceScan() {}
 
-  static List<String> read(ListNamespaces request, StoreView view) {
+  static List<String> read(ListNamespaces request, ReadHandle handle) {
     var names = new TreeSet<String>();
     for (var slice = request.slice(); slice <= request.lastSlice(); slice++) {
       var qualified = Keys.heads(slice, "@");
       var end = Keys.endOf(qualified);
-      var found = first(view, qualified, end);
+      var found = first(handle, qualified, end);
       while (found.isPresent()) {
         names.add(found.get().name());
-        found = first(view, Keys.endOf(Keys.heads(slice, found.get().prefix())), end);
+        found = first(handle, Keys.endOf(Keys.heads(slice, found.get().prefix())), end);
       }
     }
     names.remove(Namespace.MIGRATION_MARKS.name());
     return List.copyOf(names);
   }
 
-  private static Optional<Namespace> first(StoreView view, byte[] from, byte[] to) {
+  private static Optional<Namespace> first(ReadHandle handle, byte[] from, byte[] to) {
     var found = new ArrayList<Namespace>();
-    view.scan(
+    handle.scan(
         from,
         to,
         (key, head) -> {

@@ -7,7 +7,7 @@ import io.pekkoraft.internal.eventstore.Offsets;
 import io.pekkoraft.internal.eventstore.RecordInput;
 import io.pekkoraft.internal.eventstore.RecordOutput;
 import io.pekkoraft.internal.eventstore.replica.Mutations;
-import io.pekkoraft.internal.eventstore.replica.StoreView;
+import io.pekkoraft.internal.eventstore.replica.ReadHandle;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -75,16 +75,16 @@ public final class OffsetGaps {
    * Gaps are sorted with the latest first. Those of one slice don't overlap, so only the first that
    * begins below the offset can contain it.
    */
-  static boolean contain(StoreView view, long offset) {
+  static boolean contain(ReadHandle handle, long offset) {
     var slice = Offsets.sliceOf(offset);
-    var importedTo = Imports.lastOffset(view, slice);
+    var importedTo = Imports.lastOffset(handle, slice);
     if (offset <= Offsets.reservedAfter(importedTo)) {
       return offset > importedTo
-          || Imports.gaps(view, slice, offset, 1).stream().anyMatch(gap -> gap.after() < offset)
-          || view.get(Keys.refusedOffset(offset)).isPresent();
+          || Imports.gaps(handle, slice, offset, 1).stream().anyMatch(gap -> gap.after() < offset)
+          || handle.get(Keys.refusedOffset(offset)).isPresent();
     }
     var latest = new ArrayList<Gap>();
-    view.scan(
+    handle.scan(
         Keys.offsetGap(offset - 1, 0),
         Keys.offsetGap(0, Slices.COUNT),
         (key, value) -> {
@@ -95,17 +95,17 @@ public final class OffsetGaps {
           return latest.isEmpty();
         });
     return !latest.isEmpty() && offset <= latest.get(0).to()
-        || view.get(Keys.refusedOffset(offset)).isPresent();
+        || handle.get(Keys.refusedOffset(offset)).isPresent();
   }
 
   /** All gaps of a slice, in a store whose last write has the offset {@code end}. */
-  static List<OffsetRange> of(StoreView view, int slice, long end) {
-    var importedTo = Imports.lastOffset(view, slice);
+  static List<OffsetRange> of(ReadHandle handle, int slice, long end) {
+    var importedTo = Imports.lastOffset(handle, slice);
     var start = Offsets.reservedAfter(importedTo);
-    var last = WriterHandover.lastOffset(view);
-    var gaps = new ArrayList<>(Imports.gaps(view, slice, 0, Integer.MAX_VALUE));
+    var last = WriterHandover.lastOffset(handle);
+    var gaps = new ArrayList<>(Imports.gaps(handle, slice, 0, Integer.MAX_VALUE));
     gaps.add(new OffsetRange(importedTo, start));
-    view.scan(
+    handle.scan(
         Keys.offsetGap(last, Slices.COUNT),
         Keys.offsetGap(0, Slices.COUNT),
         (key, value) -> {

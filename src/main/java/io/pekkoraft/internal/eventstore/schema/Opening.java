@@ -2,7 +2,7 @@ package io.pekkoraft.internal.eventstore.schema;
 
 import io.pekkoraft.internal.eventstore.RecordInput;
 import io.pekkoraft.internal.eventstore.replica.Mutations;
-import io.pekkoraft.internal.eventstore.replica.StoreView;
+import io.pekkoraft.internal.eventstore.replica.ReadHandle;
 import io.pekkoraft.internal.eventstore.schema.OffsetGaps.Gap;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -71,9 +71,9 @@ final class Opening {
     return key[0] == Keys.SET_ASIDE[0];
   }
 
-  static Opening read(StoreView view) {
+  static Opening read(ReadHandle handle) {
     var read = new Opening();
-    view.scan(
+    handle.scan(
         Keys.SET_ASIDE,
         Keys.endOf(Keys.SET_ASIDE),
         (key, value) -> {

@@ -45,7 +45,7 @@ import io.pekkoraft.internal.eventstore.SequenceConflict;
 import io.pekkoraft.internal.eventstore.ViewState;
 import io.pekkoraft.internal.eventstore.ViewState.Release;
 import io.pekkoraft.internal.eventstore.ViewState.Table;
-import io.pekkoraft.internal.eventstore.replica.StoreView;
+import io.pekkoraft.internal.eventstore.replica.ReadHandle;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -58,7 +58,7 @@ import org.jspecify.annotations.Nullable;
 /** Decides the requests of one projection. {@link Commits} and {@link Rows} have those for rows. */
 final class ProjectionRules {
   private final String name;
-  private final StoreView store;
+  private final ReadHandle store;
 
   /** As it is stored, with the served generation. */
   private final Header stored;
@@ -71,11 +71,11 @@ final class ProjectionRules {
   /** Null until it is read. */
   private @Nullable Optional<ViewState> view;
 
-  private ProjectionRules(String name, StoreView store) {
+  private ProjectionRules(String name, ReadHandle store) {
     this(name, ProjectionRequests.SERVED, store);
   }
 
-  private ProjectionRules(String name, long generation, StoreView store) {
+  private ProjectionRules(String name, long generation, ReadHandle store) {
     this.name = name;
     this.store = store;
     this.stored =
@@ -85,7 +85,7 @@ final class ProjectionRules {
   }
 
   /** Empty if the request does not concern projections. */
-  static Optional<Decision<?>> decide(EventRequest<?> request, StoreView store) {
+  static Optional<Decision<?>> decide(EventRequest<?> request, ReadHandle store) {
     if (request instanceof ProjectionWrite<?> write) {
       var rules = new ProjectionRules(write.name(), write.inGeneration(), store);
       return Optional.of(rules.finishLargeChange().orElseGet(() -> rules.decide(write)));
@@ -144,7 +144,7 @@ final class ProjectionRules {
   }
 
   /** The data with the unfinished change of the served generation, if that has one. */
-  static StoreView withWholeChanges(String name, StoreView store) {
+  static ReadHandle withWholeChanges(String name, ReadHandle store) {
     var rules = new ProjectionRules(name, store);
     return rules.hasUnfinishedChange()
         ? ViewChange.asIfApplied(rules.keys, rules.view().orElseThrow().largeChange(), store)
@@ -246,7 +246,7 @@ final class ProjectionRules {
     }
   }
 
-  static List<ProjectionState> list(StoreView store) {
+  static List<ProjectionState> list(ReadHandle store) {
     var names = new ArrayList<String>();
     store.scan(
         ProjectionKeys.HEADERS,
@@ -258,7 +258,7 @@ final class ProjectionRules {
         .toList();
   }
 
-  static ProjectionState stateOf(String name, StoreView store) {
+  static ProjectionState stateOf(String name, ReadHandle store) {
     return new ProjectionRules(name, store).state(Optional.empty());
   }
 

@@ -5,7 +5,7 @@ import io.pekkoraft.internal.common.util.Slices;
 import io.pekkoraft.internal.eventstore.Offsets;
 import io.pekkoraft.internal.eventstore.RecordInput;
 import io.pekkoraft.internal.eventstore.replica.Mutations;
-import io.pekkoraft.internal.eventstore.replica.StoreView;
+import io.pekkoraft.internal.eventstore.replica.ReadHandle;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
@@ -85,8 +85,8 @@ public record Regrouping(GroupLayout from, GroupLayout to) {
   }
 
   /** The changes that make a new group ready to serve, once it has all keys. */
-  public Mutations finish(StoreView view, int group) {
-    return Opening.read(view).merge(this, group);
+  public Mutations finish(ReadHandle handle, int group) {
+    return Opening.read(handle).merge(this, group);
   }
 
   private static int sliceOf(byte[] key, byte[] value) {

@@ -4,7 +4,7 @@ import io.pekkoraft.internal.eventstore.EventRequest.Fenced;
 import io.pekkoraft.internal.eventstore.RecordInput;
 import io.pekkoraft.internal.eventstore.RecordOutput;
 import io.pekkoraft.internal.eventstore.SequenceConflict;
-import io.pekkoraft.internal.eventstore.replica.StoreView;
+import io.pekkoraft.internal.eventstore.replica.ReadHandle;
 
 /**
  * Refuses snapshots, deletions and replacements whose sender has read the entity before its last
@@ -14,16 +14,16 @@ import io.pekkoraft.internal.eventstore.replica.StoreView;
 final class RepairFence {
   private RepairFence() {}
 
-  static long repairedAt(Keys keys, StoreView view) {
-    return view.get(keys.repairMark()).map(it -> new RecordInput(it).number()).orElse(0L);
+  static long repairedAt(Keys keys, ReadHandle handle) {
+    return handle.get(keys.repairMark()).map(it -> new RecordInput(it).number()).orElse(0L);
   }
 
-  static boolean isOutdated(Fenced<?> request, StoreView view) {
-    return request.repairedAt() < repairedAt(new Keys(request.persistenceId()), view);
+  static boolean isOutdated(Fenced<?> request, ReadHandle handle) {
+    return request.repairedAt() < repairedAt(new Keys(request.persistenceId()), handle);
   }
 
-  static void requireCurrent(Fenced<?> request, StoreView view) {
-    if (isOutdated(request, view)) {
+  static void requireCurrent(Fenced<?> request, ReadHandle handle) {
+    if (isOutdated(request, handle)) {
       throw new SequenceConflict(
           request.persistenceId()
               + " was repaired or deleted after it was read. Restart its actor, so that it"

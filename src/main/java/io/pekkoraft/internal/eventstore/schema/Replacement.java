@@ -6,7 +6,7 @@ import io.pekkoraft.internal.eventstore.RecordInput;
 import io.pekkoraft.internal.eventstore.RecordOutput;
 import io.pekkoraft.internal.eventstore.SequenceConflict;
 import io.pekkoraft.internal.eventstore.SnapshotCriteria;
-import io.pekkoraft.internal.eventstore.replica.StoreView;
+import io.pekkoraft.internal.eventstore.replica.ReadHandle;
 import org.apache.pekko.Done;
 
 /**
@@ -16,31 +16,34 @@ import org.apache.pekko.Done;
 final class Replacement {
   private Replacement() {}
 
-  static Decision<?> decide(ReplaceEvent request, Head head, StoreView view) {
+  static Decision<?> decide(ReplaceEvent request, Head head, ReadHandle handle) {
     var keys = new Keys(request.persistenceId());
     var old =
-        Events.find(keys, request.sequenceNr(), head, view)
+        Events.find(keys, request.sequenceNr(), head, handle)
             .orElseThrow(() -> conflict(request, "it does not exist"));
-    var payload = old.load(view).payload();
+    var payload = old.load(handle).payload();
     if (payload.equals(request.payload())) { // The reply to an earlier attempt was lost.
       return change -> Done.done();
     }
     if (!payload.sha256().equals(request.expectedSha256())) {
       throw conflict(request, "its payload has changed since it was read");
     }
-    if (RepairFence.isOutdated(request, view)) {
+    if (RepairFence.isOutdated(request, handle)) {
       throw conflict(request, "its entity was repaired or reset after it was read");
     }
     var snapshots = new Garbage();
     if (request.dropsSnapshots()) {
       Snapshots.collect(
-          keys, SnapshotCriteria.between(request.sequenceNr(), Long.MAX_VALUE), view, snapshots);
+          keys, SnapshotCriteria.between(request.sequenceNr(), Long.MAX_VALUE), handle, snapshots);
     }
     if (!snapshots.isEmpty() && head.deletedTo() >= request.firstEvent()) {
       throw conflict(request, "events were deleted meanwhile, so its snapshots may be needed");
     }
     if (!snapshots.isEmpty()
-        && request.keptSnapshot().filter(it -> view.get(keys.snapshot(it)).isEmpty()).isPresent()) {
+        && request
+            .keptSnapshot()
+            .filter(it -> handle.get(keys.snapshot(it)).isEmpty())
+            .isPresent()) {
       throw conflict(request, "the snapshot before it was deleted meanwhile");
     }
     return change -> {
@@ -72,8 +75,8 @@ final class Replacement {
    * The offset of the id's last replacement, or 0. It outlasts the entity and a reset of its
    * numbers, because the archive does too.
    */
-  static long lastOffset(Keys keys, StoreView view) {
-    return view.get(keys.replacementMark()).map(it -> new RecordInput(it).number()).orElse(0L);
+  static long lastOffset(Keys keys, ReadHandle handle) {
+    return handle.get(keys.replacementMark()).map(it -> new RecordInput(it).number()).orElse(0L);
   }
 
   private static SequenceConflict conflict(ReplaceEvent request, String reason) {

@@ -38,8 +38,8 @@ import io.pekkoraft.internal.eventstore.SequenceConflict;
 import io.pekkoraft.internal.eventstore.SizeLimit;
 import io.pekkoraft.internal.eventstore.SnapshotRecord;
 import io.pekkoraft.internal.eventstore.Workload;
+import io.pekkoraft.internal.eventstore.replica.ReadHandle;
 import io.pekkoraft.internal.eventstore.replica.StoreException;
-import io.pekkoraft.internal.eventstore.replica.StoreView;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -76,7 +76,7 @@ public final class RequestRules {
   }
 
   /**
-   * A decision that no longer needs the view.
+   * A decision that no longer needs the read handle.
    *
    * @param head the stored head of the request's id, if it was read
    */
@@ -86,22 +86,24 @@ public final class RequestRules {
    * Decides the first requests, at least one. It stops early when it has read much, so that it
    * holds little memory, and its thread only briefly.
    */
-  public static List<Decided> decideSome(List<? extends EventRequest<?>> requests, StoreView view) {
-    return decideSome(requests, view, /* isOnlyGroup= */ true, index -> bytes -> {});
+  public static List<Decided> decideSome(
+      List<? extends EventRequest<?>> requests, ReadHandle handle) {
+    return decideSome(requests, handle, /* isOnlyGroup= */ true, index -> bytes -> {});
   }
 
   /**
-   * @param isOnlyGroup whether the view has all projections, so that a deletion can sweep at once
-   *     what they have processed
-   * @param reservations the {@link StoreView#reserve} of each request
+   * @param isOnlyGroup whether the read handle has all projections, so that a deletion can sweep at
+   *     once what they have processed
+   * @param reservations the {@link ReadHandle#reserve} of each request
    */
   public static List<Decided> decideSome(
       List<? extends EventRequest<?>> requests,
-      StoreView view,
+      ReadHandle handle,
       boolean isOnlyGroup,
       IntFunction<LongConsumer> reservations) {
     var decided = new ArrayList<Decided>();
-    var metered = new MeteredView(view, bytes -> reservations.apply(decided.size()).accept(bytes));
+    var metered =
+        new MeteredHandle(handle, bytes -> reservations.apply(decided.size()).accept(bytes));
     while (decided.size() < requests.size() && metered.bytes < MAX_BYTES_PER_READ) {
       decided.add(decide(requests.get(decided.size()), metered, isOnlyGroup));
     }
@@ -109,13 +111,13 @@ public final class RequestRules {
   }
 
   /** Counts the bytes that are read. */
-  private static final class MeteredView implements StoreView {
-    private final StoreView view;
+  private static final class MeteredHandle implements ReadHandle {
+    private final ReadHandle handle;
     private final LongConsumer reservation;
     private long bytes;
 
-    MeteredView(StoreView view, LongConsumer reservation) {
-      this.view = view;
+    MeteredHandle(ReadHandle handle, LongConsumer reservation) {
+      this.handle = handle;
       this.reservation = reservation;
     }
 
@@ -126,17 +128,17 @@ public final class RequestRules {
 
     @Override
     public long lastBatch() {
-      return view.lastBatch();
+      return handle.lastBatch();
     }
 
     @Override
     public Optional<byte[]> get(byte[] key) {
-      return metered(view.get(key));
+      return metered(handle.get(key));
     }
 
     @Override
     public List<Optional<byte[]>> multiGet(List<byte[]> keys) {
-      return view.multiGet(keys).stream().map(this::metered).toList();
+      return handle.multiGet(keys).stream().map(this::metered).toList();
     }
 
     private Optional<byte[]> metered(Optional<byte[]> value) {
@@ -146,24 +148,24 @@ public final class RequestRules {
 
     @Override
     public void scan(byte[] from, byte[] to, BiPredicate<byte[], byte[]> visitor) {
-      view.scan(from, to, metered(visitor));
+      handle.scan(from, to, metered(visitor));
     }
 
     @Override
     public void scanBackward(byte[] from, byte[] to, BiPredicate<byte[], byte[]> visitor) {
-      view.scanBackward(from, to, metered(visitor));
+      handle.scanBackward(from, to, metered(visitor));
     }
 
     @Override
     public void scanChanging(
         byte[] from, byte[] to, boolean isBackward, BiPredicate<byte[], byte[]> visitor) {
-      view.scanChanging(from, to, isBackward, metered(visitor));
+      handle.scanChanging(from, to, isBackward, metered(visitor));
     }
 
     @Override
     public boolean tryScan(
         byte[] from, byte[] to, int maxSkipped, BiPredicate<byte[], byte[]> visitor) {
-      var isComplete = view.tryScan(from, to, maxSkipped, metered(visitor));
+      var isComplete = handle.tryScan(from, to, maxSkipped, metered(visitor));
       // Passing deleted keys returns no bytes, but takes time.
       bytes += isComplete ? 0 : (long) maxSkipped * from.length;
       return isComplete;
@@ -177,15 +179,15 @@ public final class RequestRules {
     }
   }
 
-  static Decided decide(EventRequest<?> request, StoreView view) {
-    return decide(request, view, /* isOnlyGroup= */ true);
+  static Decided decide(EventRequest<?> request, ReadHandle handle) {
+    return decide(request, handle, /* isOnlyGroup= */ true);
   }
 
   /** Reads what the request needs. The decision of a refused request throws the reason. */
-  static Decided decide(EventRequest<?> request, StoreView view, boolean isOnlyGroup) {
+  static Decided decide(EventRequest<?> request, ReadHandle handle, boolean isOnlyGroup) {
     try {
       SizeLimit.check(request);
-      var ofProjection = ProjectionRules.decide(request, view);
+      var ofProjection = ProjectionRules.decide(request, handle);
       if (ofProjection.isPresent()) {
         return new Decided(ofProjection.get(), Optional.empty());
       }
@@ -194,23 +196,23 @@ public final class RequestRules {
           // A deletion would remove the sweep mark, and cleared rows would stay for good.
           throw new SequenceConflict(ofId.persistenceId() + " is a projection, not an entity.");
         }
-        var head = Head.require(view, ofId.persistenceId());
+        var head = Head.require(handle, ofId.persistenceId());
         Supplier<Holds> holds =
-            () -> isOnlyGroup ? Holds.of(ProjectionRules.list(view)) : Holds.UNKNOWN;
+            () -> isOnlyGroup ? Holds.of(ProjectionRules.list(handle)) : Holds.UNKNOWN;
         return new Decided(
-            decideFromHead(ofId, head).orElseGet(() -> decide(ofId, head, view, holds)),
+            decideFromHead(ofId, head).orElseGet(() -> decide(ofId, head, handle, holds)),
             Optional.of(head));
       }
       if (request instanceof ListNamespaces namespaces) {
-        return new Decided(result(NamespaceScan.read(namespaces, view)), Optional.empty());
+        return new Decided(result(NamespaceScan.read(namespaces, handle)), Optional.empty());
       }
       if (request instanceof FindTime time) {
-        return new Decided(result(TimeSearch.read(time, view)), Optional.empty());
+        return new Decided(result(TimeSearch.read(time, handle)), Optional.empty());
       }
       if (request instanceof Fetch fetch) {
-        return new Decided(result(FeedScan.read(fetch, view)), Optional.empty());
+        return new Decided(result(FeedScan.read(fetch, handle)), Optional.empty());
       }
-      return new Decided(result(list((ListIds) request, view)), Optional.empty());
+      return new Decided(result(list((ListIds) request, handle)), Optional.empty());
     } catch (SequenceConflict | CommandRefused | Overloaded refusal) {
       return new Decided(refusal(refusal), Optional.empty());
     } catch (StoreException diskFailure) {
@@ -230,56 +232,56 @@ public final class RequestRules {
   }
 
   private static Decision<?> decide(
-      IdRequest<?> request, Head head, StoreView view, Supplier<Holds> holds) {
+      IdRequest<?> request, Head head, ReadHandle handle, Supplier<Holds> holds) {
     var id = request.persistenceId();
     if (request instanceof Append append) {
       return Events.follows(append, head)
           ? Events.appendLarge(append, head)
-          : result(Events.requireRepetition(append, head, view));
+          : result(Events.requireRepetition(append, head, handle));
     } else if (request instanceof Recover recover) {
-      var snapshot = Snapshots.load(id, recover.criteria(), head, view);
-      var page = Events.replaySmall(after(id, snapshot), head, view);
-      return result(new Loaded(snapshot, page, RepairFence.repairedAt(new Keys(id), view)));
+      var snapshot = Snapshots.load(id, recover.criteria(), head, handle);
+      var page = Events.replaySmall(after(id, snapshot), head, handle);
+      return result(new Loaded(snapshot, page, RepairFence.repairedAt(new Keys(id), handle)));
     } else if (request instanceof Replay replay) {
-      return result(Events.replay(replay, head, view));
+      return result(Events.replay(replay, head, handle));
     } else if (request instanceof LoadSnapshot load) {
-      return result(Snapshots.load(id, load.criteria(), head, view));
+      return result(Snapshots.load(id, load.criteria(), head, handle));
     } else if (request instanceof SaveSnapshot save) {
-      RepairFence.requireCurrent(save, view);
-      return Snapshots.save(save, head, view);
+      RepairFence.requireCurrent(save, handle);
+      return Snapshots.save(save, head, handle);
     } else if (request instanceof DeleteSnapshots delete) {
-      RepairFence.requireCurrent(delete, view);
-      return Snapshots.delete(delete, view);
+      RepairFence.requireCurrent(delete, handle);
+      return Snapshots.delete(delete, handle);
     } else if (request instanceof LoadState) {
-      return result(States.read(id, head, view).map(stored -> stored.load(view)));
+      return result(States.read(id, head, handle).map(stored -> stored.load(handle)));
     } else if (request instanceof SaveState save) {
-      return States.save(save, head, view);
+      return States.save(save, head, handle);
     } else if (request instanceof DeleteState delete) {
-      RepairFence.requireCurrent(delete, view);
-      return States.save(States.tombstone(id, delete.revision(), delete.writeId()), head, view);
+      RepairFence.requireCurrent(delete, handle);
+      return States.save(States.tombstone(id, delete.revision(), delete.writeId()), head, handle);
     } else if (request instanceof DeleteEvents delete) {
-      RepairFence.requireCurrent(delete, view);
-      return new Deletion(id, head, view, holds).ofEvents(delete.toSequenceNr());
+      RepairFence.requireCurrent(delete, handle);
+      return new Deletion(id, head, handle, holds).ofEvents(delete.toSequenceNr());
     } else if (request instanceof DeleteEntity delete) {
-      return new Deletion(id, head, view, holds).ofEntity(delete);
+      return new Deletion(id, head, handle, holds).ofEntity(delete);
     } else if (request instanceof Prune prune) {
-      return new Deletion(id, head, view, holds).prune(prune);
+      return new Deletion(id, head, handle, holds).prune(prune);
     } else if (request instanceof ResetNumbers reset) {
-      return new Deletion(id, head, view, holds).reset(reset);
+      return new Deletion(id, head, handle, holds).reset(reset);
     } else if (request instanceof Inspect inspect) {
-      return result(new Inspection(id, head, view).read(inspect.events()));
+      return result(new Inspection(id, head, handle).read(inspect.events()));
     } else if (request instanceof ReplaceEvent replace) {
-      return Replacement.decide(replace, head, view);
+      return Replacement.decide(replace, head, handle);
     } else if (request instanceof Undelete undelete) {
-      return Undeletion.decide(undelete, head, view);
+      return Undeletion.decide(undelete, head, handle);
     } else if (request instanceof ImportSlice slice) {
       return Imports.decide(slice);
     } else if (request instanceof ImportHead numbers) {
       return Imports.decide(numbers, head);
     } else if (request instanceof Purge) {
-      return new Deletion(id, head, view, () -> Holds.EXPIRED).purge();
+      return new Deletion(id, head, handle, () -> Holds.EXPIRED).purge();
     } else if (request instanceof Sweep sweep) {
-      return new Deletion(id, head, view, () -> sweep.holds().orElseGet(holds)).resume();
+      return new Deletion(id, head, handle, () -> sweep.holds().orElseGet(holds)).resume();
     }
     throw new IllegalArgumentException("There is no rule for " + request + ".");
   }
@@ -289,7 +291,7 @@ public final class RequestRules {
     return new Replay(id, from, Long.MAX_VALUE, Long.MAX_VALUE);
   }
 
-  private static List<IdSummary> list(ListIds request, StoreView view) {
+  private static List<IdSummary> list(ListIds request, ReadHandle handle) {
     var ids = new ArrayList<IdSummary>();
     for (var slice = request.slice();
         slice <= request.lastSlice() && ids.size() < request.limit();
@@ -299,7 +301,7 @@ public final class RequestRules {
       if (slice == request.slice() && !request.after().isEmpty()) {
         from = Keys.after(Keys.heads(slice, request.after()));
       }
-      view.scan(
+      handle.scan(
           from,
           to,
           (key, value) -> {

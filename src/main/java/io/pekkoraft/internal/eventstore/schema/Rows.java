@@ -15,7 +15,7 @@ import io.pekkoraft.internal.eventstore.RecordInput;
 import io.pekkoraft.internal.eventstore.RecordOutput;
 import io.pekkoraft.internal.eventstore.RowKeys;
 import io.pekkoraft.internal.eventstore.RowRange;
-import io.pekkoraft.internal.eventstore.replica.StoreView;
+import io.pekkoraft.internal.eventstore.replica.ReadHandle;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -38,7 +38,7 @@ final class Rows {
   private static final Bytes END = Bytes.wrap(new byte[] {-1});
 
   private final ProjectionKeys keys;
-  private final StoreView store;
+  private final ReadHandle store;
 
   /** Of all pages of the request. */
   private int bytes;
@@ -78,7 +78,7 @@ final class Rows {
     }
   }
 
-  Rows(ProjectionKeys keys, StoreView store) {
+  Rows(ProjectionKeys keys, ReadHandle store) {
     this.keys = keys;
     this.store = store;
   }

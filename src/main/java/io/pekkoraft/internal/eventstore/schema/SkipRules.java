@@ -4,13 +4,13 @@ import io.pekkoraft.internal.eventstore.Skip;
 import io.pekkoraft.internal.eventstore.Skip.Reason;
 import io.pekkoraft.internal.eventstore.Skips;
 import io.pekkoraft.internal.eventstore.replica.Mutations;
-import io.pekkoraft.internal.eventstore.replica.StoreView;
+import io.pekkoraft.internal.eventstore.replica.ReadHandle;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 
 /** Keeps the list of the envelopes that one generation of a projection has skipped. */
-record SkipRules(ProjectionKeys keys, StoreView store) {
+record SkipRules(ProjectionKeys keys, ReadHandle store) {
   Skips summary() {
     return store.get(keys.skips()).map(ProjectionRecords::skips).orElse(Skips.NONE);
   }

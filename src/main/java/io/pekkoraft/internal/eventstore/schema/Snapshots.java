@@ -9,7 +9,7 @@ import io.pekkoraft.internal.eventstore.RecordOutput;
 import io.pekkoraft.internal.eventstore.SequenceConflict;
 import io.pekkoraft.internal.eventstore.SnapshotCriteria;
 import io.pekkoraft.internal.eventstore.SnapshotRecord;
-import io.pekkoraft.internal.eventstore.replica.StoreView;
+import io.pekkoraft.internal.eventstore.replica.ReadHandle;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -37,7 +37,7 @@ final class Snapshots {
     }
   }
 
-  static Decision<Done> save(SaveSnapshot request, Head head, StoreView view) {
+  static Decision<Done> save(SaveSnapshot request, Head head, ReadHandle handle) {
     SequenceConflict.requireReached(
         request.persistenceId(), head.highest(), request.requiredSequenceNr());
     var snapshot = request.snapshot();
@@ -54,7 +54,7 @@ final class Snapshots {
     }
     var keys = new Keys(request.persistenceId());
     var key = keys.snapshot(snapshot.sequenceNr());
-    var replaced = view.get(key).map(value -> Stored.decode(key, value).blob().pieceKeys());
+    var replaced = handle.get(key).map(value -> Stored.decode(key, value).blob().pieceKeys());
     return change -> {
       if (replaced.isPresent()) {
         change.delete(key); // Only a deletion leads to an erasure.
@@ -77,11 +77,11 @@ final class Snapshots {
   }
 
   static Optional<SnapshotRecord> load(
-      String persistenceId, SnapshotCriteria criteria, Head head, StoreView view) {
+      String persistenceId, SnapshotCriteria criteria, Head head, ReadHandle handle) {
     if (!head.mayHaveSnapshots()) {
       return Optional.empty();
     }
-    return newest(new Keys(persistenceId), criteria, view)
+    return newest(new Keys(persistenceId), criteria, handle)
         // Older ones are deleted, but may not be swept yet.
         .filter(stored -> stored.sequenceNr() >= head.erasedAt())
         .map(
@@ -89,18 +89,18 @@ final class Snapshots {
                 new SnapshotRecord(
                     stored.sequenceNr(),
                     stored.timestamp(),
-                    stored.blob().load(view),
+                    stored.blob().load(handle),
                     stored.metadata()));
   }
 
   /** The newest {@code max} snapshots that are not deleted. */
-  static List<Inventory.Snapshot> list(Keys keys, Head head, int max, StoreView view) {
+  static List<Inventory.Snapshot> list(Keys keys, Head head, int max, ReadHandle handle) {
     var found = new ArrayList<Inventory.Snapshot>();
     if (head.mayHaveSnapshots()) {
       select(
           keys,
           SnapshotCriteria.between(head.erasedAt(), Long.MAX_VALUE),
-          view,
+          handle,
           it ->
               found.add(new Inventory.Snapshot(it.sequenceNr(), it.timestamp()))
                   && found.size() < max);
@@ -108,20 +108,20 @@ final class Snapshots {
     return found;
   }
 
-  static long newestSequenceNr(Keys keys, StoreView view) {
-    return newest(keys, SnapshotCriteria.ALL, view).map(Stored::sequenceNr).orElse(0L);
+  static long newestSequenceNr(Keys keys, ReadHandle handle) {
+    return newest(keys, SnapshotCriteria.ALL, handle).map(Stored::sequenceNr).orElse(0L);
   }
 
-  static boolean hasAny(Keys keys, SnapshotCriteria criteria, StoreView view) {
-    return newest(keys, criteria, view).isPresent();
+  static boolean hasAny(Keys keys, SnapshotCriteria criteria, ReadHandle handle) {
+    return newest(keys, criteria, handle).isPresent();
   }
 
-  private static Optional<Stored> newest(Keys keys, SnapshotCriteria criteria, StoreView view) {
+  private static Optional<Stored> newest(Keys keys, SnapshotCriteria criteria, ReadHandle handle) {
     var found = new ArrayList<Stored>();
     select(
         keys,
         criteria,
-        view,
+        handle,
         stored -> {
           found.add(stored);
           return false;
@@ -130,9 +130,9 @@ final class Snapshots {
   }
 
   /** No head hides the selected snapshots, so the reply waits until all their keys are gone. */
-  static Decision<Done> delete(DeleteSnapshots request, StoreView view) {
+  static Decision<Done> delete(DeleteSnapshots request, ReadHandle handle) {
     var garbage = new Garbage();
-    collect(new Keys(request.persistenceId()), request.criteria(), view, garbage);
+    collect(new Keys(request.persistenceId()), request.criteria(), handle, garbage);
     return change -> {
       garbage.deleteIn(change);
       if (garbage.hasMore()) {
@@ -142,11 +142,11 @@ final class Snapshots {
     };
   }
 
-  static void collect(Keys keys, SnapshotCriteria criteria, StoreView view, Garbage garbage) {
+  static void collect(Keys keys, SnapshotCriteria criteria, ReadHandle handle, Garbage garbage) {
     select(
         keys,
         criteria,
-        view,
+        handle,
         stored ->
             garbage.offer(
                 keys.snapshot(stored.sequenceNr()),
@@ -156,12 +156,12 @@ final class Snapshots {
 
   /** Visits the selected snapshots, the newest first, while the visitor returns true. */
   private static void select(
-      Keys keys, SnapshotCriteria criteria, StoreView view, Predicate<Stored> visitor) {
+      Keys keys, SnapshotCriteria criteria, ReadHandle handle, Predicate<Stored> visitor) {
     var min = Math.max(0, criteria.minSequenceNr());
     if (min > criteria.maxSequenceNr()) {
       return;
     }
-    view.scan(
+    handle.scan(
         keys.snapshot(criteria.maxSequenceNr()),
         Keys.after(keys.snapshot(min)),
         (key, value) -> {

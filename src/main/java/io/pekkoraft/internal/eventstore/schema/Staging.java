@@ -5,7 +5,7 @@ import io.pekkoraft.internal.common.util.Bytes;
 import io.pekkoraft.internal.eventstore.RecordInput;
 import io.pekkoraft.internal.eventstore.RecordOutput;
 import io.pekkoraft.internal.eventstore.replica.Mutations;
-import io.pekkoraft.internal.eventstore.replica.StoreView;
+import io.pekkoraft.internal.eventstore.replica.ReadHandle;
 import java.util.AbstractList;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -153,16 +153,16 @@ final class Staging {
    * They must precede any append, whose head would otherwise make the leftover events and their
    * index entries visible.
    */
-  static List<Mutations> cleanup(StoreView view) {
+  static List<Mutations> cleanup(ReadHandle handle) {
     var steps = new ArrayList<Mutations>();
-    view.scan(
+    handle.scan(
         Keys.STAGING_MARKS,
         Keys.endOf(Keys.STAGING_MARKS),
         (mark, blobs) -> {
           var id = Keys.idOf(mark);
           var keys = new Keys(id);
-          view.scan(
-              Keys.after(keys.event(Head.read(view, id).highest())),
+          handle.scan(
+              Keys.after(keys.event(Head.read(handle, id).highest())),
               Keys.after(keys.event(Long.MAX_VALUE)),
               (key, event) ->
                   steps.add(

@@ -7,7 +7,7 @@ import io.pekkoraft.internal.eventstore.RecordInput;
 import io.pekkoraft.internal.eventstore.RecordOutput;
 import io.pekkoraft.internal.eventstore.SequenceConflict;
 import io.pekkoraft.internal.eventstore.StateRecord;
-import io.pekkoraft.internal.eventstore.replica.StoreView;
+import io.pekkoraft.internal.eventstore.replica.ReadHandle;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -40,9 +40,9 @@ final class States {
           .toArray();
     }
 
-    StateRecord load(StoreView view) {
+    StateRecord load(ReadHandle handle) {
       return new StateRecord(
-          revision, timestamp, writeId, blob.map(present -> present.load(view)), tag);
+          revision, timestamp, writeId, blob.map(present -> present.load(handle)), tag);
     }
 
     private List<byte[]> indexKeys(String persistenceId) {
@@ -72,8 +72,8 @@ final class States {
   }
 
   /** Empty only if the id has never had a state. */
-  static Optional<Stored> read(String persistenceId, Head head, StoreView view) {
-    var stored = find(persistenceId, head, view);
+  static Optional<Stored> read(String persistenceId, Head head, ReadHandle handle) {
+    var stored = find(persistenceId, head, handle);
     if (stored.map(Stored::revision).orElse(0L) != head.revision()) {
       throw MissingData.state(persistenceId, head.revision());
     }
@@ -81,16 +81,16 @@ final class States {
   }
 
   /** For a deletion, which must also succeed if the state is missing. */
-  static Optional<Stored> find(String persistenceId, Head head, StoreView view) {
+  static Optional<Stored> find(String persistenceId, Head head, ReadHandle handle) {
     return head.revision() == 0
         ? Optional.empty()
-        : view.get(new Keys(persistenceId).state()).map(Stored::decode);
+        : handle.get(new Keys(persistenceId).state()).map(Stored::decode);
   }
 
-  static Decision<Done> save(SaveState request, Head head, StoreView view) {
+  static Decision<Done> save(SaveState request, Head head, ReadHandle handle) {
     var persistenceId = request.persistenceId();
     var state = request.state();
-    var old = read(persistenceId, head, view);
+    var old = read(persistenceId, head, handle);
     // The repetition of a write whose reply was lost.
     if (state.revision() == head.revision()
         && old.filter(stored -> stored.writeId() == state.writeId()).isPresent()) {

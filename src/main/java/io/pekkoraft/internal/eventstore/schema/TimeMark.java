@@ -5,7 +5,7 @@ import io.pekkoraft.internal.eventstore.Offsets;
 import io.pekkoraft.internal.eventstore.RecordInput;
 import io.pekkoraft.internal.eventstore.RecordOutput;
 import io.pekkoraft.internal.eventstore.replica.Mutations;
-import io.pekkoraft.internal.eventstore.replica.StoreView;
+import io.pekkoraft.internal.eventstore.replica.ReadHandle;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -93,17 +93,18 @@ public record TimeMark(long first, long last, long bias, long jump, long baselin
         : Optional.of(new TimeMark(first, Math.min(last, lastOffset), bias, jump, baselineStart));
   }
 
-  static Optional<TimeMark> readOpen(StoreView view) {
-    return view.get(Keys.OPEN_TIME_MARK)
+  static Optional<TimeMark> readOpen(ReadHandle handle) {
+    return handle
+        .get(Keys.OPEN_TIME_MARK)
         .map(TimeMark::decode)
-        .filter(mark -> mark.first <= WriterHandover.lastOffset(view));
+        .filter(mark -> mark.first <= WriterHandover.lastOffset(handle));
   }
 
   /** All marks, closed, in the order of their first offsets. */
-  static List<TimeMark> readAll(StoreView view) {
-    var end = WriterHandover.lastOffset(view);
+  static List<TimeMark> readAll(ReadHandle handle) {
+    var end = WriterHandover.lastOffset(handle);
     var marks = new ArrayList<TimeMark>();
-    view.scan(
+    handle.scan(
         Keys.OPEN_TIME_MARK,
         Keys.endOf(Keys.OPEN_TIME_MARK),
         (key, value) -> {
@@ -115,8 +116,8 @@ public record TimeMark(long first, long last, long bias, long jump, long baselin
   }
 
   /** The mark of the group's last write, closed. */
-  public static Optional<TimeMark> readLast(StoreView view) {
-    return readAll(view).stream().max(Comparator.comparingLong(TimeMark::last));
+  public static Optional<TimeMark> readLast(ReadHandle handle) {
+    return readAll(handle).stream().max(Comparator.comparingLong(TimeMark::last));
   }
 
   /**

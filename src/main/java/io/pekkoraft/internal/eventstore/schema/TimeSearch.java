@@ -5,7 +5,7 @@ import io.pekkoraft.internal.eventstore.EventRequest.FindTime;
 import io.pekkoraft.internal.eventstore.Offsets;
 import io.pekkoraft.internal.eventstore.TimeRanges;
 import io.pekkoraft.internal.eventstore.TimeRanges.Range;
-import io.pekkoraft.internal.eventstore.replica.StoreView;
+import io.pekkoraft.internal.eventstore.replica.ReadHandle;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -51,14 +51,14 @@ final class TimeSearch {
     this.request = request;
   }
 
-  static TimeRanges read(FindTime request, StoreView view) {
+  static TimeRanges read(FindTime request, ReadHandle handle) {
     var search = new TimeSearch(request);
-    search.visit(TimeMark.readAll(view));
+    search.visit(TimeMark.readAll(handle));
     return new TimeRanges(
         search.joinedRanges(),
-        WriterHandover.lastOffset(view),
-        Imports.lastOffset(view, request.slice()),
-        Undeletion.offsets(view));
+        WriterHandover.lastOffset(handle),
+        Imports.lastOffset(handle, request.slice()),
+        Undeletion.offsets(handle));
   }
 
   private void visit(List<TimeMark> marks) {

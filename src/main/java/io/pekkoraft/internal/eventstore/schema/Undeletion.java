@@ -10,7 +10,7 @@ import io.pekkoraft.internal.eventstore.SequenceConflict;
 import io.pekkoraft.internal.eventstore.SnapshotRecord;
 import io.pekkoraft.internal.eventstore.StateRecord;
 import io.pekkoraft.internal.eventstore.TimeRanges.Range;
-import io.pekkoraft.internal.eventstore.replica.StoreView;
+import io.pekkoraft.internal.eventstore.replica.ReadHandle;
 import java.util.ArrayList;
 import java.util.List;
 import org.apache.pekko.Done;
@@ -22,16 +22,16 @@ import org.apache.pekko.Done;
 final class Undeletion {
   private Undeletion() {}
 
-  static List<Range> offsets(StoreView view) {
+  static List<Range> offsets(ReadHandle handle) {
     var ranges = new ArrayList<Range>();
-    view.scan(
+    handle.scan(
         Keys.UNDELETION_MARKS,
         Keys.endOf(Keys.UNDELETION_MARKS),
         (key, floor) -> ranges.add(new Range(new RecordInput(floor).number(), Keys.numberOf(key))));
     return ranges;
   }
 
-  static Decision<Done> decide(Undelete request, Head head, StoreView view) {
+  static Decision<Done> decide(Undelete request, Head head, ReadHandle handle) {
     var id = request.persistenceId();
     if (head.exists()) {
       throw new SequenceConflict(id + " exists. To replace it, delete it first.");
@@ -65,8 +65,9 @@ final class Undeletion {
     // Each part writes a head, and the last one wins. So each begins with the head that the part
     // before it leaves.
     var parts = new ArrayList<Decision<Done>>();
-    state.ifPresent(it -> parts.add(States.save(new SaveState(id, it), begun, view)));
-    snapshot.ifPresent(it -> parts.add(Snapshots.save(new SaveSnapshot(id, it), withState, view)));
+    state.ifPresent(it -> parts.add(States.save(new SaveState(id, it), begun, handle)));
+    snapshot.ifPresent(
+        it -> parts.add(Snapshots.save(new SaveSnapshot(id, it), withState, handle)));
     if (!events.isEmpty()) {
       parts.add(
           Events.appendLarge(

@@ -6,7 +6,7 @@ import io.pekkoraft.internal.eventstore.SizeLimit;
 import io.pekkoraft.internal.eventstore.ViewState;
 import io.pekkoraft.internal.eventstore.ViewState.LargeChange;
 import io.pekkoraft.internal.eventstore.replica.Mutations;
-import io.pekkoraft.internal.eventstore.replica.StoreView;
+import io.pekkoraft.internal.eventstore.replica.ReadHandle;
 import io.pekkoraft.internal.eventstore.schema.MutationBuilder.FollowUp;
 import java.util.ArrayList;
 import java.util.List;
@@ -77,7 +77,11 @@ final class ViewChange {
    * @param afterCommit how the writer gets to the third step of a large change
    */
   Decision<Boolean> finish(
-      Mutations offsets, ViewState before, ViewState after, FollowUp afterCommit, StoreView store) {
+      Mutations offsets,
+      ViewState before,
+      ViewState after,
+      FollowUp afterCommit,
+      ReadHandle store) {
     if (open.size() > 0) {
       pieces.add(open.build());
     }
@@ -124,7 +128,7 @@ final class ViewChange {
   }
 
   /** Applies the next pieces of an unfinished change. The request is then decided again. */
-  static Decision<Done> applySome(ProjectionKeys keys, LargeChange large, StoreView store) {
+  static Decision<Done> applySome(ProjectionKeys keys, LargeChange large, ReadHandle store) {
     var steps = new ArrayList<Mutations>();
     var pieceKeys = blobOf(keys, large).pieceKeys();
     store.scan(
@@ -150,8 +154,8 @@ final class ViewChange {
   }
 
   /** The data as it will be when an unfinished change is applied, for a reader that can't wait. */
-  static StoreView asIfApplied(ProjectionKeys keys, LargeChange large, StoreView store) {
-    var overlay = new OverlayView(store);
+  static ReadHandle asIfApplied(ProjectionKeys keys, LargeChange large, ReadHandle store) {
+    var overlay = new OverlayHandle(store);
     for (var key : blobOf(keys, large).pieceKeys()) {
       store.get(key).ifPresent(piece -> overlay.write(Mutations.parse(Bytes.wrap(piece))));
     }

@@ -6,7 +6,7 @@ import io.pekkoraft.internal.eventstore.Holds;
 import io.pekkoraft.internal.eventstore.RecordInput;
 import io.pekkoraft.internal.eventstore.RecordOutput;
 import io.pekkoraft.internal.eventstore.replica.Mutations;
-import io.pekkoraft.internal.eventstore.replica.StoreView;
+import io.pekkoraft.internal.eventstore.replica.ReadHandle;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -36,23 +36,23 @@ public record WriterHandover(
    * @throws IllegalStateException if the group has a newer format version. This build would erase
    *     the fields, and miss the indexes, that it does not know
    */
-  public static WriterHandover read(StoreView view) {
+  public static WriterHandover read(ReadHandle handle) {
     int formatVersion =
-        view.get(Keys.FORMAT_VERSION).map(WriterHandover::supportedVersion).orElse(0);
+        handle.get(Keys.FORMAT_VERSION).map(WriterHandover::supportedVersion).orElse(0);
     var unswept = new ArrayList<String>();
-    view.scan(
+    handle.scan(
         Keys.SWEEP_MARKS,
         Keys.endOf(Keys.SWEEP_MARKS),
         (key, value) -> unswept.add(Keys.idOf(key)));
     return new WriterHandover(
         formatVersion,
-        lastOffset(view),
-        numberAt(Keys.CEILING, view),
-        Staging.cleanup(view),
+        lastOffset(handle),
+        numberAt(Keys.CEILING, handle),
+        Staging.cleanup(handle),
         unswept,
-        !HeldEvents.find(view, "", 1, Holds.UNKNOWN).isEmpty(),
-        FencedNodes.read(view),
-        TimeMark.readOpen(view));
+        !HeldEvents.find(handle, "", 1, Holds.UNKNOWN).isEmpty(),
+        FencedNodes.read(handle),
+        TimeMark.readOpen(handle));
   }
 
   static int supportedVersion(byte[] value) {
@@ -68,9 +68,9 @@ public record WriterHandover(
         .build();
   }
 
-  /** Returns the highest offset in the view. Later changes have higher ones. */
-  static long lastOffset(StoreView view) {
-    return numberAt(Keys.LAST_OFFSET, view);
+  /** Returns the highest offset in the read handle. Later changes have higher ones. */
+  static long lastOffset(ReadHandle handle) {
+    return numberAt(Keys.LAST_OFFSET, handle);
   }
 
   public static Mutations raiseCeiling(long ceiling) {
@@ -79,8 +79,8 @@ public record WriterHandover(
         .build();
   }
 
-  private static long numberAt(byte[] key, StoreView view) {
-    return view.get(key).map(value -> new RecordInput(value).number()).orElse(0L);
+  private static long numberAt(byte[] key, ReadHandle handle) {
+    return handle.get(key).map(value -> new RecordInput(value).number()).orElse(0L);
   }
 
   public static void putLastOffset(Mutations.Builder batch, long offset) {

@@ -14,9 +14,9 @@ import java.util.function.IntConsumer;
 /**
  * Compares the keys of one replica with the other replicas, span by span, from some key to the end.
  *
- * <p>Each span has views of its own, because a pass takes hours, and an open view delays erasures.
- * Spans of different batches still cover all data: damage to a key stays until a batch replaces
- * that key on all replicas.
+ * <p>Each span has read handles of its own, because a pass takes hours, and an open handle delays
+ * erasures. Spans of different batches still cover all data: damage to a key stays until a batch
+ * replaces that key on all replicas.
  */
 final class KeyCheck implements Check {
   private static final int ATTEMPTS = 3;

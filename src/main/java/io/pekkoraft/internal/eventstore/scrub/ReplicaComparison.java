@@ -5,10 +5,10 @@ import io.pekkoraft.internal.common.util.Bytes;
 import io.pekkoraft.internal.common.util.GroupLayout;
 import io.pekkoraft.internal.common.util.RaftDispatchers;
 import io.pekkoraft.internal.common.util.SystemClock;
-import io.pekkoraft.internal.eventstore.replica.HeldViews;
+import io.pekkoraft.internal.eventstore.replica.HeldHandles;
 import io.pekkoraft.internal.eventstore.replica.NodeStore;
-import io.pekkoraft.internal.eventstore.replica.PinnedView;
-import io.pekkoraft.internal.eventstore.replica.PinnedView.Digest;
+import io.pekkoraft.internal.eventstore.replica.PinnedHandle;
+import io.pekkoraft.internal.eventstore.replica.PinnedHandle.Digest;
 import io.pekkoraft.internal.eventstore.replica.Replica;
 import io.pekkoraft.internal.group.PeerRegistry;
 import io.pekkoraft.internal.placement.Placement;
@@ -36,25 +36,25 @@ final class ReplicaComparison {
   static final int SPAN_BYTES = 512 << 10;
 
   private static final Duration TIMEOUT = Duration.ofSeconds(5);
-  private static final Duration VIEW_LIFETIME = TIMEOUT.multipliedBy(2);
+  private static final Duration HANDLE_LIFETIME = TIMEOUT.multipliedBy(2);
 
   private final ActorSystem<?> system;
   private final Placement placement;
   private final RaftNode node;
   private final NodeStore store;
   private final Executor readers;
-  private final HeldViews<PinnedView> views;
+  private final HeldHandles<PinnedHandle> handles;
   private final TypedService<Pin, Pinned> pinService;
   private final TypedService<Read, Digest> digestService;
 
   record Pin(String group, PeerId peer) {}
 
-  record Pinned(long view, long groupId, long lastBatch, boolean isCopy) {}
+  record Pinned(long handle, long groupId, long lastBatch, boolean isCopy) {}
 
-  /** Asks for the digest of a span, and closes the view. */
-  record Read(long view, long batch, Bytes from, int maxBytes) {
+  /** Asks for the digest of a span, and closes the read handle. */
+  record Read(long handle, long batch, Bytes from, int maxBytes) {
     static Read nothingOf(Pinned pin) {
-      return new Read(pin.view(), pin.lastBatch(), Bytes.EMPTY, 0);
+      return new Read(pin.handle(), pin.lastBatch(), Bytes.EMPTY, 0);
     }
   }
 
@@ -72,12 +72,12 @@ final class ReplicaComparison {
     this.node = node;
     this.store = store;
     this.readers = RaftDispatchers.blocking(system);
-    this.views = new HeldViews<>(VIEW_LIFETIME, PinnedView::close, clock(), readers);
+    this.handles = new HeldHandles<>(HANDLE_LIFETIME, PinnedHandle::close, clock(), readers);
     var own = Optional.of(node);
     this.pinService =
-        new TypedService<>(own, "raft-scrub-pin/1", Pin.class, Pinned.class, this::onPin);
+        new TypedService<>(own, "raft-scrub-pin/2", Pin.class, Pinned.class, this::onPin);
     this.digestService =
-        new TypedService<>(own, "raft-scrub-digest/1", Read.class, Digest.class, this::onRead);
+        new TypedService<>(own, "raft-scrub-digest/2", Read.class, Digest.class, this::onRead);
   }
 
   SystemClock clock() {
@@ -112,19 +112,19 @@ final class ReplicaComparison {
     var others = peers.stream().filter(peer -> !peer.equals(replica.peer())).toList();
     return CompletableFuture.supplyAsync(replica::pinAndRecord, readers)
         .thenCompose(
-            view ->
+            handle ->
                 CompletableFuture.completedFuture(
-                        new SpanComparison(this, replica.group(), view, others, from, maxBytes))
+                        new SpanComparison(this, replica.group(), handle, others, from, maxBytes))
                     .thenCompose(SpanComparison::run)
-                    .whenCompleteAsync((span, failure) -> end(replica, view, span), readers));
+                    .whenCompleteAsync((span, failure) -> end(replica, handle, span), readers));
   }
 
-  private void end(Replica replica, PinnedView view, @Nullable Span span) {
-    view.close();
+  private void end(Replica replica, PinnedHandle handle, @Nullable Span span) {
+    handle.close();
     if (span != null && span.verdict() == Verdict.OUTVOTED) {
       replica.markDamaged(
-          view.generation(),
-          "its data differs from that of the majority after batch " + view.lastBatch(),
+          handle.generation(),
+          "its data differs from that of the majority after batch " + handle.lastBatch(),
           /* isOutvoted= */ true);
     }
   }
@@ -144,30 +144,32 @@ final class ReplicaComparison {
   }
 
   /** Fails if the replica does not reach the batch soon. */
-  CompletableFuture<Digest> digest(PinnedView view, long batch, Bytes from, int maxBytes) {
+  CompletableFuture<Digest> digest(PinnedHandle handle, long batch, Bytes from, int maxBytes) {
     return clock()
-        .orTimeout(view.whenStored(batch), TIMEOUT)
-        .thenApplyAsync(stored -> view.digest(batch, from, maxBytes), readers);
+        .orTimeout(handle.whenStored(batch), TIMEOUT)
+        .thenApplyAsync(stored -> handle.digest(batch, from, maxBytes), readers);
   }
 
   // The requests of other nodes.
 
   private CompletionStage<Pinned> onPin(Pin request) {
-    // The store still has the view of a peer that has stopped, but it would reach no later batch.
+    // The store still has the read handle of a peer that has stopped, but it would reach no later
+    // batch.
     if (PeerRegistry.get(system).find(request.group(), request.peer()).isEmpty()) {
       throw new IllegalStateException("The peer does not run on this node.");
     }
     return CompletableFuture.supplyAsync(
         () -> {
-          var view = store.pinAndRecord(request.group(), request.peer());
+          var handle = store.pinAndRecord(request.group(), request.peer());
           return new Pinned(
-              views.hold(view), view.group().value(), view.lastBatch(), view.isCopy());
+              handles.hold(handle), handle.group().value(), handle.lastBatch(), handle.isCopy());
         },
         readers);
   }
 
   private CompletionStage<Digest> onRead(Read request) {
-    return digest(views.use(request.view()), request.batch(), request.from(), request.maxBytes())
-        .whenCompleteAsync((digest, failure) -> views.release(request.view()), readers);
+    return digest(
+            handles.use(request.handle()), request.batch(), request.from(), request.maxBytes())
+        .whenCompleteAsync((digest, failure) -> handles.release(request.handle()), readers);
   }
 }

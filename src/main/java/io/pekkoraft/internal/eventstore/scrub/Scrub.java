@@ -96,13 +96,13 @@ public final class Scrub {
   }
 
   /** A new check for an export that reads a replica of this node; empty without a cluster. */
-  public Optional<ExportCheck> exportCheck(int group, PeerId peer) {
+  public Optional<ReadCheck> readCheck(int group, PeerId peer) {
     var replica = store.replica(Placement.groupName(group), peer);
     return comparison.map(
         it ->
-            new ExportCheck(
+            new ReadCheck(
                 replica.group(),
-                from -> it.compare(replica, from, ExportCheck.SPAN_BYTES),
+                from -> it.compare(replica, from, ReadCheck.SPAN_BYTES),
                 clock::nanoTime));
   }
 }

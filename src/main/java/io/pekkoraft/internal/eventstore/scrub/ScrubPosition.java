@@ -124,8 +124,8 @@ final class ScrubPosition {
   }
 
   private Bytes lastKeyBefore(Replica replica, byte[] key) {
-    try (var view = replica.pin()) {
-      return view.lastKeyBefore(key);
+    try (var handle = replica.pin()) {
+      return handle.lastKeyBefore(key);
     } catch (StoreException doesNotRun) {
       return Bytes.EMPTY;
     }

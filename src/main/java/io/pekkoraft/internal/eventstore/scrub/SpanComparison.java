@@ -2,8 +2,8 @@ package io.pekkoraft.internal.eventstore.scrub;
 
 import io.pekkoraft.PeerId;
 import io.pekkoraft.internal.common.util.Bytes;
-import io.pekkoraft.internal.eventstore.replica.PinnedView;
-import io.pekkoraft.internal.eventstore.replica.PinnedView.Digest;
+import io.pekkoraft.internal.eventstore.replica.PinnedHandle;
+import io.pekkoraft.internal.eventstore.replica.PinnedHandle.Digest;
 import io.pekkoraft.internal.eventstore.scrub.ReplicaComparison.Pin;
 import io.pekkoraft.internal.eventstore.scrub.ReplicaComparison.Pinned;
 import io.pekkoraft.internal.eventstore.scrub.ReplicaComparison.Read;
@@ -24,8 +24,8 @@ import java.util.function.Function;
 import java.util.function.Predicate;
 
 /**
- * Compares one span of keys of this node's replica with the other replicas. All replicas pin a
- * view. A majority then reads the span at the newest of the pinned batches, and the rest only if
+ * Compares one span of keys of this node's replica with the other replicas. All replicas pin a read
+ * handle. A majority then reads the span at the newest of the pinned batches, and the rest only if
  * that does not confirm this replica.
  *
  * <p>For example, three replicas pin the batches 70, 72 and 71. The first one, on this node, waits
@@ -34,13 +34,13 @@ import java.util.function.Predicate;
  *
  * <p>A missing answer never counts as a difference, because a replica that is outvoted is replaced.
  *
- * @param view of this node's replica, which records the batches that follow it
+ * @param handle of this node's replica, which records the batches that follow it
  * @param others the other peers of the group
  */
 record SpanComparison(
     ReplicaComparison node,
     String group,
-    PinnedView view,
+    PinnedHandle handle,
     List<PeerId> others,
     Bytes from,
     int maxBytes) {
@@ -60,19 +60,20 @@ record SpanComparison(
   }
 
   private CompletableFuture<Span> readAtOneBatch(Map<PeerId, Pinned> pins) {
-    if (view.lastBatch() == 0) {
+    if (handle.lastBatch() == 0) {
       var isEmpty = pins.values().stream().allMatch(pin -> pin.lastBatch() == 0);
       return CompletableFuture.completedFuture(
           new Span(isEmpty ? Verdict.SOUND : Verdict.UNKNOWN, 0, Optional.empty()));
     }
     // A replica that awaits its copy, or is from before a recovery, has no say.
-    pins.values().removeIf(pin -> pin.groupId() != view.group().value());
-    // A view can move forward through its recorded batches, but not back.
+    pins.values().removeIf(pin -> pin.groupId() != handle.group().value());
+    // A read handle can move forward through its recorded batches, but not back.
     var batch =
-        pins.values().stream().mapToLong(Pinned::lastBatch).reduce(view.lastBatch(), Math::max);
-    Function<PeerId, Read> request = peer -> new Read(pins.get(peer).view(), batch, from, maxBytes);
-    var calls = answers(askedFirst(pins, replicas(), view.isCopy()), pins, request);
-    return node.digest(view, batch, from, maxBytes)
+        pins.values().stream().mapToLong(Pinned::lastBatch).reduce(handle.lastBatch(), Math::max);
+    Function<PeerId, Read> request =
+        peer -> new Read(pins.get(peer).handle(), batch, from, maxBytes);
+    var calls = answers(askedFirst(pins, replicas(), handle.isCopy()), pins, request);
+    return node.digest(handle, batch, from, maxBytes)
         .thenCompose(own -> judge(own, calls, pins, request))
         .exceptionally(lagging -> new Span(Verdict.UNKNOWN, maxBytes, Optional.empty()));
   }
@@ -106,7 +107,7 @@ record SpanComparison(
 
   private Verdict verdict(Digest own, Collection<Answer<Digest>> ofOthers) {
     var answers = new ArrayList<>(ofOthers);
-    answers.add(new Answer<>(own, view.isCopy()));
+    answers.add(new Answer<>(own, handle.isCopy()));
     return Verdict.of(own, answers, replicas());
   }
 

@@ -4,8 +4,8 @@ import io.pekkoraft.Command;
 import io.pekkoraft.RaftException.CommandRefused;
 import io.pekkoraft.internal.eventstore.Workload;
 import io.pekkoraft.internal.eventstore.replica.Fence;
+import io.pekkoraft.internal.eventstore.replica.ReadHandle;
 import io.pekkoraft.internal.eventstore.replica.ReplicaStore;
-import io.pekkoraft.internal.eventstore.replica.StoreView;
 import java.util.Optional;
 import java.util.function.BiConsumer;
 import java.util.function.Function;
@@ -19,11 +19,13 @@ public interface LocalReplica {
   /** Reads the fence linearizably. */
   void readFence(BiConsumer<@Nullable Fence, @Nullable Throwable> callback);
 
-  /** Runs {@code reader} on a view that includes the batch with the number {@code minBatch}. */
+  /**
+   * Runs {@code reader} on a read handle that includes the batch with the number {@code minBatch}.
+   */
   <T> void read(
       Workload workload,
       long minBatch,
-      Function<StoreView, T> reader,
+      Function<ReadHandle, T> reader,
       BiConsumer<@Nullable T, @Nullable Throwable> callback);
 
   /** Why no data should be added now; empty unless a disk is nearly full. */

@@ -7,9 +7,9 @@ import io.pekkoraft.internal.common.util.Ask;
 import io.pekkoraft.internal.eventstore.Workload;
 import io.pekkoraft.internal.eventstore.replica.Fence;
 import io.pekkoraft.internal.eventstore.replica.NodeStore;
+import io.pekkoraft.internal.eventstore.replica.ReadHandle;
 import io.pekkoraft.internal.eventstore.replica.ReplicaCommand;
 import io.pekkoraft.internal.eventstore.replica.ReplicaStore;
-import io.pekkoraft.internal.eventstore.replica.StoreView;
 import io.pekkoraft.internal.group.PeerRegistry;
 import io.pekkoraft.protocol.ClientMessage.Propose;
 import io.pekkoraft.protocol.ClientMessage.Read;
@@ -79,7 +79,7 @@ final class PeerReplica implements LocalReplica {
   public <T> void read(
       Workload workload,
       long minBatch,
-      Function<StoreView, T> reader,
+      Function<ReadHandle, T> reader,
       BiConsumer<@Nullable T, @Nullable Throwable> callback) {
     store.read(workload, minBatch, reader::apply).whenComplete(callback);
   }

@@ -49,10 +49,10 @@ final class StoreReads {
     replica.read(
         jobs.get(0).workload,
         minBatch,
-        view ->
+        handle ->
             RequestRules.decideSome(
                 jobs.stream().map(job -> job.request).toList(),
-                view,
+                handle,
                 isOnlyGroup,
                 index -> jobs.get(index).reservation),
         mailbox.<List<Decided>>pipe(

@@ -165,7 +165,7 @@ final class Sweeper {
       replica.read(
           Workload.DELETION,
           lastBatch.getAsLong(),
-          view -> HeldEvents.find(view, after, IDS_PER_PAGE, holds),
+          handle -> HeldEvents.find(handle, after, IDS_PER_PAGE, holds),
           mailbox.<List<HeldEvents.Found>>pipe(
               page -> new HeldFound(this, page), cause -> new ReadFailed(session, cause)));
     }

@@ -255,9 +255,9 @@ final class WriterActor {
         .read(
             Workload.WRITE,
             fence.lastBatch(),
-            view ->
+            handle ->
                 new HandoverRead(
-                    claimed.claim(), fence, view.lastBatch(), WriterHandover.read(view)),
+                    claimed.claim(), fence, handle.lastBatch(), WriterHandover.read(handle)),
             stepOf(claimed.claim(), read -> read));
     return Behaviors.same();
   }

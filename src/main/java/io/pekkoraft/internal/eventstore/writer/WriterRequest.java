@@ -3,7 +3,7 @@ package io.pekkoraft.internal.eventstore.writer;
 import io.pekkoraft.internal.eventstore.EventRequest;
 import io.pekkoraft.internal.eventstore.Sender;
 import io.pekkoraft.internal.eventstore.Workload;
-import io.pekkoraft.internal.eventstore.replica.StoreView;
+import io.pekkoraft.internal.eventstore.replica.ReadHandle;
 import java.util.function.BiConsumer;
 import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
@@ -19,7 +19,7 @@ public final class WriterRequest {
   final long bytes;
   final Workload workload;
 
-  /** See {@link StoreView#reserve}. */
+  /** See {@link ReadHandle#reserve}. */
   final LongConsumer reservation;
 
   /** The number of epochs that have ended while they executed the request, without an effect. */

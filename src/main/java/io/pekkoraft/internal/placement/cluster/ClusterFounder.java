@@ -48,9 +48,9 @@ final class ClusterFounder {
   }
 
   /** Returns whether this node founds the cluster now. Do not call it on an evicted node. */
-  boolean tick(ClusterRules view, long nowNanos) {
-    var rules = new FoundingRules(view);
-    var table = view.table();
+  boolean tick(ClusterRules known, long nowNanos) {
+    var rules = new FoundingRules(known);
+    var table = known.table();
     var isCurrent = nowNanos - lastTickNanos <= MAX_TICK_GAP.toNanos() && table.version() > 0;
     lastTickNanos = nowNanos;
     var searchTime = rules.haveRestarted(table.members()) ? Duration.ZERO : SEARCH_TIME;
@@ -59,7 +59,7 @@ final class ClusterFounder {
             searchTime, table.members(), isCurrent && rules.isClusterMissing(), nowNanos);
     if (isCurrent
         && storing.isDone()
-        && view.directory().self().ledGroups().contains(PlacementTable.GROUP)) {
+        && known.directory().self().ledGroups().contains(PlacementTable.GROUP)) {
       var time = wallMillis.getAsLong();
       var next =
           isLost ? rules.withNewCluster(cluster.mayFound(), time) : rules.withCurrentMembers(time);

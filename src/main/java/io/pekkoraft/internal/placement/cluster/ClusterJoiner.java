@@ -73,7 +73,7 @@ public final class ClusterJoiner {
       }
       return Optional.of(
           "This node has neither joined a Pekko Cluster nor received a placement table. "
-              + MembershipView.seedAdvice(cluster));
+              + MembershipDiagnosis.seedAdvice(cluster));
     }
     var rules = new ClusterRules(directory, table.get(), cluster.seedNodes());
     if (cluster.provider() == Provider.OTHER) {
@@ -81,7 +81,7 @@ public final class ClusterJoiner {
     } else {
       followPlacementGroup(rules, nowNanos);
     }
-    return new MembershipView(cluster, directory, table.get()).warning();
+    return new MembershipDiagnosis(cluster, directory, table.get()).warning();
   }
 
   /**

@@ -49,7 +49,7 @@ public final class OwnDataDir {
   private final ActorSystem<?> system;
   private final SavedPlacement saved;
   private final boolean isNew;
-  private final PlacementView placementView;
+  private final KnownPlacement knownPlacement;
   private final GroupClients groups;
   private final Supplier<MovableStateMachine<?>> machine;
   private final LocalReplicas replicas;
@@ -69,13 +69,13 @@ public final class OwnDataDir {
   public OwnDataDir(
       ActorSystem<?> system,
       PlacementStorage files,
-      PlacementView placementView,
+      KnownPlacement knownPlacement,
       GroupClients groups,
       Supplier<MovableStateMachine<?>> machine) {
     this.system = system;
     this.saved = new SavedPlacement(files);
     this.isNew = saved.table().filter(table -> PlacementRules.isFilled(table, id())).isEmpty();
-    this.placementView = placementView;
+    this.knownPlacement = knownPlacement;
     this.groups = groups;
     this.machine = machine;
     this.replicas = new LocalReplicas(system);
@@ -113,12 +113,12 @@ public final class OwnDataDir {
    */
   void startPeers(int dataDir, long nowNanos) {
     replicas.stopAllExcept(Optional.of(dataDir));
-    var startable = new TreeSet<>(placementView.ownGroups());
+    var startable = new TreeSet<>(knownPlacement.ownGroups());
     startable.removeIf(
         group -> deletions.containsKey(new RemovedPeer(group, dataDir)) || !mayStart(group));
     startable.removeAll(
         recoveredGroupCheck.advance(
-            placementView.table().orElseThrow(), dataDir, startable, nowNanos));
+            knownPlacement.table().orElseThrow(), dataDir, startable, nowNanos));
     var next = startThrottle.next(startable, nowNanos);
     for (var group : startThrottle.allStarted(startable) ? startable : next) {
       replicas.start(dataDir, group, () -> createPeer(group, dataDir));
@@ -130,9 +130,9 @@ public final class OwnDataDir {
    * group waits for its machine.
    */
   private boolean mayStart(String group) {
-    var table = placementView.table().orElseThrow();
+    var table = knownPlacement.table().orElseThrow();
     return table.isMachineGroup(group)
-        ? placementView.machines().find(group).isPresent()
+        ? knownPlacement.machines().find(group).isPresent()
         : group.equals(PlacementTable.GROUP) || table.version() > 0;
   }
 
@@ -150,14 +150,14 @@ public final class OwnDataDir {
   }
 
   private Behavior<Void> createPeer(String group, int dataDir) {
-    var table = placementView.table().orElseThrow();
+    var table = knownPlacement.table().orElseThrow();
     var founders =
         table.isJoining(group, dataDir) || table.recoveries().generations().containsKey(group)
             ? Configuration.NONE
             : Configuration.of(
                 table.groups().get(group).stream().map(PlacementTable::peerOn).toList());
     var own =
-        placementView
+        knownPlacement
             .machines()
             .find(group)
             .orElseGet(
@@ -182,7 +182,7 @@ public final class OwnDataDir {
     Collections.shuffle(
         removed,
         ThreadLocalRandom.current()); // Groups that do not answer must not hold up the others.
-    var table = placementView.table().orElseThrow();
+    var table = knownPlacement.table().orElseThrow();
     for (var peer : removed) {
       var isGroupGone =
           !PlacementTable.isOfEventStore(peer.group()) && !table.groups().containsKey(peer.group());
@@ -249,7 +249,7 @@ public final class OwnDataDir {
                 .thenApply(
                     versioned ->
                         versioned.filter(known -> !known.configuration().contains(peer)).isPresent()
-                            && !placementView.peers(group).contains(peer));
+                            && !knownPlacement.peers(group).contains(peer));
     // The peer is stopped once it or its group knows of the removal. Only the group's answer after
     // the stop allows the deletion: until the peer has stopped, the group could add it again.
     return knowsOfRemoval(group, peer)

@@ -78,7 +78,7 @@ import org.slf4j.event.Level;
  *   <li>Open the data directory, if {@link DataDirCheck} finds that it is neither a clone of
  *       another one nor from another cluster. If it is, the node is <em>refused</em>, and shuts
  *       down.
- *   <li>Publish the table in the {@link PlacementView}, by which the node routes its requests.
+ *   <li>Publish the table in the {@link KnownPlacement}, by which the node routes its requests.
  *   <li>Start the replicas that the table assigns to this data directory.
  * </ol>
  *
@@ -109,7 +109,7 @@ public final class PlacementActor extends AbstractBehavior<PlacementActor.Messag
   private final Setup setup;
 
   /** Shows the state of this actor to the other threads of the node. */
-  private final PlacementView view;
+  private final KnownPlacement known;
 
   private final RaftNode node;
   private final ThrottledLog log;
@@ -161,7 +161,7 @@ public final class PlacementActor extends AbstractBehavior<PlacementActor.Messag
       PlacementSettings settings,
       int groupCount,
       int replicas,
-      PlacementView view,
+      KnownPlacement known,
       Optional<OwnDataDir> ownDataDir,
       GroupClients groups,
       PekkoCluster cluster) {}
@@ -169,8 +169,9 @@ public final class PlacementActor extends AbstractBehavior<PlacementActor.Messag
   public sealed interface Message {}
 
   /**
-   * A table from the placement group. The reply follows when the actor has handled it. The view
-   * then shows it, unless this node has a better table, can't save this one, or is refused.
+   * A table from the placement group. The reply follows when the actor has handled it. The
+   * placement then shows it, unless this node has a better table, can't save this one, or is
+   * refused.
    */
   public record TableStored(PlacementTable table, ActorRef<Done> replyTo) implements Message {}
 
@@ -192,7 +193,7 @@ public final class PlacementActor extends AbstractBehavior<PlacementActor.Messag
     context.setLoggerName(PlacementActor.class);
     var self = context.getSelf();
     this.setup = setup;
-    this.view = setup.view();
+    this.known = setup.known();
     this.node = RaftNode.get(context.getSystem());
     this.log =
         new ThrottledLog(
@@ -207,7 +208,7 @@ public final class PlacementActor extends AbstractBehavior<PlacementActor.Messag
     this.firstTableAtNanos = nanoTime();
     table.ifPresent(this::warnIfReplicaCountDiffers);
     if (table.isEmpty()) {
-      view.clusterVerified().complete(Done.done()); // This node brings no store of its own.
+      known.clusterVerified().complete(Done.done()); // This node brings no store of its own.
     }
     var events = context.getSystem().eventStream();
     events.tell(
@@ -251,7 +252,7 @@ public final class PlacementActor extends AbstractBehavior<PlacementActor.Messag
   }
 
   private boolean isRefused() {
-    return view.refused().isDone();
+    return known.refused().isDone();
   }
 
   private Behavior<Message> onTick() {
@@ -265,7 +266,7 @@ public final class PlacementActor extends AbstractBehavior<PlacementActor.Messag
     }
     table.ifPresent(
         current ->
-            view.setRoster(
+            known.setRoster(
                 roster.update(
                     nodes, current, ClusterClock.get(getContext().getSystem()).read().instant())));
     if (isDataDirOpen) {
@@ -281,7 +282,7 @@ public final class PlacementActor extends AbstractBehavior<PlacementActor.Messag
     var before = gossip.known();
     var hasNewTable =
         gossip
-            .receive(message.received(), view.clients(), nanoTime())
+            .receive(message.received(), known.clients(), nanoTime())
             .filter(this::adopt)
             .isPresent();
     if (hasNewTable) {
@@ -316,12 +317,12 @@ public final class PlacementActor extends AbstractBehavior<PlacementActor.Messag
       updateNodes(members);
     }
     gossip.update(nodes.self(), table);
-    view.setDirectory(nodes);
+    known.setDirectory(nodes);
     updateContacts(members);
     configured.addAll(contacts);
-    view.update(table, owners.update(nodes, gossip.known()), gossip.known(), configured);
+    known.update(table, owners.update(nodes, gossip.known()), gossip.known(), configured);
     if (table.isPresent() && !isRefused()) {
-      view.setObservation(observer.observe(table.get(), nodes, memberAddresses, nanoTime()));
+      known.setObservation(observer.observe(table.get(), nodes, memberAddresses, nanoTime()));
       applyTable(table.get());
     }
     return Behaviors.same();
@@ -362,7 +363,7 @@ public final class PlacementActor extends AbstractBehavior<PlacementActor.Messag
                 membership,
                 new NodeReport.Label(
                     settings.nodeName(), Release.VERSION, setup.cluster().appVersion()),
-                view.machines().names()),
+                known.machines().names()),
             gossip.reached(nanoTime()));
     // This completes the report above, which holds this map and not a copy of it.
     nodes.present().forEach((id, report) -> presentDataDirs.put(id, report.address()));
@@ -404,7 +405,7 @@ public final class PlacementActor extends AbstractBehavior<PlacementActor.Messag
       isDataDirOpen = setup.ownDataDir().isPresent();
     }
     if (oldest.filter(member -> member.table().hasSameId(tableSummary())).isPresent()) {
-      view.clusterVerified().complete(Done.done());
+      known.clusterVerified().complete(Done.done());
     }
   }
 
@@ -425,11 +426,11 @@ public final class PlacementActor extends AbstractBehavior<PlacementActor.Messag
     refusedAtNanos = nanoTime();
     setup.ownDataDir().ifPresent(OwnDataDir::stopPeers);
     setLeadership(PlacementTable.GROUP, false);
-    view.setProblem(
+    known.setProblem(
         Optional.of(
             Problem.notStarted("This node can't run its replicas.")
                 .withAdvice(reason.getMessage())));
-    view.refused().complete(reason);
+    known.refused().complete(reason);
     getContext()
         .getLog()
         .error(
@@ -439,7 +440,7 @@ public final class PlacementActor extends AbstractBehavior<PlacementActor.Messag
   }
 
   private void reportWaiting(String reason) {
-    view.setProblem(Optional.of(Problem.notReady(reason)));
+    known.setProblem(Optional.of(Problem.notReady(reason)));
     log.log(Topic.DATA_DIR_STATE, Level.INFO, reason);
   }
 
@@ -500,13 +501,13 @@ public final class PlacementActor extends AbstractBehavior<PlacementActor.Messag
     if (table.isEmpty()) {
       firstTableAtNanos = latestTableAtNanos;
     }
-    if (table.filter(known -> known.replicas() == next.replicas()).isEmpty()) {
+    if (table.filter(old -> old.replicas() == next.replicas()).isEmpty()) {
       warnIfReplicaCountDiffers(next);
     }
     table.filter(before -> before.id().equals(next.id())).stream()
         .flatMap(before -> before.machines().keySet().stream())
         .filter(name -> !next.isMachineGroup(name))
-        .forEach(view.machines()::remove); // Otherwise the deleted group would be founded again.
+        .forEach(known.machines()::remove); // Otherwise the deleted group would be founded again.
     table = Optional.of(next);
     ledGroups.retainAll(next.groups().keySet()); // A leader that is stopped reports no new role.
     return true;
@@ -557,20 +558,20 @@ public final class PlacementActor extends AbstractBehavior<PlacementActor.Messag
         .forEach(setup.groups()::of); // Tells the transport where their peers are.
     var isStored = current.version() > 0;
     if (isStored) {
-      view.placed().complete(Done.done());
+      known.placed().complete(Done.done());
     }
     if (isDataDirOpen) {
       var dataDir = setup.ownDataDir().orElseThrow();
       var number = current.dataDirNumberOf(dataDir.id());
-      view.setOwnDataDir(number);
+      known.setOwnDataDir(number);
       if (number.isPresent() && !isShuttingDown()) {
         dataDir.startPeers(number.get(), nanoTime());
       }
     }
     if (isDataDirOpen || setup.ownDataDir().isEmpty()) {
-      view.setProblem(Optional.empty());
+      known.setProblem(Optional.empty());
       if (isStored) {
-        view.opened().complete(Done.done());
+        known.opened().complete(Done.done());
       }
     }
   }
@@ -620,8 +621,8 @@ public final class PlacementActor extends AbstractBehavior<PlacementActor.Messag
                     rules,
                     setup.groups(),
                     table.orElseThrow(),
-                    view::observation,
-                    view::dataDirsWithVersion,
+                    known::observation,
+                    known::dataDirsWithVersion,
                     tableReceiver())),
             RaftDispatchers.BLOCKING);
   }

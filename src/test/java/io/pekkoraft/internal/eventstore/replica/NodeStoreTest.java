@@ -120,8 +120,8 @@ class NodeStoreTest {
       return replica
           .read(
               fence.lastBatch(),
-              view -> {
-                view.scan(
+              handle -> {
+                handle.scan(
                     new byte[0],
                     new byte[] {-1},
                     (key, value) -> content.add(new String(key, UTF_8) + "=" + value.length));
@@ -187,7 +187,7 @@ class NodeStoreTest {
   void failedRead() {
     var p1 = new Run("p1").put("a", 1);
     var p2 = new Run("p2");
-    assertThat(p2.replica.read(0, view -> view.get(new byte[1]).orElseThrow()))
+    assertThat(p2.replica.read(0, handle -> handle.get(new byte[1]).orElseThrow()))
         .isCompletedExceptionally();
     failsReads = true;
 
@@ -272,8 +272,9 @@ class NodeStoreTest {
   }
 
   @Test
-  @DisplayName("views that are pinned at different batches have equal digests at the same batch")
-  void pinnedViews() {
+  @DisplayName(
+      "read handles that are pinned at different batches have equal digests at the same batch")
+  void pinnedHandles() {
     var run = new Run("p1").put("b", 1).put("c", 1).put("d", 1);
     try (var early = store.pinAndRecord("g", PeerId.of("p1"))) {
       var deletion = Mutations.builder().delete("c".getBytes(UTF_8)).build();
@@ -300,34 +301,35 @@ class NodeStoreTest {
     var run = new Run("p1");
     List.of("a", "b", "c", "d", "e", "f").forEach(key -> run.put(key, 150_000));
     run.content();
-    try (var view = store.pin("g", PeerId.of("p1"))) {
-      var span = view.page(Bytes.EMPTY, 700_000);
-      var digest = view.digest(6, Bytes.EMPTY, 700_000);
+    try (var handle = store.pin("g", PeerId.of("p1"))) {
+      var span = handle.page(Bytes.EMPTY, 700_000);
+      var digest = handle.digest(6, Bytes.EMPTY, 700_000);
 
       assertThat(digest.checksum()).isEqualTo(Checksum.of(span.puts().bytes()));
       assertThat(digest.nextKey()).contains(span.nextKey());
-      assertThat(view.digest(6, Bytes.EMPTY, 1_000_000).nextKey()).isEmpty();
+      assertThat(handle.digest(6, Bytes.EMPTY, 1_000_000).nextKey()).isEmpty();
     }
   }
 
   @Test
-  @DisplayName("the pages of a view have each key once and no later write, until it is closed")
+  @DisplayName(
+      "the pages of a read handle have each key once and no later write, until it is closed")
   void pages() {
     var run = new Run("p1").put("a", 100).put("b", 1).put("c", 1);
-    var view = store.pin("g", PeerId.of("p1"));
+    var handle = store.pin("g", PeerId.of("p1"));
     run.put("bb", 1).content();
 
     var keys = new ArrayList<String>();
-    for (var page = view.page(Bytes.EMPTY, 50);
+    for (var page = handle.page(Bytes.EMPTY, 50);
         page.puts().size() > 0;
-        page = view.page(page.nextKey(), 50)) {
+        page = handle.page(page.nextKey(), 50)) {
       page.puts().forEach((key, value) -> keys.add(new String(key, UTF_8)), key -> {});
       keys.add("|");
     }
-    view.close();
+    handle.close();
 
     assertThat(keys).containsExactly("a", "|", "b", "c", "|");
-    assertThatThrownBy(() -> view.page(Bytes.EMPTY, 50)).hasMessageContaining("is closed");
+    assertThatThrownBy(() -> handle.page(Bytes.EMPTY, 50)).hasMessageContaining("is closed");
   }
 
   @ParameterizedTest
@@ -657,18 +659,19 @@ class NodeStoreTest {
   @Nested
   class OnRocksDb {
     @Test
-    @DisplayName("the space of an erased replica is free at once, also if a view of it is open")
+    @DisplayName(
+        "the space of an erased replica is free at once, also if a read handle of it is open")
     void freesSpace(@TempDir Path directory) {
       try (var real = realStore(directory)) {
         store = real;
         var run = new Run("p1").put("a", 1);
         run.disk.flush();
-        var view = store.pin("g", PeerId.of("p1"));
+        var handle = store.pin("g", PeerId.of("p1"));
 
         store.erase("g", PeerId.of("p1"));
 
-        assertThatThrownBy(() -> view.page(Bytes.EMPTY, 1)).hasMessageContaining("has moved");
-        assertThatThrownBy(() -> run.put("b", 1).disk.view(true))
+        assertThatThrownBy(() -> handle.page(Bytes.EMPTY, 1)).hasMessageContaining("has moved");
+        assertThatThrownBy(() -> run.put("b", 1).disk.handle(true))
             .isInstanceOf(StoreException.class);
         assertThat(BitFlips.files(directory, "g.p1")).isEmpty();
       }

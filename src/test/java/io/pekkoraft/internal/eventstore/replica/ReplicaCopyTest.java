@@ -107,8 +107,8 @@ class ReplicaCopyTest {
 
     /** All keys and values. */
     Mutations content() {
-      try (var view = replica.pin()) {
-        return view.page(Bytes.EMPTY, Integer.MAX_VALUE).puts();
+      try (var handle = replica.pin()) {
+        return handle.page(Bytes.EMPTY, Integer.MAX_VALUE).puts();
       }
     }
 
@@ -391,13 +391,13 @@ class ReplicaCopyTest {
   }
 
   @Test
-  @DisplayName("a view of the data that a copy replaces fails, and does not stop the peer")
-  void viewAcrossSwitch() {
+  @DisplayName("a read handle of the data that a copy replaces fails, and does not stop the peer")
+  void handleAcrossSwitch() {
     receiver.apply(first.log.get(0));
-    try (var view = receiver.replica.pin()) {
+    try (var handle = receiver.replica.pin()) {
       finish(first, first.checkpoint());
 
-      assertThatThrownBy(() -> view.page(Bytes.EMPTY, 1))
+      assertThatThrownBy(() -> handle.page(Bytes.EMPTY, 1))
           .hasMessageContaining("replaced by a copy");
       assertThat(receiver.failures).isEmpty();
     }

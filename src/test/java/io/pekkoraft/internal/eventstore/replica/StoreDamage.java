@@ -30,13 +30,13 @@ public final class StoreDamage {
   }
 
   /** Applies {@code reader} to each replica in the data directory of a stopped node. */
-  public static <T> List<T> readAll(Path dataDirectory, Function<StoreView, T> reader) {
+  public static <T> List<T> readAll(Path dataDirectory, Function<ReadHandle, T> reader) {
     try (var files = new LocalFiles(16 << 20)) {
       var results = new ArrayList<T>();
       for (var database : BitFlips.files(dataDirectory.resolve("state"), "\\d+")) {
         try (var engine = files.openReadOnly(database);
-            var view = new ReplicaView(engine, 0, failure -> failure)) {
-          results.add(reader.apply(view));
+            var handle = new ReplicaHandle(engine, 0, failure -> failure)) {
+          results.add(reader.apply(handle));
         }
       }
       return results;
@@ -44,9 +44,10 @@ public final class StoreDamage {
   }
 
   public static void removeFirstKey(ActorSystem<?> system, String group, PeerId peer, byte kind) {
-    try (var view = NodeStore.get(system).pin(group, peer)) {
+    try (var handle = NodeStore.get(system).pin(group, peer)) {
       var engine = engineOf(NodeStore.get(system).replica(group, peer));
-      view.page(Bytes.wrap(new byte[] {kind}), 1)
+      handle
+          .page(Bytes.wrap(new byte[] {kind}), 1)
           .puts()
           .forEach(
               (key, value) -> engine.write(changes -> changes.delete(DATA, key)), deleted -> {});

@@ -22,7 +22,8 @@ import org.junit.jupiter.api.extension.ExtendWith;
 @Slow
 class StoreSimulationTest {
   @Test
-  @DisplayName("under random faults, every view of a replica is the result of the accepted batches")
+  @DisplayName(
+      "under random faults, every read handle of a replica is the result of the accepted batches")
   void chaos() {
     IntStream.iterate(Integer.getInteger("sim.seed", 1), seed -> seed + 1)
         .limit(Integer.getInteger("sim.seeds", 3))

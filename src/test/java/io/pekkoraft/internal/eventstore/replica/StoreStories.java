@@ -25,7 +25,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.BiConsumer;
 import java.util.function.BooleanSupplier;
 
-/** Simulated groups on the event store. Every view of every replica must match a model. */
+/** Simulated groups on the event store. Every read handle of every replica must match a model. */
 public final class StoreStories {
   static final String SHORT_LOG = "snapshots { min-entries = 5, max-entries = 20, keep-size = 0 }";
 
@@ -39,7 +39,7 @@ public final class StoreStories {
   private final SplittableRandom random;
   private final Map<PeerId, PeerProcess> processes = new TreeMap<>();
   private final SimulatedCopies copies = new SimulatedCopies();
-  private final List<Seen> views = new ArrayList<>();
+  private final List<Seen> handles = new ArrayList<>();
 
   private record Seen(long lastBatch, Map<Byte, Long> content) {}
 
@@ -418,14 +418,14 @@ public final class StoreStories {
     return replica(peer)
         .read(
             0,
-            view -> {
+            handle -> {
               var content = new TreeMap<Byte, Long>();
-              view.scan(
+              handle.scan(
                   new byte[0],
                   new byte[] {-1},
                   (key, value) -> content.put(key[0], ByteBuffer.wrap(value).getLong()) == null);
-              views.add(new Seen(view.lastBatch(), content));
-              return view.lastBatch();
+              handles.add(new Seen(handle.lastBatch(), content));
+              return handle.lastBatch();
             })
         .toCompletableFuture();
   }
@@ -449,10 +449,10 @@ public final class StoreStories {
           .as("the last batch of " + peer)
           .isCompletedWithValue(model.contents.size() - 1L);
     }
-    for (var view : views) {
-      assertThat(view.content())
-          .as("after batch " + view.lastBatch())
-          .isEqualTo(model.contents.get((int) view.lastBatch()));
+    for (var handle : handles) {
+      assertThat(handle.content())
+          .as("after batch " + handle.lastBatch())
+          .isEqualTo(model.contents.get((int) handle.lastBatch()));
     }
   }
 }

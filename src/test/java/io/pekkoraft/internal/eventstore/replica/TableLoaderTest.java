@@ -52,9 +52,9 @@ class TableLoaderTest {
     return puts.build();
   }
 
-  private static String keysOf(StoreView view) {
+  private static String keysOf(ReadHandle handle) {
     var keys = new StringJoiner("");
-    view.scan(
+    handle.scan(
         new byte[0], new byte[] {-1}, (key, value) -> keys.add(new String(key, UTF_8)) != null);
     return keys.toString();
   }

@@ -85,15 +85,15 @@ class RocksEngineTest extends StorageEngineContract {
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
   @DisplayName(
-      "a scan that jumps over deleted keys finds a new key among them, and an older view those"
-          + " keys")
+      "a scan that jumps over deleted keys finds a new key among them, and an older read handle"
+          + " those keys")
   void scanChanging(boolean isBackward) {
     IntFunction<byte[]> key = number -> ByteBuffer.allocate(Integer.BYTES).putInt(number).array();
-    Function<StorageEngine.View, List<Integer>> scan =
-        view -> {
+    Function<StorageEngine.Handle, List<Integer>> scan =
+        handle -> {
           var found = new ArrayList<Integer>();
-          try (view) {
-            view.scanChanging(
+          try (handle) {
+            handle.scanChanging(
                 DATA,
                 key.apply(0),
                 key.apply(9999),
@@ -106,20 +106,20 @@ class RocksEngineTest extends StorageEngineContract {
         changes ->
             IntStream.rangeClosed(0, 5000)
                 .forEach(it -> changes.put(DATA, key.apply(it), new byte[0])));
-    var older = store.view();
+    var older = store.handle();
     store.write(
         changes -> IntStream.range(1, 5000).forEach(it -> changes.delete(DATA, key.apply(it))));
 
-    assertThat(scan.apply(store.view())).containsExactly(0, 5000);
-    assertThat(scan.apply(store.view())).containsExactly(0, 5000);
+    assertThat(scan.apply(store.handle())).containsExactly(0, 5000);
+    assertThat(scan.apply(store.handle())).containsExactly(0, 5000);
     assertThat(scan.apply(older)).hasSize(5001);
     store.write(changes -> changes.put(DATA, key.apply(2000), new byte[0]));
-    assertThat(scan.apply(store.view())).containsExactly(0, 2000, 5000);
+    assertThat(scan.apply(store.handle())).containsExactly(0, 2000, 5000);
     try (var table = store.newTable()) {
       table.add(put -> put.accept(key.apply(3000), new byte[0]));
       table.ingest();
     }
-    assertThat(scan.apply(store.view())).containsExactly(0, 2000, 3000, 5000);
+    assertThat(scan.apply(store.handle())).containsExactly(0, 2000, 3000, 5000);
   }
 
   @Test
@@ -157,7 +157,7 @@ class RocksEngineTest extends StorageEngineContract {
     }
     store = open();
     assertThatThrownBy(() -> keys(DATA)).isInstanceOf(StorageEngine.Damaged.class);
-    assertThatThrownBy(store::view).isInstanceOf(StorageEngine.Damaged.class);
+    assertThatThrownBy(store::handle).isInstanceOf(StorageEngine.Damaged.class);
     store.close();
     assertThatThrownBy(this::open)
         .hasMessageContainingAll("is damaged", file.getFileName().toString());
@@ -171,8 +171,9 @@ class RocksEngineTest extends StorageEngineContract {
     BitFlips.flipMiddle(files(directory, ".sst").get(0));
     var keys = IntStream.range(0, 256).mapToObj(i -> new byte[] {(byte) i}).toList();
 
-    try (var view = store.view()) {
-      assertThatThrownBy(() -> view.multiGet(DATA, keys)).isInstanceOf(StorageEngine.Damaged.class);
+    try (var handle = store.handle()) {
+      assertThatThrownBy(() -> handle.multiGet(DATA, keys))
+          .isInstanceOf(StorageEngine.Damaged.class);
     }
   }
 
@@ -403,8 +404,8 @@ class RocksEngineTest extends StorageEngineContract {
         CompletableFuture.runAsync(
             () -> {
               while (!isRewritten.get()) {
-                try (var view = store.view()) {
-                  view.get(DATA, hex("01"));
+                try (var handle = store.handle()) {
+                  handle.get(DATA, hex("01"));
                 }
               }
             });
@@ -417,7 +418,8 @@ class RocksEngineTest extends StorageEngineContract {
   }
 
   @Test
-  @DisplayName("an erasure waits for older views, and removes what a compaction has kept for them")
+  @DisplayName(
+      "an erasure waits for older read handles, and removes what a compaction has kept for them")
   void erases() throws IOException {
     var deleted = Marker.random();
     var compressed = new Marker("AB".repeat(300));
@@ -426,14 +428,14 @@ class RocksEngineTest extends StorageEngineContract {
           changes.put(DATA, hex("01"), deleted.bytes());
           changes.put(DATA, hex("02"), compressed.bytes());
         });
-    var view = store.view();
+    var handle = store.handle();
     store.write(changes -> changes.put(DATA, hex("01"), hex("")));
     store.compact(DATA);
     assertThat(deleted.filesIn(directory)).isNotEmpty();
 
-    var haveEnded = store.whenViewsEnd();
+    var haveEnded = store.whenHandlesEnd();
     assertThat(haveEnded.getAsBoolean()).isFalse();
-    view.close();
+    handle.close();
     assertThat(haveEnded.getAsBoolean()).isTrue();
     erase();
 

@@ -61,9 +61,10 @@ class SimulatedEngineTest extends StorageEngineContract {
 
     store = crashAndOpen();
 
-    try (var view = store.view()) {
-      assertThat(view.get(DATA, hex("01"))).isPresent();
-      assertThatThrownBy(() -> view.get(DATA, hex("02"))).isInstanceOf(StorageEngine.Damaged.class);
+    try (var handle = store.handle()) {
+      assertThat(handle.get(DATA, hex("01"))).isPresent();
+      assertThatThrownBy(() -> handle.get(DATA, hex("02")))
+          .isInstanceOf(StorageEngine.Damaged.class);
     }
   }
 }

@@ -55,14 +55,14 @@ abstract class StorageEngineContract {
   }
 
   List<String> keys(StorageEngine.KeySpace space) {
-    try (var view = store.view()) {
-      return keys(view, space);
+    try (var handle = store.handle()) {
+      return keys(handle, space);
     }
   }
 
-  private static List<String> keys(StorageEngine.View view, StorageEngine.KeySpace space) {
+  private static List<String> keys(StorageEngine.Handle handle, StorageEngine.KeySpace space) {
     var keys = new ArrayList<String>();
-    view.scan(
+    handle.scan(
         space, hex(""), Optional.empty(), (key, value) -> keys.add(HexFormat.of().formatHex(key)));
     return keys;
   }
@@ -84,14 +84,14 @@ abstract class StorageEngineContract {
   }
 
   @Test
-  @DisplayName("a table is seen from its ingestion on, and not by an older view")
+  @DisplayName("a table is seen from its ingestion on, and not by an older read handle")
   void ingestion() {
 
     put(DATA, "01");
     var table = table("02", "80");
-    try (var view = store.view()) {
+    try (var handle = store.handle()) {
       table.ingest();
-      assertThat(keys(view, DATA)).containsExactly("01");
+      assertThat(keys(handle, DATA)).containsExactly("01");
     }
     table().ingest();
     store.write(changes -> changes.delete(DATA, hex("02")));
@@ -128,14 +128,14 @@ abstract class StorageEngineContract {
   void bounds() {
     put(DATA, "01", "02", "03", "04");
     var seen = new ArrayList<Integer>();
-    try (var view = store.view()) {
-      view.scan(
+    try (var handle = store.handle()) {
+      handle.scan(
           DATA,
           hex("02"),
           Optional.of(hex("04")),
-          (key, value) -> seen.add((int) view.get(DATA, key).orElseThrow()[0]));
-      view.scan(DATA, hex("04"), Optional.of(hex("02")), (key, value) -> seen.add(-1));
-      view.scan(DATA, hex(""), Optional.empty(), (key, value) -> !seen.add((int) value[0]));
+          (key, value) -> seen.add((int) handle.get(DATA, key).orElseThrow()[0]));
+      handle.scan(DATA, hex("04"), Optional.of(hex("02")), (key, value) -> seen.add(-1));
+      handle.scan(DATA, hex(""), Optional.empty(), (key, value) -> !seen.add((int) value[0]));
     }
     assertThat(seen).containsExactly(2, 3, 1);
   }
@@ -149,21 +149,22 @@ abstract class StorageEngineContract {
     store.flush();
     put(DATA, "7f");
     store.write(changes -> changes.delete(DATA, hex("03")));
-    try (var view = store.view()) {
+    try (var handle = store.handle()) {
       put(DATA, "04");
 
-      assertThat(backward(view, "", "ff", 9)).containsExactly("8000", "80", "7f", "02", "");
-      assertThat(backward(view, "02", "80", 9)).containsExactly("7f", "02");
-      assertThat(backward(view, "", "8000", 2)).containsExactly("80", "7f");
-      assertThat(backward(view, "03", "7f", 9)).isEmpty();
-      assertThat(backward(view, "02", "02", 9)).isEmpty();
-      assertThat(backward(view, "80", "02", 9)).isEmpty();
+      assertThat(backward(handle, "", "ff", 9)).containsExactly("8000", "80", "7f", "02", "");
+      assertThat(backward(handle, "02", "80", 9)).containsExactly("7f", "02");
+      assertThat(backward(handle, "", "8000", 2)).containsExactly("80", "7f");
+      assertThat(backward(handle, "03", "7f", 9)).isEmpty();
+      assertThat(backward(handle, "02", "02", 9)).isEmpty();
+      assertThat(backward(handle, "80", "02", 9)).isEmpty();
     }
   }
 
-  private static List<String> backward(StorageEngine.View view, String from, String to, int limit) {
+  private static List<String> backward(
+      StorageEngine.Handle handle, String from, String to, int limit) {
     var keys = new ArrayList<String>();
-    view.scanBackward(
+    handle.scanBackward(
         DATA,
         hex(from),
         hex(to),
@@ -181,26 +182,26 @@ abstract class StorageEngineContract {
           changes.delete(DATA, hex("02"));
           changes.put(DATA, hex("02"), hex(""));
         });
-    try (var view = store.view()) {
-      assertThat(view.get(DATA, hex("01"))).isEmpty();
-      assertThat(view.get(DATA, hex("02")).orElseThrow()).isEmpty();
-      assertThat(view.multiGet(DATA, List.of(hex("02"), hex("01"), hex("02"))))
+    try (var handle = store.handle()) {
+      assertThat(handle.get(DATA, hex("01"))).isEmpty();
+      assertThat(handle.get(DATA, hex("02")).orElseThrow()).isEmpty();
+      assertThat(handle.multiGet(DATA, List.of(hex("02"), hex("01"), hex("02"))))
           .map(value -> value.map(bytes -> bytes.length))
           .containsExactly(Optional.of(0), Optional.empty(), Optional.of(0));
     }
   }
 
   @Test
-  @DisplayName("a view does not change, even if its keys are deleted and compacted")
-  void views() {
+  @DisplayName("a read handle does not change, even if its keys are deleted and compacted")
+  void handles() {
     put(DATA, "01");
     put(BATCHES, "");
-    try (var view = store.view()) {
+    try (var handle = store.handle()) {
       put(DATA, "02");
       store.write(changes -> changes.deleteBefore(DATA, hex("02")));
       store.compact(DATA);
 
-      assertThat(keys(view, DATA)).containsExactly("01");
+      assertThat(keys(handle, DATA)).containsExactly("01");
     }
     assertThat(keys(DATA)).containsExactly("02");
     assertThat(keys(BATCHES)).containsExactly("");
@@ -259,7 +260,7 @@ abstract class StorageEngineContract {
   void marked() {
     assertThat(store.markDamaged("it differs")).hasMessageContaining("it differs");
 
-    assertThatThrownBy(store::view).isInstanceOf(StorageEngine.Damaged.class);
+    assertThatThrownBy(store::handle).isInstanceOf(StorageEngine.Damaged.class);
     store.close();
     assertThatThrownBy(this::open).isInstanceOf(StorageEngine.Damaged.class);
   }
@@ -280,12 +281,12 @@ abstract class StorageEngineContract {
   }
 
   @Test
-  @DisplayName("after the store is closed, its views fail instead of crashing the JVM")
+  @DisplayName("after the store is closed, its read handles fail instead of crashing the JVM")
   void closed() {
-    try (var view = store.view()) {
+    try (var handle = store.handle()) {
       store.close();
 
-      assertThatThrownBy(() -> keys(view, DATA)).isInstanceOf(StorageEngine.Failure.class);
+      assertThatThrownBy(() -> keys(handle, DATA)).isInstanceOf(StorageEngine.Failure.class);
 
       assertThatThrownBy(() -> put(DATA, "01")).hasMessageContaining("closed");
     }

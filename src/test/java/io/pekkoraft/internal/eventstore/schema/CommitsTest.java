@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.pekkoraft.internal.eventstore.ProjectionRequests.Outcome;
 import io.pekkoraft.internal.eventstore.ProjectionRequests.RowChange;
 import io.pekkoraft.internal.eventstore.TestRows;
-import io.pekkoraft.internal.eventstore.replica.StoreView;
+import io.pekkoraft.internal.eventstore.replica.ReadHandle;
 import java.util.Arrays;
 import java.util.Optional;
 import java.util.function.BiPredicate;
@@ -57,7 +57,7 @@ class CommitsTest {
   }
 
   /** Has a row for any key, and takes the memory of only one. */
-  private record SameRowEverywhere(StoreView rest, byte[] row) implements StoreView {
+  private record SameRowEverywhere(ReadHandle rest, byte[] row) implements ReadHandle {
     private static final byte[] PREFIX = new ProjectionKeys(NAME, 0).row(TestRows.key(""));
 
     @Override

@@ -8,7 +8,7 @@ import io.pekkoraft.internal.eventstore.EventRequest.DeleteEvents;
 import io.pekkoraft.internal.eventstore.Feed;
 import io.pekkoraft.internal.eventstore.FeedPage;
 import io.pekkoraft.internal.eventstore.TestEvents;
-import io.pekkoraft.internal.eventstore.replica.StoreView;
+import io.pekkoraft.internal.eventstore.replica.ReadHandle;
 import io.pekkoraft.internal.eventstore.rocksdb.LocalFiles;
 import io.pekkoraft.internal.eventstore.rocksdb.StorageEngine;
 import java.nio.file.Path;
@@ -26,7 +26,7 @@ class DeletedKeysTest {
   @TempDir Path directory;
 
   /** Fails if a scan passes more deleted keys than a step may. */
-  private record BoundedView(StorageEngine.View view) implements StoreView {
+  private record BoundedHandle(StorageEngine.Handle handle) implements ReadHandle {
     @Override
     public void scanBackward(byte[] from, byte[] to, BiPredicate<byte[], byte[]> visitor) {
       throw new AssertionError("No feed reads backward.");
@@ -39,7 +39,7 @@ class DeletedKeysTest {
 
     @Override
     public Optional<byte[]> get(byte[] key) {
-      return view.get(DATA, key);
+      return handle.get(DATA, key);
     }
 
     @Override
@@ -50,7 +50,7 @@ class DeletedKeysTest {
     @Override
     public boolean tryScan(
         byte[] from, byte[] to, int maxSkipped, BiPredicate<byte[], byte[]> visitor) {
-      return view.tryScan(DATA, from, to, maxSkipped, visitor);
+      return handle.tryScan(DATA, from, to, maxSkipped, visitor);
     }
   }
 
@@ -90,7 +90,7 @@ class DeletedKeysTest {
           });
 
       var feed = new Feed(Feed.Kind.EVENTS_BY_TYPE, "A");
-      assertThat(TestEvents.entries(new BoundedView(engine.view()), feed)).hasSize(1);
+      assertThat(TestEvents.entries(new BoundedHandle(engine.handle()), feed)).hasSize(1);
     }
   }
 
@@ -114,15 +114,15 @@ class DeletedKeysTest {
             deleteEntries(changes, "B", 3);
             put(changes, group);
           });
-      var view = new BoundedView(engine.view());
+      var handle = new BoundedHandle(engine.handle());
       var carts = new Feed(Feed.Kind.EVENTS_BY_TYPE, "Cart");
 
-      assertThat(TestEvents.pages(view, carts))
+      assertThat(TestEvents.pages(handle, carts))
           .hasSizeBetween(2, 6)
           .flatMap(FeedPage::entries)
           .map(FeedPage.Entry::persistenceId)
           .containsExactly("Cart|1", "Cart|2", "Cart|3");
-      assertThat(TestEvents.entries(view, new Feed(Feed.Kind.ALL_EVENTS, "")))
+      assertThat(TestEvents.entries(handle, new Feed(Feed.Kind.ALL_EVENTS, "")))
           .map(FeedPage.Entry::persistenceId)
           .isEqualTo(ids);
     }

@@ -2,7 +2,7 @@ package io.pekkoraft.internal.eventstore.schema;
 
 import io.pekkoraft.internal.common.util.GroupLayout;
 import io.pekkoraft.internal.eventstore.replica.Mutations;
-import io.pekkoraft.internal.eventstore.replica.StoreView;
+import io.pekkoraft.internal.eventstore.replica.ReadHandle;
 import java.util.List;
 
 /** Regroups data in memory by the production rules, without writers. */
@@ -10,7 +10,7 @@ public final class OfflineRegrouping {
 
   private OfflineRegrouping() {}
 
-  public static void copy(List<? extends StoreView> sources, List<InMemoryEventGroup> targets) {
+  public static void copy(List<? extends ReadHandle> sources, List<InMemoryEventGroup> targets) {
     var regrouping =
         new Regrouping(new GroupLayout(sources.size()), new GroupLayout(targets.size()));
     for (var source : regrouping.from().numbers()) {

@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.pekkoraft.GoldenFile;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.internal.common.util.Bytes;
-import io.pekkoraft.internal.eventstore.replica.PinnedView;
+import io.pekkoraft.internal.eventstore.replica.PinnedHandle;
 import io.pekkoraft.internal.eventstore.replica.StoreException;
 import java.util.ArrayList;
 import java.util.Map;
@@ -89,7 +89,7 @@ class ComparisonTest {
             "scrub/pin", new ReplicaComparison.Pin("g", PeerId.of("s1")),
             "scrub/pinned", new ReplicaComparison.Pinned(-1, -2, 3, true),
             "scrub/read", new ReplicaComparison.Read(-1, 4, key, 7),
-            "scrub/digest", new PinnedView.Digest(-5, 6, Optional.of(key)))
+            "scrub/digest", new PinnedHandle.Digest(-5, 6, Optional.of(key)))
         .forEach(GoldenFile::assertRecord);
   }
 
@@ -97,7 +97,7 @@ class ComparisonTest {
   @DisplayName("the comparison for an export keeps pace with it, and fails it at an outvoted span")
   void export() {
     var check =
-        new ExportCheck(
+        new ReadCheck(
             "g",
             from ->
                 CompletableFuture.completedFuture(
@@ -116,7 +116,7 @@ class ComparisonTest {
   @DisplayName("an export goes on without a comparison when its replica has moved away")
   void exportOfFormerReplica() {
     var check =
-        new ExportCheck(
+        new ReadCheck(
             "g",
             from -> CompletableFuture.failedFuture(new StoreException("It is gone.")),
             () -> 0);

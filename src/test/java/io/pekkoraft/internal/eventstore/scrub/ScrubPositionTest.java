@@ -72,10 +72,10 @@ class ScrubPositionTest {
   /** A position right after the first key that has this text. */
   private ScrubPosition positionAfter(String text) {
     var position = new ScrubPosition(store);
-    try (var view = replica.pin()) {
+    try (var handle = replica.pin()) {
       var next = Bytes.EMPTY;
       while (!new String(next.toArray(), ISO_8859_1).contains(text)) {
-        var page = view.page(next, 1);
+        var page = handle.page(next, 1);
         assertThat(page.puts().size()).as("a key with %s", text).isPositive();
         next = page.nextKey();
       }

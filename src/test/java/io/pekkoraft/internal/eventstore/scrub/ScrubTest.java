@@ -111,8 +111,8 @@ class ScrubTest {
   private static void savePositionAfterFourSpans(NodeStore store) {
     var replica = store.replicas().get(0);
     var position = new ScrubPosition(store);
-    try (var view = store.pin(replica.group(), replica.peer())) {
-      var spans = view.digest(view.lastBatch(), Bytes.EMPTY, 4 * ReplicaComparison.SPAN_BYTES);
+    try (var handle = store.pin(replica.group(), replica.peer())) {
+      var spans = handle.digest(handle.lastBatch(), Bytes.EMPTY, 4 * ReplicaComparison.SPAN_BYTES);
       position.setKeys(
           replica, position.keysOf(replica, Instant.EPOCH).at(spans.nextKey().orElseThrow()));
     }

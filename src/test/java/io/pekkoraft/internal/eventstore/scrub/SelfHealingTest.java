@@ -434,8 +434,8 @@ class SelfHealingTest {
     PersistenceSystems.stop(nodes.get(node));
     try (var files = new LocalFiles(16 << 20);
         var engine = files.open(database(node));
-        var view = engine.view()) {
-      view.scan(
+        var handle = engine.handle()) {
+      handle.scan(
           DATA,
           new byte[] {'e'},
           Optional.empty(),

@@ -11,7 +11,7 @@ import io.pekkoraft.internal.common.util.Throttle;
 import io.pekkoraft.internal.eventstore.replica.LogReplay;
 import io.pekkoraft.internal.eventstore.replica.Mutations;
 import io.pekkoraft.internal.eventstore.replica.NodeStore;
-import io.pekkoraft.internal.eventstore.replica.PinnedView;
+import io.pekkoraft.internal.eventstore.replica.PinnedHandle;
 import io.pekkoraft.internal.eventstore.replica.Replica;
 import io.pekkoraft.internal.eventstore.rocksdb.StoreFiles;
 import io.pekkoraft.internal.raft.persistence.DiskState.CopyProgress;
@@ -127,9 +127,9 @@ final class CopyRig {
       return replica().stored().lastBatch();
     }
 
-    PinnedView.Digest digest() {
-      try (var view = replica().pin()) {
-        return view.digest(view.lastBatch(), Bytes.EMPTY, Integer.MAX_VALUE);
+    PinnedHandle.Digest digest() {
+      try (var handle = replica().pin()) {
+        return handle.digest(handle.lastBatch(), Bytes.EMPTY, Integer.MAX_VALUE);
       }
     }
   }

@@ -17,8 +17,8 @@ import io.pekkoraft.internal.eventstore.TestEvents;
 import io.pekkoraft.internal.eventstore.Workload;
 import io.pekkoraft.internal.eventstore.replica.Fence;
 import io.pekkoraft.internal.eventstore.replica.Mutations;
+import io.pekkoraft.internal.eventstore.replica.ReadHandle;
 import io.pekkoraft.internal.eventstore.replica.ReplicaCommand;
-import io.pekkoraft.internal.eventstore.replica.StoreView;
 import io.pekkoraft.internal.eventstore.schema.InMemoryEventGroup;
 import io.pekkoraft.internal.placement.plan.Eviction;
 import java.time.Duration;
@@ -166,7 +166,7 @@ final class ScriptedGroup {
     public <T> void read(
         Workload workload,
         long minBatch,
-        Function<StoreView, T> reader,
+        Function<ReadHandle, T> reader,
         BiConsumer<T, Throwable> callback) {
       try {
         var result = reader.apply(data);

@@ -127,15 +127,18 @@ class ClusterJoinerTest {
     runForAMinute(directory);
 
     assertThat(cluster.isStopping).isFalse();
-    assertThat(new MembershipView(cluster, directory, table.get()).readinessProblem().orElseThrow())
+    assertThat(
+            new MembershipDiagnosis(cluster, directory, table.get())
+                .readinessProblem()
+                .orElseThrow())
         .contains("second Pekko Cluster");
   }
 
   @Test
   @DisplayName("a node that is no member is not ready")
   void readiness() {
-    var view = new MembershipView(cluster, node(1).seeing(), table.get());
+    var diagnosis = new MembershipDiagnosis(cluster, node(1).seeing(), table.get());
 
-    assertThat(view.readinessProblem().orElseThrow()).contains("has not joined");
+    assertThat(diagnosis.readinessProblem().orElseThrow()).contains("has not joined");
   }
 }

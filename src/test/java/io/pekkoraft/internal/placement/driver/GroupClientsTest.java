@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.typesafe.config.ConfigFactory;
 import io.pekkoraft.internal.common.settings.PeerSettings;
-import io.pekkoraft.internal.placement.node.PlacementView;
+import io.pekkoraft.internal.placement.node.KnownPlacement;
 import io.pekkoraft.internal.placement.plan.PlacementTable;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
 import org.junit.jupiter.api.AutoClose;
@@ -22,7 +22,7 @@ class GroupClientsTest {
     var system = kit.system();
     var groups =
         new GroupClients(
-            system, new PlacementView(), /* eventGroups= */ 1, PeerSettings.create(system));
+            system, new KnownPlacement(), /* eventGroups= */ 1, PeerSettings.create(system));
 
     assertThat(groups.settingsOf("events-0").quiescence().isOn()).isTrue();
     assertThat(groups.settingsOf(PlacementTable.GROUP).quiescence().isOn()).isFalse();

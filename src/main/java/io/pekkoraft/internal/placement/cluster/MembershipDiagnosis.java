@@ -9,7 +9,8 @@ import java.util.Optional;
 /**
  * Describes this node's place in the Pekko Cluster, for the log, the health checks and the status.
  */
-public record MembershipView(PekkoCluster cluster, NodeDirectory directory, PlacementTable table) {
+public record MembershipDiagnosis(
+    PekkoCluster cluster, NodeDirectory directory, PlacementTable table) {
   private ClusterRules rules() {
     return new ClusterRules(directory, table, cluster.seedNodes());
   }

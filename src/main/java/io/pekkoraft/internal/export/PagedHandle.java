@@ -1,8 +1,8 @@
 package io.pekkoraft.internal.export;
 
 import io.pekkoraft.internal.common.util.Bytes;
-import io.pekkoraft.internal.eventstore.replica.PinnedView.Page;
-import io.pekkoraft.internal.eventstore.replica.StoreView;
+import io.pekkoraft.internal.eventstore.replica.PinnedHandle.Page;
+import io.pekkoraft.internal.eventstore.replica.ReadHandle;
 import java.util.ArrayDeque;
 import java.util.Arrays;
 import java.util.Deque;
@@ -13,11 +13,11 @@ import java.util.function.BiPredicate;
 import java.util.function.Function;
 
 /**
- * Reads a view that another node may hold. An export moves forward in several places at once: in
- * the heads, and in the events and snapshots of the ids of each length. The latest pages are kept,
- * so it needs a round trip for each page, and not for each id. Not thread-safe.
+ * Reads a read handle that another node may hold. An export moves forward in several places at
+ * once: in the heads, and in the events and snapshots of the ids of each length. The latest pages
+ * are kept, so it needs a round trip for each page, and not for each id. Not thread-safe.
  */
-final class PagedView implements StoreView {
+final class PagedHandle implements ReadHandle {
   static final int PAGE_BYTES = 32 << 10;
   private static final int MAX_PAGES = 64;
   private static final byte[] END = {-1};
@@ -38,7 +38,7 @@ final class PagedView implements StoreView {
   /**
    * @param pageFrom reads at least {@link #PAGE_BYTES} from a key on, unless the data ends before
    */
-  PagedView(long lastBatch, Function<Bytes, Page> pageFrom) {
+  PagedHandle(long lastBatch, Function<Bytes, Page> pageFrom) {
     this.lastBatch = lastBatch;
     this.pageFrom = pageFrom;
   }

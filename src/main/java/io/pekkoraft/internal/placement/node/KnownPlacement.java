@@ -22,10 +22,10 @@ import org.apache.pekko.Done;
 import org.apache.pekko.actor.Address;
 
 /**
- * The placement as this node knows it. Only the {@link PlacementActor} changes the view, apart from
- * its {@link #machines}; any thread may read it.
+ * The placement as this node knows it. Only the {@link PlacementActor} changes it, apart from its
+ * {@link #machines}; any thread may read it.
  */
-public final class PlacementView implements PeerLocator {
+public final class KnownPlacement implements PeerLocator {
   private volatile State state = new State(Optional.empty(), Map.of(), Set.of(), Set.of());
   private volatile Observation observation =
       new Observation(List.of(), Map.of(), Set.of(), Map.of());

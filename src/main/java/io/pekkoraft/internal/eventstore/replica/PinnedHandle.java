@@ -17,24 +17,24 @@ import java.util.concurrent.CompletableFuture;
  * While it is open, the engine keeps the values that later batches replace, and an erasure waits.
  * Its reads fail once the replica is removed, or replaced by a copy. Thread-safe.
  *
- * <p>A view may also <em>record</em> the batches that are stored after it. It can then be read at
- * any of them, so replicas can be compared at the same batch while no write waits.
+ * <p>A read handle may also <em>record</em> the batches that are stored after it. It can then be
+ * read at any of them, so replicas can be compared at the same batch while no write waits.
  *
- * <p>The monitor of a view is held during its reads. So {@link #record}, which runs under the lock
- * of the {@link Replica}, must not take it.
+ * <p>The monitor of a handle is held during its reads. So {@link #record}, which runs under the
+ * lock of the {@link Replica}, must not take it.
  */
-public final class PinnedView implements AutoCloseable {
+public final class PinnedHandle implements AutoCloseable {
   /** With its last value, a page fits the smallest {@code max-frame-size}. */
   public static final int PAGE_BYTES = 256 << 10;
 
-  /** The view stops recording there, and a comparison at a later batch is repeated. */
+  /** The read handle stops recording there, and a comparison at a later batch is repeated. */
   private static final long MAX_RECORDED_BYTES = 16 << 20;
 
   /** Reading a key takes about as long as reading so many more bytes. */
   static final int KEY_COST = 256;
 
   private final ReplicaBinding source;
-  private final ReplicaView view;
+  private final ReplicaHandle handle;
   private final List<Mutations> recorded = Collections.synchronizedList(new ArrayList<>());
 
   /** Guarded by the lock of the replica. */
@@ -81,14 +81,14 @@ public final class PinnedView implements AutoCloseable {
     }
   }
 
-  PinnedView(ReplicaBinding source, ReplicaView view) {
+  PinnedHandle(ReplicaBinding source, ReplicaHandle handle) {
     this.source = source;
-    this.view = view;
+    this.handle = handle;
   }
 
   /** See {@link Replica#generation}. */
   public long generation() {
-    return view.generation();
+    return handle.generation();
   }
 
   boolean isClosed() {
@@ -96,28 +96,28 @@ public final class PinnedView implements AutoCloseable {
   }
 
   public GroupId group() {
-    return view.stored().group();
+    return handle.stored().group();
   }
 
   /** See {@link StoredReplica#isCopy}. */
   public boolean isCopy() {
-    return view.stored().isCopy();
+    return handle.stored().isCopy();
   }
 
   /** The last batch at the time of pinning. */
   public long lastBatch() {
-    return view.lastBatch();
+    return handle.lastBatch();
   }
 
   /** The value of a key at the time of pinning. Blocks. */
   public Optional<byte[]> get(byte[] key) {
-    return view.get(key);
+    return handle.get(key);
   }
 
   /** The greatest key below {@code key} at the time of pinning; empty if there is none. Blocks. */
   public Bytes lastKeyBefore(byte[] key) {
     var found = new ArrayList<Bytes>();
-    view.scanBackward(new byte[0], key, (last, value) -> !found.add(Bytes.wrap(last)));
+    handle.scanBackward(new byte[0], key, (last, value) -> !found.add(Bytes.wrap(last)));
     return found.isEmpty() ? Bytes.EMPTY : found.get(0);
   }
 
@@ -165,17 +165,18 @@ public final class PinnedView implements AutoCloseable {
   }
 
   /**
-   * Merges the recorded changes into the keys of the view. Only the merged keys count towards the
-   * limit, so replicas that were pinned at different batches end their pages at the same key.
+   * Merges the recorded changes into the keys of the read handle. Only the merged keys count
+   * towards the limit, so replicas that were pinned at different batches end their pages at the
+   * same key.
    */
   private synchronized PageBuilder read(long batch, Bytes from, int maxBytes) {
     if (isClosed) {
-      throw new StoreException("The view of " + source.replica().name() + " is closed.");
+      throw new StoreException("The read handle of " + source.replica().name() + " is closed.");
     }
     var first = from.toArray();
     var changes = changesThrough(batch).tailMap(first, true);
     var page = new PageBuilder(first, maxBytes);
-    view.scan(
+    handle.scan(
         first,
         Optional.empty(),
         (key, value) -> {
@@ -210,7 +211,7 @@ public final class PinnedView implements AutoCloseable {
   @Override
   public synchronized void close() {
     isClosed = true;
-    view.close();
+    handle.close();
     recorded.clear();
   }
 

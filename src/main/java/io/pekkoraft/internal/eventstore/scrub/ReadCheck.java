@@ -17,8 +17,8 @@ import org.slf4j.LoggerFactory;
  * Compares a replica with the others while an export reads it, at the pace of that export. Without
  * a verdict the export goes on, because a degraded cluster needs it most. For one caller at a time.
  */
-public final class ExportCheck {
-  private static final Logger LOG = LoggerFactory.getLogger(ExportCheck.class);
+public final class ReadCheck {
+  private static final Logger LOG = LoggerFactory.getLogger(ReadCheck.class);
 
   /** Each span costs two round trips, and no throttle needs small ones here. */
   static final int SPAN_BYTES = 4 << 20;
@@ -36,7 +36,7 @@ public final class ExportCheck {
   /**
    * @param spans compares the span that begins at a key
    */
-  ExportCheck(String group, Function<Bytes, CompletableFuture<Span>> spans, LongSupplier nanoTime) {
+  ReadCheck(String group, Function<Bytes, CompletableFuture<Span>> spans, LongSupplier nanoTime) {
     this.group = group;
     this.spans = spans;
     this.nanoTime = nanoTime;
@@ -58,7 +58,7 @@ public final class ExportCheck {
     }
     return spans
         .apply(from.get())
-        .exceptionally(ExportCheck::unlessDamaged)
+        .exceptionally(ReadCheck::unlessDamaged)
         .thenAccept(this::advance)
         .thenCompose(done -> compareThrough(key, deadlineNanos));
   }

@@ -10,20 +10,20 @@ import io.pekkoraft.lock.LockProtocol.Status;
  * @param latest the report with the highest index
  * @param renewedAt a time at which the claim's present timer had not started yet
  */
-record ClaimView(TimeToLive timeToLive, Report latest, long renewedAt) {
-  /** The view of a claim whose first request is not sent yet. */
-  static ClaimView initial(String claim, TimeToLive timeToLive, long now) {
-    return new ClaimView(timeToLive, new Report(claim, Status.WAITS, 0, 0), now);
+record KnownClaim(TimeToLive timeToLive, Report latest, long renewedAt) {
+  /** What is known of a claim whose first request is not sent yet. */
+  static KnownClaim initial(String claim, TimeToLive timeToLive, long now) {
+    return new KnownClaim(timeToLive, new Report(claim, Status.WAITS, 0, 0), now);
   }
 
   /** A notification may be of any age, so it extends nothing. */
-  ClaimView notified(Report report) {
-    return report.index() > latest.index() ? new ClaimView(timeToLive, report, renewedAt) : this;
+  KnownClaim notified(Report report) {
+    return report.index() > latest.index() ? new KnownClaim(timeToLive, report, renewedAt) : this;
   }
 
-  ClaimView answered(Report reply, long sentAt) {
+  KnownClaim answered(Report reply, long sentAt) {
     var hasRenewed = reply.status() == Status.HOLDS || reply.status() == Status.WAITS;
-    return new ClaimView(timeToLive, notified(reply).latest, hasRenewed ? sentAt : renewedAt);
+    return new KnownClaim(timeToLive, notified(reply).latest, hasRenewed ? sentAt : renewedAt);
   }
 
   long renewAt() {

@@ -8,8 +8,8 @@ import java.util.function.BiPredicate;
  * The data of a replica after one batch. Keys are ordered as unsigned bytes. The methods block, and
  * throw a {@link StoreException} if the disk fails.
  */
-public interface StoreView {
-  /** The last batch that the view includes; 0 if there is none. */
+public interface ReadHandle {
+  /** The last batch that the read handle includes; 0 if there is none. */
   long lastBatch();
 
   Optional<byte[]> get(byte[] key);
@@ -22,7 +22,8 @@ public interface StoreView {
   /**
    * Visits the keys from {@code from} up to but not including {@code to}, in ascending order.
    *
-   * @param visitor gets a key and its value, and returns whether to continue; it may use this view
+   * @param visitor gets a key and its value, and returns whether to continue; it may use this read
+   *     handle
    */
   void scan(byte[] from, byte[] to, BiPredicate<byte[], byte[]> visitor);
 

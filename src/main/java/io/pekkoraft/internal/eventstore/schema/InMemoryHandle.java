@@ -1,7 +1,7 @@
 package io.pekkoraft.internal.eventstore.schema;
 
 import io.pekkoraft.internal.eventstore.replica.Mutations;
-import io.pekkoraft.internal.eventstore.replica.StoreView;
+import io.pekkoraft.internal.eventstore.replica.ReadHandle;
 import java.util.Arrays;
 import java.util.Map;
 import java.util.NavigableMap;
@@ -10,7 +10,7 @@ import java.util.TreeMap;
 import java.util.function.BiPredicate;
 
 /** Keys and values of a group in a sorted map. Not thread-safe. */
-public class InMemoryView implements StoreView {
+public class InMemoryHandle implements ReadHandle {
   private final NavigableMap<byte[], byte[]> data = new TreeMap<>(Arrays::compareUnsigned);
   private long lastBatch;
 

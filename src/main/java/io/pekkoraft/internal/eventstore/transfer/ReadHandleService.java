@@ -7,12 +7,12 @@ import io.pekkoraft.internal.common.util.RaftDispatchers;
 import io.pekkoraft.internal.common.util.Stages;
 import io.pekkoraft.internal.common.util.SystemClock;
 import io.pekkoraft.internal.eventstore.replica.CompressedPage;
-import io.pekkoraft.internal.eventstore.replica.HeldViews;
+import io.pekkoraft.internal.eventstore.replica.HeldHandles;
 import io.pekkoraft.internal.eventstore.replica.Mutations;
 import io.pekkoraft.internal.eventstore.replica.NodeStore;
-import io.pekkoraft.internal.eventstore.replica.PinnedView;
-import io.pekkoraft.internal.eventstore.replica.PinnedView.Page;
-import io.pekkoraft.internal.eventstore.scrub.ExportCheck;
+import io.pekkoraft.internal.eventstore.replica.PinnedHandle;
+import io.pekkoraft.internal.eventstore.replica.PinnedHandle.Page;
+import io.pekkoraft.internal.eventstore.scrub.ReadCheck;
 import io.pekkoraft.internal.eventstore.scrub.Scrub;
 import io.pekkoraft.internal.eventstore.writer.EventWriters;
 import io.pekkoraft.internal.placement.Placement;
@@ -28,12 +28,12 @@ import java.util.concurrent.Executor;
 import org.apache.pekko.actor.Address;
 import org.apache.pekko.actor.typed.ActorSystem;
 
-/** Opens views on any node, and holds those of this node for their readers. Thread-safe. */
-public final class ViewService {
+/** Opens read handles on any node, and holds those of this node for their readers. Thread-safe. */
+public final class ReadHandleService {
   /** The longest pause of a writer. It ends by a local timer, because the reader may die. */
   public static final Duration MAX_PAUSE = Duration.ofMillis(800);
 
-  /** A view is closed when it has had no request for this long. */
+  /** A read handle is closed when it has had no request for this long. */
   public static final Duration LEASE = Duration.ofSeconds(60);
 
   private static final Duration TIMEOUT = Duration.ofSeconds(20);
@@ -42,7 +42,7 @@ public final class ViewService {
   private final EventWriters writers;
   private final Optional<Scrub> scrub;
   private final Executor blocking;
-  private final HeldViews<Export> exports;
+  private final HeldHandles<Lent> handles;
   private final TypedService<Open, Opened> opening;
   private final TypedService<Read, ReadReply> reading;
   private final TypedService<Long, Empty> renewal;
@@ -50,9 +50,9 @@ public final class ViewService {
 
   private record Open(int group, PeerId peer) {}
 
-  private record Opened(long view, long groupId, long lastBatch) {}
+  private record Opened(long handle, long groupId, long lastBatch) {}
 
-  private record Read(long view, Bytes from, int maxBytes, boolean isCompared) {}
+  private record Read(long handle, Bytes from, int maxBytes, boolean isCompared) {}
 
   /**
    * @param page empty after the last key
@@ -62,10 +62,10 @@ public final class ViewService {
   /**
    * @param check empty without other replicas to compare with
    */
-  private record Export(PinnedView view, Runnable resumeWriter, Optional<ExportCheck> check) {
+  private record Lent(PinnedHandle handle, Runnable resumeWriter, Optional<ReadCheck> check) {
     void close() {
       resumeWriter.run();
-      view.close();
+      handle.close();
     }
   }
 
@@ -73,43 +73,46 @@ public final class ViewService {
    * @param node empty without a cluster
    * @param scrub empty on a node without a data directory
    */
-  public ViewService(
+  public ReadHandleService(
       ActorSystem<?> system, Optional<RaftNode> node, EventWriters writers, Optional<Scrub> scrub) {
     this.system = system;
     this.writers = writers;
     this.scrub = scrub;
     this.blocking = RaftDispatchers.blocking(system);
-    this.exports = new HeldViews<>(LEASE, Export::close, SystemClock.of(system), blocking);
+    this.handles = new HeldHandles<>(LEASE, Lent::close, SystemClock.of(system), blocking);
     this.opening =
-        new TypedService<>(node, "raft-view-open/1", Open.class, Opened.class, this::onOpen);
+        new TypedService<>(node, "raft-read-handle-open/1", Open.class, Opened.class, this::onOpen);
     this.reading =
-        new TypedService<>(node, "raft-view-read/3", Read.class, ReadReply.class, this::onRead);
+        new TypedService<>(
+            node, "raft-read-handle-read/3", Read.class, ReadReply.class, this::onRead);
     this.renewal =
-        new TypedService<>(node, "raft-view-renew/1", Long.class, Empty.class, this::onRenew);
+        new TypedService<>(
+            node, "raft-read-handle-renew/1", Long.class, Empty.class, this::onRenew);
     this.closing =
-        new TypedService<>(node, "raft-view-close/1", Long.class, Empty.class, this::onClose);
+        new TypedService<>(
+            node, "raft-read-handle-close/1", Long.class, Empty.class, this::onClose);
   }
 
   /**
    * Pauses the writer on the node of a group's leader, and pins that replica once no batch is in
-   * flight. The pause lasts until the view is renewed or closed, at most {@link #MAX_PAUSE}.
+   * flight. The pause lasts until the read handle is renewed or closed, at most {@link #MAX_PAUSE}.
    *
    * @param group its number
    * @param node that of {@code leader}; empty without a cluster
    */
-  public CompletableFuture<RemoteView> open(int group, PeerId leader, Optional<Address> node) {
+  public CompletableFuture<RemoteHandle> open(int group, PeerId leader, Optional<Address> node) {
     return opening
         .call(node, new Open(group, leader), TIMEOUT)
-        .thenApply(opened -> new RemoteView(group, node, opened));
+        .thenApply(opened -> new RemoteHandle(group, node, opened));
   }
 
-  /** A view that a node holds, as its one reader sees it. Close it in any case. */
-  public final class RemoteView implements AutoCloseable {
+  /** A read handle that a node holds, as its one reader sees it. Close it in any case. */
+  public final class RemoteHandle implements AutoCloseable {
     private final int group;
     private final Optional<Address> node;
     private final Opened opened;
 
-    private RemoteView(int group, Optional<Address> node, Opened opened) {
+    private RemoteHandle(int group, Optional<Address> node, Opened opened) {
       this.group = group;
       this.node = node;
       this.opened = opened;
@@ -124,14 +127,14 @@ public final class ViewService {
     }
 
     /**
-     * Reads from a key on, like {@link PinnedView#page}. Blocks.
+     * Reads from a key on, like {@link PinnedHandle#page}. Blocks.
      *
      * @param isCompared whether all keys up to the page's end are compared with the other replicas
-     * @throws IllegalStateException if the view is lost, or a majority of the replicas has other
-     *     data
+     * @throws IllegalStateException if the read handle is lost, or a majority of the replicas has
+     *     other data
      */
     public Page page(Bytes from, int maxBytes, boolean isCompared) {
-      var request = new Read(opened.view(), from, maxBytes, isCompared);
+      var request = new Read(opened.handle(), from, maxBytes, isCompared);
       var reply = await(reading.call(node, request, TIMEOUT));
       var puts = reply.page().map(CompressedPage::decompress).orElse(Mutations.NONE);
       return new Page(puts, reply.nextKey());
@@ -149,14 +152,17 @@ public final class ViewService {
       }
     }
 
-    /** Ends the writer's pause, and keeps the view for another {@link #LEASE}. Does not block. */
+    /**
+     * Ends the writer's pause, and keeps the read handle for another {@link #LEASE}. Does not
+     * block.
+     */
     public void renew() {
-      renewal.call(node, opened.view(), TIMEOUT);
+      renewal.call(node, opened.handle(), TIMEOUT);
     }
 
     @Override
     public void close() {
-      closing.call(node, opened.view(), TIMEOUT);
+      closing.call(node, opened.handle(), TIMEOUT);
     }
   }
 
@@ -177,35 +183,35 @@ public final class ViewService {
   }
 
   private Opened pin(Open request, Runnable resumeWriter) {
-    var check = scrub.flatMap(it -> it.exportCheck(request.group(), request.peer()));
-    var view = NodeStore.get(system).pin(Placement.groupName(request.group()), request.peer());
-    var held = exports.hold(new Export(view, resumeWriter, check));
-    return new Opened(held, view.group().value(), view.lastBatch());
+    var check = scrub.flatMap(it -> it.readCheck(request.group(), request.peer()));
+    var handle = NodeStore.get(system).pin(Placement.groupName(request.group()), request.peer());
+    var held = handles.hold(new Lent(handle, resumeWriter, check));
+    return new Opened(held, handle.group().value(), handle.lastBatch());
   }
 
   /** A replica that is outvoted fails its reader. */
   private CompletionStage<ReadReply> onRead(Read request) {
-    var export = exports.use(request.view());
+    var lent = handles.use(request.handle());
     return CompletableFuture.supplyAsync(
-            () -> export.view().page(request.from(), request.maxBytes()), blocking)
+            () -> lent.handle().page(request.from(), request.maxBytes()), blocking)
         .thenCompose(
             page -> {
               var puts = Optional.of(page.puts()).filter(it -> it.size() > 0);
               var reply = new ReadReply(puts.map(CompressedPage::of), page.nextKey());
-              var check = export.check().filter(it -> request.isCompared());
+              var check = lent.check().filter(it -> request.isCompared());
               return Stages.mapIfPresent(
                       check, it -> it.compareThrough(page.nextKey()).thenApply(done -> true))
                   .thenApply(compared -> reply);
             });
   }
 
-  private CompletionStage<Empty> onRenew(long view) {
-    exports.use(view).resumeWriter().run();
+  private CompletionStage<Empty> onRenew(long handle) {
+    handles.use(handle).resumeWriter().run();
     return CompletableFuture.completedStage(new Empty());
   }
 
-  private CompletionStage<Empty> onClose(long view) {
-    return CompletableFuture.runAsync(() -> exports.release(view), blocking)
+  private CompletionStage<Empty> onClose(long handle) {
+    return CompletableFuture.runAsync(() -> handles.release(handle), blocking)
         .thenApply(done -> new Empty());
   }
 }

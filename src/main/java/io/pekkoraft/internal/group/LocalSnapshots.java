@@ -38,8 +38,8 @@ import org.apache.pekko.actor.typed.Extension;
  * Takes snapshots of the peers in this actor system and opens them, for backups; also checks their
  * files. Thread-safe.
  */
-public final class SnapshotExports implements Extension {
-  private static final ExtensionKey<SnapshotExports> ID = new ExtensionKey<>(SnapshotExports::new);
+public final class LocalSnapshots implements Extension {
+  private static final ExtensionKey<LocalSnapshots> ID = new ExtensionKey<>(LocalSnapshots::new);
   private static final Duration STATUS_TIMEOUT = Duration.ofSeconds(2);
   private static final Duration SNAPSHOT_TIMEOUT = Duration.ofHours(1);
 
@@ -51,17 +51,17 @@ public final class SnapshotExports implements Extension {
    *
    * @param isLocal whether all voters run in this actor system
    */
-  public record Export(
+  public record Taken(
       SnapshotMeta meta,
       SnapshotStorage.OpenSnapshot content,
       SortedSet<PeerId> voters,
       boolean isLocal) {}
 
-  private SnapshotExports(ActorSystem<?> system) {
+  private LocalSnapshots(ActorSystem<?> system) {
     this.system = system;
   }
 
-  public static SnapshotExports get(ActorSystem<?> system) {
+  public static LocalSnapshots get(ActorSystem<?> system) {
     return ID.apply(system);
   }
 
@@ -117,7 +117,7 @@ public final class SnapshotExports implements Extension {
    *
    * @throws RuntimeException if no peer on this node can do so now
    */
-  public Export export(String group, LogIndex barrier) {
+  public Taken take(String group, LogIndex barrier) {
     var peers = new GroupPeers(system, group, PeerId.setOf());
     var registry = PeerRegistry.get(system);
     var local =
@@ -145,12 +145,12 @@ public final class SnapshotExports implements Extension {
     var directory = directories.get(new PeerKey(group, status.id()));
     var meta = SnapshotDirectory.check(directory, newestFrom(position, directory));
     var voters = status.configuration().configuration().voters();
-    return new Export(
+    return new Taken(
         meta, SnapshotDirectory.open(directory, meta.id()), voters, local.containsAll(voters));
   }
 
   /**
-   * Reads a part of a snapshot that {@link #export} has taken. Blocks.
+   * Reads a part of a snapshot that {@link #take} has taken. Blocks.
    *
    * @throws SnapshotException if a later snapshot has replaced it
    */

@@ -18,11 +18,11 @@ import java.util.TreeSet;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
-class PlacementViewTest {
+class KnownPlacementTest {
   private static final PeerId S1 = PeerId.of("s1");
   private static final PeerId S4 = PeerId.of("s4");
 
-  private final PlacementView view = new PlacementView();
+  private final KnownPlacement known = new KnownPlacement();
 
   private static PlacementTable table() {
     return tableWithDataDirs(4)
@@ -34,19 +34,19 @@ class PlacementViewTest {
   @Test
   @DisplayName("a peer is on the node that has opened its data directory")
   void locates() {
-    view.update(
+    known.update(
         Optional.of(table()), Map.of(dataDir(1).id(), node(1).report()), List.of(), Set.of());
-    assertThat(view.of("events-0", S1)).contains(address(1));
-    assertThat(view.of("events-0", PeerId.of("s3"))).isEmpty();
+    assertThat(known.of("events-0", S1)).contains(address(1));
+    assertThat(known.of("events-0", PeerId.of("s3"))).isEmpty();
   }
 
   @Test
   @DisplayName("the peers of a group include the peer that a move adds")
   void peers() {
-    view.update(
+    known.update(
         Optional.of(table()), Map.of(dataDir(1).id(), node(1).report()), List.of(), Set.of());
-    assertThat(view.peers("events-0")).contains(S1, S4).hasSize(4);
-    assertThat(view.peers("events-1")).doesNotContain(S4).hasSize(3);
+    assertThat(known.peers("events-0")).contains(S1, S4).hasSize(4);
+    assertThat(known.peers("events-1")).doesNotContain(S4).hasSize(3);
   }
 
   @Test
@@ -54,32 +54,32 @@ class PlacementViewTest {
       "a peer counts as moving during a move to or from its data directory, and while it is not in"
           + " the group")
   void moving() {
-    view.update(
+    known.update(
         Optional.of(table()), Map.of(dataDir(1).id(), node(1).report()), List.of(), Set.of());
-    assertThat(view.isMoving("events-0", S1)).isTrue();
-    assertThat(view.isMoving("events-0", S4)).isTrue();
-    assertThat(view.isMoving("events-0", PeerId.of("s2"))).isFalse();
-    assertThat(view.isMoving("events-1", S1)).isFalse();
-    assertThat(view.isMoving("events-1", S4)).as("s4 is not in the group events-1").isTrue();
+    assertThat(known.isMoving("events-0", S1)).isTrue();
+    assertThat(known.isMoving("events-0", S4)).isTrue();
+    assertThat(known.isMoving("events-0", PeerId.of("s2"))).isFalse();
+    assertThat(known.isMoving("events-1", S1)).isFalse();
+    assertThat(known.isMoving("events-1", S4)).as("s4 is not in the group events-1").isTrue();
   }
 
   @Test
   @DisplayName("a recovered group needs no data directory that was given up for its quorum")
   void recoveredPeers() {
-    view.update(Optional.of(recoveredTable()), Map.of(), List.of(), Set.of());
+    known.update(Optional.of(recoveredTable()), Map.of(), List.of(), Set.of());
 
-    assertThat(view.peers("g")).containsExactly(S1);
+    assertThat(known.peers("g")).containsExactly(S1);
   }
 
   @Test
   @DisplayName("no message goes to a data directory that was given up, even if its node returns")
   void abandonedDataDir() {
-    view.update(
+    known.update(
         Optional.of(recoveredTable()),
         Map.of(dataDir(2).id(), node(2).report()),
         List.of(),
         Set.of());
 
-    assertThat(view.of("g", PeerId.of("s2"))).isEmpty();
+    assertThat(known.of("g", PeerId.of("s2"))).isEmpty();
   }
 }

@@ -12,11 +12,11 @@ import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
 /** The rules by which a client decides how long it holds a lock. */
-class ClaimViewTest {
+class KnownClaimTest {
   private static final long SECOND = 1_000_000_000;
   private static final TimeToLive TTL = new TimeToLive(Duration.ofSeconds(10), 0.05);
 
-  private final ClaimView initial = ClaimView.initial("a", TTL, 0);
+  private final KnownClaim initial = KnownClaim.initial("a", TTL, 0);
 
   private static Report waits(long index) {
     return new Report("a", Status.WAITS, 0, index);
@@ -38,28 +38,28 @@ class ClaimViewTest {
   @Test
   @DisplayName("a grant from the queue is valid from the waiter's last confirmed request")
   void grantFromQueue() {
-    var view = initial.answered(waits(5), 2 * SECOND).notified(granted(9));
+    var known = initial.answered(waits(5), 2 * SECOND).notified(granted(9));
 
-    assertThat(view.validUntil()).isEqualTo(2 * SECOND + TTL.validNanos());
-    assertThat(view.isFreshGrant(3 * SECOND)).isTrue();
-    assertThat(view.isFreshGrant(7 * SECOND)).isFalse();
+    assertThat(known.validUntil()).isEqualTo(2 * SECOND + TTL.validNanos());
+    assertThat(known.isFreshGrant(3 * SECOND)).isTrue();
+    assertThat(known.isFreshGrant(7 * SECOND)).isFalse();
   }
 
   @Test
   @DisplayName("a reply that a notification has overtaken renews the claim, and keeps the grant")
   void lateReply() {
-    var view = initial.notified(granted(9)).answered(waits(5), SECOND);
+    var known = initial.notified(granted(9)).answered(waits(5), SECOND);
 
-    assertThat(view.latest()).isEqualTo(granted(9));
-    assertThat(view.renewedAt()).isEqualTo(SECOND);
+    assertThat(known.latest()).isEqualTo(granted(9));
+    assertThat(known.renewedAt()).isEqualTo(SECOND);
   }
 
   @Test
   @DisplayName("a late notification grants nothing to a claim that has expired and waits again")
   void lateNotification() {
-    var view = initial.answered(waits(20), 30 * SECOND).notified(granted(9));
+    var known = initial.answered(waits(20), 30 * SECOND).notified(granted(9));
 
-    assertThat(view.isFreshGrant(30 * SECOND)).isFalse();
+    assertThat(known.isFreshGrant(30 * SECOND)).isFalse();
   }
 
   @Test

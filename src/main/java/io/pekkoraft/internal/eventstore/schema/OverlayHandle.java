@@ -1,7 +1,7 @@
 package io.pekkoraft.internal.eventstore.schema;
 
 import io.pekkoraft.internal.eventstore.replica.Mutations;
-import io.pekkoraft.internal.eventstore.replica.StoreView;
+import io.pekkoraft.internal.eventstore.replica.ReadHandle;
 import java.util.Arrays;
 import java.util.NavigableMap;
 import java.util.Optional;
@@ -9,14 +9,14 @@ import java.util.TreeMap;
 import java.util.function.BiPredicate;
 
 /** Shows stored data with changes that exist only in memory. Not thread-safe. */
-final class OverlayView implements StoreView {
-  private final StoreView stored;
+final class OverlayHandle implements ReadHandle {
+  private final ReadHandle stored;
 
   /** An empty value hides its key. */
   private final NavigableMap<byte[], Optional<byte[]>> changes =
       new TreeMap<>(Arrays::compareUnsigned);
 
-  OverlayView(StoreView stored) {
+  OverlayHandle(ReadHandle stored) {
     this.stored = stored;
   }
 

@@ -11,29 +11,29 @@ import java.util.Queue;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
-class HeldViewsTest {
+class HeldHandlesTest {
   private final Queue<Runnable> timers = new ArrayDeque<>();
   private final List<String> closed = new ArrayList<>();
   private long now;
-  private final HeldViews<String> views =
-      new HeldViews<>(
+  private final HeldHandles<String> handles =
+      new HeldHandles<>(
           Duration.ofNanos(10), closed::add, () -> now, (nanos, task) -> timers.add(task));
 
   @Test
-  @DisplayName("a view stays while it is used, and is closed once when its lease has run out")
+  @DisplayName("a handle stays while it is used, and is closed once when its lease has run out")
   void lease() {
-    var id = views.hold("view");
+    var id = handles.hold("handle");
     now = 9;
-    views.use(id);
+    handles.use(id);
     now = 18;
     timers.remove().run();
     assertThat(closed).isEmpty();
 
     now = 19;
     timers.remove().run();
-    views.release(id);
-    assertThat(closed).containsExactly("view");
+    handles.release(id);
+    assertThat(closed).containsExactly("handle");
     assertThat(timers).isEmpty();
-    assertThatThrownBy(() -> views.use(id)).hasMessageContaining("stood still");
+    assertThatThrownBy(() -> handles.use(id)).hasMessageContaining("stood still");
   }
 }

@@ -9,7 +9,7 @@ import java.util.function.Consumer;
  * The keys of all event groups at one instant, which the restore drill reads. {@link ConsistentCut}
  * implements it, and the archive's tests use a model.
  */
-public interface GroupViews extends AutoCloseable {
+public interface GroupHandles extends AutoCloseable {
 
   /** The last batch of each group. */
   List<BatchPosition> positions();

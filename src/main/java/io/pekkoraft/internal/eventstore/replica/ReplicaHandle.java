@@ -10,8 +10,8 @@ import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 
 /** The data and the record of a replica at one moment. */
-final class ReplicaView implements StoreView, AutoCloseable {
-  private final StorageEngine.View view;
+final class ReplicaHandle implements ReadHandle, AutoCloseable {
+  private final StorageEngine.Handle handle;
   private final long generation;
   private final UnaryOperator<StoreException> onFailure;
   private final StoredReplica stored;
@@ -19,15 +19,15 @@ final class ReplicaView implements StoreView, AutoCloseable {
   /**
    * @param onFailure returns the exception for the reader
    */
-  ReplicaView(StorageEngine engine, long generation, UnaryOperator<StoreException> onFailure) {
+  ReplicaHandle(StorageEngine engine, long generation, UnaryOperator<StoreException> onFailure) {
     this.generation = generation;
     this.onFailure = onFailure;
-    this.view = reporting(engine::view);
+    this.handle = reporting(engine::handle);
     try {
-      // From the view itself, so that the data and the last batch belong to the same moment.
-      this.stored = reporting(() -> StoredReplica.in(view)).orElse(StoredReplica.NONE);
+      // From the read handle itself, so that the data and the last batch belong to the same moment.
+      this.stored = reporting(() -> StoredReplica.in(handle)).orElse(StoredReplica.NONE);
     } catch (RuntimeException e) {
-      view.close();
+      handle.close();
       throw e;
     }
   }
@@ -47,12 +47,12 @@ final class ReplicaView implements StoreView, AutoCloseable {
 
   @Override
   public Optional<byte[]> get(byte[] key) {
-    return reporting(() -> view.get(DATA, key));
+    return reporting(() -> handle.get(DATA, key));
   }
 
   @Override
   public List<Optional<byte[]>> multiGet(List<byte[]> keys) {
-    return reporting(() -> view.multiGet(DATA, keys));
+    return reporting(() -> handle.multiGet(DATA, keys));
   }
 
   @Override
@@ -63,7 +63,7 @@ final class ReplicaView implements StoreView, AutoCloseable {
   @Override
   public void scanBackward(byte[] from, byte[] to, BiPredicate<byte[], byte[]> visitor) {
     try {
-      view.scanBackward(DATA, from, to, visitor);
+      handle.scanBackward(DATA, from, to, visitor);
     } catch (StorageEngine.Failure e) {
       throw report(e);
     }
@@ -73,7 +73,7 @@ final class ReplicaView implements StoreView, AutoCloseable {
   public void scanChanging(
       byte[] from, byte[] to, boolean isBackward, BiPredicate<byte[], byte[]> visitor) {
     try {
-      view.scanChanging(DATA, from, to, isBackward, visitor);
+      handle.scanChanging(DATA, from, to, isBackward, visitor);
     } catch (StorageEngine.Failure e) {
       throw report(e);
     }
@@ -82,12 +82,12 @@ final class ReplicaView implements StoreView, AutoCloseable {
   @Override
   public boolean tryScan(
       byte[] from, byte[] to, int maxSkipped, BiPredicate<byte[], byte[]> visitor) {
-    return reporting(() -> view.tryScan(DATA, from, to, maxSkipped, visitor));
+    return reporting(() -> handle.tryScan(DATA, from, to, maxSkipped, visitor));
   }
 
   void scan(byte[] from, Optional<byte[]> to, BiPredicate<byte[], byte[]> visitor) {
     try {
-      view.scan(DATA, from, to, visitor);
+      handle.scan(DATA, from, to, visitor);
     } catch (StorageEngine.Failure e) {
       throw report(e);
     }
@@ -107,6 +107,6 @@ final class ReplicaView implements StoreView, AutoCloseable {
 
   @Override
   public void close() {
-    view.close();
+    handle.close();
   }
 }

@@ -13,24 +13,25 @@ import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 
 /**
- * The views that this node holds open for readers on other nodes. A reader may die at any time, and
- * an open view keeps disk space and delays erasures, so each view has a lease. Thread-safe.
+ * The read handles that this node holds open for readers on other nodes. A reader may die at any
+ * time, and an open handle keeps disk space and delays erasures, so each handle has a lease.
+ * Thread-safe.
  *
- * @param <V> a {@link PinnedView}, or what has one
+ * @param <V> a {@link PinnedHandle}, or what has one
  */
-public final class HeldViews<V> {
+public final class HeldHandles<V> {
   private final Duration lease;
   private final Consumer<V> close;
   private final LongSupplier nanoTime;
   private final BiConsumer<Long, Runnable> timer;
-  private final Map<Long, Held<V>> views = new ConcurrentHashMap<>();
+  private final Map<Long, Held<V>> handles = new ConcurrentHashMap<>();
 
-  private record Held<V>(V view, long expiryNanos) {}
+  private record Held<V>(V handle, long expiryNanos) {}
 
   /**
-   * @param blocking closes the views that expire
+   * @param blocking closes the read handles that expire
    */
-  public HeldViews(Duration lease, Consumer<V> close, SystemClock clock, Executor blocking) {
+  public HeldHandles(Duration lease, Consumer<V> close, SystemClock clock, Executor blocking) {
     this(
         lease,
         close,
@@ -41,7 +42,7 @@ public final class HeldViews<V> {
                 .whenCompleteAsync((never, timeout) -> task.run(), blocking));
   }
 
-  HeldViews(
+  HeldHandles(
       Duration lease, Consumer<V> close, LongSupplier nanoTime, BiConsumer<Long, Runnable> timer) {
     this.lease = lease;
     this.close = close;
@@ -49,39 +50,42 @@ public final class HeldViews<V> {
     this.timer = timer;
   }
 
-  /** Returns the id of the view. It is random, so that an id from before a restart is unknown. */
-  public long hold(V view) {
+  /**
+   * Returns the id of the read handle. It is random, so that an id from before a restart is
+   * unknown.
+   */
+  public long hold(V handle) {
     var id = ThreadLocalRandom.current().nextLong();
-    views.put(id, leased(view));
+    handles.put(id, leased(handle));
     timer.accept(lease.toNanos(), () -> releaseIfExpired(id));
     return id;
   }
 
-  private Held<V> leased(V view) {
-    return new Held<>(view, nanoTime.getAsLong() + lease.toNanos());
+  private Held<V> leased(V handle) {
+    return new Held<>(handle, nanoTime.getAsLong() + lease.toNanos());
   }
 
   /**
-   * Returns a view, and renews its lease.
+   * Returns a read handle, and renews its lease.
    *
    * @throws IllegalStateException if this node no longer holds it
    */
   public V use(long id) {
-    var held = views.computeIfPresent(id, (key, old) -> leased(old.view()));
+    var held = handles.computeIfPresent(id, (key, old) -> leased(old.handle()));
     if (held == null) {
       throw new IllegalStateException(
           "it has restarted, or its reader has stood still for " + lease.toSeconds() + " s");
     }
-    return held.view();
+    return held.handle();
   }
 
-  /** Closes a view, unless it is closed already. Blocks. */
+  /** Closes a read handle, unless it is closed already. Blocks. */
   public void release(long id) {
-    Optional.ofNullable(views.remove(id)).map(Held::view).ifPresent(close);
+    Optional.ofNullable(handles.remove(id)).map(Held::handle).ifPresent(close);
   }
 
   private void releaseIfExpired(long id) {
-    var held = views.get(id);
+    var held = handles.get(id);
     var nanosLeft = held == null ? 0 : held.expiryNanos() - nanoTime.getAsLong();
     if (nanosLeft > 0) {
       timer.accept(nanosLeft, () -> releaseIfExpired(id));
