@@ -10,7 +10,7 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.fasterxml.jackson.databind.util.RawValue;
 import io.pekkoraft.internal.common.files.DataDirectory;
 import io.pekkoraft.internal.export.Exporter;
-import io.pekkoraft.tool.migration.ReadablePayload;
+import io.pekkoraft.tool.migration.file.ReadablePayload;
 import java.io.IOException;
 import java.io.InputStreamReader;
 import java.io.Writer;

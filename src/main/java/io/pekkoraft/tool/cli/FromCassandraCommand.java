@@ -2,12 +2,12 @@ package io.pekkoraft.tool.cli;
 
 import static io.pekkoraft.tool.cli.CommandException.requireUsage;
 
-import io.pekkoraft.tool.migration.CassandraDecisions;
-import io.pekkoraft.tool.migration.CassandraDecisions.Duplicates;
-import io.pekkoraft.tool.migration.CassandraDecisions.TagOnly;
-import io.pekkoraft.tool.migration.CassandraSource;
-import io.pekkoraft.tool.migration.CassandraTables;
 import io.pekkoraft.tool.migration.Source;
+import io.pekkoraft.tool.migration.cassandra.CassandraDecisions;
+import io.pekkoraft.tool.migration.cassandra.CassandraDecisions.Duplicates;
+import io.pekkoraft.tool.migration.cassandra.CassandraDecisions.TagOnly;
+import io.pekkoraft.tool.migration.cassandra.CassandraSource;
+import io.pekkoraft.tool.migration.cassandra.CassandraTables;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.UUID;

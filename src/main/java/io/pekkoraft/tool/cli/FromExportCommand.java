@@ -2,9 +2,9 @@ package io.pekkoraft.tool.cli;
 
 import static io.pekkoraft.tool.cli.CommandException.requireUsage;
 
-import io.pekkoraft.tool.migration.ExportSource;
 import io.pekkoraft.tool.migration.RaftStorage;
 import io.pekkoraft.tool.migration.Source;
+import io.pekkoraft.tool.migration.file.ExportSource;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.HashSet;

@@ -1,9 +1,9 @@
 package io.pekkoraft.tool.cli;
 
-import io.pekkoraft.tool.migration.JdbcRowSource;
-import io.pekkoraft.tool.migration.JdbcSource;
-import io.pekkoraft.tool.migration.JdbcTables;
 import io.pekkoraft.tool.migration.Source;
+import io.pekkoraft.tool.migration.jdbc.JdbcRowSource;
+import io.pekkoraft.tool.migration.jdbc.JdbcSource;
+import io.pekkoraft.tool.migration.jdbc.JdbcTables;
 import java.util.HashSet;
 import java.util.Set;
 import picocli.CommandLine.Command;

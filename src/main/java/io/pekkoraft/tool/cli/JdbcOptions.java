@@ -2,8 +2,8 @@ package io.pekkoraft.tool.cli;
 
 import static io.pekkoraft.tool.cli.CommandException.requireUsage;
 
-import io.pekkoraft.tool.migration.JdbcDatabase;
-import io.pekkoraft.tool.migration.JdbcStorage;
+import io.pekkoraft.tool.migration.jdbc.JdbcDatabase;
+import io.pekkoraft.tool.migration.jdbc.JdbcStorage;
 import java.io.File;
 import java.io.UncheckedIOException;
 import java.net.MalformedURLException;

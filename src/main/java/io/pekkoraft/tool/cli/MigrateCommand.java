@@ -7,7 +7,7 @@ import com.typesafe.config.ConfigFactory;
 import io.pekkoraft.internal.common.util.Namespace;
 import io.pekkoraft.internal.common.util.PrintableText;
 import io.pekkoraft.tool.migration.MigrationNode;
-import io.pekkoraft.tool.migration.Passes;
+import io.pekkoraft.tool.migration.PassRunner;
 import io.pekkoraft.tool.migration.RaftStorage;
 import io.pekkoraft.tool.migration.RequiredIncludes;
 import java.io.File;
@@ -112,8 +112,8 @@ final class MigrateCommand {
 
     @Mixin private ProgressBar progress;
 
-    final Passes passes() {
-      return new Passes(progress);
+    final PassRunner passes() {
+      return new PassRunner(progress);
     }
 
     /** Starts the node, runs the copy, and prints its result. */

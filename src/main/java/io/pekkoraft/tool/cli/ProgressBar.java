@@ -1,7 +1,7 @@
 package io.pekkoraft.tool.cli;
 
 import io.pekkoraft.admin.backup.BackupProgress;
-import io.pekkoraft.tool.migration.Passes;
+import io.pekkoraft.tool.migration.PassRunner;
 import java.time.Duration;
 import java.util.Locale;
 import java.util.concurrent.CancellationException;
@@ -14,7 +14,7 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
 
 /** A progress bar on standard error, with its option. */
-final class ProgressBar implements Passes.Progress {
+final class ProgressBar implements PassRunner.Progress {
   private static final int BAR_WIDTH = 30;
   private static final int MIB = 1 << 20;
   private static final Duration CLEANUP_TIMEOUT = Duration.ofSeconds(5);

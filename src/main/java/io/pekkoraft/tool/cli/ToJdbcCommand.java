@@ -1,10 +1,10 @@
 package io.pekkoraft.tool.cli;
 
 import io.pekkoraft.internal.common.util.Namespace;
-import io.pekkoraft.tool.migration.Export;
-import io.pekkoraft.tool.migration.JdbcStorage;
-import io.pekkoraft.tool.migration.ProjectionOffsets;
 import io.pekkoraft.tool.migration.RaftStorage;
+import io.pekkoraft.tool.migration.jdbc.CopyToJdbc;
+import io.pekkoraft.tool.migration.jdbc.JdbcStorage;
+import io.pekkoraft.tool.migration.jdbc.ProjectionOffsets;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -75,7 +75,7 @@ final class ToJdbcCommand extends MigrateCommand.Copy {
               + journal.otherNamespaces()
               + ".");
     }
-    var copy = Export.plan(journal, tables, offsets, passes());
+    var copy = CopyToJdbc.plan(journal, tables, offsets, passes());
     return isDryRun
         ? MigrateCommand.CHECKED
         : MigrateCommand.EQUAL + copy.run() + "\n" + String.join("\n", copy.translateOffsets());

@@ -58,7 +58,7 @@ public final class Findings {
   }
 
   synchronized void requireNoObstacles() {
-    Passes.require(obstacles.isEmpty(), describe(obstacles));
+    CopyFailures.require(obstacles.isEmpty(), describe(obstacles));
   }
 
   /** The text to print; empty if there are none. */

@@ -6,10 +6,10 @@ import io.pekkoraft.internal.eventstore.RecordOutput;
 import java.util.List;
 
 /** Identifies the rows of one persistence id. Any insertion, update or deletion changes it. */
-record Fingerprint(Rows events, Rows snapshots, Rows state) {
-  static final Fingerprint NONE = new Fingerprint(Rows.NONE, Rows.NONE, Rows.NONE);
+public record Fingerprint(Rows events, Rows snapshots, Rows state) {
+  public static final Fingerprint NONE = new Fingerprint(Rows.NONE, Rows.NONE, Rows.NONE);
 
-  enum Part {
+  public enum Part {
     EVENTS,
     SNAPSHOTS,
     STATE
@@ -21,10 +21,10 @@ record Fingerprint(Rows events, Rows snapshots, Rows state) {
    * @param hash the sum of the rows' hashes, so that later rows can be added
    * @param maxBytes of the largest row, which decides how many are read at once
    */
-  record Rows(long last, long count, long hash, long maxBytes) {
+  public record Rows(long last, long count, long hash, long maxBytes) {
     static final Rows NONE = new Rows(-1, 0, 0, 0);
 
-    static Rows of(Item item, long hash) {
+    public static Rows of(Item item, long hash) {
       var count = item instanceof Item.Deletion || item instanceof Item.Head ? 0 : 1;
       return new Rows(item.number(), count, hash, item.bytes());
     }
@@ -53,7 +53,7 @@ record Fingerprint(Rows events, Rows snapshots, Rows state) {
     return out;
   }
 
-  Fingerprint plus(Fingerprint more) {
+  public Fingerprint plus(Fingerprint more) {
     return new Fingerprint(
         events.plus(more.events), snapshots.plus(more.snapshots), state.plus(more.state));
   }
@@ -66,7 +66,7 @@ record Fingerprint(Rows events, Rows snapshots, Rows state) {
     };
   }
 
-  Fingerprint plus(Part part, Rows rows) {
+  public Fingerprint plus(Part part, Rows rows) {
     return switch (part) {
       case EVENTS -> new Fingerprint(events.plus(rows), snapshots, state);
       case SNAPSHOTS -> new Fingerprint(events, snapshots.plus(rows), state);

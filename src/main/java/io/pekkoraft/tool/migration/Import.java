@@ -1,10 +1,10 @@
 package io.pekkoraft.tool.migration;
 
 import io.pekkoraft.internal.common.util.Stages;
-import io.pekkoraft.tool.migration.Comparison.Pair;
 import io.pekkoraft.tool.migration.Fingerprint.Part;
 import io.pekkoraft.tool.migration.Fingerprint.Rows;
-import io.pekkoraft.tool.migration.Fingerprints.OfId;
+import io.pekkoraft.tool.migration.FingerprintJoin.Pair;
+import io.pekkoraft.tool.migration.FingerprintTable.OfId;
 import io.pekkoraft.tool.migration.SourceIndex.Range;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -37,17 +37,17 @@ public final class Import implements AutoCloseable {
 
   private final Source source;
   private final RaftStorage target;
-  private final Passes passes;
-  private final Scratch scratch;
+  private final PassRunner passes;
+  private final DiskTables scratch;
   private final ImportLog log;
-  private final Scan scan;
+  private final ScanContext scan;
   private final SourceIndex index;
 
   /** The {@link Pair} of each id to copy. */
-  private final Scratch.Table changed;
+  private final DiskTables.Table changed;
 
-  private final Fingerprints outdatedIds;
-  private final Fingerprints outdatedSnapshots;
+  private final FingerprintTable outdatedIds;
+  private final FingerprintTable outdatedSnapshots;
   private long changedIds;
 
   /** Of the ids that are unchanged, or that this run has copied. */
@@ -60,50 +60,54 @@ public final class Import implements AutoCloseable {
    *
    * @throws IllegalStateException with all obstacles
    */
-  public static Import plan(Source source, RaftStorage target, RowRules rules, Passes passes) {
-    return Passes.explained(Passes.UNCHANGED, () -> new Import(source, target, rules, passes));
+  public static Import plan(Source source, RaftStorage target, RowRules rules, PassRunner passes) {
+    return CopyFailures.explained(
+        CopyFailures.UNCHANGED, () -> new Import(source, target, rules, passes));
   }
 
-  private Import(Source source, RaftStorage target, RowRules rules, Passes passes) {
+  private Import(Source source, RaftStorage target, RowRules rules, PassRunner passes) {
     this.source = source;
     this.target = target;
     this.passes = passes;
-    var opened = new ArrayList<Scratch>();
+    var opened = new ArrayList<DiskTables>();
     try {
-      var store = new Scratch(target.workDirectory().resolve("copied"), /* isTemporary= */ false);
+      var store =
+          new DiskTables(target.workDirectory().resolve("copied"), /* isTemporary= */ false);
       opened.add(store);
-      this.scratch = new Scratch(target.workDirectory().resolve("run"), /* isTemporary= */ true);
+      this.scratch = new DiskTables(target.workDirectory().resolve("run"), /* isTemporary= */ true);
       opened.add(scratch);
       this.log = ImportLog.of(store, target, source);
-      this.scan = new Scan(rules, scratch, target::qualify);
+      this.scan = new ScanContext(rules, scratch, target::qualify);
       this.index = source.index(scan);
       this.changed = scratch.table("changed");
-      this.outdatedIds = new Fingerprints(scratch.table("outdated-ids"));
-      this.outdatedSnapshots = new Fingerprints(scratch.table("outdated-snapshots"));
+      this.outdatedIds = new FingerprintTable(scratch.table("outdated-ids"));
+      this.outdatedSnapshots = new FingerprintTable(scratch.table("outdated-snapshots"));
       findChanges();
     } catch (RuntimeException e) {
-      opened.forEach(Scratch::close);
+      opened.forEach(DiskTables::close);
       throw e;
     }
   }
 
   private void findChanges() {
     var comparison =
-        CompletableFuture.supplyAsync(() -> new Comparison(listTarget(), this::classify));
+        CompletableFuture.supplyAsync(() -> new FingerprintJoin(listTarget(), this::classify));
     passes.step(
         "reading the source", () -> index.scan((id, rows) -> comparison.join().add(id, rows)));
     comparison.join().end();
     if (log.isEndInDoubt()) {
-      Passes.require(changedIds == 0 && outdatedIds.all().findAny().isEmpty(), ImportLog.USED);
+      CopyFailures.require(
+          changedIds == 0 && outdatedIds.all().findAny().isEmpty(), ImportLog.USED);
     }
     forEachChanged("checking", IDS_PER_CHECK, this::check);
     scan.findings().requireNoObstacles();
-    Passes.require(totals.ids() + changedIds > 0 || source.mayLackEntities(), Passes.EMPTY);
+    CopyFailures.require(
+        totals.ids() + changedIds > 0 || source.mayLackEntities(), CopyFailures.EMPTY);
   }
 
   /** Returns the ids of the target whose rows are known. The others are outdated. */
-  private Fingerprints listTarget() {
-    var held = new Fingerprints(scratch.table("held"));
+  private FingerprintTable listTarget() {
+    var held = new FingerprintTable(scratch.table("held"));
     var copied = log.copied();
     target.forEachHead(
         (id, head) ->
@@ -129,7 +133,7 @@ public final class Import implements AutoCloseable {
 
   private Pair schedule(Pair pair, Fingerprint kept) {
     var scheduled = new Pair(pair.id(), kept, pair.wanted());
-    changed.put(Scratch.key(pair.id()), scheduled.encode());
+    changed.put(DiskTables.key(pair.id()), scheduled.encode());
     return scheduled;
   }
 
@@ -192,8 +196,8 @@ public final class Import implements AutoCloseable {
 
   /** Copies while the application may run, and leaves the target marked as unfinished. */
   public Totals copy() {
-    return Passes.explained(
-        Passes.INCOMPLETE,
+    return CopyFailures.explained(
+        CopyFailures.INCOMPLETE,
         () -> {
           target.setMark(log.mark());
           if (log.copied().all().findAny().isPresent()) {
@@ -212,7 +216,7 @@ public final class Import implements AutoCloseable {
   }
 
   private void remove(
-      String pass, Fingerprints ids, Function<String, CompletionStage<Done>> removal) {
+      String pass, FingerprintTable ids, Function<String, CompletionStage<Done>> removal) {
     passes.forEachChunk(
         pass,
         ids.all().count(),
@@ -258,14 +262,14 @@ public final class Import implements AutoCloseable {
    * @throws IllegalStateException unless both sides are equal in the end
    */
   public Totals finish() {
-    Passes.require(
+    CopyFailures.require(
         !source.isStandby(),
         "The database is a standby, which may lack the last writes. Use the primary for the final"
             + " copy. "
-            + Passes.UNCHANGED);
+            + CopyFailures.UNCHANGED);
     copy();
-    return Passes.explained(
-        Passes.INCOMPLETE,
+    return CopyFailures.explained(
+        CopyFailures.INCOMPLETE,
         () -> {
           passes.step("comparing", this::requireEqual);
           source.complete(target, scan);
@@ -280,14 +284,14 @@ public final class Import implements AutoCloseable {
     var foreign = "Another process has changed the target during the copy.";
     var copied = log.copied();
     var ids = new AtomicLong();
-    Passes.require(!hasSourceMoved, Passes.MOVED);
+    CopyFailures.require(!hasSourceMoved, CopyFailures.MOVED);
     target.forEachHead(
         (id, head) -> {
-          Passes.require(copied.get(id).filter(it -> it.matches(head)).isPresent(), foreign);
+          CopyFailures.require(copied.get(id).filter(it -> it.matches(head)).isPresent(), foreign);
           ids.incrementAndGet();
         });
-    Passes.require(index.isAtRest(), Passes.MOVED);
-    Passes.require(
+    CopyFailures.require(index.isAtRest(), CopyFailures.MOVED);
+    CopyFailures.require(
         ids.get() == totals.ids() && target.mark().equals(Optional.of(log.mark())), foreign);
   }
 

@@ -14,7 +14,8 @@ import java.util.UUID;
  * @param isEndInDoubt whether the last run seems to have been killed right after it removed the
  *     mark. That write might also be an application's, so the next run must not change any id
  */
-record ImportLog(Scratch store, String mark, String source, String server, boolean isEndInDoubt) {
+record ImportLog(
+    DiskTables store, String mark, String source, String server, boolean isEndInDoubt) {
   static final String USED =
       "The target has data that an application may have written. It must be empty, or hold an"
           + " unused copy that this node has made. Check the data directory and the namespace.";
@@ -26,9 +27,9 @@ record ImportLog(Scratch store, String mark, String source, String server, boole
    *
    * @throws IllegalStateException if the target has other data
    */
-  static ImportLog of(Scratch store, RaftStorage target, Source source) {
+  static ImportLog of(DiskTables store, RaftStorage target, Source source) {
     var mark = target.mark();
-    var header = store.table(HEADERS).get(Scratch.key(target.name())).map(RecordInput::new);
+    var header = store.table(HEADERS).get(DiskTables.key(target.name())).map(RecordInput::new);
     if (header.isPresent()) {
       var lastMark = header.get().text();
       var lastSource = header.get().text();
@@ -39,14 +40,14 @@ record ImportLog(Scratch store, String mark, String source, String server, boole
       if (isEndInDoubt
           || mark.map(earlier.mark::equals)
               .orElseGet(() -> finishedAt.equals(target.lastOffsets()))) {
-        Passes.require(
+        CopyFailures.require(
             earlier.source.equals(source.identity()),
             "The target holds a copy of "
                 + earlier.source
                 + ", but the source is "
                 + source.identity()
                 + ". Check the source, or use empty data directories.");
-        Passes.require(
+        CopyFailures.require(
             mark.isPresent() || lastServer.equals(earlier.server),
             "The target holds a finished copy from "
                 + lastServer
@@ -56,14 +57,14 @@ record ImportLog(Scratch store, String mark, String source, String server, boole
         return earlier;
       }
     }
-    Passes.require(mark.isPresent() || target.isEmpty(), USED);
+    CopyFailures.require(mark.isPresent() || target.isEmpty(), USED);
     return new ImportLog(
         store, UUID.randomUUID().toString(), source.identity(), source.server(), false);
   }
 
   /** Invariant: if an id is in the event store, it has exactly the rows of its fingerprint. */
-  Fingerprints copied() {
-    return new Fingerprints(store.table(mark));
+  FingerprintTable copied() {
+    return new FingerprintTable(store.table(mark));
   }
 
   /**
@@ -78,7 +79,7 @@ record ImportLog(Scratch store, String mark, String source, String server, boole
             .text(source)
             .text(server)
             .list(finishedAt, RecordOutput::number);
-    store.table(HEADERS).put(Scratch.key(target.name()), header.toArray());
+    store.table(HEADERS).put(DiskTables.key(target.name()), header.toArray());
     store.sync();
   }
 }

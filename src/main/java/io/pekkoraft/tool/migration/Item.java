@@ -56,7 +56,7 @@ public sealed interface Item {
     return this instanceof Deletion deletion ? deletion.sequenceNr : ((State) this).revision;
   }
 
-  /** Encodes it for a {@link Scratch}. Equal items give equal bytes. */
+  /** Encodes it for a {@link DiskTables}. Equal items give equal bytes. */
   default RecordOutput write(RecordOutput out) {
     if (this instanceof Event event) {
       return out.number('e').event(event.value);
@@ -109,7 +109,7 @@ public sealed interface Item {
    */
   record Head(long deletedTo, long erasedAt, boolean exists) implements Item {
     /** Of an id that has never had a deletion. */
-    static final Head PLAIN = new Head(0, 0, true);
+    public static final Head PLAIN = new Head(0, 0, true);
 
     @Override
     public String name() {

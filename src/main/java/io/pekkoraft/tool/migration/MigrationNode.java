@@ -123,12 +123,12 @@ public record MigrationNode(ActorSystem<Void> system) implements AutoCloseable {
       if (missing.isEmpty()) {
         return "the cluster " + storing + ", on this node in " + directory;
       }
-      Passes.require(
+      CopyFailures.require(
           System.nanoTime() - start
               < config.getDuration("pekko-raft.persistence.timeout").toNanos(),
           missing
               + " have replicas, but have not joined. Run `migrate serve` there. "
-              + Passes.UNCHANGED);
+              + CopyFailures.UNCHANGED);
       Thread.sleep(100);
     }
   }

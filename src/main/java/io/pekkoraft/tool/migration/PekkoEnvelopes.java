@@ -16,13 +16,13 @@ import org.apache.pekko.persistence.serialization.MessageFormats;
  * Opens the envelopes of Pekko Persistence, which older schemas store as one blob. Pekko's own
  * serializers would need the application's classes. Akka has written the same formats since 2.4.
  */
-final class PekkoEnvelopes {
+public final class PekkoEnvelopes {
   private PekkoEnvelopes() {}
 
   /**
    * @throws IOException if the bytes are no serialized {@code PersistentRepr}
    */
-  static EventRecord event(byte[] blob, Set<String> tags) throws IOException {
+  public static EventRecord event(byte[] blob, Set<String> tags) throws IOException {
     var message = MessageFormats.PersistentMessage.parseFrom(blob);
     if (!message.hasPayload()) {
       throw new IOException("The envelope has no event.");
@@ -46,7 +46,7 @@ final class PekkoEnvelopes {
    * @param blob the length of a header, the header with serializer id and manifest, and the value
    * @throws IOException if the bytes are no serialized {@code Snapshot}
    */
-  static Payload snapshot(byte[] blob) throws IOException {
+  public static Payload snapshot(byte[] blob) throws IOException {
     var in = ByteBuffer.wrap(blob).order(ByteOrder.LITTLE_ENDIAN);
     var headerBytes = blob.length < Integer.BYTES ? 0 : in.getInt();
     if (headerBytes < Integer.BYTES || headerBytes > in.remaining()) {

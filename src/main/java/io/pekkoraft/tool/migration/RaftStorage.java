@@ -92,7 +92,7 @@ public final class RaftStorage {
     return new RaftStorage(system, ALL);
   }
 
-  String name() {
+  public String name() {
     return namespace.name();
   }
 
@@ -100,13 +100,13 @@ public final class RaftStorage {
     return namespace == ALL ? id : namespace.qualify(id);
   }
 
-  Path workDirectory() {
+  public Path workDirectory() {
     return directory.resolve(DataDirectory.MIGRATION_PROGRESS);
   }
 
   /** Identifies the import into this namespace, while it is unfinished. */
-  Optional<String> mark() {
-    Passes.require(
+  public Optional<String> mark() {
+    CopyFailures.require(
         namespace == ALL || ask(new LoadState(MARKS.qualify(ALL.name()))).isEmpty(),
         "The replicated journal holds an unfinished copy of an export. Finish that first.");
     return ask(new LoadState(markId())).flatMap(StateRecord::payload).map(Payload::manifest);
@@ -140,7 +140,7 @@ public final class RaftStorage {
   }
 
   /** Any write to any namespace changes the result, and no other cluster has the same. */
-  List<Long> lastOffsets() {
+  public List<Long> lastOffsets() {
     return askAllGroups(Watch::end).map(GroupProgress::lastOffset).toList();
   }
 
@@ -153,11 +153,11 @@ public final class RaftStorage {
   }
 
   /** Of all namespaces. */
-  List<ProjectionState> projections() {
+  public List<ProjectionState> projections() {
     return askAllGroups(slice -> new ListProjections(slice, false)).flatMap(List::stream).toList();
   }
 
-  StoredProjection projection(String name) {
+  public StoredProjection projection(String name) {
     return new StoredProjection(name, client, timeout);
   }
 
@@ -175,7 +175,7 @@ public final class RaftStorage {
         .toList();
   }
 
-  Map<String, IdSummary> heads() {
+  public Map<String, IdSummary> heads() {
     var heads = new HashMap<String, IdSummary>();
     forEachHead(heads::put);
     return heads;
@@ -227,7 +227,7 @@ public final class RaftStorage {
    * The rows of an id, in the order of {@link Item}. Only events have their offsets. The stream
    * loads one page at a time.
    */
-  Stream<Row> read(String localId) {
+  public Stream<Row> read(String localId) {
     var id = qualify(localId);
     var first = eventsAfter(id, 0);
     var events =
@@ -256,7 +256,7 @@ public final class RaftStorage {
   }
 
   /** Reads a feed of this namespace to its end. */
-  void forEachEntry(Feed.Kind kind, String name, Consumer<FeedPage.Entry> action) {
+  public void forEachEntry(Feed.Kind kind, String name, Consumer<FeedPage.Entry> action) {
     var query = FeedQuery.resuming(new Feed(kind, qualify(name)), 0, /* isLive= */ false);
     var reader = PluginStore.get(system).readers().open(query);
     try {
@@ -372,7 +372,7 @@ public final class RaftStorage {
   }
 
   private static Done requireSame(Object written, Object read) {
-    Passes.require(written.equals(read), "It returns other data than was written.");
+    CopyFailures.require(written.equals(read), "It returns other data than was written.");
     return Done.done();
   }
 
@@ -380,11 +380,11 @@ public final class RaftStorage {
     return CompletableFuture.completedFuture(Done.done());
   }
 
-  <R> CompletionStage<R> send(IdRequest<R> request) {
+  public <R> CompletionStage<R> send(IdRequest<R> request) {
     return client.ask(request, timeout);
   }
 
-  <R> R ask(IdRequest<R> request) {
+  public <R> R ask(IdRequest<R> request) {
     return send(request).toCompletableFuture().join();
   }
 }

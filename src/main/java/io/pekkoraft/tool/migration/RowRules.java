@@ -20,13 +20,13 @@ public record RowRules(
   private static final int MARGIN_BYTES = 64 << 10;
 
   /** A row without its content. */
-  record Outline(Part part, String id, long number, long offset, long bytes) {
+  public record Outline(Part part, String id, long number, long offset, long bytes) {
     static Outline of(Row row) {
       var item = row.item();
       return new Outline(item.part(), row.id(), item.number(), row.offset(), item.bytes());
     }
 
-    String name() {
+    public String name() {
       var kind =
           switch (part) {
             case EVENTS -> "Event ";
@@ -37,7 +37,7 @@ public record RowRules(
     }
   }
 
-  static int maxBytes(Part part) {
+  public static int maxBytes(Part part) {
     var limit =
         switch (part) {
           case EVENTS -> SizeLimit.EVENTS;
@@ -51,7 +51,7 @@ public record RowRules(
    * @param previousOffset of the id's previous row in the same part, or 0
    * @param offsetLimit the lowest offset that is too high
    */
-  void check(Outline row, long previousOffset, long offsetLimit) {
+  public void check(Outline row, long previousOffset, long offsetLimit) {
     var isSnapshot = row.part == Part.SNAPSHOTS;
     if (row.bytes > maxBytes(row.part)) {
       findings.obstacle(
@@ -75,7 +75,7 @@ public record RowRules(
     }
   }
 
-  void checkManifest(Outline row, String manifest) {
+  public void checkManifest(Outline row, String manifest) {
     if (manifest.startsWith(AkkaClasses.PACKAGE)) {
       var outcome =
           AkkaClasses.nameInPekko(manifest).isPresent() ? "" : " (not known, so it stays)";
@@ -91,22 +91,22 @@ public record RowRules(
   /** The row to store. A running application may have replaced the one that was checked. */
   Row renamed(Row row) {
     var renamed = AkkaClasses.renamed(row);
-    Passes.require(renamesAkkaClasses || renamed == row, Passes.MOVED);
+    CopyFailures.require(renamesAkkaClasses || renamed == row, CopyFailures.MOVED);
     return renamed;
   }
 
-  void reportSkipped(Outline snapshot) {
+  public void reportSkipped(Outline snapshot) {
     findings.difference("Outdated snapshots that are too large are left out.", snapshot.name());
   }
 
-  void reportDeletedEnd(Outline last) {
+  public void reportDeletedEnd(Outline last) {
     findings.obstacle(
         "The last event of an id is marked as deleted, but earlier ones are not, so its sequence"
             + " number can't be kept. Persist one more event for this id.",
         last.name());
   }
 
-  void reportSharedOffset(Outline row) {
+  public void reportSharedOffset(Outline row) {
     findings.obstacle(
         "Several rows have the same offset, so queries would find only one. Give each its own.",
         row.name() + " has the offset " + row.offset);

@@ -3,7 +3,7 @@ package io.pekkoraft.tool.migration;
 import java.util.function.Consumer;
 
 /**
- * A source that is read as a whole in each run. A {@link Spool} sorts and checks its rows, and
+ * A source that is read as a whole in each run. A {@link RowSpool} sorts and checks its rows, and
  * finds those that have changed since the last run.
  */
 public interface RowSource extends Source {
@@ -11,11 +11,11 @@ public interface RowSource extends Source {
    * Passes on all rows, in any order and from any threads. An unchanged source must give the same
    * rows each time, with the same offsets.
    */
-  void read(Scan scan, Consumer<Row> rows);
+  void read(ScanContext scan, Consumer<Row> rows);
 
   /**
    * Whether an application may write it. The final copy then reads it a second time, with another
-   * {@link Scan}, and fails if the rows differ.
+   * {@link ScanContext}, and fails if the rows differ.
    */
   default boolean mayChange() {
     return true;
@@ -32,7 +32,7 @@ public interface RowSource extends Source {
   }
 
   @Override
-  default SourceIndex index(Scan scan) {
-    return new Spool(this, scan);
+  default SourceIndex index(ScanContext scan) {
+    return new RowSpool(this, scan);
   }
 }

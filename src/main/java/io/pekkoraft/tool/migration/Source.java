@@ -20,7 +20,7 @@ public interface Source extends AutoCloseable {
   }
 
   /** Begins a run. */
-  SourceIndex index(Scan scan);
+  SourceIndex index(ScanContext scan);
 
   /** Whether it is a replica that may lack the last writes. The final copy refuses it. */
   default boolean isStandby() {
@@ -39,10 +39,10 @@ public interface Source extends AutoCloseable {
    * Writes what belongs to no entity, at the end of the final copy. The target is still marked as
    * unfinished, so the next run calls this again after an interruption.
    */
-  default void complete(RaftStorage target, Scan scan) {}
+  default void complete(RaftStorage target, ScanContext scan) {}
 
   /** Tells the operator where projections continue, after the final copy. */
-  default String continuation(Scan scan) {
+  default String continuation(ScanContext scan) {
     return "Projections continue from their stored offsets.";
   }
 

@@ -6,7 +6,7 @@ import java.util.List;
 import java.util.function.BiConsumer;
 
 /** Reads a {@link Source} by persistence id, during one run. Thread-safe. */
-interface SourceIndex {
+public interface SourceIndex {
   /**
    * The rows of an id with numbers above {@code after}, up to the last of {@code all}.
    *
@@ -15,8 +15,8 @@ interface SourceIndex {
   record Range(String id, long after, Rows all) {}
 
   /**
-   * Passes on fingerprints in the order of their ids' {@link Scratch#key}. Those of one id add up
-   * to its fingerprint.
+   * Passes on fingerprints in the order of their ids' {@link DiskTables#key}. Those of one id add
+   * up to its fingerprint.
    */
   void scan(BiConsumer<String, Fingerprint> fingerprints);
 

@@ -1,7 +1,8 @@
 /**
- * Copies events, snapshots and durable states from other journals into the event store, and back to
- * pekko-persistence-jdbc. {@code Import} is the one pipeline, and each journal has a {@code
- * Source}. Payloads stay serialized, so no class of the application is needed. Only the command
- * line uses this package, and its methods block.
+ * The pipeline that copies events, snapshots and durable states from another journal into the event
+ * store. Begin with {@code Import}. The packages {@code jdbc}, {@code cassandra} and {@code file}
+ * each implement its {@code Source}, and this package knows none of them. Payloads stay serialized,
+ * so no class of the application is needed. Only the command line uses these packages, and their
+ * methods block.
  */
 package io.pekkoraft.tool.migration;

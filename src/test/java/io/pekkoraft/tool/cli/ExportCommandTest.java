@@ -35,7 +35,7 @@ import io.pekkoraft.internal.eventstore.client.PayloadCodec;
 import io.pekkoraft.internal.export.Exporter;
 import io.pekkoraft.internal.node.Node;
 import io.pekkoraft.tool.cli.Shell.Outcome;
-import io.pekkoraft.tool.migration.ReadablePayload;
+import io.pekkoraft.tool.migration.file.ReadablePayload;
 import java.io.IOException;
 import java.math.BigDecimal;
 import java.net.InetSocketAddress;

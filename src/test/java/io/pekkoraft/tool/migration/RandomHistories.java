@@ -51,7 +51,7 @@ import scala.jdk.javaapi.CollectionConverters;
  * these plugins return. It speaks the plugins' protocol, because an actor sees neither writers nor
  * metadata.
  */
-final class RandomHistories {
+public final class RandomHistories {
   private static final List<String> TAGS = List.of("red", "green", "blü");
   private static final int BUSY_IDS = 12;
 
@@ -67,14 +67,14 @@ final class RandomHistories {
   private final Map<String, Long> deletedTo = new TreeMap<>();
   private final Map<String, Set<Long>> snapshots = new TreeMap<>();
 
-  RandomHistories(ActorSystem<?> oldSystem, String readJournal, long seed) {
+  public RandomHistories(ActorSystem<?> oldSystem, String readJournal, long seed) {
     this.old = new Plugins(oldSystem, TestProbe.create(oldSystem));
     this.readJournal = readJournal;
     this.random = new Random(seed);
   }
 
   /** Continues the histories. The first call also writes each special kind of id. */
-  void write(int steps) {
+  public void write(int steps) {
     if (highest.isEmpty()) {
       IntStream.range(0, SMALL_IDS).forEach(i -> persist("small-" + i));
       IntStream.range(0, 20).forEach(i -> persist("thing:org.example:lämp"));
@@ -149,7 +149,7 @@ final class RandomHistories {
   }
 
   /** Compares the recovery of each id from its first event, and from each snapshot. */
-  void assertSameRecovery(ActorSystem<?> raft) {
+  public void assertSameRecovery(ActorSystem<?> raft) {
     var copy = new Plugins(raft, TestProbe.create(raft));
     highest
         .keySet()
@@ -168,7 +168,7 @@ final class RandomHistories {
    *
    * @param keepsOffsets if false, only the order within each id counts
    */
-  void assertSameTags(ActorSystem<?> raft, boolean keepsOffsets) throws Exception {
+  public void assertSameTags(ActorSystem<?> raft, boolean keepsOffsets) throws Exception {
     for (var tag : TAGS) {
       var expected =
           tagged(old.system, readJournal, tag)
@@ -203,7 +203,7 @@ final class RandomHistories {
   }
 
   /** Runs a command, from "migrate" on, in a process that dies when it has copied the first ids. */
-  static void killDuringCopy(String... arguments) throws Exception {
+  public static void killDuringCopy(String... arguments) throws Exception {
     var command =
         ChildJvm.command("-cp", System.getProperty("java.class.path"), Dying.class.getName());
     command.addAll(List.of(arguments));

@@ -40,7 +40,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** What the pipeline does for each {@link RowSource}. Each case has its own namespace. */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
-class RowSourceTest implements RowSource, Passes.Progress {
+class RowSourceTest implements RowSource, PassRunner.Progress {
   private final List<Row> rows = new ArrayList<>();
   private final List<String> report = new ArrayList<>();
   private final Map<String, Long> idsByPass = new HashMap<>();
@@ -60,7 +60,7 @@ class RowSourceTest implements RowSource, Passes.Progress {
   }
 
   @Override
-  public void read(Scan scan, Consumer<Row> consumer) {
+  public void read(ScanContext scan, Consumer<Row> consumer) {
     Collections.shuffle(rows, new Random(1));
     rows.forEach(consumer);
   }
@@ -93,7 +93,7 @@ class RowSourceTest implements RowSource, Passes.Progress {
 
   private Import plan(boolean isLenient) {
     var rules = new RowRules(new Findings(report::add), isLenient, isLenient, false);
-    return Import.plan(this, journal, rules, new Passes(this));
+    return Import.plan(this, journal, rules, new PassRunner(this));
   }
 
   private Totals finish(boolean isLenient) {
@@ -167,7 +167,7 @@ class RowSourceTest implements RowSource, Passes.Progress {
     event("a", 1, 1);
     try (var run = plan(false)) {
       snapshot("a", 1, 1);
-      assertThatThrownBy(run::finish).hasMessageContaining(Passes.MOVED);
+      assertThatThrownBy(run::finish).hasMessageContaining(CopyFailures.MOVED);
     }
     assertThat(journal.mark()).isPresent();
   }
@@ -226,7 +226,7 @@ class RowSourceTest implements RowSource, Passes.Progress {
 
     assertThatThrownBy(() -> plan(false).close())
         .hasMessageContainingAll(
-            "4096 bytes", "The id ü", "A tag of state", "A tag of event", Passes.UNCHANGED);
+            "4096 bytes", "The id ü", "A tag of state", "A tag of event", CopyFailures.UNCHANGED);
   }
 
   @Test

@@ -1,0 +1,153 @@
+package io.pekkoraft.tool.migration;
+
+import io.pekkoraft.internal.common.util.Namespace;
+import io.pekkoraft.internal.common.util.Sha256;
+import io.pekkoraft.internal.eventstore.Offsets;
+import io.pekkoraft.internal.eventstore.RecordInput;
+import io.pekkoraft.internal.eventstore.RecordOutput;
+import io.pekkoraft.tool.migration.Fingerprint.Part;
+import io.pekkoraft.tool.migration.Fingerprint.Rows;
+import io.pekkoraft.tool.migration.RowRules.Outline;
+import io.pekkoraft.tool.migration.SourceIndex.Range;
+import java.nio.ByteBuffer;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.BiConsumer;
+
+/** Holds all rows of a {@link RowSource} on disk, sorted by id, part and number. */
+final class RowSpool implements SourceIndex {
+  private final RowSource source;
+  private final ScanContext scan;
+  private final RowRules rules;
+  private final DiskTables.Table rows;
+  private final DiskTables.Table offsets;
+  private final AtomicLong sumOfHashes = new AtomicLong();
+
+  RowSpool(RowSource source, ScanContext scan) {
+    this.source = source;
+    this.scan = scan;
+    this.rules = scan.rules();
+    this.rows = scan.table("spool-rows");
+    this.offsets = scan.table("spool-offsets");
+  }
+
+  private record Stored(byte[] key, Row row, Rows fingerprint) {
+    static Stored decode(DiskTables.Entry entry) {
+      var in = new RecordInput(entry.value());
+      var row = new Row(in.text(), Item.read(in), in.number());
+      return new Stored(entry.key(), row, Rows.of(row.item(), in.number()));
+    }
+
+    boolean isInPartOf(Stored other) {
+      return row.id().equals(other.row.id()) && row.item().part() == other.row.item().part();
+    }
+  }
+
+  @Override
+  public void scan(BiConsumer<String, Fingerprint> fingerprints) {
+    var serial = new AtomicLong(); // Keeps two rows with the same number apart.
+    source.read(scan, row -> add(row, serial.incrementAndGet()));
+
+    var sorted = rows.entries().map(Stored::decode).iterator();
+    var sum = Rows.NONE;
+    var previousOffset = 0L;
+    for (var next = sorted.hasNext() ? sorted.next() : null; next != null; ) {
+      var stored = next;
+      next = sorted.hasNext() ? sorted.next() : null;
+      var successor = Optional.ofNullable(next).filter(stored::isInPartOf).map(Stored::row);
+      var row = stored.row;
+      if (successor.isPresent() && isSkipped(row.item())) {
+        rules.reportSkipped(Outline.of(row));
+        rows.delete(stored.key);
+        continue;
+      }
+      if (!(row.item() instanceof Item.Head)) {
+        check(row, previousOffset, successor);
+      }
+      sum = sum.plus(stored.fingerprint);
+      previousOffset = row.item() instanceof Item.Event ? row.offset() : previousOffset;
+      if (successor.isEmpty()) {
+        if (row.item() instanceof Item.Deletion && sum.count() > 0) {
+          rules.reportDeletedEnd(Outline.of(row));
+        }
+        fingerprints.accept(row.id(), Fingerprint.NONE.plus(row.item().part(), sum));
+        sum = Rows.NONE;
+        previousOffset = 0;
+      }
+    }
+  }
+
+  private void add(Row row, long serial) {
+    var record = encode(row);
+    var hash = hashOf(record);
+    sumOfHashes.addAndGet(hash);
+    rows.put(
+        DiskTables.key(row.id(), row.item().part().ordinal(), row.item().number(), serial),
+        record.number(hash).toArray());
+  }
+
+  private boolean isSkipped(Item outdated) {
+    return rules.skipsOutdatedSnapshots()
+        && outdated instanceof Item.Snapshot
+        && outdated.bytes() > RowRules.maxBytes(Part.SNAPSHOTS);
+  }
+
+  /** Sees each row that is copied, in the sorted order. */
+  private void check(Row row, long previousOffset, Optional<Row> successor) {
+    var outline = Outline.of(row);
+    var part = outline.part();
+    var isNative = source.hasNativeOffsets();
+    rules.check(outline, previousOffset, isNative ? Long.MAX_VALUE : Offsets.IMPORT_LIMIT);
+    row.item().tags().forEach(tag -> scan.checkTag(row.id(), tag));
+    AkkaClasses.payloadOf(row.item()).ifPresent(it -> rules.checkManifest(outline, it.manifest()));
+    if (successor.isPresent()
+        && (part == Part.STATE || successor.get().item().number() == outline.number())) {
+      scan.findings()
+          .obstacle(
+              "An id has two rows with one number, or two durable states. Remove one.",
+              outline.name());
+    }
+    if (part != Part.SNAPSHOTS) {
+      var namespace = isNative ? Namespace.of(row.id()) : Namespace.DEFAULT;
+      var key = DiskTables.key(namespace.name(), part.ordinal(), row.offset());
+      if (offsets.contains(key)) {
+        rules.reportSharedOffset(outline);
+      }
+      offsets.put(key, new byte[0]);
+    }
+  }
+
+  @Override
+  public void read(Part part, List<Range> ranges, BiConsumer<Row, Rows> consumer) {
+    for (var range : ranges) {
+      rows.entries(
+              DiskTables.key(range.id(), part.ordinal(), range.after() + 1),
+              DiskTables.key(range.id(), part.ordinal() + 1))
+          .map(Stored::decode)
+          .forEach(stored -> consumer.accept(stored.row, stored.fingerprint));
+    }
+  }
+
+  @Override
+  public boolean isAtRest() {
+    return !source.mayChange()
+        || !source.isBeingWritten() && hasSameRows() && !source.isBeingWritten();
+  }
+
+  private boolean hasSameRows() {
+    var sum = new AtomicLong();
+    var again = scan.repeated();
+    source.read(again, row -> sum.addAndGet(hashOf(encode(row))));
+    again.findings().requireNoObstacles();
+    return sum.get() == sumOfHashes.get();
+  }
+
+  private static RecordOutput encode(Row row) {
+    return row.item().write(new RecordOutput().text(row.id())).number(row.offset());
+  }
+
+  private static long hashOf(RecordOutput record) {
+    return ByteBuffer.wrap(Sha256.newDigest().digest(record.toArray())).getLong();
+  }
+}

@@ -1,0 +1,174 @@
+package io.pekkoraft.tool.migration.cassandra;
+
+import io.pekkoraft.internal.eventstore.RecordInput;
+import io.pekkoraft.internal.eventstore.RecordOutput;
+import io.pekkoraft.tool.migration.DiskTables;
+import io.pekkoraft.tool.migration.Findings;
+import io.pekkoraft.tool.migration.Item;
+import io.pekkoraft.tool.migration.Row;
+import io.pekkoraft.tool.migration.RowSource;
+import io.pekkoraft.tool.migration.ScanContext;
+import io.pekkoraft.tool.migration.cassandra.CassandraTables.Table;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.UUID;
+import java.util.function.Consumer;
+
+/**
+ * The journal and the snapshots of pekko-persistence-cassandra, or of Akka's plugin 1.0.
+ *
+ * <p>It scans whole tables, because queries by id would need the right partition size and a
+ * complete list of ids, and return too little without them. It sorts the rows by entity on disk, a
+ * {@link CassandraHistory} decides which stay, and the {@link CassandraTimeline} assigns offsets.
+ */
+public final class CassandraSource implements RowSource {
+  private static final String UNREADABLE = "These rows are damaged. Repair or delete them.";
+
+  /** These stand in a key in the place of a sequence number, so they precede the events. */
+  private static final long DELETION = -2;
+
+  private static final long SNAPSHOT = -1;
+
+  private final CassandraTables tables;
+  private final CassandraDecisions decisions;
+  private final Map<String, UUID> givenOffsets;
+
+  /** Where projections continue, according to the latest read. */
+  private final List<String> continuations = new ArrayList<>();
+
+  /** Makes keys unique. It descends, so that the journal's row precedes those of the tag view. */
+  private long rowNumber;
+
+  /**
+   * @param givenOffsets time UUIDs by NAME/KEY, of projections that store their offsets elsewhere
+   */
+  public CassandraSource(
+      CassandraTables tables, CassandraDecisions decisions, Map<String, UUID> givenOffsets) {
+    this.tables = tables;
+    this.decisions = decisions;
+    this.givenOffsets = givenOffsets;
+  }
+
+  @Override
+  public String identity() {
+    return tables.identity();
+  }
+
+  @Override
+  public String server() {
+    return tables.server();
+  }
+
+  /**
+   * The order of the tables is the reverse of that in which a running application changes them. So
+   * a tag row's event is seen, a missing event's deletion, and a deletion's snapshot.
+   */
+  @Override
+  public void read(ScanContext scan, Consumer<Row> rows) {
+    var byEntity = scan.table("by-entity");
+    readEvents(Table.TAG_VIEWS, byEntity, scan.findings());
+    readEvents(Table.MESSAGES, byEntity, scan.findings());
+    tables.scan(
+        Table.METADATA,
+        row ->
+            byEntity.put(
+                DiskTables.key(
+                    row.getString("persistence_id"), DELETION, row.getLong("deleted_to")),
+                new byte[0]));
+    readSnapshots(byEntity, scan.findings(), rows);
+    continuations.clear();
+    var timeline = new CassandraTimeline(scan.table("timeline"), scan.findings(), readOffsets());
+    joinHistories(byEntity, scan.findings(), timeline);
+    continuations.addAll(timeline.end(decisions.dropsUnprojected(), rows));
+  }
+
+  private void readEvents(Table table, DiskTables.Table byEntity, Findings findings) {
+    tables.scan(
+        table,
+        row -> {
+          if (row.isNull("sequence_nr")) {
+            return; // In an old table, an emptied partition keeps its static column.
+          }
+          var id = row.getString("persistence_id");
+          var number = row.getLong("sequence_nr");
+          var time = TimeUuid.of(row.getUuid("timestamp"));
+          var key = DiskTables.key(id, number, time.ticks(), time.node(), rowNumber--);
+          try {
+            var value = new RecordOutput().event(CassandraRows.event(row));
+            byEntity.put(key, value.flag(table == Table.TAG_VIEWS).toArray());
+          } catch (IOException e) {
+            findings.obstacle(UNREADABLE, "Event " + number + " of " + id + " in " + table);
+          }
+        });
+  }
+
+  private void readSnapshots(DiskTables.Table byEntity, Findings findings, Consumer<Row> rows) {
+    tables.scan(
+        Table.SNAPSHOTS,
+        row -> {
+          var id = row.getString("persistence_id");
+          var number = row.getLong("sequence_nr");
+          byEntity.put(DiskTables.key(id, SNAPSHOT, number), new byte[0]);
+          try {
+            rows.accept(new Row(id, new Item.Snapshot(CassandraRows.snapshot(row)), 0));
+          } catch (IOException e) {
+            findings.obstacle(UNREADABLE, "Snapshot " + number + " of " + id);
+          }
+        });
+  }
+
+  private Map<String, TimeUuid> readOffsets() {
+    var offsets = new HashMap<String, TimeUuid>();
+    tables.scan(
+        Table.OFFSET_STORE,
+        row -> {
+          var name = row.getString("projection_name") + "/" + row.getString("projection_key");
+          if ("TBU".equals(row.getString("manifest"))) {
+            offsets.put(name, TimeUuid.of(UUID.fromString(row.getString("offset"))));
+          } else {
+            continuations.add(name + " has no offset of this journal: " + row.getString("offset"));
+          }
+        });
+    givenOffsets.forEach((name, offset) -> offsets.put(name, TimeUuid.of(offset)));
+    return offsets;
+  }
+
+  private void joinHistories(
+      DiskTables.Table byEntity, Findings findings, CassandraTimeline timeline) {
+    var history = new CassandraHistory("", decisions, findings, timeline);
+    for (var entries = byEntity.entries().iterator(); entries.hasNext(); ) {
+      var entry = entries.next();
+      var key = entry.key();
+      if (!DiskTables.textOf(key).equals(history.id())) {
+        history.end();
+        history = new CassandraHistory(DiskTables.textOf(key), decisions, findings, timeline);
+      }
+      if (entry.value().length > 0) {
+        var time = new TimeUuid(DiskTables.numberOf(key, 1), DiskTables.numberOf(key, 2));
+        var value = new RecordInput(entry.value());
+        history.add(new CassandraHistory.Stored(time, value.event(), value.flag()));
+      } else if (DiskTables.numberOf(key, 0) == DELETION) {
+        history.deletedTo(DiskTables.numberOf(key, 1));
+      } else {
+        history.snapshotAt(DiskTables.numberOf(key, 1));
+      }
+    }
+    history.end();
+  }
+
+  @Override
+  public String continuation(ScanContext scan) {
+    return "Time UUIDs are no offsets of the new journal. Give each projection its new one with"
+        + " RaftProjection.withInitialOffset.\nFor one that is not listed, run the command again"
+        + " with --offset, before the application starts.\n"
+        + String.join("\n", continuations);
+  }
+
+  @Override
+  public void close() {
+    tables.close();
+  }
+}

@@ -1,0 +1,238 @@
+package io.pekkoraft.tool.migration.file;
+
+import io.pekkoraft.internal.common.util.Namespace;
+import io.pekkoraft.internal.eventstore.EventRecord;
+import io.pekkoraft.internal.eventstore.RecordInput;
+import io.pekkoraft.internal.eventstore.RecordOutput;
+import io.pekkoraft.internal.eventstore.SnapshotRecord;
+import io.pekkoraft.internal.export.Line;
+import io.pekkoraft.internal.export.Origin;
+import io.pekkoraft.tool.migration.CopyFailures;
+import io.pekkoraft.tool.migration.DiskTables;
+import io.pekkoraft.tool.migration.Findings;
+import io.pekkoraft.tool.migration.Fingerprint.Part;
+import io.pekkoraft.tool.migration.Item;
+import io.pekkoraft.tool.migration.Row;
+import io.pekkoraft.tool.migration.ScanContext;
+import java.time.Instant;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Stream;
+
+/** Turns the lines of entities into rows, and checks that each id has one complete history. */
+final class EntityLines {
+  private static final String WITHOUT_SNAPSHOT =
+      "No snapshot in the file includes the deleted events of these ids, so they recover without"
+          + " them. If they had one, add it and import again.";
+
+  private final Line.Header header;
+  private final OffsetAssignment offsets;
+  private final FeedEdits feeds;
+  private final DiskTables.Table histories;
+  private final DiskTables.Table withSnapshot;
+  private final Findings findings;
+
+  /**
+   * What the lines of an id have said so far.
+   *
+   * @param line the number of its line of type entity; 0 if it has none
+   * @param listedAt its offset in the query for ids; 0 if that is the offset of its first event
+   * @param reached the number of its last event
+   */
+  private record History(
+      String exportedId, long line, Item.Head head, long highest, long listedAt, long reached) {
+    static History decode(byte[] value) {
+      var in = new RecordInput(value);
+      return new History(
+          in.text(), in.number(), (Item.Head) Item.read(in), in.number(), in.number(), in.number());
+    }
+
+    byte[] encode() {
+      var out = head.write(new RecordOutput().text(exportedId).number(line));
+      return out.number(highest).number(listedAt).number(reached).toArray();
+    }
+
+    History with(Line.Event event) {
+      return new History(
+          exportedId,
+          line,
+          head,
+          highest,
+          event.offset() == listedAt ? 0 : listedAt,
+          event.sequenceNr());
+    }
+  }
+
+  EntityLines(Line.Header header, OffsetAssignment offsets, FeedEdits feeds, ScanContext scan) {
+    this.header = header;
+    this.offsets = offsets;
+    this.feeds = feeds;
+    this.histories = scan.table("histories");
+    this.withSnapshot = scan.table("with-snapshot");
+    this.findings = scan.findings();
+  }
+
+  void add(Line.Entity line, long number) {
+    var id = qualified(line.namespace(), line.id());
+    CopyFailures.require(
+        histories.get(DiskTables.key(id)).isEmpty(),
+        "Earlier lines have the id "
+            + id
+            + ". Two entities can't share an id, and the line of type `entity` must be the first of"
+            + " its id.");
+    CopyFailures.require(
+        0 <= line.erasedAt() && line.erasedAt() <= line.deletedTo(),
+        "`erasedAt` must be between 0 and `deletedTo`.");
+    var head = new Item.Head(line.deletedTo(), line.erasedAt(), !line.deleted());
+    var exportedId = line.origin().map(Origin::persistenceId).orElse(id);
+    var history =
+        new History(
+            exportedId, number, head, line.highestSequenceNr(), line.offset(), line.deletedTo());
+    histories.put(DiskTables.key(id), history.encode());
+    if (line.deletedTo() > 0) {
+      feeds.addDeletedEvents(line.origin(), id);
+    }
+  }
+
+  void add(Line.Event line) {
+    var id = qualified(line.namespace(), line.id());
+    var history = historyOf(id, line.origin());
+    CopyFailures.require(
+        line.skipped() >= 0
+            && line.sequenceNr() > history.reached
+            && line.sequenceNr() - line.skipped() == history.reached + 1,
+        "Event "
+            + line.sequenceNr()
+            + " of "
+            + id
+            + " does not follow number "
+            + history.reached
+            + ". A history must be complete and in order. Declare deleted events by `deletedTo`,"
+            + " and unused numbers by `skipped`.");
+    histories.put(DiskTables.key(id), history.with(line).encode());
+    var event =
+        new EventRecord(
+            line.sequenceNr(),
+            millis(line.timestamp()),
+            line.writer(),
+            LinePayloads.of(line.payload()),
+            line.adapterManifest(),
+            line.metadata().map(LinePayloads::of),
+            Set.copyOf(line.tags()));
+    offsets.add(new Row(id, new Item.Event(event), line.offset()), history.exportedId);
+    var values = Stream.concat(Stream.of(line.payload()), line.metadata().stream());
+    feeds.compare(
+        Part.EVENTS,
+        line.origin(),
+        new Origin(id, line.tags()),
+        isRewritten(line.origin(), line.offset(), values));
+  }
+
+  void add(Line.Snapshot line) {
+    var id = qualified(line.namespace(), line.id());
+    var history = historyOf(id, line.origin());
+    CopyFailures.require(
+        line.sequenceNr() >= history.head.erasedAt(),
+        "The number of a snapshot must not be below 0 or `erasedAt`.");
+    var snapshot =
+        new SnapshotRecord(
+            line.sequenceNr(),
+            millis(line.timestamp()),
+            LinePayloads.of(line.payload()),
+            line.metadata().map(LinePayloads::of));
+    offsets.add(new Row(id, new Item.Snapshot(snapshot), 0), history.exportedId);
+    if (line.sequenceNr() >= history.head.deletedTo()) {
+      withSnapshot.put(DiskTables.key(id), new byte[0]);
+    }
+  }
+
+  void add(Line.State line) {
+    var id = qualified(line.namespace(), line.id());
+    var history = historyOf(id, line.origin());
+    CopyFailures.require(
+        line.revision() > 0
+            && line.tags().size() <= 1
+            && line.deleted() == line.payload().isEmpty(),
+        "A state needs a revision from 1, at most one tag, and a payload unless it is deleted.");
+    var tag = String.join("", line.tags());
+    var time = millis(line.timestamp());
+    Item state =
+        line.deleted()
+            ? new Item.DeletedState(line.revision(), time, tag)
+            : new Item.State(line.revision(), time, LinePayloads.of(line.payload().get()), tag);
+    offsets.add(new Row(id, state, line.offset()), history.exportedId);
+    feeds.compare(
+        Part.STATE,
+        line.origin(),
+        new Origin(id, line.tags()),
+        isRewritten(line.origin(), line.offset(), line.payload().stream()));
+  }
+
+  /** Whether an exported line has another content or place, or a new one lies among them. */
+  private boolean isRewritten(Optional<Origin> origin, long offset, Stream<Line.Value> values) {
+    return origin.isPresent()
+        ? offset == 0 || values.anyMatch(LinePayloads::isEdited)
+        : offset != 0 && header.offset() != 0;
+  }
+
+  private static String qualified(String namespace, String id) {
+    CopyFailures.require(!id.isEmpty(), "The line needs an `id`.");
+    return Namespace.named(namespace).qualify(id);
+  }
+
+  private History historyOf(String id, Optional<Origin> origin) {
+    var history =
+        histories
+            .get(DiskTables.key(id))
+            .map(History::decode)
+            .orElseGet(() -> new History(id, 0, Item.Head.PLAIN, 0, 0, 0));
+    CopyFailures.require(
+        origin.isEmpty()
+            || history.line != 0 && history.exportedId.equals(origin.get().persistenceId()),
+        "Its line of type `entity` is missing, or has another id than "
+            + id
+            + ". Rename all lines of an entity alike, and keep their order.");
+    return history;
+  }
+
+  /** The store would replace 0 by the time of the import. */
+  private long millis(Optional<Instant> timestamp) {
+    long millis = timestamp.or(header::timestamp).map(Instant::toEpochMilli).orElse(0L);
+    CopyFailures.require(
+        millis != 0, "The line, or else the header, needs a `timestamp` other than 0.");
+    return millis;
+  }
+
+  void finish() {
+    histories
+        .entries()
+        .forEach(
+            entry -> {
+              var history = History.decode(entry.value());
+              if (history.line != 0) {
+                ExportFile.atLine(
+                    history.line, () -> finish(DiskTables.textOf(entry.key()), history));
+              }
+            });
+  }
+
+  private void finish(String id, History history) {
+    CopyFailures.require(
+        history.reached == history.highest,
+        "The events of "
+            + id
+            + " end at "
+            + history.reached
+            + ", but `highestSequenceNr` is "
+            + history.highest
+            + ".");
+    if (history.head.deletedTo() > history.head.erasedAt()
+        && withSnapshot.get(DiskTables.key(id)).isEmpty()) {
+      findings.difference(WITHOUT_SNAPSHOT, id);
+    }
+    // Most heads follow from their events, which spares a write.
+    if (!history.head.equals(Item.Head.PLAIN) || history.highest == 0 || history.listedAt != 0) {
+      offsets.add(new Row(id, history.head, history.listedAt), history.exportedId);
+    }
+  }
+}

@@ -1,0 +1,119 @@
+package io.pekkoraft.tool.migration.file;
+
+import com.fasterxml.jackson.annotation.JsonSetter;
+import com.fasterxml.jackson.annotation.Nulls;
+import com.fasterxml.jackson.core.JsonParseException;
+import com.fasterxml.jackson.core.JsonParser;
+import com.fasterxml.jackson.core.JsonProcessingException;
+import com.fasterxml.jackson.core.StreamReadConstraints;
+import com.fasterxml.jackson.databind.DeserializationContext;
+import com.fasterxml.jackson.databind.DeserializationFeature;
+import com.fasterxml.jackson.databind.JsonDeserializer;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import com.fasterxml.jackson.databind.module.SimpleModule;
+import io.pekkoraft.internal.common.util.Causes;
+import io.pekkoraft.internal.common.util.PrintableText;
+import io.pekkoraft.internal.eventstore.SizeLimit;
+import io.pekkoraft.internal.export.Line;
+import io.pekkoraft.internal.export.LineJson;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Path;
+import java.time.Instant;
+import java.util.List;
+import java.util.function.ObjLongConsumer;
+
+/** Parses the lines of a full export, one at a time, and names the line of each fault. */
+final class ExportFile {
+  private static final JsonSetter.Value EMPTY_IF_ABSENT =
+      JsonSetter.Value.construct(Nulls.AS_EMPTY, Nulls.FAIL);
+
+  /** Refuses unknown fields, because the value of a misspelled one would be lost. */
+  static final ObjectMapper JSON =
+      LineJson.builder()
+          .enable(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES)
+          .disable(DeserializationFeature.ACCEPT_FLOAT_AS_INT)
+          .withConfigOverride(String.class, type -> type.setSetterInfo(EMPTY_IF_ABSENT))
+          .withConfigOverride(List.class, type -> type.setSetterInfo(EMPTY_IF_ABSENT))
+          .addModule(new SimpleModule().addDeserializer(Instant.class, new Time()))
+          .build();
+
+  static {
+    JSON.getFactory()
+        .setStreamReadConstraints(
+            StreamReadConstraints.builder().maxStringLength(2 * SizeLimit.REQUEST.bytes()).build());
+  }
+
+  private ExportFile() {}
+
+  /** ISO 8601, or the milliseconds since 1970 that other journals store. */
+  private static final class Time extends JsonDeserializer<Instant> {
+    @Override
+    public Instant deserialize(JsonParser in, DeserializationContext context) throws IOException {
+      return in.isExpectedNumberIntToken()
+          ? Instant.ofEpochMilli(in.getLongValue())
+          : Instant.parse(in.getText());
+    }
+  }
+
+  /** Passes on the header and the lines before the end, each with its number. */
+  static void read(Path file, ObjLongConsumer<Line> consumer) {
+    try (var in = JSON.createParser(file.toFile())) {
+      for (var count = -1L; ; count++) {
+        require(in.nextToken() != null, in, "The file is cut: it lacks the line of type `end`.");
+        var number = in.currentTokenLocation().getLineNr();
+        var line = parse(in, number);
+        require(
+            line instanceof Line.Header == count < 0,
+            in,
+            "The first line, and no other, must have the type `header`.");
+        if (line instanceof Line.End end) {
+          require(
+              end.count() == count,
+              in,
+              "The count is "
+                  + end.count()
+                  + ", but "
+                  + count
+                  + " lines follow the header. Lines were lost or added.");
+          require(in.nextToken() == null, in, "Nothing may follow the line of type `end`.");
+          return;
+        }
+        atLine(number, () -> consumer.accept(line, number));
+      }
+    } catch (JsonParseException e) {
+      throw fault(e.getLocation().getLineNr(), e.getOriginalMessage());
+    } catch (IOException e) {
+      throw new UncheckedIOException("[" + file + "] can't be read: " + e.getMessage(), e);
+    }
+  }
+
+  private static Line parse(JsonParser in, long number) throws IOException {
+    require(in.isExpectedStartObjectToken(), in, "Each line must be a JSON object.");
+    try {
+      return JSON.readValue(in, Line.class);
+    } catch (JsonProcessingException e) {
+      throw fault(number, "It is cut or malformed. " + e.getOriginalMessage());
+    }
+  }
+
+  /** Adds the number of a line to the message of a failed check. */
+  static void atLine(long number, Runnable check) {
+    try {
+      check.run();
+    } catch (RuntimeException e) {
+      throw fault(number, Causes.reasonOf(e));
+    }
+  }
+
+  private static void require(boolean condition, JsonParser in, String otherwise) {
+    if (!condition) {
+      throw fault(in.currentLocation().getLineNr(), otherwise);
+    }
+  }
+
+  private static IllegalStateException fault(long number, String reason) {
+    return new IllegalStateException(
+        "Line " + number + " of the file is refused. " + PrintableText.line(reason));
+  }
+}

@@ -1,0 +1,182 @@
+package io.pekkoraft.tool.migration.file;
+
+import io.pekkoraft.internal.common.util.Slices;
+import io.pekkoraft.internal.eventstore.DeletionMark;
+import io.pekkoraft.internal.eventstore.ProjectionRequests.Clear;
+import io.pekkoraft.internal.export.Line;
+import io.pekkoraft.tool.migration.CopyFailures;
+import io.pekkoraft.tool.migration.RaftStorage;
+import io.pekkoraft.tool.migration.Row;
+import io.pekkoraft.tool.migration.RowSource;
+import io.pekkoraft.tool.migration.ScanContext;
+import java.nio.file.Path;
+import java.util.Map;
+import java.util.Set;
+import java.util.StringJoiner;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.function.Consumer;
+
+/** A full export of an event store, or a file in that format, for one run. It may be edited. */
+public final class ExportSource implements RowSource {
+  private static final String EDITED_FEEDS =
+      "Edits have changed the results of these queries. Reset each projection that reads one and"
+          + " stores its offset elsewhere, such as a JdbcProjection. --accept-edits confirms that.";
+  private static final String OUTDATED =
+      "These projections have read what was edited, and won't run until they are rebuilt."
+          + " --accept-edits confirms that, and --keep-projection exempts one.";
+  private static final String LOST_PLACE =
+      "These projections may skip or repeat events, which have moved between their instances or"
+          + " past their offsets. Remove --keep-projection. If one had processed everything, you"
+          + " can instead set all its offsets in the file to the header's `offset`.";
+
+  private final Path file;
+  private final boolean acceptsEdits;
+  private final Set<String> keptProjections;
+  private final Map<String, ProjectionLines> projections = new TreeMap<>();
+  private final Set<String> outdated = new TreeSet<>();
+
+  // The header sets these.
+  private Line.Header header;
+  private FeedEdits feeds;
+  private OffsetAssignment offsets;
+  private EntityLines entities;
+
+  private long lastOffset;
+  private boolean isEdited;
+
+  /**
+   * @param keptProjections continue from their offsets, although their sources were edited
+   */
+  public ExportSource(Path file, boolean acceptsEdits, Set<String> keptProjections) {
+    this.file = file.toAbsolutePath().normalize();
+    this.acceptsEdits = acceptsEdits;
+    this.keptProjections = keptProjections;
+  }
+
+  @Override
+  public String identity() {
+    return "the file " + file;
+  }
+
+  @Override
+  public boolean mayChange() {
+    return false;
+  }
+
+  @Override
+  public boolean mayLackEntities() {
+    return !projections.isEmpty() || header.offset() != 0;
+  }
+
+  @Override
+  public boolean hasNativeOffsets() {
+    return true;
+  }
+
+  @Override
+  public void read(ScanContext scan, Consumer<Row> rows) {
+    ExportFile.read(file, (line, number) -> add(line, number, scan, rows));
+    entities.finish();
+    lastOffset = offsets.finish();
+    CopyFailures.require(
+        projections.keySet().containsAll(keptProjections),
+        "--keep-projection must name one of " + projections.keySet() + ".");
+    projections.forEach(
+        (name, projection) -> {
+          projection.finish(offsets);
+          if (projection.isOutdatedBy(feeds) && !keptProjections.contains(name)) {
+            outdated.add(name);
+            scan.findings().ambiguity(acceptsEdits, OUTDATED, name);
+          } else if (keptProjections.contains(name) && projection.hasLostItsPlace(feeds)) {
+            scan.findings().obstacle(LOST_PLACE, name);
+          }
+        });
+  }
+
+  private void add(Line line, long number, ScanContext scan, Consumer<Row> rows) {
+    if (line instanceof Line.Header first) {
+      begin(first, scan, rows);
+    } else if (line instanceof Line.Entity entity) {
+      entities.add(entity, number);
+    } else if (line instanceof Line.Event event) {
+      entities.add(event);
+    } else if (line instanceof Line.Snapshot snapshot) {
+      entities.add(snapshot);
+    } else if (line instanceof Line.State state) {
+      entities.add(state);
+    } else if (line instanceof Line.Projection it) {
+      var earlier = projections.put(it.projection(), new ProjectionLines(it, number, scan));
+      CopyFailures.require(earlier == null, "An earlier projection has the same name.");
+    } else if (line instanceof Line.Offset offset) {
+      projection(offset.projection()).add(offset);
+    } else if (line instanceof Line.Skipped skip) {
+      projection(skip.projection()).add(skip);
+    } else if (line instanceof Line.Row row) {
+      projection(row.projection()).add(row);
+    } else if (line instanceof Line.DeletionMark mark) {
+      feeds.addDeletionMark(
+          mark.slice(), mark.topic(), mark.offset().orElse(DeletionMark.UNKNOWN_OFFSET));
+    } else {
+      feeds.addRefusedOffset(((Line.RefusedOffset) line).offset());
+    }
+  }
+
+  private void begin(Line.Header first, ScanContext scan, Consumer<Row> rows) {
+    CopyFailures.require(
+        first.format() == Line.FORMAT, "This release reads only the format " + Line.FORMAT + ".");
+    CopyFailures.require(
+        first.partial().isEmpty(), "The export is partial. Export without options.");
+    for (var gap : first.gaps()) {
+      CopyFailures.require(
+          0 <= gap.minSlice() && gap.minSlice() <= gap.maxSlice() && gap.maxSlice() < Slices.COUNT,
+          "A gap needs a range of slices between 0 and 1023.");
+    }
+    header = first;
+    feeds =
+        new FeedEdits(
+            scan,
+            feed -> {
+              isEdited = true;
+              scan.findings().ambiguity(acceptsEdits, EDITED_FEEDS, feed);
+            });
+    offsets = new OffsetAssignment(header.offset(), scan, rows);
+    entities = new EntityLines(header, offsets, feeds, scan);
+  }
+
+  private ProjectionLines projection(String name) {
+    CopyFailures.require(
+        projections.containsKey(name), "Its line of type `projection` must precede it.");
+    return projections.get(name);
+  }
+
+  @Override
+  public void prepare(RaftStorage target) {
+    feeds.write(target, lastOffset, offsets.gapsBySlice(header.gaps()));
+  }
+
+  /** Replaces the projections that an earlier run has written. */
+  @Override
+  public void complete(RaftStorage target, ScanContext scan) {
+    for (var old : target.projections()) {
+      target.ask(new Clear(old.name(), old.header().generation(), /* drops= */ true));
+    }
+    projections.forEach((name, projection) -> projection.write(target, outdated.contains(name)));
+  }
+
+  @Override
+  public String continuation(ScanContext scan) {
+    if (header.offset() == 0 && lastOffset != 0) {
+      return "The lines have got new offsets. Reset each projection, or, if it had processed"
+          + " everything, set its offset to "
+          + lastOffset
+          + ".";
+    }
+    var lines = new StringJoiner("\n");
+    outdated.forEach(
+        name -> lines.add("When the application has started, run: pekko-raft ctl rebuild " + name));
+    var others =
+        isEdited || !outdated.isEmpty() ? "Projections of unchanged queries" : "Projections";
+    return lines.add(others + " continue from their stored offsets.").toString();
+  }
+}

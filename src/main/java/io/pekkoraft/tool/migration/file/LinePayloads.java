@@ -1,0 +1,63 @@
+package io.pekkoraft.tool.migration.file;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import com.fasterxml.jackson.databind.node.MissingNode;
+import com.fasterxml.jackson.dataformat.cbor.CBORFactory;
+import io.pekkoraft.internal.common.util.Bytes;
+import io.pekkoraft.internal.eventstore.Payload;
+import io.pekkoraft.internal.eventstore.RecordOutput;
+import io.pekkoraft.internal.eventstore.client.JsonEdit;
+import io.pekkoraft.internal.export.Line;
+import io.pekkoraft.tool.migration.CopyFailures;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+
+/** Finds the bytes of a payload in an export, which may have them, their JSON, or both. */
+final class LinePayloads {
+  private static final ObjectMapper CBOR = new ObjectMapper(new CBORFactory());
+
+  private LinePayloads() {}
+
+  static Payload of(Line.Value value) {
+    var json = value.json().filter(it -> !it.isNull());
+    CopyFailures.require(
+        json.isPresent() || !isEdited(value), "A payload needs `base64` or `json`.");
+    try {
+      var bytes = isEdited(value) ? encode(value, json.get()) : value.base64().orElseThrow();
+      CopyFailures.require(
+          isEdited(value) || json.isEmpty() || isShownBy(value, bytes, json.get()),
+          "The `json` of a payload differs from its `base64`. Delete the one that is not to be"
+              + " stored.");
+      return new Payload(value.serializerId(), value.manifest(), Bytes.wrap(bytes));
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+
+  /** An export has the bytes of each payload. */
+  static boolean isEdited(Line.Value value) {
+    return value.base64().isEmpty();
+  }
+
+  private static byte[] encode(Line.Value value, JsonNode json) throws IOException {
+    if (json.isTextual() && ReadablePayload.isText(value.serializerId(), value.manifest())) {
+      return RecordOutput.utf8(json.textValue());
+    }
+    return switch (value.serializerId()) {
+      case ReadablePayload.JACKSON_JSON -> ExportFile.JSON.writeValueAsBytes(json);
+      case ReadablePayload.JACKSON_CBOR ->
+          CBOR.writeValueAsBytes(
+              JsonEdit.apply(MissingNode.getInstance(), json, /* isBinary= */ true));
+      default ->
+          throw new IllegalStateException(
+              "This payload of serializer " + value.serializerId() + " needs `base64`.");
+    };
+  }
+
+  private static boolean isShownBy(Line.Value value, byte[] bytes, JsonNode json)
+      throws IOException {
+    var shown = ReadablePayload.of(value.serializerId(), value.manifest(), bytes);
+    return shown.isPresent() && JsonEdit.isUnchanged(ExportFile.JSON.readTree(shown.get()), json);
+  }
+}

@@ -1,0 +1,179 @@
+package io.pekkoraft.tool.migration.file;
+
+import io.pekkoraft.internal.common.util.Bytes;
+import io.pekkoraft.internal.common.util.Namespace;
+import io.pekkoraft.internal.common.util.Slices;
+import io.pekkoraft.internal.eventstore.ImportRequests.OffsetRange;
+import io.pekkoraft.internal.eventstore.Offsets;
+import io.pekkoraft.internal.eventstore.Payload;
+import io.pekkoraft.internal.eventstore.RecordInput;
+import io.pekkoraft.internal.eventstore.RecordOutput;
+import io.pekkoraft.internal.eventstore.Skip;
+import io.pekkoraft.internal.export.Line;
+import io.pekkoraft.tool.migration.CopyFailures;
+import io.pekkoraft.tool.migration.DiskTables;
+import io.pekkoraft.tool.migration.Item;
+import io.pekkoraft.tool.migration.Row;
+import io.pekkoraft.tool.migration.ScanContext;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Consumer;
+import java.util.stream.Stream;
+
+/**
+ * Gives the rows of an export their offsets. An offset names the slice of its id, so a renamed id
+ * gets that of its new slice in the same microsecond. Another group may have assigned this one too.
+ * So such rows wait until all offsets are known, and then take the next free microsecond.
+ */
+final class OffsetAssignment {
+  private final long exportedTo;
+  private final Consumer<Row> out;
+  private final DiskTables.Table taken;
+  private final DiskTables.Table waiting;
+
+  /** How far each row has moved, by its exported offset. */
+  private final DiskTables.Table moved;
+
+  private long maxDistance;
+  private long last;
+  private long lastMoved;
+
+  OffsetAssignment(long exportedTo, ScanContext scan, Consumer<Row> out) {
+    CopyFailures.require(
+        0 <= exportedTo && exportedTo < Offsets.at(Long.MAX_VALUE), "No store has such an offset.");
+    this.exportedTo = exportedTo;
+    this.last = exportedTo;
+    this.out = out;
+    this.taken = scan.table("taken-offsets");
+    this.waiting = scan.table("renamed-rows");
+    this.moved = scan.table("moved-offsets");
+  }
+
+  /** An event or a state without an offset follows all that was exported, and earlier lines. */
+  void add(Row row, String exportedId) {
+    var slice = Slices.sliceOf(row.id());
+    var offset = row.offset();
+    if (offset != 0) {
+      CopyFailures.require(
+          Offsets.isImportable(offset, exportedId)
+              && (Offsets.isImported(offset) || offset <= exportedTo),
+          "The offset must be the exported one, or between 1 and 2^53, or absent.");
+    } else if (row.item() instanceof Item.Head || row.item() instanceof Item.Snapshot) {
+      out.accept(row);
+      return;
+    } else {
+      last = Offsets.next(last, slice);
+      offset = last;
+    }
+    CopyFailures.require(take(row, offset), "Another line has the same offset. Give each its own.");
+    if (offset == Offsets.inSlice(offset, slice)) {
+      moved.put(DiskTables.key("", offset), new RecordOutput().number(0).toArray());
+      out.accept(new Row(row.id(), row.item(), offset));
+    } else {
+      var key = DiskTables.key("", offset);
+      CopyFailures.require(waiting.get(key).isEmpty(), "Another renamed line has the same offset.");
+      waiting.put(key, row.item().write(new RecordOutput().text(row.id())).toArray());
+    }
+  }
+
+  private boolean take(Row row, long offset) {
+    var key = DiskTables.key(Namespace.of(row.id()).name(), row.item().part().ordinal(), offset);
+    var isFree = taken.get(key).isEmpty();
+    taken.put(key, new byte[0]);
+    return isFree;
+  }
+
+  /** Passes the waiting rows on, in their old order, and returns the highest offset. */
+  long finish() {
+    waiting.entries().forEach(this::move);
+    return Math.max(last, lastMoved);
+  }
+
+  private void move(DiskTables.Entry entry) {
+    var in = new RecordInput(entry.value());
+    var row = new Row(in.text(), Item.read(in), DiskTables.numberOf(entry.key(), 0));
+    var slice = Slices.sliceOf(row.id());
+    var offset = Offsets.inSlice(Math.max(row.offset(), lastMoved), slice);
+    while (offset <= lastMoved || !take(row, offset)) {
+      offset = Offsets.next(offset, slice);
+    }
+    lastMoved = offset;
+    maxDistance = Math.max(maxDistance, Math.abs(offset - row.offset()));
+    moved.put(entry.key(), new RecordOutput().number(offset - row.offset()).toArray());
+    out.accept(new Row(row.id(), row.item(), offset));
+  }
+
+  /** Lets the stored offset of a projection follow its event, which it would else get again. */
+  Payload follow(Payload stored) {
+    return numberOf(stored)
+        .map(offset -> Bytes.wrap(RecordOutput.utf8(Long.toString(afterMove(offset)))))
+        .map(bytes -> new Payload(stored.serializerId(), stored.manifest(), bytes))
+        .orElse(stored);
+  }
+
+  /** Lets the reference to a skipped event follow that event. */
+  Skip follow(Skip skip) {
+    return skip.number()
+        .map(offset -> Long.toString(afterMove(offset)))
+        .map(it -> new Skip(skip.instance(), it, skip.reason(), skip.cause(), skip.at()))
+        .orElse(skip);
+  }
+
+  /** Whether a row is on the other side of a stored offset after the moves. */
+  boolean isCrossed(long stored) {
+    var offset = Offsets.ofWhole(stored);
+    return moved
+        .entries(
+            DiskTables.key("", offset - 2 * maxDistance),
+            DiskTables.key("", offset + 2 * maxDistance + 1))
+        .map(entry -> DiskTables.numberOf(entry.key(), 0))
+        .anyMatch(row -> (row <= offset) != (afterMove(row) <= afterMove(offset)));
+  }
+
+  /** The gaps of each slice, without the offsets that renamed or added rows have there. */
+  List<List<OffsetRange>> gapsBySlice(List<Line.Gap> exported) {
+    var bySlice = Stream.<List<OffsetRange>>generate(ArrayList::new).limit(Slices.COUNT).toList();
+    for (var gap : exported) {
+      var whole = new OffsetRange(gap.after(), Math.min(gap.to(), exportedTo));
+      if (whole.after() < whole.to()) {
+        bySlice.subList(gap.minSlice(), gap.maxSlice() + 1).forEach(gaps -> gaps.add(whole));
+        offsetsIn(whole)
+            .filter(
+                it ->
+                    gap.minSlice() <= Offsets.sliceOf(it) && Offsets.sliceOf(it) <= gap.maxSlice())
+            .sorted()
+            .forEach(it -> splitLast(bySlice.get(Offsets.sliceOf(it)), it));
+      }
+    }
+    bySlice.forEach(gaps -> gaps.removeIf(gap -> gap.after() >= gap.to()));
+    return bySlice;
+  }
+
+  private Stream<Long> offsetsIn(OffsetRange range) {
+    return moved
+        .entries(
+            DiskTables.key("", range.after() - maxDistance),
+            DiskTables.key("", range.to() + maxDistance + 1))
+        .map(entry -> DiskTables.numberOf(entry.key(), 0) + new RecordInput(entry.value()).number())
+        .filter(offset -> range.after() < offset && offset <= range.to());
+  }
+
+  private static void splitLast(List<OffsetRange> gaps, long offset) {
+    var gap = gaps.remove(gaps.size() - 1);
+    gaps.add(new OffsetRange(gap.after(), offset - 1));
+    gaps.add(new OffsetRange(offset, gap.to()));
+  }
+
+  long afterMove(long offset) {
+    var distance = moved.get(DiskTables.key("", Offsets.ofWhole(offset)));
+    return offset + distance.map(it -> new RecordInput(it).number()).orElse(0L);
+  }
+
+  private static Optional<Long> numberOf(Payload stored) {
+    return Optional.of(stored)
+        .filter(it -> ReadablePayload.isSequence(it.serializerId(), it.manifest()))
+        .map(it -> Long.valueOf(new String(it.bytes().toArray(), StandardCharsets.UTF_8)));
+  }
+}

@@ -1,0 +1,275 @@
+package io.pekkoraft.tool.migration.file;
+
+import io.pekkoraft.internal.common.util.Bytes;
+import io.pekkoraft.internal.common.util.Stages;
+import io.pekkoraft.internal.common.values.KeyType;
+import io.pekkoraft.internal.eventstore.Feed;
+import io.pekkoraft.internal.eventstore.Gap;
+import io.pekkoraft.internal.eventstore.ImportRequests.ImportProjection;
+import io.pekkoraft.internal.eventstore.Ownership.Share;
+import io.pekkoraft.internal.eventstore.Positions;
+import io.pekkoraft.internal.eventstore.ProjectionRequests.Commit;
+import io.pekkoraft.internal.eventstore.ProjectionRequests.Outcome;
+import io.pekkoraft.internal.eventstore.ProjectionRequests.RowChange;
+import io.pekkoraft.internal.eventstore.ProjectionRequests.Transaction;
+import io.pekkoraft.internal.eventstore.ProjectionState;
+import io.pekkoraft.internal.eventstore.ProjectionState.Header;
+import io.pekkoraft.internal.eventstore.ProjectionState.Instance;
+import io.pekkoraft.internal.eventstore.ProjectionState.Origin;
+import io.pekkoraft.internal.eventstore.ProjectionState.Pause;
+import io.pekkoraft.internal.eventstore.ProjectionState.StoredOffset;
+import io.pekkoraft.internal.eventstore.RecordInput;
+import io.pekkoraft.internal.eventstore.RecordOutput;
+import io.pekkoraft.internal.eventstore.RowKeys;
+import io.pekkoraft.internal.eventstore.Skip;
+import io.pekkoraft.internal.eventstore.Skips;
+import io.pekkoraft.internal.eventstore.ViewState;
+import io.pekkoraft.internal.eventstore.ViewState.Indexes;
+import io.pekkoraft.internal.eventstore.ViewState.Release;
+import io.pekkoraft.internal.eventstore.ViewState.Reservation;
+import io.pekkoraft.internal.export.Line;
+import io.pekkoraft.tool.migration.CopyFailures;
+import io.pekkoraft.tool.migration.DiskTables;
+import io.pekkoraft.tool.migration.RaftStorage;
+import io.pekkoraft.tool.migration.ScanContext;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.stream.LongStream;
+import java.util.stream.Stream;
+
+/** One projection of an export. Its rows wait on disk until the entities are copied. */
+final class ProjectionLines {
+  private static final int COMMIT_BYTES = 128 << 10;
+
+  private final Line.Projection line;
+  private final long number;
+  private final Map<Map.Entry<String, Boolean>, StoredOffset> offsets = new HashMap<>();
+  private final List<Skip> skips = new ArrayList<>();
+  private final Map<String, KeyType> keyTypes = new HashMap<>();
+  private final DiskTables.Table rows;
+  private List<Instance> instances;
+  private long rowCount;
+  private boolean lacksIndexKeys;
+  private boolean hasCrossedOffset;
+
+  /**
+   * @param number of the line
+   */
+  ProjectionLines(Line.Projection line, long number, ScanContext scan) {
+    CopyFailures.require(!line.projection().isEmpty(), "The line needs a `projection`.");
+    this.line = line;
+    this.number = number;
+    this.rows = scan.table("rows-" + number);
+    this.instances = line.instances().stream().map(ProjectionLines::instanceOf).toList();
+    for (var table : tables()) {
+      CopyFailures.require(table.name().matches("[\\w.-]{0,64}"), "A table has an invalid `name`.");
+      var earlier = keyTypes.put(table.name(), KeyType.parse(table.keyType()));
+      CopyFailures.require(earlier == null, "Two tables of the view have the same name.");
+    }
+  }
+
+  /** The later pause counts, and an export has the one that counts for each instance. */
+  private static Instance instanceOf(Line.Instance line) {
+    var instance = new Instance(line.key(), new Pause(line.paused(), 2), line.sources());
+    return line.shares()
+        .map(all -> all.stream().map(it -> new Share(it.source(), it.after())).toList())
+        .map(instance::withShares)
+        .orElse(instance);
+  }
+
+  void add(Line.Offset offset) {
+    var stored =
+        StoredOffset.initial(offset.key(), offset.partition())
+            .next(0, offset.payload().map(LinePayloads::of));
+    var earlier = offsets.put(Map.entry(offset.key(), offset.partition()), stored);
+    CopyFailures.require(earlier == null, "An earlier offset of the projection has the same key.");
+  }
+
+  void add(Line.Skipped skip) {
+    CopyFailures.require(
+        skip.reason() != null && skip.timestamp() != null,
+        "The line needs a `reason` and a `timestamp`.");
+    var at = skip.timestamp().toEpochMilli();
+    skips.add(new Skip(skip.key(), skip.offset(), skip.reason(), skip.cause(), at));
+  }
+
+  void add(Line.Row row) {
+    var key = DiskTables.key(storedKeyOf(row));
+    CopyFailures.require(rows.get(key).isEmpty(), "An earlier row of the view has the same key.");
+    var payload = LinePayloads.of(row.payload());
+    var indexKeys = row.origin().flatMap(it -> it.indexKeysOf(payload));
+    if (row.indexKeys().isPresent() && !LinePayloads.isEdited(row.payload())) {
+      indexKeys = Optional.of(row.indexKeys().get().stream().map(Bytes::wrap).toList());
+    }
+    var value = new RecordOutput().payload(payload);
+    rows.put(key, value.list(indexKeys.orElse(List.of()), RecordOutput::bytes).toArray());
+    rowCount++;
+    lacksIndexKeys |= indexKeys.isEmpty();
+  }
+
+  private String storedKeyOf(Line.Row row) {
+    var table = row.table().orElse(RowKeys.UNNAMED);
+    CopyFailures.require(
+        keyTypes.containsKey(table), "The `tables` of the view don't have that of the row.");
+    CopyFailures.require(
+        row.key() != null && row.key().stream().allMatch(Objects::nonNull),
+        "The line needs a `key`.");
+    return RowKeys.of(table, keyTypes.get(table).parseAndEncode(row.key()));
+  }
+
+  private List<Line.Table> tables() {
+    return line.view().flatMap(Line.View::tables).orElse(Line.Table.PLAIN);
+  }
+
+  private ViewState emptyView(Line.View view) {
+    var state = ViewState.EMPTY.withIndexes(indexesOf(view)).withNewest(release());
+    for (var table : tables()) {
+      var keyType = keyTypes.get(table.name()).toString();
+      state = state.with(new ViewState.Table(table.name(), keyType, table.lacksEvents(), 0, 0));
+    }
+    return state;
+  }
+
+  void finish(OffsetAssignment moves) {
+    long expected = line.view().map(Line.View::rows).orElse(0L);
+    ExportFile.atLine(
+        number,
+        () -> {
+          CopyFailures.require(
+              rowCount == expected,
+              "The view has " + expected + " rows, but the file has " + rowCount + ".");
+          hasCrossedOffset = places().anyMatch(moves::isCrossed);
+          instances = instances.stream().map(it -> following(moves, it)).toList();
+          offsets.replaceAll((key, offset) -> offset.next(0, offset.value().map(moves::follow)));
+          if (sources().findAny().isPresent()) {
+            skips.replaceAll(moves::follow);
+          }
+        });
+  }
+
+  private static Instance following(OffsetAssignment moves, Instance instance) {
+    return instance.withShares(
+        instance.ownership().shares().stream()
+            .map(share -> new Share(share.feed(), moves.afterMove(share.after())))
+            .toList());
+  }
+
+  /** The offsets from which the parts of its source continue. */
+  private LongStream places() {
+    var stored = List.copyOf(offsets.values());
+    var state =
+        new ProjectionState(line.projection(), Header.NONE, Optional.empty(), instances, stored);
+    return Positions.of(state).stream().mapToLong(Positions.Position::processedTo);
+  }
+
+  boolean isOutdatedBy(FeedEdits feeds) {
+    return line.start() == Origin.OUTDATED
+        || !offsets.isEmpty() && sources().anyMatch(feeds::isEdited);
+  }
+
+  /**
+   * Whether it may skip or repeat events that have passed its offset, or gone to another instance.
+   */
+  boolean hasLostItsPlace(FeedEdits feeds) {
+    // An instance that has not told its sources yet will read them from the beginning.
+    var ofNewInstances = instances.stream().filter(it -> it.sources().isEmpty()).mapToLong(it -> 0);
+    var differ = LongStream.concat(places(), ofNewInstances).distinct().count() > 1;
+    return hasCrossedOffset || differ && sources().anyMatch(feeds::hasLostLines);
+  }
+
+  private Stream<Feed> sources() {
+    return line.instances().stream().flatMap(it -> it.sources().stream());
+  }
+
+  /** The target must not have the projection. */
+  void write(RaftStorage target, boolean isOutdated) {
+    var stored = target.projection(line.projection());
+    var generation = Stages.await(stored.state(Optional.empty())).header().generation();
+    var start = line.start() == Origin.OUTDATED ? Origin.CREATED : line.start();
+    var header =
+        new Header(generation, isOutdated ? Origin.OUTDATED : start, new Pause(line.paused(), 1));
+    var view = line.view().map(this::emptyView);
+    target.ask(
+        new ImportProjection(
+            new ProjectionState(
+                line.projection(),
+                header,
+                view,
+                instances,
+                List.copyOf(offsets.values()),
+                Skips.NONE.plusUnlisted(line.unlistedSkips()),
+                new Gap(line.gapAcceptedTo(), line.missedEvents()),
+                line.formerSources(),
+                Optional.empty())));
+    for (var skip : skips) {
+      var commit =
+          new Commit(line.projection(), generation, List.of(), Optional.empty(), List.of(skip));
+      CopyFailures.require(
+          target.ask(commit) == Outcome.COMMITTED,
+          "A skip of projection " + line.projection() + " can't be stored.");
+    }
+    for (var rest = rows.entries().map(ProjectionLines::changeOf).iterator(); rest.hasNext(); ) {
+      var changes = new ArrayList<RowChange>();
+      for (var bytes = 0; bytes < COMMIT_BYTES && rest.hasNext(); ) {
+        var change = rest.next();
+        changes.add(change);
+        bytes += change.bytes();
+      }
+      commit(target, generation, changes);
+    }
+  }
+
+  /** Only the application can compute the index keys of an edited row, which a backfill does. */
+  private Indexes indexesOf(Line.View view) {
+    var complete = lacksIndexKeys ? List.<String>of() : view.completeIndexes();
+    var needsBackfill = view.backfilling() || !complete.equals(view.indexes());
+    return new Indexes(
+        view.indexes(), complete, Optional.of(Bytes.EMPTY).filter(it -> needsBackfill), 0);
+  }
+
+  /** An export has no version for each row, so all count as rows of the newest release. */
+  private Release release() {
+    return line.view()
+        .flatMap(Line.View::release)
+        .map(it -> new Release(it.version(), it.shape()))
+        .orElse(Release.NONE);
+  }
+
+  private static RowChange changeOf(DiskTables.Entry row) {
+    var in = new RecordInput(row.value());
+    return new RowChange(
+        DiskTables.textOf(row.key()), Optional.of(in.payload()), in.list(RecordInput::bytes));
+  }
+
+  private void commit(RaftStorage target, long generation, List<RowChange> changes) {
+    var indexes = line.view().orElseThrow().indexes();
+    var transaction =
+        new Transaction(
+            Optional.empty(),
+            indexes,
+            List.of(),
+            List.of(),
+            changes,
+            new Reservation(0, 0, 0, 0),
+            release().version());
+    var outcome =
+        target.ask(new Commit(line.projection(), generation, List.of(), Optional.of(transaction)));
+    if (outcome == Outcome.TOO_LARGE) {
+      CopyFailures.require(
+          changes.size() > 1,
+          "A row of view "
+              + line.projection()
+              + " is too large. Raise pekko-raft.proposals.max-command-size.");
+      commit(target, generation, changes.subList(0, changes.size() / 2));
+      commit(target, generation, changes.subList(changes.size() / 2, changes.size()));
+    } else {
+      CopyFailures.require(
+          outcome == Outcome.COMMITTED,
+          "Another process has changed view " + line.projection() + ".");
+    }
+  }
+}

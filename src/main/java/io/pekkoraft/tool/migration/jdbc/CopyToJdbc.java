@@ -1,0 +1,225 @@
+package io.pekkoraft.tool.migration.jdbc;
+
+import io.pekkoraft.internal.common.files.ChecksummedFile;
+import io.pekkoraft.internal.common.files.DataDirectory;
+import io.pekkoraft.internal.common.util.Namespace;
+import io.pekkoraft.internal.common.util.PersistenceIds;
+import io.pekkoraft.internal.eventstore.Feed;
+import io.pekkoraft.tool.migration.CopyFailures;
+import io.pekkoraft.tool.migration.Item;
+import io.pekkoraft.tool.migration.PassRunner;
+import io.pekkoraft.tool.migration.PassRunner.Obstacle;
+import io.pekkoraft.tool.migration.RaftStorage;
+import io.pekkoraft.tool.migration.Row;
+import io.pekkoraft.tool.migration.Totals;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.Iterator;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Consumer;
+import java.util.stream.LongStream;
+
+/**
+ * Copies the event store into the tables: checks, copies and compares, in three passes.
+ *
+ * <p>Invariant: for each id, the items of the target are a prefix of those of the source. So the
+ * target itself shows where an interrupted copy continues, and a target with other data is
+ * recognized before the first write.
+ */
+public final class CopyToJdbc {
+  private static final int MAX_BATCH_ITEMS = 500;
+  private static final int MAX_BATCH_BYTES = 64 << 10;
+
+  private final RaftStorage source;
+  private final JdbcStorage target;
+  private final ProjectionOffsets projections;
+  private final PassRunner passes;
+  private final List<Long> sourceVersion;
+  private final Set<String> ids;
+  private final List<ProjectionOffsets.Position> positions;
+  private final Map<String, Long> offsetsOfStates = new HashMap<>();
+  private final Renumbering numbers;
+
+  /** Keeps {@link Renumbering#base} for a later run, which finds the offsets translated already. */
+  private final ChecksummedFile savedBase;
+
+  /**
+   * Checks that everything can be copied, and changes nothing.
+   *
+   * @throws IllegalStateException with all obstacles
+   */
+  public static CopyToJdbc plan(
+      RaftStorage source, JdbcStorage target, ProjectionOffsets projections, PassRunner passes) {
+    return CopyFailures.explained(
+        CopyFailures.UNCHANGED, () -> new CopyToJdbc(source, target, projections, passes));
+  }
+
+  private CopyToJdbc(
+      RaftStorage source, JdbcStorage target, ProjectionOffsets projections, PassRunner passes) {
+    this.source = source;
+    this.target = target;
+    this.projections = projections;
+    this.passes = passes;
+    this.savedBase = new ChecksummedFile(source.workDirectory().resolve("base-" + source.name()));
+    CopyFailures.require(
+        source.mark().isEmpty(), "The source is an unfinished copy. Finish it first.");
+    this.sourceVersion = source.lastOffsets();
+    var heads = source.heads();
+    this.ids = heads.keySet();
+    CopyFailures.require(!ids.isEmpty(), CopyFailures.EMPTY);
+    ids.stream()
+        .filter(id -> heads.get(id).revision() > 0)
+        .map(PersistenceIds::typeOf)
+        .distinct()
+        .forEach(this::findOffsetsOfStates);
+    this.positions = projections.read(source);
+    this.numbers = renumber();
+    passes.forEachId("checking", withIdsOfTarget(), this::requireFits);
+  }
+
+  private void findOffsetsOfStates(String type) {
+    source.forEachEntry(
+        Feed.Kind.STATES_BY_TYPE,
+        type,
+        state -> offsetsOfStates.put(Namespace.local(state.persistenceId()), state.offset()));
+  }
+
+  private Renumbering renumber() {
+    var stored = LongStream.builder();
+    offsetsOfStates.values().forEach(stored::add);
+    source.forEachEntry(Feed.Kind.ALL_EVENTS, "", event -> stored.add(event.offset()));
+    var held = new ArrayList<>(projections.others());
+    positions.forEach(position -> position.offset().ifPresent(held::add));
+    try {
+      var saved = savedBase.read().map(Long::valueOf).map(List::of);
+      return Renumbering.of(stored.build(), saved.orElse(held).stream().mapToLong(Long::longValue));
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+
+  /**
+   * @throws IllegalStateException unless both sides are equal in the end
+   */
+  public Totals run() {
+    return CopyFailures.explained(
+        CopyFailures.INCOMPLETE,
+        () -> {
+          target.reserveOffsetsUpTo(numbers.last());
+          passes.forEachId("copying", ids, this::copy);
+          var counts = new ConcurrentHashMap<Class<?>, Long>();
+          passes.forEachId(
+              "comparing",
+              withIdsOfTarget(),
+              id -> requireComplete(id, item -> counts.merge(item.getClass(), 1L, Long::sum)));
+          CopyFailures.require(
+              source.lastOffsets().equals(sourceVersion)
+                  && Set.copyOf(projections.read(source)).equals(Set.copyOf(positions)),
+              CopyFailures.MOVED);
+          return new Totals(
+              target.ids().size(),
+              counts.getOrDefault(Item.Event.class, 0L),
+              counts.getOrDefault(Item.Snapshot.class, 0L),
+              counts.getOrDefault(Item.State.class, 0L));
+        });
+  }
+
+  /**
+   * Lets the projections continue in the tables, after {@link #run}. Returns the lines to print.
+   */
+  public List<String> translateOffsets() {
+    return CopyFailures.explained(
+        CopyFailures.INCOMPLETE,
+        () -> {
+          projections.table().ifPresent(table -> saveBase());
+          return projections.translate(positions, numbers);
+        });
+  }
+
+  private void saveBase() {
+    try {
+      DataDirectory.create(source.workDirectory());
+      savedBase.write(Long.toString(numbers.base()));
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+
+  private Set<String> withIdsOfTarget() {
+    var all = new HashSet<>(ids);
+    all.addAll(target.ids());
+    return all;
+  }
+
+  private void requireFits(String id) {
+    var obstacles = new LinkedHashMap<String, String>();
+    for (var missing = missing(id, item -> {}); missing.hasNext(); ) {
+      var row = missing.next();
+      var place = "The target can't store " + row.item().name() + " of " + id + ". ";
+      target.refusals(row).forEach(reason -> obstacles.putIfAbsent(reason, place + reason));
+    }
+    if (!obstacles.isEmpty()) {
+      throw new Obstacle(String.join("\n", obstacles.values()));
+    }
+  }
+
+  private void requireComplete(String id, Consumer<Item> onEqual) {
+    var missing = missing(id, onEqual);
+    if (missing.hasNext()) {
+      throw new Obstacle("The target lacks " + missing.next().item().name() + " of " + id + ".");
+    }
+  }
+
+  private void copy(String id) {
+    var missing = missing(id, item -> {});
+    while (missing.hasNext()) {
+      var batch = new ArrayList<Row>();
+      var bytes = 0L;
+      while (batch.size() < MAX_BATCH_ITEMS && bytes < MAX_BATCH_BYTES && missing.hasNext()) {
+        var row = missing.next();
+        batch.add(row);
+        bytes += row.item().bytes();
+      }
+      target.write(batch);
+    }
+  }
+
+  /** Checks the invariant, and returns the items that the target lacks. */
+  private Iterator<Row> missing(String id, Consumer<Item> onEqual) {
+    var originals =
+        source
+            .read(id)
+            .filter(row -> !(row.item() instanceof Item.DeletedState))
+            .map(this::renumbered)
+            .iterator();
+    for (var copies = target.read(id).iterator(); copies.hasNext(); ) {
+      var row = copies.next();
+      if (!originals.hasNext() || !originals.next().equals(row)) {
+        throw foreign(id, row.item());
+      }
+      onEqual.accept(row.item());
+    }
+    return originals;
+  }
+
+  private Row renumbered(Row row) {
+    var offset = row.item() instanceof Item.State ? offsetsOfStates.get(row.id()) : row.offset();
+    return new Row(row.id(), row.item(), numbers.translate(offset));
+  }
+
+  private static Obstacle foreign(String id, Item item) {
+    return new Obstacle(
+        "The target differs from the source at "
+            + item.name()
+            + " of "
+            + id
+            + ". It must be empty, or hold an earlier copy of the unchanged source.");
+  }
+}

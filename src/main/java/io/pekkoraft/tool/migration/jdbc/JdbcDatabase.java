@@ -1,0 +1,277 @@
+package io.pekkoraft.tool.migration.jdbc;
+
+import java.nio.charset.StandardCharsets;
+import java.sql.Connection;
+import java.sql.Driver;
+import java.sql.PreparedStatement;
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Properties;
+import java.util.Queue;
+import java.util.ServiceLoader;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.function.Consumer;
+import java.util.logging.Level;
+import java.util.logging.Logger;
+import java.util.regex.Pattern;
+import org.apache.pekko.Done;
+import org.postgresql.PGConnection;
+
+/** Runs statements, on as many connections as there are concurrent callers. Thread-safe. */
+public final class JdbcDatabase implements AutoCloseable {
+  /** The driver logs a URL that it can't parse, with its password. The field keeps the level. */
+  private static final Logger DRIVER_LOG = Logger.getLogger("org.postgresql");
+
+  private static final String NO_DRIVER =
+      "The driver for this URL is not included, because of its licence. Get"
+          + " org.mariadb.jdbc:mariadb-java-client (for jdbc:mariadb:) or"
+          + " com.mysql:mysql-connector-j (for jdbc:mysql:) from Maven Central, and pass its jar to"
+          + " --driver.";
+
+  /** The SQLSTATE in PostgreSQL, and in MySQL. */
+  private static final Set<String> MISSING_TABLE = Set.of("42P01", "42S02");
+
+  private final String url;
+  private final Driver driver;
+  private final Queue<Connection> idle = new ConcurrentLinkedQueue<>();
+
+  interface SqlFunction<A, R> {
+    R apply(A argument) throws SQLException;
+  }
+
+  interface RowVisitor {
+    void visit(ResultSet row) throws SQLException;
+  }
+
+  /**
+   * @param drivers has the JDBC driver for the URL
+   * @throws IllegalStateException if it has none
+   */
+  public JdbcDatabase(String url, ClassLoader drivers) {
+    DRIVER_LOG.setLevel(Level.OFF);
+    this.url = url;
+    var product = "." + url.split(":")[1] + ".";
+    this.driver =
+        ServiceLoader.load(Driver.class, drivers).stream()
+            .filter(found -> found.type().getName().contains(product))
+            .findFirst()
+            .orElseThrow(() -> new IllegalStateException(NO_DRIVER))
+            .get();
+  }
+
+  /** Also true for MariaDB. Otherwise it is PostgreSQL. */
+  public boolean isMySql() {
+    return !url.startsWith("jdbc:postgresql:");
+  }
+
+  static String sql(String template, Object... parts) {
+    return String.format(Locale.ROOT, template, parts);
+  }
+
+  /** The first column of the first row. */
+  String value(String sql, Object... parameters) {
+    return query(sql, row -> row.getString(1), parameters).get(0);
+  }
+
+  /** Like {@link #value}, but MySQL includes the changes of open transactions. */
+  String uncommittedValue(String sql) {
+    return withConnection(
+        connection -> {
+          try (var statement = connection.createStatement()) {
+            statement.execute("SET TRANSACTION ISOLATION LEVEL READ UNCOMMITTED"); // For one query.
+            var row = statement.executeQuery(sql);
+            row.next();
+            return row.getString(1);
+          }
+        });
+  }
+
+  <T> List<T> query(String sql, SqlFunction<ResultSet, T> readRow, Object... parameters) {
+    return withConnection(
+        connection -> {
+          try (var statement = connection.prepareStatement(sql)) {
+            bind(statement, List.of(parameters));
+            var values = new ArrayList<T>();
+            for (var rows = statement.executeQuery(); rows.next(); ) {
+              values.add(readRow.apply(rows));
+            }
+            return values;
+          }
+        });
+  }
+
+  /** Reads a result of any size, and holds only {@code fetchRows} of it in memory. */
+  void stream(String sql, int fetchRows, RowVisitor visitor, Object... parameters) {
+    withConnection(
+        connection -> {
+          connection.setAutoCommit(false); // Otherwise PostgreSQL's driver fetches all rows.
+          try (var statement = connection.prepareStatement(sql)) {
+            // MySQL's own driver streams only with this value.
+            statement.setFetchSize(url.startsWith("jdbc:mysql:") ? Integer.MIN_VALUE : fetchRows);
+            bind(statement, List.of(parameters));
+            for (var rows = statement.executeQuery(); rows.next(); ) {
+              visitor.visit(rows);
+            }
+          }
+          connection.setAutoCommit(true);
+          return Done.done();
+        });
+  }
+
+  /**
+   * Streams a result of PostgreSQL whose fields need no escapes. Unlike the cursor of {@link
+   * #stream}, this lets the server use parallel workers.
+   */
+  void copyOut(String sql, Consumer<String[]> visitor) {
+    withConnection(
+        connection -> {
+          var rows =
+              connection
+                  .unwrap(PGConnection.class)
+                  .getCopyAPI()
+                  .copyOut("COPY (" + sql + ") TO STDOUT");
+          for (var line = rows.readFromCopy(); line != null; line = rows.readFromCopy()) {
+            visitor.accept(new String(line, StandardCharsets.UTF_8).stripTrailing().split("\t"));
+          }
+          return Done.done();
+        });
+  }
+
+  /** The qualified names of the tables in all schemas that have a column. */
+  Set<String> tablesWith(String column) {
+    return withConnection(
+        connection -> {
+          var tables = new TreeSet<String>();
+          try (var rows = connection.getMetaData().getColumns(null, null, "%", column)) {
+            while (rows.next()) {
+              var schema =
+                  Objects.requireNonNullElse(
+                      rows.getString("TABLE_SCHEM"), rows.getString("TABLE_CAT"));
+              tables.add(schema + "." + rows.getString("TABLE_NAME"));
+            }
+          }
+          return tables;
+        });
+  }
+
+  /** The hosts and ports in the URL. */
+  String server() {
+    var hosts =
+        Pattern.compile("//([\\w.:,\\[\\]-]+)/")
+            .matcher(withConnection(connection -> connection.getMetaData().getURL()));
+    return hosts.find() ? hosts.group(1) : "";
+  }
+
+  /**
+   * The columns of a table with their widths, which for text are in characters; none if it is
+   * missing.
+   */
+  Map<String, Integer> columns(String table) {
+    return withConnection(
+        connection -> {
+          try (var statement = connection.createStatement()) {
+            var metadata =
+                statement.executeQuery("SELECT * FROM " + table + " LIMIT 0").getMetaData();
+            var widths = new HashMap<String, Integer>();
+            for (var i = 1; i <= metadata.getColumnCount(); i++) {
+              widths.put(
+                  metadata.getColumnName(i).toLowerCase(Locale.ROOT), metadata.getPrecision(i));
+            }
+            return widths;
+          } catch (SQLException e) {
+            if (MISSING_TABLE.contains(String.valueOf(e.getSQLState()))) {
+              return Map.of();
+            }
+            throw e;
+          }
+        });
+  }
+
+  /** Executes each statement with each of its lists of parameters, all in one transaction. */
+  void update(Map<String, List<List<?>>> batches) {
+    withConnection(
+        connection -> {
+          connection.setAutoCommit(false);
+          for (var batch : batches.entrySet()) {
+            try (var statement = connection.prepareStatement(batch.getKey())) {
+              for (var parameters : batch.getValue()) {
+                bind(statement, parameters);
+                statement.addBatch();
+              }
+              statement.executeBatch();
+            }
+          }
+          connection.commit();
+          connection.setAutoCommit(true);
+          return Done.done();
+        });
+  }
+
+  private static void bind(PreparedStatement statement, List<?> parameters) throws SQLException {
+    for (var i = 0; i < parameters.size(); i++) {
+      statement.setObject(i + 1, parameters.get(i));
+    }
+  }
+
+  private <R> R withConnection(SqlFunction<Connection, R> work) {
+    try {
+      var reused = idle.poll();
+      var connection = reused == null ? connect() : reused;
+      try {
+        var result = work.apply(connection);
+        idle.add(connection);
+        return result;
+      } catch (SQLException | RuntimeException e) {
+        connection.close(); // Also rolls back.
+        throw e;
+      }
+    } catch (SQLException e) {
+      throw failure(e);
+    }
+  }
+
+  /**
+   * Compiling a statement would take PostgreSQL longer than running it. MySQL would cut a list of
+   * tags after 1 KiB.
+   */
+  private Connection connect() throws SQLException {
+    var connection = driver.connect(url, new Properties());
+    if (connection == null) {
+      throw new SQLException("Unable to parse the URL.");
+    }
+    try (var statement = connection.createStatement()) {
+      statement.execute(isMySql() ? "SET group_concat_max_len = 1 << 30" : "SET jit = off");
+      return connection;
+    } catch (SQLException e) {
+      connection.close();
+      throw e;
+    }
+  }
+
+  /** The message leaves out the URL, which may have a password, and the values of a batch. */
+  private IllegalStateException failure(SQLException e) {
+    var message = Objects.requireNonNullElse(e.getNextException(), e).getMessage();
+    return new IllegalStateException(
+        "A request to the database has failed: " + String.valueOf(message).replace(url, "the URL"),
+        e);
+  }
+
+  @Override
+  public void close() {
+    try {
+      for (var connection : idle) {
+        connection.close();
+      }
+    } catch (SQLException e) {
+      throw failure(e);
+    }
+  }
+}

@@ -1,0 +1,183 @@
+package io.pekkoraft.tool.migration.jdbc;
+
+import io.pekkoraft.internal.eventstore.SnapshotRecord;
+import io.pekkoraft.tool.migration.CopyFailures;
+import io.pekkoraft.tool.migration.Findings;
+import io.pekkoraft.tool.migration.Fingerprint.Part;
+import io.pekkoraft.tool.migration.Item;
+import io.pekkoraft.tool.migration.PekkoEnvelopes;
+import io.pekkoraft.tool.migration.Row;
+import io.pekkoraft.tool.migration.RowRules;
+import io.pekkoraft.tool.migration.RowSource;
+import io.pekkoraft.tool.migration.ScanContext;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Consumer;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Reads the tables of pekko-persistence-jdbc that {@link JdbcSource} can't: those in MySQL and
+ * MariaDB, whose rows have no version to compare, and those of the legacy schema, whose blobs must
+ * be opened for the check.
+ *
+ * @param tagSeparator between the tags of the legacy schema; empty if it is not known
+ * @param ids the chosen {@link Spellings} of persistence ids
+ * @param tags the chosen spellings of tags
+ */
+public record JdbcRowSource(
+    JdbcTables tables, String tagSeparator, Set<String> ids, Set<String> tags)
+    implements RowSource {
+  private static final int FETCH_EVENTS = 256;
+
+  /** Snapshots and states may be large. */
+  private static final int FETCH_OTHERS = 8;
+
+  @Override
+  public void read(ScanContext scan, Consumer<Row> rows) {
+    tables.check(scan.findings());
+    var reading = new Reading(scan.findings(), rows);
+    tables.parts().forEach(reading::read);
+  }
+
+  private final class Reading {
+    private final Findings findings;
+    private final Consumer<Row> rows;
+    private final Map<String, String> renamedIds;
+    private final Map<String, String> renamedTags;
+
+    Reading(Findings findings, Consumer<Row> rows) {
+      this.findings = findings;
+      this.rows = rows;
+      var ofEntities = Stream.of(Part.EVENTS, Part.SNAPSHOTS).map(tables.parts()::get);
+      this.renamedIds =
+          spellings(ofEntities.filter(Objects::nonNull), "persistence_id", "--merge-id")
+              .resolve(ids, findings);
+      this.renamedTags =
+          spellings(tables.tags().stream(), "tag", "--merge-tag").resolve(tags, findings);
+    }
+
+    private Spellings spellings(Stream<String> in, String column, String option) {
+      var database = tables.database();
+      return new Spellings(database, database.isMySql() ? in.toList() : List.of(), column, option);
+    }
+
+    void read(Part part, String table) {
+      var hexTags =
+          tables.database().isMySql()
+              ? "group_concat(hex(CONVERT(tag USING utf8mb4)))"
+              : "string_agg(encode(convert_to(tag, 'UTF8'), 'hex'), ',')";
+      var tagColumn =
+          tables
+              .tags()
+              .filter(any -> part == Part.EVENTS)
+              .map(
+                  name -> "(SELECT " + hexTags + " FROM " + name + " WHERE event_id = r.ordering)");
+      tables.database().stream(
+          "SELECT r.*, " + tagColumn.orElse("NULL") + " AS hex_tags FROM " + table + " r",
+          part == Part.EVENTS ? FETCH_EVENTS : FETCH_OTHERS,
+          row -> visit(part, row));
+    }
+
+    private void visit(Part part, ResultSet row) throws SQLException {
+      var stored = row.getString("persistence_id");
+      var id = renamedIds.getOrDefault(stored, stored);
+      try {
+        rows.accept(
+            switch (part) {
+              case EVENTS -> new Row(id, event(row), row.getLong("ordering"));
+              case SNAPSHOTS -> new Row(id, new Item.Snapshot(snapshot(row)), 0);
+              case STATE -> new Row(stored, JdbcRows.state(row), row.getLong("global_offset"));
+            });
+      } catch (IOException e) {
+        var outline = new RowRules.Outline(part, stored, row.getLong("sequence_number"), 0, 0);
+        findings.obstacle(
+            "A blob is not what the plugin's legacy DAO writes. Correct or delete the row.",
+            outline.name() + ": " + e.getMessage());
+      }
+    }
+
+    private Item event(ResultSet row) throws SQLException, IOException {
+      var number = row.getLong("sequence_number");
+      if (row.getBoolean("deleted")) { // A legacy blob does not know this.
+        return new Item.Deletion(number);
+      } else if (!tables.isLegacy(Part.EVENTS)) {
+        return new Item.Event(JdbcRows.event(row, tagsOf(row.getString("hex_tags"))));
+      }
+      var event = PekkoEnvelopes.event(row.getBytes("message"), legacyTags(row.getString("tags")));
+      if (event.sequenceNr() != number) {
+        throw new IOException("The blob has the sequence number " + event.sequenceNr() + ".");
+      }
+      return new Item.Event(event);
+    }
+
+    private Set<String> tagsOf(@Nullable String hexTags) {
+      return Stream.ofNullable(hexTags)
+          .flatMap(joined -> Stream.of(joined.split(",", -1)))
+          .map(hex -> new String(HexFormat.of().parseHex(hex), StandardCharsets.UTF_8))
+          .map(tag -> renamedTags.getOrDefault(tag, tag))
+          .collect(Collectors.toSet());
+    }
+
+    /** The plugin compares these tags in the JVM, so the collation does not matter. */
+    private Set<String> legacyTags(@Nullable String joined) {
+      if (joined == null) {
+        return Set.of();
+      }
+      CopyFailures.require(
+          !tagSeparator.isEmpty(),
+          "The legacy schema joins the tags of an event. Pass the plugin's setting tagSeparator to"
+              + " --tag-separator. Its default is a comma.");
+      return Set.copyOf(List.of(joined.split(Pattern.quote(tagSeparator))));
+    }
+
+    private SnapshotRecord snapshot(ResultSet row) throws SQLException, IOException {
+      if (!tables.isLegacy(Part.SNAPSHOTS)) {
+        return JdbcRows.snapshot(row);
+      }
+      var payload = PekkoEnvelopes.snapshot(row.getBytes("snapshot"));
+      var created = JdbcRows.timestamp(row, "created");
+      return new SnapshotRecord(row.getLong("sequence_number"), created, payload, Optional.empty());
+    }
+  }
+
+  @Override
+  public String server() {
+    return tables.database().server();
+  }
+
+  @Override
+  public String identity() {
+    return tables.identity();
+  }
+
+  @Override
+  public boolean isStandby() {
+    return tables.isStandby();
+  }
+
+  @Override
+  public boolean isBeingWritten() {
+    return tables.isBeingWritten();
+  }
+
+  @Override
+  public String continuation(ScanContext scan) {
+    return tables.continuation();
+  }
+
+  @Override
+  public void close() {
+    tables.database().close();
+  }
+}

@@ -1,0 +1,333 @@
+package io.pekkoraft.tool.migration.jdbc;
+
+import static io.pekkoraft.tool.migration.jdbc.JdbcDatabase.sql;
+
+import io.pekkoraft.internal.eventstore.Offsets;
+import io.pekkoraft.tool.migration.Fingerprint;
+import io.pekkoraft.tool.migration.Fingerprint.Part;
+import io.pekkoraft.tool.migration.Fingerprint.Rows;
+import io.pekkoraft.tool.migration.Item;
+import io.pekkoraft.tool.migration.Row;
+import io.pekkoraft.tool.migration.RowRules;
+import io.pekkoraft.tool.migration.RowRules.Outline;
+import io.pekkoraft.tool.migration.ScanContext;
+import io.pekkoraft.tool.migration.Source;
+import io.pekkoraft.tool.migration.SourceIndex;
+import io.pekkoraft.tool.migration.SourceIndex.Range;
+import java.math.BigInteger;
+import java.nio.charset.StandardCharsets;
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.StringJoiner;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.BiConsumer;
+import java.util.function.Consumer;
+
+/**
+ * The tables of pekko-persistence-jdbc in PostgreSQL as the source of an import, while the
+ * application may write them. Thread-safe.
+ *
+ * <p>Changes are found by {@link Fingerprint}s, never by the highest {@code ordering}: that column
+ * has gaps, a transaction may commit a lower value later, and deletions leave no trace in it. The
+ * hash of a row covers its {@code xmin}, the transaction that wrote it, so no payload is read.
+ */
+public final class JdbcSource implements Source {
+  private static final int FETCH_ROWS = 4096;
+  private static final int FETCH_BYTES = 512 << 10;
+  private static final String TAG_HASH = "hashtextextended(tag, event_id)";
+  private static final String NO_TAGS = "(SELECT 0::bigint AS event_id, '' AS tag WHERE false)";
+
+  /** Runs a subquery for each of the ranges. */
+  private static final String IN_RANGES =
+      "SELECT r.* FROM unnest(?::text[], ?::bigint[], ?::bigint[]) AS wanted(id, low, high),"
+          + " LATERAL (%s) r";
+
+  private final JdbcDatabase database;
+  private final JdbcTables schema;
+  private final Map<Part, String> tables;
+  private final Optional<String> tags;
+
+  /**
+   * @param schema its database is closed with this source
+   */
+  public JdbcSource(JdbcTables schema) {
+    this.schema = schema;
+    this.database = schema.database();
+    this.tables = schema.parts();
+    this.tags = schema.tags();
+  }
+
+  /** A table, with the columns that all parts have: number, place, deleted, row_hash and bytes. */
+  private String rows(Part part) {
+    var columns =
+        "%s AS number, %s AS place, hashtextextended(xmin::text, %2$s) AS row_hash, %s AS bytes";
+    var metadata =
+        " + CASE WHEN meta_ser_id IS NULL THEN 0 ELSE coalesce(octet_length(meta_payload), 0) END";
+    var added =
+        switch (part) {
+          case EVENTS ->
+              sql(
+                  columns,
+                  "sequence_number",
+                  "ordering",
+                  "CASE WHEN deleted THEN 0 ELSE octet_length(event_payload)" + metadata + " END");
+          case SNAPSHOTS ->
+              sql(
+                  columns,
+                  "sequence_number",
+                  "sequence_number",
+                  "octet_length(snapshot_payload)" + metadata);
+          case STATE -> sql(columns, "revision", "global_offset", "octet_length(state_payload)");
+        };
+    var unmarked = part == Part.EVENTS ? "" : ", false AS deleted";
+    return sql("(SELECT *, %s%s FROM %s r)", added, unmarked, tables.get(part));
+  }
+
+  @Override
+  public String server() {
+    return database.server();
+  }
+
+  @Override
+  public String identity() {
+    return schema.identity();
+  }
+
+  @Override
+  public boolean isStandby() {
+    return schema.isStandby();
+  }
+
+  @Override
+  public String continuation(ScanContext scan) {
+    return schema.continuation();
+  }
+
+  @Override
+  public SourceIndex index(ScanContext scan) {
+    schema.check(scan.findings());
+    if (tags.isPresent() && tables.containsKey(Part.EVENTS)) {
+      checkTags(
+          sql(
+              "%s JOIN %s ON event_id = ordering AND NOT deleted",
+              tables.get(Part.EVENTS), tags.get()),
+          scan);
+    }
+    if (tables.containsKey(Part.STATE)) {
+      checkTags(tables.get(Part.STATE), scan);
+    }
+    return new Index(scan.rules());
+  }
+
+  /** A tag of up to 1000 bytes fits, in any encoding and namespace. */
+  private void checkTags(String rows, ScanContext scan) {
+    database.stream(
+        sql("SELECT persistence_id, tag FROM %s WHERE octet_length(tag) > 1000", rows),
+        FETCH_ROWS,
+        row -> scan.checkTag(row.getString(1), row.getString(2)));
+  }
+
+  private final class Index implements SourceIndex {
+    private final RowRules rules;
+    private final String versionBeforeScan = version();
+    private Fingerprint scanned = Fingerprint.NONE;
+
+    Index(RowRules rules) {
+      this.rules = rules;
+    }
+
+    /** The rows that are not left out. */
+    private String copied(Part part) {
+      return sql("(SELECT * FROM %s r WHERE NOT (%s))", rows(part), isSkipped(part));
+    }
+
+    private String isSkipped(Part part) {
+      return part == Part.SNAPSHOTS && rules.skipsOutdatedSnapshots()
+          ? sql(
+              "bytes > %d AND number < (SELECT max(sequence_number) FROM %s n WHERE"
+                  + " n.persistence_id = r.persistence_id)",
+              RowRules.maxBytes(part), tables.get(part))
+          : "false";
+    }
+
+    @Override
+    public void scan(BiConsumer<String, Fingerprint> fingerprints) {
+      scanned = sumOfAll(fingerprints);
+      report(Part.SNAPSHOTS, isSkipped(Part.SNAPSHOTS), rules::reportSkipped);
+      for (var part : List.of(Part.EVENTS, Part.STATE)) {
+        var isShared = "place IN (SELECT place FROM %s r GROUP BY 1 HAVING count(*) > 1)";
+        if (tables.containsKey(part) && (part == Part.STATE || !isOrderingUnique())) {
+          report(part, sql(isShared, rows(part)), rules::reportSharedOffset);
+        }
+      }
+    }
+
+    private void report(Part part, String condition, Consumer<Outline> finding) {
+      if (tables.containsKey(part)) {
+        var query = "SELECT persistence_id, number, place, bytes FROM %s r WHERE %s";
+        database.stream(
+            sql(query, rows(part), condition),
+            FETCH_ROWS,
+            row -> finding.accept(outline(part, row)));
+      }
+    }
+
+    /** Scans all tables at one instant. A join finds the tags faster than lookups would. */
+    private Fingerprint sumOfAll(BiConsumer<String, Fingerprint> fingerprints) {
+      var ofRows =
+          "SELECT convert_to(persistence_id, 'UTF8'), '%s', max(number), count(*) FILTER (WHERE NOT"
+              + " deleted), sum(row_hash), max(bytes) FROM %s r GROUP BY persistence_id";
+      var ofTags =
+          "SELECT convert_to(persistence_id, 'UTF8'), 'EVENTS', -1, 0, sum(%s), 0 FROM %s JOIN %s t"
+              + " ON event_id = ordering GROUP BY persistence_id";
+      var sorted =
+          "SELECT encode(id, 'hex'), part, high, n, hash, bytes FROM (%s) r(id, part, high, n,"
+              + " hash, bytes) ORDER BY length(id), id";
+      var query = new StringJoiner(" UNION ALL ");
+      tables.keySet().forEach(part -> query.add(sql(ofRows, part, copied(part))));
+      if (tables.containsKey(Part.EVENTS)) {
+        query.add(sql(ofTags, TAG_HASH, tables.get(Part.EVENTS), tags.orElse(NO_TAGS)));
+      }
+      var sum = new AtomicReference<>(Fingerprint.NONE);
+      database.copyOut(
+          sql(sorted, query),
+          row -> {
+            // PostgreSQL's sum has any size; its low 64 bits are those of a sum of longs.
+            var hash = new BigInteger(row[4]).longValue();
+            var rows =
+                new Rows(
+                    Long.parseLong(row[2]), Long.parseLong(row[3]), hash, Long.parseLong(row[5]));
+            var found = Fingerprint.NONE.plus(Part.valueOf(row[1]), rows);
+            fingerprints.accept(
+                new String(HexFormat.of().parseHex(row[0]), StandardCharsets.UTF_8), found);
+            sum.updateAndGet(found::plus);
+          });
+      return sum.get();
+    }
+
+    /** The database returns only the rows that may break a rule. */
+    @Override
+    public void check(Part part, List<Range> ranges) {
+      if (ranges.isEmpty()) {
+        return;
+      }
+      var query =
+          """
+          SELECT *, deleted AND number = high AND EXISTS (SELECT FROM %1$s e WHERE persistence_id = id AND NOT deleted) AS ends
+          FROM (SELECT persistence_id, number, place, bytes, deleted, %5$s AS manifest,
+              lag(CASE WHEN NOT deleted THEN place END) OVER (ORDER BY number) AS previous
+            FROM %1$s r WHERE persistence_id = id AND number >= CASE WHEN low < 0 THEN %2$d ELSE low END) r
+          WHERE bytes > %3$d OR least(number, place) < 1 OR place >= %4$d OR place < previous OR deleted AND number = high
+            OR manifest LIKE 'akka.%%'
+          """;
+      var limit = Offsets.IMPORT_LIMIT;
+      var manifest =
+          switch (part) {
+            case EVENTS -> "CASE WHEN deleted THEN '' ELSE event_ser_manifest END";
+            case SNAPSHOTS -> "snapshot_ser_manifest";
+            case STATE -> "state_serial_manifest";
+          };
+      stream(
+          sql(query, copied(part), Long.MIN_VALUE, RowRules.maxBytes(part), limit, manifest),
+          ranges,
+          FETCH_ROWS,
+          row -> {
+            rules.check(outline(part, row), row.getLong("previous"), limit);
+            rules.checkManifest(outline(part, row), JdbcRows.text(row, "manifest"));
+            if (row.getBoolean("ends")) {
+              rules.reportDeletedEnd(outline(part, row));
+            }
+          });
+    }
+
+    @Override
+    public void read(Part part, List<Range> ranges, BiConsumer<Row, Rows> rows) {
+      if (ranges.isEmpty()) {
+        return;
+      }
+      var query =
+          """
+          SELECT * FROM %s r, LATERAL (
+            SELECT coalesce(array_agg(tag), '{}') AS tags, sum(%s) AS tag_hash FROM %s t WHERE event_id = place) t
+          WHERE persistence_id = id AND number > low AND number <= high ORDER BY number
+          """;
+      var tagTable = tags.filter(any -> part == Part.EVENTS).orElse(NO_TAGS);
+      var maxBytes = ranges.stream().mapToLong(range -> range.all().maxBytes()).max().orElse(0);
+      var fetchRows = (int) Math.min(FETCH_ROWS, 1 + FETCH_BYTES / (1 + maxBytes));
+      stream(
+          sql(query, copied(part), TAG_HASH, tagTable),
+          ranges,
+          fetchRows,
+          row -> {
+            var item = itemOf(part, row);
+            var tagHash = row.getBigDecimal("tag_hash");
+            var hash = row.getLong("row_hash") + (tagHash == null ? 0 : tagHash.longValue());
+            rows.accept(
+                new Row(row.getString("persistence_id"), item, row.getLong("place")),
+                Rows.of(item, hash));
+          });
+    }
+
+    @Override
+    public boolean isAtRest() {
+      var before = schema.lastOffsets();
+      return !schema.isBeingWritten()
+          && (version().equals(versionBeforeScan) || sumOfAll((id, rows) -> {}).equals(scanned))
+          && !schema.isBeingWritten()
+          && schema.lastOffsets().equals(before);
+    }
+  }
+
+  private void stream(
+      String subquery,
+      List<SourceIndex.Range> ranges,
+      int fetchRows,
+      JdbcDatabase.RowVisitor visitor) {
+    database.stream(
+        sql(IN_RANGES, subquery),
+        fetchRows,
+        visitor,
+        ranges.stream().map(SourceIndex.Range::id).toArray(String[]::new),
+        ranges.stream().mapToLong(SourceIndex.Range::after).toArray(),
+        ranges.stream().mapToLong(range -> range.all().last()).toArray());
+  }
+
+  private static Outline outline(Part part, ResultSet row) throws SQLException {
+    return new Outline(part, row.getString(1), row.getLong(2), row.getLong(3), row.getLong(4));
+  }
+
+  private static Item itemOf(Part part, ResultSet row) throws SQLException {
+    return switch (part) {
+      case EVENTS ->
+          row.getBoolean("deleted")
+              ? new Item.Deletion(row.getLong("number"))
+              : new Item.Event(JdbcRows.event(row));
+      case SNAPSHOTS -> new Item.Snapshot(JdbcRows.snapshot(row));
+      case STATE -> JdbcRows.state(row);
+    };
+  }
+
+  /** The plugin's schema has such an index, which spares a scan. */
+  private boolean isOrderingUnique() {
+    var query =
+        """
+        SELECT 1 FROM pg_index JOIN pg_attribute ON attrelid = indrelid AND attnum = ALL (indkey)
+        WHERE indrelid = ?::regclass AND attname = 'ordering' AND indisunique AND indisvalid AND indpred IS NULL
+        """;
+    return !database.query(query, row -> true, tables.get(Part.EVENTS)).isEmpty();
+  }
+
+  /** Changes whenever a transaction ends that has written anything on this server. */
+  private String version() {
+    return database.value("SELECT txid_current_snapshot()::text");
+  }
+
+  @Override
+  public void close() {
+    database.close();
+  }
+}

@@ -1,0 +1,216 @@
+package io.pekkoraft.tool.migration.jdbc;
+
+import io.pekkoraft.tool.migration.CopyFailures;
+import io.pekkoraft.tool.migration.Item;
+import io.pekkoraft.tool.migration.Paging;
+import io.pekkoraft.tool.migration.RaftStorage;
+import io.pekkoraft.tool.migration.Row;
+import java.sql.ResultSet;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Stream;
+
+/**
+ * The tables of pekko-persistence-jdbc 1.1 in PostgreSQL, as the target of an export. Thread-safe.
+ */
+public final class JdbcStorage {
+  /** The default names. */
+  public static final List<String> TABLES =
+      List.of("event_journal", "event_tag", "snapshot", "durable_state");
+
+  private static final int EVENTS_PER_PAGE = 100;
+
+  private final JdbcDatabase database;
+  private final Table journal;
+  private final Table tags;
+  private final Table snapshots;
+  private final Table states;
+
+  private record Table(String name, List<String> columns, Map<String, Integer> widths) {
+    boolean exists() {
+      return !widths.isEmpty();
+    }
+
+    String insert() {
+      return "INSERT INTO "
+          + name
+          + " ("
+          + String.join(", ", columns)
+          + ") VALUES (?"
+          + ", ?".repeat(columns.size() - 1)
+          + ")";
+    }
+
+    List<String> refusals(List<?> values) {
+      if (!exists()) {
+        return List.of("Create the table " + name + ".");
+      }
+      var reasons = new ArrayList<String>();
+      for (var i = 0; i < columns.size(); i++) {
+        if (values.get(i) instanceof String text) {
+          var column = name + "." + columns.get(i);
+          var length = text.codePointCount(0, text.length());
+          if (length > widths.get(columns.get(i))) {
+            reasons.add("Widen the column " + column + " to " + length + " characters.");
+          } else if (text.indexOf(0) >= 0) {
+            reasons.add("The column " + column + " can't hold the character NUL.");
+          }
+        }
+      }
+      return reasons;
+    }
+  }
+
+  private record Insert(Table table, List<Object> values) {}
+
+  /**
+   * @param names other names for some of the {@link #TABLES}, as they are written in SQL
+   * @throws IllegalStateException if the database can't be reached, or a table has another schema
+   */
+  public JdbcStorage(JdbcDatabase database, Map<String, String> names) {
+    this.database = database;
+    CopyFailures.require(!database.isMySql(), "The tables to write must be in PostgreSQL.");
+    this.journal = table(names, "event_journal", JdbcRows.EVENT);
+    this.tags = table(names, "event_tag", List.of("event_id", "tag"));
+    this.snapshots = table(names, "snapshot", JdbcRows.SNAPSHOT);
+    this.states = table(names, "durable_state", JdbcRows.STATE);
+  }
+
+  private Table table(Map<String, String> names, String defaultName, List<String> columns) {
+    var name = names.getOrDefault(defaultName, defaultName);
+    var widths = name.isEmpty() ? Map.<String, Integer>of() : database.columns(name);
+    CopyFailures.require(
+        widths.isEmpty() || widths.keySet().containsAll(columns),
+        "The table "
+            + name
+            + " must have the current schema of pekko-persistence-jdbc 1.1, not the legacy"
+            + " schema.");
+    return new Table(name.isEmpty() ? defaultName : name, columns, widths);
+  }
+
+  /** A missing table has no rows. The query names the table as {@code %s}. */
+  private <T> List<T> select(
+      Table table,
+      String query,
+      JdbcDatabase.SqlFunction<ResultSet, T> readRow,
+      Object... parameters) {
+    return table.exists()
+        ? database.query(query.replace("%s", table.name), readRow, parameters)
+        : List.of();
+  }
+
+  List<String> ids() {
+    var query = "SELECT DISTINCT persistence_id FROM %s";
+    return Stream.of(journal, snapshots, states)
+        .flatMap(table -> select(table, query, row -> row.getString(1)).stream())
+        .distinct()
+        .toList();
+  }
+
+  /**
+   * The rows of an id, as {@link RaftStorage#read} has them. The stream loads one page at a time.
+   */
+  Stream<Row> read(String id) {
+    var events =
+        Paging.stream(
+            eventsAfter(id, Long.MIN_VALUE), last -> eventsAfter(id, last.item().number()));
+    var newestFirst =
+        Paging.stream(
+            snapshotUpTo(id, Long.MAX_VALUE), last -> snapshotUpTo(id, last.item().number() - 1));
+    var state =
+        select(
+            states,
+            "SELECT * FROM %s WHERE persistence_id = ?",
+            row -> new Row(id, JdbcRows.state(row), row.getLong("global_offset")),
+            id);
+    return Paging.concat(List.of(deletion(id).stream(), events, newestFirst, state.stream()));
+  }
+
+  /** The plugin marks the last of the deleted events. */
+  private List<Row> deletion(String id) {
+    var sql =
+        "SELECT sequence_number FROM %s WHERE persistence_id = ? AND deleted ORDER BY 1 DESC LIMIT"
+            + " 1";
+    return select(journal, sql, row -> new Row(id, new Item.Deletion(row.getLong(1)), 0), id);
+  }
+
+  private List<Row> eventsAfter(String id, long sequenceNr) {
+    var tagsOfEvent = "ARRAY(SELECT tag FROM " + tags.name + " WHERE event_id = ordering)";
+    var sql =
+        "SELECT *, "
+            + (tags.exists() ? tagsOfEvent : "'{}'::text[]")
+            + " AS tags FROM %s WHERE persistence_id = ? AND sequence_number > ? AND NOT deleted"
+            + " ORDER BY sequence_number LIMIT "
+            + EVENTS_PER_PAGE;
+    return select(
+        journal,
+        sql,
+        row -> new Row(id, new Item.Event(JdbcRows.event(row)), row.getLong("ordering")),
+        id,
+        sequenceNr);
+  }
+
+  private List<Row> snapshotUpTo(String id, long number) {
+    var sql =
+        "SELECT * FROM %s WHERE persistence_id = ? AND sequence_number <= ? ORDER BY"
+            + " sequence_number DESC LIMIT 1";
+    return select(
+        snapshots,
+        sql,
+        row -> new Row(id, new Item.Snapshot(JdbcRows.snapshot(row)), 0),
+        id,
+        number);
+  }
+
+  /** Why {@link #write} would refuse the row, and what to do. */
+  List<String> refusals(Row row) {
+    return insertsOf(row).flatMap(it -> it.table.refusals(it.values).stream()).toList();
+  }
+
+  /** Lets the tables assign only higher offsets from now on. */
+  void reserveOffsetsUpTo(long last) {
+    var sql =
+        "SELECT setval(s, greatest(nextval(s) - 1, ?, 1)) FROM pg_get_serial_sequence('%s', ?) s";
+    JdbcDatabase.SqlFunction<ResultSet, Long> value = row -> row.getLong(1);
+    CopyFailures.require(
+        !select(journal, sql, value, last, "ordering").contains(0L)
+            && !select(states, sql, value, last, "global_offset").contains(0L),
+        "The columns ordering and global_offset must own their sequences, as BIGSERIAL does.");
+  }
+
+  /** Adds the next rows of an id, in one transaction. */
+  void write(List<Row> rows) {
+    var batches = new LinkedHashMap<String, List<List<?>>>(); // Events precede their tags.
+    for (var insert : rows.stream().map(this::withOffset).flatMap(this::insertsOf).toList()) {
+      batches.computeIfAbsent(insert.table.insert(), sql -> new ArrayList<>()).add(insert.values);
+    }
+    database.update(batches);
+  }
+
+  /** No query returns a deletion, so any unused offset will do. */
+  private Row withOffset(Row row) {
+    var sql = "SELECT nextval(pg_get_serial_sequence(?, 'ordering'))";
+    return row.item() instanceof Item.Deletion
+        ? new Row(row.id(), row.item(), Long.parseLong(database.value(sql, journal.name)))
+        : row;
+  }
+
+  private Stream<Insert> insertsOf(Row row) {
+    var id = row.id();
+    if (row.item() instanceof Item.Deletion deletion) {
+      var values = JdbcRows.values(id, deletion.placeholder(), row.offset(), /* isDeleted= */ true);
+      return Stream.of(new Insert(journal, values));
+    } else if (row.item() instanceof Item.Event event) {
+      var values = JdbcRows.values(id, event.value(), row.offset(), /* isDeleted= */ false);
+      return Stream.concat(
+          Stream.of(new Insert(journal, values)),
+          event.value().tags().stream().map(tag -> new Insert(tags, List.of(row.offset(), tag))));
+    } else if (row.item() instanceof Item.Snapshot snapshot) {
+      return Stream.of(new Insert(snapshots, JdbcRows.values(id, snapshot.value())));
+    }
+    return Stream.of(
+        new Insert(states, JdbcRows.values(id, (Item.State) row.item(), row.offset())));
+  }
+}

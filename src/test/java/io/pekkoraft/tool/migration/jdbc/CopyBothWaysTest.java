@@ -1,0 +1,465 @@
+package io.pekkoraft.tool.migration.jdbc;
+
+import static io.pekkoraft.Futures.await;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import com.typesafe.config.ConfigFactory;
+import io.pekkoraft.FullTier;
+import io.pekkoraft.PersistenceSystems;
+import io.pekkoraft.Postgres;
+import io.pekkoraft.internal.common.files.DataDirectory;
+import io.pekkoraft.internal.common.util.Namespace;
+import io.pekkoraft.internal.eventstore.EventRequest.Purge;
+import io.pekkoraft.internal.eventstore.Feed;
+import io.pekkoraft.internal.eventstore.SizeLimit;
+import io.pekkoraft.internal.eventstore.TestEvents;
+import io.pekkoraft.internal.plugin.PluginStore;
+import io.pekkoraft.internal.plugin.query.Feeds;
+import io.pekkoraft.tool.migration.CopyFailures;
+import io.pekkoraft.tool.migration.Findings;
+import io.pekkoraft.tool.migration.Import;
+import io.pekkoraft.tool.migration.PassRunner;
+import io.pekkoraft.tool.migration.RaftStorage;
+import io.pekkoraft.tool.migration.RowRules;
+import io.pekkoraft.tool.migration.Totals;
+import java.nio.file.Path;
+import java.sql.SQLException;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.Collectors;
+import org.apache.pekko.actor.typed.ActorSystem;
+import org.apache.pekko.persistence.query.Offset;
+import org.apache.pekko.stream.javadsl.Sink;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestInstance;
+import org.junit.jupiter.api.io.TempDir;
+
+/**
+ * Copies rows of real PostgreSQL, each case into its own namespace, and from there into the schema
+ * "back".
+ */
+@FullTier
+@TestInstance(TestInstance.Lifecycle.PER_CLASS)
+class CopyBothWaysTest implements PassRunner.Progress {
+  private static final String EVENTS =
+      """
+      INSERT INTO event_journal (persistence_id, sequence_number, deleted, writer, write_timestamp,
+        adapter_manifest, event_ser_id, event_ser_manifest, event_payload)
+      SELECT '%s', n, %s, 'w', 1000 + n, 'v1', -7, 'com.example.Unknown', convert_to(repeat('x', %s) || n, 'UTF8')
+      FROM generate_series(%s) n;
+      """;
+
+  private final PassRunner passes = new PassRunner(this);
+  private final Map<String, Long> idsByPass = new HashMap<>();
+  private Runnable afterEachId;
+  private Postgres postgres;
+  private JdbcDatabase database;
+  private Import openRun;
+  private Findings findings;
+  private JdbcStorage back;
+  private PersistenceSystems systems;
+  private ActorSystem<Void> system;
+  private Namespace namespace;
+  private RaftStorage journal;
+
+  @Override
+  public void begin(String pass, long ids) {
+    idsByPass.put(pass, ids);
+  }
+
+  @Override
+  public void advance() {
+    afterEachId.run();
+  }
+
+  @BeforeAll
+  void start(@TempDir Path directory) throws Exception {
+    postgres = Postgres.start();
+    postgres.jdbcPlugins();
+    postgres.execute("ALTER SCHEMA public RENAME TO back; CREATE SCHEMA public");
+    postgres.jdbcPlugins();
+    database = new JdbcDatabase(postgres.url(), getClass().getClassLoader());
+    back =
+        new JdbcStorage(
+            database,
+            JdbcStorage.TABLES.stream()
+                .collect(Collectors.toMap(name -> name, name -> "back." + name)));
+    systems = new PersistenceSystems(directory);
+    system = systems.start("data", "");
+  }
+
+  @AfterAll
+  void stop() {
+    Optional.ofNullable(systems).ifPresent(PersistenceSystems::close);
+    Optional.ofNullable(database).ifPresent(JdbcDatabase::close);
+    Optional.ofNullable(postgres).ifPresent(Postgres::close);
+  }
+
+  @BeforeEach
+  void emptyBothSides() throws SQLException {
+    for (var table : JdbcStorage.TABLES) {
+      postgres.execute("TRUNCATE " + table + ", back." + table + " RESTART IDENTITY CASCADE");
+    }
+    afterEachId = () -> {};
+    namespace = Namespace.named(UUID.randomUUID().toString());
+    journal = new RaftStorage(system, namespace);
+  }
+
+  private Import plan() {
+    return plan(Map.of(), false);
+  }
+
+  private Import plan(Map<String, String> names, boolean isLenient) {
+    closeRun();
+    findings = new Findings(line -> {});
+    var rules = new RowRules(findings, isLenient, isLenient, isLenient);
+    var tables = new JdbcTables(database, names, /* dropsDeleted= */ true);
+    openRun = Import.plan(new JdbcSource(tables), journal, rules, passes);
+    return openRun;
+  }
+
+  @AfterEach
+  void closeRun() {
+    Optional.ofNullable(openRun).ifPresent(Import::close);
+    openRun = null;
+  }
+
+  private Totals export() {
+    var offsets = new ProjectionOffsets(database, Optional.empty(), Set.of(), List.of());
+    return CopyToJdbc.plan(journal, back, offsets, passes).run();
+  }
+
+  private static String events(String id, String numbers) {
+    return EVENTS.formatted(id, "false", 1, numbers);
+  }
+
+  /** Compares the offsets in the event store, and all columns after the way back. */
+  private void assertEqualToTables() throws Exception {
+    assertThat(offsets(new Feed(Feed.Kind.ALL_EVENTS, "")))
+        .isEqualTo(
+            postgres.pairs(
+                "SELECT ordering, persistence_id || sequence_number FROM event_journal WHERE NOT"
+                    + " deleted"));
+    assertThat(offsets(new Feed(Feed.Kind.STATES_BY_TAG, "t")))
+        .isEqualTo(
+            postgres.pairs(
+                "SELECT global_offset, persistence_id || revision FROM durable_state WHERE tag ="
+                    + " 't'"));
+    export();
+    for (var query :
+        List.of(
+            """
+            SELECT to_jsonb(r), ARRAY(SELECT tag FROM $.event_tag WHERE event_id = ordering ORDER BY 1)
+            FROM $.event_journal r WHERE NOT deleted
+            """,
+            "SELECT persistence_id, max(sequence_number) FROM $.event_journal GROUP BY 1",
+            "SELECT md5(r::text), 1 FROM $.snapshot r",
+            "SELECT to_jsonb(r), 1 FROM $.durable_state r")) {
+      assertThat(postgres.pairs(query.replace("$", "back")))
+          .isEqualTo(postgres.pairs(query.replace("$", "public")));
+    }
+  }
+
+  private Map<String, String> offsets(Feed feed) throws Exception {
+    var section = ConfigFactory.parseMap(Map.of("class", "", "namespace", namespace.name()));
+    var elements =
+        Feeds.of(PluginStore.of(system, section, namespace.name()))
+            .read(
+                feed,
+                Offset.noOffset(),
+                Feeds.Mode.CURRENT,
+                entry -> CompletableFuture.completedStage(List.of(entry.number())));
+    return await(elements.runWith(Sink.seq(), system)).stream()
+        .collect(
+            Collectors.toMap(
+                it -> "" + it.entry().offset(), it -> it.persistenceId() + it.value()));
+  }
+
+  @Test
+  @DisplayName("every column survives a round trip that is interrupted in both directions")
+  void interruptedRoundTrip() throws Exception {
+    postgres.execute(
+        EVENTS.formatted("gaps|\t\\ü", "n IN (1, 77)", 1, "1, 1500, 2")
+            + EVENTS.formatted("deleted", "true", 1, "8, 9")
+            + EVENTS.formatted("large", "false", "60000 * n::int", "1, 3, 2")
+            + """
+            INSERT INTO event_tag SELECT ordering, unnest(ARRAY['a,"b"', 'c']) FROM event_journal WHERE ordering % 3 = 0;
+            UPDATE event_journal SET meta_ser_id = 5, meta_ser_manifest = 'm', meta_payload = 'meta' WHERE ordering % 2 = 0;
+            INSERT INTO snapshot SELECT 'only-snapshots', n, 5, 9, 's', repeat('s', 300000 * n)::bytea, 5, 'm', 'meta'
+              FROM generate_series(0, 2) n;
+            INSERT INTO durable_state VALUES (1, 'large', 41, 'state', 9, NULL, NULL, 6), (2, 's', 1, '', 9, 'm', 't', 7)
+            """);
+
+    var interrupted = plan();
+    afterEachId =
+        () -> {
+          throw new IllegalStateException("Connection lost.");
+        };
+    assertThatThrownBy(interrupted::finish)
+        .hasMessageContainingAll("Connection lost.", "again to continue");
+    afterEachId = () -> {};
+    assertThatThrownBy(this::export).hasMessageContaining("is an unfinished copy");
+    assertThat(plan().changedIds()).isLessThan(5);
+    closeRun();
+    DataDirectory.deleteTree(journal.workDirectory());
+    assertThat(plan().finish()).isEqualTo(new Totals(5, 750, 3, 2));
+
+    postgres.execute(
+        "ALTER TABLE back.event_journal ADD CONSTRAINT cut CHECK (sequence_number < 1400)");
+    assertThatThrownBy(this::export).hasMessageContaining("again to continue");
+    postgres.execute("ALTER TABLE back.event_journal DROP CONSTRAINT cut");
+    assertThat(export()).isEqualTo(new Totals(5, 750, 3, 2));
+    assertEqualToTables();
+  }
+
+  @Test
+  @DisplayName("a second run follows each kind of change, and leaves the other rows alone")
+  void changesBetweenRuns() throws Exception {
+    for (var id : "same grown trimmed emptied removed edited tagged rotated".split(" ")) {
+      postgres.execute(events(id, "1, 3"));
+    }
+    postgres.execute(
+        """
+        INSERT INTO event_tag SELECT ordering, 't' FROM event_journal;
+        INSERT INTO snapshot SELECT unnest('{same,grown,rotated,replaced}'::text[]), 2, 5, 9, '', 'old';
+        INSERT INTO durable_state SELECT n, 'state' || n, 7, 'old', 9, NULL, 't', 6 FROM generate_series(1, 4) n
+        """);
+    plan().copy();
+    postgres.execute(
+        events("grown", "4, 6")
+            + events("trimmed", "4, 4")
+            + events("new", "1, 1")
+            + """
+            INSERT INTO event_tag SELECT ordering, 'u' FROM event_journal WHERE sequence_number > 3 OR persistence_id = 'tagged';
+            DELETE FROM event_journal WHERE persistence_id = 'removed' OR persistence_id IN ('trimmed', 'emptied') AND sequence_number < 3;
+            UPDATE event_journal SET deleted = true WHERE persistence_id IN ('trimmed', 'emptied') AND sequence_number = 3;
+            UPDATE event_journal SET event_payload = 'y1' WHERE persistence_id = 'edited' AND sequence_number = 1;
+            DELETE FROM snapshot WHERE persistence_id = 'rotated';
+            INSERT INTO snapshot SELECT unnest('{grown,rotated}'::text[]), 3, 5, 9, '', 'new';
+            UPDATE snapshot SET snapshot_payload = 'new' WHERE persistence_id = 'replaced';
+            UPDATE durable_state SET revision = 11, global_offset = 20 WHERE persistence_id = 'state1';
+            UPDATE durable_state SET revision = 1, global_offset = 30 WHERE persistence_id = 'state2';
+            DELETE FROM durable_state WHERE persistence_id = 'state3';
+            VACUUM FULL event_journal
+            """);
+
+    plan().finish();
+
+    assertThat(idsByPass)
+        .containsEntry("removing changed ids", 8L)
+        .containsEntry("removing old snapshots", 2L)
+        .containsEntry("copying", 10L);
+    assertEqualToTables();
+  }
+
+  @Test
+  @DisplayName(
+      "a source that moves is never called equal, and a late commit with a low ordering is copied")
+  void movingSource() throws Exception {
+    try (var late = postgres.connect()) {
+      late.setAutoCommit(false);
+      late.createStatement().execute(events("rolled back", "1, 5"));
+      late.rollback();
+      late.createStatement().execute(events("late", "1, 2"));
+      postgres.execute(events("early", "1, 3"));
+      assertThatThrownBy(plan()::finish).hasMessageContaining(CopyFailures.MOVED);
+      late.commit();
+    }
+    for (var straggler :
+        List.of(
+            events("early", "4, 4"),
+            "INSERT INTO snapshot VALUES ('late', 2, 5, 9, '', 's')",
+            "DELETE FROM snapshot",
+            "DELETE FROM event_journal WHERE sequence_number = 1")) {
+      var run = plan();
+      postgres.execute(straggler);
+      assertThatThrownBy(run::finish, straggler).hasMessageContaining(CopyFailures.MOVED);
+    }
+    await(PluginStore.get(system).ask(new Purge(namespace.qualify("late"))));
+    plan().finish();
+
+    postgres.execute(events("early", "5, 5"));
+    assertThat(plan().finish()).isEqualTo(new Totals(2, 5, 0, 0));
+    assertEqualToTables();
+  }
+
+  @Test
+  @DisplayName(
+      "one run names all obstacles and writes nothing, and an outdated snapshot can be skipped")
+  void obstacles() throws Exception {
+    assertThatThrownBy(this::plan).hasMessageContaining("The source is empty");
+    postgres.execute(
+        EVENTS.formatted("a", "n = 2", 1, "1, 2")
+            + EVENTS.formatted("z", "false", SizeLimit.EVENTS.bytes(), "4, 4")
+            + events("zero", "0, 0")
+            + events("negative", "-3, -3")
+            + events("unordered", "3, 2, -1")
+            + """
+            INSERT INTO snapshot VALUES ('s', 1, 5, 9, '', convert_to(repeat('s', %d), 'UTF8')), ('s', 2, 5, 9, '', 's');
+            INSERT INTO snapshot SELECT 'newest', 1, 5, 9, '', snapshot_payload FROM snapshot WHERE sequence_number = 1;
+            INSERT INTO durable_state SELECT 8, n, 1, '', 9, NULL, 't', 6 FROM generate_series(1, 2) n
+            """
+                .formatted(SizeLimit.SNAPSHOT.bytes()));
+
+    assertThatThrownBy(this::plan)
+        .hasMessageContainingAll(
+            "is marked as deleted",
+            "Event 2 of a",
+            "Event -3 of negative",
+            "Event 3 of unordered",
+            "Event 4 of z",
+            "Event 0 of zero",
+            "Snapshot 1 of s ",
+            "--skip-outdated-snapshots",
+            "has the offset 8")
+        .hasMessageEndingWith(CopyFailures.UNCHANGED);
+    assertThatThrownBy(() -> plan(Map.of(), true))
+        .hasMessageContaining("Snapshot 1 of newest")
+        .hasMessageNotContainingAny("Snapshot 1 of s ", "unordered");
+    assertThat(journal.heads()).isEmpty();
+
+    postgres.execute(
+        """
+        DELETE FROM event_journal WHERE sequence_number <> 1;
+        UPDATE event_journal SET write_timestamp = NULL, adapter_manifest = NULL;
+        DELETE FROM snapshot WHERE persistence_id = 'newest';
+        DELETE FROM durable_state
+        """);
+    assertThat(plan(Map.of(), true).finish()).isEqualTo(new Totals(2, 1, 1, 0));
+    assertThat(findings.differences()).contains("Snapshot 1 of s");
+  }
+
+  @Test
+  @DisplayName("an empty table with the default name does not hide a renamed one")
+  void emptyDefault() throws Exception {
+    postgres.execute(
+        events("a", "1, 2")
+            + "DELETE FROM event_tag; CREATE TABLE labels AS SELECT 1 AS event_id, 't' AS tag");
+    try {
+      assertThatThrownBy(this::plan).hasMessageContaining("event_tag is empty, but [labels] may");
+      plan(Map.of("event_tag", "event_tag"), false).finish();
+    } finally {
+      postgres.execute("DROP TABLE labels");
+    }
+  }
+
+  @Test
+  @DisplayName("unused tables need not exist, but a table in another schema is not overlooked")
+  void unusedTables() throws Exception {
+    postgres.execute(
+        events("a", "1, 2")
+            + """
+            ALTER TABLE event_tag RENAME TO labels;
+            ALTER TABLE durable_state RENAME TO other;
+            ALTER TABLE other RENAME state_payload TO other;
+            ALTER TABLE back.durable_state RENAME state_payload TO other
+            """);
+    try {
+      assertThatThrownBy(this::plan).hasMessageContaining("[back.event_tag, public.labels] may");
+      assertThatThrownBy(() -> plan(Map.of("event_tag", "lables"), false))
+          .hasMessageContaining("lables does not exist");
+
+      assertThat(plan(Map.of("event_tag", ""), false).finish()).isEqualTo(new Totals(1, 2, 0, 0));
+      assertThat(findings.differences()).contains("unused", "event_tag", "durable_state");
+    } finally {
+      postgres.execute(
+          """
+          ALTER TABLE labels RENAME TO event_tag;
+          ALTER TABLE other RENAME TO durable_state;
+          ALTER TABLE durable_state RENAME other TO state_payload;
+          ALTER TABLE back.durable_state RENAME other TO state_payload
+          """);
+    }
+  }
+
+  @Test
+  @DisplayName(
+      "another source, the legacy schema, and a target that an application has used are refused")
+  void wrongSides() throws Exception {
+    postgres.execute(events("a", "1, 2") + "CREATE TABLE journal (message bytea)");
+    assertThatThrownBy(() -> new JdbcStorage(database, Map.of("event_journal", "journal")))
+        .hasMessageContaining("legacy schema");
+    plan().finish();
+    export();
+    assertThatThrownBy(() -> plan(Map.of("event_journal", "back.event_journal"), false))
+        .hasMessageContaining("holds a copy of table");
+
+    await(PluginStore.get(system).ask(TestEvents.append(namespace.qualify("i".repeat(256)), 1, 1)));
+    assertThatThrownBy(this::plan).hasMessageContaining("an application may have written");
+    postgres.execute(
+        "UPDATE back.event_journal SET persistence_id = 'b' WHERE sequence_number = 1");
+    assertThatThrownBy(this::export)
+        .hasMessageContainingAll(
+            "Widen the column back.event_journal.persistence_id to 256",
+            "at event 2 of a",
+            "at event 1 of b",
+            CopyFailures.UNCHANGED);
+  }
+
+  @Test
+  @DisplayName(
+      "on the way back, no new event gets the offset of a deleted one that a projection holds")
+  void heldOffset() throws Exception {
+    postgres.execute(events("kept", "1, 2") + events("deleted", "1, 5"));
+    postgres.execute(
+        """
+        CREATE TABLE offsets (projection_name text, projection_key text, current_offset text, manifest text,
+          mergeable bool, last_updated bigint, PRIMARY KEY (projection_name, projection_key));
+        INSERT INTO offsets VALUES ('idle', '', '7', 'SEQ'), ('kafka', '', '99', 'LNG'), ('tenant', '', 1::bigint << 60, 'SEQ')
+        """);
+    plan().finish();
+    await(PluginStore.get(system).ask(new Purge(namespace.qualify("deleted"))));
+    await(PluginStore.get(system).ask(TestEvents.append(namespace.qualify("kept"), 3, 3)));
+    var stored = "SELECT projection_name, current_offset || manifest FROM offsets";
+    var before = postgres.pairs(stored);
+    var offsets =
+        new ProjectionOffsets(
+            database, Optional.of("offsets"), Set.of("idle", "kafka"), List.of(Long.MAX_VALUE));
+    var onlyEvents =
+        new JdbcStorage(
+            database,
+            Map.of(
+                "event_journal",
+                "back.event_journal",
+                "event_tag",
+                "back.event_tag",
+                "snapshot",
+                "",
+                "durable_state",
+                "absent"));
+
+    var export = CopyToJdbc.plan(journal, onlyEvents, offsets, passes);
+    export.run();
+
+    assertThat(export.translateOffsets()).contains("The offset " + Long.MAX_VALUE + " becomes 8.");
+    assertThat(postgres.pairs("SELECT sequence_number, ordering FROM back.event_journal"))
+        .isEqualTo(Map.of("1", "1", "2", "2", "3", "8"));
+    assertThat(postgres.pairs(stored)).isEqualTo(before);
+  }
+
+  @Test
+  @DisplayName("the check names tags that are too long, which widened columns can hold")
+  void longTags() throws Exception {
+    postgres.execute(
+        events("a", "1, 1")
+            + """
+            ALTER TABLE event_tag ALTER tag TYPE text;
+            INSERT INTO event_tag VALUES (1, repeat('t', 4096));
+            ALTER TABLE durable_state ALTER tag TYPE text;
+            INSERT INTO durable_state VALUES (1, 's', 1, '', 9, 'm', repeat('t', 4096), 7)
+            """);
+
+    assertThatThrownBy(this::plan).hasMessageContainingAll("A tag of a", "A tag of s");
+  }
+}
