@@ -394,7 +394,6 @@ class ArchitectureTest {
           .should()
           .dependOnClassesThat(
               resideInAnyPackage("io.pekkoraft..")
-                  .and(not(nameMatching(".*[.]admin[.]Wal.*")))
                   .and(
                       not(
                           resideInAnyPackage(
@@ -602,7 +601,7 @@ class ArchitectureTest {
     "internal.group.A, internal.eventstore.replica.B",
     "internal.eventstore.A, internal.downing.B",
     "internal.eventstore.A, persistence.javadsl.RaftReadJournal",
-    "internal.backup.A, store.javadsl.StoredEntities$FoundEvents",
+    "internal.backup.A, store.javadsl.StoredEntities",
     "internal.raft.A, javadsl.RaftGroup"
   })
   void refusedDependencies(String user, String used) {

@@ -101,8 +101,8 @@ class JavadocTest {
   void entryPointsHaveExamples() {
     var entryPoints =
         """
-        StateMachine Raft RaftGroup RaftClient RaftAdmin RaftSettings RaftEvent RaftMetrics Health
-        RaftManagement RaftStore PlacementAdmin Backups StoredEntities ProjectionAdmin RaftReadJournal
+        StateMachine Raft RaftGroup RaftClient RaftAdmin RaftSettings RaftEvent Health
+        RaftManagement RaftStore Backups StoredEntities ProjectionAdmin RaftReadJournal
         ArteryTls Simulation Chaos Evolution
         Linearizability
         """;

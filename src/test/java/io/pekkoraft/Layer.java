@@ -10,8 +10,8 @@ enum Layer {
   TOOL(12, "tool"),
   TEST_KIT(12, "testkit"),
   LOCKS(11, "lock"),
-  HTTP(11, "internal.http", "admin.management"),
-  STORE(10, "store", "cluster"),
+  HTTP(11, "internal.http", "internal.management", "admin.management"),
+  STORE(10, "store", "cluster", "internal.operator"),
   NODE(9, "internal.node"),
   OPERATIONS(
       8,

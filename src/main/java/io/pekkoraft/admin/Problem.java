@@ -12,9 +12,9 @@ import org.apache.pekko.annotation.ApiMayChange;
 import org.apache.pekko.annotation.InternalApi;
 
 /**
- * One thing that is wrong, or that explains a delay. The {@link ClusterStatus}, an {@link
- * Explanation} and the health checks all list problems. New versions may add kinds and components,
- * so create a problem with {@link #notReady} or {@link #notStarted}.
+ * One thing that is wrong, or that explains a delay. The console, an {@link Explanation} and the
+ * health checks all list problems. New versions may add kinds and components, so create a problem
+ * with {@link #notReady} or {@link #notStarted}.
  *
  * <pre>{@code
  * status.problems().stream()

@@ -13,7 +13,6 @@ import io.pekkoraft.ReadConsistency;
 import io.pekkoraft.StateMachine;
 import io.pekkoraft.Term;
 import io.pekkoraft.admin.Configuration;
-import io.pekkoraft.admin.WalException;
 import io.pekkoraft.internal.common.util.Ask;
 import io.pekkoraft.internal.common.util.RaftDispatchers;
 import io.pekkoraft.internal.common.util.Stages;
@@ -136,7 +135,7 @@ public final class RaftGroup {
    *     cannot be written to a snapshot
    * @throws IllegalStateException if one of the peers is running already, or a {@linkplain #delete
    *     deletion} of the group has not finished
-   * @throws WalException if the embedded journal cannot be opened
+   * @throws RuntimeException if the embedded journal cannot be opened
    */
   public static RaftGroup spawn(
       ActorSystem<?> system,
@@ -175,7 +174,7 @@ public final class RaftGroup {
    *     a snapshot
    * @throws IllegalStateException if the peer is running already, or a {@linkplain #delete
    *     deletion} of the group has not finished
-   * @throws WalException if the embedded journal cannot be opened
+   * @throws RuntimeException if the embedded journal cannot be opened
    */
   public static RaftGroup spawn(
       ActorSystem<?> system,
@@ -211,7 +210,7 @@ public final class RaftGroup {
    *     a snapshot
    * @throws IllegalStateException if the peer is running already, or a {@linkplain #delete
    *     deletion} of the group has not finished
-   * @throws WalException if the embedded journal cannot be opened
+   * @throws RuntimeException if the embedded journal cannot be opened
    */
   public static RaftGroup join(
       ActorSystem<?> system,

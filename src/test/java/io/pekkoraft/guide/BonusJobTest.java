@@ -8,7 +8,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.pekkoraft.FreePorts;
 import io.pekkoraft.FullTier;
 import io.pekkoraft.PersistenceSystems;
-import io.pekkoraft.store.javadsl.RaftStore;
+import io.pekkoraft.internal.status.ClusterMonitor;
 import java.nio.file.Path;
 import java.util.List;
 import org.apache.pekko.cluster.typed.Cluster;
@@ -52,7 +52,7 @@ class BonusJobTest {
       }
       assertThat(directory.resolve("job")).doesNotExist();
       awaitUntil(() -> Cluster.get(application).state().members().size() == 1);
-      awaitValue(() -> await(RaftStore.get(application).status()).problems(), List::isEmpty);
+      awaitValue(() -> await(ClusterMonitor.get(application).status()).problems(), List::isEmpty);
     }
   }
 }

@@ -5,8 +5,10 @@ import static io.pekkoraft.Futures.await;
 import com.typesafe.config.ConfigFactory;
 import io.pekkoraft.FreePorts;
 import io.pekkoraft.PersistenceSystems;
-import io.pekkoraft.admin.ClusterStatus;
 import io.pekkoraft.admin.health.Health;
+import io.pekkoraft.internal.adminapi.ClusterStatus;
+import io.pekkoraft.internal.operator.PlacementAdmin;
+import io.pekkoraft.internal.status.ClusterMonitor;
 import io.pekkoraft.store.javadsl.RaftStore;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -243,9 +245,9 @@ final class Nodes implements AutoCloseable {
   void awaitHealthy() throws Exception {
     awaitOnEach(node -> Cluster.get(node).selfMember().status(), MemberStatus.up()::equals);
     awaitOnEach(node -> await(Health.get(node).ready()).problems(), List::isEmpty);
-    awaitOnEach(node -> await(RaftStore.get(node).placement().status()).moves(), List::isEmpty);
+    awaitOnEach(node -> await(PlacementAdmin.of(node).status()).moves(), List::isEmpty);
     awaitOnEach(
-        node -> await(RaftStore.get(node).status()),
+        node -> await(ClusterMonitor.get(node).status()),
         status -> status.condition() == ClusterStatus.Condition.HEALTHY);
   }
 
@@ -253,7 +255,7 @@ final class Nodes implements AutoCloseable {
   int leader() throws Exception {
     return ask(
         node -> {
-          var status = await(RaftStore.get(node).status());
+          var status = await(ClusterMonitor.get(node).status());
           return status.groups().stream()
               .filter(group -> group.name().equals(RaftStore.groupName(0)))
               .flatMap(group -> group.replicas().stream())

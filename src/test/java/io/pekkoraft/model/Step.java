@@ -6,10 +6,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.pekkoraft.HttpTestClient;
 import io.pekkoraft.Marker;
-import io.pekkoraft.admin.Cleanup;
-import io.pekkoraft.admin.RepairOption;
-import io.pekkoraft.admin.RepairReport;
+import io.pekkoraft.Repairs;
 import io.pekkoraft.admin.management.RaftManagement;
+import io.pekkoraft.internal.operator.EntityReader;
+import io.pekkoraft.internal.plugin.repair.Cleanup;
+import io.pekkoraft.internal.plugin.repair.RepairOption;
+import io.pekkoraft.internal.plugin.repair.RepairReport;
 import io.pekkoraft.model.Entity.Type;
 import io.pekkoraft.model.Run.Medium;
 import io.pekkoraft.model.Run.RestorePoint;
@@ -153,8 +155,10 @@ sealed interface Step {
         run.nodes()
             .ask(
                 node -> {
-                  var entities = RaftStore.get(node).storedEntities();
-                  var report = await(entities.cleanUp(cleanup, await(entities.preview(cleanup))));
+                  var report =
+                      await(
+                          new Repairs(node)
+                              .cleanUp(cleanup, await(new Repairs(node).preview(cleanup))));
                   assertThat(report.with(RepairReport.Status.REFUSED)).isEmpty();
                   Nodes.retryUnless(report.with(RepairReport.Status.SKIPPED).isEmpty(), report);
                   return report;
@@ -184,9 +188,9 @@ sealed interface Step {
           ((Entity.Event) first.event()).withRemark(Marker.random().text() + " ".repeat(padding));
       nodes.ask(
           node -> {
-            var entities = RaftStore.get(node).storedEntities();
+            var entities = EntityReader.of(node);
             var old = await(entities.events(first.persistenceId(), first.sequenceNr(), 1)).get(0);
-            return await(entities.replaceEvent(old, event));
+            return await(new Repairs(node).replaceEvent(old, event));
           });
       history.replaced(first.sequenceNr(), event.remark());
     }

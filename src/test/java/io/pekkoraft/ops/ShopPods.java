@@ -10,9 +10,9 @@ import com.sun.net.httpserver.HttpServer;
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
 import io.pekkoraft.FreePorts;
-import io.pekkoraft.admin.PlacementStatus;
 import io.pekkoraft.admin.health.Health;
-import io.pekkoraft.store.javadsl.RaftStore;
+import io.pekkoraft.internal.operator.PlacementAdmin;
+import io.pekkoraft.internal.placement.PlacementStatus;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -208,12 +208,12 @@ final class ShopPods implements AutoCloseable {
   }
 
   private PlacementStatus placement() throws Exception {
-    return await(RaftStore.get(pods.get(0)).placement().status());
+    return await(PlacementAdmin.of(pods.get(0)).status());
   }
 
   /** As the pod itself sees it; the others learn it later. */
   PlacementStatus.State stateOf(int pod) throws Exception {
-    return await(RaftStore.get(pods.get(pod)).placement().status()).dataDirs().stream()
+    return await(PlacementAdmin.of(pods.get(pod)).status()).dataDirs().stream()
         .filter(store -> store.node().equals("shop-" + pod))
         .findFirst()
         .orElseThrow()

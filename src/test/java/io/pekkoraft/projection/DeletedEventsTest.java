@@ -25,6 +25,7 @@ import io.pekkoraft.internal.eventstore.ProjectionRequests.Register;
 import io.pekkoraft.internal.eventstore.TestEvents;
 import io.pekkoraft.internal.plugin.PluginStore;
 import io.pekkoraft.internal.plugin.view.StoredProjection;
+import io.pekkoraft.internal.status.ClusterMonitor;
 import io.pekkoraft.persistence.javadsl.RaftReadJournal;
 import io.pekkoraft.projection.javadsl.RaftProjection;
 import io.pekkoraft.projection.javadsl.ViewReader;
@@ -252,7 +253,8 @@ class DeletedEventsTest {
     deleteAndSweep(2);
     assertThat(status().gap()).isEqualTo(Gap.MISSED);
     awaitValue(
-        () -> await(RaftStore.get(system).status()).problems(Problem.Kind.PROJECTION_INCOMPLETE),
+        () ->
+            await(ClusterMonitor.get(system).status()).problems(Problem.Kind.PROJECTION_INCOMPLETE),
         problems -> problems.stream().anyMatch(it -> it.text().contains(name)));
 
     await(projections.resume(name));

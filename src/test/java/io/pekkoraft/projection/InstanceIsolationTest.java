@@ -10,6 +10,7 @@ import io.pekkoraft.Slow;
 import io.pekkoraft.admin.Problem;
 import io.pekkoraft.admin.ProjectionStatus.State;
 import io.pekkoraft.admin.health.Health;
+import io.pekkoraft.internal.status.ClusterMonitor;
 import io.pekkoraft.projection.javadsl.RaftProjection;
 import io.pekkoraft.projection.javadsl.ViewReader;
 import io.pekkoraft.store.javadsl.RaftStore;
@@ -259,6 +260,6 @@ class InstanceIsolationTest extends ProjectionFixture {
   }
 
   private List<Problem> problems() throws Exception {
-    return await(RaftStore.get(system).status()).problems(Problem.Kind.PROJECTION_FAILING);
+    return await(ClusterMonitor.get(system).status()).problems(Problem.Kind.PROJECTION_FAILING);
   }
 }

@@ -9,13 +9,14 @@ import static org.assertj.core.api.Assertions.tuple;
 import io.pekkoraft.CborSerializable;
 import io.pekkoraft.RaftException.OutcomeUnknown;
 import io.pekkoraft.Slow;
-import io.pekkoraft.admin.SkippedEvent;
-import io.pekkoraft.admin.SkippedEvent.Reason;
+import io.pekkoraft.internal.adminapi.SkippedEvent;
+import io.pekkoraft.internal.adminapi.SkippedEvent.Reason;
 import io.pekkoraft.internal.eventstore.EventRecord;
 import io.pekkoraft.internal.eventstore.EventRequest.Append;
 import io.pekkoraft.internal.eventstore.Payload;
 import io.pekkoraft.internal.eventstore.ProjectionRequests.ChangeRebuild;
 import io.pekkoraft.internal.eventstore.client.PayloadCodec;
+import io.pekkoraft.internal.operator.ProjectionReader;
 import io.pekkoraft.internal.plugin.PluginStore;
 import io.pekkoraft.internal.plugin.projection.StoreProjection;
 import io.pekkoraft.persistence.javadsl.RaftReadJournal;
@@ -65,7 +66,7 @@ class SkipsTest extends ProjectionFixture {
   }
 
   private List<SkippedEvent> skipped() throws Exception {
-    return await(admin().skipped(name));
+    return await(new ProjectionReader(system).skipped(name));
   }
 
   /** Repeats the call if a slow machine has let it time out. */

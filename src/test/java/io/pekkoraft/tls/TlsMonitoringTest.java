@@ -10,10 +10,10 @@ import io.pekkoraft.PeerId;
 import io.pekkoraft.SumMachine;
 import io.pekkoraft.admin.Problem;
 import io.pekkoraft.admin.management.RaftManagement;
+import io.pekkoraft.internal.status.ClusterMonitor;
 import io.pekkoraft.internal.transport.node.NodeTraffic;
 import io.pekkoraft.javadsl.RaftGroup;
 import io.pekkoraft.javadsl.RaftSettings;
-import io.pekkoraft.store.javadsl.RaftStore;
 import io.pekkoraft.tool.cli.Shell;
 import java.net.URI;
 import java.nio.charset.StandardCharsets;
@@ -50,7 +50,7 @@ class TlsMonitoringTest {
             nodes.addresses(),
             SumMachine::new,
             RaftSettings.create(system));
-        assertThat(await(RaftStore.get(system).status()).problems(Problem.Kind.NO_MUTUAL_TLS))
+        assertThat(await(ClusterMonitor.get(system).status()).problems(Problem.Kind.NO_MUTUAL_TLS))
             .isEmpty();
       }
       var binding =

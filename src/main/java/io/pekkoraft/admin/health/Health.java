@@ -26,6 +26,7 @@ import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.actor.typed.Extension;
 import org.apache.pekko.actor.typed.ExtensionId;
 import org.apache.pekko.actor.typed.javadsl.Adapter;
+import org.apache.pekko.annotation.InternalApi;
 
 /**
  * The health checks of a node. Each check waits at most {@code pekko-raft.health.timeout} for the
@@ -63,7 +64,8 @@ public class Health implements Extension {
    * Runs a check for Pekko Management. The check passes if the application does not use this
    * library, because Pekko Management runs the check even if the library is only on the class path.
    */
-  static CompletionStage<Boolean> check(
+  @InternalApi
+  public static CompletionStage<Boolean> check(
       ClassicActorSystemProvider provider, Function<Health, CompletionStage<HealthReport>> check) {
     var system = Adapter.toTyped(provider.classicSystem());
     return PeerRegistry.isUsed(system) || system.hasExtension(ID)

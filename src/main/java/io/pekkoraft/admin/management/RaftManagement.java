@@ -61,10 +61,7 @@ public final class RaftManagement {
    * @throws IllegalArgumentException if a setting is invalid
    */
   public static Route route(ActorSystem<?> system) {
-    return route(system, false);
-  }
 
-  static Route route(ActorSystem<?> system, boolean readOnly) {
-    return NodeRoutes.of(system, Console.route(), readOnly);
+    return NodeRoutes.of(system, Console.route(), /* readOnly= */ false);
   }
 }

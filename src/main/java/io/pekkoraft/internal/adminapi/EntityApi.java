@@ -4,8 +4,8 @@ import static com.fasterxml.jackson.annotation.JsonInclude.Include.NON_ABSENT;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.databind.JsonNode;
-import io.pekkoraft.admin.Cleanup;
-import io.pekkoraft.admin.RepairOption;
+import io.pekkoraft.internal.plugin.repair.Cleanup;
+import io.pekkoraft.internal.plugin.repair.RepairOption;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;

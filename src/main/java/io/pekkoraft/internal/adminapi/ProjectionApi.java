@@ -6,7 +6,7 @@ import static com.fasterxml.jackson.annotation.JsonInclude.Include.NON_ABSENT;
 
 import com.fasterxml.jackson.annotation.JsonFormat;
 import com.fasterxml.jackson.annotation.JsonInclude;
-import io.pekkoraft.admin.SkippedEvent;
+import com.fasterxml.jackson.databind.JsonNode;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
@@ -54,4 +54,22 @@ public interface ProjectionApi {
 
   /** The response to each change. */
   record Changed(String projection) {}
+
+  /**
+   * A row of a view, for a person to read. The application gets its objects from a {@code
+   * ViewReader}.
+   *
+   * @param key a compound one is written as in {@code (order-7, 3)}
+   * @param value the row, if one of Pekko's Jackson serializers has written it, and otherwise its
+   *     {@code toString} as a JSON string
+   * @param unreadable why this node can't deserialize it; the value is then JSON's null
+   */
+  record Row(String key, JsonNode value, Optional<String> unreadable) {}
+
+  /**
+   * Consecutive rows of a view.
+   *
+   * @param next the token of the next page, which contains a key; empty after the last page
+   */
+  record RowPage(List<Row> rows, Optional<String> next) {}
 }

@@ -1,7 +1,6 @@
 package io.pekkoraft.internal.erasure;
 
 import io.pekkoraft.PeerId;
-import io.pekkoraft.admin.PlacementStatus;
 import io.pekkoraft.internal.adminapi.ErasureApi.ErasureReport;
 import io.pekkoraft.internal.adminapi.ErasureApi.ErasureRequest;
 import io.pekkoraft.internal.adminapi.ErasureApi.NodeProgress;
@@ -10,6 +9,7 @@ import io.pekkoraft.internal.common.util.Causes;
 import io.pekkoraft.internal.common.util.Namespace;
 import io.pekkoraft.internal.common.util.Stages;
 import io.pekkoraft.internal.placement.Placement;
+import io.pekkoraft.internal.placement.PlacementStatus;
 import io.pekkoraft.internal.transport.node.TypedService;
 import java.time.Duration;
 import java.util.List;

@@ -1,11 +1,11 @@
 package io.pekkoraft.internal.erasure;
 
 import io.pekkoraft.PeerId;
-import io.pekkoraft.admin.PlacementStatus;
 import io.pekkoraft.internal.adminapi.ErasureApi.Released;
 import io.pekkoraft.internal.common.util.Causes;
 import io.pekkoraft.internal.eventstore.replica.Quarantine;
 import io.pekkoraft.internal.placement.Placement;
+import io.pekkoraft.internal.placement.PlacementStatus;
 import io.pekkoraft.internal.transport.node.TypedService;
 import io.pekkoraft.internal.transport.node.TypedService.Empty;
 import java.time.Duration;

@@ -1,7 +1,7 @@
 package io.pekkoraft.internal.group;
 
-import io.pekkoraft.admin.RaftMetrics;
 import io.pekkoraft.internal.common.util.ExtensionKey;
+import io.pekkoraft.internal.raft.RaftMetrics;
 import java.util.List;
 import java.util.Map;
 import java.util.SortedMap;

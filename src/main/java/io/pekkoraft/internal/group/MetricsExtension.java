@@ -1,8 +1,8 @@
 package io.pekkoraft.internal.group;
 
 import io.pekkoraft.PeerId;
-import io.pekkoraft.admin.RaftMetrics;
 import io.pekkoraft.internal.common.util.ExtensionKey;
+import io.pekkoraft.internal.raft.RaftMetrics;
 import io.pekkoraft.internal.raft.wal.FactorySetting;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.actor.typed.Extension;

@@ -11,10 +11,12 @@ import io.pekkoraft.internal.adminapi.EntityApi;
 import io.pekkoraft.internal.adminapi.EntityApi.ItemsPage;
 import io.pekkoraft.internal.archive.ArchiveNode;
 import io.pekkoraft.internal.archive.ArchiveReads;
+import io.pekkoraft.internal.common.util.Namespace;
 import io.pekkoraft.internal.eventstore.EventPage;
 import io.pekkoraft.internal.eventstore.SequenceConflict;
 import io.pekkoraft.internal.eventstore.client.StoredValues;
 import io.pekkoraft.internal.node.Node;
+import io.pekkoraft.internal.operator.EntityReader;
 import io.pekkoraft.store.javadsl.RaftStore;
 import java.util.Map;
 import java.util.Optional;
@@ -109,7 +111,7 @@ final class ArchiveRoute extends AdminDirectives {
         reads().entity(idOf(request), request.time()),
         "page",
         copy -> {
-          var entities = store.storedEntities().inNamespace(request.namespace().orElse(""));
+          var entities = new EntityReader(system, Namespace.named(request.namespace().orElse("")));
           var page = copy.events(request.from().orElse(1L), EntityApi.PAGE_SIZE);
           return CompletableFuture.completedStage(
               new ItemsPage(

@@ -2,7 +2,6 @@ package io.pekkoraft.internal.http;
 
 import static io.pekkoraft.internal.adminapi.EntityApi.PAGE_SIZE;
 
-import io.pekkoraft.admin.StoredEvent;
 import io.pekkoraft.internal.adminapi.EntityApi.FindRequest;
 import io.pekkoraft.internal.adminapi.EntityApi.FoundPage;
 import io.pekkoraft.internal.adminapi.EntityApi.IdsPage;
@@ -14,10 +13,10 @@ import io.pekkoraft.internal.common.util.Namespace;
 import io.pekkoraft.internal.common.util.RaftDispatchers;
 import io.pekkoraft.internal.eventstore.IdSummary;
 import io.pekkoraft.internal.eventstore.client.IdListing;
+import io.pekkoraft.internal.eventstore.client.StoredEvent;
 import io.pekkoraft.internal.node.Node;
-import io.pekkoraft.store.javadsl.EventFilter;
-import io.pekkoraft.store.javadsl.RaftStore;
-import io.pekkoraft.store.javadsl.StoredEntities;
+import io.pekkoraft.internal.operator.EntityReader;
+import io.pekkoraft.internal.operator.EventFilter;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -26,9 +25,9 @@ import org.apache.pekko.http.javadsl.server.PathMatchers;
 import org.apache.pekko.http.javadsl.server.Route;
 
 /**
- * The routes with which an operator lists and reads {@linkplain StoredEntities stored entities}.
- * All but the first show the application's data, so they need the admin token, if one is set. Each
- * body may have a {@code "namespace"}.
+ * The routes with which an operator lists and reads {@linkplain EntityReader stored entities}. All
+ * but the first show the application's data, so they need the admin token, if one is set. Each body
+ * may have a {@code "namespace"}.
  *
  * <pre>
  *   GET  /raft/entities/namespaces
@@ -41,11 +40,9 @@ import org.apache.pekko.http.javadsl.server.Route;
  */
 final class EntitiesRoute extends AdminDirectives {
   private final ActorSystem<?> system;
-  private final RaftStore store;
 
   EntitiesRoute(ActorSystem<?> system) {
     this.system = system;
-    this.store = RaftStore.get(system);
   }
 
   Route route() {
@@ -68,7 +65,7 @@ final class EntitiesRoute extends AdminDirectives {
   }
 
   private CompletionStage<NamespaceNames> namespaces() {
-    return store.storedEntities().namespaces().thenApply(NamespaceNames::new);
+    return EntityReader.of(system).namespaces().thenApply(NamespaceNames::new);
   }
 
   private CompletionStage<IdsPage> list(IdsRequest request) {
@@ -146,8 +143,8 @@ final class EntitiesRoute extends AdminDirectives {
     return request.until().map(filter::until).orElse(filter);
   }
 
-  private StoredEntities entitiesOf(Optional<String> namespace) {
-    return store.storedEntities().inNamespace(namespaceOf(namespace).name());
+  private EntityReader entitiesOf(Optional<String> namespace) {
+    return new EntityReader(system, namespaceOf(namespace));
   }
 
   static Namespace namespaceOf(Optional<String> name) {

@@ -1,8 +1,8 @@
 package io.pekkoraft.internal.http;
 
 import com.fasterxml.jackson.annotation.JsonUnwrapped;
-import io.pekkoraft.admin.ClusterStatus;
 import io.pekkoraft.internal.adminapi.ClusterApi.StopVerdict;
+import io.pekkoraft.internal.adminapi.ClusterStatus;
 import io.pekkoraft.internal.status.ClusterMonitor;
 import io.pekkoraft.internal.status.StopRules;
 import java.util.Set;

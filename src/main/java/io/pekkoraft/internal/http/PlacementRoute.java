@@ -7,9 +7,8 @@ import io.pekkoraft.internal.adminapi.ClusterApi.RecoverRequest;
 import io.pekkoraft.internal.adminapi.ClusterApi.ReplicasRequest;
 import io.pekkoraft.internal.adminapi.ErasureApi.ErasureRequest;
 import io.pekkoraft.internal.node.Node;
+import io.pekkoraft.internal.operator.PlacementAdmin;
 import io.pekkoraft.internal.placement.Upgrade;
-import io.pekkoraft.store.javadsl.PlacementAdmin;
-import io.pekkoraft.store.javadsl.RaftStore;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
@@ -82,7 +81,7 @@ final class PlacementRoute extends AdminDirectives {
   }
 
   private PlacementAdmin admin() {
-    return RaftStore.get(system).placement();
+    return PlacementAdmin.of(system);
   }
 
   private Node node() {

@@ -9,6 +9,7 @@ import io.pekkoraft.internal.adminapi.ProjectionApi.RowsRequest;
 import io.pekkoraft.internal.adminapi.ProjectionApi.SetOffsetRequest;
 import io.pekkoraft.internal.adminapi.ProjectionApi.SkipRequest;
 import io.pekkoraft.internal.adminapi.ProjectionApi.SkippedEvents;
+import io.pekkoraft.internal.operator.ProjectionReader;
 import io.pekkoraft.internal.status.ClusterMonitor;
 import io.pekkoraft.internal.status.ProjectionMonitor;
 import io.pekkoraft.store.javadsl.ProjectionAdmin;
@@ -47,10 +48,12 @@ import org.apache.pekko.http.javadsl.server.Route;
  */
 final class ProjectionsRoute extends AdminDirectives {
   private final ProjectionAdmin admin;
+  private final ProjectionReader reader;
   private final ProjectionMonitor monitor;
 
   ProjectionsRoute(ActorSystem<?> system) {
     this.admin = RaftStore.get(system).projections();
+    this.reader = new ProjectionReader(system);
     this.monitor = ClusterMonitor.get(system).projections().orElseThrow();
   }
 
@@ -103,7 +106,7 @@ final class ProjectionsRoute extends AdminDirectives {
         .status(name)
         .thenCompose(
             status ->
-                admin
+                reader
                     .skipped(name)
                     .thenApply(it -> new SkippedEvents(Math.max(status.skipped(), it.size()), it)));
   }
@@ -118,14 +121,14 @@ final class ProjectionsRoute extends AdminDirectives {
   }
 
   private CompletionStage<?> rows(String name, RowsRequest request) {
-    var limit = request.limit().orElse(ProjectionAdmin.MAX_PAGE_SIZE);
+    var limit = request.limit().orElse(ProjectionReader.MAX_PAGE_SIZE);
     var within = validKey(request.within().orElse(List.of()));
     var prefix = validKey(List.of(request.prefix().orElse(""))).get(0);
-    return admin.rows(name, request.table().orElse(""), within, prefix, request.after(), limit);
+    return reader.rows(name, request.table().orElse(""), within, prefix, request.after(), limit);
   }
 
   private CompletionStage<?> row(String name, RowRequest request) {
-    return admin
+    return reader
         .row(name, request.table().orElse(""), validKey(request.key()))
         .thenApply(it -> it.orElseThrow(() -> noRow(name)));
   }

@@ -1,12 +1,12 @@
 package io.pekkoraft.internal.http;
 
-import io.pekkoraft.admin.ClusterStatus;
 import io.pekkoraft.admin.Explanation;
 import io.pekkoraft.admin.Problem;
 import io.pekkoraft.admin.Problem.Kind;
 import io.pekkoraft.admin.backup.ArchiveStatus;
 import io.pekkoraft.admin.backup.BackupInfo;
 import io.pekkoraft.admin.backup.RestoreDrill;
+import io.pekkoraft.internal.adminapi.ClusterStatus;
 import io.pekkoraft.internal.common.values.ArchiveStatusValue;
 import io.pekkoraft.internal.common.values.BackupInfoValue;
 import io.pekkoraft.internal.common.values.RestoreDrillValue;

@@ -1,8 +1,6 @@
 package io.pekkoraft.internal.http;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import io.pekkoraft.admin.Cleanup;
-import io.pekkoraft.admin.RepairReport;
 import io.pekkoraft.internal.adminapi.AdminJson;
 import io.pekkoraft.internal.adminapi.EntityApi.CleanupRequest;
 import io.pekkoraft.internal.adminapi.EntityApi.PreviewRequest;
@@ -12,9 +10,11 @@ import io.pekkoraft.internal.common.util.RaftDispatchers;
 import io.pekkoraft.internal.eventstore.Payload;
 import io.pekkoraft.internal.eventstore.client.PayloadCodec;
 import io.pekkoraft.internal.node.Node;
+import io.pekkoraft.internal.plugin.repair.Cleanup;
 import io.pekkoraft.internal.plugin.repair.CleanupRun;
 import io.pekkoraft.internal.plugin.repair.EntityChanges;
 import io.pekkoraft.internal.plugin.repair.EventReplacement;
+import io.pekkoraft.internal.plugin.repair.RepairReport;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;

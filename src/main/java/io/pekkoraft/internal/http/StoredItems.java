@@ -1,18 +1,18 @@
 package io.pekkoraft.internal.http;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import io.pekkoraft.admin.StoredEvent;
-import io.pekkoraft.admin.StoredPayload;
-import io.pekkoraft.admin.StoredSnapshot;
-import io.pekkoraft.admin.StoredState;
 import io.pekkoraft.internal.adminapi.EntityApi.Item;
 import io.pekkoraft.internal.adminapi.EntityApi.ShownPayload;
 import io.pekkoraft.internal.common.util.ApplicationCode;
 import io.pekkoraft.internal.common.util.ApplicationCode.ApplicationFailure;
 import io.pekkoraft.internal.common.util.Bytes;
 import io.pekkoraft.internal.eventstore.client.PayloadJson;
+import io.pekkoraft.internal.eventstore.client.StoredEvent;
+import io.pekkoraft.internal.eventstore.client.StoredPayload;
+import io.pekkoraft.internal.eventstore.client.StoredSnapshot;
+import io.pekkoraft.internal.eventstore.client.StoredState;
 import io.pekkoraft.internal.eventstore.client.StoredValues;
-import io.pekkoraft.store.javadsl.StoredEntities;
+import io.pekkoraft.internal.operator.EntityReader;
 import java.util.List;
 import java.util.Optional;
 
@@ -23,11 +23,11 @@ final class StoredItems {
 
   private StoredItems() {}
 
-  static List<Item> of(List<StoredEvent> events, StoredEntities entities) {
+  static List<Item> of(List<StoredEvent> events, EntityReader entities) {
     return events.stream().map(event -> of(event, entities)).toList();
   }
 
-  static Item of(StoredEvent event, StoredEntities entities) {
+  static Item of(StoredEvent event, EntityReader entities) {
     return new Item(
         event.persistenceId(),
         Optional.of(event.sequenceNr()),
@@ -39,7 +39,7 @@ final class StoredItems {
         payload(event, entities));
   }
 
-  static Item of(String id, StoredSnapshot snapshot, StoredEntities entities) {
+  static Item of(String id, StoredSnapshot snapshot, EntityReader entities) {
     return new Item(
         id,
         Optional.of(snapshot.sequenceNr()),
@@ -51,7 +51,7 @@ final class StoredItems {
         payload(snapshot, entities));
   }
 
-  static Item of(String id, StoredState state, StoredEntities entities) {
+  static Item of(String id, StoredState state, EntityReader entities) {
     return new Item(
         id,
         Optional.empty(),
@@ -63,7 +63,7 @@ final class StoredItems {
         payload(state, entities));
   }
 
-  static ShownPayload payload(StoredPayload stored, StoredEntities entities) {
+  static ShownPayload payload(StoredPayload stored, EntityReader entities) {
     var bytes = StoredValues.payloadOf(stored).bytes();
     var base64 = Optional.of(bytes).filter(it -> it.size() <= MAX_SHOWN_BYTES).map(Bytes::toArray);
     var json = Optional.<JsonNode>empty();

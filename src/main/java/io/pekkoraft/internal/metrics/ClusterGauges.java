@@ -2,13 +2,13 @@ package io.pekkoraft.internal.metrics;
 
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.Tags;
-import io.pekkoraft.admin.ClusterStatus;
-import io.pekkoraft.admin.ClusterStatus.GroupState;
 import io.pekkoraft.admin.Problem;
 import io.pekkoraft.admin.ProjectionStatus;
 import io.pekkoraft.admin.ProjectionStatus.Instance;
 import io.pekkoraft.admin.backup.ArchiveStatus;
 import io.pekkoraft.internal.adminapi.AdminJson;
+import io.pekkoraft.internal.adminapi.ClusterStatus;
+import io.pekkoraft.internal.adminapi.ClusterStatus.GroupState;
 import io.pekkoraft.internal.downing.Downing;
 import io.pekkoraft.internal.erasure.Erasure;
 import io.pekkoraft.internal.metrics.Gauges.Row;

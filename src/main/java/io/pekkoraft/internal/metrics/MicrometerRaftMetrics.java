@@ -7,7 +7,7 @@ import io.micrometer.core.instrument.Timer;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.ReadConsistency;
 import io.pekkoraft.admin.RaftEvent.ProposalsRefused.Reason;
-import io.pekkoraft.admin.RaftMetrics;
+import io.pekkoraft.internal.raft.RaftMetrics;
 import java.util.EnumMap;
 import java.util.HashMap;
 import java.util.List;

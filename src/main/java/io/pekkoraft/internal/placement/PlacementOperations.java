@@ -1,7 +1,5 @@
 package io.pekkoraft.internal.placement;
 
-import io.pekkoraft.admin.PlacementStatus;
-import io.pekkoraft.admin.PlacementStatus.State;
 import io.pekkoraft.admin.RaftStatus;
 import io.pekkoraft.internal.common.util.Ask;
 import io.pekkoraft.internal.common.util.RaftDispatchers;
@@ -9,6 +7,7 @@ import io.pekkoraft.internal.common.util.Stages;
 import io.pekkoraft.internal.common.values.PlacementStatusValue;
 import io.pekkoraft.internal.common.values.PlacementStatusValue.DataDirValue;
 import io.pekkoraft.internal.common.values.PlacementStatusValue.MoveValue;
+import io.pekkoraft.internal.placement.PlacementStatus.State;
 import io.pekkoraft.internal.placement.driver.GroupClients;
 import io.pekkoraft.internal.placement.driver.PlacementGroup;
 import io.pekkoraft.internal.placement.node.KnownPlacement;

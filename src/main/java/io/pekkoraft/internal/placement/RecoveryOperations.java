@@ -3,7 +3,6 @@ package io.pekkoraft.internal.placement;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.admin.LogPosition;
 import io.pekkoraft.admin.RaftStatus;
-import io.pekkoraft.admin.RecoveryPlan;
 import io.pekkoraft.internal.common.util.Stages;
 import io.pekkoraft.internal.common.values.RecoveryPlanValue;
 import io.pekkoraft.internal.common.values.RecoveryPlanValue.GroupValue;

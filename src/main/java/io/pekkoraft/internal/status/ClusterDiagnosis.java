@@ -1,15 +1,15 @@
 package io.pekkoraft.internal.status;
 
-import io.pekkoraft.admin.ClusterStatus.Disk;
-import io.pekkoraft.admin.ClusterStatus.Group;
-import io.pekkoraft.admin.ClusterStatus.GroupState;
-import io.pekkoraft.admin.ClusterStatus.Node;
-import io.pekkoraft.admin.ClusterStatus.Replica;
-import io.pekkoraft.admin.NodeInfo.Membership;
 import io.pekkoraft.admin.Problem;
 import io.pekkoraft.admin.Problem.Kind;
 import io.pekkoraft.admin.backup.ArchiveStatus;
 import io.pekkoraft.admin.backup.RestoreDrill;
+import io.pekkoraft.internal.adminapi.ClusterStatus.Disk;
+import io.pekkoraft.internal.adminapi.ClusterStatus.Group;
+import io.pekkoraft.internal.adminapi.ClusterStatus.GroupState;
+import io.pekkoraft.internal.adminapi.ClusterStatus.Node;
+import io.pekkoraft.internal.adminapi.ClusterStatus.Replica;
+import io.pekkoraft.internal.placement.NodeInfo.Membership;
 import io.pekkoraft.internal.placement.plan.PlacementTable;
 import io.pekkoraft.internal.raft.rules.diagnosis.SameProblems;
 import java.util.ArrayList;

@@ -1,10 +1,9 @@
 package io.pekkoraft.internal.status;
 
-import io.pekkoraft.admin.ClusterStatus;
-import io.pekkoraft.admin.ClusterStatus.Disk;
-import io.pekkoraft.admin.PlacementStatus;
 import io.pekkoraft.admin.Problem;
 import io.pekkoraft.admin.backup.ArchiveStatus;
+import io.pekkoraft.internal.adminapi.ClusterStatus;
+import io.pekkoraft.internal.adminapi.ClusterStatus.Disk;
 import io.pekkoraft.internal.common.clock.ClusterClock;
 import io.pekkoraft.internal.common.util.ExtensionKey;
 import io.pekkoraft.internal.common.util.GroupLayout;
@@ -15,6 +14,7 @@ import io.pekkoraft.internal.group.EntityTraffic;
 import io.pekkoraft.internal.group.Explanations;
 import io.pekkoraft.internal.group.PeerRegistry;
 import io.pekkoraft.internal.placement.MachineGroups;
+import io.pekkoraft.internal.placement.PlacementStatus;
 import io.pekkoraft.internal.placement.cluster.NodeRoster;
 import io.pekkoraft.internal.transport.node.RaftNode;
 import java.time.Duration;

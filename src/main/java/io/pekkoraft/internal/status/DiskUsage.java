@@ -1,6 +1,6 @@
 package io.pekkoraft.internal.status;
 
-import io.pekkoraft.admin.ClusterStatus.Disk;
+import io.pekkoraft.internal.adminapi.ClusterStatus.Disk;
 import io.pekkoraft.internal.common.files.DataDirectory;
 import io.pekkoraft.internal.common.files.DirectorySize;
 import io.pekkoraft.internal.eventstore.replica.NodeStore;

@@ -1,9 +1,6 @@
 package io.pekkoraft.internal.status;
 
 import io.pekkoraft.PeerId;
-import io.pekkoraft.admin.ClusterStatus.Group;
-import io.pekkoraft.admin.ClusterStatus.GroupState;
-import io.pekkoraft.admin.ClusterStatus.Replica;
 import io.pekkoraft.admin.Configuration;
 import io.pekkoraft.admin.Explanation;
 import io.pekkoraft.admin.GroupId;
@@ -11,6 +8,9 @@ import io.pekkoraft.admin.Problem;
 import io.pekkoraft.admin.Problem.Check;
 import io.pekkoraft.admin.Problem.Kind;
 import io.pekkoraft.admin.RaftStatus;
+import io.pekkoraft.internal.adminapi.ClusterStatus.Group;
+import io.pekkoraft.internal.adminapi.ClusterStatus.GroupState;
+import io.pekkoraft.internal.adminapi.ClusterStatus.Replica;
 import io.pekkoraft.internal.group.GroupPeers;
 import java.util.ArrayList;
 import java.util.Comparator;

@@ -1,7 +1,7 @@
 package io.pekkoraft.internal.status;
 
-import io.pekkoraft.admin.ClusterStatus.Disk;
 import io.pekkoraft.internal.adminapi.AdminJson;
+import io.pekkoraft.internal.adminapi.ClusterStatus.Disk;
 import java.util.List;
 import java.util.Optional;
 

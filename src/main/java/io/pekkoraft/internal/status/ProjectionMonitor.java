@@ -2,7 +2,6 @@ package io.pekkoraft.internal.status;
 
 import static java.util.concurrent.CompletableFuture.completedStage;
 
-import io.pekkoraft.admin.NodeInfo;
 import io.pekkoraft.admin.Problem;
 import io.pekkoraft.admin.ProjectionStatus;
 import io.pekkoraft.admin.ProjectionStatus.Listing;
@@ -13,6 +12,7 @@ import io.pekkoraft.internal.eventstore.ProjectionRequests;
 import io.pekkoraft.internal.eventstore.ProjectionRequests.ListProjections;
 import io.pekkoraft.internal.eventstore.ProjectionState;
 import io.pekkoraft.internal.eventstore.client.EventClient;
+import io.pekkoraft.internal.placement.NodeInfo;
 import io.pekkoraft.internal.placement.Placement;
 import io.pekkoraft.internal.placement.cluster.NodeRoster;
 import io.pekkoraft.internal.plugin.view.LocalInstances;

@@ -4,7 +4,7 @@ import static java.util.concurrent.CompletableFuture.completedStage;
 
 import io.pekkoraft.admin.ProjectionStatus;
 import io.pekkoraft.admin.ProjectionStatus.Failure;
-import io.pekkoraft.admin.SkippedEvent;
+import io.pekkoraft.internal.adminapi.SkippedEvent;
 import io.pekkoraft.internal.common.util.PrintableText;
 import io.pekkoraft.internal.common.util.Stages;
 import io.pekkoraft.internal.eventstore.FeedPage.Entry;

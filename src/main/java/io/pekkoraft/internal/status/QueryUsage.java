@@ -1,6 +1,6 @@
 package io.pekkoraft.internal.status;
 
-import io.pekkoraft.admin.ReaderLag;
+import io.pekkoraft.internal.adminapi.ReaderLag;
 import io.pekkoraft.internal.eventstore.Feed;
 import io.pekkoraft.internal.plugin.Plugins;
 import java.util.Comparator;

@@ -1,11 +1,11 @@
 package io.pekkoraft.internal.status;
 
-import io.pekkoraft.admin.ClusterStatus;
-import io.pekkoraft.admin.ClusterStatus.Group;
-import io.pekkoraft.admin.ClusterStatus.GroupState;
-import io.pekkoraft.admin.ClusterStatus.Replica;
 import io.pekkoraft.admin.Problem;
 import io.pekkoraft.admin.Problem.Kind;
+import io.pekkoraft.internal.adminapi.ClusterStatus;
+import io.pekkoraft.internal.adminapi.ClusterStatus.Group;
+import io.pekkoraft.internal.adminapi.ClusterStatus.GroupState;
+import io.pekkoraft.internal.adminapi.ClusterStatus.Replica;
 import io.pekkoraft.internal.raft.rules.diagnosis.SameProblems;
 import java.util.List;
 import java.util.Optional;

@@ -1,6 +1,6 @@
 package io.pekkoraft.internal.status;
 
-import io.pekkoraft.admin.ClusterStatus;
+import io.pekkoraft.internal.adminapi.ClusterStatus;
 import io.pekkoraft.internal.group.Traffic;
 import java.time.Duration;
 import java.util.ArrayDeque;

@@ -2,11 +2,9 @@ package io.pekkoraft.store.javadsl;
 
 import static java.util.concurrent.CompletableFuture.completedStage;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import io.pekkoraft.RaftException.Overloaded;
 import io.pekkoraft.admin.ProjectionStatus;
 import io.pekkoraft.admin.ProjectionStatus.State;
-import io.pekkoraft.admin.SkippedEvent;
 import io.pekkoraft.internal.common.util.PrintableText;
 import io.pekkoraft.internal.common.util.RaftDispatchers;
 import io.pekkoraft.internal.eventstore.Feed;
@@ -20,25 +18,20 @@ import io.pekkoraft.internal.eventstore.ProjectionState;
 import io.pekkoraft.internal.eventstore.ProjectionState.Header;
 import io.pekkoraft.internal.eventstore.RebuildRules;
 import io.pekkoraft.internal.eventstore.RowKeys;
-import io.pekkoraft.internal.eventstore.client.EventClient;
-import io.pekkoraft.internal.eventstore.client.PayloadCodec;
+import io.pekkoraft.internal.operator.ProjectionReader;
 import io.pekkoraft.internal.plugin.view.Gaps;
 import io.pekkoraft.internal.plugin.view.OffsetMove;
-import io.pekkoraft.internal.plugin.view.StoredProjection;
+import io.pekkoraft.internal.status.ClusterMonitor;
 import io.pekkoraft.internal.status.ProjectionMonitor;
-import io.pekkoraft.internal.status.ProjectionSkips;
-import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.NoSuchElementException;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 import org.apache.pekko.Done;
 import org.apache.pekko.actor.typed.ActorSystem;
-import org.apache.pekko.annotation.ApiMayChange;
 
 /**
  * Shows and controls the projections that keep their offsets in the event store, and their views.
@@ -56,43 +49,18 @@ import org.apache.pekko.annotation.ApiMayChange;
  * a group does not answer within {@code pekko-raft.client.timeout}.
  */
 public final class ProjectionAdmin {
-  /** The maximum {@code limit} of a page. */
-  public static final int MAX_PAGE_SIZE = 1000;
-
   private final ActorSystem<?> system;
-  private final EventClient client;
+
   private final ProjectionMonitor monitor;
-  private final Duration timeout;
+
   private final Executor callbacks;
-  private final PayloadCodec codec;
+  private final ProjectionReader reader;
 
-  /**
-   * A row of a view, for a person to read. The application gets its objects from a {@code
-   * ViewReader}.
-   *
-   * @param key a compound one is written as in {@code (order-7, 3)}
-   * @param value the row, if one of Pekko's Jackson serializers has written it, and otherwise its
-   *     {@code toString} as a JSON string
-   * @param unreadable why this node can't deserialize it; the value is then JSON's null
-   */
-  @ApiMayChange
-  public record Row(String key, JsonNode value, Optional<String> unreadable) {}
-
-  /**
-   * Consecutive rows of a view.
-   *
-   * @param next the token of the next page, which contains a key; empty after the last page
-   */
-  @ApiMayChange
-  public record RowPage(List<Row> rows, Optional<String> next) {}
-
-  ProjectionAdmin(ActorSystem<?> system, EventClient client, ProjectionMonitor monitor) {
+  ProjectionAdmin(ActorSystem<?> system) {
     this.system = system;
-    this.client = client;
-    this.monitor = monitor;
-    this.timeout = system.settings().config().getDuration("pekko-raft.client.timeout");
+    this.reader = new ProjectionReader(system);
+    this.monitor = ClusterMonitor.get(system).projections().orElseThrow();
     this.callbacks = RaftDispatchers.clients(system);
-    this.codec = new PayloadCodec(system);
   }
 
   /**
@@ -105,7 +73,7 @@ public final class ProjectionAdmin {
 
   /** The status of one projection, with all changes that were complete before this call. */
   public CompletionStage<ProjectionStatus> status(String name) {
-    return forCaller(existing(name).thenCompose(monitor::status));
+    return forCaller(reader.existing(name).thenCompose(monitor::status));
   }
 
   /**
@@ -137,11 +105,12 @@ public final class ProjectionAdmin {
 
   private CompletionStage<Done> setPaused(String name, Optional<String> key, boolean isPaused) {
     return forCaller(
-        existing(name)
+        reader
+            .existing(name)
             .thenCompose(
                 state -> {
                   key.ifPresent(it -> requireInstance(state, it));
-                  return stored(name).setPaused(key, isPaused);
+                  return reader.stored(name).setPaused(key, isPaused);
                 }));
   }
 
@@ -163,7 +132,8 @@ public final class ProjectionAdmin {
    */
   public CompletionStage<Done> rebuild(String name, boolean force) {
     return forCaller(
-        existing(name)
+        reader
+            .existing(name)
             .thenCompose(
                 state -> checkSource(state, force).thenCompose(done -> beginRebuild(state))));
   }
@@ -220,7 +190,8 @@ public final class ProjectionAdmin {
    */
   public CompletionStage<Done> finishRebuild(String name, boolean force) {
     return forCaller(
-        existing(name)
+        reader
+            .existing(name)
             .thenApply(state -> generationToFinish(state, force))
             .thenCompose(
                 generation ->
@@ -246,13 +217,14 @@ public final class ProjectionAdmin {
   }
 
   private CompletionStage<Long> rebuildingGeneration(String name) {
-    return existing(name)
+    return reader
+        .existing(name)
         .thenApply(
             state -> state.header().ofRebuild().orElseThrow(() -> noRebuild(name)).generation());
   }
 
   private CompletionStage<Header> changeRebuild(String name, long generation, Step step) {
-    return stored(name).write(new ChangeRebuild(name, generation, step));
+    return reader.stored(name).write(new ChangeRebuild(name, generation, step));
   }
 
   private static Done ended(String name, boolean isAsOrdered) {
@@ -275,12 +247,13 @@ public final class ProjectionAdmin {
    */
   public CompletionStage<Done> rollBack(String name) {
     return forCaller(
-        withView(name)
+        reader
+            .withView(name)
             .thenCompose(
                 state -> {
                   var views = state.live().stream().flatMap(it -> it.view().stream());
                   var newest = views.mapToInt(it -> it.newest().version()).max().orElse(0);
-                  return stored(name).write(new RollBack(name, newest));
+                  return reader.stored(name).write(new RollBack(name, newest));
                 }));
   }
 
@@ -290,7 +263,7 @@ public final class ProjectionAdmin {
     if (!force && hasOtherSource && state.view().isPresent()) {
       throw rebuildRefused(state, "its source is not this store, and may have deleted events");
     }
-    var gaps = new Gaps(stored(state.name()), state.header().nextGeneration());
+    var gaps = new Gaps(reader.stored(state.name()), state.header().nextGeneration());
     var starts = Positions.of(state).stream().map(it -> new FeedOffset(it.feed(), 0)).toList();
     // An instance that was refused at its start has no sources, so they count as having a gap.
     var hasUnknownSources =
@@ -327,14 +300,15 @@ public final class ProjectionAdmin {
    */
   public CompletionStage<Done> drop(String name) {
     return forCaller(
-        existing(name)
+        reader
+            .existing(name)
             .thenCompose(
                 state ->
                     monitor
                         .status(state)
                         .thenAccept(ProjectionAdmin::requireIdle)
                         .thenCompose(done -> clear(state, true)))
-            .thenCompose(done -> stored(name).state(Optional.empty()))
+            .thenCompose(done -> reader.stored(name).state(Optional.empty()))
             // A rebuild that has come first has ended the generation in its place.
             .thenCompose(
                 after ->
@@ -357,15 +331,9 @@ public final class ProjectionAdmin {
   }
 
   private CompletionStage<Done> clear(ProjectionState state, boolean drops) {
-    return stored(state.name()).write(new Clear(state.name(), state.header().generation(), drops));
-  }
-
-  /**
-   * The events that a projection has skipped since it was created or rebuilt, oldest first. Only
-   * the first 1000 are listed. After more, the status says that the projection is incomplete.
-   */
-  public CompletionStage<List<SkippedEvent>> skipped(String name) {
-    return forCaller(existing(name).thenCompose(skipsOf(name)::list));
+    return reader
+        .stored(state.name())
+        .write(new Clear(state.name(), state.header().generation(), drops));
   }
 
   /**
@@ -380,21 +348,18 @@ public final class ProjectionAdmin {
    */
   public CompletionStage<Done> skip(String name, String instance, String offset) {
     return forCaller(
-        existing(name)
+        reader
+            .existing(name)
             .thenCompose(
                 state -> {
                   requireInstance(state, instance);
-                  return skipsOf(name).skip(state, instance, offset);
+                  return reader.skipsOf(name).skip(state, instance, offset);
                 }));
-  }
-
-  private ProjectionSkips skipsOf(String name) {
-    return new ProjectionSkips(system, monitor, stored(name));
   }
 
   /**
    * Lets a paused instance continue after an offset. It misses or repeats all events between its
-   * offset and that one. The move is put on the list of {@link #skipped} events.
+   * offset and that one. The move is put on the list of {@code ctl skipped}.
    *
    * @param offset the number of a {@code Sequence} of this store; 0 for the beginning
    * @param force whether to accept that a view is incomplete until it is rebuilt
@@ -417,11 +382,12 @@ public final class ProjectionAdmin {
   }
 
   private CompletionStage<OffsetMove> moveOf(String name, String instance, boolean force) {
-    return existing(name)
+    return reader
+        .existing(name)
         .thenApply(
             state -> {
               requireInstance(state, instance);
-              var move = new OffsetMove(system, stored(name), state, instance);
+              var move = new OffsetMove(system, reader.stored(name), state, instance);
               move.requireAllowed(force);
               return move;
             });
@@ -429,57 +395,8 @@ public final class ProjectionAdmin {
 
   private static void requireInstance(ProjectionState state, String key) {
     if (state.live().stream().allMatch(it -> it.instance(key).isEmpty())) {
-      throw notFound("Projection " + state.name() + " has no instance " + key);
+      throw ProjectionReader.notFound("Projection " + state.name() + " has no instance " + key);
     }
-  }
-
-  /** Like {@link #rows(String, String, List, String, Optional, int)}, for the unnamed table. */
-  public CompletionStage<RowPage> rows(
-      String name, String prefix, Optional<String> after, int limit) {
-    return rows(name, RowKeys.UNNAMED, List.of(), prefix, after, limit);
-  }
-
-  /**
-   * A page of the rows of a table, in the order of their keys. A page also ends at about 128 KiB.
-   *
-   * @param table its name; empty for the view's unnamed table
-   * @param within the first parts of a compound key. A number or an instant is written as in {@code
-   *     42} or {@code 2027-01-31T12:00:00Z}
-   * @param prefix of the keys, or of the part after those; empty for all rows
-   * @param after the token of the previous page; empty for the first page
-   * @param limit from 1 to {@link #MAX_PAGE_SIZE}
-   * @return fails with an {@link IllegalArgumentException} if the parts don't fit the table's keys
-   *     or the token is malformed, and with an {@link IllegalStateException} if the view was
-   *     dropped since the first page
-   * @throws IllegalArgumentException if the limit is out of range
-   */
-  public CompletionStage<RowPage> rows(
-      String name,
-      String table,
-      List<String> within,
-      String prefix,
-      Optional<String> after,
-      int limit) {
-    if (limit < 1 || limit > MAX_PAGE_SIZE) {
-      throw new IllegalArgumentException(
-          "limit must be from 1 to " + MAX_PAGE_SIZE + ", but was " + limit + ".");
-    }
-    return forCaller(tableOf(name, table).thenCompose(it -> it.rows(within, prefix, after, limit)));
-  }
-
-  /** The row with a key in the unnamed table of a view, if there is one. */
-  public CompletionStage<Optional<Row>> row(String name, String key) {
-    return row(name, RowKeys.UNNAMED, List.of(key));
-  }
-
-  /**
-   * The row with a key in a table, if there is one.
-   *
-   * @param key all its parts, written as for {@link #rows(String, String, List, String, Optional,
-   *     int)}
-   */
-  public CompletionStage<Optional<Row>> row(String name, String table, List<String> key) {
-    return forCaller(tableOf(name, table).thenCompose(it -> it.row(key)));
   }
 
   /** Like {@link #deleteRow(String, String, List)}, for the unnamed table. */
@@ -492,50 +409,12 @@ public final class ProjectionAdmin {
    * {@code pekko-raft.event-store.erase-within}. No offset changes, so a later event or a rebuild
    * may create the row again.
    *
-   * @param key as for {@link #row(String, String, List)}
+   * @param key all its parts. A number or an instant is written as in {@code 42} or {@code
+   *     2027-01-31T12:00:00Z}
    * @return whether the row existed. Fails with {@link Overloaded} if it keeps changing
    */
   public CompletionStage<Boolean> deleteRow(String name, String table, List<String> key) {
-    return forCaller(tableOf(name, table).thenCompose(it -> it.delete(key)));
-  }
-
-  private CompletionStage<StoredTable> tableOf(String name, String table) {
-    return withView(name)
-        .thenApply(state -> new StoredTable(stored(name), state, table, codec, callbacks));
-  }
-
-  private CompletionStage<ProjectionState> existing(String name) {
-    return stored(name)
-        .state(Optional.empty())
-        .thenApply(
-            state -> {
-              if (!state.header().exists()) {
-                throw notFound("There is no projection " + name);
-              }
-              return state;
-            });
-  }
-
-  /** After a rebuild, the store learns of the view only when an instance starts. */
-  private CompletionStage<ProjectionState> withView(String name) {
-    return existing(name)
-        .thenApply(
-            state -> {
-              if (state.view().isEmpty() && !state.instances().isEmpty()) {
-                throw notFound("Projection " + name + " has no view");
-              }
-              return state;
-            });
-  }
-
-  private static NoSuchElementException notFound(String fact) {
-    return new NoSuchElementException(
-        PrintableText.line(fact) + ". `pekko-raft ctl projections` lists those that exist.");
-  }
-
-  private StoredProjection stored(String name) {
-    return new StoredProjection(
-        Objects.requireNonNull(name, "name must not be null"), client, timeout);
+    return forCaller(reader.tableOf(name, table).thenCompose(it -> it.delete(key)));
   }
 
   private <R> CompletionStage<R> forCaller(CompletionStage<R> stage) {

@@ -2,14 +2,12 @@ package io.pekkoraft.store.javadsl;
 
 import static java.util.Objects.requireNonNull;
 
-import io.pekkoraft.admin.ClusterStatus;
 import io.pekkoraft.internal.adminapi.ErasureApi.ErasureRequest;
 import io.pekkoraft.internal.common.util.ExtensionKey;
 import io.pekkoraft.internal.common.util.Namespace;
 import io.pekkoraft.internal.common.util.RaftDispatchers;
 import io.pekkoraft.internal.node.Node;
 import io.pekkoraft.internal.placement.Placement;
-import io.pekkoraft.internal.status.ClusterMonitor;
 import io.pekkoraft.javadsl.RaftGroup;
 import java.time.temporal.ChronoUnit;
 import java.util.List;
@@ -21,23 +19,23 @@ import org.apache.pekko.actor.typed.Extension;
 import org.apache.pekko.actor.typed.ExtensionId;
 
 /**
- * The entry point for the event store, which keeps the data of the replicated journal. Any node can
- * monitor and administer the whole store. Thread-safe.
+ * The entry point for the event store, which keeps the data of the replicated journal. It has the
+ * operations that an application may automate, from any node. The command line and the admin routes
+ * have these and all others. Thread-safe.
  *
  * <pre>{@code
  * var store = RaftStore.get(system);
  * store.ready().thenRun(() -> startHttpServer());
- * store.status().thenAccept(status -> log.info(status.summary()));
- * store.placement().drain("node-3");
+ * store.projections().pause("old-report");
  * store.backups().create(Path.of("/backups/monday"));
  * store.storedEntities().erase("customer-17", Duration.ofHours(1));
  * }</pre>
  *
  * <p>With {@code include "pekko-raft-persistence"}, the store starts with the actor system.
  * Otherwise the first method that needs it starts it, and blocks while the data directory opens;
- * only {@link #status} and {@link #backups} never do. A method that starts the store throws an
- * {@link IllegalArgumentException} if a setting is invalid, and an {@link IllegalStateException} if
- * the data directory is damaged or has another format.
+ * only {@link #backups} never does. A method that starts the store throws an {@link
+ * IllegalArgumentException} if a setting is invalid, and an {@link IllegalStateException} if the
+ * data directory is damaged or has another format.
  */
 public final class RaftStore implements Extension {
   private static final ExtensionId<RaftStore> ID = new ExtensionKey<>(RaftStore::new);
@@ -65,38 +63,9 @@ public final class RaftStore implements Extension {
     return Node.get(system).ready();
   }
 
-  /**
-   * The nodes and groups, and what is wrong with them, as the console shows it. It includes the
-   * plain groups that have a peer on this node, and needs no quorum: a peer or node that does not
-   * answer within 2 s counts as down. Calls within one second share their result.
-   */
-  public CompletionStage<ClusterStatus> status() {
-    return ClusterMonitor.get(system).status();
-  }
-
-  /**
-   * Shows and controls which nodes hold the replicas.
-   *
-   * @throws IllegalStateException if this actor system runs without a Pekko Cluster
-   */
-  public PlacementAdmin placement() {
-    return Node.get(system)
-        .placement()
-        .operations()
-        .map(PlacementAdmin::new)
-        .orElseThrow(
-            () ->
-                new IllegalStateException(
-                    "The event store runs in one JVM, so it has no placement. Include"
-                        + " pekko-raft in the configuration to run it on a Pekko"
-                        + " Cluster."));
-  }
-
   /** Shows and controls the projections and views that the store keeps. */
   public ProjectionAdmin projections() {
-    var client = Node.get(system).client();
-    return new ProjectionAdmin(
-        system, client, ClusterMonitor.get(system).projections().orElseThrow());
+    return new ProjectionAdmin(system);
   }
 
   /** Makes backups, and shows the state of the continuous archive. */
@@ -127,7 +96,7 @@ public final class RaftStore implements Extension {
   }
 
   /**
-   * Lists, reads and deletes stored entities by their persistence ids. The result covers the
+   * Lists, deletes and erases stored entities by their persistence ids. The result covers the
    * default namespace; {@link StoredEntities#inNamespace} selects another.
    */
   public StoredEntities storedEntities() {

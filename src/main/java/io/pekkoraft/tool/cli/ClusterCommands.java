@@ -1,11 +1,11 @@
 package io.pekkoraft.tool.cli;
 
-import io.pekkoraft.admin.ClusterStatus;
-import io.pekkoraft.admin.ClusterStatus.Group;
 import io.pekkoraft.admin.Problem;
 import io.pekkoraft.admin.Problem.Kind;
 import io.pekkoraft.admin.backup.BackupInfo;
 import io.pekkoraft.internal.adminapi.AdminJson;
+import io.pekkoraft.internal.adminapi.ClusterStatus;
+import io.pekkoraft.internal.adminapi.ClusterStatus.Group;
 import io.pekkoraft.internal.common.util.PrintableText;
 import java.time.Duration;
 import java.time.Instant;

@@ -1,6 +1,6 @@
 package io.pekkoraft.tool.cli;
 
-import io.pekkoraft.admin.ClusterStatus;
+import io.pekkoraft.internal.adminapi.ClusterStatus;
 import io.pekkoraft.internal.adminapi.GroupApi.GroupMembers;
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;

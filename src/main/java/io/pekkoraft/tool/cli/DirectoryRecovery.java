@@ -2,12 +2,12 @@ package io.pekkoraft.tool.cli;
 
 import io.pekkoraft.Term;
 import io.pekkoraft.admin.LogPosition;
-import io.pekkoraft.admin.RecoveryPlan;
 import io.pekkoraft.internal.common.values.RecoveryPlanValue;
 import io.pekkoraft.internal.common.values.RecoveryPlanValue.GroupValue;
 import io.pekkoraft.internal.eventstore.rocksdb.StorageEngine;
 import io.pekkoraft.internal.group.JournalEditor;
 import io.pekkoraft.internal.group.OfflineNode;
+import io.pekkoraft.internal.placement.RecoveryPlan;
 import io.pekkoraft.internal.raft.persistence.PeerEvent;
 import io.pekkoraft.internal.raft.rules.membership.PeerIdentity;
 import io.pekkoraft.internal.raft.wal.WalExtension;

@@ -2,17 +2,17 @@ package io.pekkoraft.tool.cli;
 
 import static io.pekkoraft.tool.cli.CommandException.requireUsage;
 
-import io.pekkoraft.admin.Cleanup;
-import io.pekkoraft.admin.RepairOption;
-import io.pekkoraft.admin.RepairReport;
-import io.pekkoraft.admin.RepairReport.Status;
 import io.pekkoraft.internal.adminapi.AdminJson;
 import io.pekkoraft.internal.adminapi.EntityApi.CleanupRequest;
 import io.pekkoraft.internal.adminapi.EntityApi.PreviewRequest;
 import io.pekkoraft.internal.adminapi.ErasureApi.ErasureReport;
 import io.pekkoraft.internal.adminapi.ErasureApi.ErasureRequest;
 import io.pekkoraft.internal.adminapi.ErasureApi.NodeProgress;
+import io.pekkoraft.internal.plugin.repair.Cleanup;
 import io.pekkoraft.internal.plugin.repair.CleanupRun;
+import io.pekkoraft.internal.plugin.repair.RepairOption;
+import io.pekkoraft.internal.plugin.repair.RepairReport;
+import io.pekkoraft.internal.plugin.repair.RepairReport.Status;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;

@@ -2,8 +2,8 @@ package io.pekkoraft.tool.cli;
 
 import io.pekkoraft.LogIndex;
 import io.pekkoraft.PeerId;
-import io.pekkoraft.admin.ClusterStatus;
 import io.pekkoraft.admin.LogPosition;
+import io.pekkoraft.internal.adminapi.ClusterStatus;
 import io.pekkoraft.internal.adminapi.GroupApi.SkipRequest;
 import io.pekkoraft.internal.adminapi.GroupApi.SnapshotPositions;
 import io.pekkoraft.internal.adminapi.GroupApi.SnapshotRequest;

@@ -1,10 +1,10 @@
 package io.pekkoraft.tool.cli;
 
-import io.pekkoraft.admin.PlacementStatus;
-import io.pekkoraft.admin.PlacementStatus.State;
 import io.pekkoraft.internal.adminapi.AdminJson;
 import io.pekkoraft.internal.adminapi.ClusterApi.NodeRequest;
 import io.pekkoraft.internal.adminapi.ClusterApi.ReplicasRequest;
+import io.pekkoraft.internal.placement.PlacementStatus;
+import io.pekkoraft.internal.placement.PlacementStatus.State;
 import io.pekkoraft.internal.placement.plan.PlacementTable;
 import java.time.Duration;
 import java.util.ArrayList;

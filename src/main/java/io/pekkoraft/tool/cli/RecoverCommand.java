@@ -2,9 +2,9 @@ package io.pekkoraft.tool.cli;
 
 import static io.pekkoraft.tool.cli.CommandException.requireUsage;
 
-import io.pekkoraft.admin.RecoveryPlan;
 import io.pekkoraft.internal.adminapi.ClusterApi.PlanRequest;
 import io.pekkoraft.internal.adminapi.ClusterApi.RecoverRequest;
+import io.pekkoraft.internal.placement.RecoveryPlan;
 import io.pekkoraft.internal.placement.plan.PlacementTable;
 import io.pekkoraft.internal.status.ClusterDiagnosis;
 import java.time.temporal.ChronoUnit;

@@ -1,6 +1,6 @@
 package io.pekkoraft.tool.cli;
 
-import io.pekkoraft.admin.RecoveryPlan;
+import io.pekkoraft.internal.placement.RecoveryPlan;
 import java.util.List;
 
 /**

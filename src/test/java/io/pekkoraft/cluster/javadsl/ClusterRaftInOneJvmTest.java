@@ -14,6 +14,7 @@ import io.pekkoraft.SumMachine.Get;
 import io.pekkoraft.Term;
 import io.pekkoraft.internal.group.GroupNames;
 import io.pekkoraft.internal.raft.wal.WalExtension;
+import io.pekkoraft.internal.status.ClusterMonitor;
 import io.pekkoraft.javadsl.RaftGroup;
 import io.pekkoraft.store.javadsl.RaftStore;
 import java.nio.file.Path;
@@ -98,7 +99,7 @@ class ClusterRaftInOneJvmTest {
 
     var raft = startWithoutCluster();
     await(RaftStore.get(kit.system()).ready());
-    assertThat(await(RaftStore.get(kit.system()).status()).problems().toString())
+    assertThat(await(ClusterMonitor.get(kit.system()).status()).problems().toString())
         .contains("ctl delete-group sum");
     assertThat(await(raft.delete("sum"))).isTrue();
     assertThat(await(raft.delete("sum"))).isFalse();

@@ -6,7 +6,6 @@ import com.fasterxml.jackson.databind.ObjectMapper;
 import io.pekkoraft.LogIndex;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.Term;
-import io.pekkoraft.admin.ClusterStatus;
 import io.pekkoraft.admin.Configuration;
 import io.pekkoraft.admin.GroupId;
 import io.pekkoraft.admin.RaftStatus;

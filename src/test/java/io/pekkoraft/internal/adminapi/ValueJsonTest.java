@@ -4,10 +4,10 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import io.pekkoraft.admin.NodeInfo;
-import io.pekkoraft.admin.PlacementStatus;
-import io.pekkoraft.admin.RecoveryPlan;
 import io.pekkoraft.admin.backup.ArchiveStatus;
+import io.pekkoraft.internal.placement.NodeInfo;
+import io.pekkoraft.internal.placement.PlacementStatus;
+import io.pekkoraft.internal.placement.RecoveryPlan;
 import java.util.Map;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;

@@ -14,11 +14,10 @@ import io.pekkoraft.FullTier;
 import io.pekkoraft.Notebook;
 import io.pekkoraft.PersistenceSystems;
 import io.pekkoraft.Slow;
-import io.pekkoraft.admin.ClusterStatus;
-import io.pekkoraft.admin.PlacementStatus;
 import io.pekkoraft.admin.backup.ArchiveStatus;
 import io.pekkoraft.admin.backup.BackupProgress;
 import io.pekkoraft.admin.backup.RestoreTarget;
+import io.pekkoraft.internal.adminapi.ClusterStatus;
 import io.pekkoraft.internal.common.clock.LogicalClock;
 import io.pekkoraft.internal.common.util.EpochMicros;
 import io.pekkoraft.internal.eventstore.BitFlips;
@@ -26,6 +25,9 @@ import io.pekkoraft.internal.eventstore.Offsets;
 import io.pekkoraft.internal.eventstore.replica.StoreDamage;
 import io.pekkoraft.internal.eventstore.schema.WriterHandover;
 import io.pekkoraft.internal.node.Node;
+import io.pekkoraft.internal.operator.PlacementAdmin;
+import io.pekkoraft.internal.placement.PlacementStatus;
+import io.pekkoraft.internal.status.ClusterMonitor;
 import io.pekkoraft.store.javadsl.Backups;
 import io.pekkoraft.store.javadsl.RaftStore;
 import java.nio.file.Files;
@@ -316,11 +318,10 @@ class ArchiveInDirectoryTest {
     awaitValue(() -> status(job).lastDrill(), it -> !it.equals(drill));
     assertThat(Archive.at(archive.toString()).planner().verify(progress -> {})).hasSize(1);
 
-    var store = RaftStore.get(nodes.get(0));
-    awaitUntil(() -> await(store.placement().status()).dataDirs().size() == 4);
+    awaitUntil(() -> await(PlacementAdmin.of(nodes.get(0)).status()).dataDirs().size() == 4);
     await(CoordinatedShutdown.get(job).runAll(CoordinatedShutdown.unknownReason()));
     awaitValue(
-        () -> await(store.status()),
+        () -> await(ClusterMonitor.get(nodes.get(0)).status()),
         it ->
             it.nodes().stream().anyMatch(node -> node.state() == PlacementStatus.State.DOWN)
                 && it.condition() == ClusterStatus.Condition.HEALTHY);

@@ -15,6 +15,8 @@ import io.pekkoraft.admin.backup.RestoreTarget;
 import io.pekkoraft.internal.common.util.RaftDispatchers;
 import io.pekkoraft.internal.common.util.Slices;
 import io.pekkoraft.internal.node.Node;
+import io.pekkoraft.internal.operator.PlacementAdmin;
+import io.pekkoraft.internal.status.ClusterMonitor;
 import io.pekkoraft.internal.transport.node.RaftNode;
 import io.pekkoraft.store.javadsl.Backups;
 import io.pekkoraft.store.javadsl.RaftStore;
@@ -116,7 +118,7 @@ class BackupOverNodesTest {
     nodes = new ClusterNodes(directory, "pekko-raft.event-store.groups = " + GROUPS);
     nodes.startThree();
     nodes.initAll();
-    awaitUntil(() -> await(RaftStore.get(nodes.system("n1")).placement().status()).balanced());
+    awaitUntil(() -> await(PlacementAdmin.of(nodes.system("n1")).status()).balanced());
   }
 
   /**
@@ -206,7 +208,7 @@ class BackupOverNodesTest {
     var last = Backups.verify(backup(BACKUPS - 1));
     for (var node : NODES) {
       awaitValue(
-          () -> await(RaftStore.get(nodes.system(node)).status()).lastBackup(),
+          () -> await(ClusterMonitor.get(nodes.system(node)).status()).lastBackup(),
           Optional.of(last)::equals);
     }
   }

@@ -16,6 +16,7 @@ import io.pekkoraft.Tickets.Draw;
 import io.pekkoraft.Tickets.Ticket;
 import io.pekkoraft.admin.backup.RestoreTarget;
 import io.pekkoraft.cluster.javadsl.ClusterRaft;
+import io.pekkoraft.internal.operator.PlacementAdmin;
 import io.pekkoraft.javadsl.RaftGroup;
 import io.pekkoraft.javadsl.RaftSettings;
 import io.pekkoraft.store.javadsl.Backups;
@@ -95,7 +96,7 @@ class MachineGroupsOverNodesTest {
 
       nodes.kill("n2");
       nodes.kill("n3");
-      var admin = RaftStore.get(system).placement();
+      var admin = PlacementAdmin.of(system);
       var lost = Set.of("n2", "n3");
       awaitUntil(
           () ->

@@ -14,16 +14,18 @@ import io.pekkoraft.Notebook;
 import io.pekkoraft.NumberedView;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.PersistenceSystems;
+import io.pekkoraft.Repairs;
 import io.pekkoraft.Slow;
 import io.pekkoraft.SumMachine;
 import io.pekkoraft.admin.ProjectionStatus;
-import io.pekkoraft.admin.StoredEvent;
 import io.pekkoraft.admin.backup.RestoreDrill;
 import io.pekkoraft.admin.backup.RestoreTarget;
 import io.pekkoraft.internal.common.files.FormatMarker;
 import io.pekkoraft.internal.common.util.Sha256;
+import io.pekkoraft.internal.eventstore.client.StoredEvent;
 import io.pekkoraft.internal.eventstore.replica.ReadHandle;
 import io.pekkoraft.internal.eventstore.replica.StoreDamage;
+import io.pekkoraft.internal.operator.EntityReader;
 import io.pekkoraft.javadsl.RaftGroup;
 import io.pekkoraft.persistence.javadsl.RaftReadJournal;
 import io.pekkoraft.projection.View;
@@ -171,7 +173,7 @@ class StoredFormatsTest {
 
     /** Each event as its sequence number and its payload. */
     Map<Long, Object> events(String persistenceId) throws Exception {
-      var stored = RaftStore.get(system).storedEntities();
+      var stored = EntityReader.of(system);
       return await(stored.events(persistenceId, 1, 10)).stream()
           .collect(toMap(StoredEvent::sequenceNr, stored::deserialize));
     }
@@ -410,10 +412,10 @@ class StoredFormatsTest {
   private static void writeRepairsAndViews(Application app) throws Exception {
     await(app.states(TENANT_STATES).upsertObject("State|1", 1, "of the tenant", "states"));
 
-    var stored = RaftStore.get(app.system).storedEntities();
+    var stored = EntityReader.of(app.system);
     app.deposit("repaired", 3);
     var wrong = await(stored.events("Account|repaired", 1, 1)).get(0);
-    await(stored.replaceEvent(wrong, new Account.Changed(4, 0)));
+    await(new Repairs(app.system).replaceEvent(wrong, new Account.Changed(4, 0)));
 
     NumberedView.fill(app.system, () -> 1);
     app.projectBalances();
@@ -488,7 +490,7 @@ class StoredFormatsTest {
 
   /** A recovery alone would miss the loss of a snapshot, or of the events before it. */
   private static void assertStoredEntities(Application app) throws Exception {
-    var stored = RaftStore.get(app.system).storedEntities();
+    var stored = EntityReader.of(app.system);
     assertThat(await(stored.ids("", Optional.empty(), 10)))
         .contains("Note|1", "Note|700", "State|1", "Account|kept")
         .doesNotContain("Account|deleted");

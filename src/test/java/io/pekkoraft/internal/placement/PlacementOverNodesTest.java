@@ -11,16 +11,16 @@ import io.pekkoraft.FourEventLoops;
 import io.pekkoraft.FreePorts;
 import io.pekkoraft.FullTier;
 import io.pekkoraft.PeerId;
-import io.pekkoraft.admin.Cleanup;
-import io.pekkoraft.admin.NodeInfo;
+import io.pekkoraft.Repairs;
 import io.pekkoraft.admin.RaftEvent.PeerFailed;
-import io.pekkoraft.admin.RepairReport;
 import io.pekkoraft.admin.health.Health;
 import io.pekkoraft.admin.management.RaftManagement;
 import io.pekkoraft.internal.common.files.FormatMarker;
 import io.pekkoraft.internal.eventstore.TestEvents;
 import io.pekkoraft.internal.node.Node;
-import io.pekkoraft.store.javadsl.PlacementAdmin;
+import io.pekkoraft.internal.operator.PlacementAdmin;
+import io.pekkoraft.internal.plugin.repair.Cleanup;
+import io.pekkoraft.internal.plugin.repair.RepairReport;
 import io.pekkoraft.store.javadsl.RaftStore;
 import io.pekkoraft.tool.cli.Shell;
 import java.nio.file.Files;
@@ -68,7 +68,7 @@ class PlacementOverNodesTest {
   }
 
   private PlacementAdmin placement(String node) {
-    return RaftStore.get(nodes.system(node)).placement();
+    return PlacementAdmin.of(nodes.system(node));
   }
 
   /** Writes past Cluster Sharding, which starts no shard while a member is unreachable. */
@@ -301,12 +301,18 @@ class PlacementOverNodesTest {
 
     for (var prefix : List.of("Account|", "Acc", "account-")) {
       assertThatThrownBy(
-              () -> await(stored.preview(Cleanup.ofPrefix(Cleanup.Data.ENTITIES, prefix))))
+              () ->
+                  await(
+                      new Repairs(nodes.system("n1"))
+                          .preview(Cleanup.ofPrefix(Cleanup.Data.ENTITIES, prefix))))
           .hasMessageContaining("Cluster Sharding runs Account on node");
     }
     var old = Cleanup.ofPrefix(Cleanup.Data.ENTITIES, "Old|");
     assertThat(
-            await(stored.cleanUp(old, await(stored.preview(old)))).with(RepairReport.Status.DONE))
+            await(
+                    new Repairs(nodes.system("n1"))
+                        .cleanUp(old, await(new Repairs(nodes.system("n1")).preview(old))))
+                .with(RepairReport.Status.DONE))
         .hasSize(1);
     assertThat(await(stored.ids("Account|", Optional.empty(), 9))).containsExactly("Account|ann");
   }

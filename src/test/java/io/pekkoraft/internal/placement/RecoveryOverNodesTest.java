@@ -13,11 +13,10 @@ import io.pekkoraft.FreePorts;
 import io.pekkoraft.FullTier;
 import io.pekkoraft.admin.GroupId;
 import io.pekkoraft.admin.RaftStatus;
-import io.pekkoraft.admin.RecoveryPlan;
 import io.pekkoraft.admin.management.RaftManagement;
 import io.pekkoraft.internal.node.Node;
+import io.pekkoraft.internal.operator.PlacementAdmin;
 import io.pekkoraft.internal.placement.plan.PlacementTable;
-import io.pekkoraft.store.javadsl.PlacementAdmin;
 import io.pekkoraft.store.javadsl.RaftStore;
 import io.pekkoraft.tool.cli.Shell;
 import java.nio.file.Path;
@@ -39,7 +38,7 @@ class RecoveryOverNodesTest {
   @TempDir private Path directory;
 
   private static PlacementAdmin admin(ClusterNodes nodes, String node) {
-    return RaftStore.get(nodes.system(node)).placement();
+    return PlacementAdmin.of(nodes.system(node));
   }
 
   private static void awaitDataDirs(PlacementAdmin admin, int count) throws Exception {

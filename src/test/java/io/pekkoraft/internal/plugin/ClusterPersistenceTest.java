@@ -12,14 +12,17 @@ import io.pekkoraft.FourEventLoops;
 import io.pekkoraft.FullTier;
 import io.pekkoraft.Notebook;
 import io.pekkoraft.PersistenceSystems;
-import io.pekkoraft.admin.Cleanup;
-import io.pekkoraft.admin.PlacementStatus;
-import io.pekkoraft.admin.RepairOption;
-import io.pekkoraft.admin.RepairReport;
+import io.pekkoraft.Repairs;
 import io.pekkoraft.internal.eventstore.SequenceConflict;
 import io.pekkoraft.internal.eventstore.TestEvents;
 import io.pekkoraft.internal.node.Node;
+import io.pekkoraft.internal.operator.EntityReader;
+import io.pekkoraft.internal.operator.PlacementAdmin;
+import io.pekkoraft.internal.placement.PlacementStatus;
 import io.pekkoraft.internal.placement.cluster.NodeRoster;
+import io.pekkoraft.internal.plugin.repair.Cleanup;
+import io.pekkoraft.internal.plugin.repair.RepairOption;
+import io.pekkoraft.internal.plugin.repair.RepairReport;
 import io.pekkoraft.internal.transport.node.RaftNode;
 import io.pekkoraft.persistence.javadsl.RaftReadJournal;
 import io.pekkoraft.store.javadsl.RaftStore;
@@ -123,7 +126,7 @@ class ClusterPersistenceTest {
       awaitProgress();
 
       var added = systems.startNode("n4", "store", MANUAL_DOWNING);
-      var placement = RaftStore.get(stores.get(0)).placement();
+      var placement = PlacementAdmin.of(stores.get(0));
       await(placement.drain("n3"));
       awaitValue(
           () -> await(placement.status()).dataDirs(),
@@ -179,17 +182,19 @@ class ClusterPersistenceTest {
     var notes = RaftStore.get(node).storedEntities();
     var ids = await(notes.ids("Note|", Optional.empty(), 100));
     assertThat(ids).hasSize(ENTITIES);
-    assertThat(await(notes.events(ids.get(0), 1, 2))).hasSize(2);
+    assertThat(await(EntityReader.of(node).events(ids.get(0), 1, 2))).hasSize(2);
     assertThat(await(notes.delete(ids.get(0)))).isTrue();
     var all = Cleanup.ofPrefix(Cleanup.Data.ENTITIES, "Note|");
-    assertThatThrownBy(() -> await(notes.preview(all)))
+    assertThatThrownBy(() -> await(new Repairs(node).preview(all)))
         .hasMessageContaining("n2 has not said which types it runs");
     Cluster.get(node).down(killed);
     awaitValue(() -> Node.get(node).placement().roster().get("n2"), NodeRoster.Entry::hasStopped);
-    assertThatThrownBy(() -> await(notes.preview(all))).hasMessageContaining("was written at");
+    assertThatThrownBy(() -> await(new Repairs(node).preview(all)))
+        .hasMessageContaining("was written at");
     var inUse = all.with(RepairOption.IN_USE);
     assertThat(
-            await(notes.cleanUp(inUse, await(notes.preview(inUse)))).with(RepairReport.Status.DONE))
+            await(new Repairs(node).cleanUp(inUse, await(new Repairs(node).preview(inUse))))
+                .with(RepairReport.Status.DONE))
         .hasSize(ENTITIES - 1);
   }
 

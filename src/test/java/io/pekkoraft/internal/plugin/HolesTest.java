@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.pekkoraft.Notebook;
 import io.pekkoraft.PersistenceSystems;
+import io.pekkoraft.Repairs;
 import io.pekkoraft.Slow;
 import io.pekkoraft.internal.eventstore.EventRecord;
 import io.pekkoraft.internal.eventstore.EventRequest.Append;
@@ -14,7 +15,7 @@ import io.pekkoraft.internal.eventstore.SizeLimit;
 import io.pekkoraft.internal.eventstore.SnapshotRecord;
 import io.pekkoraft.internal.eventstore.TestEvents;
 import io.pekkoraft.internal.eventstore.client.PayloadCodec;
-import io.pekkoraft.store.javadsl.RaftStore;
+import io.pekkoraft.internal.operator.EntityReader;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
@@ -143,8 +144,8 @@ class HolesTest {
   void repaired() throws Exception {
     var writer = spawn();
     expect(writer, List.of("wrong"), "stored 1");
-    var entities = RaftStore.get(system).storedEntities();
-    await(entities.replaceEvent(await(entities.events(id, 1, 1)).get(0), "right"));
+    var entities = EntityReader.of(system);
+    await(new Repairs(system).replaceEvent(await(entities.events(id, 1, 1)).get(0), "right"));
 
     var recovered = spawn();
     expect(recovered, "snapshot", "SaveSnapshotSuccess");

@@ -10,16 +10,18 @@ import io.pekkoraft.Effect;
 import io.pekkoraft.Notebook;
 import io.pekkoraft.PersistenceSystems;
 import io.pekkoraft.RaftException.CommandRefused;
+import io.pekkoraft.Repairs;
 import io.pekkoraft.Slow;
-import io.pekkoraft.admin.Cleanup;
-import io.pekkoraft.admin.RepairOption;
-import io.pekkoraft.admin.RepairReport;
-import io.pekkoraft.admin.StoredEvent;
 import io.pekkoraft.internal.eventstore.EventRequest.DeleteEvents;
 import io.pekkoraft.internal.eventstore.EventRequest.Describe;
 import io.pekkoraft.internal.eventstore.EventRequest.SaveState;
 import io.pekkoraft.internal.eventstore.SizeLimit;
 import io.pekkoraft.internal.eventstore.TestEvents;
+import io.pekkoraft.internal.eventstore.client.StoredEvent;
+import io.pekkoraft.internal.operator.EntityReader;
+import io.pekkoraft.internal.plugin.repair.Cleanup;
+import io.pekkoraft.internal.plugin.repair.RepairOption;
+import io.pekkoraft.internal.plugin.repair.RepairReport;
 import io.pekkoraft.internal.plugin.state.ReplicatedDurableStateStore;
 import io.pekkoraft.store.javadsl.RaftStore;
 import io.pekkoraft.store.javadsl.StoredEntities;
@@ -260,8 +262,10 @@ class ReplicatedPersistenceTest {
     await(write(system, "Shown|1", "a", "b", "c", "d", "e"));
     await(PluginStore.get(system).ask(new DeleteEvents("Shown|1", 2)));
 
-    var events = await(stored().events("Shown|1", 1, 10));
-    assertThat(events).extracting(stored()::deserialize).containsExactly("C", "D", "E");
+    var events = await(EntityReader.of(system).events("Shown|1", 1, 10));
+    assertThat(events)
+        .extracting(EntityReader.of(system)::deserialize)
+        .containsExactly("C", "D", "E");
     assertThat(events).extracting(StoredEvent::tags).containsOnly(Set.of("notes"));
     assertThat(events).allMatch(event -> event.timestamp().toEpochMilli() >= system.startTime());
   }
@@ -285,7 +289,9 @@ class ReplicatedPersistenceTest {
     assertThat(listed).isEqualTo(ids.subList(1, 4000));
 
     var all = Cleanup.ofPrefix(Cleanup.Data.ENTITIES, "Old|").with(RepairOption.RESET_NUMBERS);
-    assertThat(await(old.cleanUp(all, await(old.preview(all)))).with(RepairReport.Status.DONE))
+    assertThat(
+            await(new Repairs(system).cleanUp(all, await(new Repairs(system).preview(all))))
+                .with(RepairReport.Status.DONE))
         .hasSize(4000);
     assertThat(await(old.ids("Old|", Optional.empty(), 1))).isEmpty();
     assertThat(await(store.ask(new Describe("Old|0"))).highestSequenceNr()).isZero();

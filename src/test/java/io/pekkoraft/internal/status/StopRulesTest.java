@@ -2,13 +2,13 @@ package io.pekkoraft.internal.status;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.pekkoraft.admin.ClusterStatus;
-import io.pekkoraft.admin.ClusterStatus.Group;
-import io.pekkoraft.admin.ClusterStatus.GroupState;
-import io.pekkoraft.admin.ClusterStatus.Replica;
-import io.pekkoraft.admin.PlacementStatus;
 import io.pekkoraft.admin.Problem;
+import io.pekkoraft.internal.adminapi.ClusterStatus;
+import io.pekkoraft.internal.adminapi.ClusterStatus.Group;
+import io.pekkoraft.internal.adminapi.ClusterStatus.GroupState;
+import io.pekkoraft.internal.adminapi.ClusterStatus.Replica;
 import io.pekkoraft.internal.common.values.PlacementStatusValue.MoveValue;
+import io.pekkoraft.internal.placement.PlacementStatus;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;

@@ -1,10 +1,10 @@
 package io.pekkoraft.internal.status;
 
-import io.pekkoraft.admin.ClusterStatus;
-import io.pekkoraft.admin.ClusterStatus.Group;
-import io.pekkoraft.admin.ClusterStatus.Node;
-import io.pekkoraft.admin.PlacementStatus;
 import io.pekkoraft.admin.Problem;
+import io.pekkoraft.internal.adminapi.ClusterStatus;
+import io.pekkoraft.internal.adminapi.ClusterStatus.Group;
+import io.pekkoraft.internal.adminapi.ClusterStatus.Node;
+import io.pekkoraft.internal.placement.PlacementStatus;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;

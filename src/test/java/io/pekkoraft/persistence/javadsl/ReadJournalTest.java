@@ -14,7 +14,7 @@ import io.opentelemetry.context.ContextKey;
 import io.pekkoraft.PersistenceSystems;
 import io.pekkoraft.Slow;
 import io.pekkoraft.admin.RaftStatus;
-import io.pekkoraft.admin.ReaderLag;
+import io.pekkoraft.internal.adminapi.ReaderLag;
 import io.pekkoraft.internal.common.util.Slices;
 import io.pekkoraft.internal.eventstore.EventRequest.DeleteEvents;
 import io.pekkoraft.internal.eventstore.EventRequest.SaveState;

@@ -9,6 +9,7 @@ import io.pekkoraft.admin.management.RaftManagement;
 import io.pekkoraft.internal.eventstore.TestEvents;
 import io.pekkoraft.internal.node.Node;
 import io.pekkoraft.internal.placement.LocalPlacement;
+import io.pekkoraft.internal.status.ClusterMonitor;
 import io.pekkoraft.store.javadsl.RaftStore;
 import io.pekkoraft.tool.cli.Shell.Outcome;
 import io.pekkoraft.tool.demo.TicketOffice;
@@ -81,7 +82,11 @@ class EntityCommandsTest {
             Duration.ofSeconds(20),
             () ->
                 assertThat(
-                        RaftStore.get(kit.system()).status().toCompletableFuture().join().groups())
+                        ClusterMonitor.get(kit.system())
+                            .status()
+                            .toCompletableFuture()
+                            .join()
+                            .groups())
                     .hasSize(3));
     assertThat(Shell.run("ctl", "-e", server, "groups").exits(ExitCode.OK).out())
         .contains("events-1");

@@ -18,6 +18,8 @@ import io.pekkoraft.admin.ProjectionStatus;
 import io.pekkoraft.admin.ProjectionStatus.Instance;
 import io.pekkoraft.admin.ProjectionStatus.State;
 import io.pekkoraft.admin.management.RaftManagement;
+import io.pekkoraft.internal.operator.EntityReader;
+import io.pekkoraft.internal.operator.ProjectionReader;
 import io.pekkoraft.persistence.javadsl.RaftReadJournal;
 import io.pekkoraft.projection.View;
 import io.pekkoraft.projection.ViewKey;
@@ -229,8 +231,7 @@ class ProjectionCommandsTest {
     awaitInstance(
         "paused", it -> it.state() == State.PAUSED && it.lagMillis().equals(Optional.of(0L)));
     var number = nodes.deposit("store", "bob").changes();
-    var event =
-        await(RaftStore.get(worker).storedEntities().events("Account|bob", number, 1)).get(0);
+    var event = await(EntityReader.of(worker).events("Account|bob", number, 1)).get(0);
     long lag = awaitInstance("paused", it -> it.lagMillis().orElse(0L) > 0).lagMillis().get();
     assertThat(Instant.now().minusMillis(lag)).isAfter(event.timestamp().minusSeconds(1));
     for (var group : RaftStore.get(nodes.system("store")).groups()) {
@@ -432,7 +433,7 @@ class ProjectionCommandsTest {
 
     assertThat(ctl("rebuild", "history", "--yes").exits(ExitCode.FAILED).err())
         .contains("events of its source were deleted", "--force");
-    assertThat(await(admin.row("history", ANN))).isPresent();
+    assertThat(await(new ProjectionReader(worker).row("history", "", List.of(ANN)))).isPresent();
 
     ctl("rebuild", "history", "--yes", "--force").exits(ExitCode.OK);
     awaitRows("history", 1);

@@ -13,10 +13,8 @@ import io.pekkoraft.CborSerializable;
 import io.pekkoraft.Marker;
 import io.pekkoraft.Notebook;
 import io.pekkoraft.PersistenceSystems;
+import io.pekkoraft.Repairs;
 import io.pekkoraft.Slow;
-import io.pekkoraft.admin.Cleanup;
-import io.pekkoraft.admin.Cleanup.Data;
-import io.pekkoraft.admin.RepairReport.Status;
 import io.pekkoraft.admin.management.RaftManagement;
 import io.pekkoraft.internal.common.util.Stages;
 import io.pekkoraft.internal.eventstore.EventPage;
@@ -36,6 +34,9 @@ import io.pekkoraft.internal.eventstore.StateRecord;
 import io.pekkoraft.internal.eventstore.TestEvents;
 import io.pekkoraft.internal.eventstore.client.PayloadCodec;
 import io.pekkoraft.internal.plugin.PluginStore;
+import io.pekkoraft.internal.plugin.repair.Cleanup;
+import io.pekkoraft.internal.plugin.repair.Cleanup.Data;
+import io.pekkoraft.internal.plugin.repair.RepairReport.Status;
 import io.pekkoraft.persistence.javadsl.DurableStateCleanup;
 import io.pekkoraft.persistence.javadsl.EventSourcedCleanup;
 import io.pekkoraft.persistence.javadsl.RaftReadJournal;
@@ -392,11 +393,12 @@ class RepairCommandsTest {
     append("late-1", "a");
     append("late-2", "a");
     var cleanup = Cleanup.ofPrefix(Data.ENTITIES, "late-");
-    var preview = await(entities.preview(cleanup));
+    var preview = await(new Repairs(system).preview(cleanup));
     append("late-2", "b");
     append("late-3", "a");
 
-    assertThat(await(entities.cleanUp(cleanup, preview)).with(Status.SKIPPED)).hasSize(1);
+    assertThat(await(new Repairs(system).cleanUp(cleanup, preview)).with(Status.SKIPPED))
+        .hasSize(1);
     assertThat(await(entities.ids("late-", Optional.empty(), 9)))
         .containsExactlyInAnyOrder("late-2", "late-3");
   }

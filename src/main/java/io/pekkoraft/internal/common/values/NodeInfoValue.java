@@ -1,6 +1,6 @@
 package io.pekkoraft.internal.common.values;
 
-import io.pekkoraft.admin.NodeInfo;
+import io.pekkoraft.internal.placement.NodeInfo;
 import java.time.Instant;
 import java.util.Optional;
 

@@ -1,6 +1,6 @@
 package io.pekkoraft.internal.common.values;
 
-import io.pekkoraft.admin.PlacementStatus;
+import io.pekkoraft.internal.placement.PlacementStatus;
 import java.util.List;
 import java.util.Optional;
 

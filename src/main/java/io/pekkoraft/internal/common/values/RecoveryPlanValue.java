@@ -1,7 +1,7 @@
 package io.pekkoraft.internal.common.values;
 
 import io.pekkoraft.admin.LogPosition;
-import io.pekkoraft.admin.RecoveryPlan;
+import io.pekkoraft.internal.placement.RecoveryPlan;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;

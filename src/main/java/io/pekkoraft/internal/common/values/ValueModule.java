@@ -1,15 +1,15 @@
 package io.pekkoraft.internal.common.values;
 
 import com.fasterxml.jackson.databind.module.SimpleModule;
-import io.pekkoraft.admin.NodeInfo;
-import io.pekkoraft.admin.PlacementStatus;
 import io.pekkoraft.admin.RaftStatus;
-import io.pekkoraft.admin.RecoveryPlan;
 import io.pekkoraft.admin.backup.ArchiveStatus;
 import io.pekkoraft.admin.backup.BackupInfo;
 import io.pekkoraft.admin.backup.BackupProgress;
 import io.pekkoraft.admin.backup.RestoreDrill;
 import io.pekkoraft.admin.backup.RestoreResult;
+import io.pekkoraft.internal.placement.NodeInfo;
+import io.pekkoraft.internal.placement.PlacementStatus;
+import io.pekkoraft.internal.placement.RecoveryPlan;
 
 /** Lets Jackson read each public interface as its record. */
 public final class ValueModule extends SimpleModule {

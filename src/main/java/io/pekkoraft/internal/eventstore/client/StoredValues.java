@@ -1,9 +1,5 @@
 package io.pekkoraft.internal.eventstore.client;
 
-import io.pekkoraft.admin.StoredEvent;
-import io.pekkoraft.admin.StoredPayload;
-import io.pekkoraft.admin.StoredSnapshot;
-import io.pekkoraft.admin.StoredState;
 import io.pekkoraft.internal.eventstore.EventPage;
 import io.pekkoraft.internal.eventstore.EventRecord;
 import io.pekkoraft.internal.eventstore.Payload;

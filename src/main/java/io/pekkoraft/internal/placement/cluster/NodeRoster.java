@@ -1,9 +1,9 @@
 package io.pekkoraft.internal.placement.cluster;
 
-import io.pekkoraft.admin.NodeInfo;
-import io.pekkoraft.admin.NodeInfo.Membership;
 import io.pekkoraft.internal.common.values.NodeInfoValue;
 import io.pekkoraft.internal.common.values.NodeInfoValue.EvictionValue;
+import io.pekkoraft.internal.placement.NodeInfo;
+import io.pekkoraft.internal.placement.NodeInfo.Membership;
 import io.pekkoraft.internal.placement.cluster.PekkoCluster.ClusterMember;
 import io.pekkoraft.internal.placement.gossip.NodeDirectory;
 import io.pekkoraft.internal.placement.gossip.NodeReport;

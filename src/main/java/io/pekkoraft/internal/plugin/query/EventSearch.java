@@ -1,11 +1,11 @@
 package io.pekkoraft.internal.plugin.query;
 
-import io.pekkoraft.admin.StoredEvent;
 import io.pekkoraft.internal.common.util.Namespace;
 import io.pekkoraft.internal.eventstore.EventRequest.Replay;
 import io.pekkoraft.internal.eventstore.Feed;
 import io.pekkoraft.internal.eventstore.FeedPage.Entry;
 import io.pekkoraft.internal.eventstore.SequenceRange;
+import io.pekkoraft.internal.eventstore.client.StoredEvent;
 import io.pekkoraft.internal.eventstore.client.StoredValues;
 import io.pekkoraft.internal.eventstore.reader.FeedQuery;
 import io.pekkoraft.internal.eventstore.schema.TimeMark;

@@ -2,12 +2,6 @@ package io.pekkoraft.internal.plugin.repair;
 
 import static java.util.concurrent.CompletableFuture.completedStage;
 
-import io.pekkoraft.admin.Cleanup;
-import io.pekkoraft.admin.Cleanup.Data;
-import io.pekkoraft.admin.RepairOption;
-import io.pekkoraft.admin.RepairReport;
-import io.pekkoraft.admin.RepairReport.Change;
-import io.pekkoraft.admin.RepairReport.Status;
 import io.pekkoraft.internal.common.clock.ClusterClock;
 import io.pekkoraft.internal.common.util.Namespace;
 import io.pekkoraft.internal.common.util.Stages;
@@ -17,6 +11,9 @@ import io.pekkoraft.internal.eventstore.Inventory;
 import io.pekkoraft.internal.eventstore.SequenceRange;
 import io.pekkoraft.internal.eventstore.SnapshotCriteria;
 import io.pekkoraft.internal.eventstore.client.IdListing;
+import io.pekkoraft.internal.plugin.repair.Cleanup.Data;
+import io.pekkoraft.internal.plugin.repair.RepairReport.Change;
+import io.pekkoraft.internal.plugin.repair.RepairReport.Status;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;

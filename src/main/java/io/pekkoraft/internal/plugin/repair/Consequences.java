@@ -1,9 +1,5 @@
 package io.pekkoraft.internal.plugin.repair;
 
-import io.pekkoraft.admin.RepairOption;
-import io.pekkoraft.admin.RepairReport;
-import io.pekkoraft.admin.RepairReport.Change;
-import io.pekkoraft.admin.RepairReport.Status;
 import io.pekkoraft.internal.common.util.ApplicationCode;
 import io.pekkoraft.internal.common.util.ApplicationCode.ApplicationFailure;
 import io.pekkoraft.internal.common.util.Namespace;
@@ -20,6 +16,8 @@ import io.pekkoraft.internal.eventstore.SequenceRange;
 import io.pekkoraft.internal.eventstore.SnapshotCriteria;
 import io.pekkoraft.internal.eventstore.client.PayloadCodec;
 import io.pekkoraft.internal.eventstore.schema.Topic;
+import io.pekkoraft.internal.plugin.repair.RepairReport.Change;
+import io.pekkoraft.internal.plugin.repair.RepairReport.Status;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Optional;

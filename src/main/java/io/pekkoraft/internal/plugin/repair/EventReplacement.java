@@ -1,8 +1,5 @@
 package io.pekkoraft.internal.plugin.repair;
 
-import io.pekkoraft.admin.RepairOption;
-import io.pekkoraft.admin.RepairReport;
-import io.pekkoraft.admin.RepairReport.Status;
 import io.pekkoraft.internal.common.util.ApplicationCode;
 import io.pekkoraft.internal.common.util.ApplicationCode.ApplicationFailure;
 import io.pekkoraft.internal.eventstore.EventRecord;
@@ -11,6 +8,7 @@ import io.pekkoraft.internal.eventstore.EventRequest.Replay;
 import io.pekkoraft.internal.eventstore.Payload;
 import io.pekkoraft.internal.eventstore.SequenceRange;
 import io.pekkoraft.internal.eventstore.client.PayloadCodec;
+import io.pekkoraft.internal.plugin.repair.RepairReport.Status;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;

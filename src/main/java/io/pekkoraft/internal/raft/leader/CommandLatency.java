@@ -1,7 +1,7 @@
 package io.pekkoraft.internal.raft.leader;
 
 import io.pekkoraft.LogIndex;
-import io.pekkoraft.admin.RaftMetrics;
+import io.pekkoraft.internal.raft.RaftMetrics;
 import io.pekkoraft.internal.raft.peer.PeerContext;
 import java.util.ArrayDeque;
 import java.util.Deque;

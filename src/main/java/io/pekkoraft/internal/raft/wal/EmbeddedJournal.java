@@ -1,6 +1,5 @@
 package io.pekkoraft.internal.raft.wal;
 
-import io.pekkoraft.admin.WalException;
 import io.pekkoraft.internal.common.pekko.DirectJournal;
 import java.util.ArrayList;
 import java.util.List;

@@ -1,6 +1,5 @@
 package io.pekkoraft.internal.raft.wal;
 
-import io.pekkoraft.admin.WalException;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Comparator;

@@ -1,7 +1,5 @@
 package io.pekkoraft.internal.raft.wal;
 
-import io.pekkoraft.admin.WalException;
-import io.pekkoraft.admin.WalMetrics;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayDeque;

@@ -1,6 +1,5 @@
 package io.pekkoraft.internal.raft.wal;
 
-import io.pekkoraft.admin.WalException;
 import io.pekkoraft.internal.common.files.ChecksummedFile;
 import io.pekkoraft.internal.common.files.FormatMarker;
 import java.io.IOException;

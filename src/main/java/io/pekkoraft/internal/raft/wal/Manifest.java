@@ -1,7 +1,6 @@
 package io.pekkoraft.internal.raft.wal;
 
 import com.fasterxml.jackson.databind.ObjectMapper;
-import io.pekkoraft.admin.WalException;
 import io.pekkoraft.internal.common.files.ChecksummedFile;
 import java.io.IOException;
 import java.nio.file.Path;

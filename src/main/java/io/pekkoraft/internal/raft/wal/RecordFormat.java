@@ -1,6 +1,5 @@
 package io.pekkoraft.internal.raft.wal;
 
-import io.pekkoraft.admin.WalException;
 import io.pekkoraft.internal.raft.wal.LogRecord.Kind;
 import io.pekkoraft.internal.raft.wal.PayloadSerializer.SerializedPayload;
 import java.nio.BufferUnderflowException;

@@ -1,6 +1,5 @@
 package io.pekkoraft.internal.raft.wal;
 
-import io.pekkoraft.admin.WalException;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;

@@ -1,6 +1,5 @@
 package io.pekkoraft.internal.raft.wal;
 
-import io.pekkoraft.admin.WalException;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;

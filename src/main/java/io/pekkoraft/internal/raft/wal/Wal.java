@@ -1,7 +1,5 @@
 package io.pekkoraft.internal.raft.wal;
 
-import io.pekkoraft.admin.WalException;
-import io.pekkoraft.admin.WalMetrics;
 import io.pekkoraft.internal.common.files.DataDirectory;
 import io.pekkoraft.internal.common.files.DirectoryLock;
 import io.pekkoraft.internal.common.files.FormatMarker;

@@ -3,8 +3,6 @@ package io.pekkoraft.internal.raft.wal;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import com.typesafe.config.Config;
-import io.pekkoraft.admin.WalException;
-import io.pekkoraft.admin.WalMetrics;
 import io.pekkoraft.internal.common.files.DataDirectory;
 import io.pekkoraft.internal.common.files.FileScan;
 import java.io.IOException;

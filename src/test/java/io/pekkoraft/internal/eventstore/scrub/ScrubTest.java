@@ -15,7 +15,7 @@ import io.pekkoraft.internal.common.util.Bytes;
 import io.pekkoraft.internal.eventstore.replica.NodeStore;
 import io.pekkoraft.internal.eventstore.scrub.ScrubPosition.Pass;
 import io.pekkoraft.internal.node.Node;
-import io.pekkoraft.store.javadsl.RaftStore;
+import io.pekkoraft.internal.status.ClusterMonitor;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
@@ -100,7 +100,7 @@ class ScrubTest {
       var third = start(systems, "interval = 100ms, rate = 64 KiB, max-rate = 64 KiB");
       var problems =
           awaitValue(
-              () -> await(RaftStore.get(third).status()).problems(Problem.Kind.SCRUB_LATE),
+              () -> await(ClusterMonitor.get(third).status()).problems(Problem.Kind.SCRUB_LATE),
               found -> !found.isEmpty());
       assertThat(problems.get(0).nodes()).containsExactly("n1");
       awaitUntil(

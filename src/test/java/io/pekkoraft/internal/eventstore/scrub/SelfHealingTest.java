@@ -15,10 +15,10 @@ import io.pekkoraft.FullTier;
 import io.pekkoraft.Notebook;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.PersistenceSystems;
-import io.pekkoraft.admin.ClusterStatus;
 import io.pekkoraft.admin.Problem;
 import io.pekkoraft.admin.RaftStatus;
 import io.pekkoraft.admin.health.Health;
+import io.pekkoraft.internal.adminapi.ClusterStatus;
 import io.pekkoraft.internal.eventstore.BitFlips;
 import io.pekkoraft.internal.eventstore.EventRequest;
 import io.pekkoraft.internal.eventstore.SnapshotCriteria;
@@ -27,7 +27,9 @@ import io.pekkoraft.internal.eventstore.rocksdb.LocalFiles;
 import io.pekkoraft.internal.eventstore.rocksdb.StorageEngine;
 import io.pekkoraft.internal.group.GroupPeers;
 import io.pekkoraft.internal.node.Node;
+import io.pekkoraft.internal.operator.PlacementAdmin;
 import io.pekkoraft.internal.placement.Placement;
+import io.pekkoraft.internal.status.ClusterMonitor;
 import io.pekkoraft.javadsl.RaftGroup;
 import io.pekkoraft.store.javadsl.Backups;
 import io.pekkoraft.store.javadsl.RaftStore;
@@ -85,7 +87,7 @@ class SelfHealingTest {
     List.of("n1", "n2", "n3").forEach(this::start);
     recoverAndWrite();
     awaitSound();
-    await(RaftStore.get(nodes.get("n1")).placement().pause());
+    await(PlacementAdmin.of(nodes.get("n1")).pause());
   }
 
   @Test
@@ -416,7 +418,7 @@ class SelfHealingTest {
     var engine = engineOf("n2");
     awaitUntil(
         () ->
-            await(RaftStore.get(nodes.get("n2")).status()).condition()
+            await(ClusterMonitor.get(nodes.get("n2")).status()).condition()
                 == ClusterStatus.Condition.HEALTHY);
 
     ctl("export " + target.resolve("export"), 1);
@@ -520,7 +522,7 @@ class SelfHealingTest {
   }
 
   private PeerId peerOf(String node) throws Exception {
-    var dataDirs = await(RaftStore.get(nodes.get("n1")).placement().status()).dataDirs();
+    var dataDirs = await(PlacementAdmin.of(nodes.get("n1")).status()).dataDirs();
     return PeerId.of(
         dataDirs.stream().filter(it -> it.node().equals(node)).findFirst().orElseThrow().peer());
   }
@@ -546,7 +548,7 @@ class SelfHealingTest {
   }
 
   private String summary() throws Exception {
-    return await(RaftStore.get(nodes.get("n1")).status()).summary();
+    return await(ClusterMonitor.get(nodes.get("n1")).status()).summary();
   }
 
   /** Recovers each entity in a new actor, which must have exactly the acknowledged events. */

@@ -4,9 +4,9 @@ import static io.pekkoraft.internal.placement.gossip.SampleNode.node;
 import static io.pekkoraft.internal.placement.plan.SamplePlacement.tableWithDataDirs;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.pekkoraft.admin.NodeInfo;
-import io.pekkoraft.admin.NodeInfo.Membership;
 import io.pekkoraft.internal.common.values.NodeInfoValue.EvictionValue;
+import io.pekkoraft.internal.placement.NodeInfo;
+import io.pekkoraft.internal.placement.NodeInfo.Membership;
 import io.pekkoraft.internal.placement.gossip.NodeDirectory;
 import io.pekkoraft.internal.placement.plan.Eviction.Reason;
 import io.pekkoraft.internal.placement.plan.NodeIncarnation;

@@ -3,7 +3,6 @@ package io.pekkoraft.internal.plugin.query;
 import static io.pekkoraft.Futures.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.pekkoraft.admin.StoredEvent;
 import io.pekkoraft.internal.eventstore.EventPage;
 import io.pekkoraft.internal.eventstore.EventRequest.Append;
 import io.pekkoraft.internal.eventstore.EventRequest.Undelete;
@@ -12,6 +11,7 @@ import io.pekkoraft.internal.eventstore.Offsets;
 import io.pekkoraft.internal.eventstore.TestEvents;
 import io.pekkoraft.internal.eventstore.TimeRanges;
 import io.pekkoraft.internal.eventstore.TimeRanges.Range;
+import io.pekkoraft.internal.eventstore.client.StoredEvent;
 import io.pekkoraft.internal.eventstore.reader.ActorHost;
 import io.pekkoraft.internal.eventstore.reader.FeedReader;
 import io.pekkoraft.internal.eventstore.reader.Readers;

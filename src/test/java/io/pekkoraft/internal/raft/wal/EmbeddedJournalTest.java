@@ -5,8 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
-import io.pekkoraft.admin.WalException;
-import io.pekkoraft.admin.WalMetrics;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -5,8 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.pekkoraft.FullTier;
-import io.pekkoraft.admin.WalException;
-import io.pekkoraft.admin.WalMetrics;
 import io.pekkoraft.internal.raft.wal.GroupCommit.AtomicWrite;
 import java.io.IOException;
 import java.nio.file.Path;

@@ -6,7 +6,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.sun.management.ThreadMXBean;
-import io.pekkoraft.admin.WalException;
 import io.pekkoraft.internal.raft.wal.ModelDisk.Defect;
 import java.io.IOException;
 import java.lang.management.ManagementFactory;

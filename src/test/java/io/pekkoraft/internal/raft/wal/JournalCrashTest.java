@@ -8,7 +8,6 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.pekkoraft.Seeds;
 import io.pekkoraft.Slow;
-import io.pekkoraft.admin.WalException;
 import io.pekkoraft.internal.raft.wal.ModelDisk.Defect;
 import java.io.IOException;
 import java.nio.ByteBuffer;

@@ -9,7 +9,6 @@ import static io.pekkoraft.internal.raft.wal.JournalFixture.replayed;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.pekkoraft.admin.WalException;
 import io.pekkoraft.internal.common.files.FileScan;
 import io.pekkoraft.internal.common.files.FormatMarker;
 import java.io.IOException;

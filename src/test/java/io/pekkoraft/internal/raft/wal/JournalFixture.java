@@ -1,6 +1,5 @@
 package io.pekkoraft.internal.raft.wal;
 
-import io.pekkoraft.admin.WalMetrics;
 import io.pekkoraft.internal.raft.wal.PayloadSerializer.SerializedPayload;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;

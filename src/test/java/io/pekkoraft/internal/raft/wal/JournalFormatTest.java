@@ -5,7 +5,6 @@ import static io.pekkoraft.internal.raft.wal.JournalFixture.serialized;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.pekkoraft.admin.WalException;
 import io.pekkoraft.internal.raft.wal.PayloadSerializer.SerializedPayload;
 import java.nio.ByteBuffer;
 import java.util.Arrays;

@@ -1,6 +1,5 @@
 package io.pekkoraft.internal.raft.wal;
 
-import io.pekkoraft.admin.WalException;
 import java.nio.file.Path;
 
 /**

@@ -6,8 +6,6 @@ import static io.pekkoraft.internal.raft.wal.JournalFixture.replayed;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.pekkoraft.admin.WalException;
-import io.pekkoraft.admin.WalMetrics;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -13,7 +13,6 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.pekkoraft.Futures;
 import io.pekkoraft.Marker;
 import io.pekkoraft.StallingMetrics;
-import io.pekkoraft.admin.WalException;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;

@@ -11,8 +11,8 @@ import io.pekkoraft.Notebook;
 import io.pekkoraft.NumberedView;
 import io.pekkoraft.PersistenceSystems;
 import io.pekkoraft.Programs;
-import io.pekkoraft.admin.SkippedEvent;
 import io.pekkoraft.admin.management.RaftManagement;
+import io.pekkoraft.internal.adminapi.SkippedEvent;
 import io.pekkoraft.internal.common.util.Namespace;
 import io.pekkoraft.internal.common.util.Slices;
 import io.pekkoraft.internal.eventstore.EventRecord;
@@ -41,6 +41,7 @@ import io.pekkoraft.internal.eventstore.SnapshotCriteria;
 import io.pekkoraft.internal.eventstore.TestEvents;
 import io.pekkoraft.internal.eventstore.TestRows;
 import io.pekkoraft.internal.node.Node;
+import io.pekkoraft.internal.operator.ProjectionReader;
 import io.pekkoraft.persistence.javadsl.RaftReadJournal;
 import io.pekkoraft.projection.View;
 import io.pekkoraft.projection.ViewIndex;
@@ -466,7 +467,7 @@ class ExportSourceTest {
     Shell.run(migrate("renamed-skips.jsonl", "skipped", 1, "--accept-edits")).exits(0);
 
     try (var app = new App("skipped", 1)) {
-      assertThat(await(app.projections.skipped("texts")))
+      assertThat(await(new ProjectionReader(app.system).skipped("texts")))
           .extracting(SkippedEvent::persistenceId)
           .containsExactly(Optional.of("Z|1"));
       assertThat(await(app.projections.status("texts")).skipped()).isEqualTo(3);

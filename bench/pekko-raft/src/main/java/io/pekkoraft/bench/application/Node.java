@@ -4,6 +4,8 @@ import com.fasterxml.jackson.databind.ObjectMapper;
 import io.pekkoraft.RaftException.Overloaded;
 import io.pekkoraft.admin.RaftEvent.RoleChanged;
 import io.pekkoraft.admin.RaftStatus;
+import io.pekkoraft.internal.adminapi.AdminJson;
+import io.pekkoraft.internal.status.ClusterMonitor;
 import io.pekkoraft.store.javadsl.RaftStore;
 import java.lang.management.ManagementFactory;
 import java.nio.ByteBuffer;
@@ -12,6 +14,7 @@ import java.util.Arrays;
 import java.util.Map;
 import java.util.Scanner;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
@@ -220,15 +223,18 @@ public final class Node {
   /** The nodes are named n1, n2 and so on. */
   private static int leader(ActorSystem<?> system) throws InterruptedException {
     for (var attempt = 0; attempt < 300; attempt++) {
-      var leader =
-          RaftStore.get(system).status().toCompletableFuture().join().groups().stream()
-              .filter(group -> group.name().equals(RaftStore.groupName(0)))
-              .flatMap(group -> group.replicas().stream())
-              .filter(replica -> replica.leader())
-              .findFirst();
-      if (leader.isPresent()) {
-        return Integer.parseInt(leader.get().node().substring(1)) - 1;
+      // The status is read as JSON, because its class differs between the builds that are compared.
+      CompletionStage<?> status = ClusterMonitor.get(system).status();
+      for (var group : AdminJson.tree(status.toCompletableFuture().join()).get("groups")) {
+        if (group.get("name").asText().equals(RaftStore.groupName(0))) {
+          for (var replica : group.get("replicas")) {
+            if (replica.get("leader").asBoolean()) {
+              return Integer.parseInt(replica.get("node").asText().substring(1)) - 1;
+            }
+          }
+        }
       }
+
       TimeUnit.MILLISECONDS.sleep(100);
     }
     throw new IllegalStateException("The first event group has no leader.");

@@ -1,10 +1,9 @@
-package io.pekkoraft.admin;
+package io.pekkoraft.internal.plugin.repair;
 
 import java.time.Duration;
 import java.util.EnumSet;
 import java.util.Optional;
 import java.util.Set;
-import org.apache.pekko.annotation.ApiMayChange;
 
 /**
  * Describes a deletion for {@code StoredEntities.preview}: which data, and of which persistence
@@ -22,7 +21,6 @@ import org.apache.pekko.annotation.ApiMayChange;
  * @param to the highest sequence number; only for events and snapshots
  * @param minAge see {@link #olderThan}
  */
-@ApiMayChange
 public record Cleanup(
     Data data,
     String id,

@@ -1,11 +1,9 @@
-package io.pekkoraft.admin;
+package io.pekkoraft.internal.placement;
 
 import java.util.List;
 import java.util.Optional;
-import org.apache.pekko.annotation.DoNotInherit;
 
 /** A report of which nodes hold the replicas of the event groups, and which replicas are moving. */
-@DoNotInherit
 public interface PlacementStatus {
   /** Increases with each change of the placement. */
   long version();
@@ -61,7 +59,6 @@ public interface PlacementStatus {
   }
 
   /** The data directory of a node. */
-  @DoNotInherit
   interface DataDir {
     /** The name of the node. */
     String node();
@@ -86,7 +83,6 @@ public interface PlacementStatus {
   }
 
   /** A replica that is being moved. */
-  @DoNotInherit
   interface Move {
     /** The name of the replica's group. */
     String group();

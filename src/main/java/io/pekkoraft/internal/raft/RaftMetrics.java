@@ -1,4 +1,4 @@
-package io.pekkoraft.admin;
+package io.pekkoraft.internal.raft;
 
 import io.pekkoraft.PeerId;
 import io.pekkoraft.ReadConsistency;
@@ -9,18 +9,6 @@ import org.apache.pekko.actor.typed.ActorSystem;
  * Receives counts and durations of one peer, for a metrics library or for tracing. Each peer calls
  * its own instance from its actor, so the methods must not block. Durations are in nanoseconds.
  * Methods that are not overridden do nothing.
- *
- * <pre>{@code
- * public class ElectionCounter implements RaftMetrics.Factory {
- *   public RaftMetrics of(ActorSystem<?> system, String group, PeerId peer) {
- *     return new RaftMetrics() {
- *       public void electionStarted() {
- *         elections.increment();
- *       }
- *     };
- *   }
- * }
- * }</pre>
  *
  * <p>{@code pekko-raft.monitoring.metrics} names the class of a {@link Factory}.
  */

@@ -1,12 +1,9 @@
-package io.pekkoraft.admin;
-
-import org.apache.pekko.annotation.ApiMayChange;
+package io.pekkoraft.internal.plugin.repair;
 
 /**
  * Changes what a {@link Cleanup} or the replacement of an event does. An option that does not
  * concern an operation has no effect.
  */
-@ApiMayChange
 public enum RepairOption {
   /** Makes a change despite its {@linkplain RepairReport.Change#risks risks}. */
   FORCE,

@@ -1,4 +1,4 @@
-package io.pekkoraft.admin;
+package io.pekkoraft.internal.raft.wal;
 
 import java.time.Duration;
 import java.util.function.LongSupplier;

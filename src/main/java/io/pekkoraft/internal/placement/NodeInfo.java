@@ -1,11 +1,9 @@
-package io.pekkoraft.admin;
+package io.pekkoraft.internal.placement;
 
 import java.time.Instant;
 import java.util.Optional;
-import org.apache.pekko.annotation.DoNotInherit;
 
 /** What one node knows about the process of another, or about its own. */
-@DoNotInherit
 public interface NodeInfo {
   /** Artery's {@code host:port}; the last known one while the node is down. */
   String address();
@@ -47,7 +45,6 @@ public interface NodeInfo {
   }
 
   /** The removal of a process from the cluster by the library's downing provider. */
-  @DoNotInherit
   interface Eviction {
     /** When the eviction was decided. */
     Instant time();

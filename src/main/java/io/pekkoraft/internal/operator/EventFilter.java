@@ -1,10 +1,10 @@
-package io.pekkoraft.store.javadsl;
+package io.pekkoraft.internal.operator;
 
 import java.time.Instant;
 import java.util.Objects;
 import java.util.Optional;
 
-/** Selects the events that {@link StoredEntities#findEvents} returns. Immutable. */
+/** Selects the events that {@link EntityReader#findEvents} returns. Immutable. */
 public final class EventFilter {
   final Optional<String> tag;
   final Instant since;

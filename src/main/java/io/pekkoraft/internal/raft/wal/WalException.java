@@ -1,12 +1,8 @@
-package io.pekkoraft.admin;
+package io.pekkoraft.internal.raft.wal;
 
-import org.apache.pekko.annotation.InternalApi;
 import org.jspecify.annotations.Nullable;
 
-/**
- * An error of the journal {@code pekko-raft.local-journal}. New versions may add types: code that
- * distinguishes the types needs a default branch.
- */
+/** An error of the journal {@code pekko-raft.local-journal}. */
 public abstract sealed class WalException extends RuntimeException {
   private static final long serialVersionUID = 1L;
 
@@ -18,7 +14,6 @@ public abstract sealed class WalException extends RuntimeException {
   public static final class NotOpened extends WalException {
     private static final long serialVersionUID = 1L;
 
-    @InternalApi
     public NotOpened(String message, Throwable cause) {
       super(message, cause);
     }
@@ -30,7 +25,6 @@ public abstract sealed class WalException extends RuntimeException {
   public static final class Closed extends WalException {
     private static final long serialVersionUID = 1L;
 
-    @InternalApi
     public Closed(String directory) {
       super(
           "the journal in ["
@@ -47,7 +41,6 @@ public abstract sealed class WalException extends RuntimeException {
   public static final class Failed extends WalException {
     private static final long serialVersionUID = 1L;
 
-    @InternalApi
     public Failed(String directory, Throwable cause) {
       super(
           "a write to the journal in ["
@@ -65,7 +58,6 @@ public abstract sealed class WalException extends RuntimeException {
   public static final class OutOfSequence extends WalException {
     private static final long serialVersionUID = 1L;
 
-    @InternalApi
     public OutOfSequence(String persistenceId, long lastSequenceNr, long givenSequenceNr) {
       super(
           "persistence id ["
@@ -86,7 +78,6 @@ public abstract sealed class WalException extends RuntimeException {
     private final long fromSequenceNr;
     private final long toSequenceNr;
 
-    @InternalApi
     public Missing(String persistenceId, long fromSequenceNr, long toSequenceNr) {
       super(
           "persistence id ["
@@ -116,7 +107,6 @@ public abstract sealed class WalException extends RuntimeException {
   public static final class Deleted extends WalException {
     private static final long serialVersionUID = 1L;
 
-    @InternalApi
     public Deleted(String persistenceId, long sequenceNr) {
       super(
           "event "
@@ -132,7 +122,6 @@ public abstract sealed class WalException extends RuntimeException {
   public static final class ReadFailed extends WalException {
     private static final long serialVersionUID = 1L;
 
-    @InternalApi
     public ReadFailed(String directory, String persistenceId, Throwable cause) {
       super(
           "the events of persistence id ["
@@ -150,7 +139,6 @@ public abstract sealed class WalException extends RuntimeException {
   public static final class Damaged extends WalException {
     private static final long serialVersionUID = 1L;
 
-    @InternalApi
     public Damaged(String message, Throwable cause) {
       super(message, cause);
     }

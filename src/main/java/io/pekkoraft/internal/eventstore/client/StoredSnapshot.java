@@ -1,10 +1,8 @@
-package io.pekkoraft.admin;
+package io.pekkoraft.internal.eventstore.client;
 
 import java.time.Instant;
-import org.apache.pekko.annotation.DoNotInherit;
 
 /** A snapshot of a persistent actor, as the event store holds it. */
-@DoNotInherit
 public interface StoredSnapshot extends StoredPayload {
   /** The number of the last event that the snapshot includes. */
   long sequenceNr();

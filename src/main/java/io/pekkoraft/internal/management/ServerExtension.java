@@ -1,5 +1,6 @@
-package io.pekkoraft.admin.management;
+package io.pekkoraft.internal.management;
 
+import io.pekkoraft.admin.management.RaftManagement;
 import io.pekkoraft.internal.common.pekko.RefusedStart;
 import io.pekkoraft.internal.common.settings.TestPlugins;
 import io.pekkoraft.internal.common.util.Causes;
@@ -11,14 +12,12 @@ import org.apache.pekko.actor.ExtendedActorSystem;
 import org.apache.pekko.actor.Extension;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.actor.typed.javadsl.Adapter;
-import org.apache.pekko.annotation.InternalApi;
 import org.slf4j.LoggerFactory;
 
 /**
  * Starts the server of {@code pekko-raft.http.port} with the actor system. Every actor system loads
  * this class, so it must not load Pekko HTTP while the setting is off.
  */
-@InternalApi
 public final class ServerExtension extends AbstractExtensionId<Extension> {
   private static final String PORT = "pekko-raft.http.port";
 

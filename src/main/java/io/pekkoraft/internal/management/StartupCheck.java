@@ -1,5 +1,6 @@
-package io.pekkoraft.admin.health;
+package io.pekkoraft.internal.management;
 
+import io.pekkoraft.admin.health.Health;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
 import org.apache.pekko.actor.ActorSystem;

@@ -1,11 +1,9 @@
-package io.pekkoraft.admin;
+package io.pekkoraft.internal.eventstore.client;
 
 import java.time.Instant;
 import java.util.Set;
-import org.apache.pekko.annotation.DoNotInherit;
 
 /** An event as the event store holds it. */
-@DoNotInherit
 public interface StoredEvent extends StoredPayload {
   /** The persistence id of its entity, without the namespace. */
   String persistenceId();

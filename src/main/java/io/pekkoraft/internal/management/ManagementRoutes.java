@@ -1,10 +1,11 @@
-package io.pekkoraft.admin.management;
+package io.pekkoraft.internal.management;
 
+import io.pekkoraft.admin.management.RaftManagement;
+import io.pekkoraft.internal.http.NodeRoutes;
 import io.pekkoraft.internal.http.console.Console;
 import org.apache.pekko.actor.ExtendedActorSystem;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.actor.typed.javadsl.Adapter;
-import org.apache.pekko.annotation.InternalApi;
 import org.apache.pekko.http.javadsl.server.Directives;
 import org.apache.pekko.http.javadsl.server.Route;
 import org.apache.pekko.management.javadsl.ManagementRouteProvider;
@@ -14,7 +15,6 @@ import org.apache.pekko.management.javadsl.ManagementRouteProviderSettings;
  * Adds {@link RaftManagement#route} to Pekko Management, under {@code /pekko-raft}. It is
  * configured in {@code reference.conf}.
  */
-@InternalApi
 public final class ManagementRoutes implements ManagementRouteProvider {
   private final ActorSystem<?> system;
 
@@ -26,7 +26,8 @@ public final class ManagementRoutes implements ManagementRouteProvider {
   public Route routes(ManagementRouteProviderSettings settings) {
     var route =
         Directives.concat(
-            Console.redirectFromRoot(), RaftManagement.route(system, settings.readOnly()));
+            Console.redirectFromRoot(),
+            NodeRoutes.of(system, Console.route(), settings.readOnly()));
     return Directives.pathPrefix("pekko-raft", () -> route);
   }
 }

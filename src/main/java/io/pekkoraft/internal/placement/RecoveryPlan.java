@@ -1,12 +1,11 @@
-package io.pekkoraft.admin;
+package io.pekkoraft.internal.placement;
 
+import io.pekkoraft.admin.LogPosition;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
-import org.apache.pekko.annotation.DoNotInherit;
 
 /** What a loss-of-quorum recovery would do. */
-@DoNotInherit
 public interface RecoveryPlan {
   /** Changes when the lost data directories, the groups or the chosen replicas change. */
   String id();
@@ -18,7 +17,6 @@ public interface RecoveryPlan {
   List<Group> groups();
 
   /** A group that continues from one replica. Writes that this replica lacks are lost. */
-  @DoNotInherit
   interface Group {
     /** The name of the group. */
     String name();

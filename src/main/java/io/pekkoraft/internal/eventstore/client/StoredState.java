@@ -1,11 +1,9 @@
-package io.pekkoraft.admin;
+package io.pekkoraft.internal.eventstore.client;
 
 import java.time.Instant;
 import java.util.Optional;
-import org.apache.pekko.annotation.DoNotInherit;
 
 /** A durable state as the event store holds it. */
-@DoNotInherit
 public interface StoredState extends StoredPayload {
   /** The number of its last change, from 1. */
   long revision();

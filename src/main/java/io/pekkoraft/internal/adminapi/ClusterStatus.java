@@ -1,7 +1,10 @@
-package io.pekkoraft.admin;
+package io.pekkoraft.internal.adminapi;
 
+import io.pekkoraft.admin.Problem;
 import io.pekkoraft.admin.backup.ArchiveStatus;
 import io.pekkoraft.admin.backup.BackupInfo;
+import io.pekkoraft.internal.placement.NodeInfo;
+import io.pekkoraft.internal.placement.PlacementStatus;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Comparator;
@@ -10,8 +13,6 @@ import java.util.List;
 import java.util.Optional;
 import java.util.function.Function;
 import java.util.stream.Collectors;
-import org.apache.pekko.annotation.ApiMayChange;
-import org.apache.pekko.annotation.InternalApi;
 
 /**
  * The status of a cluster, as one node sees it. A node or a peer that this node can't reach counts
@@ -31,7 +32,6 @@ import org.apache.pekko.annotation.InternalApi;
  *     effects, then the problems of peers, and the warnings. A problem that a peer has in several
  *     groups is listed once, and not at all if a problem of its node explains it
  */
-@ApiMayChange
 public record ClusterStatus(
     Instant time,
     String self,
@@ -45,7 +45,6 @@ public record ClusterStatus(
     Optional<ArchiveStatus> archive,
     List<Problem> problems) {
 
-  @InternalApi
   public ClusterStatus {
     nodes = List.copyOf(nodes);
     groups = List.copyOf(groups);

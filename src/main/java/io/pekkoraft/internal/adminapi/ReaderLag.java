@@ -1,6 +1,4 @@
-package io.pekkoraft.admin;
-
-import org.apache.pekko.annotation.ApiMayChange;
+package io.pekkoraft.internal.adminapi;
 
 /**
  * The running queries of one node that read the same feed, such as a projection's.
@@ -11,5 +9,4 @@ import org.apache.pekko.annotation.ApiMayChange;
  * @param lagMillis of the slowest: the age of the events that its stream works on or waits for; 0
  *     if it has taken all. Buffers further down the stream do not count
  */
-@ApiMayChange
 public record ReaderLag(String node, String query, int readers, long lagMillis) {}

@@ -1,13 +1,11 @@
-package io.pekkoraft.admin;
+package io.pekkoraft.internal.eventstore.client;
 
-import org.apache.pekko.annotation.DoNotInherit;
 import org.apache.pekko.util.ByteString;
 
 /**
  * An event, a snapshot or a durable state in its serialized form. {@code
  * StoredEntities.deserialize} returns the object.
  */
-@DoNotInherit
 public interface StoredPayload {
   /** The identifier of the Pekko serializer that has written {@link #bytes}. */
   int serializerId();

@@ -1,8 +1,7 @@
-package io.pekkoraft.admin;
+package io.pekkoraft.internal.adminapi;
 
 import java.time.Instant;
 import java.util.Optional;
-import org.apache.pekko.annotation.ApiMayChange;
 
 /**
  * An event that a projection has passed without processing it, or an offset that was set by hand.
@@ -14,7 +13,6 @@ import org.apache.pekko.annotation.ApiMayChange;
  * @param cause the class of the exception, whose message is only in the log; empty for {@link
  *     Reason#MOVED}
  */
-@ApiMayChange
 public record SkippedEvent(
     String instance,
     String offset,

@@ -1,23 +1,18 @@
-package io.pekkoraft.store.javadsl;
+package io.pekkoraft.internal.operator;
 
-import io.pekkoraft.admin.PlacementStatus;
-import io.pekkoraft.admin.RecoveryPlan;
+import io.pekkoraft.internal.node.Node;
 import io.pekkoraft.internal.placement.PlacementOperations;
+import io.pekkoraft.internal.placement.PlacementStatus;
+import io.pekkoraft.internal.placement.RecoveryPlan;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletionStage;
 import org.apache.pekko.Done;
+import org.apache.pekko.actor.typed.ActorSystem;
 
 /**
- * Shows and controls the placement: which nodes hold the replicas of the event groups. Obtain an
- * instance from {@link RaftStore#placement} on any node. Thread-safe.
- *
- * <pre>{@code
- * var placement = RaftStore.get(system).placement();
- * placement.drain("node-3")
- *     .thenCompose(stored -> placement.status())
- *     .thenAccept(status -> log.info("{} replicas are moving", status.moves().size()));
- * }</pre>
+ * Shows and controls the placement: which nodes hold the replicas of the event groups. It works on
+ * any node. Thread-safe.
  *
  * <p>Replicas move to new nodes and away from lost ones automatically. The future of each change
  * fails with a {@link io.pekkoraft.RaftException} if the Raft group that stores the placement has
@@ -27,8 +22,26 @@ import org.apache.pekko.Done;
 public final class PlacementAdmin {
   private final PlacementOperations operations;
 
-  PlacementAdmin(PlacementOperations operations) {
+  private PlacementAdmin(PlacementOperations operations) {
     this.operations = operations;
+  }
+
+  /**
+   * Starts the event store if it does not run yet.
+   *
+   * @throws IllegalStateException if the actor system runs without a Pekko Cluster
+   */
+  public static PlacementAdmin of(ActorSystem<?> system) {
+    return Node.get(system)
+        .placement()
+        .operations()
+        .map(PlacementAdmin::new)
+        .orElseThrow(
+            () ->
+                new IllegalStateException(
+                    "The event store runs in one JVM, so it has no placement. Include"
+                        + " pekko-raft in the configuration to run it on a Pekko"
+                        + " Cluster."));
   }
 
   /**

@@ -1,7 +1,6 @@
-package io.pekkoraft.admin;
+package io.pekkoraft.internal.plugin.repair;
 
 import java.util.List;
-import org.apache.pekko.annotation.ApiMayChange;
 
 /**
  * What a {@link Cleanup} or the replacement of an event would change, or has changed.
@@ -9,7 +8,6 @@ import org.apache.pekko.annotation.ApiMayChange;
  * @param changes one for each persistence id that has anything to change
  * @param notes sentences that say what actors, snapshots and projections still hold afterwards
  */
-@ApiMayChange
 public record RepairReport(List<Change> changes, List<String> notes) {
   /** What has become of a change. */
   public enum Status {

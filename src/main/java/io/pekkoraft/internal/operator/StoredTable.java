@@ -1,10 +1,12 @@
-package io.pekkoraft.store.javadsl;
+package io.pekkoraft.internal.operator;
 
 import static java.util.concurrent.CompletableFuture.completedStage;
 
 import com.fasterxml.jackson.databind.node.NullNode;
 import com.fasterxml.jackson.databind.node.TextNode;
 import io.pekkoraft.RaftException.Overloaded;
+import io.pekkoraft.internal.adminapi.ProjectionApi.Row;
+import io.pekkoraft.internal.adminapi.ProjectionApi.RowPage;
 import io.pekkoraft.internal.common.util.ApplicationCode;
 import io.pekkoraft.internal.common.util.ApplicationCode.ApplicationFailure;
 import io.pekkoraft.internal.common.util.PrintableText;
@@ -27,8 +29,6 @@ import io.pekkoraft.internal.plugin.view.RowCursor;
 import io.pekkoraft.internal.plugin.view.StoredProjection;
 import io.pekkoraft.projection.View;
 import io.pekkoraft.projection.ViewKey;
-import io.pekkoraft.store.javadsl.ProjectionAdmin.Row;
-import io.pekkoraft.store.javadsl.ProjectionAdmin.RowPage;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.NoSuchElementException;
@@ -40,7 +40,7 @@ import java.util.stream.Stream;
 /**
  * One table of a view as an operator sees it, who has only the types that the store has recorded.
  */
-final class StoredTable {
+public final class StoredTable {
   private static final int DELETE_ATTEMPTS = 20;
 
   private final StoredProjection stored;
@@ -146,7 +146,7 @@ final class StoredTable {
    * A rebuild may have other types of keys. The row can then be named in only one of the two
    * generations, and the other is left to a second call.
    */
-  CompletionStage<Boolean> delete(List<String> key) {
+  public CompletionStage<Boolean> delete(List<String> key) {
     var deletions = new ArrayList<CompletionStage<Boolean>>();
     var refusals = new ArrayList<IllegalArgumentException>();
     for (var generation : state.live()) {

@@ -1,0 +1,81 @@
+package io.pekkoraft;
+
+import io.pekkoraft.internal.common.util.Namespace;
+import io.pekkoraft.internal.common.util.RaftDispatchers;
+import io.pekkoraft.internal.eventstore.client.PayloadCodec;
+import io.pekkoraft.internal.eventstore.client.StoredEvent;
+import io.pekkoraft.internal.eventstore.client.StoredValues;
+import io.pekkoraft.internal.node.Node;
+import io.pekkoraft.internal.plugin.repair.Cleanup;
+import io.pekkoraft.internal.plugin.repair.CleanupRun;
+import io.pekkoraft.internal.plugin.repair.EntityChanges;
+import io.pekkoraft.internal.plugin.repair.EventReplacement;
+import io.pekkoraft.internal.plugin.repair.RepairOption;
+import io.pekkoraft.internal.plugin.repair.RepairReport;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.Executor;
+import org.apache.pekko.actor.typed.ActorSystem;
+
+/**
+ * Makes the changes of {@code ctl cleanup} and {@code ctl replace-event} on a node, without HTTP.
+ */
+public final class Repairs {
+  private final ActorSystem<?> system;
+  private final Executor callbacks;
+  private final PayloadCodec codec;
+  private final EntityChanges changes;
+
+  public Repairs(ActorSystem<?> system) {
+    var timeout = system.settings().config().getDuration("pekko-raft.client.timeout");
+    this.system = system;
+    this.callbacks = RaftDispatchers.clients(system);
+    this.codec = new PayloadCodec(system);
+    this.changes = new EntityChanges(Node.get(system).client(), timeout, Namespace.DEFAULT);
+  }
+
+  public CompletionStage<RepairReport> preview(Cleanup cleanup) {
+    return CompletableFuture.supplyAsync(
+        () -> CleanupRun.previewAll(runOf(cleanup)::preview), callbacks);
+  }
+
+  public CompletionStage<RepairReport> cleanUp(Cleanup cleanup, RepairReport preview) {
+    return CompletableFuture.supplyAsync(
+        () -> CleanupRun.applyAll(preview, runOf(cleanup)::apply), callbacks);
+  }
+
+  private CleanupRun runOf(Cleanup cleanup) {
+    return new CleanupRun(system, cleanup, changes, Node.get(system).removalGuard()::requireUnused);
+  }
+
+  public CompletionStage<RepairReport> replaceEvent(
+      StoredEvent old, Object event, RepairOption... options) {
+    var hash = StoredValues.payloadOf(old).sha256();
+    var chosen = Set.copyOf(List.of(options));
+    return codec
+        .encodeAsync(event)
+        .thenApplyAsync(
+            payload -> {
+              var report =
+                  new EventReplacement(
+                          old.persistenceId(),
+                          old.sequenceNr(),
+                          old.offset(),
+                          hash,
+                          stored -> payload,
+                          chosen)
+                      .run(system, changes, /* isPreview= */ false);
+              var refused = report.with(RepairReport.Status.REFUSED);
+              if (!refused.isEmpty()) {
+                throw new IllegalStateException(
+                    old.persistenceId()
+                        + " is unchanged. "
+                        + String.join(" ", refused.get(0).risks()));
+              }
+              return report;
+            },
+            callbacks);
+  }
+}
