@@ -15,9 +15,13 @@ public final class IsolatedClassPath {
   /**
    * @param keeps selects entries of the tests' class path by their file names
    * @param jars further entries
+   * @param arguments for the only public constructor of the program
    */
   public static String run(
-      Class<? extends Callable<String>> program, Predicate<String> keeps, List<File> jars)
+      Class<? extends Callable<String>> program,
+      Predicate<String> keeps,
+      List<File> jars,
+      Object... arguments)
       throws Exception {
     var classPath = new ArrayList<URL>();
     for (var entry : System.getProperty("java.class.path").split(File.pathSeparator)) {
@@ -35,8 +39,8 @@ public final class IsolatedClassPath {
     var previous = Thread.currentThread().getContextClassLoader();
     Thread.currentThread().setContextClassLoader(loader);
     try {
-      return (String)
-          ((Callable<?>) loader.loadClass(program.getName()).getConstructor().newInstance()).call();
+      var constructor = loader.loadClass(program.getName()).getConstructors()[0];
+      return (String) ((Callable<?>) constructor.newInstance(arguments)).call();
     } finally {
       Thread.currentThread().setContextClassLoader(previous);
     }
