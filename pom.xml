@@ -41,6 +41,8 @@
     <scala.binary.version>2.13</scala.binary.version>
     <!-- Leaves out target/pekko-raft.jar. -->
     <executable.skip>false</executable.skip>
+    <!-- What only that jar has. The library's jar and the jar of its sources leave it out. No spaces after the commas. -->
+    <library.excludes>io/pekkoraft/tool/**,io/pekkoraft/internal/raft/wal/ReadOnlyWal*,application.conf,logback.xml,ticket-office*.conf,META-INF/licenses/**</library.excludes>
 
     <pekko.version>1.7.0</pekko.version>
     <!-- The older line, so that the library does not lift an application's. It also runs on the newer one. -->
@@ -102,23 +104,10 @@
         <scope>import</scope>
       </dependency>
       <dependency>
-        <!-- The JDBC journal of the tests depends on an older version than that of Pekko's scala-library. -->
-        <groupId>org.scala-lang</groupId>
-        <artifactId>scala-reflect</artifactId>
-        <version>2.13.18</version>
-      </dependency>
-      <dependency>
         <!-- Pekko Management depends on an older version, and Pekko HTTP fails to start with different versions. -->
         <groupId>org.apache.pekko</groupId>
         <artifactId>pekko-http-spray-json_${scala.binary.version}</artifactId>
         <version>${pekko-http.version}</version>
-      </dependency>
-      <dependency>
-        <groupId>org.junit</groupId>
-        <artifactId>junit-bom</artifactId>
-        <version>${junit.version}</version>
-        <type>pom</type>
-        <scope>import</scope>
       </dependency>
     </dependencies>
   </dependencyManagement>
@@ -315,95 +304,7 @@
       <optional>true</optional>
     </dependency>
 
-    <!-- Tests. -->
-    <dependency>
-      <groupId>org.apache.pekko</groupId>
-      <artifactId>pekko-persistence-jdbc_${scala.binary.version}</artifactId>
-      <version>${pekko-persistence-jdbc.version}</version>
-      <scope>test</scope>
-    </dependency>
-    <dependency>
-      <!-- Under the LGPL, so no jar of ours contains it. Users pass it to `migrate`. -->
-      <groupId>org.mariadb.jdbc</groupId>
-      <artifactId>mariadb-java-client</artifactId>
-      <version>${mariadb.version}</version>
-      <scope>test</scope>
-    </dependency>
-    <dependency>
-      <groupId>org.apache.pekko</groupId>
-      <artifactId>pekko-persistence-cassandra_${scala.binary.version}</artifactId>
-      <version>${pekko-persistence-cassandra.version}</version>
-      <scope>test</scope>
-      <exclusions>
-        <!-- Cluster Sharding brings it, also for the executable jar. -->
-        <exclusion>
-          <groupId>org.apache.pekko</groupId>
-          <artifactId>pekko-cluster-tools_${scala.binary.version}</artifactId>
-        </exclusion>
-      </exclusions>
-    </dependency>
-    <dependency>
-      <groupId>org.apache.pekko</groupId>
-      <artifactId>pekko-projection-cassandra_${scala.binary.version}</artifactId>
-      <version>${pekko-projection.version}</version>
-      <scope>test</scope>
-    </dependency>
-    <dependency>
-      <groupId>com.h2database</groupId>
-      <artifactId>h2</artifactId>
-      <version>${h2.version}</version>
-      <scope>test</scope>
-    </dependency>
-    <dependency>
-      <groupId>org.junit.jupiter</groupId>
-      <artifactId>junit-jupiter</artifactId>
-      <scope>test</scope>
-    </dependency>
-    <dependency>
-      <groupId>org.junit.platform</groupId>
-      <artifactId>junit-platform-launcher</artifactId>
-      <scope>test</scope>
-    </dependency>
-    <dependency>
-      <groupId>org.assertj</groupId>
-      <artifactId>assertj-core</artifactId>
-      <version>${assertj.version}</version>
-      <scope>test</scope>
-    </dependency>
-    <dependency>
-      <groupId>io.opentelemetry</groupId>
-      <artifactId>opentelemetry-context</artifactId>
-      <version>${opentelemetry.version}</version>
-      <scope>test</scope>
-    </dependency>
-    <dependency>
-      <groupId>com.tngtech.archunit</groupId>
-      <artifactId>archunit</artifactId>
-      <version>${archunit.version}</version>
-      <scope>test</scope>
-    </dependency>
-    <dependency>
-      <groupId>org.apache.pekko</groupId>
-      <artifactId>pekko-actor-testkit-typed_${scala.binary.version}</artifactId>
-      <scope>test</scope>
-    </dependency>
-    <dependency>
-      <groupId>org.apache.pekko</groupId>
-      <artifactId>pekko-persistence-testkit_${scala.binary.version}</artifactId>
-      <scope>test</scope>
-    </dependency>
-    <dependency>
-      <groupId>org.apache.pekko</groupId>
-      <artifactId>pekko-projection-testkit_${scala.binary.version}</artifactId>
-      <version>${pekko-projection.version}</version>
-      <scope>test</scope>
-    </dependency>
-    <dependency>
-      <groupId>org.apache.pekko</groupId>
-      <artifactId>pekko-projection-jdbc_${scala.binary.version}</artifactId>
-      <version>${pekko-projection.version}</version>
-      <scope>test</scope>
-    </dependency>
+    <!-- Only for the compiler. An application that uses Pekko Management brings it. -->
     <dependency>
       <groupId>org.apache.pekko</groupId>
       <artifactId>pekko-management_${scala.binary.version}</artifactId>
@@ -420,29 +321,149 @@
         <exclusion><groupId>*</groupId><artifactId>*</artifactId></exclusion>
       </exclusions>
     </dependency>
-    <dependency>
-      <groupId>org.seleniumhq.selenium</groupId>
-      <artifactId>selenium-chrome-driver</artifactId>
-      <version>${selenium.version}</version>
-      <scope>test</scope>
-    </dependency>
-    <dependency>
-      <groupId>org.seleniumhq.selenium</groupId>
-      <artifactId>selenium-support</artifactId>
-      <version>${selenium.version}</version>
-      <scope>test</scope>
-    </dependency>
-    <dependency>
-      <groupId>org.yaml</groupId>
-      <artifactId>snakeyaml</artifactId>
-      <version>${snakeyaml.version}</version>
-      <scope>test</scope>
-    </dependency>
   </dependencies>
 
   <profiles>
     <profile>
-      <!-- mvn -Pdemo compiles the library and starts the ticket office. -->
+      <!-- What only the tests need. It is active unless -DskipTests is given, which therefore does not download it. -->
+      <id>tests</id>
+      <activation><property><name>skipTests</name><value>!true</value></property></activation>
+      <dependencyManagement>
+        <dependencies>
+          <dependency>
+            <!-- The JDBC journal of the tests depends on an older version than that of Pekko's scala-library. -->
+            <groupId>org.scala-lang</groupId>
+            <artifactId>scala-reflect</artifactId>
+            <version>2.13.18</version>
+          </dependency>
+          <dependency>
+            <groupId>org.junit</groupId>
+            <artifactId>junit-bom</artifactId>
+            <version>${junit.version}</version>
+            <type>pom</type>
+            <scope>import</scope>
+          </dependency>
+        </dependencies>
+      </dependencyManagement>
+      <dependencies>
+        <dependency>
+          <groupId>org.apache.pekko</groupId>
+          <artifactId>pekko-persistence-jdbc_${scala.binary.version}</artifactId>
+          <version>${pekko-persistence-jdbc.version}</version>
+          <scope>test</scope>
+        </dependency>
+        <dependency>
+          <!-- Under the LGPL, so no jar of ours contains it. Users pass it to `migrate`. -->
+          <groupId>org.mariadb.jdbc</groupId>
+          <artifactId>mariadb-java-client</artifactId>
+          <version>${mariadb.version}</version>
+          <scope>test</scope>
+        </dependency>
+        <dependency>
+          <groupId>org.apache.pekko</groupId>
+          <artifactId>pekko-persistence-cassandra_${scala.binary.version}</artifactId>
+          <version>${pekko-persistence-cassandra.version}</version>
+          <scope>test</scope>
+          <exclusions>
+            <!-- Cluster Sharding brings it, also for the executable jar. -->
+            <exclusion>
+              <groupId>org.apache.pekko</groupId>
+              <artifactId>pekko-cluster-tools_${scala.binary.version}</artifactId>
+            </exclusion>
+          </exclusions>
+        </dependency>
+        <dependency>
+          <groupId>org.apache.pekko</groupId>
+          <artifactId>pekko-projection-cassandra_${scala.binary.version}</artifactId>
+          <version>${pekko-projection.version}</version>
+          <scope>test</scope>
+        </dependency>
+        <dependency>
+          <groupId>com.h2database</groupId>
+          <artifactId>h2</artifactId>
+          <version>${h2.version}</version>
+          <scope>test</scope>
+        </dependency>
+        <dependency>
+          <groupId>org.junit.jupiter</groupId>
+          <artifactId>junit-jupiter</artifactId>
+          <scope>test</scope>
+        </dependency>
+        <dependency>
+          <groupId>org.junit.platform</groupId>
+          <artifactId>junit-platform-launcher</artifactId>
+          <scope>test</scope>
+        </dependency>
+        <dependency>
+          <groupId>org.assertj</groupId>
+          <artifactId>assertj-core</artifactId>
+          <version>${assertj.version}</version>
+          <scope>test</scope>
+        </dependency>
+        <dependency>
+          <groupId>io.opentelemetry</groupId>
+          <artifactId>opentelemetry-context</artifactId>
+          <version>${opentelemetry.version}</version>
+          <scope>test</scope>
+        </dependency>
+        <dependency>
+          <groupId>com.tngtech.archunit</groupId>
+          <artifactId>archunit</artifactId>
+          <version>${archunit.version}</version>
+          <scope>test</scope>
+        </dependency>
+        <dependency>
+          <groupId>org.apache.pekko</groupId>
+          <artifactId>pekko-actor-testkit-typed_${scala.binary.version}</artifactId>
+          <scope>test</scope>
+        </dependency>
+        <dependency>
+          <groupId>org.apache.pekko</groupId>
+          <artifactId>pekko-persistence-testkit_${scala.binary.version}</artifactId>
+          <scope>test</scope>
+        </dependency>
+        <dependency>
+          <groupId>org.apache.pekko</groupId>
+          <artifactId>pekko-projection-testkit_${scala.binary.version}</artifactId>
+          <version>${pekko-projection.version}</version>
+          <scope>test</scope>
+        </dependency>
+        <dependency>
+          <groupId>org.apache.pekko</groupId>
+          <artifactId>pekko-projection-jdbc_${scala.binary.version}</artifactId>
+          <version>${pekko-projection.version}</version>
+          <scope>test</scope>
+        </dependency>
+        <dependency>
+          <groupId>org.seleniumhq.selenium</groupId>
+          <artifactId>selenium-chrome-driver</artifactId>
+          <version>${selenium.version}</version>
+          <scope>test</scope>
+        </dependency>
+        <dependency>
+          <groupId>org.seleniumhq.selenium</groupId>
+          <artifactId>selenium-support</artifactId>
+          <version>${selenium.version}</version>
+          <scope>test</scope>
+        </dependency>
+        <dependency>
+          <groupId>org.yaml</groupId>
+          <artifactId>snakeyaml</artifactId>
+          <version>${snakeyaml.version}</version>
+          <scope>test</scope>
+        </dependency>
+      </dependencies>
+    </profile>
+    <profile>
+      <!-- Without their dependencies, the tests can't be compiled either. -->
+      <id>no-tests</id>
+      <activation><property><name>skipTests</name><value>true</value></property></activation>
+      <properties>
+        <maven.test.skip>true</maven.test.skip>
+      </properties>
+    </profile>
+    <profile>
+      <!-- mvn -Pdemo -DskipTests compiles the library and starts the ticket office. Without -DskipTests, it also downloads the dependencies of the tests. -->
       <id>demo</id>
       <properties>
         <exec.executable>${java.home}/bin/java</exec.executable>
@@ -537,14 +558,7 @@
               <execution>
                 <goals><goal>jar-no-fork</goal></goals>
                 <configuration>
-                  <excludes>
-                    <exclude>io/pekkoraft/tool/**</exclude>
-                    <exclude>io/pekkoraft/internal/raft/wal/ReadOnlyWal*</exclude>
-                    <exclude>application.conf</exclude>
-                    <exclude>logback.xml</exclude>
-                    <exclude>ticket-office*.conf</exclude>
-                    <exclude>META-INF/licenses/**</exclude>
-                  </excludes>
+                  <excludes>${library.excludes}</excludes>
                 </configuration>
               </execution>
             </executions>
@@ -813,6 +827,7 @@
             <phase>process-test-resources</phase>
             <goals><goal>copy</goal></goals>
             <configuration>
+              <skip>${maven.test.skip}</skip>
               <outputDirectory>${project.build.directory}/netty-4.2</outputDirectory>
               <stripVersion>true</stripVersion>
               <artifactItems>
@@ -834,6 +849,7 @@
             <phase>${full-tier-jars.phase}</phase>
             <goals><goal>copy</goal></goals>
             <configuration>
+              <skip>${maven.test.skip}</skip>
               <outputDirectory>${project.build.directory}/sample-lib</outputDirectory>
               <artifactItems>
                 <artifactItem>
@@ -1015,14 +1031,7 @@
               <filters>
                 <filter>
                   <artifact>${project.groupId}:${project.artifactId}</artifact>
-                  <excludes>
-                    <exclude>io/pekkoraft/tool/**</exclude>
-                    <exclude>io/pekkoraft/internal/raft/wal/ReadOnlyWal*</exclude>
-                    <exclude>application.conf</exclude>
-                    <exclude>logback.xml</exclude>
-                    <exclude>ticket-office*.conf</exclude>
-                    <exclude>META-INF/licenses/**</exclude>
-                  </excludes>
+                  <excludes>${library.excludes}</excludes>
                 </filter>
               </filters>
             </configuration>
