@@ -54,6 +54,7 @@ class PlacementSerializerTest {
           1,
           List.of(),
           List.of(),
+          List.of(),
           new TreeMap<>());
 
   private final Serialization serialization = SerializationExtension.get(KIT.system());

@@ -51,27 +51,35 @@ record FoundingRules(ClusterRules rules) {
         && rules.nodes().map(NodeReport::incarnation).noneMatch(table().members()::contains);
   }
 
-  /** Whether other incarnations have the addresses of all these members. */
-  boolean haveRestarted(List<NodeIncarnation> members) {
+  /** Those of these members that may still run, because no other incarnation has their address. */
+  List<NodeIncarnation> notRestarted(List<NodeIncarnation> members) {
     return members.stream()
-        .allMatch(
+        .filter(
             member ->
                 rules
                     .directory()
                     .nodeAt(member.parsedAddress())
                     .filter(node -> !node.incarnation().equals(member))
-                    .isPresent());
+                    .isEmpty())
+        .toList();
   }
 
   /**
-   * Whether no process is left to hold a member lease, after these members were replaced. A single
-   * one may have been a founder that was still waiting for earlier members. A restored cluster has
-   * had none.
+   * The nodes that may still hold a member lease of a replaced cluster: the addresses of its
+   * members that have not restarted, and of the absent data directories, whose nodes may have
+   * joined too late to be recorded. A restored directory has only the name of its node.
    */
-  boolean areLeasesVoid(List<NodeIncarnation> replaced) {
-    return replaced.size() != 1
-        && haveRestarted(replaced)
-        && rules.directory().areAllPresent(table());
+  List<String> possibleLeaseHolders() {
+    var present = rules.directory().present();
+    var absent =
+        table().expectedDataDirIds().stream()
+            .filter(id -> !present.containsKey(id))
+            .map(id -> table().dataDirWithId(id).orElseThrow())
+            .map(dataDir -> dataDir.address().isEmpty() ? dataDir.node() : dataDir.address());
+    return Stream.concat(
+            notRestarted(table().replacedMembers()).stream().map(NodeIncarnation::address), absent)
+        .distinct()
+        .toList();
   }
 
   /**
@@ -83,8 +91,8 @@ record FoundingRules(ClusterRules rules) {
     if (members.isEmpty() && !mayFound) {
       return table();
     }
-    return evicting(table().members(), Reason.CLUSTER_REPLACED, timeMillis)
-        .withMembers(members.isEmpty() ? List.of(self().incarnation()) : members);
+    var next = evicting(table().members(), Reason.CLUSTER_REPLACED, timeMillis);
+    return members.isEmpty() ? next.withFounder(self().incarnation()) : next.withMembers(members);
   }
 
   /** Updates the members of the recorded cluster, and evicts those of any other. */

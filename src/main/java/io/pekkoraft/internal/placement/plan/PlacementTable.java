@@ -18,6 +18,7 @@ import java.util.TreeSet;
 import java.util.UUID;
 import java.util.function.Consumer;
 import java.util.function.UnaryOperator;
+import java.util.stream.Stream;
 import org.apache.pekko.actor.Address;
 import org.apache.pekko.actor.AddressFromURIString;
 
@@ -47,6 +48,8 @@ import org.apache.pekko.actor.AddressFromURIString;
  * @param evictions the last {@link Eviction#MAX_KEPT} evictions, the oldest first
  * @param members the members of the one Pekko Cluster, or the node that may found it; recorded only
  *     with the library's downing provider
+ * @param replacedMembers the former members whose leases the founder in {@code members} waits for;
+ *     empty once it has founded the cluster
  * @param machines the groups that run state machines of the application, by name. In a cluster,
  *     they are also in {@code groups} once they have a founder
  */
@@ -64,6 +67,7 @@ public record PlacementTable(
     int eventGroupCount,
     @JsonInclude(JsonInclude.Include.NON_EMPTY) List<Eviction> evictions,
     @JsonInclude(JsonInclude.Include.NON_EMPTY) List<NodeIncarnation> members,
+    @JsonInclude(JsonInclude.Include.NON_EMPTY) List<NodeIncarnation> replacedMembers,
     @JsonInclude(JsonInclude.Include.NON_EMPTY) SortedMap<String, MachineState> machines)
     implements PlacementSerializable {
   /** The name of the placement group, which stores the table. */
@@ -81,6 +85,7 @@ public record PlacementTable(
     moves = List.copyOf(moves);
     evictions = evictions == null ? List.of() : List.copyOf(evictions); // JSON omits an empty list.
     members = members == null ? List.of() : members.stream().distinct().sorted().toList();
+    replacedMembers = replacedMembers == null ? List.of() : List.copyOf(replacedMembers);
     machines =
         Collections.unmodifiableSortedMap(new TreeMap<>(machines == null ? Map.of() : machines));
   }
@@ -189,6 +194,7 @@ public record PlacementTable(
         List.of(),
         Recoveries.NONE,
         1,
+        List.of(),
         List.of(),
         List.of(),
         new TreeMap<>());
@@ -387,6 +393,7 @@ public record PlacementTable(
     int eventGroupCount;
     final List<Eviction> evictions;
     List<NodeIncarnation> members;
+    List<NodeIncarnation> replacedMembers;
     final SortedMap<String, MachineState> machines;
 
     Draft(PlacementTable table) {
@@ -402,6 +409,7 @@ public record PlacementTable(
       eventGroupCount = table.eventGroupCount;
       evictions = new ArrayList<>(table.evictions);
       members = table.members;
+      replacedMembers = table.replacedMembers;
       machines = new TreeMap<>(table.machines);
     }
   }
@@ -423,6 +431,7 @@ public record PlacementTable(
         it.eventGroupCount,
         it.evictions,
         it.members,
+        it.replacedMembers,
         it.machines);
   }
 
@@ -550,7 +559,26 @@ public record PlacementTable(
         });
   }
 
+  /** Records the members of a cluster that has been founded. */
   public PlacementTable withMembers(List<NodeIncarnation> next) {
-    return with(it -> it.members = next);
+    return with(
+        it -> {
+          it.members = next;
+          it.replacedMembers = List.of();
+        });
+  }
+
+  /**
+   * Records the node that may found the next cluster. If it replaces a founder that was still
+   * waiting, it inherits that wait. Of the incarnations at one address, only the last can run.
+   */
+  public PlacementTable withFounder(NodeIncarnation founder) {
+    var addresses = members.stream().map(NodeIncarnation::address).toList();
+    var inherited = replacedMembers.stream().filter(it -> !addresses.contains(it.address()));
+    return with(
+        it -> {
+          it.replacedMembers = Stream.concat(inherited, members.stream()).toList();
+          it.members = List.of(founder);
+        });
   }
 }

@@ -5,6 +5,10 @@ import static io.pekkoraft.internal.placement.plan.SamplePlacement.address;
 import static io.pekkoraft.internal.placement.plan.SamplePlacement.tableWithDataDirs;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import ch.qos.logback.classic.Level;
+import ch.qos.logback.classic.Logger;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.core.read.ListAppender;
 import io.pekkoraft.internal.placement.cluster.PekkoCluster.Provider;
 import io.pekkoraft.internal.placement.gossip.NodeDirectory;
 import io.pekkoraft.internal.placement.gossip.SampleNode;
@@ -20,6 +24,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
+import org.slf4j.LoggerFactory;
 
 /**
  * Nodes 1 to 3 are the voters, and have restarted. The table records node 4, which has no data
@@ -135,11 +140,71 @@ class ClusterFounderTest {
   @Test
   @DisplayName("a founder that has restarted while it waited for leases waits again")
   void founderRestarted() {
-    table = table.withMembers(List.of(NodeIncarnation.of(address(1), 11)));
+    table =
+        table
+            .withFounder(NodeIncarnation.of(address(1), 11))
+            .withFounder(NodeIncarnation.of(address(1), 21));
 
     run(8, leader.seeing(voter, node(3)));
 
     assertThat(hasFounded()).isFalse();
+    assertThat(table.replacedMembers())
+        .containsExactly(SURVIVOR, NodeIncarnation.of(address(1), 21));
+  }
+
+  @Test
+  @DisplayName("a single node that restarts at its address waits for no lease, and logs no wait")
+  void singleNode() {
+    table =
+        tableWithDataDirs(1)
+            .withVersion(1)
+            .withGroup(PlacementTable.GROUP, new TreeSet<>(Set.of(1)))
+            .withMembers(List.of(NodeIncarnation.of(address(1), 11)));
+
+    assertThat(logOf(() -> run(3, leader.seeing()))).isEmpty();
+
+    assertThat(hasFounded()).isTrue();
+  }
+
+  @Test
+  @DisplayName("once a cluster is founded, the next founder does not wait for the one before it")
+  void waitEnds() {
+    run(20, leader.seeing(voter));
+    assertThat(table.replacedMembers()).containsExactly(SURVIVOR);
+
+    run(1, leader.inCluster(1).seeing(voter));
+
+    assertThat(table.replacedMembers()).isEmpty();
+  }
+
+  @Test
+  @DisplayName("each wait has one log line, which says what it is for and how long it takes")
+  void logsWaits() {
+    assertThat(logOf(() -> run(60, leader.seeing(voter))))
+        .satisfiesExactly(
+            search -> assertThat(search).contains("looks for 5 s", List.of(address(4)).toString()),
+            leases ->
+                assertThat(leases)
+                    .contains("waits for 8 s", List.of(address(4), address(3)).toString()));
+  }
+
+  private static List<String> logOf(Runnable steps) {
+    var logger = (Logger) LoggerFactory.getLogger(ClusterFounder.class);
+    var lines = new ListAppender<ILoggingEvent>();
+    lines.start();
+    logger.addAppender(lines);
+    logger.setLevel(Level.INFO);
+    try {
+      steps.run();
+    } finally {
+      logger.setLevel(null);
+      logger.detachAppender(lines);
+    }
+    var thread = Thread.currentThread().getName();
+    return lines.list.stream()
+        .filter(line -> line.getThreadName().equals(thread))
+        .map(ILoggingEvent::getFormattedMessage)
+        .toList();
   }
 
   @Test
