@@ -394,6 +394,7 @@ class ArchitectureTest {
           .should()
           .dependOnClassesThat(
               resideInAnyPackage("io.pekkoraft..")
+                  .and(not(nameMatching(".*[.]util[.]Invariant.*")))
                   .and(
                       not(
                           resideInAnyPackage(

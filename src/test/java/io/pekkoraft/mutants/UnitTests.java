@@ -1,5 +1,6 @@
 package io.pekkoraft.mutants;
 
+import io.pekkoraft.internal.common.util.Invariant;
 import java.io.IOException;
 import java.lang.annotation.Annotation;
 import java.lang.reflect.Method;
@@ -17,8 +18,8 @@ import org.junit.platform.commons.support.HierarchyTraversalMode;
 import org.junit.platform.commons.support.ReflectionSupport;
 
 /**
- * Runs the plain test methods of a deterministic test class as a story. Only a failed assertion
- * counts as a failure of the story.
+ * Runs the plain test methods of a deterministic test class as a story. Only a failed assertion or
+ * a violated invariant counts as a failure of the story.
  *
  * @param className relative to {@code io.pekkoraft.internal}
  */
@@ -37,7 +38,7 @@ record UnitTests(String className) implements LongConsumer {
         methods(type, BeforeEach.class)
             .forEach(setUp -> ReflectionSupport.invokeMethod(setUp, instance));
         ReflectionSupport.invokeMethod(test, instance);
-      } catch (AssertionError e) {
+      } catch (AssertionError | Invariant.Violation e) {
         throw new AssertionError(
             "Seed " + seed + " failed: " + test.getAnnotation(DisplayName.class).value(), e);
       } finally {

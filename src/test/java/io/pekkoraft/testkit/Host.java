@@ -9,6 +9,7 @@ import io.pekkoraft.admin.RaftStatus;
 import io.pekkoraft.admin.backup.ArchiveStatus;
 import io.pekkoraft.admin.health.Health;
 import io.pekkoraft.admin.health.HealthReport;
+import io.pekkoraft.internal.common.pekko.ResumeOnFailure;
 import io.pekkoraft.internal.common.util.Stages;
 import io.pekkoraft.internal.common.util.SystemClock;
 import io.pekkoraft.internal.downing.DowningActor;
@@ -169,6 +170,7 @@ final class Host {
             .withActorRefProvider(ProviderSelection.local()),
         MAPPERS,
         new SystemClock.Provided(process),
+        new ResumeOnFailure.ViolationObserver(hosts.world()::fail),
         new RaftNode.TransportSetup(unused -> hosts.network().bind(process, address)),
         new NodeStore.Provided(() -> SimulatedStore.on(volume.disk).open(process)),
         new SimulatedRuntime(

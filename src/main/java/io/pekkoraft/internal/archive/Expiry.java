@@ -1,6 +1,7 @@
 package io.pekkoraft.internal.archive;
 
 import io.pekkoraft.internal.backup.BackupDirectory;
+import io.pekkoraft.internal.common.util.Invariant;
 import io.pekkoraft.internal.common.util.Job;
 import io.pekkoraft.internal.common.util.Throttle;
 import java.time.Duration;
@@ -139,6 +140,12 @@ final class Expiry implements BackgroundTasks.Task {
       this.own = catalog.generation();
       this.below = catalog.inventory().expired().below();
       this.number = catalog.inventory().expired().deletedBelow();
+      Invariant.check(
+          below <= own.number(),
+          "the deletion of the generations below %d must spare generation %d, which is being"
+              + " written",
+          below,
+          own.number());
     }
 
     @Override

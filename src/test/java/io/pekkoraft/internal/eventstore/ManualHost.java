@@ -2,6 +2,7 @@ package io.pekkoraft.internal.eventstore;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.pekkoraft.internal.common.util.Invariant;
 import io.pekkoraft.internal.eventstore.reader.ReaderHost;
 import java.time.Duration;
 import java.util.ArrayDeque;
@@ -27,6 +28,20 @@ public final class ManualHost implements ReaderHost {
   /** The only exception that an actor may log. */
   public static final class InjectedBug extends RuntimeException {}
 
+  /** Violates an invariant in a way that an actor may log. */
+  public static void injectViolation() {
+    try {
+      Invariant.check(false, "the test's rule");
+    } catch (Invariant.Violation violation) {
+      violation.initCause(new InjectedBug());
+      throw violation;
+    }
+  }
+
+  private static boolean isInjected(Throwable failure) {
+    return failure instanceof InjectedBug || failure.getCause() instanceof InjectedBug;
+  }
+
   /** An actor with single timers. */
   private final class Actor<M> {
     private final BehaviorTestKit<M> kit;
@@ -43,7 +58,7 @@ public final class ManualHost implements ReaderHost {
       kit.runOne();
       assertThat(kit.getAllLogEntries())
           .as("failures of the actor")
-          .allMatch(entry -> entry.getErrorCause().orElse(null) instanceof InjectedBug);
+          .allMatch(entry -> entry.getErrorCause().filter(ManualHost::isInjected).isPresent());
       for (var effect : kit.getAllEffects()) {
         if (effect instanceof Effect.TimerScheduled<?> timer) {
           Runnable send = () -> timer.send().apply();

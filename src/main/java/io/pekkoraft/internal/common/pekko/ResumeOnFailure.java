@@ -1,6 +1,9 @@
 package io.pekkoraft.internal.common.pekko;
 
+import io.pekkoraft.internal.common.util.Invariant;
+import java.util.function.Consumer;
 import java.util.function.Function;
+import org.apache.pekko.actor.setup.Setup;
 import org.apache.pekko.actor.typed.Behavior;
 import org.apache.pekko.actor.typed.BehaviorInterceptor;
 import org.apache.pekko.actor.typed.TypedActorContext;
@@ -17,6 +20,15 @@ public final class ResumeOnFailure<M> extends BehaviorInterceptor<M, M> {
   private ResumeOnFailure(Class<M> messages, Function<RuntimeException, Behavior<M>> recovery) {
     super(messages);
     this.recovery = recovery;
+  }
+
+  /** Lets a simulation fail on a violated invariant, which the recovery would hide from it. */
+  public static final class ViolationObserver extends Setup {
+    private final Consumer<Throwable> observer;
+
+    public ViolationObserver(Consumer<Throwable> observer) {
+      this.observer = observer;
+    }
   }
 
   /** Keeps the state, which may be half-changed. So no stored data may depend on that state. */
@@ -40,6 +52,14 @@ public final class ResumeOnFailure<M> extends BehaviorInterceptor<M, M> {
     } catch (RuntimeException e) {
       var actor = context.asJava();
       actor.getLog().error("{} has failed. Please report this error.", actor.getSelf(), e);
+      if (e instanceof Invariant.Violation) {
+        actor
+            .getSystem()
+            .settings()
+            .setup()
+            .get(ViolationObserver.class)
+            .ifPresent(it -> it.observer.accept(e));
+      }
       return recovery.apply(e);
     }
   }

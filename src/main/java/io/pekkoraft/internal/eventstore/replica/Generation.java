@@ -1,5 +1,6 @@
 package io.pekkoraft.internal.eventstore.replica;
 
+import io.pekkoraft.internal.common.util.Invariant;
 import io.pekkoraft.internal.eventstore.rocksdb.StorageEngine;
 import io.pekkoraft.internal.eventstore.rocksdb.StoreFiles;
 import java.nio.file.Path;
@@ -17,15 +18,18 @@ final class Generation {
   final Path directory;
   final Database database;
   final FailureLatch latch;
+  private final Object replicaLock;
 
   /** Once set, the engine is closed on purpose, so its exceptions no longer stop the peer. */
   private volatile boolean isRetired;
 
-  Generation(long number, Path directory, Database database, FailureLatch latch) {
+  Generation(
+      long number, Path directory, Database database, FailureLatch latch, Object replicaLock) {
     this.number = number;
     this.directory = directory;
     this.database = database;
     this.latch = latch;
+    this.replicaLock = replicaLock;
   }
 
   boolean isRetired() {
@@ -68,7 +72,11 @@ final class Generation {
 
   /** Changes the database. The caller holds the replica's lock. */
   void change(Consumer<Database> change) {
-    latch.guard(() -> change.accept(database));
+    latch.guard(
+        () -> {
+          Invariant.checkHeld(replicaLock);
+          change.accept(database);
+        });
   }
 
   /** Flushes or compacts, unless it is retired. After an exception, writes may be lost. */

@@ -6,6 +6,7 @@ import static io.pekkoraft.internal.eventstore.rocksdb.StorageEngine.KeySpace.DA
 import io.pekkoraft.PeerId;
 import io.pekkoraft.admin.GroupId;
 import io.pekkoraft.internal.common.util.Bytes;
+import io.pekkoraft.internal.common.util.Invariant;
 import io.pekkoraft.internal.eventstore.Workload;
 import io.pekkoraft.internal.eventstore.rocksdb.StorageEngine;
 import io.pekkoraft.internal.eventstore.rocksdb.StoreFiles;
@@ -133,6 +134,15 @@ public final class Replica implements ReplicaStore {
     }
   }
 
+  /** A violation is treated like a failed write, whichever thread has found it. */
+  private void checkLocked() {
+    try {
+      Invariant.checkHeld(lock);
+    } catch (Invariant.Violation bug) {
+      throw currentLatch().fail(bug);
+    }
+  }
+
   // Opening.
 
   private FailureLatch currentLatch() {
@@ -146,7 +156,7 @@ public final class Replica implements ReplicaStore {
 
   /** The live generation, if there is one. Opens it at the first use, and after a failure. */
   private Optional<Generation> existing() {
-    assert Thread.holdsLock(lock);
+    checkLocked();
     var current = currentLatch();
     if (isClosed) {
       throw current.fail(new StoreException("The event store is closed."));
@@ -190,10 +200,11 @@ public final class Replica implements ReplicaStore {
   }
 
   private void open(long number, FailureLatch current) {
+    checkLocked();
     var path = directory.generation(number);
     var database = new Database(files, path, node.environment().clock());
     retainedBytes = database.backlog().bytes();
-    live = Optional.of(new Generation(number, path, database, current));
+    live = Optional.of(new Generation(number, path, database, current, lock));
   }
 
   /** Like {@link #existing}, but creates an empty database if there is none. */
@@ -272,6 +283,7 @@ public final class Replica implements ReplicaStore {
 
   /** Skips the batches that are stored already, which a peer applies again after a restart. */
   private void storeQueued() {
+    checkLocked();
     var queued = queue.takeAll().stream().filter(it -> !it.source().hasLostWrites()).toList();
     if (queued.isEmpty()) {
       return;
@@ -296,13 +308,30 @@ public final class Replica implements ReplicaStore {
 
   private void append(Generation generation, List<Database.Batch> batches) {
     var database = generation.database;
-    generation.change(it -> it.append(batches, retention.hasReaders()));
+    generation.change(
+        it -> {
+          checkContinues(it.record(), batches);
+          it.append(batches, retention.hasReaders());
+        });
     if (retention.giveUpIfTooLarge(database.backlog(), database.record().lastBatch())) {
       releaseUnneeded(generation);
     }
     retainedBytes = database.backlog().bytes();
     // This must follow the write: a reader that is woken expects to find its batch.
     waiters.stored(database.record().lastBatch());
+  }
+
+  /** A batch is derived from the data after the one before it, and fits no other. */
+  private static void checkContinues(StoredReplica stored, List<Database.Batch> batches) {
+    if (!batches.isEmpty()) {
+      var expected = stored.lastBatch() + batches.size();
+      var last = batches.get(batches.size() - 1).fence().lastBatch();
+      Invariant.check(
+          last == expected,
+          "batches that end with number %d must continue the stored ones, and so end with %d",
+          last,
+          expected);
+    }
   }
 
   /** Makes all batches that the peer has applied durable. */
@@ -528,6 +557,7 @@ public final class Replica implements ReplicaStore {
 
   /** Builds the next generation. A failure leaves the live one as it is. */
   private void prepare(UnfinishedCopy complete) {
+    checkLocked();
     files.delete(directory.unused());
     try {
       complete.buildIn(directory.unused(), node.environment().clock());
@@ -746,6 +776,7 @@ public final class Replica implements ReplicaStore {
 
   /** Ends all runs of the peer, so that none writes or reads afterwards. */
   private void detach() {
+    checkLocked();
     binding.ifPresent(ReplicaBinding::stop);
     binding = Optional.empty();
     node.limits().remove(name());

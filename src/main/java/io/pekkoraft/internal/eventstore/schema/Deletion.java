@@ -1,5 +1,6 @@
 package io.pekkoraft.internal.eventstore.schema;
 
+import io.pekkoraft.internal.common.util.Invariant;
 import io.pekkoraft.internal.common.util.Slices;
 import io.pekkoraft.internal.eventstore.DeletionMark;
 import io.pekkoraft.internal.eventstore.EventRequest.DeleteEntity;
@@ -310,6 +311,11 @@ final class Deletion {
 
   private void writeKeys(MutationBuilder change) {
     garbage.deleteIn(change);
+    Invariant.check(
+        head.sweptTo() <= Math.max(before.sweptTo(), head.deletedTo()),
+        "a sweep to event %d must not pass the deleted events, which end at %d",
+        head.sweptTo(),
+        head.deletedTo());
     change.putHead(keys, head);
     writeHeldEvents(change);
     if (garbage.hasMore()) {

@@ -1,5 +1,6 @@
 package io.pekkoraft.internal.eventstore.writer;
 
+import io.pekkoraft.internal.common.util.Invariant;
 import io.pekkoraft.internal.eventstore.replica.Fence;
 import io.pekkoraft.internal.eventstore.replica.Mutations;
 import io.pekkoraft.internal.eventstore.replica.ReplicaCommand;
@@ -133,7 +134,7 @@ final class BatchPipeline<W> {
             || unsent.getFirst().mutations.size() >= maxStepBytes / 2);
   }
 
-  private int writesInFlight() {
+  int writesInFlight() {
     var writes = 0;
     for (var batch : sent) {
       writes += batch.writes().size();
@@ -145,7 +146,12 @@ final class BatchPipeline<W> {
   List<W> takeCommitted(Fence fence) {
     var writes = new ArrayList<W>();
     while (!sent.isEmpty() && fence.contains(epoch, sent.getFirst().number())) {
-      lastCommitted = sent.getFirst().number();
+      Invariant.check(
+          sent.getFirst().number() == lastCommitted + 1,
+          "batch %d must commit directly after batch %d",
+          sent.getFirst().number(),
+          lastCommitted);
+      lastCommitted++;
       writes.addAll(sent.remove().writes());
     }
     return writes;

@@ -2,6 +2,7 @@ package io.pekkoraft.internal.eventstore.writer;
 
 import io.pekkoraft.RaftException;
 import io.pekkoraft.RaftException.Overloaded;
+import io.pekkoraft.internal.common.util.Invariant;
 import io.pekkoraft.internal.eventstore.EventRequest.IdRequest;
 import io.pekkoraft.internal.eventstore.EventRequest.Sweep;
 import io.pekkoraft.internal.eventstore.Sender;
@@ -48,6 +49,9 @@ final class JobQueue {
   private final Map<String, Sweep> unswept = new LinkedHashMap<>();
 
   private boolean isSweeping;
+
+  /** After a failure, a job may be in no place or in two, so the checks of this class end. */
+  private boolean isAbandoned;
 
   /** The reads that wait for a sweep of an id. */
   private final Map<String, List<WriterRequest>> afterSweep = new LinkedHashMap<>();
@@ -105,6 +109,7 @@ final class JobQueue {
                   .forEach(failure == null ? this::repeat : it -> end(it, null, failure));
       add(new WriterRequest(Sender.LOCAL, new Sweep(id), onEnd));
     }
+    read.holder = afterSweep;
     afterSweep.get(id).add(read);
   }
 
@@ -133,17 +138,33 @@ final class JobQueue {
     return ready.element();
   }
 
-  WriterRequest takeReady() {
-    return ready.remove();
+  /** The holder must pass the job to {@link #end}, {@link #repeat} or {@link #retry}, once. */
+  WriterRequest takeReady(Object holder) {
+    var job = ready.remove();
+    Invariant.check(job.holder == null, "a job that is ready must have no holder");
+    job.holder = holder;
+    return job;
+  }
+
+  private void takeBack(WriterRequest job) {
+    Invariant.check(job.holder != null || isAbandoned, "a job must return to the queue only once");
+    job.holder = null;
+  }
+
+  /** The number of unanswered jobs that {@code holder} has taken. It visits all jobs. */
+  long countHeldBy(Object holder) {
+    return unanswered.stream().filter(job -> job.holder == holder).count();
   }
 
   /** Makes a job ready again that has done a part of its work. */
   void repeat(WriterRequest job) {
+    takeBack(job);
     ready.add(job);
   }
 
   /** Makes a job ready again that has had no effect, or gives it up. */
   void retry(WriterRequest job, RaftException reason) {
+    takeBack(job);
     if (++job.attempts >= MAX_ATTEMPTS) {
       end(job, null, reason);
     } else if (job.holdsId) {
@@ -169,12 +190,13 @@ final class JobQueue {
 
   void refuseReady(RaftException reason) {
     while (hasReady()) {
-      end(takeReady(), null, reason);
+      end(ready.remove(), null, reason);
     }
   }
 
   /** Fails all jobs, wherever they are. The queue can't be used afterwards. */
   void abandon(RaftException reason) {
+    isAbandoned = true;
     unswept.clear();
     List.copyOf(unanswered).forEach(job -> end(job, null, reason));
   }
@@ -182,8 +204,10 @@ final class JobQueue {
   /** Answers a job, and releases its memory and the next request of its id. */
   void end(WriterRequest job, @Nullable Object result, @Nullable Throwable failure) {
     if (!unanswered.remove(job)) {
-      return; // It was abandoned.
+      Invariant.check(isAbandoned, "a job must be answered only once");
+      return;
     }
+    job.holder = null;
     accounts.get(job.workload).add(-job.bytes);
     releaseId(job);
     reply(job, result, failure);

@@ -1,5 +1,6 @@
 package io.pekkoraft.internal.eventstore.writer;
 
+import io.pekkoraft.internal.common.util.Invariant;
 import io.pekkoraft.internal.eventstore.Workload;
 
 /**
@@ -65,6 +66,7 @@ public final class QueueBudget {
 
     /** Negative when a request ends. */
     void add(long delta) {
+      Invariant.check(bytes + delta >= 0, "a queue of %d bytes must not release %d", bytes, -delta);
       var borrowed = Math.max(bytes + delta, ownBytes) - Math.max(bytes, ownBytes);
       bytes += delta;
       if (borrowed != 0) {

@@ -1,6 +1,7 @@
 package io.pekkoraft.internal.eventstore.writer;
 
 import io.pekkoraft.internal.common.clock.ClusterClock;
+import io.pekkoraft.internal.common.util.Invariant;
 import io.pekkoraft.internal.eventstore.Offsets;
 import io.pekkoraft.internal.eventstore.replica.Mutations;
 import io.pekkoraft.internal.eventstore.schema.WriterHandover;
@@ -55,6 +56,9 @@ final class Watermark {
 
   private long ceilingBatch;
 
+  /** The highest result of {@link #promise}. Only the checks need it. */
+  private long highestPromise;
+
   Watermark(HybridClock clock, WriterHandover handover) {
     this.clock = clock;
     this.lastAssigned = handover.lastOffset();
@@ -91,6 +95,21 @@ final class Watermark {
   }
 
   void assigned(long floor, long lastOffset) {
+    Invariant.check(
+        floor >= highestPromise,
+        "the floor %d of a write must not be below the promised watermark %d",
+        floor,
+        highestPromise);
+    Invariant.check(
+        floor >= lastAssigned,
+        "the floor %d of a write must not be below the last assigned offset %d",
+        floor,
+        lastAssigned);
+    Invariant.check(
+        lastOffset > floor,
+        "the last offset %d of a write must be above its floor %d",
+        lastOffset,
+        floor);
     uncommitted.add(floor);
     lastAssigned = lastOffset;
     clock.observe(lastOffset);
@@ -98,6 +117,11 @@ final class Watermark {
 
   /** Writes commit in the order of their offsets. */
   void committed(long lastOffset) {
+    Invariant.check(
+        lastOffset > lastCommitted,
+        "offset %d must not commit after offset %d",
+        lastOffset,
+        lastCommitted);
     long floor = uncommitted.remove();
     lastCommitted = lastOffset;
     if (lastOffset > Offsets.next(floor, Offsets.sliceOf(lastOffset))) {
@@ -136,6 +160,7 @@ final class Watermark {
     var promised = Math.min(kept, Math.max(lastCommitted, ceiling));
     // The next write takes its floor from the clock, and so stays above the promise.
     clock.observe(promised);
+    highestPromise = Math.max(highestPromise, promised);
     return promised;
   }
 

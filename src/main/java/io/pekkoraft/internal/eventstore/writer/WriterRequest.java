@@ -28,6 +28,9 @@ public final class WriterRequest {
   /** Whether the later requests of its persistence id wait for it. */
   boolean holdsId;
 
+  /** Who has taken it from the {@link JobQueue}, and must end or return it. Else null. */
+  @Nullable Object holder;
+
   /** The next request of the same persistence id. */
   @Nullable WriterRequest next;
 

@@ -5,6 +5,7 @@ import io.pekkoraft.RaftException.CommandRefused;
 import io.pekkoraft.RaftException.NotLeader;
 import io.pekkoraft.RaftException.OutcomeUnknown;
 import io.pekkoraft.RaftException.Overloaded;
+import io.pekkoraft.internal.common.util.Invariant;
 import io.pekkoraft.internal.eventstore.EventRequest.Fetch;
 import io.pekkoraft.internal.eventstore.EventRequest.IdRequest;
 import io.pekkoraft.internal.eventstore.EventRequest.ProjectionRead;
@@ -174,7 +175,7 @@ final class WriterSession {
       held.clear();
     }
     while (jobs.hasReady() && fencing.ensureFenced(jobs.peekReady().sender.evicted())) {
-      var job = jobs.takeReady();
+      var job = jobs.takeReady(this);
       if (job.request instanceof ReadHeld read) {
         execute(job, change -> sweeper.answer(read));
       } else if (mayWaitForWrites(job)) {
@@ -225,6 +226,8 @@ final class WriterSession {
         replica.requireDiskSpace();
       }
       requireOpenFor(job, steps);
+    } catch (Invariant.Violation bug) {
+      throw bug; // It ends the session, whereas a refusal would concern only this job.
     } catch (RuntimeException reason) {
       refuse(job, reason);
       return;
@@ -268,6 +271,7 @@ final class WriterSession {
   // Proposing batches, and learning their outcome.
 
   private void propose(ReplicaCommand.Batch batch) {
+    Invariant.check(!hasEnded(), "a session that has ended must propose no batch");
     var batchNumber = batch.number(); // The callback must not keep the batch's bytes in memory.
     replica.propose(
         batch,
@@ -359,6 +363,13 @@ final class WriterSession {
       decider.drain(this::retry);
       watches.drain(this::retry);
       held.forEach(this::retry);
+      // Any other job would never be answered, and would block its persistence id.
+      var remaining = jobs.countHeldBy(this);
+      Invariant.check(
+          remaining <= pipeline.writesInFlight(),
+          "a session that has ended must not hold %d jobs, but only its %d proposed writes",
+          remaining,
+          pipeline.writesInFlight());
     }
   }
 

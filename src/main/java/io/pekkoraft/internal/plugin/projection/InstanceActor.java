@@ -2,6 +2,7 @@ package io.pekkoraft.internal.plugin.projection;
 
 import io.pekkoraft.internal.common.clock.ClusterClock;
 import io.pekkoraft.internal.common.util.Causes;
+import io.pekkoraft.internal.common.util.Invariant;
 import io.pekkoraft.internal.common.util.RaftDispatchers;
 import io.pekkoraft.internal.common.util.SystemClock;
 import io.pekkoraft.internal.eventstore.ProjectionRequests.ReadProjection;
@@ -111,6 +112,9 @@ final class InstanceActor<O, E> {
   /** The latest attempt to end the rebuild that it takes part in. */
   private CompletableFuture<Done> switchover = CompletableFuture.completedFuture(Done.done());
 
+  /** The end of the run that has begun last. */
+  private CompletableFuture<Done> runEnd = CompletableFuture.completedFuture(Done.done());
+
   static <O, E> Handle spawn(
       ActorSystem<?> system, StoreProjection<O, E> projection, StoredProjection stored, Lane lane) {
     var restarts = projection.options.restarts(system); // Invalid settings fail the caller.
@@ -188,9 +192,11 @@ final class InstanceActor<O, E> {
     if (reason.isPresent()) {
       return waiting(reason.get());
     }
+    Invariant.check(runEnd.isDone(), "a run must begin only when the one before has ended");
     var self = context.getSelf();
     var run = new Run<>(system, projection, stored, state, event -> self.tell(new Reported(event)));
-    context.pipeToSelf(run.start(), (done, failure) -> new RunEnded(Causes.unwrapped(failure)));
+    runEnd = run.start().toCompletableFuture();
+    context.pipeToSelf(runEnd, (done, failure) -> new RunEnded(Causes.unwrapped(failure)));
     publish(run);
     return running(run, CompletableFuture.completedFuture(Done.done()));
   }

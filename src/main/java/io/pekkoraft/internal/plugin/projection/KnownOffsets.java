@@ -1,5 +1,6 @@
 package io.pekkoraft.internal.plugin.projection;
 
+import io.pekkoraft.internal.common.util.Invariant;
 import io.pekkoraft.internal.common.util.Stages;
 import io.pekkoraft.internal.eventstore.Payload;
 import io.pekkoraft.internal.eventstore.ProjectionRequests.Commit;
@@ -260,6 +261,7 @@ final class KnownOffsets {
   }
 
   private StoredOffset storedOrInitial(Name name) {
+    Invariant.checkHeld(this);
     return stored.getOrDefault(name, StoredOffset.initial(name.key(), name.isOfPartition()));
   }
 

@@ -4,6 +4,7 @@ import io.pekkoraft.LogIndex;
 import io.pekkoraft.RaftException;
 import io.pekkoraft.RaftException.NotLeader;
 import io.pekkoraft.ReadConsistency;
+import io.pekkoraft.internal.common.util.Invariant;
 import io.pekkoraft.internal.raft.peer.Outbox;
 import io.pekkoraft.internal.raft.peer.PeerContext;
 import io.pekkoraft.internal.raft.peer.PeerState;
@@ -159,6 +160,7 @@ public final class LeaderReads {
   /** Begins a round if reads wait for one. */
   public void beginRound() {
     if (reads.needsRound()) {
+      var earlierRound = rounds.last();
       // A follower that waits for a read index also needs the commit index, which the round's
       // messages carry. The round is then sent to all followers.
       if (previousRoundReads + reads.waiting() >= MIN_READS_FOR_QUORUM_ONLY && !isFollowerWaiting) {
@@ -166,6 +168,9 @@ public final class LeaderReads {
       } else {
         heartbeats.beginRound();
       }
+      Invariant.check(
+          rounds.last() > earlierRound,
+          "reads must wait for a round that begins after they have arrived");
       isFollowerWaiting = false;
       previousRoundReads = reads.waiting();
       reads.begin(rounds.last());

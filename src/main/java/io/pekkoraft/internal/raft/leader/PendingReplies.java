@@ -3,6 +3,7 @@ package io.pekkoraft.internal.raft.leader;
 import io.pekkoraft.LogIndex;
 import io.pekkoraft.RaftException.Overloaded;
 import io.pekkoraft.internal.common.settings.PeerSettings.Proposals;
+import io.pekkoraft.internal.common.util.Invariant;
 import io.pekkoraft.internal.raft.rules.SafetyViolation;
 import io.pekkoraft.internal.raft.rules.apply.Applier.Outcome;
 import java.util.ArrayDeque;
@@ -62,6 +63,9 @@ final class PendingReplies {
   /** Adds a client that waits for {@code index}, which must not be below the last index added. */
   <R> void add(
       LogIndex index, int size, ActorRef<StatusReply<R>> replyTo, ReplyFactory replyFactory) {
+    Invariant.check(
+        waiting.isEmpty() || index.isAtLeast(waiting.peekLast().index()),
+        "clients must wait in the order of their entries");
     @SuppressWarnings("unchecked") // The entry's result has the type that the client expects.
     var untyped = (ActorRef<StatusReply<Object>>) (ActorRef<?>) replyTo;
     waiting.addLast(new Waiting(index, size, untyped, replyFactory));

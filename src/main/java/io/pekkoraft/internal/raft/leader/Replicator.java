@@ -4,6 +4,7 @@ import io.pekkoraft.LogIndex;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.Term;
 import io.pekkoraft.admin.LogPosition;
+import io.pekkoraft.internal.common.util.Invariant;
 import io.pekkoraft.internal.raft.peer.LeaderContact;
 import io.pekkoraft.internal.raft.peer.Outbox;
 import io.pekkoraft.internal.raft.peer.PeerContext;
@@ -126,6 +127,11 @@ public final class Replicator {
    * as soon as it is full.
    */
   public LogIndex append(LogEntry entry) {
+    Invariant.check(
+        entry.term().equals(term),
+        "an entry of term %d must not come from the leader of term %d",
+        entry.term().value(),
+        term.value());
     var index = state.append(stamped(entry));
     context.requestFlush();
     // Under load, the Flush waits behind many messages in the mailbox, so a full batch must not
@@ -254,6 +260,16 @@ public final class Replicator {
     // rejection shows that it still follows.
     var previous =
         pages.logAt(follower, index).map(log -> log.at(index)).orElse(state.log().base());
+    Invariant.check(
+        batch.isEmpty() || previous.index().equals(index),
+        "the entries after index %d must not be sent as those after index %d",
+        index.value(),
+        previous.index().value());
+    Invariant.check(
+        batch.isEmpty() || index.value() + batch.size() <= lastBatchedIndex.value(),
+        "entry %d must not be sent while the leader stores its log only through %d",
+        index.value() + batch.size(),
+        lastBatchedIndex.value());
     if (previous.index().equals(index)) {
       progress.sent(batch);
     }

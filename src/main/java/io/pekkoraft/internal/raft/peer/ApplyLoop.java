@@ -1,6 +1,7 @@
 package io.pekkoraft.internal.raft.peer;
 
 import io.pekkoraft.LogIndex;
+import io.pekkoraft.internal.common.util.Invariant;
 import io.pekkoraft.internal.common.util.RaftDispatchers;
 import io.pekkoraft.internal.raft.protocol.SelfMessage;
 import io.pekkoraft.internal.raft.rules.SafetyViolation;
@@ -112,6 +113,11 @@ public final class ApplyLoop {
     if (applyRetry.isWaiting() || context.isDiskStateLagging()) {
       return false;
     }
+    Invariant.check(
+        state.log().committed().isAtLeast(applier.lastApplied()),
+        "the applied index %d must not pass the commit index %d",
+        applier.lastApplied().value(),
+        state.log().committed().value());
     var startNanos = context.nanoTime();
     var limitNanos = context.settings().heartbeatInterval().toNanos() / 2;
     var hasMore =

@@ -1,6 +1,7 @@
 package io.pekkoraft.internal.raft.persistence;
 
 import io.pekkoraft.LogIndex;
+import io.pekkoraft.internal.common.util.Invariant;
 import io.pekkoraft.internal.raft.persistence.PeerEvent.Compacted;
 import io.pekkoraft.internal.raft.persistence.PeerEvent.EntriesAppended;
 import io.pekkoraft.internal.raft.persistence.PeerEvent.LogTruncated;
@@ -131,6 +132,11 @@ public final class PeerEventWriter {
     sentAtNanos = nanoTime.getAsLong();
     for (var event : write.events()) {
       if (event instanceof EntriesAppended appended) {
+        Invariant.check(
+            appended.first().value() == lastSentIndex.value() + 1,
+            "entry %d must directly follow the journal's last entry %d",
+            appended.first().value(),
+            lastSentIndex.value());
         lastSentIndex = appended.last();
       } else if (event instanceof LogTruncated truncated) {
         lastSentIndex = truncated.first().previous();

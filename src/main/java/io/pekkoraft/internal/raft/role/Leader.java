@@ -7,6 +7,7 @@ import io.pekkoraft.admin.RaftEvent;
 import io.pekkoraft.admin.RaftEvent.LeadershipTransferStarted.Cause;
 import io.pekkoraft.admin.RaftStatus;
 import io.pekkoraft.admin.RaftStatus.FollowerStatus;
+import io.pekkoraft.internal.common.util.Invariant;
 import io.pekkoraft.internal.raft.leader.Followers;
 import io.pekkoraft.internal.raft.leader.FullDisks;
 import io.pekkoraft.internal.raft.leader.Heartbeats;
@@ -283,6 +284,17 @@ final class Leader extends Role {
   // 4. It commits the last entry of its own term that a quorum has stored (§5.3, §5.4.2).
 
   private Role commit() {
+    Invariant.check(
+        state.term().equals(term),
+        "the leader of term %d must not commit in term %d",
+        term.value(),
+        state.term().value());
+    var durable = peer.persistence().durableIndex();
+    Invariant.check(
+        state.log().lastIndex().isAtLeast(durable),
+        "the durable index %d must lie in the log, which ends at %d",
+        durable.value(),
+        state.log().lastIndex().value());
     var index = CommitRule.committable(state.log(), state.configuration(), term, this::matchIndex);
     if (index.isAfter(state.log().committed())) {
       replicator.committed(index);

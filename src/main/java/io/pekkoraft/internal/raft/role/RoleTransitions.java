@@ -4,6 +4,7 @@ import io.pekkoraft.PeerId;
 import io.pekkoraft.Term;
 import io.pekkoraft.admin.RaftEvent;
 import io.pekkoraft.admin.RaftStatus;
+import io.pekkoraft.internal.common.util.Invariant;
 import io.pekkoraft.internal.raft.peer.Peer;
 import io.pekkoraft.internal.raft.peer.PeerContext;
 import io.pekkoraft.internal.raft.peer.PeerState;
@@ -133,6 +134,9 @@ final class RoleTransitions {
 
   /** Becomes leader after a quorum has voted for this peer (§5.2). */
   Role toLeader() {
+    Invariant.check(
+        state.id().equals(state.termAndVote().votedFor().orElse(null)),
+        "a leader must have voted for itself in its term");
     peer.electionTimer().cancel();
     var electionNanos = context.nanoTime() - electionStartedAtNanos;
     context.metrics().electionWon(electionNanos);

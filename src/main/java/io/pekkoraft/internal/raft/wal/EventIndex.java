@@ -1,5 +1,6 @@
 package io.pekkoraft.internal.raft.wal;
 
+import io.pekkoraft.internal.common.util.Invariant;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Comparator;
@@ -93,7 +94,7 @@ final class EventIndex {
         events.positions.visit(sequenceNr, sequenceNr, 1, this::markUnneeded);
       }
       events.positions.put(sequenceNr, position, record.size());
-      segments.containing(position).addNeededBytes(record.size());
+      addNeededBytes(position, record.size());
     }
     events.highest = Math.max(events.highest, sequenceNr);
   }
@@ -109,7 +110,7 @@ final class EventIndex {
     events.deletedThrough = through;
     events.deletionPosition = position;
     events.deletionSize = deletion.size();
-    segments.containing(position).addNeededBytes(deletion.size());
+    addNeededBytes(position, deletion.size());
   }
 
   private static void visitDeletion(Events events, EventPositions.Visitor visitor) {
@@ -119,7 +120,12 @@ final class EventIndex {
   }
 
   private void markUnneeded(long sequenceNr, long position, int size) {
-    segments.containing(position).addNeededBytes(-size);
+    addNeededBytes(position, -size);
+  }
+
+  private void addNeededBytes(long position, int bytes) {
+    Invariant.checkHeld(this);
+    segments.containing(position).addNeededBytes(bytes);
   }
 
   private Events eventsOf(String persistenceId) {

@@ -1,5 +1,6 @@
 package io.pekkoraft.internal.raft.wal;
 
+import io.pekkoraft.internal.common.util.Invariant;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayDeque;
@@ -290,6 +291,8 @@ final class GroupCommit implements AutoCloseable {
   }
 
   private void write(Deque<PendingWrite> pending) throws IOException {
+    Invariant.checkHeld(this);
+    Invariant.check(!lock.isHeldByCurrentThread(), "the lock of the queue must be free during I/O");
     List<LogRecord> records = new ArrayList<>();
     long size = 0;
     int count = 0;
@@ -344,6 +347,11 @@ final class GroupCommit implements AutoCloseable {
           queuedBytes -= pendingWrite.bytes();
         }
       }
+      Invariant.check(
+          queuedWrites >= 0 && queuedBytes >= 0,
+          "the queue must not count %d writes and %d bytes",
+          queuedWrites,
+          queuedBytes);
     } finally {
       lock.unlock();
     }

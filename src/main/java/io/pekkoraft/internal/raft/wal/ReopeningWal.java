@@ -1,5 +1,6 @@
 package io.pekkoraft.internal.raft.wal;
 
+import io.pekkoraft.internal.common.util.Invariant;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -140,6 +141,7 @@ final class ReopeningWal implements AutoCloseable {
   }
 
   private Wal closeAndReopen(Wal wal) {
+    Invariant.check(!Thread.holdsLock(this), "the WAL must not be closed under this monitor");
     wal.closeAfterReplays();
     return reopen();
   }

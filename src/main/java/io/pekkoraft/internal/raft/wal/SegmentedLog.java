@@ -1,5 +1,6 @@
 package io.pekkoraft.internal.raft.wal;
 
+import io.pekkoraft.internal.common.util.Invariant;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
@@ -76,7 +77,7 @@ final class SegmentedLog implements AutoCloseable {
    * unless the manifest includes it. All earlier batches were synced successfully, because nothing
    * is written after a failed write.
    */
-  private void resume(ByteBuffer lastBatch) throws IOException {
+  private synchronized void resume(ByteBuffer lastBatch) throws IOException {
     Segment last = segments.newest();
     newest = new SegmentWriter(last, (int) (last.end() - last.start()), segmentBytes, buffer);
     if (last.end() > manifest.newest().end()) {
@@ -121,6 +122,12 @@ final class SegmentedLog implements AutoCloseable {
   }
 
   private void write(List<LogRecord> records) throws IOException {
+    long synced = newest.segment().end() - newest.segment().start();
+    Invariant.check(
+        newest.end() == synced,
+        "a batch at offset %d must directly follow the synced ones, which end at %d",
+        newest.end(),
+        synced);
     long position = newest.append(records);
     newest.segment().extendTo(newest.end());
     for (LogRecord record : records) {
@@ -214,6 +221,14 @@ final class SegmentedLog implements AutoCloseable {
     Segment created =
         files.create(new Segment.Header(next.journalId(), next.newest().number() + 1, start));
     List<Segment> kept = new ArrayList<>(segments.all());
+    for (Segment segment : kept) {
+      // The count decides which files are removed.
+      Invariant.check(
+          segment.neededBytes() >= 0,
+          "segment %d must not count %d needed bytes",
+          segment.header().number(),
+          segment.neededBytes());
+    }
     kept.removeIf(segment -> segment.neededBytes() == 0);
     kept.add(created);
     save(next.withSegments(kept.stream().map(Segment::extent).toList()));
@@ -249,6 +264,7 @@ final class SegmentedLog implements AutoCloseable {
   }
 
   private void save(Manifest next) throws IOException {
+    Invariant.checkHeld(this);
     next.write(directory);
     manifest = next;
   }

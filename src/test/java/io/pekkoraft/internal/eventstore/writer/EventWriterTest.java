@@ -529,6 +529,26 @@ class EventWriterTest {
   }
 
   @Test
+  @DisplayName("a violated invariant ends the writer's session, and is no refusal of one request")
+  void violationEndsSession() {
+    var inFlight = propose("A|1");
+
+    one.violatesInvariant = true;
+    var interrupted = propose("A|2");
+    one.violatesInvariant = false;
+    group.settleWithTimers();
+
+    assertThat(List.of(inFlight, interrupted))
+        .allSatisfy(
+            write ->
+                assertThat(failureOf(write))
+                    .isInstanceOf(OutcomeUnknown.class)
+                    .hasMessageContaining("the test's rule"));
+    assertThat(group.fence.epoch()).isEqualTo(2);
+    assertThat(one.run(append("A|2", 1, 1))).isCompletedWithValue(Done.done());
+  }
+
+  @Test
   @DisplayName("a pause outlasts an exception, and still waits for the batches in flight")
   void exceptionDuringPause() {
     propose("A|1");

@@ -1,7 +1,10 @@
 package io.pekkoraft.internal.eventstore.writer;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatNoException;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.pekkoraft.internal.common.util.Invariant;
 import io.pekkoraft.internal.eventstore.EventRequest;
 import io.pekkoraft.internal.eventstore.EventRequest.DeleteEvents;
 import io.pekkoraft.internal.eventstore.EventRequest.Describe;
@@ -21,9 +24,9 @@ class JobQueueTest {
   /** Takes a read that has its result, and the write behind it. */
   private WriterRequest writeBehind(WriterRequest read) {
     var write = offer(new DeleteEvents("A|1", 1));
-    assertThat(jobs.takeReady()).isSameAs(read);
+    assertThat(jobs.takeReady(this)).isSameAs(read);
     jobs.releaseId(read);
-    assertThat(jobs.takeReady()).isSameAs(write);
+    assertThat(jobs.takeReady(this)).isSameAs(write);
     return write;
   }
 
@@ -36,7 +39,18 @@ class JobQueueTest {
     jobs.retry(read, WriterSession.superseded());
     assertThat(jobs.hasReady()).isFalse();
     jobs.end(write, null, null);
-    assertThat(jobs.takeReady()).isSameAs(read);
+    assertThat(jobs.takeReady(this)).isSameAs(read);
+  }
+
+  @Test
+  @DisplayName("a job that is in two places violates an invariant, unless its queue is abandoned")
+  void jobInTwoPlaces() {
+    var job = offer(new Describe("A|1"));
+    jobs.repeat(jobs.takeReady(this));
+
+    assertThatThrownBy(() -> jobs.repeat(job)).isInstanceOf(Invariant.Violation.class);
+    jobs.abandon(WriterSession.superseded());
+    assertThatNoException().isThrownBy(() -> jobs.retry(job, WriterSession.superseded()));
   }
 
   @Test

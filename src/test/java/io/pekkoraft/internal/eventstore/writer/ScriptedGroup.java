@@ -67,6 +67,9 @@ final class ScriptedGroup {
     /** Makes the writer throw after it has taken a request from its queue. */
     boolean hasBug;
 
+    /** Makes the writer violate an invariant where it would also notice a reason to refuse. */
+    boolean violatesInvariant;
+
     /** Moves the baseline time, as a jump does once it has settled. */
     long skewMicros;
 
@@ -178,6 +181,9 @@ final class ScriptedGroup {
 
     @Override
     public Optional<String> writeRefusal() {
+      if (violatesInvariant) {
+        ManualHost.injectViolation();
+      }
       return writeRefusal;
     }
   }

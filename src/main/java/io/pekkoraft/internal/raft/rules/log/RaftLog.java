@@ -2,6 +2,7 @@ package io.pekkoraft.internal.raft.rules.log;
 
 import io.pekkoraft.LogIndex;
 import io.pekkoraft.admin.LogPosition;
+import io.pekkoraft.internal.common.util.Invariant;
 import io.pekkoraft.internal.raft.rules.SafetyViolation;
 import java.util.Optional;
 import java.util.function.BiConsumer;
@@ -170,6 +171,11 @@ public final class RaftLog {
   public Appended append(LogPosition previous, EntryBatch batch) {
     var alreadyInLog = 0;
     var index = previous.index();
+    Invariant.check(
+        lastIndex().isAtLeast(index),
+        "entries after index %d must leave no gap in a log that ends at %d",
+        index.value(),
+        lastIndex().value());
     for (var entry : batch) {
       var next = index.next();
       if (next.isAfter(lastIndex())) {
@@ -249,6 +255,11 @@ public final class RaftLog {
   }
 
   private void moveBaseTo(LogIndex index) {
+    Invariant.check(
+        committed.isAtLeast(index),
+        "the base %d must not pass the commit index %d",
+        index.value(),
+        committed.value());
     var newBase = at(index);
     entries = entries.slice(slot(index) + 1, entries.size());
     base = newBase;
@@ -261,9 +272,15 @@ public final class RaftLog {
    * to the snapshot's position (Figure 13). Later entries stay only if the log contains that
    * position.
    *
-   * @param snapshot the last position that the snapshot includes, which is after the commit index
+   * @param snapshot the last position that the snapshot includes, which is not before the commit
+   *     index
    */
   public void installSnapshot(LogPosition snapshot) {
+    Invariant.check(
+        snapshot.index().isAtLeast(committed),
+        "a snapshot at index %d must not lower the commit index %d",
+        snapshot.index().value(),
+        committed.value());
     if (contains(snapshot)) {
       committed = snapshot.index();
       discardThrough(snapshot.index());

@@ -1,6 +1,7 @@
 package io.pekkoraft.internal.raft.rules.read;
 
 import io.pekkoraft.LogIndex;
+import io.pekkoraft.internal.common.util.Invariant;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
@@ -81,6 +82,11 @@ public final class ReadIndex<T> {
    * @param number the leader's heartbeat round, or the number of a follower's request to its leader
    */
   public void begin(long number) {
+    Invariant.check(
+        rounds.isEmpty() || number > lastRound,
+        "round %d must follow round %d, which is in progress",
+        number,
+        lastRound);
     lastRound = number;
     rounds.addLast(new Round<>(number, waiting));
     waiting = new ArrayList<>();

@@ -3,6 +3,7 @@ package io.pekkoraft.internal.raft.rules.replication;
 import io.pekkoraft.LogIndex;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.admin.Configuration;
+import io.pekkoraft.internal.common.util.Invariant;
 import java.util.LinkedHashSet;
 import java.util.Map;
 import java.util.Set;
@@ -129,6 +130,8 @@ public final class HeartbeatRounds {
   }
 
   private void confirm(long round) {
+    Invariant.check(
+        round <= last, "the confirmed round %d must not be after the last round %d", round, last);
     confirmed = round;
     var roundStart = startTimes.floorEntry(round);
     if (roundStart != null) {

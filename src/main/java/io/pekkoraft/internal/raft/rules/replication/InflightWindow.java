@@ -1,6 +1,7 @@
 package io.pekkoraft.internal.raft.rules.replication;
 
 import io.pekkoraft.LogIndex;
+import io.pekkoraft.internal.common.util.Invariant;
 import java.util.ArrayDeque;
 import java.util.Deque;
 
@@ -28,6 +29,14 @@ final class InflightWindow {
   }
 
   void sent(LogIndex last, int messageBytes) {
+    Invariant.check(
+        hasCapacity(),
+        "a full window of %d messages and %d bytes must take no further message",
+        inFlight.size(),
+        bytes);
+    Invariant.check(
+        inFlight.isEmpty() || last.isAfter(inFlight.peekLast().last()),
+        "the messages in flight must be in the order of the log");
     inFlight.addLast(new InFlight(last, messageBytes));
     bytes += messageBytes;
   }
@@ -40,6 +49,7 @@ final class InflightWindow {
     while (!inFlight.isEmpty() && matched.isAtLeast(inFlight.peekFirst().last())) {
       bytes -= inFlight.removeFirst().bytes();
     }
+    Invariant.check(!inFlight.isEmpty() || bytes == 0, "an empty window must count no bytes");
   }
 
   long bytes() {

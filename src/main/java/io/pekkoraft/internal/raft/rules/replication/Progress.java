@@ -5,6 +5,7 @@ import io.pekkoraft.admin.LogPosition;
 import io.pekkoraft.admin.RaftStatus.FollowerStatus;
 import io.pekkoraft.admin.RaftStatus.FollowerStatus.State;
 import io.pekkoraft.internal.common.settings.InternalLimits;
+import io.pekkoraft.internal.common.util.Invariant;
 import io.pekkoraft.internal.common.values.RaftStatusValue.FollowerValue;
 import io.pekkoraft.internal.raft.rules.log.EntryBatch;
 import io.pekkoraft.internal.raft.rules.log.RaftLog;
@@ -121,6 +122,7 @@ public final class Progress {
       isProbeSent = false;
       state = State.REPLICATE;
     }
+    checkNextAfterMatch();
   }
 
   /**
@@ -153,7 +155,16 @@ public final class Progress {
     state = State.PROBE;
     isProbeSent = false;
     window.clear();
+    checkNextAfterMatch();
     return true;
+  }
+
+  private void checkNextAfterMatch() {
+    Invariant.check(
+        next.isAfter(match),
+        "the next index %d must be after the match index %d",
+        next.value(),
+        match.value());
   }
 
   /**
@@ -187,6 +198,7 @@ public final class Progress {
   public void installed(LogIndex index) {
     match = match.max(index);
     next = next.max(match.next());
+    checkNextAfterMatch();
     probe();
   }
 
