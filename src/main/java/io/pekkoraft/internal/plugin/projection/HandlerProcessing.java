@@ -26,6 +26,10 @@ import scala.Function0;
 /**
  * Calls a handler whose effects are outside of the store.
  *
+ * <p>Those effects can't be committed together with the offset, so a crash may fall between the
+ * two. The {@link Mode} chooses the consequence. If the offset is stored after the call, the next
+ * run repeats the envelope. If it is stored before the call, the next run leaves the envelope out.
+ *
  * @param <A> what the handler takes: an envelope, or a group of them
  */
 public final class HandlerProcessing<E, A> extends Processing<E> {

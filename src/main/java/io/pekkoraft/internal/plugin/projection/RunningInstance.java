@@ -39,6 +39,8 @@ final class RunningInstance<O, E> implements RunningProjection, RunningProjectio
   private final PluginStore store;
   private final StoredProjection stored;
   private final ExecutionContextExecutor executor;
+
+  /** One for each {@link Lane}, so that a view can be rebuilt while its old rows stay current. */
   private final List<InstanceActor.Handle> actors;
 
   RunningInstance(

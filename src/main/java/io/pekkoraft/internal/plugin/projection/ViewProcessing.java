@@ -26,6 +26,9 @@ import org.apache.pekko.stream.javadsl.Flow;
  * Commits the changes of a view's handler together with their offset. A transaction takes the
  * envelopes that have arrived during the last one, so no timer delays a row, and a rebuild has
  * large commits.
+ *
+ * <p>With separate commits, a crash between the two would either lose an envelope or apply it
+ * twice. With one, each run continues exactly behind the changes that the view has.
  */
 public final class ViewProcessing<E> extends Processing<E> {
   /** A larger envelope counts as several, so those that wait for a transaction take about 2 MiB. */
@@ -103,6 +106,7 @@ public final class ViewProcessing<E> extends Processing<E> {
     /** The batches that the stream has begun, and will hand over after these steps. */
     final AtomicInteger waitingBatches = new AtomicInteger();
 
+    /** Collects the parts of a split event until the last one arrives. No source resumes in it. */
     Indivisible open = new Indivisible();
 
     Transactions(Run<?, E> run, boolean isStepwise) {
@@ -174,6 +178,7 @@ public final class ViewProcessing<E> extends Processing<E> {
               });
     }
 
+    /** Removes the steps that it has committed. A failure belongs to the first that is left. */
     CompletionStage<Optional<Throwable>> commitSome() {
       return run.backOnExecutor(
               writer.commitSome(

@@ -29,7 +29,12 @@ import org.apache.pekko.actor.typed.ActorSystem;
 
 /**
  * Previews and applies a {@link Cleanup}, page by page. It keeps nothing between two calls, so any
- * node can serve the next page. Applying checks everything again. The methods block.
+ * node can serve the next page. The methods block.
+ *
+ * <p>The application keeps running while an operator reads a preview. So the preview gives each
+ * entity a <em>version</em>, and applying checks everything again. Example: the preview plans to
+ * delete a cart that has been idle for a year, and its customer then adds an item. The version has
+ * changed, so the cart is reported as skipped, and stays.
  */
 public final class CleanupRun {
   /** The maximum number of ids in one call. */
@@ -147,6 +152,7 @@ public final class CleanupRun {
         isDone -> Consequences.ended(change, isDone ? Status.DONE : Status.SKIPPED));
   }
 
+  /** The request names the snapshot that recoveries will need, which must still be there. */
   private Prune ofEvents(Inventory entity) {
     return new Prune(
         entity.id(),
@@ -258,6 +264,7 @@ public final class CleanupRun {
             + snapshots.get(0);
   }
 
+  /** A risk refuses the change unless it is forced. A note only informs the operator. */
   private List<String> risks(Inventory entity, Consequences consequences) {
     var risks = new ArrayList<String>();
     switch (cleanup.data()) {

@@ -28,6 +28,10 @@ import org.apache.pekko.actor.typed.ActorSystem;
  * Finds out what changes mean for recoveries and projections. The checks return the risks, and
  * collect notes on what stays. It knows the projections as they were at its creation. The methods
  * block. Not thread-safe.
+ *
+ * <p>The store itself would accept a harmful deletion, and the harm would show only at the entity's
+ * next recovery, perhaps weeks later. Example: an entity has a snapshot at 100, and its events up
+ * to 100 are deleted. Deleting that snapshot is a risk, because nothing else holds its state.
  */
 final class Consequences {
   /** Whether the application's default snapshot store is a plugin that a repair can't reach. */

@@ -16,7 +16,11 @@ import java.util.function.BiConsumer;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
-/** Changes of rows that are not committed yet, at most one for each key. Not thread-safe. */
+/**
+ * Changes of rows that are not committed yet, at most one for each key. A handler must see its own
+ * changes, also in a query by range or by index. So they can be searched in the order of the store,
+ * and merged with the stored rows. Not thread-safe.
+ */
 final class RowChanges {
   private final Map<String, RowChange> byKey = new LinkedHashMap<>();
 
@@ -70,7 +74,10 @@ final class RowChanges {
     return bytes;
   }
 
-  /** The first rows that are put within a range, in its order. */
+  /**
+   * The first rows that are put within a range, in its order. A row with several values in an index
+   * appears once.
+   */
   List<Match> find(RowRange range, int limit, Predicate<String> isHidden) {
     var found = new ArrayList<Match>();
     if (byKey.isEmpty() || range.lower().compareTo(range.upper()) >= 0) {

@@ -32,6 +32,13 @@ import org.apache.pekko.stream.javadsl.Source;
 /**
  * The reads of a view, for the readers of both languages. Thread-safe.
  *
+ * <p>One request to the store is limited in size and time, so a large result is read in
+ * <em>parts</em>, between which the projection goes on committing. A page, a count and {@code
+ * getAll} begin again if a large change falls between their parts. A stream has already delivered
+ * its earlier parts, so it can't.
+ *
+ * <p>The store returns bytes, so the application's serializers never run on a thread that reads it.
+ *
  * @param <R> the type of the rows in the table for the methods that take keys
  */
 public final class ViewReads<R> {
@@ -184,6 +191,8 @@ public final class ViewReads<R> {
     long count;
     Optional<String> token = Optional.empty();
     OptionalLong largeChange = OptionalLong.empty();
+
+    /** Whether two of the parts have seen different large changes. */
     boolean isTorn;
 
     Parts(RowCodec<?> table) {

@@ -27,6 +27,12 @@ import org.apache.pekko.Done;
  * One wait of a reader, until the served generation of a view includes a {@link WaitGoal}. It
  * checks the positions of the view after each of its commits, and writes nothing.
  *
+ * <p>It would not do to wait until each instance's offset has reached that of the write. An
+ * instance advances with the events of its own feed, and that feed may be idle. So the wait asks
+ * the store whether the feed has an entry between the instance's offset and the target. Example:
+ * the target is 900, and an instance is at 700. If its feed has no entry from 701 to 900, the
+ * instance is not behind.
+ *
  * <p>Each step follows the answer to the one before it, so only {@link #expire} runs beside them.
  */
 final class ViewWait {
@@ -40,6 +46,7 @@ final class ViewWait {
   /** These feeds have no entry between this offset and the target, so no group is asked again. */
   private final Map<Feed, Long> emptyAfter = new LinkedHashMap<>();
 
+  /** The offset to reach. If the goal names none, the store's first answer fixes it. */
   private long target = SourceBacklog.NOW;
 
   /** What the last check has found, for the message of a timeout. */

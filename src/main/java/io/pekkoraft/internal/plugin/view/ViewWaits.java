@@ -14,7 +14,11 @@ import org.apache.pekko.actor.ClassicActorSystemProvider;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.actor.typed.javadsl.Adapter;
 
-/** Lets the readers of a view wait until it includes a write. Thread-safe. */
+/**
+ * Lets the readers of a view wait until it includes a write. A write is acknowledged before the
+ * view's projection has processed it, so a read right after it could miss it. This class checks the
+ * arguments and keeps the timeout; each {@link ViewWait} decides when it has ended. Thread-safe.
+ */
 final class ViewWaits {
   /** Pekko's scheduler refuses much longer delays. */
   private static final Duration MAX_WAIT = Duration.ofDays(30);
