@@ -24,7 +24,8 @@ import org.rocksdb.WriteOptions;
 
 /**
  * Sorted tables in a RocksDB of their own, so that the heap of a migration does not grow with the
- * data. Thread-safe.
+ * data. An import has two: a durable one for its {@link ImportLog}, and a temporary one in which a
+ * run sorts rows and keeps its plan. Thread-safe.
  */
 public final class DiskTables implements AutoCloseable {
   private static final int PAGE_BYTES = 256 << 10;

@@ -5,7 +5,14 @@ import io.pekkoraft.internal.eventstore.RecordInput;
 import io.pekkoraft.internal.eventstore.RecordOutput;
 import java.util.List;
 
-/** Identifies the rows of one persistence id. Any insertion, update or deletion changes it. */
+/**
+ * Identifies the rows of one persistence id, so that a run can tell what has changed without
+ * keeping or comparing the rows. Any insertion, update or deletion changes it.
+ *
+ * <p>The hashes of the rows are summed, not chained. So a database can compute the sum in any
+ * order, and the fingerprint of the events 1 to 100 plus that of 101 to 103 is that of 1 to 103. If
+ * that equation fails, one of the first 100 has changed.
+ */
 public record Fingerprint(Rows events, Rows snapshots, Rows state) {
   public static final Fingerprint NONE = new Fingerprint(Rows.NONE, Rows.NONE, Rows.NONE);
 

@@ -1,7 +1,5 @@
 package io.pekkoraft.tool.migration;
 
-import io.pekkoraft.internal.eventstore.RecordInput;
-import io.pekkoraft.internal.eventstore.RecordOutput;
 import io.pekkoraft.tool.migration.FingerprintTable.OfId;
 import java.util.Arrays;
 import java.util.Iterator;
@@ -10,35 +8,21 @@ import java.util.function.Consumer;
 import java.util.function.Predicate;
 
 /**
- * Pairs the fingerprints of the source with those of the target. Both are sorted, so an id needs no
- * lookup on disk, which keeps the final copy short.
+ * Pairs the fingerprint that each id has in the source with the one that it has in the target.
+ *
+ * <p>A lookup on disk for each id would lengthen the final copy, during which the application is
+ * stopped. Both sides are sorted by id, so this is a merge join, which reads each side once.
  */
 final class FingerprintJoin {
-  private final Iterator<OfId> held;
-  private final Consumer<Pair> pairs;
-  private Optional<OfId> nextHeld;
+  private final Iterator<OfId> target;
+  private final Consumer<IdChange> changes;
+  private Optional<OfId> nextOfTarget;
   private String id = "";
   private Fingerprint sum = Fingerprint.NONE;
 
-  /** A side that lacks the id has {@link Fingerprint#NONE}. */
-  record Pair(String id, Fingerprint kept, Fingerprint wanted) {
-    static Pair decode(DiskTables.Entry entry) {
-      var in = new RecordInput(entry.value());
-      return new Pair(in.text(), Fingerprint.read(in), Fingerprint.read(in));
-    }
-
-    byte[] encode() {
-      return wanted.write(kept.write(new RecordOutput().text(id))).toArray();
-    }
-
-    long missingEvents() {
-      return wanted.events().count() - kept.events().count();
-    }
-  }
-
-  FingerprintJoin(FingerprintTable held, Consumer<Pair> pairs) {
-    this.held = held.all().iterator();
-    this.pairs = pairs;
+  FingerprintJoin(FingerprintTable target, Consumer<IdChange> changes) {
+    this.target = target.all().iterator();
+    this.changes = changes;
     advance();
   }
 
@@ -47,7 +31,7 @@ final class FingerprintJoin {
     if (!nextId.equals(id)) {
       CopyFailures.require(precedes(id, nextId), "The source has not sorted its persistence ids.");
       endId();
-      passHeldWhile(old -> precedes(old.id(), nextId));
+      passTargetWhile(old -> precedes(old.id(), nextId));
       id = nextId;
     }
     sum = sum.plus(rows);
@@ -55,26 +39,27 @@ final class FingerprintJoin {
 
   void end() {
     endId();
-    passHeldWhile(old -> true);
+    passTargetWhile(old -> true);
   }
 
   private void endId() {
     if (!sum.equals(Fingerprint.NONE)) {
-      var same = nextHeld.filter(old -> old.id().equals(id));
-      pairs.accept(new Pair(id, same.map(OfId::value).orElse(Fingerprint.NONE), sum));
+      var same = nextOfTarget.filter(old -> old.id().equals(id));
+      changes.accept(new IdChange(id, same.map(OfId::value).orElse(Fingerprint.NONE), sum));
       same.ifPresent(old -> advance());
       sum = Fingerprint.NONE;
     }
   }
 
-  private void passHeldWhile(Predicate<OfId> isOnlyHeld) {
-    for (; nextHeld.filter(isOnlyHeld).isPresent(); advance()) {
-      pairs.accept(new Pair(nextHeld.get().id(), nextHeld.get().value(), Fingerprint.NONE));
+  private void passTargetWhile(Predicate<OfId> isOnlyInTarget) {
+    for (; nextOfTarget.filter(isOnlyInTarget).isPresent(); advance()) {
+      changes.accept(
+          new IdChange(nextOfTarget.get().id(), nextOfTarget.get().value(), Fingerprint.NONE));
     }
   }
 
   private void advance() {
-    nextHeld = held.hasNext() ? Optional.of(held.next()) : Optional.empty();
+    nextOfTarget = target.hasNext() ? Optional.of(target.next()) : Optional.empty();
   }
 
   private static boolean precedes(String id, String other) {

@@ -2,58 +2,84 @@ package io.pekkoraft.tool.migration;
 
 import io.pekkoraft.internal.common.util.Stages;
 import io.pekkoraft.tool.migration.Fingerprint.Part;
-import io.pekkoraft.tool.migration.Fingerprint.Rows;
-import io.pekkoraft.tool.migration.FingerprintJoin.Pair;
 import io.pekkoraft.tool.migration.FingerprintTable.OfId;
-import io.pekkoraft.tool.migration.SourceIndex.Range;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Optional;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicLong;
-import java.util.function.Consumer;
 import java.util.function.Function;
-import java.util.function.Predicate;
-import java.util.stream.Collectors;
 import org.apache.pekko.Done;
 
 /**
- * One run of the copy from a {@link Source} into the event store. It copies the rows that were
- * added since the last run. An id whose earlier rows have changed is removed and copied again.
+ * One run of the copy from another journal, the {@link Source}, into the event store. Runs can be
+ * repeated while the old application works, so that it has to stop only for a short last one.
  *
- * <p>So a run may remove data, and accepts only a target that no application has written: one that
- * is empty, is marked as an unfinished import, or has not changed since an import finished.
+ * <p>Copying everything at once would stop the application for the whole copy. Copying only the
+ * rows above the highest copied offset would lose data: a transaction may commit a lower offset
+ * later, and a deletion leaves no row to find.
  *
- * <p>What it knows of each id is on disk. It reads and writes the ids in chunks, because a round
- * trip for each id would take longer than the work.
+ * <p>So the {@link ImportLog} keeps a {@link Fingerprint} of the rows that were copied for each
+ * persistence id, and each run compares it with that of the source:
+ *
+ * <ol>
+ *   <li>{@link #plan} finds the ids that differ, and checks their rows. See {@link ImportPlan}.
+ *   <li>{@link #copy} marks the target as unfinished, which keeps the application off it. It
+ *       removes the ids whose copied rows have changed, and copies what is then missing.
+ *   <li>{@link #finish} is the copy of the last run. It also checks that neither side has changed
+ *       meanwhile, and then removes the mark.
+ * </ol>
+ *
+ * <p>For example, a first run copies 1 000 000 ids with 100 events each. Then {@code Cart|1} gets
+ * the events 101 to 103, and {@code Cart|2} deletes its events up to 40. The next run appends 3
+ * events to {@code Cart|1}, removes {@code Cart|2} and copies its remaining 60 events, and writes
+ * nothing for the other 999 998 ids.
+ *
+ * <p>Because a run may remove data, it accepts only a target that no application has written: one
+ * that is empty, is marked as unfinished, or has not changed since an import finished. A run may be
+ * killed at any point; the next one copies the ids again that it was writing.
  */
 public final class Import implements AutoCloseable {
+  /** Ids are written in chunks, because a round trip for each would take longer than the work. */
   private static final int IDS_PER_WRITE = 64;
 
-  /** A check holds no rows in memory, so more ids can share a query. */
-  private static final int IDS_PER_CHECK = 512;
-
   private final Source source;
-  private final RaftStorage target;
-  private final PassRunner passes;
-  private final DiskTables scratch;
-  private final ImportLog log;
-  private final ScanContext scan;
   private final SourceIndex index;
+  private final ScanContext scan;
+  private final RaftStorage target;
+  private final ImportLog log;
+  private final ImportPlan plan;
+  private final PassRunner passes;
 
-  /** The {@link Pair} of each id to copy. */
-  private final DiskTables.Table changed;
-
-  private final FingerprintTable outdatedIds;
-  private final FingerprintTable outdatedSnapshots;
-  private long changedIds;
+  /** They hold the plan and what the source has sorted, and are deleted with this run. */
+  private final DiskTables temporaryTables;
 
   /** Of the ids that are unchanged, or that this run has copied. */
-  private Totals totals = new Totals(0, 0, 0, 0);
+  private Totals totals;
 
-  private volatile boolean hasSourceMoved;
+  /** Whether the copy has read other rows than the plan has seen. Only the last run minds that. */
+  private volatile boolean hasSourceChanged;
+
+  private Import(
+      Source source,
+      SourceIndex index,
+      ScanContext scan,
+      RaftStorage target,
+      ImportLog log,
+      ImportPlan plan,
+      PassRunner passes,
+      DiskTables temporaryTables) {
+    this.source = source;
+    this.index = index;
+    this.scan = scan;
+    this.target = target;
+    this.log = log;
+    this.plan = plan;
+    this.passes = passes;
+    this.temporaryTables = temporaryTables;
+    this.totals = plan.unchanged();
+  }
 
   /**
    * Finds what is to be done, and does not change the target. Only one run may be open on a node.
@@ -62,136 +88,35 @@ public final class Import implements AutoCloseable {
    */
   public static Import plan(Source source, RaftStorage target, RowRules rules, PassRunner passes) {
     return CopyFailures.explained(
-        CopyFailures.UNCHANGED, () -> new Import(source, target, rules, passes));
+        CopyFailures.UNCHANGED, () -> openAndPlan(source, target, rules, passes));
   }
 
-  private Import(Source source, RaftStorage target, RowRules rules, PassRunner passes) {
-    this.source = source;
-    this.target = target;
-    this.passes = passes;
+  private static Import openAndPlan(
+      Source source, RaftStorage target, RowRules rules, PassRunner passes) {
     var opened = new ArrayList<DiskTables>();
     try {
-      var store =
-          new DiskTables(target.workDirectory().resolve("copied"), /* isTemporary= */ false);
-      opened.add(store);
-      this.scratch = new DiskTables(target.workDirectory().resolve("run"), /* isTemporary= */ true);
-      opened.add(scratch);
-      this.log = ImportLog.of(store, target, source);
-      this.scan = new ScanContext(rules, scratch, target::qualify);
-      this.index = source.index(scan);
-      this.changed = scratch.table("changed");
-      this.outdatedIds = new FingerprintTable(scratch.table("outdated-ids"));
-      this.outdatedSnapshots = new FingerprintTable(scratch.table("outdated-snapshots"));
-      findChanges();
+      var directory = target.workDirectory();
+      var durable = new DiskTables(directory.resolve("copied"), /* isTemporary= */ false);
+      opened.add(durable);
+      var temporary = new DiskTables(directory.resolve("run"), /* isTemporary= */ true);
+      opened.add(temporary);
+      var log = ImportLog.of(durable, target, source);
+      var scan = new ScanContext(rules, temporary, target::qualify);
+      var index = source.index(scan);
+      var plan = ImportPlan.make(index, scan, target, log, temporary, passes);
+      CopyFailures.require(
+          plan.unchanged().ids() + plan.changedIds() > 0 || source.mayLackEntities(),
+          CopyFailures.EMPTY);
+      return new Import(source, index, scan, target, log, plan, passes, temporary);
     } catch (RuntimeException e) {
       opened.forEach(DiskTables::close);
       throw e;
     }
   }
 
-  private void findChanges() {
-    var comparison =
-        CompletableFuture.supplyAsync(() -> new FingerprintJoin(listTarget(), this::classify));
-    passes.step(
-        "reading the source", () -> index.scan((id, rows) -> comparison.join().add(id, rows)));
-    comparison.join().end();
-    if (log.isEndInDoubt()) {
-      CopyFailures.require(
-          changedIds == 0 && outdatedIds.all().findAny().isEmpty(), ImportLog.USED);
-    }
-    forEachChanged("checking", IDS_PER_CHECK, this::check);
-    scan.findings().requireNoObstacles();
-    CopyFailures.require(
-        totals.ids() + changedIds > 0 || source.mayLackEntities(), CopyFailures.EMPTY);
-  }
-
-  /** Returns the ids of the target whose rows are known. The others are outdated. */
-  private FingerprintTable listTarget() {
-    var held = new FingerprintTable(scratch.table("held"));
-    var copied = log.copied();
-    target.forEachHead(
-        (id, head) ->
-            copied
-                .get(id)
-                .filter(rows -> rows.matches(head))
-                .ifPresentOrElse(
-                    rows -> held.put(id, rows), () -> outdatedIds.put(id, Fingerprint.NONE)));
-    return held;
-  }
-
-  private void classify(Pair pair) {
-    if (pair.wanted().equals(Fingerprint.NONE)) {
-      outdatedIds.put(pair.id(), pair.kept());
-    } else if (pair.wanted().equals(pair.kept())) {
-      count(pair.kept());
-    } else {
-      scan.checkId(pair.id());
-      schedule(pair, pair.kept());
-      changedIds++;
-    }
-  }
-
-  private Pair schedule(Pair pair, Fingerprint kept) {
-    var scheduled = new Pair(pair.id(), kept, pair.wanted());
-    changed.put(DiskTables.key(pair.id()), scheduled.encode());
-    return scheduled;
-  }
-
-  /** Decides which rows of the target stay, and checks the rows that are to be copied. */
-  private void check(List<Pair> pairs) {
-    var byNovelty =
-        pairs.stream()
-            .collect(Collectors.partitioningBy(pair -> pair.kept().equals(Fingerprint.NONE)));
-    var decided = new ArrayList<>(byNovelty.get(true));
-    var partlyCopied = byNovelty.get(false);
-    var keepsEvents = hasOnlyGainedRows(Part.EVENTS, partlyCopied);
-    var keepsSnapshots = hasOnlyGainedRows(Part.SNAPSHOTS, partlyCopied);
-    for (var pair : partlyCopied) {
-      var kept = pair.kept();
-      if (!keepsEvents.test(pair) || !kept.state().equals(pair.wanted().state())) {
-        outdatedIds.put(pair.id(), kept);
-        kept = Fingerprint.NONE;
-      } else if (!keepsSnapshots.test(pair)) {
-        outdatedSnapshots.put(pair.id(), kept);
-        kept = new Fingerprint(kept.events(), Rows.NONE, kept.state());
-      }
-      decided.add(schedule(pair, kept));
-    }
-    for (var part : Part.values()) {
-      index.check(part, missing(part, decided));
-    }
-  }
-
-  private Predicate<Pair> hasOnlyGainedRows(Part part, List<Pair> pairs) {
-    var added = new HashMap<String, Rows>();
-    index.read(part, missing(part, pairs), (row, rows) -> added.merge(row.id(), rows, Rows::plus));
-    return pair ->
-        pair.kept()
-            .of(part)
-            .plus(added.getOrDefault(pair.id(), Rows.NONE))
-            .equals(pair.wanted().of(part));
-  }
-
-  private static List<Range> missing(Part part, List<Pair> pairs) {
-    return pairs.stream()
-        .filter(pair -> !pair.kept().of(part).equals(pair.wanted().of(part)))
-        .map(pair -> new Range(pair.id(), pair.kept().of(part).last(), pair.wanted().of(part)))
-        .toList();
-  }
-
-  private void forEachChanged(String pass, int chunkIds, Consumer<List<Pair>> action) {
-    passes.forEachChunk(
-        pass,
-        changedIds,
-        changed.entries().map(Pair::decode),
-        Pair::missingEvents,
-        chunkIds,
-        action);
-  }
-
   /** The number of ids that have new or changed rows. */
   public long changedIds() {
-    return changedIds;
+    return plan.changedIds();
   }
 
   /** Copies while the application may run, and leaves the target marked as unfinished. */
@@ -200,19 +125,27 @@ public final class Import implements AutoCloseable {
         CopyFailures.INCOMPLETE,
         () -> {
           target.setMark(log.mark());
-          if (log.copied().all().findAny().isPresent()) {
-            // An interruption would leave these ids with unknown rows.
-            changed.entries().map(Pair::decode).map(Pair::id).forEach(log.copied()::remove);
-            outdatedIds.all().map(OfId::id).forEach(log.copied()::remove);
-          }
-          log.save(target, List.of());
+          forgetIdsThatWillChange();
           // All removals come first, because another id may have got the offset of a removed event.
-          remove("removing changed ids", outdatedIds, target::purge);
-          remove("removing old snapshots", outdatedSnapshots, target::deleteSnapshots);
+          remove("removing changed ids", plan.outdatedIds(), target::purge);
+          remove("removing old snapshots", plan.outdatedSnapshots(), target::deleteSnapshots);
           source.prepare(target);
-          forEachChanged("copying", IDS_PER_WRITE, this::copy);
+          plan.forEachChunk("copying", IDS_PER_WRITE, this::copyChunk);
           return totals;
         });
+  }
+
+  /**
+   * After a kill, it is unknown which rows these ids have. So the log forgets them durably before
+   * the first write, and the next run removes each id that the log does not know.
+   */
+  private void forgetIdsThatWillChange() {
+    var copied = log.copied();
+    if (copied.all().findAny().isPresent()) {
+      plan.changes().map(IdChange::id).forEach(copied::remove);
+      plan.outdatedIds().all().map(OfId::id).forEach(copied::remove);
+    }
+    log.save(target, List.of());
   }
 
   private void remove(
@@ -227,16 +160,17 @@ public final class Import implements AutoCloseable {
   }
 
   /** Records the rows that were really read, so the next run notices what has changed meanwhile. */
-  private void copy(List<Pair> pairs) {
+  private void copyChunk(List<IdChange> chunk) {
     var copied = new HashMap<String, Fingerprint>();
-    pairs.forEach(pair -> copied.put(pair.id(), pair.kept()));
+    chunk.forEach(change -> copied.put(change.id(), change.inTarget()));
     for (var part : Part.values()) {
       var batch = new RowBatch(target);
       index.read(
           part,
-          missing(part, pairs),
+          IdChange.missingRows(part, chunk),
           (row, rows) -> {
             var before = copied.get(row.id());
+            // Storing a deletion behind an event would delete that event too.
             var isGap = row.item() instanceof Item.Deletion && before.events().count() > 0;
             if (!isGap) {
               batch.add(scan.rules().renamed(row));
@@ -247,8 +181,8 @@ public final class Import implements AutoCloseable {
     }
     log.copied().putAll(copied);
     copied.values().forEach(this::count);
-    if (pairs.stream().anyMatch(pair -> !copied.get(pair.id()).equals(pair.wanted()))) {
-      hasSourceMoved = true;
+    if (chunk.stream().anyMatch(change -> !copied.get(change.id()).equals(change.inSource()))) {
+      hasSourceChanged = true;
     }
   }
 
@@ -280,11 +214,15 @@ public final class Import implements AutoCloseable {
         });
   }
 
+  /**
+   * Each write was read back already. So both sides are equal if the target has just the ids of the
+   * log, and the source still has the rows that the plan has seen.
+   */
   private void requireEqual() {
     var foreign = "Another process has changed the target during the copy.";
     var copied = log.copied();
     var ids = new AtomicLong();
-    CopyFailures.require(!hasSourceMoved, CopyFailures.MOVED);
+    CopyFailures.require(!hasSourceChanged, CopyFailures.MOVED);
     target.forEachHead(
         (id, head) -> {
           CopyFailures.require(copied.get(id).filter(it -> it.matches(head)).isPresent(), foreign);
@@ -302,7 +240,7 @@ public final class Import implements AutoCloseable {
 
   @Override
   public void close() {
-    try (scratch) {
+    try (temporaryTables) {
       log.store().close();
     }
   }

@@ -9,6 +9,10 @@ import java.util.UUID;
  * What the earlier runs of an import have copied, on the disk of the copying node. Without it,
  * everything is copied again.
  *
+ * <p>The log describes one target in one state, and would be wrong for a store that was replaced or
+ * written since. So an unfinished import puts a random mark into both, and a finished one records
+ * the last offsets of the store. The log counts only while one of them matches.
+ *
  * @param mark is in the event store while the import is unfinished: see {@link RaftStorage#mark}
  * @param source see {@link Source#identity}
  * @param isEndInDoubt whether the last run seems to have been killed right after it removed the

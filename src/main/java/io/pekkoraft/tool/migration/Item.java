@@ -12,6 +12,9 @@ import java.util.Set;
 /**
  * A part of what is stored under a persistence id. The items of an id have this order: the
  * deletion, the events from the oldest, the snapshots from the newest, the durable state.
+ *
+ * <p>Every source converts its rows to these, so the checks and the writes exist only once.
+ * Payloads stay serialized.
  */
 public sealed interface Item {
   /** For messages, such as "event 7". */

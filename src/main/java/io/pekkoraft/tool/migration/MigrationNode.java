@@ -20,7 +20,13 @@ import org.apache.pekko.actor.typed.javadsl.Behaviors;
 import org.apache.pekko.cluster.typed.Cluster;
 import org.slf4j.LoggerFactory;
 
-/** A node that runs in place of one of the application's, with its replicas but not its code. */
+/**
+ * A node that runs in place of one of the application's, with its replicas but not its code.
+ *
+ * <p>A copy must reach the replicas in the application's data directories, before any entity
+ * recovers from them. So the command starts a node itself, and takes from the application's
+ * configuration only the settings of the store and of the cluster.
+ */
 public record MigrationNode(ActorSystem<Void> system) implements AutoCloseable {
   private static final String PROVIDER = "pekko.actor.provider";
   private static final String METRICS_CLASS = "pekko-raft.monitoring.metrics";

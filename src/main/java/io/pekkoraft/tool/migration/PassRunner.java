@@ -14,7 +14,14 @@ import java.util.function.Consumer;
 import java.util.function.ToLongFunction;
 import java.util.stream.Stream;
 
-/** Runs the passes of a migration over the persistence ids. */
+/**
+ * Runs the passes of a migration, such as checking or copying, and shows their progress. A pass
+ * visits the persistence ids.
+ *
+ * <p>One id at a time would mostly wait for the database and for commits. So a pass works on 16
+ * chunks of ids at once, and takes the next chunk only when a thread is free, which bounds the
+ * heap.
+ */
 public record PassRunner(Progress progress) {
   /** The chunks that are processed at a time, each with a connection to the database. */
   private static final int THREADS = 16;

@@ -59,8 +59,16 @@ import org.apache.pekko.Done;
 import org.apache.pekko.actor.typed.ActorSystem;
 
 /**
- * The event store through any node: one namespace with local ids, or all with qualified ids.
- * Thread-safe for different ids.
+ * The event store as a migration reads and writes it, through any node: one namespace with local
+ * ids, or all with qualified ids. Thread-safe for different ids.
+ *
+ * <p>The journal plugin would need the application's classes, and would assign new offsets. So this
+ * class sends the store's own requests, with serialized payloads. It reads each written row back,
+ * so the final copy need not compare all data while the application is stopped.
+ *
+ * <p>It also keeps the <em>mark</em> of an unfinished import. An application that started on half a
+ * copy would recover its entities without their last events, so a node refuses to start on a marked
+ * store.
  */
 public final class RaftStorage {
   private static final int IDS_PER_PAGE = 10_000;

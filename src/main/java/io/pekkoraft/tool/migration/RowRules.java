@@ -6,6 +6,9 @@ import io.pekkoraft.tool.migration.Fingerprint.Part;
 /**
  * What the rows of every source must fulfil, with the operator's decisions.
  *
+ * <p>They are checked before the first write. Otherwise a copy could fail after hours, or store a
+ * history that recovers differently than in the source.
+ *
  * @param skipsOutdatedSnapshots whether a snapshot that is too large is left out if its id has a
  *     newer one
  * @param acceptsUnorderedOffsets whether an event may have a lower offset than its predecessor

@@ -15,7 +15,15 @@ import java.util.Optional;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BiConsumer;
 
-/** Holds all rows of a {@link RowSource} on disk, sorted by id, part and number. */
+/**
+ * Lets an import read a {@link RowSource} by persistence id, although that can only list all its
+ * rows, in any order.
+ *
+ * <p>The scan writes each row to disk, sorted by id, part and number. One pass in that order then
+ * sees each row beside its neighbors, which is enough to check the {@link RowRules} and to sum the
+ * fingerprints. The copy reads from the disk too, so it stores exactly the rows that were checked.
+ * The price is room for a second copy of the data.
+ */
 final class RowSpool implements SourceIndex {
   private final RowSource source;
   private final ScanContext scan;

@@ -6,11 +6,17 @@ import io.pekkoraft.internal.eventstore.SizeLimit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.UnaryOperator;
 
-/** What a source may use while it is read once. Thread-safe. */
+/**
+ * What a source needs during one scan of its rows: the rules to check, the findings to report to,
+ * and tables on disk for sorting. Thread-safe.
+ *
+ * <p>The final copy may scan a source a second time, to see that it has not changed. That scan gets
+ * a context of its own, so that it starts with empty tables and reports no finding twice.
+ */
 public final class ScanContext {
   private static final AtomicLong COUNT = new AtomicLong();
 
-  /** Keeps the tables of two scans apart. The scratch space does not outlive the process. */
+  /** Keeps the tables of two scans apart. The tables do not outlive the process. */
   private final String id = COUNT.incrementAndGet() + "-";
 
   private final RowRules rules;

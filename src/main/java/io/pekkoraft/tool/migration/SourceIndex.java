@@ -5,7 +5,11 @@ import io.pekkoraft.tool.migration.Fingerprint.Rows;
 import java.util.List;
 import java.util.function.BiConsumer;
 
-/** Reads a {@link Source} by persistence id, during one run. Thread-safe. */
+/**
+ * Reads a {@link Source} by persistence id, during one run. It gives the fingerprints of all ids
+ * first, and then only the rows that the target lacks. A database that can compute fingerprints
+ * implements it directly; all other sources get a {@link RowSpool}. Thread-safe.
+ */
 public interface SourceIndex {
   /**
    * The rows of an id with numbers above {@code after}, up to the last of {@code all}.

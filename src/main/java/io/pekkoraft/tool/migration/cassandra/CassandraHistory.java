@@ -16,6 +16,11 @@ import java.util.Set;
  * Makes one history of what the journal and the tag view have of a persistence id, and reports
  * where they are ambiguous. It gets the deletion and the snapshots first, and then the rows by
  * number and time. It holds only the rows of one number.
+ *
+ * <p>Copying the journal's table would not be enough. Cassandra lets two writers store the same
+ * sequence number, and the plugin writes and deletes the rows of the tag view apart from those of
+ * the journal. The event store has one event for each number, and its tags are only an index. So
+ * the operator's {@link CassandraDecisions} say what stays.
  */
 final class CassandraHistory {
   private static final String DUPLICATES =

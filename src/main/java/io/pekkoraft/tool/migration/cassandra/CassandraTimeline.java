@@ -18,6 +18,10 @@ import java.util.function.Consumer;
  * Sorts the events of all entities by time, assigns their offsets, and translates the offsets of
  * projections. An event is never sorted before its own time, so all events that a projection has
  * yet to get lie behind its new offset.
+ *
+ * <p>Cassandra's offsets are time-based UUIDs, and the event store needs numbers in one order. Each
+ * projection is sorted among the events at its stored time, and gets the new offset of the event
+ * before it. With events at the times 3, 5 and 9, a projection at time 7 gets that of the second.
  */
 final class CassandraTimeline {
   private static final String UNPROJECTED =

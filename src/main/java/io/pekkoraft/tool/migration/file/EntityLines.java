@@ -19,7 +19,14 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Stream;
 
-/** Turns the lines of entities into rows, and checks that each id has one complete history. */
+/**
+ * Turns the lines of entities into rows, and checks that each id has one complete history.
+ *
+ * <p>An edit may have dropped a line, or renamed only some lines of an entity, which would then
+ * recover a wrong state. So it remembers on disk which number each id has reached. With {@code
+ * deletedTo} 40 and {@code highestSequenceNr} 42, the events 41 and 42 must follow, in that order,
+ * unless a line declares a number as unused.
+ */
 final class EntityLines {
   private static final String WITHOUT_SNAPSHOT =
       "No snapshot in the file includes the deleted events of these ids, so they recover without"
@@ -27,7 +34,8 @@ final class EntityLines {
 
   private final Line.Header header;
   private final OffsetAssignment offsets;
-  private final FeedEdits feeds;
+  private final FeedEdits edits;
+  private final MissingHistory missing;
   private final DiskTables.Table histories;
   private final DiskTables.Table withSnapshot;
   private final Findings findings;
@@ -63,10 +71,16 @@ final class EntityLines {
     }
   }
 
-  EntityLines(Line.Header header, OffsetAssignment offsets, FeedEdits feeds, ScanContext scan) {
+  EntityLines(
+      Line.Header header,
+      OffsetAssignment offsets,
+      FeedEdits edits,
+      MissingHistory missing,
+      ScanContext scan) {
     this.header = header;
     this.offsets = offsets;
-    this.feeds = feeds;
+    this.edits = edits;
+    this.missing = missing;
     this.histories = scan.table("histories");
     this.withSnapshot = scan.table("with-snapshot");
     this.findings = scan.findings();
@@ -90,7 +104,10 @@ final class EntityLines {
             exportedId, number, head, line.highestSequenceNr(), line.offset(), line.deletedTo());
     histories.put(DiskTables.key(id), history.encode());
     if (line.deletedTo() > 0) {
-      feeds.addDeletedEvents(line.origin(), id);
+      line.origin()
+          .ifPresentOrElse(
+              origin -> edits.compareDeletedEvents(origin, id),
+              () -> missing.addDeletedEventsOf(id));
     }
   }
 
@@ -121,7 +138,7 @@ final class EntityLines {
             Set.copyOf(line.tags()));
     offsets.add(new Row(id, new Item.Event(event), line.offset()), history.exportedId);
     var values = Stream.concat(Stream.of(line.payload()), line.metadata().stream());
-    feeds.compare(
+    edits.compare(
         Part.EVENTS,
         line.origin(),
         new Origin(id, line.tags()),
@@ -161,7 +178,7 @@ final class EntityLines {
             ? new Item.DeletedState(line.revision(), time, tag)
             : new Item.State(line.revision(), time, LinePayloads.of(line.payload().get()), tag);
     offsets.add(new Row(id, state, line.offset()), history.exportedId);
-    feeds.compare(
+    edits.compare(
         Part.STATE,
         line.origin(),
         new Origin(id, line.tags()),

@@ -23,7 +23,12 @@ import java.time.Instant;
 import java.util.List;
 import java.util.function.ObjLongConsumer;
 
-/** Parses the lines of a full export, one at a time, and names the line of each fault. */
+/**
+ * Parses the lines of a full export, one at a time, and names the line of each fault.
+ *
+ * <p>A file has passed through scripts and copies, and one that is cut after any line is still
+ * valid JSON Lines. So the last line must count the others.
+ */
 final class ExportFile {
   private static final JsonSetter.Value EMPTY_IF_ABSENT =
       JsonSetter.Value.construct(Nulls.AS_EMPTY, Nulls.FAIL);

@@ -17,7 +17,17 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.Consumer;
 
-/** A full export of an event store, or a file in that format, for one run. It may be edited. */
+/**
+ * A full export of an event store, or a file in that format, as the source of one run.
+ *
+ * <p>An export has more than entities, and its user may have edited it, for example to rename ids.
+ * So this class passes each line of the {@link ExportFile} to the class for its type: {@link
+ * EntityLines}, {@link ProjectionLines} or {@link MissingHistory}. After the last line, it asks
+ * {@link FeedEdits} which projections have read what was edited.
+ *
+ * <p>The target gets the missing history first, then the entities through the pipeline, and at last
+ * the projections.
+ */
 public final class ExportSource implements RowSource {
   private static final String EDITED_FEEDS =
       "Edits have changed the results of these queries. Reset each projection that reads one and"
@@ -38,7 +48,8 @@ public final class ExportSource implements RowSource {
 
   // The header sets these.
   private Line.Header header;
-  private FeedEdits feeds;
+  private MissingHistory missing;
+  private FeedEdits edits;
   private OffsetAssignment offsets;
   private EntityLines entities;
 
@@ -85,10 +96,10 @@ public final class ExportSource implements RowSource {
     projections.forEach(
         (name, projection) -> {
           projection.finish(offsets);
-          if (projection.isOutdatedBy(feeds) && !keptProjections.contains(name)) {
+          if (projection.isOutdatedBy(edits) && !keptProjections.contains(name)) {
             outdated.add(name);
             scan.findings().ambiguity(acceptsEdits, OUTDATED, name);
-          } else if (keptProjections.contains(name) && projection.hasLostItsPlace(feeds)) {
+          } else if (keptProjections.contains(name) && projection.hasLostItsPlace(edits)) {
             scan.findings().obstacle(LOST_PLACE, name);
           }
         });
@@ -115,10 +126,10 @@ public final class ExportSource implements RowSource {
     } else if (line instanceof Line.Row row) {
       projection(row.projection()).add(row);
     } else if (line instanceof Line.DeletionMark mark) {
-      feeds.addDeletionMark(
+      missing.addDeletionMark(
           mark.slice(), mark.topic(), mark.offset().orElse(DeletionMark.UNKNOWN_OFFSET));
     } else {
-      feeds.addRefusedOffset(((Line.RefusedOffset) line).offset());
+      missing.addRefusedOffset(((Line.RefusedOffset) line).offset());
     }
   }
 
@@ -133,15 +144,17 @@ public final class ExportSource implements RowSource {
           "A gap needs a range of slices between 0 and 1023.");
     }
     header = first;
-    feeds =
+    missing = new MissingHistory(scan);
+    edits =
         new FeedEdits(
             scan,
+            missing,
             feed -> {
               isEdited = true;
               scan.findings().ambiguity(acceptsEdits, EDITED_FEEDS, feed);
             });
     offsets = new OffsetAssignment(header.offset(), scan, rows);
-    entities = new EntityLines(header, offsets, feeds, scan);
+    entities = new EntityLines(header, offsets, edits, missing, scan);
   }
 
   private ProjectionLines projection(String name) {
@@ -152,7 +165,7 @@ public final class ExportSource implements RowSource {
 
   @Override
   public void prepare(RaftStorage target) {
-    feeds.write(target, lastOffset, offsets.gapsBySlice(header.gaps()));
+    missing.write(target, lastOffset, offsets.gapsBySlice(header.gaps()));
   }
 
   /** Replaces the projections that an earlier run has written. */

@@ -1,103 +1,80 @@
 package io.pekkoraft.tool.migration.file;
 
 import io.pekkoraft.internal.adminapi.AdminJson;
-import io.pekkoraft.internal.common.util.Namespace;
-import io.pekkoraft.internal.common.util.PersistenceIds;
 import io.pekkoraft.internal.common.util.Slices;
-import io.pekkoraft.internal.common.util.Stages;
-import io.pekkoraft.internal.eventstore.DeletionMark;
 import io.pekkoraft.internal.eventstore.Feed;
 import io.pekkoraft.internal.eventstore.Feed.Kind;
-import io.pekkoraft.internal.eventstore.ImportRequests.ImportSlice;
-import io.pekkoraft.internal.eventstore.ImportRequests.OffsetRange;
-import io.pekkoraft.internal.eventstore.Offsets;
 import io.pekkoraft.internal.eventstore.schema.Topic;
 import io.pekkoraft.internal.export.Origin;
-import io.pekkoraft.tool.migration.CopyFailures;
 import io.pekkoraft.tool.migration.DiskTables;
 import io.pekkoraft.tool.migration.Fingerprint.Part;
-import io.pekkoraft.tool.migration.RaftStorage;
 import io.pekkoraft.tool.migration.ScanContext;
-import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.List;
 import java.util.Optional;
-import java.util.Set;
-import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
-import java.util.stream.Stream;
-import org.apache.pekko.Done;
 
 /**
- * What an import knows of the feeds that projections read: which ones were edited in the file,
- * which have lost events, and from which offsets none may resume.
+ * Finds the feeds that a user has changed by editing an export. A feed is what a query reads, such
+ * as the events of one tag in a range of slices. A projection that has read the old feed would
+ * continue from its offset, and never see the edits before it.
+ *
+ * <p>Rebuilding all projections after any edit is no answer, because one that sends mail can't
+ * begin again. Nor can the import compare the file with the old store, which may be gone. So each
+ * exported line repeats its id and tags in its {@link Origin}. This class compares that with what
+ * the line has now, and records each topic and slice that differs.
+ *
+ * <p>For example, {@code Product|42} in slice 821 is renamed to {@code Article|42} in slice 156,
+ * and its events keep the tag {@code products}:
+ *
+ * <pre>
+ * topic            is edited in slices    has lost lines to
+ * type Product     821                    another topic
+ * type Article     156
+ * tag products     821 and 156            another slice
+ * all events       821 and 156            another slice
+ * </pre>
+ *
+ * <p>A projection of one of these feeds is outdated ({@link #isEdited}), and one of the tag {@code
+ * carts} continues. The operator may keep an outdated projection, unless that loses events ({@link
+ * #hasLostLines}). If the instance for the slices from 512 is at offset 400, and that for the lower
+ * ones at 900, neither would process the renamed event at offset 700.
  */
 final class FeedEdits {
   private static final byte[] PRESENT = {};
-  private static final int MARKS_PER_REQUEST = 500;
-  private static final int GAPS_PER_REQUEST = 500;
 
-  // These stand in a key in the place of a slice.
-  private static final int LEFT_SLICE = -1;
-  private static final int LEFT_TOPIC = -2;
+  // These stand in a key in the place of a slice, and say where lines of the topic have gone.
+  private static final int LOST_TO_OTHER_SLICE = -1;
+  private static final int LOST_TO_OTHER_TOPIC = -2;
 
+  private final MissingHistory missing;
   private final Consumer<String> report;
 
-  /** By topic and slice. */
+  /**
+   * A set of (name, kind, slice) for each edited slice of a topic, and of (name, kind) for each
+   * reported topic. It is on disk, because each id is a topic too.
+   */
   private final DiskTables.Table edited;
 
-  /** By slice, hash of the topic and offset, and under "any" by that hash alone. */
-  private final DiskTables.Table deletionMarks;
-
-  /** The marks that edited feeds need if the former type of their events has lost any. */
-  private final DiskTables.Table inheritedMarks;
-
-  private final DiskTables.Table refusedOffsets;
-
-  /** The former slices of renamed ids that have deleted events, whose tags are unknown. */
+  /** The former slices of the renamed ids that have deleted events. */
   private final BitSet renamedWithDeletions = new BitSet();
 
   /**
-   * @param report gets the name of each edited feed of a tag or a type, once
+   * @param report gets the name of each edited topic once, such as "events by tag products"
    */
-  FeedEdits(ScanContext scan, Consumer<String> report) {
+  FeedEdits(ScanContext scan, MissingHistory missing, Consumer<String> report) {
+    this.missing = missing;
     this.report = report;
     this.edited = scan.table("edited-feeds");
-    this.deletionMarks = scan.table("deletion-marks");
-    this.inheritedMarks = scan.table("inherited-marks");
-    this.refusedOffsets = scan.table("refused-offsets");
-  }
-
-  private void addDeletionMark(long slice, long topic) {
-    addDeletionMark(slice, topic, DeletionMark.UNKNOWN_OFFSET);
-  }
-
-  void addDeletionMark(long slice, long topic, long offset) {
-    CopyFailures.require(offset > 0, "The offset of a deletion mark must be positive.");
-    CopyFailures.require(0 <= slice && slice < Slices.COUNT, "A slice must be between 0 and 1023.");
-    deletionMarks.put(DiskTables.key("", slice, topic, offset), PRESENT);
-    deletionMarks.put(DiskTables.key("any", topic), PRESENT);
-  }
-
-  void addRefusedOffset(long offset) {
-    refusedOffsets.put(DiskTables.key("", Offsets.sliceOf(offset), offset), PRESENT);
-  }
-
-  void addDeletedEvents(Optional<Origin> origin, String id) {
-    var now = new Origin(id, List.of());
-    if (origin.isEmpty()) {
-      addDeletionMark(Slices.sliceOf(id), Topic.ANY_TAG);
-      topicsOf(Part.EVENTS, now).stream()
-          .filter(FeedEdits::hasMarks)
-          .forEach(topic -> addDeletionMark(Slices.sliceOf(id), topic.hash()));
-    } else if (!origin.get().equals(now)) {
-      renamedWithDeletions.set(Slices.sliceOf(origin.get().persistenceId()));
-      compare(Part.EVENTS, origin, now, /* isRewritten= */ false);
-    }
   }
 
   /**
-   * New tags change only the feeds that gain or lose the line; other edits change all its feeds.
+   * Records the edits of an event or a state. New tags change only the feeds that gain or lose the
+   * line. A new id or content changes all its feeds.
+   *
+   * @param origin empty for a line that the user has added
+   * @param now the id and the tags that the line has in the file
+   * @param isRewritten whether its payload or its place among the exported lines is new
    */
   void compare(Part part, Optional<Origin> origin, Origin now, boolean isRewritten) {
     var before = origin.orElse(now);
@@ -105,142 +82,79 @@ final class FeedEdits {
       return;
     }
     var changesAll = isRewritten || !before.persistenceId().equals(now.persistenceId());
-    var oldTopics = topicsOf(part, before);
-    var newTopics = topicsOf(part, now);
-    var slice = Slices.sliceOf(now.persistenceId());
-    for (var topic : oldTopics) {
+    var oldTopics = LineTopics.of(part, before);
+    var newTopics = LineTopics.of(part, now);
+    for (var topic : oldTopics.all()) {
       if (changesAll || !newTopics.contains(topic)) {
-        edit(topic, Slices.sliceOf(before.persistenceId()));
+        addEdit(topic, oldTopics.slice());
       }
       if (!newTopics.contains(topic)) {
-        edit(topic, LEFT_TOPIC);
-      } else if (slice != Slices.sliceOf(before.persistenceId())) {
-        edit(topic, LEFT_SLICE);
+        addEdit(topic, LOST_TO_OTHER_TOPIC);
+      } else if (newTopics.slice() != oldTopics.slice()) {
+        addEdit(topic, LOST_TO_OTHER_SLICE);
       }
     }
-    for (var topic : newTopics) {
+    for (var topic : newTopics.all()) {
       if (changesAll || !oldTopics.contains(topic)) {
-        edit(topic, slice);
-        if (hasMarks(topic)) {
-          inheritedMarks.put(
-              DiskTables.key("", slice, topic.hash(), oldTopics.get(0).hash()), PRESENT);
-        }
+        addEdit(topic, newTopics.slice());
+        missing.inheritMarks(newTopics.slice(), topic, oldTopics.ofType());
       }
     }
   }
 
-  /** That of the entity type is the first. */
-  private static List<Topic> topicsOf(Part part, Origin line) {
-    var id = line.persistenceId();
-    var namespace = Namespace.of(id);
-    var type = namespace.qualify(PersistenceIds.typeOf(Namespace.local(id)));
-    var isState = part == Part.STATE;
-    var topics = new ArrayList<Topic>();
-    topics.add(new Topic(isState ? Kind.STATES_BY_TYPE : Kind.EVENTS_BY_TYPE, type));
-    for (var tag : line.tags()) {
-      topics.add(
-          new Topic(isState ? Kind.STATES_BY_TAG : Kind.EVENTS_BY_TAG, namespace.qualify(tag)));
+  /**
+   * Records the rename of an exported entity that has deleted events. They have no lines to
+   * compare, but a projection may have read them under the old id.
+   */
+  void compareDeletedEvents(Origin origin, String id) {
+    var now = new Origin(id, List.of());
+    if (!origin.equals(now)) {
+      renamedWithDeletions.set(Slices.sliceOf(origin.persistenceId()));
+      compare(Part.EVENTS, Optional.of(origin), now, /* isRewritten= */ false);
     }
-    if (!isState) {
-      topics.add(new Topic(Kind.ALL_EVENTS, namespace.prefix()));
-      topics.add(new Topic(Kind.IDS, namespace.prefix()));
-      topics.add(new Topic(Kind.EVENTS_BY_ID, id));
-    }
-    return topics;
   }
 
-  private static boolean hasMarks(Topic topic) {
-    return Set.of(Kind.EVENTS_BY_TYPE, Kind.EVENTS_BY_TAG, Kind.ALL_EVENTS).contains(topic.kind());
+  private void addEdit(Topic topic, int slice) {
+    reportOnce(topic);
+    edited.put(DiskTables.key(topic.name(), topic.kind().ordinal(), slice), PRESENT);
   }
 
-  private void edit(Topic topic, int slice) {
+  /** The queries for ids and for the events of one id are not listed. */
+  private void reportOnce(Topic topic) {
     var kind = topic.kind();
-    var whole = DiskTables.key(topic.name(), kind.ordinal());
-    if (kind != Kind.IDS && kind != Kind.EVENTS_BY_ID && edited.get(whole).isEmpty()) {
-      edited.put(whole, PRESENT);
+    var reported = DiskTables.key(topic.name(), kind.ordinal());
+    if (kind != Kind.IDS && kind != Kind.EVENTS_BY_ID && edited.get(reported).isEmpty()) {
+      edited.put(reported, PRESENT);
       var name =
           topic.name().isEmpty() && kind != Kind.ALL_EVENTS ? "(ids without a type)" : topic.name();
       report.accept((AdminJson.word(kind).replace('-', ' ') + " " + name).strip());
     }
-    edited.put(DiskTables.key(topic.name(), kind.ordinal(), slice), PRESENT);
   }
 
-  /** In doubt, it is. */
+  /** Whether a feed may differ from the exported one. Ask when the whole file has been read. */
   boolean isEdited(Feed feed) {
-    var from = DiskTables.key(feed.name(), feed.kind().ordinal(), feed.minSlice());
-    var to = DiskTables.key(feed.name(), feed.kind().ordinal(), feed.maxSlice() + 1);
-    return edited.entries(from, to).findAny().isPresent()
-        || feed.kind() == Kind.EVENTS_BY_TAG
-            && renamedWithDeletions.stream()
-                .anyMatch(
-                    slice ->
-                        isMarked(slice, Topic.of(feed).hash()) || isMarked(slice, Topic.ANY_TAG));
+    return hasEdit(feed, feed.minSlice(), feed.maxSlice()) || mayHaveHadRenamedDeletedEvents(feed);
   }
 
-  /** Whether lines may have moved to another tag, type or range of slices. */
+  /**
+   * The tags of deleted events are unknown, so each tag counts that has lost events in the slice.
+   */
+  private boolean mayHaveHadRenamedDeletedEvents(Feed feed) {
+    return feed.kind() == Kind.EVENTS_BY_TAG
+        && renamedWithDeletions.stream()
+            .anyMatch(slice -> missing.mayHaveDeletedEvents(slice, Topic.of(feed)));
+  }
+
+  /** Whether lines may have moved from a feed to another tag, type or range of slices. */
   boolean hasLostLines(Feed feed) {
     var hasAllSlices = feed.equals(new Feed(feed.kind(), feed.name()));
-    var from = DiskTables.key(feed.name(), feed.kind().ordinal(), LEFT_TOPIC);
-    var to = DiskTables.key(feed.name(), feed.kind().ordinal(), hasAllSlices ? LEFT_SLICE : 0);
+    return hasEdit(feed, LOST_TO_OTHER_TOPIC, LOST_TO_OTHER_TOPIC)
+        || !hasAllSlices && hasEdit(feed, LOST_TO_OTHER_SLICE, LOST_TO_OTHER_SLICE);
+  }
+
+  private boolean hasEdit(Feed feed, int minSlice, int maxSlice) {
+    var from = DiskTables.key(feed.name(), feed.kind().ordinal(), minSlice);
+    var to = DiskTables.key(feed.name(), feed.kind().ordinal(), maxSlice + 1);
     return edited.entries(from, to).findAny().isPresent();
-  }
-
-  private boolean isMarked(int slice, int topic) {
-    return deletionMarks
-        .entries(DiskTables.key("", slice, topic), DiskTables.key("", slice, topic, Long.MAX_VALUE))
-        .findAny()
-        .isPresent();
-  }
-
-  void write(RaftStorage target, long lastOffset, List<List<OffsetRange>> gapsBySlice) {
-    inheritedMarks
-        .entries()
-        .map(DiskTables.Entry::key)
-        .filter(
-            key ->
-                deletionMarks.get(DiskTables.key("any", DiskTables.numberOf(key, 2))).isPresent())
-        .forEach(key -> addDeletionMark(DiskTables.numberOf(key, 0), DiskTables.numberOf(key, 1)));
-    var replies = new ArrayList<CompletionStage<Done>>();
-    for (var slice = 0; slice < Slices.COUNT; slice++) {
-      var gaps = gapsBySlice.get(slice);
-      var gapSet = gaps.hashCode();
-      while (gaps.size() > GAPS_PER_REQUEST) {
-        var some = gaps.subList(0, GAPS_PER_REQUEST);
-        target.ask(new ImportSlice(slice, lastOffset, List.of(), List.of(), gapSet, some));
-        gaps = gaps.subList(GAPS_PER_REQUEST, gaps.size());
-      }
-      var marks = marksOf(slice);
-      for (var from = 0; from < marks.size(); from += MARKS_PER_REQUEST) {
-        var some = marks.subList(from, Math.min(marks.size(), from + MARKS_PER_REQUEST));
-        target.ask(new ImportSlice(slice, lastOffset, some, List.of(), gapSet, List.of()));
-      }
-      replies.add(
-          target.send(
-              new ImportSlice(
-                  slice,
-                  lastOffset,
-                  List.of(),
-                  ofSlice(refusedOffsets, slice).toList(),
-                  gapSet,
-                  gaps)));
-    }
-    Stages.all(replies).join();
-  }
-
-  private List<DeletionMark> marksOf(int slice) {
-    return deletionMarks
-        .entries(DiskTables.key("", slice), DiskTables.key("", slice + 1))
-        .map(DiskTables.Entry::key)
-        .map(
-            key ->
-                new DeletionMark(
-                    slice, (int) DiskTables.numberOf(key, 1), DiskTables.numberOf(key, 2)))
-        .toList();
-  }
-
-  private static Stream<Long> ofSlice(DiskTables.Table table, int slice) {
-    return table
-        .entries(DiskTables.key("", slice), DiskTables.key("", slice + 1))
-        .map(entry -> DiskTables.numberOf(entry.key(), 1));
   }
 }

@@ -13,7 +13,12 @@ import io.pekkoraft.tool.migration.CopyFailures;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 
-/** Finds the bytes of a payload in an export, which may have them, their JSON, or both. */
+/**
+ * Finds the bytes of a payload in an export, which may have them, their JSON, or both.
+ *
+ * <p>The bytes are exact, and the JSON can be edited. If a line has both and they differ, taking
+ * the bytes would silently ignore an edit, so the line is refused.
+ */
 final class LinePayloads {
   private static final ObjectMapper CBOR = new ObjectMapper(new CBORFactory());
 

@@ -23,9 +23,13 @@ import java.util.function.Consumer;
 import java.util.stream.Stream;
 
 /**
- * Gives the rows of an export their offsets. An offset names the slice of its id, so a renamed id
- * gets that of its new slice in the same microsecond. Another group may have assigned this one too.
- * So such rows wait until all offsets are known, and then take the next free microsecond.
+ * Gives the rows of an export their offsets. A row keeps the exported one if it can, because
+ * projections have stored these offsets, often in a database that the import can't reach.
+ *
+ * <p>A renamed id can't keep them: an offset consists of a microsecond and the slice of its id. So
+ * a row that moves from slice 821 to 156 gets the offset of slice 156 in the same microsecond.
+ * Another group may have assigned this one too. So such rows wait until all offsets are known, and
+ * then take the next free microsecond.
  */
 final class OffsetAssignment {
   private final long exportedTo;
@@ -166,6 +170,7 @@ final class OffsetAssignment {
     gaps.add(new OffsetRange(offset, gap.to()));
   }
 
+  /** The new offset of the row that was exported with this one; any other offset stays. */
   long afterMove(long offset) {
     var distance = moved.get(DiskTables.key("", Offsets.ofWhole(offset)));
     return offset + distance.map(it -> new RecordInput(it).number()).orElse(0L);

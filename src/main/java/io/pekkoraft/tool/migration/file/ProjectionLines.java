@@ -41,7 +41,13 @@ import java.util.Optional;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
 
-/** One projection of an export. Its rows wait on disk until the entities are copied. */
+/**
+ * Collects the lines of one projection in an export, and stores it with its offsets and its view.
+ *
+ * <p>Whether it can continue is known only when all edits of the file are known: its offsets must
+ * follow the events that {@link OffsetAssignment} has moved, and {@link FeedEdits} may make it
+ * outdated. So its rows wait on disk, and are written after the entities.
+ */
 final class ProjectionLines {
   private static final int COMMIT_BYTES = 128 << 10;
 
@@ -166,19 +172,19 @@ final class ProjectionLines {
     return Positions.of(state).stream().mapToLong(Positions.Position::processedTo);
   }
 
-  boolean isOutdatedBy(FeedEdits feeds) {
+  boolean isOutdatedBy(FeedEdits edits) {
     return line.start() == Origin.OUTDATED
-        || !offsets.isEmpty() && sources().anyMatch(feeds::isEdited);
+        || !offsets.isEmpty() && sources().anyMatch(edits::isEdited);
   }
 
   /**
    * Whether it may skip or repeat events that have passed its offset, or gone to another instance.
    */
-  boolean hasLostItsPlace(FeedEdits feeds) {
+  boolean hasLostItsPlace(FeedEdits edits) {
     // An instance that has not told its sources yet will read them from the beginning.
     var ofNewInstances = instances.stream().filter(it -> it.sources().isEmpty()).mapToLong(it -> 0);
     var differ = LongStream.concat(places(), ofNewInstances).distinct().count() > 1;
-    return hasCrossedOffset || differ && sources().anyMatch(feeds::hasLostLines);
+    return hasCrossedOffset || differ && sources().anyMatch(edits::hasLostLines);
   }
 
   private Stream<Feed> sources() {

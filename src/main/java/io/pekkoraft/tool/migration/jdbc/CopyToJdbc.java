@@ -27,7 +27,9 @@ import java.util.function.Consumer;
 import java.util.stream.LongStream;
 
 /**
- * Copies the event store into the tables: checks, copies and compares, in three passes.
+ * Copies the event store into the tables of pekko-persistence-jdbc, so that an application can go
+ * back to PostgreSQL ({@code migrate to-jdbc}). It checks, copies and compares, in three passes,
+ * while the application is stopped.
  *
  * <p>Invariant: for each id, the items of the target are a prefix of those of the source. So the
  * target itself shows where an interrupted copy continues, and a target with other data is

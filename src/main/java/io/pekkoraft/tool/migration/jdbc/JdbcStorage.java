@@ -13,7 +13,9 @@ import java.util.Map;
 import java.util.stream.Stream;
 
 /**
- * The tables of pekko-persistence-jdbc 1.1 in PostgreSQL, as the target of an export. Thread-safe.
+ * The tables of pekko-persistence-jdbc 1.1 in PostgreSQL, as the target of a {@link CopyToJdbc}. It
+ * also tells beforehand which rows they would refuse, such as an id that is wider than its column.
+ * Thread-safe.
  */
 public final class JdbcStorage {
   /** The default names. */

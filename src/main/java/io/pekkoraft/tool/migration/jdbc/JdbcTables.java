@@ -16,7 +16,11 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Stream;
 
-/** The tables of a source. An unused one need not exist, but none may be overlooked. */
+/**
+ * Finds the tables of pekko-persistence-jdbc in a source, and tells their schema. An application
+ * need not have all of them. But a renamed table that was taken for an unused one would be lost
+ * without a sign, so the source is refused if a table may be overlooked.
+ */
 public final class JdbcTables {
   private static final String JOURNAL = "event_journal";
   private static final int FETCH_IDS = 1000;

@@ -16,10 +16,13 @@ import java.util.TreeSet;
 import java.util.function.BinaryOperator;
 
 /**
- * The offsets with which projections continue after an {@link CopyToJdbc}.
+ * The offsets with which projections continue after a {@link CopyToJdbc}.
+ *
+ * <p>The copy gives most events new offsets ({@link Renumbering}). A projection that kept its old
+ * one would be far ahead of the tables, and skip all later events.
  *
  * @param table of {@code JdbcProjection}, in the target's database
- * @param names of the projections that read the exported journal; empty if all do
+ * @param names of the projections that read the copied journal; empty if all do
  * @param others offsets that are stored elsewhere, and whose translation is only printed
  */
 public record ProjectionOffsets(

@@ -135,7 +135,7 @@ class CopyBothWaysTest implements PassRunner.Progress {
     openRun = null;
   }
 
-  private Totals export() {
+  private Totals copyBack() {
     var offsets = new ProjectionOffsets(database, Optional.empty(), Set.of(), List.of());
     return CopyToJdbc.plan(journal, back, offsets, passes).run();
   }
@@ -156,7 +156,7 @@ class CopyBothWaysTest implements PassRunner.Progress {
             postgres.pairs(
                 "SELECT global_offset, persistence_id || revision FROM durable_state WHERE tag ="
                     + " 't'"));
-    export();
+    copyBack();
     for (var query :
         List.of(
             """
@@ -209,7 +209,7 @@ class CopyBothWaysTest implements PassRunner.Progress {
     assertThatThrownBy(interrupted::finish)
         .hasMessageContainingAll("Connection lost.", "again to continue");
     afterEachId = () -> {};
-    assertThatThrownBy(this::export).hasMessageContaining("is an unfinished copy");
+    assertThatThrownBy(this::copyBack).hasMessageContaining("is an unfinished copy");
     assertThat(plan().changedIds()).isLessThan(5);
     closeRun();
     DataDirectory.deleteTree(journal.workDirectory());
@@ -217,9 +217,9 @@ class CopyBothWaysTest implements PassRunner.Progress {
 
     postgres.execute(
         "ALTER TABLE back.event_journal ADD CONSTRAINT cut CHECK (sequence_number < 1400)");
-    assertThatThrownBy(this::export).hasMessageContaining("again to continue");
+    assertThatThrownBy(this::copyBack).hasMessageContaining("again to continue");
     postgres.execute("ALTER TABLE back.event_journal DROP CONSTRAINT cut");
-    assertThat(export()).isEqualTo(new Totals(5, 750, 3, 2));
+    assertThat(copyBack()).isEqualTo(new Totals(5, 750, 3, 2));
     assertEqualToTables();
   }
 
@@ -391,7 +391,7 @@ class CopyBothWaysTest implements PassRunner.Progress {
     assertThatThrownBy(() -> new JdbcStorage(database, Map.of("event_journal", "journal")))
         .hasMessageContaining("legacy schema");
     plan().finish();
-    export();
+    copyBack();
     assertThatThrownBy(() -> plan(Map.of("event_journal", "back.event_journal"), false))
         .hasMessageContaining("holds a copy of table");
 
@@ -399,7 +399,7 @@ class CopyBothWaysTest implements PassRunner.Progress {
     assertThatThrownBy(this::plan).hasMessageContaining("an application may have written");
     postgres.execute(
         "UPDATE back.event_journal SET persistence_id = 'b' WHERE sequence_number = 1");
-    assertThatThrownBy(this::export)
+    assertThatThrownBy(this::copyBack)
         .hasMessageContainingAll(
             "Widen the column back.event_journal.persistence_id to 256",
             "at event 2 of a",
@@ -439,10 +439,11 @@ class CopyBothWaysTest implements PassRunner.Progress {
                 "durable_state",
                 "absent"));
 
-    var export = CopyToJdbc.plan(journal, onlyEvents, offsets, passes);
-    export.run();
+    var copyBack = CopyToJdbc.plan(journal, onlyEvents, offsets, passes);
+    copyBack.run();
 
-    assertThat(export.translateOffsets()).contains("The offset " + Long.MAX_VALUE + " becomes 8.");
+    assertThat(copyBack.translateOffsets())
+        .contains("The offset " + Long.MAX_VALUE + " becomes 8.");
     assertThat(postgres.pairs("SELECT sequence_number, ordering FROM back.event_journal"))
         .isEqualTo(Map.of("1", "1", "2", "2", "3", "8"));
     assertThat(postgres.pairs(stored)).isEqualTo(before);

@@ -1,0 +1,180 @@
+package io.pekkoraft.tool.migration.file;
+
+import io.pekkoraft.internal.common.util.Slices;
+import io.pekkoraft.internal.common.util.Stages;
+import io.pekkoraft.internal.eventstore.DeletionMark;
+import io.pekkoraft.internal.eventstore.Feed.Kind;
+import io.pekkoraft.internal.eventstore.ImportRequests.ImportSlice;
+import io.pekkoraft.internal.eventstore.ImportRequests.OffsetRange;
+import io.pekkoraft.internal.eventstore.Offsets;
+import io.pekkoraft.internal.eventstore.schema.Topic;
+import io.pekkoraft.internal.export.Origin;
+import io.pekkoraft.tool.migration.CopyFailures;
+import io.pekkoraft.tool.migration.DiskTables;
+import io.pekkoraft.tool.migration.Fingerprint.Part;
+import io.pekkoraft.tool.migration.RaftStorage;
+import io.pekkoraft.tool.migration.ScanContext;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.CompletionStage;
+import java.util.stream.Stream;
+import org.apache.pekko.Done;
+
+/**
+ * Tells the new store what the exported history lacks, so that it protects projections as the old
+ * store did. With the remaining events alone, a projection would pass over deleted events, or
+ * resume from an offset of discarded writes, and nothing would report it. There are three kinds of
+ * records, each for one slice:
+ *
+ * <ul>
+ *   <li>A {@link DeletionMark} says up to which offset a topic has lost events. If the tag {@code
+ *       carts} has one at offset 500, a projection of that tag at offset 300 is incomplete.
+ *   <li>A <em>refused offset</em> belongs to writes that a restore has discarded.
+ *   <li>A <em>gap</em> is a range of offsets that no write has had, so no query may resume there.
+ * </ul>
+ *
+ * <p>An export lists all three. This class adds marks where the file can't have them: for an entity
+ * from another journal, and for the feeds into which an edit has moved events.
+ */
+final class MissingHistory {
+  private static final byte[] PRESENT = {};
+  private static final int MARKS_PER_REQUEST = 500;
+  private static final int GAPS_PER_REQUEST = 500;
+
+  /** The text of the keys that say that a topic has a mark in some slice. */
+  private static final String ANY_SLICE = "any";
+
+  /**
+   * A set of (slice, hash of the topic, offset), and of ({@link #ANY_SLICE}, hash of the topic).
+   */
+  private final DiskTables.Table deletionMarks;
+
+  /** A set of (slice, hash of the topic, hash of the former type): see {@link #inheritMarks}. */
+  private final DiskTables.Table inheritedMarks;
+
+  /** A set of (slice, offset). */
+  private final DiskTables.Table refusedOffsets;
+
+  MissingHistory(ScanContext scan) {
+    this.deletionMarks = scan.table("deletion-marks");
+    this.inheritedMarks = scan.table("inherited-marks");
+    this.refusedOffsets = scan.table("refused-offsets");
+  }
+
+  void addDeletionMark(long slice, long topic, long offset) {
+    CopyFailures.require(offset > 0, "The offset of a deletion mark must be positive.");
+    CopyFailures.require(0 <= slice && slice < Slices.COUNT, "A slice must be between 0 and 1023.");
+    deletionMarks.put(DiskTables.key("", slice, topic, offset), PRESENT);
+    deletionMarks.put(DiskTables.key(ANY_SLICE, topic), PRESENT);
+  }
+
+  private void addMarkWithoutOffset(long slice, long topic) {
+    addDeletionMark(slice, topic, DeletionMark.UNKNOWN_OFFSET);
+  }
+
+  void addRefusedOffset(long offset) {
+    refusedOffsets.put(DiskTables.key("", Offsets.sliceOf(offset), offset), PRESENT);
+  }
+
+  /** Marks the events that another journal has deleted. Their tags and offsets are unknown. */
+  void addDeletedEventsOf(String id) {
+    var topics = LineTopics.of(Part.EVENTS, new Origin(id, List.of()));
+    addMarkWithoutOffset(topics.slice(), Topic.ANY_TAG);
+    topics.all().stream()
+        .filter(MissingHistory::takesMarks)
+        .forEach(topic -> addMarkWithoutOffset(topics.slice(), topic.hash()));
+  }
+
+  /**
+   * Notes that an edit has put a line into a topic and slice. Deleted events are not in the file,
+   * but the same edit might have put them there too. So the topic gets a mark if the former entity
+   * type of the line has any. That is known only when the whole file has been read.
+   */
+  void inheritMarks(int slice, Topic topic, Topic formerType) {
+    if (takesMarks(topic)) {
+      inheritedMarks.put(DiskTables.key("", slice, topic.hash(), formerType.hash()), PRESENT);
+    }
+  }
+
+  private static boolean takesMarks(Topic topic) {
+    return Set.of(Kind.EVENTS_BY_TYPE, Kind.EVENTS_BY_TAG, Kind.ALL_EVENTS).contains(topic.kind());
+  }
+
+  /** Whether a deleted event of a slice may have had a tag. */
+  boolean mayHaveDeletedEvents(int slice, Topic tag) {
+    return isMarked(slice, tag.hash()) || isMarked(slice, Topic.ANY_TAG);
+  }
+
+  private boolean isMarked(int slice, int topic) {
+    return deletionMarks
+        .entries(DiskTables.key("", slice, topic), DiskTables.key("", slice, topic, Long.MAX_VALUE))
+        .findAny()
+        .isPresent();
+  }
+
+  /**
+   * Stores the records of all slices. It must precede the entities: see {@link ImportSlice}.
+   *
+   * @param lastOffset at which the imported history ends
+   */
+  void write(RaftStorage target, long lastOffset, List<List<OffsetRange>> gapsBySlice) {
+    addInheritedMarks();
+    var replies = new ArrayList<CompletionStage<Done>>();
+    for (var slice = 0; slice < Slices.COUNT; slice++) {
+      replies.add(writeSlice(target, slice, lastOffset, gapsBySlice.get(slice)));
+    }
+    Stages.all(replies).join();
+  }
+
+  private void addInheritedMarks() {
+    inheritedMarks
+        .entries()
+        .map(DiskTables.Entry::key)
+        .forEach(
+            key -> {
+              var slice = DiskTables.numberOf(key, 0);
+              var topic = DiskTables.numberOf(key, 1);
+              var formerType = DiskTables.numberOf(key, 2);
+              if (deletionMarks.get(DiskTables.key(ANY_SLICE, formerType)).isPresent()) {
+                addMarkWithoutOffset(slice, topic);
+              }
+            });
+  }
+
+  /**
+   * Most slices need only the last request. It is not awaited, so that the slices share commits.
+   */
+  private CompletionStage<Done> writeSlice(
+      RaftStorage target, int slice, long lastOffset, List<OffsetRange> allGaps) {
+    var gapSet = allGaps.hashCode();
+    var gaps = allGaps;
+    while (gaps.size() > GAPS_PER_REQUEST) {
+      var some = gaps.subList(0, GAPS_PER_REQUEST);
+      target.ask(new ImportSlice(slice, lastOffset, List.of(), List.of(), gapSet, some));
+      gaps = gaps.subList(GAPS_PER_REQUEST, gaps.size());
+    }
+    var marks = marksOf(slice);
+    for (var from = 0; from < marks.size(); from += MARKS_PER_REQUEST) {
+      var some = marks.subList(from, Math.min(marks.size(), from + MARKS_PER_REQUEST));
+      target.ask(new ImportSlice(slice, lastOffset, some, List.of(), gapSet, List.of()));
+    }
+    var refused = keysOf(refusedOffsets, slice).map(key -> DiskTables.numberOf(key, 1)).toList();
+    return target.send(new ImportSlice(slice, lastOffset, List.of(), refused, gapSet, gaps));
+  }
+
+  private List<DeletionMark> marksOf(int slice) {
+    return keysOf(deletionMarks, slice)
+        .map(
+            key ->
+                new DeletionMark(
+                    slice, (int) DiskTables.numberOf(key, 1), DiskTables.numberOf(key, 2)))
+        .toList();
+  }
+
+  private static Stream<byte[]> keysOf(DiskTables.Table table, int slice) {
+    return table
+        .entries(DiskTables.key("", slice), DiskTables.key("", slice + 1))
+        .map(DiskTables.Entry::key);
+  }
+}
