@@ -633,7 +633,10 @@
                 <breakBuildOnBinaryIncompatibleModifications>true</breakBuildOnBinaryIncompatibleModifications>
                 <excludes>
                   <exclude>io.pekkoraft.internal</exclude>
+                  <exclude>io.pekkoraft.admin</exclude>
                   <exclude>io.pekkoraft.protocol</exclude>
+                  <exclude>io.pekkoraft.store</exclude>
+                  <exclude>io.pekkoraft.tls</exclude>
                   <exclude>@org.apache.pekko.annotation.InternalApi</exclude>
                   <exclude>@org.apache.pekko.annotation.ApiMayChange</exclude>
                 </excludes>

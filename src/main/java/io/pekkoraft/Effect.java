@@ -8,6 +8,7 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
+import org.apache.pekko.annotation.ApiMayChange;
 import org.apache.pekko.annotation.InternalApi;
 import org.jspecify.annotations.Nullable;
 
@@ -49,6 +50,7 @@ public final class Effect<Result, State> {
   }
 
   /** The starts and cancellations of timers, in the order in which they take place. */
+  @ApiMayChange
   public List<TimerChange> timers() {
     return Link.toList(changes.timers);
   }

@@ -212,8 +212,7 @@ class ArchitectureTest {
 
   /** The public records that are complete by their meaning, and never gain a component. */
   private static final String FIXED_VALUES =
-      ".*[.](LogIndex|Term|LogPosition|PeerId|GroupId|Incarnation|Effect|IndexedResult|Notification|ReadConsistency[$].*"
-          + "|Configuration|VersionedConfiguration|MembershipChange|RestorableRange|ViewKey|ViewRow|ViewPage)";
+      ".*[.](LogIndex|Term|PeerId|Effect|IndexedResult|Notification|ReadConsistency[$].*|ViewKey|ViewRow|ViewPage)";
 
   static final ArchRule PUBLIC_RECORDS_ARE_FIXED_OR_MARKED =
       classes()
@@ -237,6 +236,88 @@ class ArchitectureTest {
     return type.isAnnotatedWith(ApiMayChange.class)
         || type.getPackage().isAnnotatedWith(ApiMayChange.class)
         || type.getEnclosingClass().filter(ArchitectureTest::mayChange).isPresent();
+  }
+
+  /** The packages that docs/operations/upgrades.md promises to keep compatible. */
+  private static final Set<String> STABLE_PACKAGES =
+      Set.of(
+          "io.pekkoraft",
+          "io.pekkoraft.javadsl",
+          "io.pekkoraft.cluster.javadsl",
+          "io.pekkoraft.lock",
+          "io.pekkoraft.persistence.javadsl",
+          "io.pekkoraft.persistence.scaladsl",
+          "io.pekkoraft.projection",
+          "io.pekkoraft.projection.javadsl",
+          "io.pekkoraft.projection.scaladsl");
+
+  /** The types of the library that an application can name, nested ones included. */
+  private static List<JavaClass> publicTypes() {
+    return MAIN_CLASSES.stream()
+        .filter(not(resideInAnyPackage("io.pekkoraft.internal..", "io.pekkoraft.tool..")))
+        .filter(ArchitectureTest::isVisible)
+        .toList();
+  }
+
+  private static boolean isVisible(JavaClass type) {
+    var modifiers = type.getModifiers();
+    return (modifiers.contains(JavaModifier.PUBLIC) || modifiers.contains(JavaModifier.PROTECTED))
+        && type.getEnclosingClass().map(ArchitectureTest::isVisible).orElse(true);
+  }
+
+  @Test
+  @DisplayName("the library has at most 180 public types, and at most 110 in its stable packages")
+  void sizeOfTheApi() {
+    var packages = publicTypes().stream().map(JavaClass::getPackageName).toList();
+
+    assertThat(packages).hasSizeLessThanOrEqualTo(180).containsAll(STABLE_PACKAGES);
+    assertThat(packages).filteredOn(STABLE_PACKAGES::contains).hasSizeLessThanOrEqualTo(110);
+  }
+
+  @Test
+  @DisplayName("each other public package and its types have @ApiMayChange, and japicmp skips it")
+  void otherPackagesMayChange() throws IOException {
+    var skipped =
+        Pattern.compile("<exclude>(io[.]pekkoraft[.a-z]*)</exclude>")
+            .matcher(Files.readString(Path.of("pom.xml")))
+            .results()
+            .map(exclude -> exclude.group(1) + ".")
+            .toList();
+
+    for (var type : publicTypes()) {
+      var mayChange = !STABLE_PACKAGES.contains(type.getPackageName());
+      assertThat(type.getPackage().isAnnotatedWith(ApiMayChange.class))
+          .as("%s has @ApiMayChange", type.getPackageName())
+          .isEqualTo(mayChange);
+      assertThat(skipped.stream().anyMatch(type.getName()::startsWith))
+          .as("japicmp skips %s", type.getName())
+          .isEqualTo(mayChange);
+      if (mayChange && type.isTopLevelClass()) {
+        // The Javadoc of a type does not show the annotations of its package.
+        assertThat(type.isAnnotatedWith(ApiMayChange.class))
+            .as("%s has @ApiMayChange", type.getName())
+            .isTrue();
+      }
+    }
+  }
+
+  @Test
+  @DisplayName("a member of a stable type is marked if its signature names a type that may change")
+  void stableSignatures() {
+    var unmarked =
+        publicTypes().stream()
+            .filter(type -> !mayChange(type))
+            .flatMap(type -> type.getMembers().stream())
+            .filter(ArchitectureTest::isApi)
+            .filter(not(annotatedWith(ApiMayChange.class).or(annotatedWith(InternalApi.class))))
+            .filter(
+                member ->
+                    signature(member)
+                        .flatMap(part -> part.getAllInvolvedRawTypes().stream())
+                        .filter(resideInAPackage("io.pekkoraft.."))
+                        .anyMatch(ArchitectureTest::mayChange));
+
+    assertThat(unmarked.map(JavaMember::getFullName)).isEmpty();
   }
 
   static final ArchRule PUBLIC_PACKAGES_DECLARE_NULLNESS =

@@ -16,6 +16,7 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.Function;
 import java.util.function.Predicate;
+import org.apache.pekko.annotation.ApiMayChange;
 import org.apache.pekko.annotation.InternalApi;
 
 /**
@@ -32,6 +33,7 @@ import org.apache.pekko.annotation.InternalApi;
  *     peer belongs to the group; votes and acknowledgements from another incarnation of the peer do
  *     not count
  */
+@ApiMayChange
 public record Configuration(
     SortedSet<PeerId> voters,
     SortedSet<PeerId> outgoing,

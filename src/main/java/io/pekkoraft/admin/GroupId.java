@@ -1,9 +1,12 @@
 package io.pekkoraft.admin;
 
+import org.apache.pekko.annotation.ApiMayChange;
+
 /**
  * Identifies a group independently of its name: a random number that is drawn when the group is
  * formed.
  */
+@ApiMayChange
 public record GroupId(long value) {
   /** Stands for no group, for example in the status of a peer that has not joined a group yet. */
   public static final GroupId NONE = new GroupId(0);

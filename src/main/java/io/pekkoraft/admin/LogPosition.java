@@ -2,11 +2,13 @@ package io.pekkoraft.admin;
 
 import io.pekkoraft.LogIndex;
 import io.pekkoraft.Term;
+import org.apache.pekko.annotation.ApiMayChange;
 
 /**
  * An entry's index together with its term. If two logs contain the same position, they are
  * identical up to that position (Log Matching Property, §5.3).
  */
+@ApiMayChange
 public record LogPosition(Term term, LogIndex index) {
   /** The position before the first entry, which every log contains. */
   public static final LogPosition ORIGIN = new LogPosition(Term.ZERO, LogIndex.ZERO);

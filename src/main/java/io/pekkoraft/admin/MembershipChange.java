@@ -7,6 +7,7 @@ import java.util.Objects;
 import java.util.SortedSet;
 import java.util.TreeSet;
 import java.util.stream.Stream;
+import org.apache.pekko.annotation.ApiMayChange;
 import org.apache.pekko.annotation.InternalApi;
 
 /**
@@ -20,6 +21,7 @@ import org.apache.pekko.annotation.InternalApi;
  * @param baseVersion the version of the configuration that the change is based on. The leader
  *     refuses the change if its own configuration has another version
  */
+@ApiMayChange
 public record MembershipChange(
     SortedSet<PeerId> addedVoters,
     SortedSet<PeerId> removed,

@@ -6,9 +6,11 @@ import io.pekkoraft.StateMachine;
 import io.pekkoraft.Term;
 import java.util.Optional;
 import java.util.SortedMap;
+import org.apache.pekko.annotation.ApiMayChange;
 import org.apache.pekko.annotation.DoNotInherit;
 
 /** The status of one peer, as the peer itself sees it (Figure 2 of the Raft paper). */
+@ApiMayChange
 @DoNotInherit
 public interface RaftStatus {
   /** The peer that reports. */

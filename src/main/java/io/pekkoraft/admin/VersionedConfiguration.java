@@ -2,6 +2,7 @@ package io.pekkoraft.admin;
 
 import io.pekkoraft.LogIndex;
 import io.pekkoraft.PeerId;
+import org.apache.pekko.annotation.ApiMayChange;
 
 /**
  * A configuration together with its version. A snapshot stores the version as well, because the log
@@ -10,6 +11,7 @@ import io.pekkoraft.PeerId;
  * @param version the log index from which the configuration applies; {@link LogIndex#ZERO} for the
  *     initial configuration
  */
+@ApiMayChange
 public record VersionedConfiguration(LogIndex version, Configuration configuration) {
   /**
    * The initial configuration, which a peer uses until its log or its snapshot contains a

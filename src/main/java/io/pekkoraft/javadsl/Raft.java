@@ -12,6 +12,7 @@ import java.util.Set;
 import java.util.function.Supplier;
 import org.apache.pekko.actor.typed.Behavior;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
+import org.apache.pekko.annotation.ApiMayChange;
 
 /**
  * Creates the behavior of a single peer, for applications that spawn and supervise peers
@@ -44,6 +45,7 @@ public final class Raft {
    * @throws IllegalArgumentException if {@code peers} is empty or has more than {@link
    *     Configuration#MAX_PEERS} ids
    */
+  @ApiMayChange
   public static Behavior<ClientMessage> create(
       String group, PeerId id, Set<PeerId> peers, Supplier<? extends StateMachine<?>> machine) {
     requireArguments(group, id, machine);
@@ -55,6 +57,7 @@ public final class Raft {
   }
 
   /** Like {@link #create(String, PeerId, Set, Supplier)}, with the given settings. */
+  @ApiMayChange
   public static Behavior<ClientMessage> create(
       String group,
       PeerId id,
@@ -75,6 +78,7 @@ public final class Raft {
    * @param id an id that no other peer of the group has
    * @param machine creates the state machine
    */
+  @ApiMayChange
   public static Behavior<ClientMessage> join(
       String group, PeerId id, Supplier<? extends StateMachine<?>> machine, RaftSettings settings) {
     requireArguments(group, id, machine);

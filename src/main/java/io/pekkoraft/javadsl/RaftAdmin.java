@@ -42,6 +42,7 @@ import java.util.concurrent.ConcurrentSkipListSet;
 import java.util.function.Function;
 import org.apache.pekko.Done;
 import org.apache.pekko.actor.typed.ActorRef;
+import org.apache.pekko.annotation.ApiMayChange;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -59,6 +60,7 @@ import org.jspecify.annotations.Nullable;
  * may have taken effect. The names of settings, such as {@code client.timeout}, are relative to
  * {@code pekko-raft}.
  */
+@ApiMayChange
 public final class RaftAdmin {
   private final GroupPeers peers;
 

@@ -27,6 +27,7 @@ import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.actor.typed.Behavior;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
+import org.apache.pekko.annotation.ApiMayChange;
 import org.apache.pekko.pattern.StatusReply;
 import org.jspecify.annotations.Nullable;
 
@@ -108,6 +109,7 @@ public final class RaftClient {
    * Creates the client as an actor that accepts {@link RaftClientRequest}s. When the actor is
    * stopped, each pending request gets an error as its reply.
    */
+  @ApiMayChange
   public static Behavior<RaftClientRequest> create(RaftGroup group) {
     Objects.requireNonNull(group, "group must not be null");
     var peers = group.admin().groupPeers();

@@ -51,6 +51,7 @@ import org.apache.pekko.actor.Address;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.actor.typed.Behavior;
+import org.apache.pekko.annotation.ApiMayChange;
 import org.apache.pekko.annotation.InternalApi;
 import org.apache.pekko.pattern.StatusReply;
 import org.apache.pekko.stream.javadsl.Source;
@@ -561,6 +562,7 @@ public final class RaftGroup {
   }
 
   /** The administration of this group: membership, leadership, status and snapshots. */
+  @ApiMayChange
   public RaftAdmin admin() {
     return admin;
   }

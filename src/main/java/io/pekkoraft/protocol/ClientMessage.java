@@ -18,6 +18,7 @@ import java.util.Optional;
 import java.util.SortedSet;
 import org.apache.pekko.Done;
 import org.apache.pekko.actor.typed.ActorRef;
+import org.apache.pekko.annotation.ApiMayChange;
 import org.apache.pekko.annotation.InternalApi;
 import org.apache.pekko.pattern.StatusReply;
 
@@ -26,6 +27,7 @@ import org.apache.pekko.pattern.StatusReply;
  * stops first. An error is a {@link RaftException}, whose type tells whether the request may have
  * taken effect. {@code RaftGroup} and {@code RaftClient} send these requests to the right peer.
  */
+@ApiMayChange
 public sealed interface ClientMessage extends RaftMessage {
   /**
    * A request whose reply is a result or an error. If only the leader can serve the request, any

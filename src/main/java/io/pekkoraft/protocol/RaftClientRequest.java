@@ -7,6 +7,7 @@ import io.pekkoraft.ReadConsistency;
 import java.util.Objects;
 import org.apache.pekko.Done;
 import org.apache.pekko.actor.typed.ActorRef;
+import org.apache.pekko.annotation.ApiMayChange;
 import org.apache.pekko.pattern.StatusReply;
 
 /**
@@ -16,6 +17,7 @@ import org.apache.pekko.pattern.StatusReply;
  * type says whether the request took effect, or an {@link IllegalStateException} if the client is
  * closed.
  */
+@ApiMayChange
 public sealed interface RaftClientRequest {
   /**
    * Replicates a command. If the reply is a result, the command took effect exactly once. If the

@@ -1,6 +1,7 @@
 package io.pekkoraft.protocol;
 
 import java.util.Objects;
+import org.apache.pekko.annotation.ApiMayChange;
 import org.apache.pekko.annotation.InternalApi;
 
 /**
@@ -13,6 +14,7 @@ import org.apache.pekko.annotation.InternalApi;
  *     from 1 to {@code sequence}. The client will not send any earlier command again, because it
  *     has received the reply or has stopped waiting for it
  */
+@ApiMayChange
 public record SerialNumber(SessionId session, long sequence, long lowestUnanswered) {
   public SerialNumber {
     Objects.requireNonNull(session, "session must not be null");

@@ -1,11 +1,14 @@
 package io.pekkoraft.protocol;
 
+import org.apache.pekko.annotation.ApiMayChange;
+
 /**
  * Identifies a client session (thesis §6.3). An id is never reused, so that a delayed message of an
  * expired session is not mistaken for a message of an open session.
  *
  * @param value at least 1
  */
+@ApiMayChange
 public record SessionId(long value) implements Comparable<SessionId> {
   public SessionId {
     if (value < 1) {

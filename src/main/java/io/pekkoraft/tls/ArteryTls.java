@@ -3,6 +3,7 @@ package io.pekkoraft.tls;
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
 import io.pekkoraft.internal.transport.tls.TlsSettings;
+import org.apache.pekko.annotation.ApiMayChange;
 
 /**
  * Turns mutual TLS between nodes on, for a program that runs both with and without certificates.
@@ -11,6 +12,7 @@ import io.pekkoraft.internal.transport.tls.TlsSettings;
  * var system = ActorSystem.create(guardian, "shop", ArteryTls.configure(ConfigFactory.load()));
  * }</pre>
  */
+@ApiMayChange
 public final class ArteryTls {
   private ArteryTls() {}
 

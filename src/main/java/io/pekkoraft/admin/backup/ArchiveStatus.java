@@ -4,6 +4,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
+import org.apache.pekko.annotation.ApiMayChange;
 import org.apache.pekko.annotation.DoNotInherit;
 
 /**
@@ -12,6 +13,7 @@ import org.apache.pekko.annotation.DoNotInherit;
  * from the archive, so nodes may differ by a few seconds. Get it from {@code Backups.archive()}.
  * Immutable.
  */
+@ApiMayChange
 @DoNotInherit
 public interface ArchiveStatus {
   /** The directory, or the address in S3. */

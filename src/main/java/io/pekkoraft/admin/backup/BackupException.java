@@ -1,11 +1,13 @@
 package io.pekkoraft.admin.backup;
 
+import org.apache.pekko.annotation.ApiMayChange;
 import org.jspecify.annotations.Nullable;
 
 /**
  * A backup could not be made, verified or restored. The operation has left no files behind, except
  * those from which a restore of an archive resumes.
  */
+@ApiMayChange
 public final class BackupException extends RuntimeException {
   private static final long serialVersionUID = 1L;
 

@@ -2,9 +2,11 @@ package io.pekkoraft.admin.backup;
 
 import java.time.Instant;
 import java.util.List;
+import org.apache.pekko.annotation.ApiMayChange;
 import org.apache.pekko.annotation.DoNotInherit;
 
 /** Describes a complete backup. */
+@ApiMayChange
 @DoNotInherit
 public interface BackupInfo {
   /** A random text, which differs between any two backups. */

@@ -1,12 +1,14 @@
 package io.pekkoraft.admin.backup;
 
 import java.time.Instant;
+import org.apache.pekko.annotation.ApiMayChange;
 
 /**
  * A period for point-in-time recovery: an archive can restore each instant from {@code first} to
  * {@code last}, inclusive. An archive has several ranges if it has lost writes in between, a clock
  * was wrong, or no node was running.
  */
+@ApiMayChange
 public record RestorableRange(Instant first, Instant last) {
   /** Whether the instant is in the range. */
   public boolean contains(Instant time) {

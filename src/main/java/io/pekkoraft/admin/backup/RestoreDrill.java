@@ -2,6 +2,7 @@ package io.pekkoraft.admin.backup;
 
 import java.time.Instant;
 import java.util.Optional;
+import org.apache.pekko.annotation.ApiMayChange;
 import org.apache.pekko.annotation.DoNotInherit;
 
 /**
@@ -9,6 +10,7 @@ import org.apache.pekko.annotation.DoNotInherit;
  * archive into a scratch directory, and compares its keys and values with those of the running
  * store.
  */
+@ApiMayChange
 @DoNotInherit
 public interface RestoreDrill {
   /** When the drill ended. */

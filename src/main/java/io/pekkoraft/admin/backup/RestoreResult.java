@@ -4,9 +4,11 @@ import io.pekkoraft.PeerId;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
+import org.apache.pekko.annotation.ApiMayChange;
 import org.apache.pekko.annotation.DoNotInherit;
 
 /** The cluster that a restore has founded. Configure its nodes accordingly. */
+@ApiMayChange
 @DoNotInherit
 public interface RestoreResult {
   /** The backup that was restored. */

@@ -4,6 +4,7 @@ import io.pekkoraft.PeerId;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
+import org.apache.pekko.annotation.ApiMayChange;
 
 /**
  * The cluster that a restore founds. Create it with {@link #of}; whatever is not set is taken from
@@ -13,6 +14,7 @@ import java.util.Optional;
  * RestoreTarget.of(List.of(Path.of("n1"), Path.of("n2"), Path.of("n3"))).withReplicas(3)
  * }</pre>
  */
+@ApiMayChange
 public final class RestoreTarget {
   private final List<Path> directories;
 

@@ -26,6 +26,7 @@ import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.actor.typed.Extension;
 import org.apache.pekko.actor.typed.ExtensionId;
 import org.apache.pekko.actor.typed.javadsl.Adapter;
+import org.apache.pekko.annotation.ApiMayChange;
 import org.apache.pekko.annotation.InternalApi;
 
 /**
@@ -40,6 +41,7 @@ import org.apache.pekko.annotation.InternalApi;
  * <p>A test can replace this extension by a subclass, with an {@code ExtensionSetup} for {@link
  * #ID}.
  */
+@ApiMayChange
 public class Health implements Extension {
   /** The id of this extension, with which a test can replace it. */
   public static final ExtensionId<Health> ID = new ExtensionKey<>(Health::new);

@@ -2,8 +2,10 @@ package io.pekkoraft.admin.health;
 
 import io.pekkoraft.admin.Problem;
 import java.util.List;
+import org.apache.pekko.annotation.ApiMayChange;
 
 /** The result of a health check. Immutable. */
+@ApiMayChange
 public final class HealthReport {
   /** The maximum number of problems in a report. */
   public static final int MAX_PROBLEMS = 20;

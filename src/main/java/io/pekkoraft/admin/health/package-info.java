@@ -3,7 +3,9 @@
  * probes of Kubernetes. {@code Health} runs them and returns a report; Pekko Management can run
  * them, too.
  */
+@ApiMayChange
 @NullMarked
 package io.pekkoraft.admin.health;
 
+import org.apache.pekko.annotation.ApiMayChange;
 import org.jspecify.annotations.NullMarked;

@@ -6,6 +6,7 @@ import io.pekkoraft.internal.http.console.Console;
 import java.time.Duration;
 import java.util.concurrent.CompletionStage;
 import org.apache.pekko.actor.typed.ActorSystem;
+import org.apache.pekko.annotation.ApiMayChange;
 import org.apache.pekko.http.javadsl.ServerBinding;
 import org.apache.pekko.http.javadsl.server.Directives;
 import org.apache.pekko.http.javadsl.server.Route;
@@ -23,6 +24,7 @@ import org.apache.pekko.http.javadsl.server.Route;
  * <p>Most applications need no code: the setting {@code pekko-raft.http.port} starts a server with
  * the actor system, and Pekko Management serves the routes under {@code /pekko-raft}.
  */
+@ApiMayChange
 public final class RaftManagement {
   private static final Duration HARD_TERMINATION_DEADLINE = Duration.ofSeconds(1);
 

@@ -4,7 +4,9 @@
  *
  * <p>Pekko HTTP and Pekko Management are optional dependencies.
  */
+@ApiMayChange
 @NullMarked
 package io.pekkoraft.admin.management;
 
+import org.apache.pekko.annotation.ApiMayChange;
 import org.jspecify.annotations.NullMarked;

@@ -3,34 +3,28 @@ package io.pekkoraft.internal.placement;
 import java.time.Instant;
 import java.util.Optional;
 
-/** What one node knows about the process of another, or about its own. */
-public interface NodeInfo {
-  /** Artery's {@code host:port}; the last known one while the node is down. */
-  String address();
-
-  /** Its place in the Pekko Cluster. */
-  Membership membership();
-
-  /** The release of this library; empty if it is unknown. */
-  Optional<String> version();
-
-  /** {@code pekko.cluster.app-version}; empty if it is unknown or not set. */
-  Optional<String> appVersion();
-
-  /**
-   * Since when the observing node has missed it, which is not before the observer's own start;
-   * empty while it answers.
-   */
-  Optional<Instant> downSince();
-
-  /**
-   * The last eviction of its current process or of an earlier one; empty if none is known. A
-   * restart of all nodes does not count as one.
-   */
-  Optional<Eviction> lastEviction();
+/**
+ * What one node knows about the process of another, or about its own.
+ *
+ * @param address Artery's {@code host:port}; the last known one while the node is down
+ * @param membership its place in the Pekko Cluster
+ * @param version the release of this library; empty if it is unknown
+ * @param appVersion {@code pekko.cluster.app-version}; empty if it is unknown or not set
+ * @param downSince since when the observing node has missed it, which is not before the observer's
+ *     own start; empty while it answers
+ * @param lastEviction the last eviction of its current process or of an earlier one; empty if none
+ *     is known. A restart of all nodes does not count as one
+ */
+public record NodeInfo(
+    String address,
+    Membership membership,
+    Optional<String> version,
+    Optional<String> appVersion,
+    Optional<Instant> downSince,
+    Optional<Eviction> lastEviction) {
 
   /** A node's place in the Pekko Cluster. */
-  enum Membership {
+  public enum Membership {
     MEMBER,
     /** It does not answer, and has not been downed. */
     UNREACHABLE,
@@ -44,12 +38,11 @@ public interface NodeInfo {
     SECOND_CLUSTER
   }
 
-  /** The removal of a process from the cluster by the library's downing provider. */
-  interface Eviction {
-    /** When the eviction was decided. */
-    Instant time();
-
-    /** Completes the sentence "The node was evicted because". */
-    String reason();
-  }
+  /**
+   * The removal of a process from the cluster by the library's downing provider.
+   *
+   * @param time when the eviction was decided
+   * @param reason completes the sentence "The node was evicted because"
+   */
+  public record Eviction(Instant time, String reason) {}
 }

@@ -4,9 +4,6 @@ import io.pekkoraft.admin.RaftStatus;
 import io.pekkoraft.internal.common.util.Ask;
 import io.pekkoraft.internal.common.util.RaftDispatchers;
 import io.pekkoraft.internal.common.util.Stages;
-import io.pekkoraft.internal.common.values.PlacementStatusValue;
-import io.pekkoraft.internal.common.values.PlacementStatusValue.DataDirValue;
-import io.pekkoraft.internal.common.values.PlacementStatusValue.MoveValue;
 import io.pekkoraft.internal.placement.PlacementStatus.State;
 import io.pekkoraft.internal.placement.driver.GroupClients;
 import io.pekkoraft.internal.placement.driver.PlacementGroup;
@@ -99,7 +96,7 @@ public final class PlacementOperations {
         .toCompletableFuture()
         .thenApply(
             peer ->
-                new MoveValue(
+                new PlacementStatus.Move(
                     move.group(),
                     nodeNameOf(table, move.from()),
                     nodeNameOf(table, move.to()),
@@ -140,7 +137,7 @@ public final class PlacementOperations {
         PlacementRules.isBalanced(table, leaderCounts.keySet(), leaders)
             && MachinePlanner.of(table, observation).isBalanced()
             && PlacementRules.areLeadersBalanced(table, leaders);
-    return new PlacementStatusValue(
+    return new PlacementStatus(
         table.version(),
         table.paused(),
         table.replicas(),
@@ -169,7 +166,7 @@ public final class PlacementOperations {
       PlacementTable table, int number, Map<String, Integer> leaderCounts, Set<Integer> present) {
     var dataDir = table.dataDirs().get(number);
     var groups = table.groupsOn(number);
-    return new DataDirValue(
+    return new PlacementStatus.DataDir(
         dataDir.node(),
         PlacementTable.peerOn(number).value(),
         stateOf(dataDir, groups, leaderCounts),

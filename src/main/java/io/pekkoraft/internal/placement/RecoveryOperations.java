@@ -4,8 +4,6 @@ import io.pekkoraft.PeerId;
 import io.pekkoraft.admin.LogPosition;
 import io.pekkoraft.admin.RaftStatus;
 import io.pekkoraft.internal.common.util.Stages;
-import io.pekkoraft.internal.common.values.RecoveryPlanValue;
-import io.pekkoraft.internal.common.values.RecoveryPlanValue.GroupValue;
 import io.pekkoraft.internal.placement.driver.GroupClients;
 import io.pekkoraft.internal.placement.driver.PlacementGroup;
 import io.pekkoraft.internal.placement.node.KnownPlacement;
@@ -212,7 +210,7 @@ public final class RecoveryOperations {
         recovery.choices().stream()
             .<RecoveryPlan.Group>map(
                 choice ->
-                    new GroupValue(
+                    new RecoveryPlan.Group(
                         choice.group(),
                         table.dataDirs().get(choice.founder()).node(),
                         choice
@@ -229,7 +227,7 @@ public final class RecoveryOperations {
             + groups.stream()
                 .map(it -> List.of(it.name(), it.node(), it.last(), it.damaged()))
                 .toList();
-    return new RecoveryPlanValue(
+    return new RecoveryPlan(
         UUID.nameUUIDFromBytes(content.getBytes(StandardCharsets.UTF_8)).toString(),
         names(table, recovery.lost()),
         groups);

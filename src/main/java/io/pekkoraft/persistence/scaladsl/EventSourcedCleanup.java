@@ -21,8 +21,8 @@ import scala.jdk.javaapi.OptionConverters;
  * }</pre>
  *
  * <p>Stop an actor before you delete data that it needs. This class checks neither recoveries nor
- * projections; {@code StoredEntities.preview} does. With {@code resetSequenceNumber}, the id counts
- * from 1 again. Avoid using it afterwards, because its numbers would repeat.
+ * projections; {@code ctl cleanup} does. With {@code resetSequenceNumber}, the id counts from 1
+ * again. Avoid using it afterwards, because its numbers would repeat.
  *
  * <p>Thread-safe. Each change goes into the audit log. An operation fails if the store does not
  * answer within {@code pekko-raft.persistence.timeout}, and may then be repeated.

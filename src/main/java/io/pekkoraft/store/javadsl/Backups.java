@@ -29,6 +29,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import org.apache.pekko.actor.typed.ActorSystem;
+import org.apache.pekko.annotation.ApiMayChange;
 
 /**
  * Backs up a running cluster, verifies backups, and founds a new cluster from one. Obtain an
@@ -44,6 +45,7 @@ import org.apache.pekko.actor.typed.ActorSystem;
  * peer on this node as it was at an instant of its own. So it has each machine group, wherever its
  * replicas are. It includes every write that was acknowledged before the backup began.
  */
+@ApiMayChange
 public final class Backups {
   /** The default limit of a backup's bandwidth: 32 MiB/s. */
   public static final long DEFAULT_BYTES_PER_SECOND = 32 << 20;

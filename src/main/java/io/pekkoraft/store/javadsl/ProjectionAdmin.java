@@ -32,6 +32,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 import org.apache.pekko.Done;
 import org.apache.pekko.actor.typed.ActorSystem;
+import org.apache.pekko.annotation.ApiMayChange;
 
 /**
  * Shows and controls the projections that keep their offsets in the event store, and their views.
@@ -48,6 +49,7 @@ import org.apache.pekko.actor.typed.ActorSystem;
  * is no such projection, instance, view or table, and with a {@link io.pekkoraft.RaftException} if
  * a group does not answer within {@code pekko-raft.client.timeout}.
  */
+@ApiMayChange
 public final class ProjectionAdmin {
   private final ActorSystem<?> system;
 

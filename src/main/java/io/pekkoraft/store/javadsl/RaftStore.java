@@ -17,6 +17,7 @@ import org.apache.pekko.Done;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.actor.typed.Extension;
 import org.apache.pekko.actor.typed.ExtensionId;
+import org.apache.pekko.annotation.ApiMayChange;
 
 /**
  * The entry point for the event store, which keeps the data of the replicated journal. It has the
@@ -37,6 +38,7 @@ import org.apache.pekko.actor.typed.ExtensionId;
  * IllegalArgumentException} if a setting is invalid, and an {@link IllegalStateException} if the
  * data directory is damaged or has another format.
  */
+@ApiMayChange
 public final class RaftStore implements Extension {
   private static final ExtensionId<RaftStore> ID = new ExtensionKey<>(RaftStore::new);
 

@@ -16,6 +16,7 @@ import java.util.UUID;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 import org.apache.pekko.actor.typed.ActorSystem;
+import org.apache.pekko.annotation.ApiMayChange;
 
 /**
  * Lists, deletes and erases the stored entities of one namespace, from any node. An entity is all
@@ -31,6 +32,7 @@ import org.apache.pekko.actor.typed.ActorSystem;
  * <p>Thread-safe; callbacks may block. A stage fails with a {@link RaftException} if a group does
  * not answer within {@code pekko-raft.client.timeout}. Each operation may then be repeated.
  */
+@ApiMayChange
 public final class StoredEntities {
   /** The maximum {@code limit} of a page. */
   public static final int MAX_PAGE_SIZE = EntityReader.MAX_PAGE_SIZE;

@@ -2,8 +2,6 @@ package io.pekkoraft.tool.cli;
 
 import io.pekkoraft.Term;
 import io.pekkoraft.admin.LogPosition;
-import io.pekkoraft.internal.common.values.RecoveryPlanValue;
-import io.pekkoraft.internal.common.values.RecoveryPlanValue.GroupValue;
 import io.pekkoraft.internal.eventstore.rocksdb.StorageEngine;
 import io.pekkoraft.internal.group.JournalEditor;
 import io.pekkoraft.internal.group.OfflineNode;
@@ -245,13 +243,13 @@ final class DirectoryRecovery {
   }
 
   private static RecoveryPlan.Group row(PeerName name, LogPosition last, boolean hasLostData) {
-    return new GroupValue(
+    return new RecoveryPlan.Group(
         name.group(), name.peer(), Optional.of(last), Optional.empty(), hasLostData);
   }
 
   /** It needs no id, because the lock of the directory keeps it from becoming outdated. */
   private static RecoveryPlan planOf(Stream<RecoveryPlan.Group> rows) {
-    return new RecoveryPlanValue("", List.of(), rows.toList());
+    return new RecoveryPlan("", List.of(), rows.toList());
   }
 
   private RecoveryPlan requireOnePeerPerGroup(RecoveryPlan plan) {

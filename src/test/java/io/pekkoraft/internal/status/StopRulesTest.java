@@ -7,7 +7,6 @@ import io.pekkoraft.internal.adminapi.ClusterStatus;
 import io.pekkoraft.internal.adminapi.ClusterStatus.Group;
 import io.pekkoraft.internal.adminapi.ClusterStatus.GroupState;
 import io.pekkoraft.internal.adminapi.ClusterStatus.Replica;
-import io.pekkoraft.internal.common.values.PlacementStatusValue.MoveValue;
 import io.pekkoraft.internal.placement.PlacementStatus;
 import java.util.List;
 import java.util.Optional;
@@ -87,7 +86,7 @@ class StopRulesTest {
   @Test
   @DisplayName("a new node holds a rollout until its predecessor has left the last group")
   void jointConfiguration() {
-    var move = new MoveValue("ABN", Optional.of("N"), Optional.of("N"), 1);
+    var move = new PlacementStatus.Move("ABN", Optional.of("N"), Optional.of("N"), 1);
     assertThat(StopRules.whyHoldRollout(seenBy("N", "ABN", move))).isPresent();
   }
 
@@ -95,7 +94,7 @@ class StopRulesTest {
   @DisplayName("nobody is told to start a node whose replica is being replaced")
   void remedy() {
     var lost = List.of(TestClusters.node("N", true, Optional.empty()));
-    var move = new MoveValue("ABn", Optional.of("N"), Optional.of("N"), 0.5);
+    var move = new PlacementStatus.Move("ABn", Optional.of("N"), Optional.of("N"), 0.5);
     assertThat(StopRules.whyHoldRollout(seenBy("N", lost, "ABn")).orElseThrow())
         .contains("Start the nodes that are down");
     assertThat(StopRules.whyHoldRollout(seenBy("N", lost, "ABn", move)).orElseThrow())

@@ -7,22 +7,12 @@ import io.pekkoraft.admin.backup.BackupInfo;
 import io.pekkoraft.admin.backup.BackupProgress;
 import io.pekkoraft.admin.backup.RestoreDrill;
 import io.pekkoraft.admin.backup.RestoreResult;
-import io.pekkoraft.internal.placement.NodeInfo;
-import io.pekkoraft.internal.placement.PlacementStatus;
-import io.pekkoraft.internal.placement.RecoveryPlan;
 
 /** Lets Jackson read each public interface as its record. */
 public final class ValueModule extends SimpleModule {
   public ValueModule() {
     addAbstractTypeMapping(RaftStatus.class, RaftStatusValue.class);
     addAbstractTypeMapping(RaftStatus.FollowerStatus.class, RaftStatusValue.FollowerValue.class);
-    addAbstractTypeMapping(PlacementStatus.class, PlacementStatusValue.class);
-    addAbstractTypeMapping(PlacementStatus.DataDir.class, PlacementStatusValue.DataDirValue.class);
-    addAbstractTypeMapping(PlacementStatus.Move.class, PlacementStatusValue.MoveValue.class);
-    addAbstractTypeMapping(NodeInfo.class, NodeInfoValue.class);
-    addAbstractTypeMapping(NodeInfo.Eviction.class, NodeInfoValue.EvictionValue.class);
-    addAbstractTypeMapping(RecoveryPlan.class, RecoveryPlanValue.class);
-    addAbstractTypeMapping(RecoveryPlan.Group.class, RecoveryPlanValue.GroupValue.class);
     addAbstractTypeMapping(ArchiveStatus.class, ArchiveStatusValue.class);
     addAbstractTypeMapping(BackupInfo.class, BackupInfoValue.class);
     addAbstractTypeMapping(BackupProgress.class, BackupProgressValue.class);

@@ -3,8 +3,8 @@ package io.pekkoraft.internal.eventstore.client;
 import org.apache.pekko.util.ByteString;
 
 /**
- * An event, a snapshot or a durable state in its serialized form. {@code
- * StoredEntities.deserialize} returns the object.
+ * An event, a snapshot or a durable state in its serialized form. {@code EntityReader.deserialize}
+ * returns the object.
  */
 public interface StoredPayload {
   /** The identifier of the Pekko serializer that has written {@link #bytes}. */

@@ -1,7 +1,5 @@
 package io.pekkoraft.internal.placement.cluster;
 
-import io.pekkoraft.internal.common.values.NodeInfoValue;
-import io.pekkoraft.internal.common.values.NodeInfoValue.EvictionValue;
 import io.pekkoraft.internal.placement.NodeInfo;
 import io.pekkoraft.internal.placement.NodeInfo.Membership;
 import io.pekkoraft.internal.placement.cluster.PekkoCluster.ClusterMember;
@@ -171,9 +169,9 @@ public final class NodeRoster {
             .reduce((older, newer) -> newer)
             .map(
                 it ->
-                    new EvictionValue(
+                    new NodeInfo.Eviction(
                         Instant.ofEpochMilli(it.timeMillis()), it.reason().description()));
-    return new NodeInfoValue(
+    return new NodeInfo(
         hostAndPort(node.address()),
         membership,
         node.label().version(),

@@ -6,9 +6,9 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * Describes a deletion for {@code StoredEntities.preview}: which data, and of which persistence
- * ids. It is immutable. Its methods throw an {@link IllegalArgumentException} if the description
- * makes no sense.
+ * Describes a deletion for {@link CleanupRun}: which data, and of which persistence ids. It is
+ * immutable. Its methods throw an {@link IllegalArgumentException} if the description makes no
+ * sense.
  *
  * <pre>{@code
  * Cleanup.ofPrefix(Cleanup.Data.ENTITIES, "Cart|")

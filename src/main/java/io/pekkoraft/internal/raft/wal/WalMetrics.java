@@ -9,8 +9,7 @@ import org.apache.pekko.actor.ClassicActorSystemProvider;
  * {@link #failed} are called on the writing thread, so they must not block. If one of the two
  * methods throws, neither is called again until the journal is opened again.
  *
- * <p>To use an implementation, set {@code pekko-raft.wal.metrics} to the class name of its {@link
- * Factory}.
+ * <p>A test can set {@code pekko-raft.wal.metrics} to the class name of its {@link Factory}.
  */
 public interface WalMetrics {
   /** Ignores all measurements. */

@@ -4,7 +4,6 @@ import static io.pekkoraft.internal.placement.gossip.SampleNode.node;
 import static io.pekkoraft.internal.placement.plan.SamplePlacement.tableWithDataDirs;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.pekkoraft.internal.common.values.NodeInfoValue.EvictionValue;
 import io.pekkoraft.internal.placement.NodeInfo;
 import io.pekkoraft.internal.placement.NodeInfo.Membership;
 import io.pekkoraft.internal.placement.gossip.NodeDirectory;
@@ -48,7 +47,8 @@ class NodeRosterTest {
     assertThat(evicted.version()).contains("1.0.0");
     assertThat(evicted.downSince()).contains(Instant.ofEpochSecond(1));
     assertThat(evicted.lastEviction())
-        .contains(new EvictionValue(Instant.ofEpochSecond(8), Reason.LEASE_EXPIRED.description()));
+        .contains(
+            new NodeInfo.Eviction(Instant.ofEpochSecond(8), Reason.LEASE_EXPIRED.description()));
     assertThat(at(3600, node(1).inCluster(1).seeing())).containsOnlyKeys("n1", "n2", "n3");
   }
 

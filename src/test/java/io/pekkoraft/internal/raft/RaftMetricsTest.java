@@ -1,4 +1,4 @@
-package io.pekkoraft.admin;
+package io.pekkoraft.internal.raft;
 
 import static io.pekkoraft.Futures.await;
 import static org.assertj.core.api.Assertions.assertThat;
