@@ -35,7 +35,10 @@ public sealed interface RaftEvent {
    */
   String description();
 
-  /** Whether an operator may need to act. Such events are logged at WARN or ERROR. */
+  /**
+   * Whether an operator may need to act. Such events are logged at WARN or ERROR, except the lost
+   * quorum and the aborted transfer of a leader that is being stopped.
+   */
   default boolean isWarning() {
     return false;
   }

@@ -2,6 +2,7 @@ package io.pekkoraft.internal.downing;
 
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigUtil;
+import io.pekkoraft.internal.common.files.DataDirectory;
 import io.pekkoraft.internal.common.util.SettingsReader;
 import io.pekkoraft.internal.placement.cluster.DowningSettings;
 import io.pekkoraft.internal.placement.plan.PlacementTable;
@@ -110,7 +111,9 @@ public final class DowningConfigCheck {
               + " nodes from the replicas. Use include classpath(\"pekko-raft\"), and do"
               + " not set the key.");
     }
-    if (config.getInt("pekko-raft.event-store.replicas") < 3) {
+    // A temporary store belongs to a test, which needs no failover of its single replica.
+    if (config.getInt("pekko-raft.event-store.replicas") < 3
+        && !config.getBoolean(DataDirectory.TEMPORARY)) {
       warnings.add(
           "With pekko-raft.event-store.replicas below 3, all members shut down when one voter of"
               + " the group "

@@ -17,9 +17,10 @@ class DowningConfigCheckTest {
   }
 
   @Test
-  @DisplayName("neither the include nor another provider causes a warning")
+  @DisplayName("neither the includes nor another provider causes a warning")
   void defaults() {
     assertThat(warnings("")).isEmpty();
+    assertThat(warnings("include \"pekko-raft-test\"")).isEmpty();
     assertThat(warnings("pekko.cluster.downing-provider-class = other")).isEmpty();
   }
 

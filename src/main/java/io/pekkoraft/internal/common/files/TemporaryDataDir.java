@@ -38,7 +38,7 @@ record TemporaryDataDir(Config settings) implements Extension {
               + " directory.",
           e);
     }
-    LOG.warn(
+    LOG.info(
         "{}, so all data in [{}] is deleted when the actor system terminates.",
         system.settings().config().getBoolean(DataDirectory.TEMPORARY)
             ? DataDirectory.TEMPORARY + " is on"

@@ -212,6 +212,7 @@ public final class Peer {
    */
   public void prepareToStop() {
     preparingToStopSince = Optional.of(context.nanoTime());
+    context.peerEventLog().stopsWhile(this::isPreparingToStop);
   }
 
   public boolean isPreparingToStop() {

@@ -7,6 +7,7 @@ import io.pekkoraft.internal.common.util.LogLevels;
 import io.pekkoraft.internal.common.util.PrintableText;
 import io.pekkoraft.internal.raft.persistence.OnDiskStateMachine;
 import java.util.List;
+import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.apache.pekko.actor.typed.javadsl.ActorContext;
@@ -26,6 +27,7 @@ public final class RaftEventLog {
   private final PeerSetup setup;
   private final Supplier<?> term;
   private RaftStatus.Role role = RaftStatus.Role.RECOVERING;
+  private BooleanSupplier isStopping = () -> false;
 
   public RaftEventLog(ActorContext<?> context, PeerSetup setup, Supplier<?> term) {
     this.context = context;
@@ -47,6 +49,11 @@ public final class RaftEventLog {
     role = next;
   }
 
+  /** The peer is about to be stopped, for as long as the condition holds. */
+  void stopsWhile(BooleanSupplier condition) {
+    isStopping = condition;
+  }
+
   public void publish(RaftEvent event) {
     var level = levelOf(event);
     if (LogLevels.isEnabled(context.getLog(), level)) {
@@ -56,13 +63,20 @@ public final class RaftEventLog {
   }
 
   private Level levelOf(RaftEvent event) {
-    if (event.isWarning()) {
+    if (event.isWarning() && !isPartOfStop(event)) {
       return Level.WARN;
     }
     if (endsProblem(event)) {
       return Level.INFO;
     }
     return event.isRoutine() ? Level.DEBUG : levelOfChanges();
+  }
+
+  /** When all nodes stop at once, a leader finds neither a successor nor a quorum. */
+  private boolean isPartOfStop(RaftEvent event) {
+    return (event instanceof RaftEvent.LeadershipTransferEnded
+            || event instanceof RaftEvent.QuorumLost)
+        && isStopping.getAsBoolean();
   }
 
   private static boolean endsProblem(RaftEvent event) {

@@ -50,6 +50,7 @@ import org.apache.pekko.actor.testkit.typed.javadsl.BehaviorTestKit;
 import org.apache.pekko.actor.testkit.typed.javadsl.TestInbox;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.pattern.StatusReply;
+import org.slf4j.event.Level;
 
 /**
  * Runs the peer p1 synchronously in a {@link BehaviorTestKit}, with a simulated network, clock and
@@ -133,6 +134,14 @@ public final class PeerUnderTest {
 
     @Override
     public void unwatchAll() {}
+  }
+
+  /** The lines that the peer has logged at WARN. */
+  List<String> warnings() {
+    return kit.getAllLogEntries().stream()
+        .filter(line -> line.level() == Level.WARN)
+        .map(line -> line.message())
+        .toList();
   }
 
   // Messages that the test sends to the peer.

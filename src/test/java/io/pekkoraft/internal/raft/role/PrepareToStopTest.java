@@ -109,6 +109,24 @@ class PrepareToStopTest {
   }
 
   @Test
+  @DisplayName(
+      "only a leader that is not being stopped warns of an aborted transfer or lost quorum")
+  void othersHaveStopped() {
+    var stopping = given().replicatingLeader();
+    preparesToStop(stopping, "p1");
+    stopping.heartbeatsFor(BEYOND_ELECTION_TIMEOUT);
+    assertThat(stopping.role()).isEqualTo(Role.FOLLOWER);
+    assertThat(stopping.warnings()).isEmpty();
+
+    var running = given().replicatingLeader();
+    running.receivesTransferTo(P2);
+    running.heartbeatsFor(BEYOND_ELECTION_TIMEOUT);
+    assertThat(running.warnings())
+        .anyMatch(line -> line.contains("aborted the leadership transfer"))
+        .anyMatch(line -> line.contains("steps down"));
+  }
+
+  @Test
   @DisplayName("a leader that is stopped together with all others does not wait for a successor")
   void allStop() {
     var leader = given().replicatingLeader();
