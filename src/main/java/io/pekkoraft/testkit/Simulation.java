@@ -20,7 +20,7 @@ import org.apache.pekko.actor.setup.ActorSystemSetup;
  * immutable: each method that configures the simulation returns a changed copy.
  *
  * <p>A run that fails is repeated with the same seed, to record its last events for the error
- * message.
+ * message. With Logback, the nodes log only in that repetition, and with {@code -Dsim.seed=N}.
  *
  * <pre>{@code
  * Simulation.of(Counter::new).peers(3).seed(42).run(cluster -> {
@@ -173,7 +173,9 @@ public final class Simulation {
   public Run run(Consumer<Cluster> test) {
     var hashOnly = new Trace(0);
     try {
-      return run(test, hashOnly);
+      return Long.getLong("sim.seed") == null
+          ? MutedNodes.during(() -> run(test, hashOnly))
+          : run(test, hashOnly);
     } catch (Error | RuntimeException first) {
       var trace = new Trace(TRACE_LINES);
       try {

@@ -3,7 +3,6 @@ package io.pekkoraft.guide;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.pekkoraft.FullTier;
-import io.pekkoraft.WithoutLogging;
 import io.pekkoraft.testkit.Chaos;
 import io.pekkoraft.testkit.Request;
 import io.pekkoraft.testkit.Simulation;
@@ -11,11 +10,9 @@ import java.time.Duration;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.extension.ExtendWith;
 
 /** The example tests that docs/guide/testing.md quotes. */
 @Tag("simulated")
-@ExtendWith(WithoutLogging.class)
 class CounterTest {
   @Test
   @DisplayName("an isolated leader commits nothing, and the other peers elect another leader")
