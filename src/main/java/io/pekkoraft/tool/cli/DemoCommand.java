@@ -49,6 +49,13 @@ final class DemoCommand extends StartCommand {
   }
 
   @Override
+  void configureLog() {
+    if (sharding && System.getenv("PEKKO_RAFT_LOG") == null) {
+      System.setProperty("FAILOVER_LOG", "ERROR");
+    }
+  }
+
+  @Override
   void start() {
     if (sharding) {
       System.out.println("Starting the nodes of the ticket office ...");

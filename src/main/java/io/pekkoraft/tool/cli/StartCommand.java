@@ -16,8 +16,12 @@ abstract class StartCommand implements Runnable {
 
   abstract void start();
 
+  /** Sets the variables of {@code logback.xml}, before it is read. */
+  void configureLog() {}
+
   @Override
   public final void run() {
+    configureLog();
     // Initializes SLF4J now, before Pekko begins to log from many threads at once.
     LoggerFactory.getILoggerFactory();
     try {

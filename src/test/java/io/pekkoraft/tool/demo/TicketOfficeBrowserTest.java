@@ -10,6 +10,7 @@ import io.pekkoraft.HttpTestClient;
 import io.pekkoraft.internal.placement.plan.Eviction;
 import java.net.URI;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
@@ -29,6 +30,20 @@ import org.openqa.selenium.Keys;
 @Timeout(180)
 @FullTier
 class TicketOfficeBrowserTest {
+  /** The opacity of a pending main button, and whether it has given up the accent's background. */
+  private static final String PENDING_LOOK =
+      """
+      const button = document.createElement('button');
+      button.className = 'primary';
+      document.body.append(button);
+      const accent = getComputedStyle(button).backgroundColor;
+      button.disabled = true;
+      button.setAttribute('aria-busy', 'true');
+      const { opacity, backgroundColor } = getComputedStyle(button);
+      button.remove();
+      return [opacity, backgroundColor !== accent];
+      """;
+
   private static final String LEADER = "[data-role=leader]";
 
   private Browser browser;
@@ -134,6 +149,7 @@ class TicketOfficeBrowserTest {
     browser.click(seatSelector("A7"));
     browser.await("A7 is mine", () -> isMarked("A7", "mine"));
 
+    assertThat(browser.run(PENDING_LOOK)).isEqualTo(List.of("1", true));
     browser.click("#next-action");
 
     browser.await("all steps are completed", () -> browser.count("#steps .done") == 5);
