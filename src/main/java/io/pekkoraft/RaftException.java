@@ -242,11 +242,14 @@ public abstract sealed class RaftException extends RuntimeException {
       /** The group has not reached the index after which the subscription should begin. */
       NO_SUCH_INDEX,
       /**
-       * No peer has served the subscription for {@code pekko-raft.notifications.timeout}. It may be
-       * resumed after the index of its last notification.
+       * No peer has served the subscription for 30 s. It may be resumed after the index of its last
+       * notification.
        */
       UNAVAILABLE,
-      /** The subscription was refused at its start: see {@code notifications.max-subscribers}. */
+      /**
+       * The subscription was refused at its start, because the actor system or the peer already has
+       * 4096.
+       */
       TOO_MANY_SUBSCRIBERS,
       /** The subscriber's node can't deserialize a published value. */
       NOT_DESERIALIZABLE

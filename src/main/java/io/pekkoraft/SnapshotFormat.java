@@ -63,10 +63,9 @@ public interface SnapshotFormat<State> {
   default void release(State frozen) {}
 
   /**
-   * A digest of the state, by which peers detect that their states have diverged ({@code
-   * pekko-raft.monitoring.state-check}). Equal states must have the same digest on every peer and
-   * in every JVM, whether they come from a snapshot or from commands. Called on another thread,
-   * with the object that {@link #freeze} has returned.
+   * A digest of the state, by which peers detect that their states have diverged. Equal states must
+   * have the same digest on every peer and in every JVM, whether they come from a snapshot or from
+   * commands. Called on another thread, with the object that {@link #freeze} has returned.
    *
    * <p>An implementation whose output depends only on the content of the state can return {@link
    * #digestOfBytes}. Do not use that method if {@link #write} iterates over a {@code HashMap} or a

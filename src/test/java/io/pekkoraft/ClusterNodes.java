@@ -56,7 +56,8 @@ public final class ClusterNodes implements AutoCloseable {
       pekko-raft {
         election-timeout { min = 1s, max = 2s }
         leadership.disk-timeout = 10s
-        node { unreachable-after = 3s, shutdown-timeout = 10s }
+        node.unreachable-after = 3s
+        limits-for-tests.node.shutdown-timeout = 10s
       }
       """;
 

@@ -102,7 +102,7 @@ public record Problem(
     BEHIND_WITH_FULL_DISK(Severity.WARNING, Check.READY),
     /** The peer has not applied its log through {@link RaftStatus#catchUpTarget}. */
     CATCHING_UP(Severity.WARNING, Check.STARTED),
-    /** More than {@code pekko-raft.monitoring.lag-threshold} committed entries are not applied. */
+    /** More than 10 000 committed entries are not applied. */
     APPLY_BACKLOG(Severity.WARNING),
     /** The last snapshot has failed, so the log grows, or the leader's could not be installed. */
     SNAPSHOT_FAILED(Severity.WARNING),
@@ -117,7 +117,7 @@ public record Problem(
     NO_QUORUM(Severity.ERROR),
     /** The leader has not committed an entry of its own term yet (§8). */
     NOTHING_COMMITTED(Severity.ERROR),
-    /** The leader has reached {@code pekko-raft.proposals.max-pending}. */
+    /** The leader has reached its limit of 16 384 commands without a reply. */
     TOO_MANY_PENDING(Severity.ERROR),
     /** The leader accepts only reads and deletions, because its quorum needs a full disk. */
     WRITES_REFUSED(Severity.ERROR),
@@ -132,7 +132,7 @@ public record Problem(
 
     /** The follower does not reply, but the leader has a quorum without it. */
     FOLLOWER_SILENT(Severity.WARNING),
-    /** The follower is more than {@code pekko-raft.monitoring.lag-threshold} entries behind. */
+    /** The follower is more than 10 000 entries behind. */
     FOLLOWER_LAGGING(Severity.WARNING),
     FOLLOWER_NEEDS_SNAPSHOT(Severity.WARNING),
 

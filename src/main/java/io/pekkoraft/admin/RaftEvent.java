@@ -400,9 +400,9 @@ public sealed interface RaftEvent {
   }
 
   /**
-   * A follower and the leader have different states after the same entries ({@code
-   * pekko-raft.monitoring.state-check}). Published by the leader. While the states differ, the
-   * leader's {@link Explanation} reports it, too.
+   * A follower and the leader have different states after the same entries. The peers compare
+   * states of up to 32 MiB after each election, and each minute while commands arrive. Published by
+   * the leader. While the states differ, the leader's {@link Explanation} reports it, too.
    *
    * @param equalAt the last index at which the states are known to have been equal, or 0
    * @param differentAt the first index at which the states are known to differ

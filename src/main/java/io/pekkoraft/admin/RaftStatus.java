@@ -67,8 +67,7 @@ public interface RaftStatus {
   /**
    * The index that the peer must have applied to count as caught up. It is the first commit index
    * that a leader announces after the peer starts. It is raised when the peer falls behind by more
-   * than {@code pekko-raft.monitoring.lag-threshold} entries, and while it waits for its leader's
-   * snapshot.
+   * than 10 000 entries, and while it waits for its leader's snapshot.
    */
   LogIndex catchUpTarget();
 

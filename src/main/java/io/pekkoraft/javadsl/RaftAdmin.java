@@ -138,7 +138,7 @@ public final class RaftAdmin {
     requireNonNull(change, "change must not be null");
     requireNotPlaced();
     return router.askWithTimeout(
-        settings.client().changeTimeout(), replyTo -> new ChangeMembership(change, replyTo));
+        InternalLimits.CHANGE_TIMEOUT, replyTo -> new ChangeMembership(change, replyTo));
   }
 
   /**

@@ -66,7 +66,7 @@ public final class RaftClient {
   private final Subscriptions subscriptions;
   private final Duration timeout;
 
-  /** The end of the group's {@code client.start-timeout}, by the clock of {@link #registry}. */
+  /** The end of the wait for the group's first leader, by the clock of {@link #registry}. */
   private final long startDeadline;
 
   private final PeerRegistry registry;
@@ -208,7 +208,7 @@ public final class RaftClient {
    * waits for the replies to requests in flight, closes its session and stops.
    *
    * @return completes when the client has stopped, at the latest after twice the sum of {@code
-   *     pekko-raft.client.timeout} and 1 s, and what is left of {@code start-timeout}
+   *     pekko-raft.client.timeout} and 1 s, and what is left of the 30 s for the group's start
    */
   public CompletionStage<Done> close() {
     var newCloseResult = new CompletableFuture<Done>();

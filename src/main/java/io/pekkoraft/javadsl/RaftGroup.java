@@ -481,8 +481,8 @@ public final class RaftGroup {
    * }</pre>
    *
    * <p>The stream never skips a value. It fails instead, with a {@link
-   * RaftException.SubscriptionFailed} whose reason tells how to go on. The limits are the settings
-   * under {@code pekko-raft.notifications}.
+   * RaftException.SubscriptionFailed} whose reason tells how to go on. {@code
+   * pekko-raft.notifications.buffer-size} limits how far a subscriber may be behind.
    *
    * @param type selects the values that are instances of it; {@code Object.class} for all
    * @param after the index of a {@link Notification}, or that of {@link #readWithIndex}

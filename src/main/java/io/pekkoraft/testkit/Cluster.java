@@ -72,15 +72,10 @@ public final class Cluster {
     this.random = world.random();
     var config = overrides.withFallback(NodeConfig.COMPLETE.getConfig("pekko-raft"));
     var settings = PeerSettings.create(InternalLimits.allowedIn(config));
-    settings
-        .monitoring()
-        .stateCheck()
-        .interval()
-        .ifPresent(
-            // A leader appends one no-op for each state check. The oracle's limit on no-ops is
-            // higher, because several peers may act as leaders at once and clocks may run fast.
-            interval ->
-                oracles.allowNoOps(() -> ids.size() * (1 + 2 * world.now() / interval.toNanos())));
+    // A leader appends one no-op for each state check. The oracle's limit on no-ops is higher,
+    // because several peers may act as leaders at once and clocks may run fast.
+    var checkNanos = settings.limits().stateCheckInterval().toNanos();
+    oracles.allowNoOps(() -> ids.size() * (1 + 2 * world.now() / checkNanos));
     this.processes =
         new Processes(world, trace, oracles, network, founders, machine, config, setup);
     this.replayedLog = new ReplayedLog(machine.get());

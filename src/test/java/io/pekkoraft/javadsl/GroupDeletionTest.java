@@ -53,7 +53,7 @@ class GroupDeletionTest {
         Map.of(
             "pekko-raft.data-dir",
             directory.toString(),
-            "pekko-raft.wal.segment-size",
+            "pekko-raft.limits-for-tests.wal.segment-size",
             SEGMENT_BYTES);
     kit =
         ActorTestKit.create(

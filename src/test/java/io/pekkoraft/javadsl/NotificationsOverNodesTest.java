@@ -37,7 +37,8 @@ class NotificationsOverNodesTest {
         leadership.disk-timeout = 10s
         node { unreachable-after = 3s, accept-newcomers = on }
         client.timeout = 40s
-        notifications { buffer-size = 2 KiB, timeout = 80s }
+        notifications.buffer-size = 2 KiB
+        limits-for-tests.notifications.timeout = 80s
       }
       """;
 

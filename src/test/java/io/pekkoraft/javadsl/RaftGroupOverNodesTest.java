@@ -25,7 +25,6 @@ import io.pekkoraft.admin.RaftStatus;
 import io.pekkoraft.internal.raft.protocol.PeerMessage.AppendAccepted;
 import io.pekkoraft.internal.transport.NodeMessage.ClientRequest;
 import io.pekkoraft.internal.transport.NodeMessage.CoalescedMessages;
-import io.pekkoraft.internal.transport.NodeMessage.PeerDelivery;
 import io.pekkoraft.internal.transport.PeerLocator;
 import io.pekkoraft.internal.transport.node.NodeTraffic;
 import io.pekkoraft.internal.transport.node.RaftNode;
@@ -42,8 +41,6 @@ import org.apache.pekko.actor.typed.ActorSystem;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
 
 /** A plain group between real nodes. The simulator has the faults of the protocol. */
 @FullTier
@@ -225,14 +222,11 @@ class RaftGroupOverNodesTest {
     assertThat(await(spawn(leader.value()).propose(new Add(1)))).isEqualTo(3);
   }
 
-  @ParameterizedTest
-  @ValueSource(strings = {"100ms", "off"})
-  @DisplayName(
-      "the heartbeats of many groups, and their replies, share messages unless heartbeat-wait is"
-          + " off")
-  void coalescing(String wait) throws Exception {
-    startNodes(
-        "pekko-raft { heartbeat-interval = 200ms, node.heartbeat-wait = %s }".formatted(wait));
+  @Test
+  @DisplayName("the heartbeats of many groups, and their replies, share messages")
+  void coalescing() throws Exception {
+    // Twice the wait, so that two of any three groups with the same leader meet in a message.
+    startNodes("pekko-raft.heartbeat-interval = 20ms");
     var coalescedReplies = new LongAdder();
     traffic.observe(
         message -> {
@@ -247,12 +241,7 @@ class RaftGroupOverNodesTest {
       }
     }
 
-    if (wait.equals("off")) {
-      awaitUntil(() -> traffic.sent(PeerDelivery.class) > 1000);
-      assertThat(traffic.sent(CoalescedMessages.class)).isZero();
-    } else {
-      awaitUntil(() -> coalescedReplies.sum() > 10);
-    }
+    awaitUntil(() -> coalescedReplies.sum() > 10);
   }
 
   @Test

@@ -20,6 +20,7 @@ import io.pekkoraft.RaftException.CommandFailed;
 import io.pekkoraft.RaftException.SubscriptionFailed;
 import io.pekkoraft.RaftException.SubscriptionFailed.Reason;
 import io.pekkoraft.Slow;
+import io.pekkoraft.TestSettings;
 import io.pekkoraft.internal.common.util.Stages;
 import io.pekkoraft.internal.raft.RaftMetrics;
 import java.util.List;
@@ -79,12 +80,13 @@ public class SubscribeTest {
 
   private static RaftGroup spawn(ActorSystem<?> system, String name, String settings)
       throws Exception {
-    var config =
-        ConfigFactory.parseString(settings)
-            .withFallback(system.settings().config().getConfig("pekko-raft"));
     var group =
         RaftGroup.spawn(
-            system, name, PeerId.setOf("p1"), PublishingMachine::new, RaftSettings.create(config));
+            system,
+            name,
+            PeerId.setOf("p1"),
+            PublishingMachine::new,
+            TestSettings.of(system, settings));
     await(group.read(new GetCount()));
     return group;
   }
@@ -231,7 +233,7 @@ public class SubscribeTest {
       assertFails(
           source.runWith(Sink.head(), own.system()),
           Reason.TOO_MANY_SUBSCRIBERS,
-          "max-subscribers");
+          "2 subscriptions, which is its limit");
       cancelled.shutdown();
       awaitUntil(
           () -> await(source.to(Sink.head()).run(own.system()).handle((at, e) -> e == null)));

@@ -59,12 +59,13 @@ final class Nodes implements AutoCloseable {
       }
       pekko-raft {
         monitoring.metrics = micrometer
-        wal.segment-size = 256 KiB
+        limits-for-tests.wal.segment-size = 256 KiB
         archive.interval = 500ms
         event-store {
           min-free-space = 16 MiB
-          scrub { interval = 2s, rate = 64 MiB }
+          scrub.interval = 2s
         }
+        limits-for-tests.event-store.scrub.rate = 64 MiB
       }
       """;
 

@@ -25,7 +25,8 @@ public final class ArchiveStories {
     this.hosts = hosts;
     this.archive = hosts.useArchive();
     hosts.configure(
-        "pekko-raft.archive { interval = 500ms, base-interval = 10s, scrub-interval = 10s,"
+        "pekko-raft.limits-for-tests.archive.scrub-interval = 10s\n"
+            + "pekko-raft.archive { interval = 500ms, base-interval = 10s,"
             + " retention = %dms }".formatted(RETENTION.toMillis()));
     this.oracle = new ArchiveOracle(hosts, archive, RETENTION);
     hosts.settle();

@@ -26,7 +26,7 @@ import org.junit.jupiter.api.Test;
 class MembershipSuiteTest {
   private static final int SEEDS = Seeds.count(8);
 
-  /** The default of {@code membership.catch-up-timeout}. */
+  /** The default of {@code InternalLimits.catchUpTimeout}. */
   private static final Duration CATCH_UP_TIMEOUT = Duration.ofSeconds(10);
 
   private static final PeerId P1 = PeerId.of("p1");

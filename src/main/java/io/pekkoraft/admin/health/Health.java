@@ -30,8 +30,8 @@ import org.apache.pekko.annotation.ApiMayChange;
 import org.apache.pekko.annotation.InternalApi;
 
 /**
- * The health checks of a node. Each check waits at most {@code pekko-raft.health.timeout} for the
- * replies of the peers. Thread-safe.
+ * The health checks of a node. Each check waits at most 900 ms for the replies of the peers.
+ * Thread-safe.
  *
  * <pre>{@code
  * var cold = Problem.notStarted("The cache is cold.");
@@ -43,18 +43,20 @@ import org.apache.pekko.annotation.InternalApi;
  */
 @ApiMayChange
 public class Health implements Extension {
+  /** Below the 1 s that a kubelet and Pekko Management wait for a check by default. */
+  private static final Duration TIMEOUT = Duration.ofMillis(900);
+
   /** The id of this extension, with which a test can replace it. */
   public static final ExtensionId<Health> ID = new ExtensionKey<>(Health::new);
 
   private final ActorSystem<?> system;
-  private final Duration timeout;
+
   private final SortedMap<String, Supplier<List<Problem>>> conditions =
       new ConcurrentSkipListMap<>();
 
   /** For a subclass that replaces this extension. */
   protected Health(ActorSystem<?> system) {
     this.system = system;
-    this.timeout = system.settings().config().getDuration("pekko-raft.health.timeout");
   }
 
   /** Returns the health checks of the given actor system. */
@@ -107,7 +109,7 @@ public class Health implements Extension {
    * these would all fail the check.
    */
   private CompletionStage<List<Explanation>> peers() {
-    return Explanations.ofLocalPeers(system, timeout)
+    return Explanations.ofLocalPeers(system, TIMEOUT)
         .thenApply(
             all ->
                 all.stream()

@@ -48,9 +48,9 @@ public final class ClusterRaft implements Extension {
    * formed yet. A node without a data directory gets no replica, and only sends requests.
    *
    * <p>The group is founded when as many storing nodes have made this call as the cluster keeps
-   * replicas of each group, and serves a few seconds later. Requests wait for that, for up to
-   * {@code pekko-raft.client.start-timeout} after this call. They then fail with {@link
-   * io.pekkoraft.RaftException.NotLeader}, whose message says what the group waits for.
+   * replicas of each group, and serves a few seconds later. Requests wait for that, for up to 30 s
+   * after this call. They then fail with {@link io.pekkoraft.RaftException.NotLeader}, whose
+   * message says what the group waits for.
    *
    * @param name the name of the group: 1 to 128 ASCII letters, digits, '.', '-' or '_'. Names such
    *     as {@code events-0}, and those that begin with {@code raft-}, are reserved

@@ -77,8 +77,7 @@ final class ArchiveHealth {
     }
     if (ArchiveScrub.isLate(catalog, settings)) {
       warnings.add(
-          "A pass of the archive's scrub takes longer than pekko-raft.archive.scrub-interval, so"
-              + " damage is found later. Raise that interval, or"
+          "A pass of the archive's scrub takes longer than a week, so damage is found later. Raise"
               + " pekko-raft.event-store.copy-rate.");
     }
     var delay = Expiry.delay(catalog, settings, now);

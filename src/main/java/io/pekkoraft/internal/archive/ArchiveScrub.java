@@ -14,11 +14,11 @@ import java.util.concurrent.atomic.AtomicLong;
  * The {@link MissingObjectCheck} sees only names and sizes, and the {@link Drill} only a new base
  * backup, so neither finds a bit that flips later.
  *
- * <p>A full pass begins once per {@code archive.scrub-interval}. It goes from the newest base
- * backup to the oldest, and reads each one and the segments up to the next, as a restore does. With
- * the defaults, these are 2 to 8 base backups and up to 240 000 segments. So it works in portions,
- * between which the other background tasks run. It records its {@link Progress} in the catalog,
- * from where the next archiver continues.
+ * <p>A full pass begins once a week. It goes from the newest base backup to the oldest, and reads
+ * each one and the segments up to the next, as a restore does. With the defaults, these are 2 to 8
+ * base backups and up to 240 000 segments. So it works in portions, between which the other
+ * background tasks run. It records its {@link Progress} in the catalog, from where the next
+ * archiver continues.
  *
  * <p>An older base backup can replace a damaged one, but nothing replaces the segments after the
  * newest. So a short pass reads only these, on each day between the full passes. Not thread-safe.

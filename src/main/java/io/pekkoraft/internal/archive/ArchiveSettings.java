@@ -1,7 +1,8 @@
 package io.pekkoraft.internal.archive;
 
+import com.typesafe.config.Config;
 import io.pekkoraft.internal.common.files.DataDirectory;
-import io.pekkoraft.internal.common.util.SettingsReader;
+import io.pekkoraft.internal.common.settings.InternalLimits;
 import io.pekkoraft.internal.objectstore.DirectoryStore;
 import io.pekkoraft.internal.objectstore.ObjectStore;
 import java.time.Duration;
@@ -17,8 +18,14 @@ public record ArchiveSettings(
     Duration baseInterval,
     Duration retention,
     Duration scrubInterval,
-    long maxBacklogBytes,
     Duration machineInterval) {
+  /**
+   * The disk space in which a node keeps writes while the archive is away; enough for 17 minutes at
+   * 1 MiB/s. Its replicas get equal parts. Beyond its part, a replica drops them, and the archive
+   * continues with a new base backup instead.
+   */
+  public static final long MAX_BACKLOG_BYTES = 1 << 30;
+
   public ArchiveSettings {
     require(
         !location.matches("on|true|false|yes|no"),
@@ -26,10 +33,8 @@ public record ArchiveSettings(
     require(interval.toMillis() >= 100, "interval must be at least 100 ms");
     require(baseInterval.compareTo(interval) >= 0, "base-interval must not be below the interval");
     require(retention.compareTo(interval) >= 0, "retention must not be below the interval");
-    require(
-        scrubInterval.compareTo(interval) >= 0, "scrub-interval must not be below the interval");
+
     require(machineInterval.toMillis() >= 100, "machine-interval must be at least 100 ms");
-    require(maxBacklogBytes >= 1 << 20, "max-backlog-size must be at least 1 MiB");
   }
 
   /**
@@ -48,7 +53,7 @@ public record ArchiveSettings(
    */
   public static Optional<ArchiveSettings> of(ActorSystem<?> system) {
     var config = DataDirectory.settingsOf(system);
-    var settings = SettingsReader.read(ArchiveSettings.class, config, "archive");
+    var settings = read(config);
     if (settings.location().isEmpty() || settings.location().equals("off")) {
       return Optional.empty();
     }
@@ -59,6 +64,20 @@ public record ArchiveSettings(
           "location must be apart from pekko-raft.data-dir, or both are lost together");
     }
     return Optional.of(settings);
+  }
+
+  /**
+   * @param raft the section {@code pekko-raft}
+   */
+  static ArchiveSettings read(Config raft) {
+    var archive = raft.getConfig("archive");
+    return new ArchiveSettings(
+        archive.getString("location"),
+        archive.getDuration("interval"),
+        archive.getDuration("base-interval"),
+        archive.getDuration("retention"),
+        InternalLimits.of(raft).node().archiveScrubInterval(),
+        archive.getDuration("machine-interval"));
   }
 
   private static void require(boolean isValid, String rule) {

@@ -14,7 +14,6 @@ import org.apache.pekko.actor.typed.Extension;
 public final class MetricsExtension implements Extension {
   private static final ExtensionKey<MetricsExtension> ID =
       new ExtensionKey<>(MetricsExtension::new);
-  private static final String FACTORY_SETTING = "pekko-raft.monitoring.metrics";
 
   private final ActorSystem<?> system;
   private final RaftMetrics.Factory factory;
@@ -22,7 +21,7 @@ public final class MetricsExtension implements Extension {
   private MetricsExtension(ActorSystem<?> system) {
     this.system = system;
     this.factory =
-        FactorySetting.create(system, FACTORY_SETTING, RaftMetrics.Factory.class)
+        FactorySetting.ofPeers(system, RaftMetrics.Factory.class)
             .orElse((actorSystem, group, peer) -> RaftMetrics.NONE);
     factory.start(system);
   }

@@ -172,8 +172,7 @@ public final class NotificationSource<T>
         SubscriptionFailed.Reason.TOO_MANY_SUBSCRIBERS,
         "This actor system has "
             + settings.notifications().maxSubscribers()
-            + " subscriptions, which is its limit. Cancel some, share one with a BroadcastHub, or"
-            + " raise pekko-raft.notifications.max-subscribers.");
+            + " subscriptions, which is its limit. Cancel some, or share one with a BroadcastHub.");
   }
 
   private SubscriptionFailed stopped() {

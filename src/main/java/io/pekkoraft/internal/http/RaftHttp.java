@@ -2,6 +2,7 @@ package io.pekkoraft.internal.http;
 
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
+import io.pekkoraft.internal.common.settings.InternalLimits;
 import io.pekkoraft.internal.common.util.Causes;
 import io.pekkoraft.internal.transport.tls.TlsSettings;
 import java.net.BindException;
@@ -149,8 +150,7 @@ public final class RaftHttp {
   static ServerSettings settings(Config config) {
     var settings = ServerSettings.create(ConfigFactory.parseString(SETTINGS).withFallback(config));
     var timeouts = settings.getTimeouts();
-    var changeTimeoutWithMargin =
-        config.getDuration("pekko-raft.client.change-timeout").plus(CHANGE_MARGIN);
+    var changeTimeoutWithMargin = InternalLimits.CHANGE_TIMEOUT.plus(CHANGE_MARGIN);
     var minimum = FiniteDuration.create(changeTimeoutWithMargin.toMillis(), TimeUnit.MILLISECONDS);
     return timeouts.idleTimeout().compareTo(minimum) < 0
         ? settings.withTimeouts(timeouts.withIdleTimeout(minimum))

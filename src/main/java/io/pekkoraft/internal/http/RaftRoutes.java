@@ -120,7 +120,7 @@ public final class RaftRoutes extends AdminDirectives {
                     () ->
                         concat(
                             query(admin -> answer(admin.members().thenApply(GroupMembers::of))),
-                            // The change has its own timeout, client.change-timeout.
+                            // The change has its own timeout.
                             withoutRequestTimeout(() -> adminAction(this::changeMembers)))),
                 path("transfer", () -> adminAction(this::transfer)),
                 path("snapshot", () -> adminAction(this::takeSnapshots)),

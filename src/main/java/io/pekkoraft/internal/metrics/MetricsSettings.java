@@ -1,8 +1,8 @@
 package io.pekkoraft.internal.metrics;
 
 import com.typesafe.config.Config;
+import io.pekkoraft.internal.common.settings.InternalLimits;
 import io.pekkoraft.internal.common.util.OptionalDependency;
-import io.pekkoraft.internal.common.util.SettingsReader;
 import java.time.Duration;
 
 /**
@@ -11,11 +11,10 @@ import java.time.Duration;
  * @param prometheus whether to use a Prometheus registry; if false, Micrometer's global registry is
  *     used
  * @param maxGroups the maximum number of groups that have meters of their own; at least 0
- * @param interval the time between two status requests to the peers; at least 100 ms
+ * @param interval the time between two status requests to the peers
  */
 record MetricsSettings(boolean prometheus, int maxGroups, Duration interval) {
   private static final String SECTION = "pekko-raft.metrics";
-  private static final Duration MIN_INTERVAL = Duration.ofMillis(100);
 
   /**
    * @throws IllegalArgumentException when a value is invalid
@@ -32,16 +31,7 @@ record MetricsSettings(boolean prometheus, int maxGroups, Duration interval) {
       throw new IllegalArgumentException(
           SECTION + ".max-groups = " + maxGroups + ": it must not be negative.");
     }
-    var interval = metrics.getDuration("interval");
-    if (interval.compareTo(MIN_INTERVAL) < 0) {
-      throw new IllegalArgumentException(
-          SECTION
-              + ".interval = "
-              + SettingsReader.text(interval)
-              + ": it must be at least "
-              + SettingsReader.text(MIN_INTERVAL)
-              + ".");
-    }
+    var interval = InternalLimits.ofNode(config).metricsInterval();
     return new MetricsSettings(registry.equals("prometheus"), maxGroups, interval);
   }
 

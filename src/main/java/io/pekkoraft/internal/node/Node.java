@@ -118,7 +118,8 @@ public final class Node implements Extension {
       FormatMarker.claim(DataDirectory.of(system), FormatMarker.Mode.ONE_JVM);
     }
     if (Placement.hasDataDir(system)) {
-      archiveSettings.ifPresent(it -> NodeStore.get(system).keepBacklog(it.maxBacklogBytes()));
+      archiveSettings.ifPresent(
+          it -> NodeStore.get(system).keepBacklog(ArchiveSettings.MAX_BACKLOG_BYTES));
       NodeStore.get(system).quarantine().enableIf(this::hasOtherReplicas);
       NodeStore.get(system).dropped().useTimeOf(ClusterClock.get(system));
       NodeStore.get(system).open();

@@ -1,11 +1,11 @@
 package io.pekkoraft.internal.transport;
 
 import com.typesafe.config.Config;
+import io.pekkoraft.internal.common.settings.InternalLimits;
 import io.pekkoraft.internal.common.util.SettingsReader;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.List;
-import java.util.Optional;
 
 /**
  * The settings under {@code pekko-raft.node}, and the limits that follow from them.
@@ -19,8 +19,6 @@ import java.util.Optional;
  *     requests to other nodes and to requests from other nodes
  * @param acceptNewcomers whether nodes that no {@code PeerLocator} lists may announce their peers
  *     and send requests
- * @param heartbeatWait how long heartbeats, and replies to them, wait to be coalesced; empty if
- *     each is sent at once
  */
 public record NodeSettings(
     Duration pingInterval,
@@ -28,21 +26,20 @@ public record NodeSettings(
     Duration maxUnreachableAfter,
     Duration shutdownTimeout,
     int maxPending,
-    boolean acceptNewcomers,
-    Optional<Duration> heartbeatWait) {
+    boolean acceptNewcomers) {
+  /**
+   * How long a heartbeat, or the reply to one, waits for those of other groups to the same node. It
+   * is one tick of Pekko's scheduler. Leases are shortened by up to twice this time.
+   */
+  public static final Duration HEARTBEAT_WAIT = Duration.ofMillis(10);
+
   private static final Duration MAX_PING_INTERVAL = Duration.ofMillis(200);
   private static final Duration MAX_EXTENSION = Duration.ofSeconds(2);
   private static final int MAX_PENDING = 16_384;
 
   public NodeSettings {
-    if (shutdownTimeout.isNegative()) {
-      throw invalidSetting("shutdown-timeout", shutdownTimeout, "must not be negative");
-    }
     if (unreachableAfter.isNegative() || unreachableAfter.isZero()) {
-      throw invalidSetting("unreachable-after", unreachableAfter, "must be positive");
-    }
-    if (heartbeatWait.filter(wait -> wait.isNegative() || wait.isZero()).isPresent()) {
-      throw invalidSetting("heartbeat-wait", heartbeatWait.get(), "must be positive, or off");
+      throw invalidSetting("node.unreachable-after", unreachableAfter, "must be positive");
     }
   }
 
@@ -53,29 +50,26 @@ public record NodeSettings(
         Collections.min(List.of(unreachableAfter.dividedBy(4), MAX_PING_INTERVAL)),
         unreachableAfter,
         Collections.max(List.of(unreachableAfter, MAX_EXTENSION)),
-        node.getDuration("shutdown-timeout"),
+        InternalLimits.ofNode(config).shutdownTimeout(),
         MAX_PENDING,
-        node.getBoolean("accept-newcomers"),
-        SettingsReader.durationOrOff(node, "heartbeat-wait"));
+        node.getBoolean("accept-newcomers"));
   }
 
   /**
-   * @throws IllegalArgumentException when {@code heartbeatWait} exceeds half of a group's heartbeat
-   *     interval
+   * @throws IllegalArgumentException when a heartbeat would wait for more than half of its interval
    */
-  public void requireValidHeartbeatWait(Duration heartbeatInterval) {
-    if (heartbeatWait.isPresent()
-        && heartbeatWait.get().multipliedBy(2).compareTo(heartbeatInterval) > 0) {
+  public static void requireSupportedHeartbeats(Duration heartbeatInterval) {
+    var min = HEARTBEAT_WAIT.multipliedBy(2);
+    if (heartbeatInterval.compareTo(min) < 0) {
       throw invalidSetting(
-          "heartbeat-wait",
-          heartbeatWait.get(),
-          "must be at most half of pekko-raft.heartbeat-interval, which is "
-              + SettingsReader.text(heartbeatInterval));
+          "heartbeat-interval",
+          heartbeatInterval,
+          "must be at least " + SettingsReader.text(min) + " between nodes");
     }
   }
 
   private static IllegalArgumentException invalidSetting(String key, Object value, String rule) {
     return new IllegalArgumentException(
-        "pekko-raft.node." + key + " = " + SettingsReader.text(value) + ": it " + rule + ".");
+        "pekko-raft." + key + " = " + SettingsReader.text(value) + ": it " + rule + ".");
   }
 }

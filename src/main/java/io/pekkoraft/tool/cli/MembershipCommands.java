@@ -16,9 +16,7 @@ import picocli.CommandLine.Parameters;
  * send it with the change, so that a concurrent change is not undone.
  */
 final class MembershipCommands {
-  /**
-   * Longer than the node's default {@code change-timeout} of 60 s, so that the node replies first.
-   */
+  /** Longer than the 60 s that the node waits for a change, so that the node replies first. */
   private static final Duration TIMEOUT = Duration.ofSeconds(75);
 
   private static final int CONFLICT = 409;

@@ -3,7 +3,6 @@ package io.pekkoraft.internal.archive;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.typesafe.config.ConfigFactory;
-import io.pekkoraft.internal.common.util.SettingsReader;
 import io.pekkoraft.internal.common.values.RestoreDrillValue;
 import io.pekkoraft.internal.eventstore.EventRequest.SaveState;
 import io.pekkoraft.internal.eventstore.TestEvents;
@@ -31,7 +30,7 @@ class ArchiveScheduleTest extends ArchiveFixture {
   private void start(String settings, int bytes) {
     var defaults = ConfigFactory.defaultReference().getConfig("pekko-raft");
     var config = ConfigFactory.parseString(settings).withFallback(defaults);
-    cluster.settings = SettingsReader.read(ArchiveSettings.class, config, "archive");
+    cluster.settings = ArchiveSettings.read(config);
     cluster.restartAfter(Duration.ZERO);
     grow(bytes);
     writeAndArchive();

@@ -144,7 +144,10 @@ class ArchiveScrubTest extends ArchiveFixture {
       cluster.archiver().rounds();
     }
 
-    assertThat(status().warnings()).singleElement().asString().contains("scrub-interval");
+    assertThat(status().warnings())
+        .singleElement()
+        .asString()
+        .contains("scrub takes longer", "copy-rate");
     assertThat(cluster.work().warnings()).isEmpty();
   }
 

@@ -67,7 +67,6 @@ final class ModelCluster {
           Duration.ofHours(1),
           Duration.ofHours(3),
           Duration.ofHours(2),
-          1 << 20,
           Duration.ofMinutes(5));
 
   /** So small that most rounds need several pages and segments. */

@@ -64,7 +64,7 @@ import org.slf4j.LoggerFactory;
 @FourEventLoops
 class ErasureTest {
   private static final String SETTINGS =
-      "pekko-raft { client.timeout = 60s, wal.segment-size = 256 KiB }\n";
+      "pekko-raft { client.timeout = 60s, limits-for-tests.wal.segment-size = 256 KiB }\n";
   private static final String SHORT_DEADLINE = "pekko-raft.event-store.erase-within = 2s\n";
 
   @TempDir Path directory;

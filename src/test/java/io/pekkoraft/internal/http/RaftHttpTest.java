@@ -9,16 +9,12 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 class RaftHttpTest {
   @ParameterizedTest
-  @CsvSource({"10s, 60s, 60", "60s, 60s, 75", "10m, 60s, 615"})
+  @CsvSource({"60s, 75", "10m, 600"})
   @DisplayName(
       "the idle timeout is raised to at least the timeout of a membership change plus 15 s")
-  void idleTimeout(String changeTimeout, String configuredIdleTimeout, long expectedSeconds) {
+  void idleTimeout(String configuredIdleTimeout, long expectedSeconds) {
     var config =
-        ConfigFactory.parseString(
-                "pekko-raft.client.change-timeout = "
-                    + changeTimeout
-                    + ", pekko.http.server.idle-timeout = "
-                    + configuredIdleTimeout)
+        ConfigFactory.parseString("pekko.http.server.idle-timeout = " + configuredIdleTimeout)
             .withFallback(ConfigFactory.load());
     assertThat(RaftHttp.settings(config).getTimeouts().idleTimeout().toSeconds())
         .isEqualTo(expectedSeconds);

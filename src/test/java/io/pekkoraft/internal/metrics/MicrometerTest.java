@@ -186,7 +186,7 @@ class MicrometerTest {
 
   @ParameterizedTest
   @DisplayName("an invalid setting is rejected, and the error names the setting")
-  @ValueSource(strings = {"registry = statsd", "max-groups = -1", "interval = 1ms"})
+  @ValueSource(strings = {"registry = statsd", "max-groups = -1"})
   void rejectsInvalidSetting(String setting) {
     var config =
         ConfigFactory.parseString("pekko-raft.metrics." + setting)
@@ -201,13 +201,13 @@ class MicrometerTest {
   void invalidSettingPreventsSpawn() {
     var kit =
         ActorTestKit.create(
-            ConfigFactory.parseString("pekko-raft.metrics.interval = 1ms")
+            ConfigFactory.parseString("pekko-raft.metrics.max-groups = -1")
                 .withFallback(ConfigFactory.load("in-memory")));
     try {
       assertThatThrownBy(
               () -> RaftGroup.spawn(kit.system(), "kv", PeerId.setOf("p1"), KeyValue::new))
           .isInstanceOf(IllegalArgumentException.class)
-          .hasMessageContaining("pekko-raft.metrics.interval");
+          .hasMessageContaining("pekko-raft.metrics.max-groups");
     } finally {
       kit.shutdownTestKit();
     }

@@ -78,7 +78,8 @@ class ObservedClusterTest {
             data-dir = "%s"
             event-store.groups = 16
             monitoring.metrics = micrometer
-            metrics { max-groups = 2, interval = 500ms }
+            metrics.max-groups = 2
+            limits-for-tests.metrics.interval = 500ms
           }
           """
               .formatted(port, seeds, directory.resolve("n" + port));

@@ -57,7 +57,7 @@ public final class ScrapedNode implements AutoCloseable {
             """
             pekko-raft.data-dir = "%s"
             pekko-raft.monitoring.metrics = micrometer
-            pekko-raft.metrics.interval = 100ms
+            pekko-raft.limits-for-tests.metrics.interval = 100ms
             # Long timeouts make elections rare on a busy machine.
             pekko-raft.election-timeout { min = 1s, max = 2s }
             %s

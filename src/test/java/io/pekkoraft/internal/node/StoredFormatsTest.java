@@ -433,7 +433,7 @@ class StoredFormatsTest {
     pekko.projection.restart-backoff { min-backoff = 100ms, max-backoff = 1s }
     pekko.coordinated-shutdown.run-by-actor-system-terminate = off
     pekko-raft.event-store { replicas = 1, groups = 3 }
-    pekko-raft { client.timeout = 60s, wal.segment-size = 64 KiB }
+    pekko-raft { client.timeout = 60s, limits-for-tests.wal.segment-size = 64 KiB }
     """
         .formatted(port, port);
   }

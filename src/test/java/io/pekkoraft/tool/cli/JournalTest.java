@@ -46,7 +46,7 @@ class JournalTest {
                 Map.of(
                     "pekko-raft.data-dir",
                     original.resolve("data").toString(),
-                    "pekko-raft.wal.segment-size",
+                    "pekko-raft.limits-for-tests.wal.segment-size",
                     "64 KiB",
                     "pekko-raft.snapshots.keep-size",
                     10))

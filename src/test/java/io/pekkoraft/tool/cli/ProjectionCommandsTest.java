@@ -101,7 +101,9 @@ class ProjectionCommandsTest {
     nodes.start("store");
     await(nodes.init("store"));
     worker = nodes.startWithoutDisk("worker");
-    nodes.configure("pekko-raft { monitoring.metrics = micrometer, metrics.interval = 200ms }");
+    nodes.configure(
+        "pekko-raft { monitoring.metrics = micrometer, limits-for-tests.metrics.interval = 200ms"
+            + " }");
     var front = nodes.startWithoutDisk("front");
     nodes.initAll();
     admin = RaftStore.get(front).projections();

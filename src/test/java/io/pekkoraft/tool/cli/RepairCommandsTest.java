@@ -118,7 +118,7 @@ class RepairCommandsTest {
             """
             include "long-timeouts"
             pekko-raft.client.timeout = 60s
-            pekko-raft.wal.segment-size = 256 KiB
+            pekko-raft.limits-for-tests.wal.segment-size = 256 KiB
             pekko-raft.archive { interval = 200ms, location = "%s" }
             b.journal = ${pekko-raft.persistence.journal} { namespace = b }
             """

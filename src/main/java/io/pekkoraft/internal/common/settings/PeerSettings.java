@@ -26,12 +26,10 @@ import org.apache.pekko.actor.typed.ActorSystem;
  * @param reads settings of reads
  * @param sessions limits of client sessions
  * @param notifications limits of notifications and their subscribers
- * @param membership settings of membership changes
  * @param snapshots when a peer takes snapshots, and where it keeps them
  * @param wal the journal plugin for the term, the vote and the log
  * @param client timeouts of {@code RaftGroup} and {@code RaftClient}
  * @param leadership which peer should lead, and when a leader transfers leadership
- * @param monitoring settings of events and diagnostics
  * @param quiescence when an idle group becomes quiescent
  * @param config the section {@code pekko-raft} that these values were read from
  */
@@ -42,12 +40,10 @@ public record PeerSettings(
     Reads reads,
     SessionLimits sessions,
     Notifications notifications,
-    Membership membership,
     Snapshots snapshots,
     Wal wal,
     Client client,
     Leadership leadership,
-    Monitoring monitoring,
     Quiescence quiescence,
     InternalLimits limits,
     Config config) {
@@ -90,7 +86,7 @@ public record PeerSettings(
 
   /** Reads the section {@code pekko-raft}. */
   public static PeerSettings create(Config config) {
-    UnknownSettingsCheck.refuseInSection(config.withoutPath(InternalLimits.SECTION));
+    UnknownSettingsCheck.refuseInSection(config);
     var limits = InternalLimits.of(config);
     var maxCommandBytes = SettingsReader.intBytes(config, "proposals.max-command-size");
     var maxEntries = config.getLong("snapshots.max-entries");
@@ -102,41 +98,31 @@ public record PeerSettings(
         config.getDuration("heartbeat-interval"),
         new Proposals(
             maxCommandBytes,
-            config.getInt("proposals.max-pending"),
+            limits.maxPendingCommands(),
             Math.max(maxCommandBytes, limits.maxPendingBytes())),
         read(Reads.class, config, "reads"),
-        new SessionLimits(
-            config.getDuration("sessions.expire-after"),
-            config.getInt("sessions.max-sessions"),
-            config.getBytes("sessions.max-total-reply-size"),
-            limits.sessionMaxInFlight()),
+        limits.sessions(),
         new Notifications(
             config.getBytes("notifications.buffer-size"),
-            config.getInt("notifications.max-subscribers"),
-            config.getDuration("notifications.timeout")),
-        read(Membership.class, config, "membership"),
+            limits.maxSubscribers(),
+            limits.subscriptionTimeout()),
         new Snapshots(
             snapshotDirectory(config),
             new SnapshotPolicy(
                 maxEntries,
-                config.getBytes("snapshots.max-size"),
+                limits.snapshotMaxBytes(),
                 Math.min(maxEntries, limits.snapshotMinEntries()),
                 LogSize.KEPT.bytes(config)),
             LogSize.MAX.bytes(config)),
         new Wal(config.getString("wal.journal-plugin-id")),
         new Client(
             config.getDuration("client.timeout"),
-            config.getDuration("client.start-timeout"),
-            config.getDuration("client.change-timeout"),
+            limits.clientStartTimeout(),
             limits.clientResendAfter()),
         new Leadership(
             priorities(config.getConfig("leadership.priorities")),
             durationOrOff(config, "leadership.return-leadership-after"),
-            config.getDuration("leadership.disk-timeout"),
-            config.getString("leadership.quorum-first").equals("auto")
-                ? Optional.empty()
-                : Optional.of(config.getBoolean("leadership.quorum-first"))),
-        read(Monitoring.class, config, "monitoring"),
+            config.getDuration("leadership.disk-timeout")),
         read(Quiescence.class, withAutoQuiescence(config, "off"), "quiescence"),
         limits,
         config);
@@ -179,7 +165,6 @@ public record PeerSettings(
   public record Proposals(int maxCommandBytes, int maxPending, long maxPendingBytes) {
     public Proposals {
       requirePositive("proposals.max-command-size", maxCommandBytes);
-      requirePositive("proposals.max-pending", maxPending);
     }
   }
 
@@ -212,33 +197,12 @@ public record PeerSettings(
    *
    * @param bufferBytes the size of the latest published values that each peer keeps
    * @param maxSubscribers the number of subscriptions of an actor system, and the number of waiting
-   *     subscribers at which a peer admits no more; at most 8192, so that polls take at most half
-   *     of the requests that a node may have in flight
+   *     subscribers at which a peer admits no more
    * @param timeout how long a subscription goes on while no peer serves it
    */
   public record Notifications(long bufferBytes, int maxSubscribers, Duration timeout) {
-    private static final int MAX_SUBSCRIBERS = 8192;
-
     public Notifications {
       requirePositive("notifications.buffer-size", bufferBytes);
-      requirePositive("notifications.timeout", timeout);
-      if (maxSubscribers < 1 || maxSubscribers > MAX_SUBSCRIBERS) {
-        throw outOfRange(
-            "notifications.max-subscribers",
-            maxSubscribers,
-            "must be from 1 to " + MAX_SUBSCRIBERS);
-      }
-    }
-  }
-
-  /**
-   * Settings of membership changes.
-   *
-   * @param catchUpTimeout how long a new voter may make no progress before the change is refused
-   */
-  public record Membership(Duration catchUpTimeout) {
-    public Membership {
-      requirePositive("membership.catch-up-timeout", catchUpTimeout);
     }
   }
 
@@ -257,7 +221,7 @@ public record PeerSettings(
         throw outOfRange(
             "snapshots.max-log-size",
             maxLogBytes,
-            "must be at least snapshots.max-size, " + policy.maxBytes() + " bytes");
+            "must be at least " + policy.maxBytes() + " bytes");
       }
     }
   }
@@ -286,18 +250,14 @@ public record PeerSettings(
    * @param timeout how long a request of a {@code RaftGroup} or a {@code RaftClient} may take
    * @param startTimeout extra time, added to {@code timeout}, for requests that are sent after a
    *     {@code RaftGroup} has spawned its peers and before it knows its first leader
-   * @param changeTimeout how long a membership change of a {@code RaftGroup} may take
    * @param resendAfter how long a {@code RaftClient} waits for a reply before it sends a request
    *     again; also how long a {@code RaftClient} or a {@code RaftGroup} waits for each peer while
    *     it searches for the leader; 1 s
    */
-  public record Client(
-      Duration timeout, Duration startTimeout, Duration changeTimeout, Duration resendAfter) {
+  public record Client(Duration timeout, Duration startTimeout, Duration resendAfter) {
 
     public Client {
       requirePositive("client.timeout", timeout);
-      requirePositive("client.start-timeout", startTimeout);
-      requirePositive("client.change-timeout", changeTimeout);
     }
   }
 
@@ -309,45 +269,14 @@ public record PeerSettings(
    *     log before the leader transfers leadership to that peer; empty for never
    * @param diskTimeout how long a write may take; after that, a leader transfers leadership, and a
    *     follower does not become a candidate
-   * @param quorumFirst whether a busy leader sends entries at once only to its fastest quorum, and
-   *     to the other voters with its heartbeats; empty if only the groups of the event store do so
    */
   public record Leadership(
-      LeaderPriorities priorities,
-      Optional<Duration> returnLeadershipAfter,
-      Duration diskTimeout,
-      Optional<Boolean> quorumFirst) {
+      LeaderPriorities priorities, Optional<Duration> returnLeadershipAfter, Duration diskTimeout) {
 
     public Leadership {
       returnLeadershipAfter.ifPresent(
           after -> requirePositive("leadership.return-leadership-after", after));
       requirePositive("leadership.disk-timeout", diskTimeout);
-    }
-  }
-
-  /**
-   * Settings of events and diagnostics.
-   *
-   * @param lagThreshold the number of entries that a peer may be behind before it is reported as
-   *     lagging
-   * @param stateCheck how the states of the peers are compared
-   */
-  public record Monitoring(long lagThreshold, StateCheck stateCheck) {
-    public Monitoring {
-      requirePositive("monitoring.lag-threshold", lagThreshold);
-    }
-  }
-
-  /**
-   * Settings of the comparison of the peers' states.
-   *
-   * @param interval how often the states are compared; empty for never
-   * @param maxBytes the maximum size of a state that is compared
-   */
-  public record StateCheck(Optional<Duration> interval, long maxBytes) {
-    public StateCheck {
-      interval.ifPresent(every -> requirePositive("monitoring.state-check.interval", every));
-      requirePositive("monitoring.state-check.max-size", maxBytes);
     }
   }
 

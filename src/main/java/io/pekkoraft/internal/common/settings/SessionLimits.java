@@ -61,12 +61,6 @@ public record SessionLimits(
 
   private static IllegalArgumentException outOfRange(String key, String range, Object value) {
     return new IllegalArgumentException(
-        "The session limit pekko-raft.sessions."
-            + key
-            + " must be "
-            + range
-            + ", but was "
-            + value
-            + ".");
+        "The session limit " + key + " must be " + range + ", but was " + value + ".");
   }
 }

@@ -20,12 +20,10 @@ public record SnapshotPolicy(long maxEntries, long maxBytes, long minEntries, lo
   private static final int LOG_BYTES_PER_TIMER_BYTE = 8;
 
   public SnapshotPolicy {
-    if (maxEntries < 1 || maxBytes < 1 || keepBytes < 0) {
+    if (maxEntries < 1 || keepBytes < 0) {
       throw new IllegalArgumentException(
-          "pekko-raft.snapshots: max-entries and max-size must be at least 1, and keep-size at"
-              + " least 0, but max-size = "
-              + maxBytes
-              + " bytes, max-entries = "
+          "pekko-raft.snapshots: max-entries must be at least 1, and keep-size at least 0, but"
+              + " max-entries = "
               + maxEntries
               + " and keep-size = "
               + keepBytes

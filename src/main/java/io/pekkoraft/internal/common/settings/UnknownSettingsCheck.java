@@ -67,7 +67,10 @@ public final class UnknownSettingsCheck {
   }
 
   private static boolean isSetting(String key) {
-    return LISTED.contains(key) || UNLISTED.matcher(key).matches() || isOfEveryJournalPlugin(key);
+    return LISTED.contains(key)
+        || UNLISTED.matcher(key).matches()
+        || isOfEveryJournalPlugin(key)
+        || InternalLimits.isReplacedBy(key);
   }
 
   private static boolean isOfEveryJournalPlugin(String key) {

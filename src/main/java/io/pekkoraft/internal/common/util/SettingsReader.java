@@ -22,8 +22,8 @@ public final class SettingsReader {
   private SettingsReader() {}
 
   /**
-   * Reads a record. The key of a record component is derived from its name: {@code maxPending} is
-   * read from {@code max-pending}, and {@code maxFrameBytes} from {@code max-frame-size}. A
+   * Reads a record. The key of a record component is derived from its name: {@code portOffset} is
+   * read from {@code port-offset}, and {@code maxFrameBytes} from {@code max-frame-size}. A
    * component that is a record is read from a subsection. An {@code Optional} component is a
    * duration that can be {@code off}.
    *

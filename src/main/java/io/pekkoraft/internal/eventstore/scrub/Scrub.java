@@ -1,6 +1,7 @@
 package io.pekkoraft.internal.eventstore.scrub;
 
 import io.pekkoraft.PeerId;
+import io.pekkoraft.internal.common.settings.InternalLimits;
 import io.pekkoraft.internal.common.util.JobActor;
 import io.pekkoraft.internal.common.util.SettingsReader;
 import io.pekkoraft.internal.common.util.SystemClock;
@@ -27,8 +28,6 @@ import org.apache.pekko.actor.typed.ActorSystem;
  */
 public final class Scrub {
   static final String INTERVAL = "pekko-raft.event-store.scrub.interval";
-  static final String MAX_RATE = "pekko-raft.event-store.scrub.max-rate";
-  private static final String RATE = "pekko-raft.event-store.scrub.rate";
 
   /** The longest wait before the first pass, and before checks without a result are repeated. */
   static final Duration SOON = Duration.ofMinutes(5);
@@ -48,18 +47,15 @@ public final class Scrub {
       if (interval.filter(it -> it.toMillis() < 1).isPresent()) {
         throw new IllegalArgumentException(INTERVAL + " must be at least 1 ms, or off.");
       }
-      if (rate < 64 * 1024) {
-        throw new IllegalArgumentException(
-            RATE + " = " + rate + " bytes: it must be at least 64 KiB.");
-      }
     }
 
     public static Settings of(ActorSystem<?> system) {
       var config = system.settings().config();
+      var limits = InternalLimits.ofNode(config);
       return new Settings(
           SettingsReader.durationOrOff(config, INTERVAL),
-          config.getBytes(RATE),
-          config.getBytes(MAX_RATE));
+          limits.scrubRate(),
+          limits.scrubMaxRate());
     }
   }
 

@@ -72,9 +72,7 @@ final class ScrubSchedule {
       return Optional.of(
           String.format(
               Locale.ROOT,
-              "Raise %s to %d MiB, or %s to %dh.",
-              Scrub.MAX_RATE,
-              (2 * neededRate() >> 20) + 1,
+              "Raise %s to %dh.",
               Scrub.INTERVAL,
               Duration.ofSeconds(2 * passBytes / limit).toHours() + 1));
     }

@@ -613,7 +613,7 @@ public final class PlacementActor extends AbstractBehavior<PlacementActor.Messag
   }
 
   private ActorRef<PlacementDriver.Message> spawnDriver() {
-    var rules = new PlacementRules(setup.settings().lostAfter(), setup.settings().movesPerNode());
+    var rules = new PlacementRules(setup.settings().lostAfter(), PlacementSettings.MOVES_PER_NODE);
     return getContext()
         .spawnAnonymous(
             PlacementDriver.create(

@@ -9,14 +9,18 @@ import org.apache.pekko.actor.Address;
  * The settings of a node's data directory, and of the placement of replicas. {@code reference.conf}
  * describes each of them under {@code pekko-raft.event-store}.
  */
-public record PlacementSettings(
-    String nodeName, String zone, int capacity, Duration lostAfter, int movesPerNode) {
+public record PlacementSettings(String nodeName, String zone, int capacity, Duration lostAfter) {
+  /**
+   * The number of replicas that move to or from a node at the same time. More would not end sooner,
+   * because a node receives one copy at a time, at {@code copy-rate}.
+   */
+  public static final int MOVES_PER_NODE = 2;
+
   private static final int MAX_CAPACITY = 1_000_000;
-  private static final int MAX_MOVES_PER_NODE = 100;
 
   public PlacementSettings {
     requireInRange("capacity", capacity, MAX_CAPACITY);
-    requireInRange("moves-per-node", movesPerNode, MAX_MOVES_PER_NODE);
+
     requirePositive("lost-after", lostAfter);
   }
 
@@ -48,8 +52,7 @@ public record PlacementSettings(
         name.isEmpty() ? node.getHost().get() + ":" + node.getPort().get() : name,
         config.getString("zone"),
         config.getInt("capacity"),
-        config.getDuration("lost-after"),
-        config.getInt("moves-per-node"));
+        config.getDuration("lost-after"));
   }
 
   /** The directory of the {@link PlacementFiles}, by the section {@code pekko-raft}. */

@@ -198,11 +198,11 @@ public final class LeaderMembership {
   }
 
   private CatchUpMonitor.Limits catchUpLimits() {
-    var membership = context.settings().membership();
+
     return new CatchUpMonitor.Limits(
         MAX_CATCH_UP_ROUNDS,
         leaderContact.electionTimeout().min().toNanos(),
-        membership.catchUpTimeout().toNanos());
+        context.settings().limits().catchUpTimeout().toNanos());
   }
 
   // New voters catch up.

@@ -41,8 +41,7 @@ final class PendingReplies {
       throw new Overloaded(
           "The leader has "
               + waiting.size()
-              + " pending commands, the limit of pekko-raft.proposals.max-pending. Try again"
-              + " later.");
+              + " pending commands, which is its limit. Try again later.");
     }
     if (bytes + size > limits.maxPendingBytes()) {
       throw new Overloaded(

@@ -40,7 +40,7 @@ public final class ApplyLoop {
     this.snapshots = snapshots;
     this.consistencyCheck = consistencyCheck;
 
-    this.catchUpTarget = new CatchUpTarget(context.settings().monitoring().lagThreshold());
+    this.catchUpTarget = new CatchUpTarget(context.settings().limits().lagThreshold());
   }
 
   /** Records the leader's commit index. With a full disk, any lag counts, because it will last. */

@@ -8,11 +8,14 @@ import java.util.OptionalLong;
 import org.slf4j.event.Level;
 
 /**
- * Computes digests of this peer's state ({@code pekko-raft.monitoring.state-check}), so that the
- * leader can detect state divergence. A digest is always computed right after a no-op entry: all
- * peers apply the no-op at the same index, so their states must be equal at that point.
+ * Computes digests of this peer's state, so that the leader can detect state divergence. A digest
+ * is always computed right after a no-op entry: all peers apply the no-op at the same index, so
+ * their states must be equal at that point.
  */
 public final class ConsistencyCheck {
+  /** Larger states are not compared, because each comparison reads the whole state on each peer. */
+  private static final long MAX_STATE_BYTES = 32 << 20;
+
   private final PeerContext context;
   private final PeerState state;
   private final Applier<?> applier;
@@ -49,16 +52,15 @@ public final class ConsistencyCheck {
     stateChanged = false;
     noOpPending = false;
     checkedAtNanos = context.nanoTime();
-    var settings = context.settings().monitoring().stateCheck();
-    if (settings.interval().isPresent() && !digesting && isNearCommitIndex(index)) {
-      digest(index, settings.maxBytes());
+    if (!digesting && isNearCommitIndex(index)) {
+      digest(index);
     }
   }
 
-  private void digest(LogIndex index, long maxBytes) {
+  private void digest(LogIndex index) {
     try {
       var frozenState = context.format().freeze(applier.machineState());
-      workers.writer().tell(new SnapshotWriter.Digest(index, frozenState, maxBytes));
+      workers.writer().tell(new SnapshotWriter.Digest(index, frozenState, MAX_STATE_BYTES));
       digesting = true;
       timersDigest = applier.runtime().timers().digest();
     } catch (RuntimeException e) {
@@ -96,13 +98,8 @@ public final class ConsistencyCheck {
   public boolean isDue() {
     return stateChanged
         && !noOpPending
-        && context
-            .settings()
-            .monitoring()
-            .stateCheck()
-            .interval()
-            .filter(interval -> context.nanoTime() - checkedAtNanos >= interval.toNanos())
-            .isPresent();
+        && context.nanoTime() - checkedAtNanos
+            >= context.settings().limits().stateCheckInterval().toNanos();
   }
 
   public void noOpAppended() {

@@ -162,8 +162,7 @@ public final class NotificationPolls {
         + state.group()
         + " serves "
         + waiting.size()
-        + " subscribers and admits no more. Share one subscription on each node, or raise"
-        + " pekko-raft.notifications.max-subscribers.";
+        + " subscribers and admits no more. Share one subscription on each node.";
   }
 
   private SubscriptionFailed valuesDiscarded(PollNotifications poll) {

@@ -1,53 +1,60 @@
 package io.pekkoraft.internal.raft.wal;
 
-import java.util.Map;
+import io.pekkoraft.internal.common.settings.InternalLimits;
 import java.util.Optional;
 import org.apache.pekko.actor.ClassicActorSystemProvider;
 import org.apache.pekko.actor.ExtendedActorSystem;
 
-/** Instantiates a metrics factory, whose class name is the value of a setting. */
+/** Instantiates the metrics factories that {@code pekko-raft.monitoring.metrics} selects. */
 public final class FactorySetting {
+  private static final String KEY = "pekko-raft.monitoring.metrics";
   private static final String MICROMETER = "micrometer";
   private static final String PROMETHEUS_REGISTRY =
       "io.micrometer.prometheusmetrics.PrometheusMeterRegistry";
-  private static final Map<String, String> MICROMETER_FACTORIES =
-      Map.of(
-          "pekko-raft.monitoring.metrics", "io.pekkoraft.internal.metrics.MicrometerRaftMetrics",
-          "pekko-raft.wal.metrics", "io.pekkoraft.internal.metrics.MicrometerWalMetrics");
+  private static final String PEER_METRICS = "io.pekkoraft.internal.metrics.MicrometerRaftMetrics";
+  private static final String WAL_METRICS = "io.pekkoraft.internal.metrics.MicrometerWalMetrics";
 
   private FactorySetting() {}
 
   /** Whether the peers or the journal record their metrics with Micrometer. */
   public static boolean usesMicrometer(ClassicActorSystemProvider system) {
-    return MICROMETER_FACTORIES.keySet().stream()
-        .anyMatch(key -> className(system, key).equals(MICROMETER_FACTORIES.get(key)));
-  }
-
-  private static String className(ClassicActorSystemProvider system, String key) {
     var classic = (ExtendedActorSystem) system.classicSystem();
-    var config = classic.settings().config();
-    var isWanted =
-        config.getString("pekko-raft.monitoring.metrics").equals(MICROMETER)
-            || !config.getString("pekko-raft.http.port").equals("off")
-                && classic.dynamicAccess().classIsOnClasspath(PROMETHEUS_REGISTRY);
-    return switch (config.getString(key)) {
-      case MICROMETER -> MICROMETER_FACTORIES.get(key);
-      case "auto" -> isWanted ? MICROMETER_FACTORIES.get(key) : "";
-      default -> config.getString(key);
-    };
+    return setting(system).equals(MICROMETER)
+        || !setting(system).isEmpty()
+            && !classic.settings().config().getString("pekko-raft.http.port").equals("off")
+            && classic.dynamicAccess().classIsOnClasspath(PROMETHEUS_REGISTRY);
   }
 
   /**
-   * Returns a new instance of the configured class; empty if the setting names none.
+   * The factory of the peers' metrics; empty if they have none.
    *
-   * @param key the path of the setting
-   * @param type the interface that the class must implement
    * @throws IllegalArgumentException if the class is not found, does not implement {@code type}, or
    *     cannot be instantiated with a constructor without parameters
    */
-  public static <T> Optional<T> create(
-      ClassicActorSystemProvider system, String key, Class<T> type) {
-    var className = className(system, key);
+  public static <T> Optional<T> ofPeers(ClassicActorSystemProvider system, Class<T> type) {
+    var className =
+        switch (setting(system)) {
+          case MICROMETER, "auto" -> usesMicrometer(system) ? PEER_METRICS : "";
+          default -> setting(system);
+        };
+    return create(system, className, type);
+  }
+
+  /** The factory of the WAL's metrics; empty if it has none. */
+  static Optional<WalMetrics.Factory> ofWal(ClassicActorSystemProvider system) {
+    var className =
+        InternalLimits.ofNode(system.classicSystem().settings().config())
+            .walMetricsFactory()
+            .orElse(usesMicrometer(system) ? WAL_METRICS : "");
+    return create(system, className, WalMetrics.Factory.class);
+  }
+
+  private static String setting(ClassicActorSystemProvider system) {
+    return system.classicSystem().settings().config().getString(KEY);
+  }
+
+  private static <T> Optional<T> create(
+      ClassicActorSystemProvider system, String className, Class<T> type) {
     if (className.isEmpty()) {
       return Optional.empty();
     }
@@ -57,9 +64,9 @@ public final class FactorySetting {
           type.cast(loader.loadClass(className).getDeclaredConstructor().newInstance()));
     } catch (ReflectiveOperationException | ClassCastException | LinkageError e) {
       throw new IllegalArgumentException(
-          key
+          KEY
               + " = "
-              + system.classicSystem().settings().config().getString(key)
+              + setting(system)
               + ": the class cannot be instantiated: "
               + (e.getCause() == null ? e : e.getCause())
               + ". The class must be public, implement "

@@ -140,9 +140,7 @@ public final class WalExtension implements Extension {
   }
 
   private static WalMetrics metrics(ExtendedActorSystem system) {
-    return FactorySetting.create(system, "pekko-raft.wal.metrics", WalMetrics.Factory.class)
-        .map(factory -> factory.of(system))
-        .orElse(WalMetrics.NONE);
+    return FactorySetting.ofWal(system).map(factory -> factory.of(system)).orElse(WalMetrics.NONE);
   }
 
   /**

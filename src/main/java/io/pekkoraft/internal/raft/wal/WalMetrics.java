@@ -8,8 +8,6 @@ import org.apache.pekko.actor.ClassicActorSystemProvider;
  * Receives counts and durations of the journal's writes, for a metrics library. {@link #synced} and
  * {@link #failed} are called on the writing thread, so they must not block. If one of the two
  * methods throws, neither is called again until the journal is opened again.
- *
- * <p>A test can set {@code pekko-raft.wal.metrics} to the class name of its {@link Factory}.
  */
 public interface WalMetrics {
   /** Ignores all measurements. */

@@ -70,7 +70,7 @@ public final class HeartbeatCoalescer {
 
   /**
    * @param maxBytes the maximum size of a coalesced message, in bytes
-   * @param scheduleFlush runs a task after {@code pekko-raft.node.heartbeat-wait}
+   * @param scheduleFlush runs a task when the heartbeats have waited long enough
    */
   public HeartbeatCoalescer(Sender sender, int maxBytes, Consumer<Runnable> scheduleFlush) {
     this.sender = sender;

@@ -87,7 +87,7 @@ public final class RaftNode implements Extension {
   private final NodeSettings settings;
   private final NodeTransport directTransport;
   private final NodeTransport nodeTransport;
-  private final Optional<HeartbeatCoalescer> heartbeatCoalescer;
+  private final HeartbeatCoalescer heartbeatCoalescer;
   private final UnansweredHeartbeats unansweredHeartbeats = new UnansweredHeartbeats();
   private final PeerAddresses peerAddresses = new PeerAddresses();
   private final NodeFailureDetector nodeFailureDetector;
@@ -132,7 +132,11 @@ public final class RaftNode implements Extension {
             unansweredHeartbeats,
             dropCounters,
             settings.acceptNewcomers());
-    this.heartbeatCoalescer = settings.heartbeatWait().map(this::heartbeatCoalescer);
+    this.heartbeatCoalescer =
+        new HeartbeatCoalescer(
+            nodeTransport::send,
+            nodeTransport.maxContentBytes(),
+            flush -> scheduleOnce(NodeSettings.HEARTBEAT_WAIT, flush));
     this.peerDiscovery = new PeerDiscovery(this, peerAddresses, () -> localPeers);
     inboundRequests.serve(PeerDiscovery.SERVICE, peerDiscovery);
     nodeFailureDetector.subscribe(this::onNodeEvent);
@@ -198,11 +202,6 @@ public final class RaftNode implements Extension {
    */
   public void disconnect() {
     nodeTransport.disconnect();
-  }
-
-  private HeartbeatCoalescer heartbeatCoalescer(Duration wait) {
-    return new HeartbeatCoalescer(
-        nodeTransport::send, nodeTransport.maxContentBytes(), flush -> scheduleOnce(wait, flush));
   }
 
   private final class RelayLiveness implements RelayingTransport.Liveness {
@@ -397,7 +396,7 @@ public final class RaftNode implements Extension {
   public void send(Address node, String group, PeerId to, Envelope envelope) {
     var delivery = delivery(group, to, envelope);
     if (unansweredHeartbeats.removeIfAnsweredBy(delivery)) {
-      sendCoalesced(node, delivery);
+      heartbeatCoalescer.add(node, delivery);
     } else {
       nodeTransport.send(node, delivery, nodeTransport.sizeOf(envelope.message()));
     }
@@ -405,12 +404,7 @@ public final class RaftNode implements Extension {
 
   /** Sends a heartbeat, which may wait to be coalesced with those of other groups. */
   public void sendCoalesced(Address node, String group, PeerId to, Envelope envelope) {
-    sendCoalesced(node, delivery(group, to, envelope));
-  }
-
-  private void sendCoalesced(Address node, PeerDelivery delivery) {
-    heartbeatCoalescer.ifPresentOrElse(
-        coalescer -> coalescer.add(node, delivery), () -> nodeTransport.send(node, delivery, 0));
+    heartbeatCoalescer.add(node, delivery(group, to, envelope));
   }
 
   private PeerDelivery delivery(String group, PeerId to, Envelope envelope) {
@@ -533,7 +527,7 @@ public final class RaftNode implements Extension {
    *     large to be sent between nodes, or its heartbeats would be delayed too much
    */
   public void requireSupported(PeerSettings group) {
-    settings.requireValidHeartbeatWait(group.heartbeatInterval());
+    NodeSettings.requireSupportedHeartbeats(group.heartbeatInterval());
     var maxBytes = nodeTransport.maxContentBytes() - DiskState.COMMAND_ALLOWANCE;
     if (group.proposals().maxCommandBytes() > maxBytes) {
       throw new IllegalArgumentException(

@@ -1,6 +1,7 @@
 package io.pekkoraft.internal.transport.tls;
 
 import com.typesafe.config.Config;
+import io.pekkoraft.internal.common.settings.InternalLimits;
 import io.pekkoraft.internal.common.util.OptionalDependency;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -20,12 +21,6 @@ public record TlsSettings(
     TlsFiles files, boolean http, boolean betweenNodes, Duration reloadInterval) {
 
   private static final String SECTION = "pekko-raft.tls";
-
-  public TlsSettings {
-    if (reloadInterval.isNegative()) {
-      throw new IllegalArgumentException(SECTION + ".reload-interval must not be negative.");
-    }
-  }
 
   /**
    * Reads the settings. Returns empty if none of the three files is configured.
@@ -59,7 +54,7 @@ public record TlsSettings(
                 readableFile(tls, "authority")),
             tls.getBoolean("http"),
             tls.getBoolean("between-nodes"),
-            tls.getDuration("reload-interval")));
+            InternalLimits.ofNode(config).tlsReloadInterval()));
   }
 
   private static Path readableFile(Config tls, String key) {

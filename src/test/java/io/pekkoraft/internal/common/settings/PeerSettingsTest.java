@@ -40,7 +40,7 @@ class PeerSettingsTest {
   }
 
   @Test
-  @DisplayName("a configuration cannot change the internal limits")
+  @DisplayName("an internal limit is no setting")
   void internalLimits() {
     assertThatThrownBy(() -> settingsWith("max-apply-batch = 1"))
         .hasMessageContaining("[pekko-raft.max-apply-batch]");
@@ -62,10 +62,8 @@ class PeerSettingsTest {
         "heartbeat-interval = 0s",
         "election-timeout.max = 100ms",
         "proposals.max-command-size = 3 GiB",
-        "proposals.max-pending = -1",
-        "sessions.max-sessions = 100000000",
-        "sessions.max-total-reply-size = 2 GiB",
         "client.timeout = 0s",
+        "snapshots.max-log-size = 1 MiB",
         "snapshots.max-entries = 0"
       })
   void outOfRange(String setting) {

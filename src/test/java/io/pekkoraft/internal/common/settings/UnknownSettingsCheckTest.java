@@ -84,6 +84,18 @@ class UnknownSettingsCheckTest {
   }
 
   @Test
+  @DisplayName("an internal limit is refused as a setting, and accepted only in its own section")
+  void limits() {
+    var section =
+        section(
+            "wal.segment-size = 1 MiB, limits-for-tests { wal.segment-size = 1 MiB, wal.size = 1"
+                + " }");
+    assertThatThrownBy(() -> UnknownSettingsCheck.refuseInSection(section))
+        .hasMessageContaining(
+            "[pekko-raft.limits-for-tests.wal.size, pekko-raft.wal.segment-size]");
+  }
+
+  @Test
   @DisplayName("a simulation accepts the keys of internal limits, and no other unknown ones")
   void simulation() {
     var section = section("client.resend-after = 1s, journal.dir = data");

@@ -210,10 +210,10 @@ class StoreSimulationTest {
   @DisplayName("a busy group sends few messages to its slower follower")
   void quorumFirst() {
     var messages = new ArrayList<Long>();
-    for (var setting : List.of("off", "auto")) {
+    for (var setting : List.of("leadership.quorum-first = off", "")) {
       StoreStories.run(
           1,
-          "leadership.quorum-first = " + setting,
+          setting,
           (cluster, story) -> {
             story.write(100);
             var before = cluster.network().messages();

@@ -62,7 +62,7 @@ class ScrubTest {
     assertThat(schedule.plan(1000 * MIB)).isEqualTo(2 * MIB);
     assertThat(schedule.plan(10 * TIB)).isEqualTo(64 * MIB);
     assertThat(schedule.adviceIfLate().orElseThrow())
-        .contains("scrub.max-rate to 243 MiB", "scrub.interval to 92h");
+        .isEqualTo("Raise pekko-raft.event-store.scrub.interval to 92h.");
   }
 
   @Test
@@ -84,20 +84,20 @@ class ScrubTest {
   @DisplayName("a node continues its pass after a restart, and its status says that it is late")
   void restart(@TempDir Path directory) throws Exception {
     try (var systems = new PersistenceSystems(directory, 1)) {
-      var first = start(systems, "interval = off");
+      var first = start(systems, "interval = off", "");
       for (var i = 0; i < 12; i++) { // Each event fills a span.
         await(Notebook.write(first, "Note|" + i, "x".repeat(ReplicaComparison.SPAN_BYTES)));
       }
       savePositionAfterFourSpans(NodeStore.get(first));
       PersistenceSystems.stop(first);
 
-      var second = start(systems, "interval = off");
+      var second = start(systems, "interval = off", "");
       var ofResumed = spansOfPass(second);
       assertThat(spansOfPass(second) - ofResumed).isBetween(2.5, 4.5);
       assertThat(NodeStore.get(second).replicas().get(0).stored().lastScrub()).isPresent();
       PersistenceSystems.stop(second);
 
-      var third = start(systems, "interval = 100ms, rate = 64 KiB, max-rate = 64 KiB");
+      var third = start(systems, "interval = 100ms", "rate = 64 KiB, max-rate = 64 KiB");
       var problems =
           awaitValue(
               () -> await(ClusterMonitor.get(third).status()).problems(Problem.Kind.SCRUB_LATE),
@@ -119,18 +119,20 @@ class ScrubTest {
     position.save(new Pass(DAY.toMillis(), List.of(replica.name() + " keys")));
   }
 
-  private ActorSystem<Void> start(PersistenceSystems systems, String scrub) throws Exception {
+  private ActorSystem<Void> start(PersistenceSystems systems, String scrub, String rates)
+      throws Exception {
     var node =
         systems.start(
             "n1",
             """
             include "pekko-raft"
             pekko-raft.event-store { replicas = 1, node-name = n1, scrub { %2$s } }
+            pekko-raft.limits-for-tests.event-store.scrub { %3$s }
             pekko.remote.artery.canonical { hostname = 127.0.0.1, port = %1$s }
             pekko.cluster { seed-nodes = ["pekko://app@127.0.0.1:%1$s"], jmx.enabled = off }
             pekko.coordinated-shutdown.run-by-actor-system-terminate = off
             """
-                .formatted(port, scrub));
+                .formatted(port, scrub, rates));
     await(Node.get(node).ready());
     return node;
   }

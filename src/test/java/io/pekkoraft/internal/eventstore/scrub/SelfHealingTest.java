@@ -69,7 +69,7 @@ class SelfHealingTest {
   private static final int ENTITIES = 6;
   private static final String SETTINGS =
       """
-      pekko-raft { event-store.scrub.interval = 500ms, wal.segment-size = 64 KiB }
+      pekko-raft { event-store.scrub.interval = 500ms, limits-for-tests.wal.segment-size = 64 KiB }
       pekko-raft.downing.lease = 1h # One node stays while the two others are down.
       """;
 

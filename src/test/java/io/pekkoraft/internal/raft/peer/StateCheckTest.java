@@ -32,7 +32,7 @@ class StateCheckTest {
           ConfigFactory.parseString(
                   """
                   pekko-raft {
-                    monitoring.state-check.interval = 100 ms
+                    limits-for-tests.monitoring.state-check.interval = 100 ms
                     election-timeout { min = 1 s, max = 2 s }
                     client.timeout = 20 s
                   }

@@ -175,21 +175,6 @@ class EmbeddedJournalTest {
   }
 
   @Test
-  @DisplayName("with an invalid setting, recovery fails with an error that names the setting")
-  void invalidSetting() {
-    testKit =
-        ActorTestKit.create(
-            "plugin-test",
-            ConfigFactory.parseString("pekko-raft.wal.segment-size = 1 KiB")
-                .withFallback(config()));
-    probe = testKit.createTestProbe();
-    testKit.spawn(WordList.of("list", probe.ref()));
-
-    assertThat(probe.receiveMessage())
-        .contains("pekko-raft.wal.segment-size = 1024 bytes: it must be from 64 KiB to 1 GiB");
-  }
-
-  @Test
   @DisplayName(
       "while the journal can't be opened, every recovery fails with an error that names its path")
   void neverOpened() throws IOException {
@@ -237,7 +222,7 @@ class EmbeddedJournalTest {
                         "pekko-raft.dispatcher.fork-join-executor.parallelism-max", 1,
                         "pekko-raft.dispatcher.fork-join-executor.parallelism-min", 1,
                         "pekko-raft.node.tcp.threads", 1,
-                        "pekko-raft.wal.metrics", StallingMetrics.class.getName()))
+                        "pekko-raft.limits-for-tests.wal.metrics", StallingMetrics.class.getName()))
                 .withFallback(config()));
     probe = testKit.createTestProbe();
     var other =

@@ -35,7 +35,7 @@ class StalledDiskTest {
     var config =
         ConfigFactory.parseString(
                 """
-                pekko-raft { data-dir = "%s", wal.metrics = "%s" }
+                pekko-raft { data-dir = "%s", limits-for-tests.wal.metrics = "%s" }
                 pekko-raft.leadership.disk-timeout = 1s
                 pekko-raft.client.timeout = 60s
                 pekko.persistence.journal-plugin-fallback.circuit-breaker.call-timeout = 200ms

@@ -6,7 +6,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.pekkoraft.internal.transport.NodeMessage.Pong;
 import io.pekkoraft.internal.transport.NodeSettings;
 import java.time.Duration;
-import java.util.Optional;
 import org.apache.pekko.actor.Address;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
@@ -32,8 +31,7 @@ class NodeLivenessTest {
         Duration.ofNanos(MAX_UNREACHABLE_AFTER),
         Duration.ofSeconds(2),
         1,
-        false,
-        Optional.empty());
+        false);
   }
 
   private static Pong pong(long uid, Duration sentAt) {

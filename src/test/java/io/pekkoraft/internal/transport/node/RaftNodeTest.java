@@ -251,7 +251,7 @@ class RaftNodeTest {
         pekko.scheduler.implementation = "%s"
         pekko.coordinated-shutdown.phases.service-unbind.timeout = 1h
         pekko.coordinated-shutdown.run-by-actor-system-terminate = off
-        pekko-raft.node { accept-newcomers = on, shutdown-timeout = 1h }
+        pekko-raft { node.accept-newcomers = on, limits-for-tests.node.shutdown-timeout = 1h }
         """
             .formatted(StoppingScheduler.class.getName());
     try (var nodes = new ConnectedNodes(traffic.setup(), settings, "p1")) {

@@ -191,7 +191,7 @@ class NodeTlsTest {
     var after = Certificates.in(root.resolve("new"), "--days", "90", "--node", "n1=127.0.0.1");
     var files = before.of("n1");
     var renewed = after.of("n1");
-    var node = start(pem(before, "n1") + "pekko-raft.tls.reload-interval = 0s");
+    var node = start(pem(before, "n1") + "pekko-raft.limits-for-tests.tls.reload-interval = 0s");
     assertExpiresInDays(node, 10);
 
     replace(files.authority(), files.authority(), renewed.authority());

@@ -125,8 +125,8 @@ final class SessionApplier {
         "Session "
             + session
             + " has expired, was closed or never existed. A session expires when its client is"
-            + " silent for expire-after, or when there are more sessions or cached replies than"
-            + " max-sessions and max-total-reply-size allow (pekko-raft.sessions).");
+            + " silent for 10 minutes, or when the group has more than 10000 sessions or 64 MiB of"
+            + " cached replies.");
   }
 
   private static Outcome succeeded(Object result) {

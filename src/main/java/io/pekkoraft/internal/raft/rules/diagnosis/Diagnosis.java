@@ -138,7 +138,7 @@ public final class Diagnosis {
       add(Kind.CATCHING_UP, "is catching up, with " + missing + " entries to go");
     }
     var unapplied = entriesBetween(status.lastApplied(), status.commitIndex());
-    if (unapplied > settings.monitoring().lagThreshold()) {
+    if (unapplied > settings.limits().lagThreshold()) {
       add(Kind.APPLY_BACKLOG, "has " + unapplied + " entries that are committed, but not applied");
     }
     if (status.quiescent()) {
@@ -163,9 +163,7 @@ public final class Diagnosis {
     }
     var pending = leader.pendingCommands();
     if (pending >= settings.proposals().maxPending()) {
-      add(
-          Kind.TOO_MANY_PENDING,
-          "refuses commands because " + pending + " are pending (pekko-raft.proposals)");
+      add(Kind.TOO_MANY_PENDING, "refuses commands because " + pending + " are pending");
     }
     if (!leader.fullVoters().isEmpty()) {
       problems.add(writesRefused(leader.fullVoters()));
@@ -229,7 +227,7 @@ public final class Diagnosis {
     var behind = "is " + entries + " entries behind";
     if (progress.state() == FollowerStatus.State.SNAPSHOT) {
       addOfFollower(follower, Kind.FOLLOWER_NEEDS_SNAPSHOT, behind + ", and gets a snapshot");
-    } else if (entries > settings.monitoring().lagThreshold()) {
+    } else if (entries > settings.limits().lagThreshold()) {
       addOfFollower(follower, Kind.FOLLOWER_LAGGING, behind + " (" + progress.state() + ")");
     }
   }

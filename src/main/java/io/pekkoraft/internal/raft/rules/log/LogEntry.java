@@ -25,8 +25,7 @@ public record LogEntry(Term term, Kind kind, Bytes payload, @Nullable Stamp stam
   public enum Kind {
     /**
      * No operation. A leader appends one at the start of its term, to commit the entries of earlier
-     * terms (§8). It also appends one to mark the index at which the peers' states are compared
-     * ({@code pekko-raft.monitoring.state-check}).
+     * terms (§8). It also appends one to mark the index at which the peers' states are compared.
      */
     NO_OP(0),
     /** A command for the state machine. */

@@ -14,6 +14,7 @@ import io.pekkoraft.admin.RaftStatus.FollowerStatus;
 import io.pekkoraft.admin.RaftStatus.FollowerStatus.State;
 import io.pekkoraft.admin.RaftStatus.Role;
 import io.pekkoraft.admin.VersionedConfiguration;
+import io.pekkoraft.internal.common.settings.InternalLimits;
 import io.pekkoraft.internal.common.settings.PeerSettings;
 import io.pekkoraft.internal.common.values.RaftStatusValue;
 import io.pekkoraft.internal.common.values.RaftStatusValue.FollowerValue;
@@ -38,8 +39,9 @@ class DiagnosisTest {
   private static final long FIRST_INDEX_OF_TERM = 90;
   private static final PeerSettings SETTINGS =
       PeerSettings.create(
-          ConfigFactory.parseString("monitoring.lag-threshold = 10, proposals.max-pending = 5")
-              .withFallback(ConfigFactory.load("in-memory.conf").getConfig("pekko-raft")));
+          InternalLimits.allowedIn(
+              ConfigFactory.parseString("monitoring.lag-threshold = 10, proposals.max-pending = 5")
+                  .withFallback(ConfigFactory.load("in-memory.conf").getConfig("pekko-raft"))));
 
   private Configuration configuration = Configuration.of(PeerId.setOf("p1", "p2", "p3"));
   private long lastIndex = 100;
