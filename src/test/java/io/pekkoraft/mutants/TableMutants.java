@@ -72,8 +72,8 @@ final class TableMutants {
             Story.VIEW_CHANGE,
             edit(
                 RULES,
-                "rules.finishLargeChange().orElseGet(() -> rules.decide(write))",
-                "rules.decide(write)")),
+                "rules.finishLargeChange().orElseGet(() -> write.decideBy(rules))",
+                "write.decideBy(rules)")),
         mutant(
             "view: an export has the applied part of a large change",
             WHOLE,

@@ -28,13 +28,21 @@ import java.util.stream.Stream;
 import org.apache.pekko.Done;
 
 /**
- * A request to the event store.
+ * A request to the event store. Each kind is a record, and belongs to one of five families: {@link
+ * EntityRequest}, {@link ProjectionWrite}, {@link ProjectionRead}, {@link GroupRead} and {@link
+ * WriterRead}. {@link RequestHandler} says how to add a kind.
  *
  * @param <R> the type of the result
  */
 public sealed interface EventRequest<R> {
   /** The slice whose group serves the request. */
   int slice();
+
+  /** The queues and threads that it uses. */
+  Workload workload();
+
+  /** Calls the method of {@code handler} for its family. */
+  <T> T accept(RequestHandler<T> handler);
 
   /** Whether the writer may hold the request: see {@link Watch}. */
   default boolean waits() {
@@ -68,8 +76,51 @@ public sealed interface EventRequest<R> {
     }
   }
 
+  /** A read whose reply may be large. A client limits how many of them are under way. */
+  interface Load {}
+
+  /** A read or a change of one entity. Unless it says otherwise, a command waits for it. */
+  sealed interface EntityRequest<R> extends IdRequest<R> {
+    /** Calls the method of {@code handler} for its kind. */
+    <T> T decideBy(RequestHandler.OfEntity<T> handler);
+
+    @Override
+    default <T> T accept(RequestHandler<T> handler) {
+      return handler.entityRequest(this);
+    }
+
+    @Override
+    default Workload workload() {
+      return Workload.WRITE;
+    }
+  }
+
+  /**
+   * A read of one entity. It never writes, so the entity's next request need not wait for its
+   * reply.
+   */
+  sealed interface EntityRead<R> extends EntityRequest<R> {
+    @Override
+    default Workload workload() {
+      return Workload.RECOVERY;
+    }
+  }
+
+  /** A deletion that may take long, and must not hold up the commands of other entities. */
+  sealed interface Housekeeping<R> extends EntityRequest<R> {
+    @Override
+    default Workload workload() {
+      return Workload.DELETION;
+    }
+  }
+
   /** A request that adds data to an entity. */
-  sealed interface Insertion extends IdRequest<Done> {
+  sealed interface Insertion extends EntityRequest<Done> {
+    @Override
+    default Workload workload() {
+      return Workload.ofWrite(payloadBytes(), 0);
+    }
+
     @Override
     default boolean addsData() {
       return true;
@@ -80,7 +131,7 @@ public sealed interface EventRequest<R> {
    * A change that fails with a {@link SequenceConflict} if its entity was repaired or reset after
    * the sender had read it.
    */
-  sealed interface Fenced<R> extends IdRequest<R> {
+  sealed interface Fenced<R> extends EntityRequest<R> {
     /** Passes any repair. It is for a sender that has not read the entity. */
     long UNFENCED = Long.MAX_VALUE;
 
@@ -112,6 +163,19 @@ public sealed interface EventRequest<R> {
       return ProjectionRequests.SERVED;
     }
 
+    /** Calls the method of {@code handler} for its kind. */
+    <T> T decideBy(RequestHandler.OfProjectionWrite<T> handler);
+
+    @Override
+    default <T> T accept(RequestHandler<T> handler) {
+      return handler.projectionWrite(this);
+    }
+
+    @Override
+    default Workload workload() {
+      return Workload.ofWrite(payloadBytes(), 0);
+    }
+
     @Override
     default String persistenceId() {
       return ProjectionRequests.idOf(name());
@@ -128,15 +192,64 @@ public sealed interface EventRequest<R> {
       return ProjectionRequests.SERVED;
     }
 
+    /** Calls the method of {@code handler} for its kind. */
+    R answerBy(RequestHandler.OfProjectionRead handler);
+
+    @Override
+    default <T> T accept(RequestHandler<T> handler) {
+      return handler.projectionRead(this);
+    }
+
+    @Override
+    default Workload workload() {
+      return Workload.QUERY;
+    }
+
     @Override
     default int slice() {
       return Slices.sliceOf(ProjectionRequests.idOf(name()));
     }
   }
 
-  /** A question to a whole group, for the operation of projections. */
-  sealed interface ProjectionSurvey<R> extends EventRequest<R>
-      permits ListProjections, FindBacklog, LocateEvent, FindDeletions, SweepRequests.ReadHeld {}
+  /** A read of the stored data of a group, which waits for no other request. */
+  sealed interface GroupRead<R> extends EventRequest<R>
+      permits ListIds,
+          ListNamespaces,
+          FindTime,
+          Fetch,
+          ListProjections,
+          FindBacklog,
+          LocateEvent,
+          FindDeletions {
+    /** Calls the method of {@code handler} for its kind. */
+    R answerBy(RequestHandler.OfGroupRead handler);
+
+    @Override
+    default <T> T accept(RequestHandler<T> handler) {
+      return handler.groupRead(this);
+    }
+
+    @Override
+    default Workload workload() {
+      return Workload.QUERY;
+    }
+  }
+
+  /** A question that the writer answers from its memory. */
+  sealed interface WriterRead<R> extends EventRequest<R> permits Watch, SweepRequests.ReadHeld {
+    /** Calls the method of {@code handler} for its kind. */
+    R answerBy(RequestHandler.OfWriterRead handler);
+
+    @Override
+    default <T> T accept(RequestHandler<T> handler) {
+      return handler.writerRead(this);
+    }
+
+    @Override
+    default Workload workload() {
+      return Workload.QUERY;
+    }
+  }
 
   /**
    * Stores all of the events or none. A repetition succeeds if the same writer has already stored
@@ -202,24 +315,55 @@ public sealed interface EventRequest<R> {
       }
       return bytes;
     }
+
+    @Override
+    public <T> T decideBy(RequestHandler.OfEntity<T> handler) {
+      return handler.append(this);
+    }
+
+    @Override
+    public Workload workload() {
+      return Workload.ofWrite(payloadBytes(), events.size());
+    }
   }
 
   /** Reads the highest sequence number and the revision. */
-  record Describe(String persistenceId) implements IdRequest<IdSummary> {}
+  record Describe(String persistenceId) implements EntityRead<IdSummary> {
+    @Override
+    public <T> T decideBy(RequestHandler.OfEntity<T> handler) {
+      return handler.describe(this);
+    }
+  }
 
   /**
    * Reads what a recovery begins with: the newest selected snapshot, and the events after it. The
    * page ends before the first event above 32 KiB, so it may be empty although it has more.
    */
-  record Recover(String persistenceId, SnapshotCriteria criteria) implements IdRequest<Loaded> {}
+  record Recover(String persistenceId, SnapshotCriteria criteria)
+      implements EntityRead<Loaded>, Load {
+    @Override
+    public <T> T decideBy(RequestHandler.OfEntity<T> handler) {
+      return handler.recover(this);
+    }
+  }
 
   /** Reads a page of at most {@code max} events. Both bounds are inclusive. */
   record Replay(String persistenceId, long fromSequenceNr, long toSequenceNr, long max)
-      implements IdRequest<EventPage> {}
+      implements EntityRead<EventPage>, Load {
+    @Override
+    public <T> T decideBy(RequestHandler.OfEntity<T> handler) {
+      return handler.replay(this);
+    }
+  }
 
   /** Reads the newest selected snapshot. */
   record LoadSnapshot(String persistenceId, SnapshotCriteria criteria)
-      implements IdRequest<Optional<SnapshotRecord>> {}
+      implements EntityRead<Optional<SnapshotRecord>>, Load {
+    @Override
+    public <T> T decideBy(RequestHandler.OfEntity<T> handler) {
+      return handler.loadSnapshot(this);
+    }
+  }
 
   /**
    * Stores a snapshot, which may be larger than a Raft command. It replaces a snapshot with the
@@ -239,21 +383,36 @@ public sealed interface EventRequest<R> {
     public long payloadBytes() {
       return snapshot.payload().bytes().size();
     }
+
+    @Override
+    public <T> T decideBy(RequestHandler.OfEntity<T> handler) {
+      return handler.saveSnapshot(this);
+    }
   }
 
   /** Deletes the selected snapshots. If it fails, it may have deleted some of them. */
   record DeleteSnapshots(String persistenceId, SnapshotCriteria criteria, long repairedAt)
-      implements Fenced<Done> {
+      implements Fenced<Done>, Housekeeping<Done> {
     public DeleteSnapshots(String persistenceId, SnapshotCriteria criteria) {
       this(persistenceId, criteria, UNFENCED);
+    }
+
+    @Override
+    public <T> T decideBy(RequestHandler.OfEntity<T> handler) {
+      return handler.deleteSnapshots(this);
     }
   }
 
   /** Deletes the events up to and including a number. The highest sequence number stays. */
   record DeleteEvents(String persistenceId, long toSequenceNr, long repairedAt)
-      implements Fenced<Done> {
+      implements Fenced<Done>, Housekeeping<Done> {
     public DeleteEvents(String persistenceId, long toSequenceNr) {
       this(persistenceId, toSequenceNr, UNFENCED);
+    }
+
+    @Override
+    public <T> T decideBy(RequestHandler.OfEntity<T> handler) {
+      return handler.deleteEvents(this);
     }
   }
 
@@ -277,6 +436,11 @@ public sealed interface EventRequest<R> {
     public DeleteEntity(String persistenceId, long expectedSequenceNr) {
       this(persistenceId, expectedSequenceNr, Optional.empty(), false, UNFENCED);
     }
+
+    @Override
+    public <T> T decideBy(RequestHandler.OfEntity<T> handler) {
+      return handler.deleteEntity(this);
+    }
   }
 
   /**
@@ -293,7 +457,12 @@ public sealed interface EventRequest<R> {
       Optional<Long> keptSnapshot,
       long firstKeptEvent,
       long repairedAt)
-      implements Fenced<Done> {}
+      implements Fenced<Done>, Housekeeping<Done> {
+    @Override
+    public <T> T decideBy(RequestHandler.OfEntity<T> handler) {
+      return handler.prune(this);
+    }
+  }
 
   /**
    * Lets the numbers of deleted events, or of a deleted state, begin at 1 again. It deletes no
@@ -303,9 +472,14 @@ public sealed interface EventRequest<R> {
    * @param revision the stored one; 0 keeps it
    */
   record ResetNumbers(String persistenceId, long sequenceNr, long revision, long repairedAt)
-      implements Fenced<Done> {
+      implements Fenced<Done>, Housekeeping<Done> {
     public ResetNumbers(String persistenceId, long sequenceNr, long revision) {
       this(persistenceId, sequenceNr, revision, UNFENCED);
+    }
+
+    @Override
+    public <T> T decideBy(RequestHandler.OfEntity<T> handler) {
+      return handler.resetNumbers(this);
     }
   }
 
@@ -314,9 +488,19 @@ public sealed interface EventRequest<R> {
    *
    * @param events those whose {@linkplain Inventory#lastOffsets feeds} are asked for
    */
-  record Inspect(String persistenceId, SequenceRange events) implements IdRequest<Inventory> {
+  record Inspect(String persistenceId, SequenceRange events) implements EntityRead<Inventory> {
     public Inspect(String persistenceId) {
       this(persistenceId, new SequenceRange(1, 0));
+    }
+
+    @Override
+    public <T> T decideBy(RequestHandler.OfEntity<T> handler) {
+      return handler.inspect(this);
+    }
+
+    @Override
+    public Workload workload() {
+      return Workload.DELETION;
     }
   }
 
@@ -343,6 +527,16 @@ public sealed interface EventRequest<R> {
     public long payloadBytes() {
       return payload.bytes().size();
     }
+
+    @Override
+    public <T> T decideBy(RequestHandler.OfEntity<T> handler) {
+      return handler.replaceEvent(this);
+    }
+
+    @Override
+    public Workload workload() {
+      return Workload.LARGE_WRITE;
+    }
   }
 
   /**
@@ -350,7 +544,12 @@ public sealed interface EventRequest<R> {
    * result is false if keys are left, and the request has to be repeated. It is for a migration
    * that copies the id again, so it leaves no deletion marks.
    */
-  record Purge(String persistenceId) implements IdRequest<Boolean> {}
+  record Purge(String persistenceId) implements Housekeeping<Boolean> {
+    @Override
+    public <T> T decideBy(RequestHandler.OfEntity<T> handler) {
+      return handler.purge(this);
+    }
+  }
 
   /**
    * Puts a deleted entity back, atomically. Its sequence numbers are raised by that of the
@@ -376,6 +575,16 @@ public sealed interface EventRequest<R> {
           .mapToLong(payload -> payload.bytes().size())
           .sum();
     }
+
+    @Override
+    public <T> T decideBy(RequestHandler.OfEntity<T> handler) {
+      return handler.undelete(this);
+    }
+
+    @Override
+    public Workload workload() {
+      return Workload.LARGE_WRITE;
+    }
   }
 
   /**
@@ -385,14 +594,24 @@ public sealed interface EventRequest<R> {
    * @param holds empty for what the group knows by itself
    */
   record Sweep(String persistenceId, Optional<Holds> holds)
-      implements IdRequest<SweepRequests.Swept> {
+      implements Housekeeping<SweepRequests.Swept> {
     public Sweep(String persistenceId) {
       this(persistenceId, Optional.empty());
+    }
+
+    @Override
+    public <T> T decideBy(RequestHandler.OfEntity<T> handler) {
+      return handler.sweep(this);
     }
   }
 
   /** Reads the durable state. */
-  record LoadState(String persistenceId) implements IdRequest<Optional<StateRecord>> {}
+  record LoadState(String persistenceId) implements EntityRead<Optional<StateRecord>>, Load {
+    @Override
+    public <T> T decideBy(RequestHandler.OfEntity<T> handler) {
+      return handler.loadState(this);
+    }
+  }
 
   /**
    * Stores a durable state, which may be larger than a Raft command. Its revision must follow the
@@ -420,6 +639,11 @@ public sealed interface EventRequest<R> {
     public long payloadBytes() {
       return state.payload().map(payload -> payload.bytes().size()).orElse(0);
     }
+
+    @Override
+    public <T> T decideBy(RequestHandler.OfEntity<T> handler) {
+      return handler.saveState(this);
+    }
   }
 
   /** Replaces the durable state by a tombstone, by the rules of {@link SaveState}. */
@@ -427,6 +651,11 @@ public sealed interface EventRequest<R> {
       implements Fenced<Done> {
     public DeleteState(String persistenceId, long revision, long writeId) {
       this(persistenceId, revision, writeId, UNFENCED);
+    }
+
+    @Override
+    public <T> T decideBy(RequestHandler.OfEntity<T> handler) {
+      return handler.deleteState(this);
     }
   }
 
@@ -440,7 +669,12 @@ public sealed interface EventRequest<R> {
    * @param limit a result with fewer ids is the last
    */
   record ListIds(int slice, int lastSlice, String prefix, String after, int limit)
-      implements EventRequest<List<IdSummary>> {}
+      implements GroupRead<List<IdSummary>> {
+    @Override
+    public List<IdSummary> answerBy(RequestHandler.OfGroupRead handler) {
+      return handler.listIds(this);
+    }
+  }
 
   /**
    * Lists the application's named namespaces that have a persistence id, even a deleted one.
@@ -448,7 +682,12 @@ public sealed interface EventRequest<R> {
    * @param slice the first slice
    * @param lastSlice the last slice, in the same group
    */
-  record ListNamespaces(int slice, int lastSlice) implements EventRequest<List<String>> {}
+  record ListNamespaces(int slice, int lastSlice) implements GroupRead<List<String>> {
+    @Override
+    public List<String> answerBy(RequestHandler.OfGroupRead handler) {
+      return handler.listNamespaces(this);
+    }
+  }
 
   /**
    * Finds the offsets of a group that were assigned at or after a time. Times are microseconds
@@ -460,7 +699,12 @@ public sealed interface EventRequest<R> {
    */
   record FindTime(
       int slice, long micros, long presentMicros, @JsonProperty("lineStart") long baselineStart)
-      implements EventRequest<TimeRanges> {}
+      implements GroupRead<TimeRanges> {
+    @Override
+    public TimeRanges answerBy(RequestHandler.OfGroupRead handler) {
+      return handler.findTime(this);
+    }
+  }
 
   /**
    * Reads a page of a feed: the entries with offsets above {@code after}, up to {@code to}. It is
@@ -483,7 +727,7 @@ public sealed interface EventRequest<R> {
       long to,
       int maxBytes,
       boolean isForProjection)
-      implements EventRequest<FeedPage> {
+      implements GroupRead<FeedPage> {
     public Fetch(
         int slice, Feed feed, SequenceRange numbers, long seen, long after, long to, int maxBytes) {
       this(slice, feed, numbers, seen, after, to, maxBytes, false);
@@ -509,6 +753,11 @@ public sealed interface EventRequest<R> {
           : Optional.of(
               new Fetch(slice, feed, rest, seen, page.readTo(), to, bytes, isForProjection));
     }
+
+    @Override
+    public FeedPage answerBy(RequestHandler.OfGroupRead handler) {
+      return handler.fetch(this);
+    }
   }
 
   /**
@@ -522,7 +771,7 @@ public sealed interface EventRequest<R> {
    *     Only a request that does not wait is linearizable
    */
   record Watch(int slice, long after, long atLeast, boolean waits)
-      implements EventRequest<GroupProgress> {
+      implements WriterRead<GroupProgress> {
     /** Waits for a write above {@code after}, and does not wake the group. */
     public static final long NEXT_WRITE = -1;
 
@@ -532,6 +781,11 @@ public sealed interface EventRequest<R> {
 
     public static Watch until(int slice, long watermark) {
       return new Watch(slice, Long.MAX_VALUE, watermark, true);
+    }
+
+    @Override
+    public GroupProgress answerBy(RequestHandler.OfWriterRead handler) {
+      return handler.watch(this);
     }
   }
 }

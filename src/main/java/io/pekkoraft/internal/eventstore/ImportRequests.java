@@ -40,6 +40,11 @@ public final class ImportRequests {
     public String persistenceId() {
       return "@:slice/" + slice;
     }
+
+    @Override
+    public <T> T decideBy(RequestHandler.OfEntity<T> handler) {
+      return handler.importSlice(this);
+    }
   }
 
   /**
@@ -61,6 +66,11 @@ public final class ImportRequests {
         Offsets.requireImportable(firstOffset, persistenceId);
       }
     }
+
+    @Override
+    public <T> T decideBy(RequestHandler.OfEntity<T> handler) {
+      return handler.importHead(this);
+    }
   }
 
   /**
@@ -71,6 +81,11 @@ public final class ImportRequests {
     @Override
     public String name() {
       return state.name();
+    }
+
+    @Override
+    public <T> T decideBy(RequestHandler.OfProjectionWrite<T> handler) {
+      return handler.importProjection(this);
     }
   }
 }

@@ -2,6 +2,8 @@ package io.pekkoraft.internal.eventstore;
 
 import io.pekkoraft.internal.common.util.Bytes;
 import io.pekkoraft.internal.common.util.Slices;
+import io.pekkoraft.internal.eventstore.EventRequest.GroupRead;
+import io.pekkoraft.internal.eventstore.EventRequest.Load;
 import io.pekkoraft.internal.eventstore.EventRequest.ProjectionRead;
 import io.pekkoraft.internal.eventstore.EventRequest.ProjectionWrite;
 import io.pekkoraft.internal.eventstore.Positions.Position;
@@ -72,6 +74,11 @@ public final class ProjectionRequests {
     public long inGeneration() {
       return generation;
     }
+
+    @Override
+    public <T> T decideBy(RequestHandler.OfProjectionWrite<T> handler) {
+      return handler.register(this);
+    }
   }
 
   /**
@@ -83,6 +90,11 @@ public final class ProjectionRequests {
     @Override
     public long inGeneration() {
       return generation;
+    }
+
+    @Override
+    public <T> T decideBy(RequestHandler.OfProjectionWrite<T> handler) {
+      return handler.claimSlices(this);
     }
   }
 
@@ -133,6 +145,11 @@ public final class ProjectionRequests {
     @Override
     public boolean addsData() {
       return changes().stream().anyMatch(change -> change.value().isPresent());
+    }
+
+    @Override
+    public <T> T decideBy(RequestHandler.OfProjectionWrite<T> handler) {
+      return handler.commit(this);
     }
   }
 
@@ -268,6 +285,11 @@ public final class ProjectionRequests {
     public boolean addsData() {
       return true;
     }
+
+    @Override
+    public <T> T decideBy(RequestHandler.OfProjectionWrite<T> handler) {
+      return handler.backfill(this);
+    }
   }
 
   public record IndexedRow(String key, long revision, List<Bytes> indexKeys) {}
@@ -278,7 +300,12 @@ public final class ProjectionRequests {
    * @param basedOn the request does nothing unless this is the {@link Pause#at} that counts
    */
   public record SetPaused(String name, Optional<String> key, boolean isPaused, long basedOn)
-      implements ProjectionWrite<Boolean> {}
+      implements ProjectionWrite<Boolean> {
+    @Override
+    public <T> T decideBy(RequestHandler.OfProjectionWrite<T> handler) {
+      return handler.setPaused(this);
+    }
+  }
 
   /**
    * Begins, advances or cancels the rebuild of a view. The result is the header afterwards.
@@ -297,6 +324,11 @@ public final class ProjectionRequests {
       SWITCH,
       CANCEL
     }
+
+    @Override
+    public <T> T decideBy(RequestHandler.OfProjectionWrite<T> handler) {
+      return handler.changeRebuild(this);
+    }
   }
 
   /**
@@ -304,21 +336,36 @@ public final class ProjectionRequests {
    *
    * @param version the request does nothing in a generation whose newest release is above it
    */
-  public record RollBack(String name, int version) implements ProjectionWrite<Done> {}
+  public record RollBack(String name, int version) implements ProjectionWrite<Done> {
+    @Override
+    public <T> T decideBy(RequestHandler.OfProjectionWrite<T> handler) {
+      return handler.rollBack(this);
+    }
+  }
 
   /**
    * Ends the served generation with all its rows and offsets, unless it has ended already. It also
    * ends a rebuild.
    */
   public record Clear(String name, long generation, boolean drops)
-      implements ProjectionWrite<Done> {}
+      implements ProjectionWrite<Done> {
+    @Override
+    public <T> T decideBy(RequestHandler.OfProjectionWrite<T> handler) {
+      return handler.clear(this);
+    }
+  }
 
   /**
    * Reads the state of a projection, with one instance and the offsets that it may use, or with
    * all.
    */
   public record ReadProjection(String name, Optional<String> key, boolean mayBeStale)
-      implements ProjectionRead<ProjectionState> {}
+      implements ProjectionRead<ProjectionState> {
+    @Override
+    public ProjectionState answerBy(RequestHandler.OfProjectionRead handler) {
+      return handler.readProjection(this);
+    }
+  }
 
   /**
    * Reads the states of a group's projections.
@@ -326,7 +373,12 @@ public final class ProjectionRequests {
    * @param slice any slice of the group
    */
   public record ListProjections(int slice, boolean mayBeStale)
-      implements EventRequest.ProjectionSurvey<List<ProjectionState>> {}
+      implements GroupRead<List<ProjectionState>> {
+    @Override
+    public List<ProjectionState> answerBy(RequestHandler.OfGroupRead handler) {
+      return handler.listProjections(this);
+    }
+  }
 
   /**
    * Finds the last event that a group has swept from each feed, if it is above the feed's offset.
@@ -335,17 +387,33 @@ public final class ProjectionRequests {
    * @param slice any slice of the group
    */
   public record FindDeletions(int slice, List<FeedOffset> starts, boolean mayBeStale)
-      implements EventRequest.ProjectionSurvey<List<FeedOffset>> {}
+      implements GroupRead<List<FeedOffset>> {
+    @Override
+    public List<FeedOffset> answerBy(RequestHandler.OfGroupRead handler) {
+      return handler.findDeletions(this);
+    }
+  }
 
   /**
    * Lets an instance skip the envelope at an offset, if it fails on it again. The result is false
    * if the generation has ended.
    */
   public record OrderSkip(String name, long inGeneration, String instance, String offset)
-      implements ProjectionWrite<Boolean> {}
+      implements ProjectionWrite<Boolean> {
+    @Override
+    public <T> T decideBy(RequestHandler.OfProjectionWrite<T> handler) {
+      return handler.orderSkip(this);
+    }
+  }
 
   /** Reads the listed skips of a generation, in no useful order; none if it has ended. */
-  public record ReadSkips(String name, long inGeneration) implements ProjectionRead<List<Skip>> {}
+  public record ReadSkips(String name, long inGeneration)
+      implements ProjectionRead<List<Skip>>, Load {
+    @Override
+    public List<Skip> answerBy(RequestHandler.OfProjectionRead handler) {
+      return handler.readSkips(this);
+    }
+  }
 
   /**
    * Reads the state of a projection as soon as it has changed. Without a change, the writer answers
@@ -367,6 +435,11 @@ public final class ProjectionRequests {
     public boolean mayBeStale() {
       return waits();
     }
+
+    @Override
+    public WatchedState answerBy(RequestHandler.OfProjectionRead handler) {
+      return handler.watchProjection(this);
+    }
   }
 
   /**
@@ -380,14 +453,24 @@ public final class ProjectionRequests {
    * @param slice any slice of the group
    */
   public record FindBacklog(int slice, List<Position> positions, long upTo, boolean mayBeStale)
-      implements EventRequest.ProjectionSurvey<SourceBacklog> {}
+      implements GroupRead<SourceBacklog> {
+    @Override
+    public SourceBacklog answerBy(RequestHandler.OfGroupRead handler) {
+      return handler.findBacklog(this);
+    }
+  }
 
   /** Finds the feeds of an event, and its place in them. */
   public record LocateEvent(String persistenceId, long sequenceNr)
-      implements EventRequest.ProjectionSurvey<EventPlace> {
+      implements GroupRead<EventPlace> {
     @Override
     public int slice() {
       return Slices.sliceOf(persistenceId);
+    }
+
+    @Override
+    public EventPlace answerBy(RequestHandler.OfGroupRead handler) {
+      return handler.locateEvent(this);
     }
   }
 
@@ -413,7 +496,12 @@ public final class ProjectionRequests {
    * that it is about to begin. For one that has ended, the request does nothing.
    */
   public record RecordGap(String name, long generation, boolean isAccepted)
-      implements ProjectionWrite<Done> {}
+      implements ProjectionWrite<Done> {
+    @Override
+    public <T> T decideBy(RequestHandler.OfProjectionWrite<T> handler) {
+      return handler.recordGap(this);
+    }
+  }
 
   /**
    * Reads the rows of the first keys, as many as fit one page. An absent row has no value.
@@ -425,6 +513,16 @@ public final class ProjectionRequests {
 
     public ReadRows(String name, List<String> keys) {
       this(name, SERVED, keys);
+    }
+
+    @Override
+    public RowPage answerBy(RequestHandler.OfProjectionRead handler) {
+      return handler.readRows(this);
+    }
+
+    @Override
+    public Workload workload() {
+      return Workload.VIEW_LOOKUP;
     }
   }
 
@@ -439,7 +537,17 @@ public final class ProjectionRequests {
    * fails with a {@link SequenceConflict} if an index is not complete.
    */
   public record ScanRows(String name, long inGeneration, List<Scan> scans)
-      implements ProjectionRead<List<RowPage>> {}
+      implements ProjectionRead<List<RowPage>>, Load {
+    @Override
+    public List<RowPage> answerBy(RequestHandler.OfProjectionRead handler) {
+      return handler.scanRows(this);
+    }
+
+    @Override
+    public Workload workload() {
+      return Workload.VIEW_SCAN;
+    }
+  }
 
   /**
    * @param limit the most rows, from 1
@@ -472,7 +580,12 @@ public final class ProjectionRequests {
 
   /** Reads a page of the first or the last rows of a table, with their stored index keys. */
   public record SampleRows(String name, long inGeneration, String table, boolean isFromEnd)
-      implements ProjectionRead<RowSample> {}
+      implements ProjectionRead<RowSample>, Load {
+    @Override
+    public RowSample answerBy(RequestHandler.OfProjectionRead handler) {
+      return handler.sampleRows(this);
+    }
+  }
 
   /**
    * @param completeIndexes the ids of the indexes for which all rows have their keys

@@ -1,5 +1,6 @@
 package io.pekkoraft.internal.eventstore;
 
+import io.pekkoraft.internal.eventstore.EventRequest.WriterRead;
 import java.util.List;
 
 /** What the writer tells about the deletions that wait for projections: see {@link Holds}. */
@@ -25,11 +26,15 @@ public final class SweepRequests {
    *     them now. With 0, the request wakes no group
    * @param isForced whether these deletions no longer wait for projections
    */
-  public record ReadHeld(int slice, long awaitedTo, boolean isForced)
-      implements EventRequest.ProjectionSurvey<Held> {
+  public record ReadHeld(int slice, long awaitedTo, boolean isForced) implements WriterRead<Held> {
     @Override
     public boolean mayBeStale() {
       return awaitedTo == 0;
+    }
+
+    @Override
+    public Held answerBy(RequestHandler.OfWriterRead handler) {
+      return handler.readHeld(this);
     }
   }
 

@@ -1,17 +1,5 @@
 package io.pekkoraft.internal.eventstore;
 
-import io.pekkoraft.internal.eventstore.EventRequest.Append;
-import io.pekkoraft.internal.eventstore.EventRequest.DeleteEvents;
-import io.pekkoraft.internal.eventstore.EventRequest.DeleteSnapshots;
-import io.pekkoraft.internal.eventstore.EventRequest.Describe;
-import io.pekkoraft.internal.eventstore.EventRequest.IdRequest;
-import io.pekkoraft.internal.eventstore.EventRequest.Insertion;
-import io.pekkoraft.internal.eventstore.EventRequest.LoadSnapshot;
-import io.pekkoraft.internal.eventstore.EventRequest.LoadState;
-import io.pekkoraft.internal.eventstore.EventRequest.Purge;
-import io.pekkoraft.internal.eventstore.EventRequest.Recover;
-import io.pekkoraft.internal.eventstore.EventRequest.Replay;
-import io.pekkoraft.internal.eventstore.EventRequest.Sweep;
 import java.util.EnumMap;
 import java.util.Map;
 import java.util.function.Function;
@@ -35,36 +23,8 @@ public enum Workload {
   private static final int MAX_SMALL_BYTES = 256 << 10;
   private static final int MAX_SMALL_EVENTS = 256;
 
-  public static Workload of(EventRequest<?> request) {
-    if (request instanceof Insertion insertion) {
-      var isLarge =
-          request instanceof Append append && append.events().size() > MAX_SMALL_EVENTS
-              || request instanceof EventRequest.Undelete
-              || request instanceof EventRequest.ReplaceEvent
-              || insertion.payloadBytes() > MAX_SMALL_BYTES;
-      return isLarge ? LARGE_WRITE : WRITE;
-    } else if (request instanceof EventRequest.ProjectionWrite) {
-      return request.payloadBytes() > MAX_SMALL_BYTES ? LARGE_WRITE : WRITE;
-    } else if (request instanceof Describe
-        || request instanceof LoadSnapshot
-        || request instanceof LoadState
-        || request instanceof Recover
-        || request instanceof Replay) {
-      return RECOVERY;
-    } else if (request instanceof ProjectionRequests.ReadRows) {
-      return VIEW_LOOKUP;
-    } else if (request instanceof ProjectionRequests.ScanRows) {
-      return VIEW_SCAN;
-    } else if (request instanceof DeleteEvents
-        || request instanceof DeleteSnapshots
-        || request instanceof EventRequest.Prune
-        || request instanceof Purge
-        || request instanceof EventRequest.Inspect
-        || request instanceof EventRequest.ResetNumbers
-        || request instanceof Sweep) {
-      return DELETION;
-    }
-    return request instanceof IdRequest ? WRITE : QUERY;
+  static Workload ofWrite(long bytes, int events) {
+    return bytes > MAX_SMALL_BYTES || events > MAX_SMALL_EVENTS ? LARGE_WRITE : WRITE;
   }
 
   /** The threads that read the store. Each workload but the small writes gets half of the cores. */

@@ -6,11 +6,6 @@ import io.pekkoraft.RaftException.OutcomeUnknown;
 import io.pekkoraft.RaftException.Overloaded;
 import io.pekkoraft.internal.common.util.SettingsReader;
 import io.pekkoraft.internal.eventstore.EventRequest;
-import io.pekkoraft.internal.eventstore.EventRequest.LoadSnapshot;
-import io.pekkoraft.internal.eventstore.EventRequest.LoadState;
-import io.pekkoraft.internal.eventstore.EventRequest.Recover;
-import io.pekkoraft.internal.eventstore.EventRequest.Replay;
-import io.pekkoraft.internal.eventstore.ProjectionRequests;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.function.BiConsumer;
@@ -57,15 +52,7 @@ public final class Call<R> implements WriterClient.Message {
   }
 
   private static long bytesOf(EventRequest<?> request) {
-    var isLoad =
-        request instanceof Replay
-            || request instanceof Recover
-            || request instanceof LoadSnapshot
-            || request instanceof LoadState
-            || request instanceof ProjectionRequests.ReadSkips
-            || request instanceof ProjectionRequests.ScanRows
-            || request instanceof ProjectionRequests.SampleRows;
-    return isLoad ? ASSUMED_LOAD_BYTES : request.payloadBytes();
+    return request instanceof EventRequest.Load ? ASSUMED_LOAD_BYTES : request.payloadBytes();
   }
 
   /**

@@ -65,7 +65,7 @@ final class ListFormat {
       var position = in.integer();
       var received = RequestFormat.readRequest(in);
       entries.add(new Entry(group, position, received.sender(), received.request()));
-      areSmallWrites &= Workload.of(received.request()) == Workload.WRITE;
+      areSmallWrites &= received.request().workload() == Workload.WRITE;
       if (entries.size() > (areSmallWrites ? CallQueue.MAX_LIST_CALLS : 1)) {
         throw new IllegalArgumentException(
             "A list has one request, or at most " + CallQueue.MAX_LIST_CALLS + " small writes.");

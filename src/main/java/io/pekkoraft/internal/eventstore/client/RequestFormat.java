@@ -132,7 +132,7 @@ public final class RequestFormat {
                   in.list(RecordInput::event),
                   in.list(RecordInput::number)));
 
-  /** The requests that leave their node. The others come only from beside the writer. */
+  /** All kinds of requests. A test fails if one is missing. */
   private static final List<Kind<?, ?>> KINDS =
       List.of(
           new Kind<>("append/2", Append.class, APPEND, DONE),
@@ -195,6 +195,10 @@ public final class RequestFormat {
           new Kind<>("import-projection/2", ImportProjection.class, DONE));
 
   private RequestFormat() {}
+
+  static List<Class<?>> types() {
+    return KINDS.stream().<Class<?>>map(Kind::type).toList();
+  }
 
   record Received(Sender sender, EventRequest<?> request) {}
 

@@ -100,7 +100,7 @@ public final class WriterClient extends AbstractBehavior<WriterClient.Message> {
   }
 
   private Behavior<Message> onCall(Call<?> call) {
-    queues.get(Workload.of(call.request)).add(call);
+    queues.get(call.request.workload()).add(call);
     if (!isFlushQueued) {
       isFlushQueued = true;
       getContext().getSelf().tell(Due.FLUSH);

@@ -51,7 +51,7 @@ final class WriterLink implements EventTransport {
       submit(list);
     } else if (address.flatMap(node.orElseThrow()::uidOf).isEmpty()) {
       return false;
-    } else if (Workload.of(list.request(0)) == Workload.LARGE_WRITE) {
+    } else if (list.request(0).workload() == Workload.LARGE_WRITE) {
       executor.execute(() -> call(address.get(), list));
     } else {
       call(address.get(), list);

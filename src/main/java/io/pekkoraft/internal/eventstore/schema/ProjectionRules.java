@@ -2,10 +2,8 @@ package io.pekkoraft.internal.eventstore.schema;
 
 import static io.pekkoraft.internal.eventstore.schema.RequestRules.result;
 
-import io.pekkoraft.internal.eventstore.EventRequest;
 import io.pekkoraft.internal.eventstore.EventRequest.ProjectionRead;
 import io.pekkoraft.internal.eventstore.EventRequest.ProjectionWrite;
-import io.pekkoraft.internal.eventstore.EventRequest.Sweep;
 import io.pekkoraft.internal.eventstore.Gap;
 import io.pekkoraft.internal.eventstore.ImportRequests.ImportProjection;
 import io.pekkoraft.internal.eventstore.ProjectionRequests;
@@ -14,10 +12,6 @@ import io.pekkoraft.internal.eventstore.ProjectionRequests.ChangeRebuild;
 import io.pekkoraft.internal.eventstore.ProjectionRequests.ClaimSlices;
 import io.pekkoraft.internal.eventstore.ProjectionRequests.Clear;
 import io.pekkoraft.internal.eventstore.ProjectionRequests.Commit;
-import io.pekkoraft.internal.eventstore.ProjectionRequests.FindBacklog;
-import io.pekkoraft.internal.eventstore.ProjectionRequests.FindDeletions;
-import io.pekkoraft.internal.eventstore.ProjectionRequests.ListProjections;
-import io.pekkoraft.internal.eventstore.ProjectionRequests.LocateEvent;
 import io.pekkoraft.internal.eventstore.ProjectionRequests.OrderSkip;
 import io.pekkoraft.internal.eventstore.ProjectionRequests.Outcome;
 import io.pekkoraft.internal.eventstore.ProjectionRequests.PageSource;
@@ -28,6 +22,7 @@ import io.pekkoraft.internal.eventstore.ProjectionRequests.RecordGap;
 import io.pekkoraft.internal.eventstore.ProjectionRequests.Register;
 import io.pekkoraft.internal.eventstore.ProjectionRequests.Registration;
 import io.pekkoraft.internal.eventstore.ProjectionRequests.RollBack;
+import io.pekkoraft.internal.eventstore.ProjectionRequests.RowPage;
 import io.pekkoraft.internal.eventstore.ProjectionRequests.RowSample;
 import io.pekkoraft.internal.eventstore.ProjectionRequests.SampleRows;
 import io.pekkoraft.internal.eventstore.ProjectionRequests.ScanRows;
@@ -40,8 +35,10 @@ import io.pekkoraft.internal.eventstore.ProjectionState.Header;
 import io.pekkoraft.internal.eventstore.ProjectionState.Instance;
 import io.pekkoraft.internal.eventstore.ProjectionState.Origin;
 import io.pekkoraft.internal.eventstore.ProjectionState.Pause;
+import io.pekkoraft.internal.eventstore.RequestHandler;
 import io.pekkoraft.internal.eventstore.RowKeys;
 import io.pekkoraft.internal.eventstore.SequenceConflict;
+import io.pekkoraft.internal.eventstore.Skip;
 import io.pekkoraft.internal.eventstore.ViewState;
 import io.pekkoraft.internal.eventstore.ViewState.Release;
 import io.pekkoraft.internal.eventstore.ViewState.Table;
@@ -56,7 +53,8 @@ import org.apache.pekko.Done;
 import org.jspecify.annotations.Nullable;
 
 /** Decides the requests of one projection. {@link Commits} and {@link Rows} have those for rows. */
-final class ProjectionRules {
+final class ProjectionRules
+    implements RequestHandler.OfProjectionWrite<Decision<?>>, RequestHandler.OfProjectionRead {
   private final String name;
   private final ReadHandle store;
 
@@ -84,30 +82,20 @@ final class ProjectionRules {
     this.keys = new ProjectionKeys(name, header.generation());
   }
 
-  /** Empty if the request does not concern projections. */
-  static Optional<Decision<?>> decide(EventRequest<?> request, ReadHandle store) {
-    if (request instanceof ProjectionWrite<?> write) {
-      var rules = new ProjectionRules(write.name(), write.inGeneration(), store);
-      return Optional.of(rules.finishLargeChange().orElseGet(() -> rules.decide(write)));
-    } else if (request instanceof ProjectionRead<?> read) {
-      var rules = new ProjectionRules(read.name(), read.inGeneration(), store);
-      return Optional.of(
-          rules.mustWait(read) ? ProjectionRules::waitForSweep : result(rules.answer(read)));
+  static Decision<?> decide(ProjectionWrite<?> write, ReadHandle store) {
+    var rules = new ProjectionRules(write.name(), write.inGeneration(), store);
+    return rules.finishLargeChange().orElseGet(() -> write.decideBy(rules));
+  }
 
-    } else if (request instanceof ListProjections) {
-      return Optional.of(result(list(store)));
-    } else if (request instanceof FindDeletions find) {
-      return Optional.of(result(DeletionMarks.find(find, store)));
-    } else if (request instanceof FindBacklog find) {
-      return Optional.of(result(Backlogs.find(find, store)));
-    } else if (request instanceof LocateEvent locate) {
-      return Optional.of(result(Backlogs.locate(locate, store)));
-    } else if (request instanceof Sweep sweep) {
-      return ProjectionRequests.nameOf(sweep.persistenceId())
-          .map(it -> new ProjectionRules(it, store))
-          .map(rules -> rules.finishLargeChange().orElseGet(() -> rules.generations().sweep()));
-    }
-    return Optional.empty();
+  static Decision<?> decide(ProjectionRead<?> read, ReadHandle store) {
+    var rules = new ProjectionRules(read.name(), read.inGeneration(), store);
+    return rules.mustWait(read) ? ProjectionRules::waitForSweep : result(read.answerBy(rules));
+  }
+
+  /** Continues a large change, or else removes keys of the generations that have ended. */
+  static Decision<?> sweep(String name, ReadHandle store) {
+    var rules = new ProjectionRules(name, store);
+    return rules.finishLargeChange().orElseGet(() -> rules.generations().sweep());
   }
 
   /**
@@ -151,44 +139,48 @@ final class ProjectionRules {
         : store;
   }
 
-  private Decision<?> decide(ProjectionWrite<?> write) {
-    if (write instanceof Commit commit) {
-      var instance = commit.transaction().flatMap(Transaction::instance);
-      var isPaused = instance.isPresent() && state(instance).pauseOf(instance).isPaused();
-      var isFrozen = header.isFrozen() && !commit.offsets().isEmpty();
-      return isPaused || isFrozen || commit.generation() != header.generation()
-          ? result(Outcome.INTERRUPTED)
-          : commit(commit);
-    } else if (write instanceof ClaimSlices claim) {
-      return claim.generation() == header.generation()
-          ? instances().claim(claim.key())
-          : result(Done.done());
-    } else if (write instanceof Backfill backfill) {
-      return backfill.generation() == header.generation()
-          ? Commits.decide(backfill, keys, view().orElseThrow(), store)
-          : result(false);
-    } else if (write instanceof OrderSkip order) {
-      return order.inGeneration() == header.generation()
-          ? new SkipRules(keys, store).order(order.instance(), order.offset())
-          : result(false);
-    } else if (write instanceof Register register) {
-      return register(register);
-    } else if (write instanceof ImportProjection imported) {
-      return create(imported.state());
-    } else if (write instanceof ChangeRebuild rebuild) {
-      return generations().decide(rebuild);
-    } else if (write instanceof RecordGap gap) {
-      return recordGap(gap);
-    } else if (write instanceof RollBack rollBack) {
-      return rollBack(rollBack);
+  @Override
+  public Decision<?> commit(Commit commit) {
+    var instance = commit.transaction().flatMap(Transaction::instance);
+    var isPaused = instance.isPresent() && state(instance).pauseOf(instance).isPaused();
+    var isFrozen = header.isFrozen() && !commit.offsets().isEmpty();
+    if (isPaused || isFrozen || commit.generation() != header.generation()) {
+      return result(Outcome.INTERRUPTED);
     }
-    return write instanceof SetPaused pause ? setPaused(pause) : generations().clear((Clear) write);
-  }
-
-  private Decision<Outcome> commit(Commit commit) {
     var decision = Commits.decide(commit, keys, view(), store);
     var isOfOperator = commit.offsets().stream().anyMatch(offset -> offset.run() == 0);
     return isOfOperator ? instances().settingOffsets(commit, decision) : decision;
+  }
+
+  @Override
+  public Decision<?> claimSlices(ClaimSlices request) {
+    return request.generation() == header.generation()
+        ? instances().claim(request.key())
+        : result(Done.done());
+  }
+
+  @Override
+  public Decision<?> backfill(Backfill request) {
+    return request.generation() == header.generation()
+        ? Commits.decide(request, keys, view().orElseThrow(), store)
+        : result(false);
+  }
+
+  @Override
+  public Decision<?> orderSkip(OrderSkip request) {
+    return request.inGeneration() == header.generation()
+        ? new SkipRules(keys, store).order(request.instance(), request.offset())
+        : result(false);
+  }
+
+  @Override
+  public Decision<?> changeRebuild(ChangeRebuild request) {
+    return generations().decide(request);
+  }
+
+  @Override
+  public Decision<?> clear(Clear request) {
+    return generations().clear(request);
   }
 
   private InstanceRules instances() {
@@ -208,24 +200,40 @@ final class ProjectionRules {
     return Stream.concat(Stream.of(this), rebuilding().stream()).toList();
   }
 
-  private Object answer(ProjectionRead<?> read) {
-    if (read instanceof ReadRows rows) {
-      return new Rows(keys, store).read(rows.keys(), sourceOf(RowKeys.tableOf(rows.keys().get(0))));
-    } else if (read instanceof ScanRows scan) {
-      scan.scans().forEach(it -> it.range().index().ifPresent(this::requireComplete));
-      return new Rows(keys, store).scan(scan.scans(), this::sourceOf);
-    } else if (read instanceof ReadSkips skips) {
-      return skips.inGeneration() == header.generation()
-          ? new SkipRules(keys, store).list()
-          : List.of();
-    } else if (read instanceof WatchProjection) {
-      return new WatchedState(WriterHandover.lastOffset(store), stateOf(name, store));
-    } else if (read instanceof SampleRows sample) {
-      var complete = view().orElse(ViewState.EMPTY).indexes().complete();
-      return new RowSample(
-          complete, new Rows(keys, store).sample(sample.table(), sample.isFromEnd()));
-    }
-    return state(((ReadProjection) read).key());
+  @Override
+  public ProjectionState readProjection(ReadProjection request) {
+    return state(request.key());
+  }
+
+  @Override
+  public WatchedState watchProjection(WatchProjection request) {
+    return new WatchedState(WriterHandover.lastOffset(store), stateOf(name, store));
+  }
+
+  @Override
+  public List<Skip> readSkips(ReadSkips request) {
+    return request.inGeneration() == header.generation()
+        ? new SkipRules(keys, store).list()
+        : List.of();
+  }
+
+  @Override
+  public RowPage readRows(ReadRows request) {
+    return new Rows(keys, store)
+        .read(request.keys(), sourceOf(RowKeys.tableOf(request.keys().get(0))));
+  }
+
+  @Override
+  public List<RowPage> scanRows(ScanRows request) {
+    request.scans().forEach(it -> it.range().index().ifPresent(this::requireComplete));
+    return new Rows(keys, store).scan(request.scans(), this::sourceOf);
+  }
+
+  @Override
+  public RowSample sampleRows(SampleRows request) {
+    var complete = view().orElse(ViewState.EMPTY).indexes().complete();
+    return new RowSample(
+        complete, new Rows(keys, store).sample(request.table(), request.isFromEnd()));
   }
 
   private PageSource sourceOf(String table) {
@@ -290,7 +298,8 @@ final class ProjectionRules {
     return store.get(generation.gap()).map(ProjectionRecords::gap).orElse(Gap.NONE);
   }
 
-  private Decision<Done> recordGap(RecordGap request) {
+  @Override
+  public Decision<Done> recordGap(RecordGap request) {
     var generation = request.generation();
     if (generation != stored.nextGeneration()
         && live().stream().noneMatch(it -> it.header.generation() == generation)) {
@@ -318,7 +327,9 @@ final class ProjectionRules {
     return all.stream();
   }
 
-  private Decision<Done> create(ProjectionState state) {
+  @Override
+  public Decision<Done> importProjection(ImportProjection request) {
+    var state = request.state();
     return change -> {
       if (!header.exists() && state.header().generation() == header.generation()) {
         put(stored.withOrigin(state.header().origin()).withPause(state.header().pause()), change);
@@ -342,7 +353,8 @@ final class ProjectionRules {
     };
   }
 
-  private Decision<Registration> register(Register request) {
+  @Override
+  public Decision<Registration> register(Register request) {
     if (request.generation() != header.generation()) {
       return change -> new Registration(0, change.room()); // Its first commit is refused.
     }
@@ -448,7 +460,8 @@ final class ProjectionRules {
     return view().map(ViewState::newest).orElse(Release.NONE);
   }
 
-  private Decision<Done> rollBack(RollBack request) {
+  @Override
+  public Decision<Done> rollBack(RollBack request) {
     var views = new LinkedHashMap<ProjectionKeys, ViewState>();
     live().forEach(it -> it.view().ifPresent(view -> views.put(it.keys, view)));
     views.values().removeIf(view -> view.newest().version() > request.version());
@@ -479,7 +492,8 @@ final class ProjectionRules {
     }
   }
 
-  private Decision<Boolean> setPaused(SetPaused request) {
+  @Override
+  public Decision<Boolean> setPaused(SetPaused request) {
     var state = state(request.key());
     var before = state.pauseOf(request.key());
     return change -> {

@@ -5,38 +5,19 @@ import io.pekkoraft.RaftException.CommandRefused;
 import io.pekkoraft.RaftException.Overloaded;
 import io.pekkoraft.internal.eventstore.EventRequest;
 import io.pekkoraft.internal.eventstore.EventRequest.Append;
-import io.pekkoraft.internal.eventstore.EventRequest.DeleteEntity;
-import io.pekkoraft.internal.eventstore.EventRequest.DeleteEvents;
-import io.pekkoraft.internal.eventstore.EventRequest.DeleteSnapshots;
-import io.pekkoraft.internal.eventstore.EventRequest.DeleteState;
 import io.pekkoraft.internal.eventstore.EventRequest.Describe;
-import io.pekkoraft.internal.eventstore.EventRequest.Fetch;
-import io.pekkoraft.internal.eventstore.EventRequest.FindTime;
+import io.pekkoraft.internal.eventstore.EventRequest.EntityRequest;
+import io.pekkoraft.internal.eventstore.EventRequest.GroupRead;
 import io.pekkoraft.internal.eventstore.EventRequest.IdRequest;
-import io.pekkoraft.internal.eventstore.EventRequest.Inspect;
-import io.pekkoraft.internal.eventstore.EventRequest.ListIds;
-import io.pekkoraft.internal.eventstore.EventRequest.ListNamespaces;
-import io.pekkoraft.internal.eventstore.EventRequest.LoadSnapshot;
-import io.pekkoraft.internal.eventstore.EventRequest.LoadState;
-import io.pekkoraft.internal.eventstore.EventRequest.Prune;
-import io.pekkoraft.internal.eventstore.EventRequest.Purge;
-import io.pekkoraft.internal.eventstore.EventRequest.Recover;
-import io.pekkoraft.internal.eventstore.EventRequest.ReplaceEvent;
-import io.pekkoraft.internal.eventstore.EventRequest.Replay;
-import io.pekkoraft.internal.eventstore.EventRequest.ResetNumbers;
-import io.pekkoraft.internal.eventstore.EventRequest.SaveSnapshot;
-import io.pekkoraft.internal.eventstore.EventRequest.SaveState;
+import io.pekkoraft.internal.eventstore.EventRequest.ProjectionRead;
+import io.pekkoraft.internal.eventstore.EventRequest.ProjectionWrite;
 import io.pekkoraft.internal.eventstore.EventRequest.Sweep;
-import io.pekkoraft.internal.eventstore.EventRequest.Undelete;
+import io.pekkoraft.internal.eventstore.EventRequest.WriterRead;
 import io.pekkoraft.internal.eventstore.Holds;
-import io.pekkoraft.internal.eventstore.IdSummary;
-import io.pekkoraft.internal.eventstore.ImportRequests.ImportHead;
-import io.pekkoraft.internal.eventstore.ImportRequests.ImportSlice;
-import io.pekkoraft.internal.eventstore.Loaded;
 import io.pekkoraft.internal.eventstore.ProjectionRequests;
+import io.pekkoraft.internal.eventstore.RequestHandler;
 import io.pekkoraft.internal.eventstore.SequenceConflict;
 import io.pekkoraft.internal.eventstore.SizeLimit;
-import io.pekkoraft.internal.eventstore.SnapshotRecord;
 import io.pekkoraft.internal.eventstore.Workload;
 import io.pekkoraft.internal.eventstore.replica.ReadHandle;
 import io.pekkoraft.internal.eventstore.replica.StoreException;
@@ -46,7 +27,6 @@ import java.util.Optional;
 import java.util.function.BiPredicate;
 import java.util.function.IntFunction;
 import java.util.function.LongConsumer;
-import java.util.function.Supplier;
 
 /**
  * Decides the requests. The caller ensures that no other request of the same id is under way.
@@ -67,7 +47,7 @@ public final class RequestRules {
   public static Optional<Decision<?>> decideFromHead(IdRequest<?> request, Head head) {
     if (request instanceof Append append
         && Events.follows(append, head)
-        && Workload.of(append) == Workload.WRITE) {
+        && append.workload() == Workload.WRITE) {
       return Optional.of(change -> Events.append(append, head, change));
     } else if (request instanceof Describe) {
       return Optional.of(result(head.summary(request.persistenceId())));
@@ -187,41 +167,16 @@ public final class RequestRules {
   static Decided decide(EventRequest<?> request, ReadHandle handle, boolean isOnlyGroup) {
     try {
       SizeLimit.check(request);
-      var ofProjection = ProjectionRules.decide(request, handle);
-      if (ofProjection.isPresent()) {
-        return new Decided(ofProjection.get(), Optional.empty());
-      }
-      if (request instanceof IdRequest<?> ofId) {
-        if (ProjectionRequests.nameOf(ofId.persistenceId()).isPresent()) {
-          // A deletion would remove the sweep mark, and cleared rows would stay for good.
-          throw new SequenceConflict(ofId.persistenceId() + " is a projection, not an entity.");
-        }
-        var head = Head.require(handle, ofId.persistenceId());
-        Supplier<Holds> holds =
-            () -> isOnlyGroup ? Holds.of(ProjectionRules.list(handle)) : Holds.UNKNOWN;
-        return new Decided(
-            decideFromHead(ofId, head).orElseGet(() -> decide(ofId, head, handle, holds)),
-            Optional.of(head));
-      }
-      if (request instanceof ListNamespaces namespaces) {
-        return new Decided(result(NamespaceScan.read(namespaces, handle)), Optional.empty());
-      }
-      if (request instanceof FindTime time) {
-        return new Decided(result(TimeSearch.read(time, handle)), Optional.empty());
-      }
-      if (request instanceof Fetch fetch) {
-        return new Decided(result(FeedScan.read(fetch, handle)), Optional.empty());
-      }
-      return new Decided(result(list((ListIds) request, handle)), Optional.empty());
+      return request.accept(new Families(handle, isOnlyGroup));
+
     } catch (SequenceConflict | CommandRefused | Overloaded refusal) {
-      return new Decided(refusal(refusal), Optional.empty());
+      return withoutHead(refusal(refusal));
     } catch (StoreException diskFailure) {
       // It says nothing about the request, which another attempt or leader may serve.
       throw diskFailure;
     } catch (RuntimeException e) { // An unreadable record must not fail the requests of other ids.
-      return new Decided(
-          refusal(new CommandFailed("The event store can't read a record: " + e, e)),
-          Optional.empty());
+      return withoutHead(
+          refusal(new CommandFailed("The event store can't read a record: " + e, e)));
     }
   }
 
@@ -231,85 +186,54 @@ public final class RequestRules {
     };
   }
 
-  private static Decision<?> decide(
-      IdRequest<?> request, Head head, ReadHandle handle, Supplier<Holds> holds) {
-    var id = request.persistenceId();
-    if (request instanceof Append append) {
-      return Events.follows(append, head)
-          ? Events.appendLarge(append, head)
-          : result(Events.requireRepetition(append, head, handle));
-    } else if (request instanceof Recover recover) {
-      var snapshot = Snapshots.load(id, recover.criteria(), head, handle);
-      var page = Events.replaySmall(after(id, snapshot), head, handle);
-      return result(new Loaded(snapshot, page, RepairFence.repairedAt(new Keys(id), handle)));
-    } else if (request instanceof Replay replay) {
-      return result(Events.replay(replay, head, handle));
-    } else if (request instanceof LoadSnapshot load) {
-      return result(Snapshots.load(id, load.criteria(), head, handle));
-    } else if (request instanceof SaveSnapshot save) {
-      RepairFence.requireCurrent(save, handle);
-      return Snapshots.save(save, head, handle);
-    } else if (request instanceof DeleteSnapshots delete) {
-      RepairFence.requireCurrent(delete, handle);
-      return Snapshots.delete(delete, handle);
-    } else if (request instanceof LoadState) {
-      return result(States.read(id, head, handle).map(stored -> stored.load(handle)));
-    } else if (request instanceof SaveState save) {
-      return States.save(save, head, handle);
-    } else if (request instanceof DeleteState delete) {
-      RepairFence.requireCurrent(delete, handle);
-      return States.save(States.tombstone(id, delete.revision(), delete.writeId()), head, handle);
-    } else if (request instanceof DeleteEvents delete) {
-      RepairFence.requireCurrent(delete, handle);
-      return new Deletion(id, head, handle, holds).ofEvents(delete.toSequenceNr());
-    } else if (request instanceof DeleteEntity delete) {
-      return new Deletion(id, head, handle, holds).ofEntity(delete);
-    } else if (request instanceof Prune prune) {
-      return new Deletion(id, head, handle, holds).prune(prune);
-    } else if (request instanceof ResetNumbers reset) {
-      return new Deletion(id, head, handle, holds).reset(reset);
-    } else if (request instanceof Inspect inspect) {
-      return result(new Inspection(id, head, handle).read(inspect.events()));
-    } else if (request instanceof ReplaceEvent replace) {
-      return Replacement.decide(replace, head, handle);
-    } else if (request instanceof Undelete undelete) {
-      return Undeletion.decide(undelete, head, handle);
-    } else if (request instanceof ImportSlice slice) {
-      return Imports.decide(slice);
-    } else if (request instanceof ImportHead numbers) {
-      return Imports.decide(numbers, head);
-    } else if (request instanceof Purge) {
-      return new Deletion(id, head, handle, () -> Holds.EXPIRED).purge();
-    } else if (request instanceof Sweep sweep) {
-      return new Deletion(id, head, handle, () -> sweep.holds().orElseGet(holds)).resume();
-    }
-    throw new IllegalArgumentException("There is no rule for " + request + ".");
-  }
-
-  private static Replay after(String id, Optional<SnapshotRecord> snapshot) {
-    var from = snapshot.map(SnapshotRecord::sequenceNr).orElse(0L) + 1;
-    return new Replay(id, from, Long.MAX_VALUE, Long.MAX_VALUE);
-  }
-
-  private static List<IdSummary> list(ListIds request, ReadHandle handle) {
-    var ids = new ArrayList<IdSummary>();
-    for (var slice = request.slice();
-        slice <= request.lastSlice() && ids.size() < request.limit();
-        slice++) {
-      var from = Keys.heads(slice, request.prefix());
-      var to = Keys.endOf(from);
-      if (slice == request.slice() && !request.after().isEmpty()) {
-        from = Keys.after(Keys.heads(slice, request.after()));
+  /** Passes a request to the rules of its family. */
+  private record Families(ReadHandle handle, boolean isOnlyGroup)
+      implements RequestHandler<Decided> {
+    @Override
+    public Decided entityRequest(EntityRequest<?> request) {
+      var id = request.persistenceId();
+      var projection = ProjectionRequests.nameOf(id);
+      if (projection.isPresent()) {
+        if (request instanceof Sweep) {
+          return withoutHead(ProjectionRules.sweep(projection.get(), handle));
+        }
+        // A deletion would remove the sweep mark, and cleared rows would stay for good.
+        throw new SequenceConflict(id + " is a projection, not an entity.");
       }
-      handle.scan(
-          from,
-          to,
-          (key, value) -> {
-            ids.add(Head.decode(value).summary(Keys.idOf(key)));
-            return ids.size() < request.limit();
-          });
+      var head = Head.require(handle, id);
+      var decision =
+          decideFromHead(request, head)
+              .orElseGet(() -> request.decideBy(new EntityRules(id, head, handle, this::holds)));
+      return new Decided(decision, Optional.of(head));
     }
-    return ids;
+
+    private Holds holds() {
+      return isOnlyGroup ? Holds.of(ProjectionRules.list(handle)) : Holds.UNKNOWN;
+    }
+
+    @Override
+    public Decided projectionWrite(ProjectionWrite<?> request) {
+      return withoutHead(ProjectionRules.decide(request, handle));
+    }
+
+    @Override
+    public Decided projectionRead(ProjectionRead<?> request) {
+      return withoutHead(ProjectionRules.decide(request, handle));
+    }
+
+    @Override
+    public Decided groupRead(GroupRead<?> request) {
+      return withoutHead(result(request.answerBy(new GroupReads(handle))));
+    }
+
+    @Override
+    public Decided writerRead(WriterRead<?> request) {
+      throw new IllegalArgumentException("Only a writer can answer " + request + ".");
+    }
+  }
+
+  private static Decided withoutHead(Decision<?> decision) {
+    return new Decided(decision, Optional.empty());
   }
 
   static Decision<?> result(Object result) {

@@ -1,8 +1,8 @@
 package io.pekkoraft.internal.eventstore.writer;
 
+import io.pekkoraft.internal.eventstore.EventRequest.EntityRead;
 import io.pekkoraft.internal.eventstore.EventRequest.Fetch;
 import io.pekkoraft.internal.eventstore.FeedPage;
-import io.pekkoraft.internal.eventstore.Workload;
 import io.pekkoraft.internal.eventstore.replica.Fence;
 import io.pekkoraft.internal.eventstore.writer.WriterMessage.Confirmed;
 import io.pekkoraft.internal.eventstore.writer.WriterMessage.ReadFailed;
@@ -45,7 +45,7 @@ final class ReadConfirmations {
       jobs.end(job, result, null);
     } else {
       unconfirmed.waiting.add(new Reply(job, result, null));
-      if (job.workload == Workload.RECOVERY) {
+      if (job.request instanceof EntityRead) {
         jobs.releaseId(job);
       }
     }

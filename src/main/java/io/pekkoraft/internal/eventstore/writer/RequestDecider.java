@@ -2,6 +2,11 @@ package io.pekkoraft.internal.eventstore.writer;
 
 import io.pekkoraft.internal.eventstore.EventRequest.IdRequest;
 import io.pekkoraft.internal.eventstore.EventRequest.Watch;
+import io.pekkoraft.internal.eventstore.EventRequest.WriterRead;
+import io.pekkoraft.internal.eventstore.GroupProgress;
+import io.pekkoraft.internal.eventstore.RequestHandler;
+import io.pekkoraft.internal.eventstore.SweepRequests.Held;
+import io.pekkoraft.internal.eventstore.SweepRequests.ReadHeld;
 import io.pekkoraft.internal.eventstore.schema.Decision;
 import io.pekkoraft.internal.eventstore.schema.Head;
 import io.pekkoraft.internal.eventstore.schema.RequestRules;
@@ -16,10 +21,11 @@ import java.util.function.Consumer;
  * numbers. If that is cached, the request is decided at once. Otherwise a reader thread decides it
  * on the stored data, and the decision returns as a message.
  */
-final class RequestDecider {
+final class RequestDecider implements RequestHandler.OfWriterRead {
   private final HeadCache heads;
   private final StoreReads reads;
   private final Watches watches;
+  private final Sweeper sweeper;
   private final BiConsumer<WriterRequest, Decision<?>> onDecided;
 
   /**
@@ -29,10 +35,12 @@ final class RequestDecider {
       HeadCache heads,
       StoreReads reads,
       Watches watches,
+      Sweeper sweeper,
       BiConsumer<WriterRequest, Decision<?>> onDecided) {
     this.heads = heads;
     this.reads = reads;
     this.watches = watches;
+    this.sweeper = sweeper;
     this.onDecided = onDecided;
   }
 
@@ -42,14 +50,24 @@ final class RequestDecider {
   }
 
   private Optional<Decision<?>> decideFromMemory(WriterRequest job) {
-    if (job.request instanceof Watch watch) {
-      return Optional.of(change -> watches.progress(watch));
+    if (job.request instanceof WriterRead<?> read) {
+      return Optional.of(change -> read.answerBy(this));
     }
     return job.request instanceof IdRequest<?> request
         ? heads
             .get(request.persistenceId())
             .flatMap(head -> RequestRules.decideFromHead(request, head))
         : Optional.empty();
+  }
+
+  @Override
+  public GroupProgress watch(Watch request) {
+    return watches.progress(request);
+  }
+
+  @Override
+  public Held readHeld(ReadHeld request) {
+    return sweeper.answer(request);
   }
 
   /**

@@ -56,7 +56,7 @@ public final class WriterRequest {
       BiConsumer<@Nullable R, @Nullable Throwable> callback) {
     this.sender = sender;
     this.request = request;
-    this.workload = Workload.of(request);
+    this.workload = request.workload();
     this.reservation = reservation;
     this.callback = (BiConsumer<Object, Throwable>) callback;
     // Idle readers must not fill the queue. A watch is held for a limited time.

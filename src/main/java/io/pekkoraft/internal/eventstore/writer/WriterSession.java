@@ -13,7 +13,6 @@ import io.pekkoraft.internal.eventstore.EventRequest.Sweep;
 import io.pekkoraft.internal.eventstore.EventRequest.Watch;
 import io.pekkoraft.internal.eventstore.ProjectionRequests;
 import io.pekkoraft.internal.eventstore.SequenceConflict;
-import io.pekkoraft.internal.eventstore.SweepRequests.ReadHeld;
 import io.pekkoraft.internal.eventstore.replica.Fence;
 import io.pekkoraft.internal.eventstore.replica.Mutations;
 import io.pekkoraft.internal.eventstore.replica.ReplicaCommand;
@@ -122,8 +121,9 @@ final class WriterSession {
     var reads = new StoreReads(setup.cores(), groups, replica, mailbox, this);
     this.watches =
         new Watches(startTimer, groups, jobs, watermark, pipeline::lastCommitted, reads::add);
-    this.decider = new RequestDecider(heads, reads, watches, this::execute);
+
     this.sweeper = new Sweeper(this, setup, replica, mailbox, jobs, pipeline::lastCommitted);
+    this.decider = new RequestDecider(heads, reads, watches, sweeper, this::execute);
 
     // Removes what the interrupted large writes and deletions of earlier sessions have left.
     handover.cleanup().forEach(pipeline::addStep);
@@ -176,9 +176,7 @@ final class WriterSession {
     }
     while (jobs.hasReady() && fencing.ensureFenced(jobs.peekReady().sender.evicted())) {
       var job = jobs.takeReady(this);
-      if (job.request instanceof ReadHeld read) {
-        execute(job, change -> sweeper.answer(read));
-      } else if (mayWaitForWrites(job)) {
+      if (mayWaitForWrites(job)) {
         watches.hold(job);
       } else {
         decider.decide(job);

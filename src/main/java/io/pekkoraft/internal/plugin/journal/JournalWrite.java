@@ -159,7 +159,7 @@ final class JournalWrite {
       var request = new Append(id, stored, events);
       BiConsumer<Object, @Nullable Throwable> next =
           (done, failure) -> onAppended(from, to, last, Causes.unwrapped(failure));
-      if (Workload.of(request) == Workload.WRITE) {
+      if (request.workload() == Workload.WRITE) {
         store.ask(request).whenComplete(next);
       } else { // Each event has its own reply, and so many would hold up an event loop.
         store.ask(request).whenCompleteAsync(next, store.executor());

@@ -90,6 +90,19 @@ class RequestFormatTest {
       new InMemoryEventGroup(TestEvents.MAX_BATCH_BYTES, () -> 42);
 
   @Test
+  @DisplayName("each kind of request has exactly one format, so that it can leave its node")
+  void isComplete() {
+    assertThat(RequestFormat.types())
+        .containsExactlyInAnyOrderElementsOf(kindsOf(EventRequest.class).distinct().toList());
+  }
+
+  private static Stream<Class<?>> kindsOf(Class<?> type) {
+    return type.isSealed()
+        ? Stream.of(type.getPermittedSubclasses()).flatMap(RequestFormatTest::kindsOf)
+        : Stream.of(type);
+  }
+
+  @Test
   @DisplayName("each kind of request, and its result, matches a golden file and is read back")
   void goldenFiles() {
     Stream.<EventRequest<?>>of(
