@@ -119,7 +119,7 @@ public final class BackupNode implements Extension {
     return RaftNode.find(system).stream()
         .flatMap(
             node -> {
-              var groups = LocalSnapshots.get(system).groups();
+              var groups = new LocalSnapshots(system).groups();
               eventGroups.ifPresent(
                   data -> data.groups().forEach(it -> groups.add(it.admin().name())));
               return groups.stream()

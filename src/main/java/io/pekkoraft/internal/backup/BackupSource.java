@@ -10,6 +10,7 @@ import io.pekkoraft.internal.common.util.RaftDispatchers;
 import io.pekkoraft.internal.common.util.SystemClock;
 import io.pekkoraft.internal.eventstore.replica.BatchPosition;
 import io.pekkoraft.internal.eventstore.rocksdb.StorageEngine;
+import io.pekkoraft.internal.group.ConfirmedLeader;
 import io.pekkoraft.internal.group.GroupNames;
 import io.pekkoraft.internal.group.LocalSnapshots;
 import io.pekkoraft.internal.placement.Placement;
@@ -93,7 +94,7 @@ public final class BackupSource implements BackupContent {
 
   /** Whether a backup from this node has groups that the placement does not run. */
   public static boolean hasPlainGroups(ActorSystem<?> system) {
-    return LocalSnapshots.get(system).groups().stream().anyMatch(name -> isPlain(system, name));
+    return new LocalSnapshots(system).groups().stream().anyMatch(name -> isPlain(system, name));
   }
 
   private static boolean isPlain(ActorSystem<?> system, String group) {
@@ -102,7 +103,7 @@ public final class BackupSource implements BackupContent {
 
   /** Blocks if there are plain groups. */
   private void takeSnapshots(boolean hasEventGroups) {
-    var local = LocalSnapshots.get(system);
+    var local = new LocalSnapshots(system);
     var names = local.groups();
     if (hasEventGroups) {
       names.removeIf(name -> !isPlain(system, name));
@@ -119,7 +120,7 @@ public final class BackupSource implements BackupContent {
   }
 
   private void takeSnapshot(LocalSnapshots local, String group) {
-    var barrier = patiently(() -> local.confirmedLeader(group).lastIndex());
+    var barrier = patiently(() -> ConfirmedLeader.of(system, group).lastIndex());
     var snapshot = patiently(() -> local.take(group, barrier));
     snapshots.add(snapshot);
     plainGroups.add(

@@ -7,6 +7,7 @@ import io.pekkoraft.internal.common.files.DataDirectory;
 import io.pekkoraft.internal.common.util.Bytes;
 import io.pekkoraft.internal.common.util.Causes;
 import io.pekkoraft.internal.common.util.RaftDispatchers;
+import io.pekkoraft.internal.group.ConfirmedLeader;
 import io.pekkoraft.internal.group.LocalSnapshots;
 import io.pekkoraft.internal.placement.Placement;
 import io.pekkoraft.internal.raft.rules.snapshot.SnapshotException;
@@ -90,7 +91,7 @@ public final class MachineSnapshots {
   public MachineSnapshots(ActorSystem<?> system, Placement placement) {
     this.system = system;
     this.placement = placement;
-    this.local = LocalSnapshots.get(system);
+    this.local = new LocalSnapshots(system);
     var mayBlock = RaftDispatchers.clients(system);
     this.takes =
         new TypedService<>(
@@ -129,7 +130,7 @@ public final class MachineSnapshots {
     var indexes = new TreeMap<String, Optional<LogIndex>>();
     for (var group : groups()) {
       try {
-        indexes.put(group, Optional.of(local.confirmedLeader(group).lastIndex()));
+        indexes.put(group, Optional.of(ConfirmedLeader.of(system, group).lastIndex()));
       } catch (SnapshotException noLeader) {
         indexes.put(group, Optional.empty());
       }
@@ -172,7 +173,7 @@ public final class MachineSnapshots {
   }
 
   private Copy copy(String group, BooleanSupplier isCancelled) {
-    var leader = local.confirmedLeader(group);
+    var leader = ConfirmedLeader.of(system, group);
     var node = placement.nodeOf(leader.id());
     // A busy leader needs a moment to apply the entries that it had appended.
     var meta =

@@ -57,6 +57,12 @@ public record GroupPeers(
     return List.copyOf(all);
   }
 
+  /** The statuses of those of the peers that answer in time. Blocks. */
+  List<RaftStatus> awaitStatuses(List<PeerId> peers, Duration timeout) {
+    var requests = peers.stream().map(peer -> status(peer, timeout)).toList();
+    return requests.stream().flatMap(reply -> reply.toCompletableFuture().join().stream()).toList();
+  }
+
   boolean isReachable(PeerId peer) {
     return PeerRegistry.get(system).isReachable(group, peer);
   }

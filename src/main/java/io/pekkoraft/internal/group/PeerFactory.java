@@ -114,7 +114,7 @@ public final class PeerFactory {
         PeerRegistry.get(system)
             .networkOf(group, id, deletedGroup)
             .filtered((to, message) -> gate.maySendTo(to));
-    LocalSnapshots.get(system).register(group, id, settings);
+    SnapshotDirectories.get(system).register(group, id, settings);
     var clock = SystemClock.of(system);
     var manualTime = LocalManualTimePeers.of(system, group, id);
     if (clock.isManual()) {

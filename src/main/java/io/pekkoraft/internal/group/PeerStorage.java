@@ -208,7 +208,7 @@ public final class PeerStorage {
             "raft-eraser-" + ERASER_COUNT.incrementAndGet());
     return erased.thenApplyAsync(
         done -> {
-          LocalSnapshots.get(system).unregister(group, peer);
+          SnapshotDirectories.get(system).unregister(group, peer);
           SimulatedRuntime.of(system)
               .ifPresentOrElse(
                   runtime -> runtime.deleteSnapshots(group, peer),

@@ -5,7 +5,7 @@ import io.pekkoraft.internal.common.util.Bytes;
 import io.pekkoraft.internal.eventstore.replica.NodeStore;
 import io.pekkoraft.internal.eventstore.replica.Replica;
 import io.pekkoraft.internal.eventstore.scrub.ScrubPosition.TablePlace;
-import io.pekkoraft.internal.group.LocalSnapshots;
+import io.pekkoraft.internal.group.SnapshotDirectories;
 import io.pekkoraft.internal.raft.wal.WalExtension;
 import java.io.IOException;
 import java.time.Instant;
@@ -59,7 +59,8 @@ record NodeChecks(
           .map(it -> new FileCheck(it, this::onWalRead));
     }
     if (name.equals(SNAPSHOTS)) {
-      return Optional.of(new FileCheck(LocalSnapshots.get(system).scrub(), this::onSnapshotsRead));
+      return Optional.of(
+          new FileCheck(SnapshotDirectories.get(system).scrub(), this::onSnapshotsRead));
     }
     return find(store.replicas(), FILES, name)
         .map(this::readTables)
@@ -149,7 +150,7 @@ record NodeChecks(
                     + ". Its peers take snapshots to replace the segment. If this lasts for 15"
                     + " minutes, make a backup, and replace the node while it runs."));
     if (damage.isPresent()) {
-      LocalSnapshots.get(system).supersedeWal();
+      SnapshotDirectories.get(system).renewAll();
     }
   }
 

@@ -20,7 +20,7 @@ public sealed interface SelfMessage extends RaftMessage
         SelfMessage.CheckDisk,
         SelfMessage.ContinueApplying,
         SelfMessage.RetryApply,
-        SelfMessage.FileDamaged,
+        SelfMessage.RenewSnapshot,
         SelfMessage.DiscardLog,
         SelfMessage.Inspect,
         SelfMessage.GetLeadership,
@@ -86,8 +86,11 @@ public sealed interface SelfMessage extends RaftMessage
   /** Tells the peer to retry an entry that it has failed to apply. */
   record RetryApply() implements SelfMessage {}
 
-  /** The scrub could not read a snapshot file of the peer, or a segment of the WAL. */
-  record FileDamaged() implements SelfMessage {}
+  /**
+   * Tells the peer to take a new snapshot, so that it needs neither its present one nor older
+   * records of the WAL. The scrub sends it when it can't read one of these files.
+   */
+  record RenewSnapshot() implements SelfMessage {}
 
   /**
    * An erasure needs a new snapshot, and the applied entries through this index deleted, even if a

@@ -292,9 +292,9 @@ final class Follower extends Role {
 
   /** Gives up the entries that it retains for other peers, because the leader has them too. */
   @Override
-  void onFileDamaged() {
+  void onRenewSnapshot() {
     peer.persistence().retain(PeerPersistence.Retain.unpinned(peer.applier().lastApplied()));
-    super.onFileDamaged();
+    super.onRenewSnapshot();
   }
 
   /** Campaigns to become an {@link InterimLeader} if no election succeeds without its log. */

@@ -125,7 +125,7 @@ public abstract class Role extends AbstractBehavior<RaftMessage> {
         .onMessage(ContinueApplying.class, stay(next -> continueApplying()))
         .onMessage(RetryApply.class, stay(retry -> retryApplying()))
         .onMessage(SelfMessage.ExpirePolls.class, stay(expire -> peer.polls().expire()))
-        .onMessage(SelfMessage.FileDamaged.class, stay(damaged -> onFileDamaged()))
+        .onMessage(SelfMessage.RenewSnapshot.class, stay(renew -> onRenewSnapshot()))
         .onMessage(SelfMessage.DiscardLog.class, stay(this::onDiscardLog))
         .onMessage(CheckDisk.class, stay(check -> onCheckDisk()))
         .onMessage(SnapshotProgress.Digested.class, stay(this::onDigested))
@@ -463,7 +463,7 @@ public abstract class Role extends AbstractBehavior<RaftMessage> {
     leader().ifPresent(to -> peer.outbox().sendNow(to, digest));
   }
 
-  void onFileDamaged() {
+  void onRenewSnapshot() {
     peer.snapshots().renew();
   }
 

@@ -157,7 +157,7 @@ class EveryMessageTest {
             LogIndex.ZERO,
             Optional.empty(),
             TestInbox.<StatusReply<Object>>create().getRef()),
-        new SelfMessage.FileDamaged(),
+        new SelfMessage.RenewSnapshot(),
         new SelfMessage.DiscardLog(LogIndex.ZERO),
         new ClientMessage.SkipEntry(
             LogIndex.of(1), TestInbox.<StatusReply<LogPosition>>create().getRef()),
