@@ -4,6 +4,7 @@ import io.pekkoraft.Command;
 import io.pekkoraft.LogIndex;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.SnapshotFormat;
+import io.pekkoraft.internal.common.util.PrintableText;
 import io.pekkoraft.testkit.ObservedStateMachine.ObservedState;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -188,8 +189,8 @@ final class StateOracle {
 
   /** Both states as text; if they are long, the part around the first difference. */
   private static String[] textsAroundDifference(Object one, Object other) {
-    var a = String.valueOf(one);
-    var b = String.valueOf(other);
+    var a = PrintableText.of(one);
+    var b = PrintableText.of(other);
     var firstDifference = Arrays.mismatch(a.toCharArray(), b.toCharArray());
     var from = Math.max(0, firstDifference - MAX_SHOWN_CHARACTERS / 2);
     return new String[] {shortened(a, from), shortened(b, from)};

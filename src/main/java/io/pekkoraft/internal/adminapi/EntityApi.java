@@ -77,7 +77,7 @@ public interface EntityApi {
    * @param size in bytes
    * @param base64 absent if the payload is too large to be shown
    * @param json the value, if Jackson has serialized it
-   * @param text the {@code toString} of any other value
+   * @param text the {@code toString} of any other value, or the content of an array
    * @param unreadable why the node can't show the value
    */
   @JsonInclude(NON_ABSENT)

@@ -6,6 +6,7 @@ import io.pekkoraft.internal.adminapi.EntityApi.ShownPayload;
 import io.pekkoraft.internal.common.util.ApplicationCode;
 import io.pekkoraft.internal.common.util.ApplicationCode.ApplicationFailure;
 import io.pekkoraft.internal.common.util.Bytes;
+import io.pekkoraft.internal.common.util.PrintableText;
 import io.pekkoraft.internal.eventstore.client.PayloadJson;
 import io.pekkoraft.internal.eventstore.client.StoredEvent;
 import io.pekkoraft.internal.eventstore.client.StoredPayload;
@@ -75,7 +76,9 @@ final class StoredItems {
       try {
         json = ApplicationCode.call(() -> entities.json(stored));
         if (json.isEmpty()) {
-          text = Optional.of(ApplicationCode.call(() -> "" + entities.deserialize(stored)));
+          text =
+              Optional.of(
+                  ApplicationCode.call(() -> PrintableText.of(entities.deserialize(stored))));
         }
       } catch (ApplicationFailure e) {
         unreadable = Optional.of(e.getMessage());

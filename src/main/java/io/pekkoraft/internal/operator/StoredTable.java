@@ -135,7 +135,10 @@ public final class StoredTable {
     try {
       var value =
           ApplicationCode.call(
-              () -> codec.json(row).orElseGet(() -> TextNode.valueOf("" + codec.decode(row))));
+              () ->
+                  codec
+                      .json(row)
+                      .orElseGet(() -> TextNode.valueOf(PrintableText.of(codec.decode(row)))));
       return new Row(key, value, Optional.empty());
     } catch (ApplicationFailure e) {
       return new Row(key, NullNode.getInstance(), Optional.of(e.getMessage()));

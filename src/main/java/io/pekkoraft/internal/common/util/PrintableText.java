@@ -1,5 +1,7 @@
 package io.pekkoraft.internal.common.util;
 
+import java.util.Arrays;
+import java.util.HexFormat;
 import java.util.List;
 
 /**
@@ -14,6 +16,20 @@ public final class PrintableText {
     return names.size() <= 3
         ? String.join(", ", names)
         : names.get(0) + " and " + (names.size() - 1) + " other groups";
+  }
+
+  /**
+   * The text of an application's value, not yet escaped. It is the value's {@code toString}, except
+   * for an array, whose {@code toString} hides its content. Bytes look like {@code 2 bytes: 0aff}.
+   */
+  public static String of(Object value) {
+    if (value instanceof byte[] bytes) {
+      var size = bytes.length == 1 ? "1 byte" : bytes.length + " bytes";
+      return bytes.length == 0 ? size : size + ": " + HexFormat.of().formatHex(bytes);
+    }
+    // One call covers the arrays of all types, within a pair of brackets that is then removed.
+    var text = Arrays.deepToString(new Object[] {value});
+    return text.substring(1, text.length() - 1);
   }
 
   /**

@@ -2,6 +2,7 @@ package io.pekkoraft.internal.plugin.repair;
 
 import io.pekkoraft.internal.common.util.ApplicationCode;
 import io.pekkoraft.internal.common.util.ApplicationCode.ApplicationFailure;
+import io.pekkoraft.internal.common.util.PrintableText;
 import io.pekkoraft.internal.eventstore.EventRecord;
 import io.pekkoraft.internal.eventstore.EventRequest.ReplaceEvent;
 import io.pekkoraft.internal.eventstore.EventRequest.Replay;
@@ -116,7 +117,11 @@ public record EventReplacement(
   private static String show(Payload value, PayloadCodec codec) {
     try {
       return ApplicationCode.call(
-          () -> codec.json(value).map(Object::toString).orElseGet(() -> "" + codec.decode(value)));
+          () ->
+              codec
+                  .json(value)
+                  .map(Object::toString)
+                  .orElseGet(() -> PrintableText.of(codec.decode(value))));
     } catch (ApplicationFailure unreadable) {
       return value.bytes().toString();
     }

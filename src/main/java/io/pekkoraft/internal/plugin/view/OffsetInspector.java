@@ -5,6 +5,7 @@ import static java.util.concurrent.CompletableFuture.completedStage;
 import io.pekkoraft.internal.common.clock.ClusterClock;
 import io.pekkoraft.internal.common.util.ApplicationCode;
 import io.pekkoraft.internal.common.util.ApplicationCode.ApplicationFailure;
+import io.pekkoraft.internal.common.util.PrintableText;
 import io.pekkoraft.internal.eventstore.Payload;
 import io.pekkoraft.internal.eventstore.Positions.Position;
 import io.pekkoraft.internal.eventstore.SourceBacklog;
@@ -61,7 +62,7 @@ public final class OffsetInspector {
     } else if (offset instanceof TimeBasedUUID uuid) {
       return uuid.value().toString();
     }
-    return showsData || offset instanceof Number ? offset.toString() : "(hidden)";
+    return showsData || offset instanceof Number ? PrintableText.of(offset) : "(hidden)";
   }
 
   /** The milliseconds since a time; at least 1, because a lag of 0 means that nothing waits. */

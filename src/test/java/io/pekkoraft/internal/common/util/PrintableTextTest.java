@@ -21,6 +21,16 @@ class PrintableTextTest {
   }
 
   @Test
+  @DisplayName("an array is shown by its content, and any other value by its toString")
+  void showsArrays() {
+    assertThat(PrintableText.of(new byte[] {10, -1})).isEqualTo("2 bytes: 0aff");
+    assertThat(PrintableText.of(new byte[0])).isEqualTo("0 bytes");
+    assertThat(PrintableText.of(new long[] {1, 2})).isEqualTo("[1, 2]");
+    assertThat(PrintableText.of(new String[][] {{"a"}, {}})).isEqualTo("[[a], []]");
+    assertThat(PrintableText.of("text")).isEqualTo("text");
+  }
+
+  @Test
   @DisplayName("lines() keeps line feeds and escapes the other control characters")
   void linesKeepsLineFeeds() {
     assertThat(PrintableText.lines("a\nb\r\u001B")).isEqualTo("a\nb\\r\\u001b");
