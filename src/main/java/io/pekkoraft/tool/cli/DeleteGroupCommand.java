@@ -33,7 +33,7 @@ final class DeleteGroupCommand extends CtlCommand.Subcommand {
           ExitCode.FAILED,
           "There is no machine group "
               + group
-              + ". Nothing was changed. `ctl status` lists the groups.");
+              + ". Nothing was changed. `ctl groups` lists the groups.");
     }
     return ctl.show(
         deleted,

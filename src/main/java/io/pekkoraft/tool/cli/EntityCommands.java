@@ -284,7 +284,8 @@ final class EntityCommands {
       return isSearch
           ? explainIfEmpty("such events", "`ctl namespaces`")
           : explainIfEmpty(
-              "such events of " + id, "`ctl state`, `ctl snapshots` and `ctl entities`");
+              (from.isEmpty() ? "events of " : "such events of ") + id,
+              "`ctl state`, `ctl snapshots` and `ctl entities`");
     }
 
     private void follow() throws InterruptedException {

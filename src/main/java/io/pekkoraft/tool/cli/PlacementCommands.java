@@ -151,8 +151,16 @@ final class PlacementCommands {
       return "Paused: no further replicas and leaders are moved. Continue with `ctl placement"
           + " resume`.";
     }
-    return placement.balanced()
-        ? "The placement is balanced."
+    if (placement.balanced()) {
+      return "The placement is balanced.";
+    }
+    var usable = placement.dataDirs().stream().filter(dir -> dir.state() == State.UP).count();
+    return usable < placement.replicas()
+        ? "The placement is not balanced: each group needs "
+            + placement.replicas()
+            + " nodes, but only "
+            + usable
+            + " can take replicas now."
         : "The placement is not balanced yet.";
   }
 

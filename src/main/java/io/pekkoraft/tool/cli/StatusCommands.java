@@ -89,7 +89,10 @@ final class StatusCommands {
           new Table("PEER", "ROLE", "TERM", "VOTE", "COMMIT", "APPLIED", "FIRST", "LAST", "MATCH");
       peers.forEach(
           (id, peer) -> {
-            var role = peer.map(status -> AdminJson.word(status.role())).orElse("no reply");
+            var isLearner = leader.configuration().learners().contains(id);
+            var role =
+                peer.map(status -> isLearner ? "learner" : AdminJson.word(status.role()))
+                    .orElse("no reply");
             table.styledRow(
                 role.equals("leader") ? "green" : "",
                 id,
@@ -123,7 +126,7 @@ final class StatusCommands {
       return ctl.show(
           members,
           () -> {
-            ctl.out().println("Version " + members.version() + ".");
+            ctl.out().println("Configuration version " + members.version() + ".");
             table.print(ctl.out());
           });
     }

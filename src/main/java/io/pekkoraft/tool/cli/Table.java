@@ -63,7 +63,8 @@ final class Table {
     var widest = cells.stream().mapToInt(String::length).max().orElse(0);
     return new Column(
         Math.max(widest, headings.get(index).length()),
-        cells.stream().allMatch(cell -> cell.equals(EMPTY_CELL) || isNumber(cell)));
+        cells.stream().anyMatch(Table::isNumber)
+            && cells.stream().allMatch(cell -> cell.equals(EMPTY_CELL) || isNumber(cell)));
   }
 
   private static String styledLine(Row row, List<Column> columns) {

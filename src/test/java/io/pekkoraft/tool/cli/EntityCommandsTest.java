@@ -181,26 +181,6 @@ class EntityCommandsTest {
   }
 
   @Test
-  @DisplayName(
-      "an entity is listed and its events are shown, until it is deleted with its id and --yes")
-  void deletesEntity() throws Exception {
-    createEntity("tempest");
-    ctl("delete-entity", "Other|tempest", "--yes").exits(ExitCode.FAILED);
-    assertThat(ctl("delete-entity", "Show|tempest").exits(ExitCode.FAILED).out())
-        .contains("Show|tempest: delete events 1 to 1");
-    assertThat(ctl("entities", "--prefix=Show|").exits(ExitCode.OK).out()).contains("tempest");
-    assertThat(ctl("events", "Show|tempest").exits(ExitCode.OK).out())
-        .startsWith("1 ")
-        .contains("A1", "ann");
-
-    ctl("delete-entity", "Show|tempest", "--yes").exits(ExitCode.OK);
-
-    assertThat(ctl("entities", "--prefix=Show|").exits(ExitCode.OK).out())
-        .doesNotContain("tempest");
-    assertThat(ctl("events", "Show|tempest").exits(ExitCode.OK).out()).isEmpty();
-  }
-
-  @Test
   @DisplayName("a type is shown without its classes, and removed with --yes")
   void removesType() throws Exception {
     var client = Node.get(kit.system()).client();

@@ -229,11 +229,10 @@ class RepairCommandsTest {
   void recovery() throws Exception {
     append("need-1", "a", "b", "c");
     snapshot("need-1", 2, "ab");
-    assertThat(ctl("delete-events need-1 --to 3 --yes").exits(1).out())
-        .contains("without events 3 to 3");
+    assertThat(ctl("delete-events need-1 --to 3 --yes").exits(1).out()).contains("without event 3");
     ctl("delete-events need-1 --to 1 --yes").exits(0);
     var replace = replace("need-1", 2, "\"b\"", "\"x\"");
-    assertThat(ctl(replace + " --yes").exits(1).out()).contains("without events 1 to 1");
+    assertThat(ctl(replace + " --yes").exits(1).out()).contains("without event 1");
     assertThat(ctl(replace + " --yes --keep-snapshots").exits(0).out())
         .contains("stays part of snapshot 2");
     snapshot("need-only-snapshot", 0, "s");

@@ -238,7 +238,7 @@ public final class CleanupRun {
   private List<String> parts(Inventory entity) {
     var parts = new ArrayList<String>();
     if (entity.firstEvent() <= lastEvent(entity)) {
-      parts.add("events " + entity.firstEvent() + " to " + lastEvent(entity));
+      parts.add(describe(entity.firstEvent(), lastEvent(entity)));
     }
     var snapshots = entity.snapshotsIn(cleanup.from(), lastSnapshot());
     if (cleanup.data() != Data.EVENTS && !snapshots.isEmpty()) {
@@ -249,9 +249,17 @@ public final class CleanupRun {
         parts.add("the durable state");
       }
       parts.add(
-          has(RepairOption.RESET_NUMBERS) ? "the id with its numbers" : "the listing of the id");
+          has(RepairOption.RESET_NUMBERS)
+              ? "the id with its numbers"
+              : "its entry in the list of ids");
     }
     return parts;
+  }
+
+  static String describe(long firstEvent, long lastEvent) {
+    return firstEvent == lastEvent
+        ? "event " + firstEvent
+        : "events " + firstEvent + " to " + lastEvent;
   }
 
   static String describe(List<Long> snapshots) {

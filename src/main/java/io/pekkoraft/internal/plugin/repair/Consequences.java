@@ -111,7 +111,7 @@ final class Consequences {
     var needed = snapshot.orElse(entity.erasedAt()) + 1;
     if (needed < firstEvent) {
       return List.of(
-          "It could not recover without events " + needed + " to " + (firstEvent - 1) + ".");
+          "It could not recover without " + CleanupRun.describe(needed, firstEvent - 1) + ".");
     }
     return snapshot
         .flatMap(
