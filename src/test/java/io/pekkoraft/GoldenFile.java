@@ -19,6 +19,11 @@ public final class GoldenFile {
 
   private GoldenFile() {}
 
+  /** Whether the tests run with {@code -Dgolden=write}. */
+  public static boolean isWriting() {
+    return "write".equals(System.getProperty("golden"));
+  }
+
   /**
    * Returns the bytes of the golden file {@code name}.
    *
@@ -28,7 +33,7 @@ public final class GoldenFile {
   public static byte[] of(String name, byte[] current) {
     var file = DIRECTORY.resolve(name.replace('/', '.') + ".hex");
     try {
-      if ("write".equals(System.getProperty("golden")) && Files.notExists(file)) {
+      if (isWriting() && Files.notExists(file)) {
         Files.createDirectories(DIRECTORY);
         Files.writeString(file, HexFormat.of().formatHex(current) + "\n");
       }

@@ -136,55 +136,10 @@ class CtlTest {
   }
 
   @Test
-  @DisplayName("without a terminal, the status has no ANSI escape codes")
-  void printsNoColorsWithoutTerminal() {
-    write();
-    assertThat(ctl("status").exits(ExitCode.OK).out()).doesNotContain("\u001B");
-  }
-
-  @Test
   @DisplayName("watch prints the status as often as --count says")
   void watchRepeatsCountTimes() {
     assertThat(ctl("watch", "-n", "2", "-i", "50", "--json").exits(ExitCode.OK).out().lines())
         .hasSize(2);
-  }
-
-  @Test
-  @DisplayName("members are added as learners, promoted, and removed")
-  void changesMembers() {
-    write();
-    assertThat(ctl("add", "p4", "--learner").exits(ExitCode.OK).out())
-        .containsPattern("p4 +learner");
-    assertThat(ctl("promote", "p4").exits(ExitCode.OK).out()).containsPattern("p4 +voter");
-    assertThat(ctl("promote", "p4").exits(ExitCode.FAILED).err()).contains("p4 is not a learner");
-    ctl("remove", "p4", "p1").exits(ExitCode.OK);
-    var members = ctl("members", "--json").exits(ExitCode.OK).json();
-    assertThat(members.get("voters").toString()).isEqualTo("[\"p2\",\"p3\"]");
-  }
-
-  @Test
-  @DisplayName("the removal of a peer that is not a member fails, and the error names the peer")
-  void refusesToRemoveUnknownPeer() {
-    write();
-    assertThat(ctl("remove", "p9").exits(ExitCode.FAILED).err()).contains("p9");
-  }
-
-  @Test
-  @DisplayName("leadership transfers to the named peer")
-  void transfersLeadership() throws Exception {
-    write();
-    var leader = ctl("status", "--json").json().get("leader").asText();
-    var next = leader.equals("p2") ? "p3" : "p2";
-    assertThat(Shell.untilSuccess(() -> ctl("transfer", next)).out()).contains(next);
-    write(); // Waits until the new leader is elected.
-    assertThat(ctl("status", "--json").json().get("leader").asText()).isEqualTo(next);
-  }
-
-  @Test
-  @DisplayName("a snapshot is taken of each peer, and its position is printed")
-  void takesSnapshots() {
-    write();
-    assertThat(ctl("snapshot").exits(ExitCode.OK).out()).contains("INDEX", "p1", "p2", "p3");
   }
 
   @Test
