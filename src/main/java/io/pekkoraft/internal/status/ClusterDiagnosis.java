@@ -9,7 +9,7 @@ import io.pekkoraft.internal.adminapi.ClusterStatus.Group;
 import io.pekkoraft.internal.adminapi.ClusterStatus.GroupState;
 import io.pekkoraft.internal.adminapi.ClusterStatus.Node;
 import io.pekkoraft.internal.adminapi.ClusterStatus.Replica;
-import io.pekkoraft.internal.placement.NodeInfo.Membership;
+import io.pekkoraft.internal.placement.cluster.NodeInfo.Membership;
 import io.pekkoraft.internal.placement.plan.PlacementTable;
 import io.pekkoraft.internal.raft.rules.diagnosis.SameProblems;
 import java.util.ArrayList;

@@ -5,9 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.pekkoraft.admin.backup.ArchiveStatus;
-import io.pekkoraft.internal.placement.NodeInfo;
 import io.pekkoraft.internal.placement.PlacementStatus;
 import io.pekkoraft.internal.placement.RecoveryPlan;
+import io.pekkoraft.internal.placement.cluster.NodeInfo;
 import java.util.Map;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;

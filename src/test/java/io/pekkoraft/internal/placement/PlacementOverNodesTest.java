@@ -19,6 +19,7 @@ import io.pekkoraft.internal.common.files.FormatMarker;
 import io.pekkoraft.internal.eventstore.TestEvents;
 import io.pekkoraft.internal.node.Node;
 import io.pekkoraft.internal.operator.PlacementAdmin;
+import io.pekkoraft.internal.placement.cluster.NodeInfo;
 import io.pekkoraft.internal.plugin.repair.Cleanup;
 import io.pekkoraft.internal.plugin.repair.RepairReport;
 import io.pekkoraft.store.javadsl.RaftStore;

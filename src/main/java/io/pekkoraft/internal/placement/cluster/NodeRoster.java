@@ -1,7 +1,6 @@
 package io.pekkoraft.internal.placement.cluster;
 
-import io.pekkoraft.internal.placement.NodeInfo;
-import io.pekkoraft.internal.placement.NodeInfo.Membership;
+import io.pekkoraft.internal.placement.cluster.NodeInfo.Membership;
 import io.pekkoraft.internal.placement.cluster.PekkoCluster.ClusterMember;
 import io.pekkoraft.internal.placement.gossip.NodeDirectory;
 import io.pekkoraft.internal.placement.gossip.NodeReport;

@@ -4,8 +4,7 @@ import static io.pekkoraft.internal.placement.gossip.SampleNode.node;
 import static io.pekkoraft.internal.placement.plan.SamplePlacement.tableWithDataDirs;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.pekkoraft.internal.placement.NodeInfo;
-import io.pekkoraft.internal.placement.NodeInfo.Membership;
+import io.pekkoraft.internal.placement.cluster.NodeInfo.Membership;
 import io.pekkoraft.internal.placement.gossip.NodeDirectory;
 import io.pekkoraft.internal.placement.plan.Eviction.Reason;
 import io.pekkoraft.internal.placement.plan.NodeIncarnation;

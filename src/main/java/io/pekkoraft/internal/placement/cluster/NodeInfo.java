@@ -1,4 +1,4 @@
-package io.pekkoraft.internal.placement;
+package io.pekkoraft.internal.placement.cluster;
 
 import java.time.Instant;
 import java.util.Optional;
