@@ -1,5 +1,6 @@
 package io.pekkoraft.internal.eventstore.scrub;
 
+import com.fasterxml.jackson.annotation.JsonProperty;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.internal.common.util.Bytes;
 import io.pekkoraft.internal.common.util.GroupLayout;
@@ -49,10 +50,10 @@ final class ReplicaComparison {
 
   record Pin(String group, PeerId peer) {}
 
-  record Pinned(long handle, long groupId, long lastBatch, boolean isCopy) {}
+  record Pinned(@JsonProperty("view") long handle, long groupId, long lastBatch, boolean isCopy) {}
 
   /** Asks for the digest of a span, and closes the read handle. */
-  record Read(long handle, long batch, Bytes from, int maxBytes) {
+  record Read(@JsonProperty("view") long handle, long batch, Bytes from, int maxBytes) {
     static Read nothingOf(Pinned pin) {
       return new Read(pin.handle(), pin.lastBatch(), Bytes.EMPTY, 0);
     }
@@ -75,9 +76,9 @@ final class ReplicaComparison {
     this.handles = new HeldHandles<>(HANDLE_LIFETIME, PinnedHandle::close, clock(), readers);
     var own = Optional.of(node);
     this.pinService =
-        new TypedService<>(own, "raft-scrub-pin/2", Pin.class, Pinned.class, this::onPin);
+        new TypedService<>(own, "raft-scrub-pin/1", Pin.class, Pinned.class, this::onPin);
     this.digestService =
-        new TypedService<>(own, "raft-scrub-digest/2", Read.class, Digest.class, this::onRead);
+        new TypedService<>(own, "raft-scrub-digest/1", Read.class, Digest.class, this::onRead);
   }
 
   SystemClock clock() {

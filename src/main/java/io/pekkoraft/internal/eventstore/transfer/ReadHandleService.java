@@ -1,5 +1,6 @@
 package io.pekkoraft.internal.eventstore.transfer;
 
+import com.fasterxml.jackson.annotation.JsonProperty;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.internal.common.util.Bytes;
 import io.pekkoraft.internal.common.util.Causes;
@@ -50,9 +51,10 @@ public final class ReadHandleService {
 
   private record Open(int group, PeerId peer) {}
 
-  private record Opened(long handle, long groupId, long lastBatch) {}
+  private record Opened(@JsonProperty("view") long handle, long groupId, long lastBatch) {}
 
-  private record Read(long handle, Bytes from, int maxBytes, boolean isCompared) {}
+  private record Read(
+      @JsonProperty("view") long handle, Bytes from, int maxBytes, boolean isCompared) {}
 
   /**
    * @param page empty after the last key
@@ -80,17 +82,15 @@ public final class ReadHandleService {
     this.scrub = scrub;
     this.blocking = RaftDispatchers.blocking(system);
     this.handles = new HeldHandles<>(LEASE, Lent::close, SystemClock.of(system), blocking);
+    // These names, and the field "view", are sent between nodes, so they keep the former term.
     this.opening =
-        new TypedService<>(node, "raft-read-handle-open/1", Open.class, Opened.class, this::onOpen);
+        new TypedService<>(node, "raft-view-open/1", Open.class, Opened.class, this::onOpen);
     this.reading =
-        new TypedService<>(
-            node, "raft-read-handle-read/3", Read.class, ReadReply.class, this::onRead);
+        new TypedService<>(node, "raft-view-read/3", Read.class, ReadReply.class, this::onRead);
     this.renewal =
-        new TypedService<>(
-            node, "raft-read-handle-renew/1", Long.class, Empty.class, this::onRenew);
+        new TypedService<>(node, "raft-view-renew/1", Long.class, Empty.class, this::onRenew);
     this.closing =
-        new TypedService<>(
-            node, "raft-read-handle-close/1", Long.class, Empty.class, this::onClose);
+        new TypedService<>(node, "raft-view-close/1", Long.class, Empty.class, this::onClose);
   }
 
   /**
