@@ -10,6 +10,7 @@ import io.pekkoraft.admin.backup.ArchiveStatus;
 import io.pekkoraft.admin.health.Health;
 import io.pekkoraft.admin.health.HealthReport;
 import io.pekkoraft.internal.common.pekko.ResumeOnFailure;
+import io.pekkoraft.internal.common.util.Invariant;
 import io.pekkoraft.internal.common.util.Stages;
 import io.pekkoraft.internal.common.util.SystemClock;
 import io.pekkoraft.internal.downing.DowningActor;
@@ -170,7 +171,12 @@ final class Host {
             .withActorRefProvider(ProviderSelection.local()),
         MAPPERS,
         new SystemClock.Provided(process),
-        new ResumeOnFailure.ViolationObserver(hosts.world()::fail),
+        new ResumeOnFailure.FailureObserver(
+            failure -> {
+              if (failure instanceof Invariant.Violation) {
+                hosts.world().fail(failure);
+              }
+            }),
         new RaftNode.TransportSetup(unused -> hosts.network().bind(process, address)),
         new NodeStore.Provided(() -> SimulatedStore.on(volume.disk).open(process)),
         new SimulatedRuntime(

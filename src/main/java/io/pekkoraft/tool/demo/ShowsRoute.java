@@ -63,7 +63,7 @@ final class ShowsRoute extends AllDirectives {
     var show = PathMatchers.segment("shows").slash().concat(PathMatchers.segment());
     var seat = show.slash("seats").slash().concat(PathMatchers.segment());
     return concat(
-        path(show, name -> get(() -> completeWithFuture(getShow(name)))),
+        path(show, name -> get(() -> completeWithFuture(readShow(name)))),
         path(show.slash("events"), name -> get(() -> events(name))),
         path(
             seat,
@@ -94,7 +94,7 @@ final class ShowsRoute extends AllDirectives {
         .thenApply(ShowsRoute::response);
   }
 
-  private CompletionStage<HttpResponse> getShow(String name) {
+  private CompletionStage<HttpResponse> readShow(String name) {
     return shows
         .ask(requireValidName("show", name), GetShow::new, askTimeout)
         .handle(ShowsRoute::replyOrThrow)

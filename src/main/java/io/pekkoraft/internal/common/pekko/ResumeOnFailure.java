@@ -1,6 +1,5 @@
 package io.pekkoraft.internal.common.pekko;
 
-import io.pekkoraft.internal.common.util.Invariant;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import org.apache.pekko.actor.setup.Setup;
@@ -22,11 +21,11 @@ public final class ResumeOnFailure<M> extends BehaviorInterceptor<M, M> {
     this.recovery = recovery;
   }
 
-  /** Lets a simulation fail on a violated invariant, which the recovery would hide from it. */
-  public static final class ViolationObserver extends Setup {
+  /** Shows a simulation the failures that the recovery would hide from it. */
+  public static final class FailureObserver extends Setup {
     private final Consumer<Throwable> observer;
 
-    public ViolationObserver(Consumer<Throwable> observer) {
+    public FailureObserver(Consumer<Throwable> observer) {
       this.observer = observer;
     }
   }
@@ -52,14 +51,12 @@ public final class ResumeOnFailure<M> extends BehaviorInterceptor<M, M> {
     } catch (RuntimeException e) {
       var actor = context.asJava();
       actor.getLog().error("{} has failed. Please report this error.", actor.getSelf(), e);
-      if (e instanceof Invariant.Violation) {
-        actor
-            .getSystem()
-            .settings()
-            .setup()
-            .get(ViolationObserver.class)
-            .ifPresent(it -> it.observer.accept(e));
-      }
+      actor
+          .getSystem()
+          .settings()
+          .setup()
+          .get(FailureObserver.class)
+          .ifPresent(it -> it.observer.accept(e));
       return recovery.apply(e);
     }
   }
