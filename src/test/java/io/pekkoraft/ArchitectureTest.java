@@ -475,7 +475,7 @@ class ArchitectureTest {
           .should()
           .dependOnClassesThat(
               resideInAnyPackage("io.pekkoraft..")
-                  .and(not(nameMatching(".*[.]util[.]Invariant.*")))
+                  .and(not(nameMatching(".*[.](util[.]Invariant|settings[.]InternalLimits).*")))
                   .and(
                       not(
                           resideInAnyPackage(
