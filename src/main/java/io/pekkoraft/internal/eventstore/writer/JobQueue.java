@@ -217,6 +217,8 @@ final class JobQueue {
       WriterRequest job, @Nullable Object result, @Nullable Throwable failure) {
     try {
       job.callback.accept(result, failure);
+    } catch (Invariant.Violation bug) {
+      throw bug; // The queue has callbacks of its own, which move other jobs.
     } catch (RuntimeException e) {
       LOG.error("The callback of a request to the event store has failed.", e);
     }
