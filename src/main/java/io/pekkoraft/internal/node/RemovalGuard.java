@@ -95,10 +95,7 @@ public final class RemovalGuard {
   }
 
   private static IllegalStateException inUse(String evidence) {
-    return refusal(
-        evidence
-            + ", so the prefix may be in use. If you mean that, add --in-use"
-            + " (RepairOption.IN_USE).");
+    return refusal(evidence + ", so the prefix may be in use. If you mean that, add --in-use.");
   }
 
   private static IllegalStateException refusal(String reason) {

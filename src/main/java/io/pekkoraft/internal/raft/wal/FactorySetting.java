@@ -67,12 +67,9 @@ public final class FactorySetting {
           KEY
               + " = "
               + setting(system)
-              + ": the class cannot be instantiated: "
+              + " can't be used: "
               + (e.getCause() == null ? e : e.getCause())
-              + ". The class must be public, implement "
-              + type.getName().replace('$', '.')
-              + ", and have a public constructor without parameters. For the built-in metrics, the"
-              + " value is micrometer.",
+              + ". The value must be auto, empty, or micrometer with Micrometer on the class path.",
           e);
     }
   }
