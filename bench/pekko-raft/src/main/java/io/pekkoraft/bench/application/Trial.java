@@ -373,7 +373,7 @@ final class Trial implements AutoCloseable {
   /** The size of one node's event store, divided by the acknowledged deposits. */
   long storedBytesPerEvent() throws IOException {
     flush();
-    try (var files = Files.list(data.resolve("n1/state"))) {
+    try (var files = Files.walk(data.resolve("n1/state"))) {
       return files
               .filter(file -> file.toString().endsWith(".sst"))
               .mapToLong(file -> file.toFile().length())
