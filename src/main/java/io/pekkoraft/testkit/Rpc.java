@@ -5,8 +5,12 @@ import io.pekkoraft.LogIndex;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.Term;
 import io.pekkoraft.admin.LogPosition;
+import io.pekkoraft.internal.raft.rules.log.LogEntry;
+import io.pekkoraft.internal.raft.rules.time.TimerEntry;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A message between a {@link ProbedPeer} and a probe that plays another peer. The requests have the
@@ -84,21 +88,78 @@ public sealed interface Rpc {
       implements Rpc {}
 
   /**
-   * An entry of the log.
+   * An entry of the log. Entries are equal if their terms, commands and fired timers are.
    *
-   * @param term the term of the leader that created it
-   * @param command empty in the entries that the library appends for itself: a new leader's no-op
-   *     (§8), and those for sessions, timers, versions and membership
+   * <p>An entry that a real peer has sent or stored also has what the library has put into it, such
+   * as the leader's time. So a test can pass it on to another peer, which then reaches the same
+   * state.
    */
-  record Entry(Term term, Optional<Command<?>> command) {
+  final class Entry {
+    private final Term term;
+    private final Optional<Command<?>> command;
+    private final Optional<LogEntry> original;
+
+    Entry(Term term, Optional<Command<?>> command, Optional<LogEntry> original) {
+      this.term = term;
+      this.command = command;
+      this.original = original;
+    }
+
     /** An entry with a command, which needs a serializer. Compared by the command's equals. */
     public static Entry of(Term term, Command<?> command) {
-      return new Entry(term, Optional.of(command));
+      return new Entry(term, Optional.of(command), Optional.empty());
     }
 
     /** An entry without a command. */
     public static Entry noOp(Term term) {
-      return new Entry(term, Optional.empty());
+      return new Entry(term, Optional.empty(), Optional.empty());
+    }
+
+    /** The term of the leader that created it. */
+    public Term term() {
+      return term;
+    }
+
+    /**
+     * Empty in the entries that the library appends for itself: a new leader's no-op (§8), and
+     * those for sessions, timers, versions and membership.
+     */
+    public Optional<Command<?>> command() {
+      return command;
+    }
+
+    /**
+     * The name of the timer that this entry fires. The timer's command is not in the entry, because
+     * each peer has kept it since the timer was started.
+     */
+    public Optional<String> firedTimer() {
+      return original
+          .filter(it -> it.kind() == LogEntry.Kind.TIMER)
+          .map(it -> TimerEntry.of(it).name());
+    }
+
+    /** Empty if a test has made the entry. */
+    Optional<LogEntry> original() {
+      return original;
+    }
+
+    @Override
+    public boolean equals(@Nullable Object other) {
+      return other instanceof Entry entry
+          && term.equals(entry.term)
+          && command.equals(entry.command)
+          && firedTimer().equals(entry.firedTimer());
+    }
+
+    @Override
+    public int hashCode() {
+      return Objects.hash(term, command, firedTimer());
+    }
+
+    @Override
+    public String toString() {
+      var content = firedTimer().map("timer "::concat).or(() -> command.map(Object::toString));
+      return "Entry[term=" + term + ", " + content.orElse("no command") + "]";
     }
   }
 }

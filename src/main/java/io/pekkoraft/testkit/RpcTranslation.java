@@ -91,26 +91,27 @@ record RpcTranslation(Serialization serialization, int machineVersion) {
   }
 
   EntryBatch pack(List<Rpc.Entry> entries) {
-    var codec = new PekkoCommandCodec(serialization);
     return EntryBatch.pack(
-        entries.stream()
-            .map(
-                entry ->
-                    entry
-                        .command()
-                        .map(command -> LogEntry.command(entry.term(), codec.encode(command)))
-                        .orElseGet(() -> LogEntry.noOp(entry.term())))
-            .toList());
+        entries.stream().map(it -> it.original().orElseGet(() -> encode(it))).toList());
+  }
+
+  private LogEntry encode(Rpc.Entry entry) {
+    var codec = new PekkoCommandCodec(serialization);
+    return entry
+        .command()
+        .map(command -> LogEntry.command(entry.term(), codec.encode(command)))
+        .orElseGet(() -> LogEntry.noOp(entry.term()));
   }
 
   List<Rpc.Entry> unpack(List<LogEntry> entries) {
-    var codec = new PekkoCommandCodec(serialization);
     return entries.stream()
-        .map(
-            entry ->
-                entry.kind() == LogEntry.Kind.COMMAND
-                    ? Rpc.Entry.of(entry.term(), (Command<?>) codec.decode(entry.payload()))
-                    : Rpc.Entry.noOp(entry.term()))
+        .map(it -> new Rpc.Entry(it.term(), commandOf(it), Optional.of(it)))
         .toList();
+  }
+
+  private Optional<Command<?>> commandOf(LogEntry entry) {
+    return entry.kind() == LogEntry.Kind.COMMAND
+        ? Optional.of((Command<?>) new PekkoCommandCodec(serialization).decode(entry.payload()))
+        : Optional.empty();
   }
 }

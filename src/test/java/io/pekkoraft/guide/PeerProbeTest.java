@@ -4,6 +4,7 @@ import static io.pekkoraft.testkit.Rpc.index;
 import static io.pekkoraft.testkit.Rpc.term;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.typesafe.config.ConfigFactory;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.protocol.ClientMessage;
 import io.pekkoraft.testkit.Persisted;
@@ -19,6 +20,7 @@ import io.pekkoraft.testkit.Rpc.RequestVote;
 import io.pekkoraft.testkit.Rpc.VoteReply;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
 import org.apache.pekko.actor.testkit.typed.javadsl.ManualTime;
 import org.apache.pekko.actor.testkit.typed.javadsl.TestProbe;
@@ -95,5 +97,40 @@ class PeerProbeTest {
     client.expectNoMessage();
     p1.tell(new AppendAccepted(term(2), P2, index(2))); // Entry 1 is the leader's no-op.
     client.expectMessage(StatusReply.success(42L));
+  }
+
+  @Test
+  @DisplayName("a leader fires a timer through its log, and so does a follower with that log")
+  void firesATimer() {
+    var time = ManualTime.get(kit.system());
+    var patient = ConfigFactory.parseString("election-timeout { min = 1h, max = 2h }");
+    var p1 =
+        ProbedPeer.of(P1, Seats::new)
+            .withProbe(P2, p2.ref())
+            .withSettings(patient)
+            .withPersisted(Persisted.inTerm(term(1)))
+            .spawn(kit.system());
+    time.timePasses(Duration.ofHours(2));
+    p2.expectMessageClass(PreVote.class);
+    p1.tell(new PreVoteReply(term(1), P2, term(1), true));
+    p1.tell(new VoteReply(term(2), P2, true));
+    Runnable acceptAll =
+        () -> p1.tell(new AppendAccepted(term(2), P2, index(p1.persisted().log().size())));
+
+    TestProbe<StatusReply<Boolean>> client = kit.createTestProbe();
+    p1.tell(new ClientMessage.Propose<>(new Seats.Reserve("A1"), client.ref()));
+    acceptAll.run();
+    assertThat(p1.status().pendingTimers()).isEqualTo(1);
+
+    time.timePasses(Duration.ofMinutes(11));
+    assertThat(p1.persisted().log()).anyMatch(it -> it.firedTimer().equals(Optional.of("A1")));
+    acceptAll.run();
+    assertThat(p1.status().pendingTimers()).isZero();
+
+    var log = p1.persisted().log();
+    var follower = ProbedPeer.of(P2, Seats::new).withProbe(P1, p3.ref()).spawn(kit.system());
+    follower.tell(new AppendEntries(term(2), P1, index(0), term(0), log, index(log.size())));
+    assertThat(follower.status().lastApplied()).isEqualTo(index(log.size()));
+    assertThat(follower.status().pendingTimers()).isZero();
   }
 }
