@@ -3,6 +3,7 @@ package io.pekkoraft.process;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.pekkoraft.FourEventLoops;
+import io.pekkoraft.LongRun;
 import io.pekkoraft.mutants.NextRelease;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
@@ -52,6 +53,40 @@ class RollingUpgradeTest {
       assertThat(rolling.awaitExit()).isNotZero();
       assertThat(rolling.log()).content().contains(rolling.dataDir() + "] " + REFUSAL);
       load.audit();
+    }
+  }
+
+  @Test
+  @LongRun
+  @DisplayName("under load, all nodes go to the next release, back, and forward for good")
+  void wholeCluster() throws Exception {
+    try (var cluster = ShopCluster.create("rehearsal", Shop.class, 3);
+        var load = new Load(cluster)) {
+      var next = NextRelease.compileTo(cluster.directory().resolve("next"));
+      var first = cluster.node(1);
+      cluster.start(1, 2, 3);
+      load.awaitSales();
+
+      roll(cluster, load, next);
+      assertThat(first.ctl("upgrade").exits(0).out())
+          .contains("activates version " + NextRelease.VERSION);
+
+      roll(cluster, load);
+      assertThat(NextRelease.hasNewEvent(first.dataDir())).isFalse();
+
+      roll(cluster, load, next);
+      first.ctl("upgrade", "finalize").exits(0);
+      cluster.poll(() -> NextRelease.hasNewEvent(first.dataDir()), found -> found);
+      load.audit();
+    }
+  }
+
+  /** Restarts the nodes one by one on a build, as a rolling deployment does. */
+  private static void roll(ShopCluster cluster, Load load, String... build) throws Exception {
+    for (var node : cluster.nodes(1, 2, 3)) {
+      restart(node, build);
+      cluster.awaitBalanced();
+      load.awaitSales();
     }
   }
 
