@@ -23,6 +23,14 @@ final class FoundingMutants {
             "a cluster's founder counts voters that still renew former leases",
             ONE_CLUSTER,
             Story.FOUNDING_STEPS,
-            edit(FOUNDER, "hasQuorumWith(foundingVersion)", "hasQuorumWith(1)")));
+            edit(FOUNDER, "hasQuorumWith(foundingVersion)", "hasQuorumWith(1)")),
+        mutant(
+            "a member uses the store before the table records it",
+            ONE_CLUSTER,
+            Story.NEW_MEMBER,
+            edit(
+                "internal/placement/node/PlacementActor.java",
+                "joiner.isKnownToFounders(nodes, current)",
+                "true")));
   }
 }

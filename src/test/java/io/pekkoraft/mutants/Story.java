@@ -184,6 +184,7 @@ enum Story implements LongFunction<String> {
   MOVE_PLANS(1, new UnitTests("placement.plan.MovePlannerTest")),
   FOUNDING_STEPS(1, new UnitTests("placement.cluster.ClusterFounderTest")),
   RESTARTED_MAJORITY(2, FoundingStories::majorityRestarts),
+  NEW_MEMBER(2, FoundingStories::newMemberWrites),
 
   LOCK_CHAOS(10, LockChaos::run),
   FAIR_QUEUE(2, LockStories::fairQueue),

@@ -47,6 +47,26 @@ public final class FoundingStories {
         });
   }
 
+  /** If all other nodes restarted now, the founder of the next cluster would not know of n4. */
+  public static void newMemberWrites(long seed) {
+    run(
+        seed,
+        hosts -> {
+          var added = hosts.add();
+          added.start();
+          hosts.await("n4 has joined", () -> !added.cluster().members().isEmpty());
+
+          hosts.requireAnswersThrough(added);
+
+          var table = hosts.table();
+          assertThat(
+                  table.members().contains(added.cluster().self())
+                      || table.expectedDataDirIds().contains(added.dataDirId()))
+              .as("the table records n4, or its data directory")
+              .isTrue();
+        });
+  }
+
   static void twoReturnWithNewAddresses(long seed) {
     run(
         seed,

@@ -217,6 +217,12 @@ class PlacementChaosTest {
   }
 
   @Test
+  @DisplayName("a new member uses the store only when the founder of a later cluster would know it")
+  void newMemberWrites() {
+    FoundingStories.newMemberWrites(1);
+  }
+
+  @Test
   @DisplayName(
       "two of three nodes that return with new addresses discover each other, serve and found a"
           + " cluster")

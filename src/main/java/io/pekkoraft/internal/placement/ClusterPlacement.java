@@ -184,7 +184,9 @@ public final class ClusterPlacement implements Placement {
 
   @Override
   public boolean isInUnverifiedCluster() {
-    return !knownPlacement.clusterVerified().isDone() && !cluster.members().isEmpty();
+    return !knownPlacement.clusterVerified().isDone()
+        && knownPlacement.placed().isDone()
+        && !cluster.members().isEmpty();
   }
 
   @Override
@@ -304,8 +306,11 @@ public final class ClusterPlacement implements Placement {
         ? Optional.of(
             Problem.notReady(
                 "This node holds its requests until the oldest storing member of the Pekko Cluster"
-                    + " reports the same placement table. If this lasts, one of the two has the"
-                    + " data directory of another cluster."))
+                    + " reports the same placement table, and that table records this node. If"
+                    + " this lasts, one of the two has the data directory of another cluster, or"
+                    + " the group "
+                    + PlacementTable.GROUP
+                    + " has no quorum."))
         : Optional.empty();
   }
 

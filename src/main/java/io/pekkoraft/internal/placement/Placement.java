@@ -97,8 +97,9 @@ public interface Placement {
   CompletionStage<Done> opened();
 
   /**
-   * Whether this node has joined a Pekko Cluster that may belong to another store. It may then get
-   * that cluster's shards, whose events must not go to its own store.
+   * Whether this node knows the groups, and is a member of a Pekko Cluster, but must not use them
+   * yet, although it may get shards. Either that cluster may belong to another store, or the table
+   * does not record this node, so that the founder of a later cluster would not wait for its end.
    */
   default boolean isInUnverifiedCluster() {
     return false;

@@ -77,13 +77,20 @@ public final class EventRouter implements EventClient {
     var name = Placement.groupName(number);
     return new ClientSetup(
         name,
-        // Until the groups are placed, nothing has confirmed their configured number.
-        () -> isPlaced ? placement.peers(number) : List.of(),
+        () -> mayUseGroups() ? placement.peers(number) : List.of(),
         raft,
         new GroupPeers(system, name, new TreeSet<>()),
         ask::nanoTime,
         // Differs between nodes, and is the same in each run of a simulation.
         new SplittableRandom(placement.incarnation().map(NodeIncarnation::uid).orElse(0L)));
+  }
+
+  /**
+   * Until the groups are placed, nothing has confirmed their configured number. The calls of that
+   * time wait in the clients instead of {@link #held}, and must also wait for the verification.
+   */
+  private boolean mayUseGroups() {
+    return isPlaced && !placement.isInUnverifiedCluster();
   }
 
   @Override

@@ -74,7 +74,6 @@ final class ClusterFounder {
       var next =
           isLost ? rules.withNewCluster(cluster.mayFound(), time) : rules.withCurrentMembers(time);
       if (!next.equals(table)) {
-
         storing = store.apply(next.withVersion(table.version() + 1)).toCompletableFuture();
       }
     }

@@ -85,6 +85,16 @@ public final class ClusterJoiner {
   }
 
   /**
+   * Whether the founder of a later cluster would wait for this node to stop. With the provider of
+   * another library, the placement group founds none, and records no members.
+   */
+  public boolean isKnownToFounders(NodeDirectory directory, PlacementTable table) {
+    return cluster.provider() == Provider.OTHER
+        || new FoundingRules(new ClusterRules(directory, table, cluster.seedNodes()))
+            .isKnownToFounders();
+  }
+
+  /**
    * Only the very first cluster is founded without a commit. A node without a table may have lost
    * its disk, or have none, so all seed nodes must confirm that this is the first start.
    */

@@ -83,6 +83,18 @@ record FoundingRules(ClusterRules rules) {
   }
 
   /**
+   * Whether a later founder would count this node among the {@link #possibleLeaseHolders}. Until
+   * then, the node could outlive its cluster unnoticed, so it must not use the event store.
+   */
+  boolean isKnownToFounders() {
+    return table().members().contains(self().incarnation())
+        || self()
+            .dataDir()
+            .filter(own -> table().expectedDataDirIds().contains(own.id()))
+            .isPresent();
+  }
+
+  /**
    * Replaces a missing cluster by the one that a first seed node or Cluster Bootstrap has founded,
    * or else makes this node the founder.
    */

@@ -143,6 +143,9 @@ public final class PlacementActor extends AbstractBehavior<PlacementActor.Messag
    */
   private boolean isDataDirOpen;
 
+  /** Whether this node has started with a saved table that its cluster has not confirmed yet. */
+  private boolean mayHaveForeignTable;
+
   /** The reports of this node and of the nodes that it reaches, as of the last reconciliation. */
   private NodeDirectory nodes;
 
@@ -207,9 +210,7 @@ public final class PlacementActor extends AbstractBehavior<PlacementActor.Messag
     this.table = setup.ownDataDir().flatMap(OwnDataDir::savedTable);
     this.firstTableAtNanos = nanoTime();
     table.ifPresent(this::warnIfReplicaCountDiffers);
-    if (table.isEmpty()) {
-      known.clusterVerified().complete(Done.done()); // This node brings no store of its own.
-    }
+    this.mayHaveForeignTable = table.isPresent();
     var events = context.getSystem().eventStream();
     events.tell(
         new EventStream.Subscribe<>(
@@ -398,13 +399,23 @@ public final class PlacementActor extends AbstractBehavior<PlacementActor.Messag
       refuse(new IllegalStateException(refuse.reason()));
     } else if (table.isEmpty()) {
       createFirstTable(new FirstTable(nodes, members, setup.replicas()));
-
     } else if (decision instanceof Decision.Wait wait) {
       reportWaiting(wait.reason());
     } else {
       isDataDirOpen = setup.ownDataDir().isPresent();
     }
+    verifyCluster(oldest);
+  }
+
+  /**
+   * Lets this node's requests pass once its cluster has the same table, and that table knows it.
+   */
+  private void verifyCluster(Optional<NodeReport> oldest) {
     if (oldest.filter(member -> member.table().hasSameId(tableSummary())).isPresent()) {
+      mayHaveForeignTable = false;
+    }
+    if (!mayHaveForeignTable
+        && table.filter(current -> joiner.isKnownToFounders(nodes, current)).isPresent()) {
       known.clusterVerified().complete(Done.done());
     }
   }

@@ -217,6 +217,19 @@ class ClusterFounderTest {
   }
 
   @Test
+  @DisplayName("a founder knows the recorded members and data directories, and no other node")
+  void knownToFounders() {
+    var newcomer = node(5).closed().inCluster(4, 5).seeing(voter);
+
+    assertThat(joiner.isKnownToFounders(node(4).closed().seeing(voter), table)).isTrue();
+    assertThat(joiner.isKnownToFounders(voter.seeing(), table)).isTrue();
+    assertThat(joiner.isKnownToFounders(newcomer, table)).isFalse();
+
+    cluster.provider = Provider.OTHER;
+    assertThat(joiner.isKnownToFounders(newcomer, table)).isTrue();
+  }
+
+  @Test
   @DisplayName("where Cluster Bootstrap forbids a new cluster, nothing is founded or evicted")
   void forbidden() {
     cluster.mayFound = false;
