@@ -69,6 +69,7 @@ import org.apache.pekko.projection.ProjectionBehavior;
 import org.apache.pekko.projection.ProjectionId;
 import org.apache.pekko.projection.eventsourced.javadsl.EventSourcedProvider;
 import org.apache.pekko.stream.javadsl.Sink;
+import org.assertj.core.api.ThrowingConsumer;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Named;
@@ -82,6 +83,9 @@ import org.junit.jupiter.params.provider.MethodSource;
 /**
  * Reads the data directory, the backup and the archive that each release and this build have
  * written. Never change such a file. {@code -Dformats.write=VERSION} adds that of a new release.
+ *
+ * <p>The data is read years after it was written, so no assertion may depend on the date. {@link
+ * StoredMachines} and {@link StoredViews} have the kinds of data that the export of 0.2.0 lacks.
  */
 @Slow
 class StoredFormatsTest {
@@ -119,7 +123,8 @@ class StoredFormatsTest {
               name,
               clusterSettings()
                   + TENANT_SETTINGS
-                  + "pekko-raft.archive { interval = 100ms, location = \""
+                  + StoredViews.SETTINGS
+                  + "pekko-raft.archive { interval = 100ms, machine-interval = 1d, location = \""
                   + archive
                   + "\" }");
       sum = RaftGroup.spawn(system, "sum", Set.of(PEER), SumMachine::new);
@@ -240,7 +245,7 @@ class StoredFormatsTest {
   }
 
   @Test
-  @DisplayName("the only class names in a data directory and a backup are the application's")
+  @DisplayName("the only stored class names are those of the application and the locks")
   void noClassNames() throws Exception {
     unzip(ofThisBuild);
 
@@ -251,7 +256,13 @@ class StoredFormatsTest {
     assertThat(data.toString()).contains("Note|1");
     var names = Pattern.compile("io[./]pekkoraft[\\w./]*").matcher(files + " " + data).results();
     assertThat(names.map(MatchResult::group).distinct())
-        .containsOnly(Account.class.getName(), SumMachine.class.getName());
+        .containsOnly(
+            Account.class.getName(),
+            SumMachine.class.getName(),
+            StoredMachines.class.getName(),
+            StoredViews.class.getName(),
+            "io.pekkoraft.lock.LockProtocol",
+            "io.pekkoraft.lock.LockTable");
   }
 
   private static String textOf(ReadHandle handle) {
@@ -301,7 +312,9 @@ class StoredFormatsTest {
 
     run("migrate from-export @export.jsonl --config @node.conf --data @new").exits(0);
 
-    assertContent("new", 0); // An export has no plain groups.
+    try (var app = new Application(directory, "new", "off")) {
+      assertSharedContent(app, 0); // An export has no plain groups.
+    }
   }
 
   @Test
@@ -376,6 +389,8 @@ class StoredFormatsTest {
 
   private static void writeAllKindsOfData(Path directory) throws Exception {
     try (var app = new Application(directory, "data", directory.resolve("archive"))) {
+      var machines = StoredMachines.forWriting(app.system, directory);
+      var views = new StoredViews(app.system);
       app.awaitArchived();
       await(Notebook.write(app.system, "Note|1", "a", ".", "b"));
       Files.writeString(
@@ -388,6 +403,9 @@ class StoredFormatsTest {
       await(RaftStore.get(app.system).storedEntities().delete("Account|deleted"));
       // With several groups, the sweep would follow only after a second.
       await(Node.get(app.system).client().sweep("Account|deleted", /* expiredTo= */ 0, TIMEOUT));
+      views.writeBeforeSnapshots();
+      machines.remind("first");
+      machines.acquireLock();
       await(app.sum.propose(new SumMachine.Add(40)));
       for (var group : Node.get(app.system).groups()) {
         await(group.admin().takeSnapshot(group.admin().peers().first(), TIMEOUT));
@@ -399,8 +417,13 @@ class StoredFormatsTest {
       await(Notebook.write(app.system, "Note|700", "c"));
       app.deposit("kept", 2);
       awaitValue(app::balances, List.of(4L, 7L, 9L)::equals);
+      views.writeAfterSnapshots();
+      machines.remind("second");
       await(app.sum.propose(new SumMachine.Add(2)));
       await(RaftStore.get(app.system).backups().create(directory.resolve("backup")));
+
+      // The backup has taken snapshots of the state machines, so only their logs have these.
+      machines.remind("third");
       await(app.sum.propose(new SumMachine.Add(100)));
       app.awaitArchived();
     }
@@ -451,7 +474,7 @@ class StoredFormatsTest {
   void dataDirectory(Path release) throws Exception {
     unzip(release);
     Shell.run("journal", "verify", directory.resolve("data").toString()).exits(0);
-    assertContent("data", 142);
+    assertContent("data", 142, StoredMachines::assertContinued);
   }
 
   @ParameterizedTest(name = "{0}")
@@ -461,7 +484,7 @@ class StoredFormatsTest {
     unzip(release);
     Backups.restore(
         directory.resolve("backup"), RestoreTarget.of(List.of(directory.resolve("new"))));
-    assertContent("new", 42);
+    assertContent("new", 42, machines -> machines.assertRestored(2));
   }
 
   @ParameterizedTest(name = "{0}")
@@ -476,22 +499,32 @@ class StoredFormatsTest {
             directory.resolve("new").toString())
         .exits(0);
 
-    assertContent("new", 40); // A plain group is restored from the base backup.
+    // A plain group is restored from the base backup. A machine group may be newer.
+    assertContent("new", 40, machines -> machines.assertRestored(1));
   }
 
-  private void assertContent(String name, long sum) throws Exception {
+  private void assertContent(String name, long sum, ThrowingConsumer<StoredMachines> assertMachines)
+      throws Exception {
     try (var app = new Application(directory, name, "off")) {
-      assertStoredEntities(app);
-      assertEntitiesContinue(app);
-      assertRepairsAndViews(app);
-      assertThat(await(app.sum.read(new SumMachine.Get()))).isEqualTo(sum);
+      // These come first, because the held lock expires when the node has run for 2 minutes.
+      assertMachines.accept(StoredMachines.forReading(app.system, directory));
+      assertSharedContent(app, sum);
+      new StoredViews(app.system).assertContent();
     }
+  }
+
+  /** The kinds of data that 0.2.0 has had, too. */
+  private void assertSharedContent(Application app, long sum) throws Exception {
+    assertStoredEntities(app);
+    assertEntitiesContinue(app);
+    assertRepairsAndViews(app);
+    assertThat(await(app.sum.read(new SumMachine.Get()))).isEqualTo(sum);
   }
 
   /** A recovery alone would miss the loss of a snapshot, or of the events before it. */
   private static void assertStoredEntities(Application app) throws Exception {
     var stored = EntityReader.of(app.system);
-    assertThat(await(stored.ids("", Optional.empty(), 10)))
+    assertThat(await(stored.ids("", Optional.empty(), 20)))
         .contains("Note|1", "Note|700", "State|1", "Account|kept")
         .doesNotContain("Account|deleted");
 
