@@ -257,7 +257,7 @@ final class StandbyCommands {
     }
 
     private void print(StandbyStatus status, List<String> problems) {
-      var table = new Table("NODE", "ZONE", "STATE", "GROUPS", "AS OF", "LAG");
+      var table = new Table("NODE", "ZONE", "STATE", "GROUP NUMBERS", "AS OF", "LAG");
       for (var node : status.nodes()) {
         table.row(
             node.name(),
