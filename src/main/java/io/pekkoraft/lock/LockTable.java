@@ -5,7 +5,8 @@ import scala.collection.immutable.HashMap;
 
 /**
  * The replicated state of all locks. Immutable. Scala's map, which comes with Pekko, shares its
- * structure with its earlier versions, so a change does not copy the other locks.
+ * structure with its earlier versions, so a change does not copy the other locks. Snapshots store
+ * the name of this record: don't rename it.
  *
  * @param locks the locks that have claims, by name
  * @param restoredAt the index of the latest restore that this table has taken into account, or

@@ -55,6 +55,7 @@ import java.util.stream.Stream;
 import java.util.zip.ZipEntry;
 import java.util.zip.ZipInputStream;
 import java.util.zip.ZipOutputStream;
+import org.apache.pekko.actor.CoordinatedShutdown;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.actor.typed.Props;
 import org.apache.pekko.persistence.query.DurableStateChange;
@@ -124,6 +125,7 @@ class StoredFormatsTest {
               clusterSettings()
                   + TENANT_SETTINGS
                   + StoredViews.SETTINGS
+                  + "pekko-raft.event-store.node-name = kept\n"
                   + "pekko-raft.archive { interval = 100ms, machine-interval = 1d, location = \""
                   + archive
                   + "\" }");
@@ -229,6 +231,12 @@ class StoredFormatsTest {
   static void writeWithThisBuild(@TempDir Path temporary) throws Exception {
     var written = Files.createDirectory(temporary.resolve("written"));
     writeAllKindsOfData(written);
+    // The kept directory stays as a crash leaves it, so that a start has to replay its log.
+    var beforeStop = temporary.resolve("before-stop");
+    copy(written.resolve("data"), beforeStop);
+    archiveOrderlyStop(written);
+    Files.move(written.resolve("data"), temporary.resolve("after-stop"));
+    Files.move(beforeStop, written.resolve("data"));
     // They name the machine, and are not needed for a start.
     Files.delete(written.resolve("data/archive-mark"));
     Files.delete(written.resolve("data/last-backup"));
@@ -429,6 +437,23 @@ class StoredFormatsTest {
     }
   }
 
+  /** Runs the node once more, and ends its archive with a final segment. */
+  private static void archiveOrderlyStop(Path directory) throws Exception {
+    try (var app = new Application(directory, "data", directory.resolve("archive"))) {
+      StoredMachines.forWriting(app.system, directory).awaitGroups();
+      app.awaitArchived();
+      await(CoordinatedShutdown.get(app.system).runAll(CoordinatedShutdown.unknownReason()));
+    }
+  }
+
+  private static void copy(Path from, Path to) throws IOException {
+    try (var files = Files.walk(from)) {
+      for (var file : files.toList()) {
+        Files.copy(file, to.resolve(from.relativize(file)));
+      }
+    }
+  }
+
   /**
    * A namespace, a replaced event, and two views with indexes and offsets, of which one is paused.
    */
@@ -461,9 +486,8 @@ class StoredFormatsTest {
         .formatted(port, port);
   }
 
-  /** The directory of the releases does not exist before the first one. */
   static Stream<Named<Path>> releases() {
-    var kept = Stream.ofNullable(RELEASES.toFile().list()).flatMap(Stream::of).sorted();
+    var kept = Stream.of(RELEASES.toFile().list()).sorted();
     return Stream.concat(kept.map(RELEASES::resolve), Stream.of(ofThisBuild))
         .map(zip -> Named.of(zip.getFileName().toString(), zip));
   }
@@ -499,8 +523,8 @@ class StoredFormatsTest {
             directory.resolve("new").toString())
         .exits(0);
 
-    // A plain group is restored from the base backup. A machine group may be newer.
-    assertContent("new", 40, machines -> machines.assertRestored(1));
+    // A plain group is restored from the base backup. The orderly stop has archived the machines.
+    assertContent("new", 40, machines -> machines.assertRestored(3));
   }
 
   private void assertContent(String name, long sum, ThrowingConsumer<StoredMachines> assertMachines)

@@ -137,6 +137,12 @@ final class StoredMachines {
     Files.writeString(tokenFile, Long.toString(lock.token()));
   }
 
+  /** Waits until both groups serve. */
+  void awaitGroups() throws Exception {
+    await(reminders.read(new Get()));
+    await(locks.contenders(LOCK));
+  }
+
   /** After a start on the data directory. */
   void assertContinued() throws Exception {
     assertThat(await(locks.contenders(LOCK))).hasSize(1);
@@ -151,17 +157,15 @@ final class StoredMachines {
     assertReminders(3);
   }
 
-  /** After a restore, which has at least this number of reminders. */
-  void assertRestored(int minCount) throws Exception {
+  /** After a restore, which has this number of reminders. */
+  void assertRestored(int count) throws Exception {
     assertThat(await(locks.tryAcquire("free"))).as("a restore may lack holders").isEmpty();
     assertThat(await(locks.contenders(LOCK))).as("a restore revokes the locks").isEmpty();
-    assertReminders(minCount);
+    assertReminders(count);
   }
 
-  private void assertReminders(int minCount) throws Exception {
+  private void assertReminders(int count) throws Exception {
     var written = Files.readAllLines(remindersFile);
-    var count = lines().size();
-    assertThat(count).isBetween(minCount, written.size());
     assertThat(lines()).isEqualTo(written.subList(0, count));
     awaitTimers(count);
     await(reminders.propose(new Cancel("first")));
