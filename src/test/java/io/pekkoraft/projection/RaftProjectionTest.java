@@ -6,6 +6,7 @@ import static io.pekkoraft.Futures.awaitValue;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.pekkoraft.Slow;
 import io.pekkoraft.internal.common.util.GroupLayout;
 import io.pekkoraft.internal.eventstore.EventRequest;
 import io.pekkoraft.internal.eventstore.ProjectionRequests.Commit;
@@ -61,6 +62,7 @@ import scala.jdk.javaapi.CollectionConverters;
 /**
  * Projections that store only their offsets, under Pekko's own behavior, management and test kit.
  */
+@Slow
 class RaftProjectionTest extends ProjectionFixture {
   private final List<Object> seen = new CopyOnWriteArrayList<>();
 

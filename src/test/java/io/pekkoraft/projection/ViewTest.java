@@ -8,6 +8,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import com.fasterxml.jackson.annotation.JsonFormat;
 import com.fasterxml.jackson.annotation.JsonIgnore;
 import io.pekkoraft.CborSerializable;
+import io.pekkoraft.Slow;
 import io.pekkoraft.internal.eventstore.EventRecord;
 import io.pekkoraft.internal.eventstore.EventRequest.Append;
 import io.pekkoraft.internal.plugin.PluginStore;
@@ -58,6 +59,7 @@ import org.junit.jupiter.api.Test;
 import scala.concurrent.duration.FiniteDuration;
 
 /** Views on RocksDB, through the public API. */
+@Slow
 class ViewTest extends ProjectionFixture {
   record Item(String text, BigDecimal number, Instant time) implements CborSerializable {}
 

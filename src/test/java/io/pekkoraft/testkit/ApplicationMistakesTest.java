@@ -7,6 +7,7 @@ import io.pekkoraft.Command;
 import io.pekkoraft.CommandHandler;
 import io.pekkoraft.Query;
 import io.pekkoraft.QueryHandler;
+import io.pekkoraft.Slow;
 import io.pekkoraft.SnapshotFormat;
 import io.pekkoraft.StateMachine;
 import io.pekkoraft.WithoutLogging;
@@ -25,6 +26,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 /** Checks that a simulation fails with a clear message when the application's code is faulty. */
 @Tag("simulated")
 @ExtendWith(WithoutLogging.class)
+@Slow
 class ApplicationMistakesTest {
   /** A command, query or result that no serializer accepts. */
   private record Unserializable() implements Command<Integer>, Query<Integer> {}

@@ -2,6 +2,7 @@ package io.pekkoraft.testkit;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.pekkoraft.Slow;
 import io.pekkoraft.internal.common.clock.ClusterClock;
 import java.time.Duration;
 import java.util.List;
@@ -10,6 +11,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 @Tag("simulated")
+@Slow
 class ClockSourcesTest {
   /** Longer than a clock's last report counts. */
   private static final Duration SILENCE = Duration.ofSeconds(65);

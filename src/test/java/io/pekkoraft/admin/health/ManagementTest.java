@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.typesafe.config.ConfigFactory;
 import io.pekkoraft.PeerId;
+import io.pekkoraft.Slow;
 import io.pekkoraft.javadsl.RaftGroup;
 import io.pekkoraft.tool.demo.KeyValue;
 import java.time.Duration;
@@ -17,6 +18,7 @@ import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
 /** The health checks that reference.conf adds to Pekko Management. */
+@Slow
 class ManagementTest {
   @AutoClose("shutdownTestKit")
   private final ActorTestKit kit =

@@ -8,6 +8,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import com.typesafe.config.ConfigFactory;
 import io.pekkoraft.FreePorts;
 import io.pekkoraft.PeerId;
+import io.pekkoraft.Slow;
 import io.pekkoraft.admin.Problem;
 import io.pekkoraft.admin.health.Health;
 import io.pekkoraft.internal.backup.BackupNode;
@@ -40,6 +41,7 @@ import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
 /** The three ways to serve the console and the admin routes. */
+@Slow
 class RaftManagementTest {
   private static final String TOKEN = "0123456789abcdef0123";
   private static final String SHOWS = "{\"prefix\": \"Show|\"}";

@@ -2,6 +2,7 @@ package io.pekkoraft.internal.archive;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.pekkoraft.Slow;
 import io.pekkoraft.internal.eventstore.TestEvents;
 import java.io.IOException;
 import java.time.Duration;
@@ -17,6 +18,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** The status is what a restore would find, whatever happens to the location. */
+@Slow
 class ArchiveLocationTest extends ArchiveFixture {
   ArchiveLocationTest() {
     super(3);

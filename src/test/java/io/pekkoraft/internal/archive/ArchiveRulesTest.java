@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.pekkoraft.LogIndex;
 import io.pekkoraft.PeerId;
+import io.pekkoraft.Slow;
 import io.pekkoraft.admin.RaftStatus;
 import io.pekkoraft.admin.backup.BackupException;
 import io.pekkoraft.internal.common.util.EpochMicros;
@@ -43,6 +44,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
+@Slow
 class ArchiveRulesTest extends ArchiveFixture {
   ArchiveRulesTest() {
     super(1);

@@ -3,6 +3,7 @@ package io.pekkoraft.internal.archive;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.typesafe.config.ConfigFactory;
+import io.pekkoraft.Slow;
 import io.pekkoraft.internal.common.values.RestoreDrillValue;
 import io.pekkoraft.internal.eventstore.EventRequest.SaveState;
 import io.pekkoraft.internal.eventstore.TestEvents;
@@ -15,6 +16,7 @@ import org.junit.jupiter.api.Test;
 /**
  * What the archive uploads, downloads and deletes over days, with the settings of reference.conf.
  */
+@Slow
 class ArchiveScheduleTest extends ArchiveFixture {
   private static final String HOURLY = "archive.interval = 1h\n";
 

@@ -3,6 +3,7 @@ package io.pekkoraft.internal.archive;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.pekkoraft.Slow;
 import java.time.Duration;
 import java.util.Comparator;
 import org.junit.jupiter.api.DisplayName;
@@ -11,6 +12,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Objects are damaged after they were read back, and after their drill. */
+@Slow
 class ArchiveScrubTest extends ArchiveFixture {
   private static final Duration PASS = ModelCluster.SETTINGS.scrubInterval().plusMinutes(10);
 

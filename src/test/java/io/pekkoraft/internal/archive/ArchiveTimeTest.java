@@ -3,6 +3,7 @@ package io.pekkoraft.internal.archive;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.pekkoraft.Slow;
 import io.pekkoraft.internal.common.clock.ClockReading;
 import io.pekkoraft.internal.common.clock.ClusterClock;
 import io.pekkoraft.internal.eventstore.writer.LoggedGroup;
@@ -16,6 +17,7 @@ import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
 /** One JVM, which no other clock can outvote. */
+@Slow
 class ArchiveTimeTest extends ArchiveFixture {
   private static final List<Duration> JUMPS =
       Stream.of(

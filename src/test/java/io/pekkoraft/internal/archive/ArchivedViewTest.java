@@ -2,6 +2,7 @@ package io.pekkoraft.internal.archive;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.pekkoraft.Slow;
 import io.pekkoraft.internal.common.util.Bytes;
 import io.pekkoraft.internal.common.util.Slices;
 import io.pekkoraft.internal.eventstore.EventRequest;
@@ -45,6 +46,7 @@ import org.junit.jupiter.api.Test;
  * Restores a view from the archive at each write. The test takes the part of the projection, whose
  * view counts events by their sequence numbers, with an index on the count.
  */
+@Slow
 class ArchivedViewTest {
   private static final String VIEW = "counts";
   private static final String INSTANCE = "a";

@@ -10,6 +10,7 @@ import com.typesafe.config.ConfigFactory;
 import io.micrometer.core.instrument.Tags;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.pekkoraft.PeerId;
+import io.pekkoraft.Slow;
 import io.pekkoraft.Term;
 import io.pekkoraft.admin.RaftEvent.QuorumLost;
 import io.pekkoraft.admin.RaftEvent.RoleChanged;
@@ -28,6 +29,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
+@Slow
 class MicrometerTest {
   @TempDir Path directory;
 

@@ -4,6 +4,7 @@ import static io.pekkoraft.testkit.linearizability.Operation.NEVER;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.pekkoraft.Slow;
 import io.pekkoraft.testkit.linearizability.RegisterTestbed.Add;
 import io.pekkoraft.testkit.linearizability.RegisterTestbed.Get;
 import io.pekkoraft.testkit.linearizability.RegisterTestbed.Load;
@@ -16,6 +17,7 @@ import io.pekkoraft.testkit.linearizability.Verdict.Undecided;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
+@Slow
 class LinearizabilityTest {
   private static final int SMALL_HISTORIES = 10_000;
   private static final double FEW_LOST_REPLIES = 0.05;

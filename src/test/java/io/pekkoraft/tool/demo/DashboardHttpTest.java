@@ -8,6 +8,7 @@ import com.typesafe.config.ConfigFactory;
 import io.pekkoraft.FullTier;
 import io.pekkoraft.HttpTestClient;
 import io.pekkoraft.PeerId;
+import io.pekkoraft.Slow;
 import io.pekkoraft.javadsl.RaftGroup;
 import io.pekkoraft.tool.dashboard.SmallDashboard;
 import java.io.BufferedReader;
@@ -39,6 +40,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** The HTTP interface of the dashboard, without a browser. */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @Timeout(60)
+@Slow
 class DashboardHttpTest {
   private static final ObjectMapper JSON = new ObjectMapper();
 

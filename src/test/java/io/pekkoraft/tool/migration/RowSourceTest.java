@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.pekkoraft.PersistenceSystems;
+import io.pekkoraft.Slow;
 import io.pekkoraft.internal.common.util.Bytes;
 import io.pekkoraft.internal.common.util.Namespace;
 import io.pekkoraft.internal.common.util.Slices;
@@ -40,6 +41,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** What the pipeline does for each {@link RowSource}. Each case has its own namespace. */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
+@Slow
 class RowSourceTest implements RowSource, PassRunner.Progress {
   private final List<Row> rows = new ArrayList<>();
   private final List<String> report = new ArrayList<>();

@@ -7,6 +7,7 @@ import static java.time.Duration.ofMillis;
 import static java.time.Duration.ofSeconds;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.pekkoraft.Slow;
 import io.pekkoraft.internal.adminapi.AdminJson;
 import io.pekkoraft.internal.common.clock.TestClocks.Machine;
 import java.nio.charset.StandardCharsets;
@@ -19,6 +20,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
+@Slow
 public class ClusterClockTest {
   private static final Duration YEAR = Duration.ofDays(365);
 

@@ -7,6 +7,7 @@ import static io.pekkoraft.internal.eventstore.TestEvents.state;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.pekkoraft.RaftException.NotLeader;
+import io.pekkoraft.Slow;
 import io.pekkoraft.internal.eventstore.EventRequest.Append;
 import io.pekkoraft.internal.eventstore.EventRequest.SaveState;
 import io.pekkoraft.internal.eventstore.EventRequest.Watch;
@@ -30,6 +31,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
+@Slow
 class ReadersTest {
   private static final int BUDGET = 1 << 20;
   private static final Feed TAG = new Feed(Kind.EVENTS_BY_TAG, "a");

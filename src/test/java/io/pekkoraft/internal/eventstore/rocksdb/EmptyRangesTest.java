@@ -2,6 +2,7 @@ package io.pekkoraft.internal.eventstore.rocksdb;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.pekkoraft.Slow;
 import io.pekkoraft.internal.eventstore.rocksdb.EmptyRanges.Age;
 import io.pekkoraft.internal.eventstore.rocksdb.EmptyRanges.Span;
 import java.nio.ByteBuffer;
@@ -21,6 +22,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Scans a model of a database that never removes a tombstone, and counts those that it passes. */
+@Slow
 class EmptyRangesTest {
   private static final int KEYS = 6_000;
 

@@ -10,6 +10,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.pekkoraft.ChildJvm;
 import io.pekkoraft.Marker;
+import io.pekkoraft.Slow;
 import io.pekkoraft.internal.eventstore.BitFlips;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -32,6 +33,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
+@Slow
 class RocksEngineTest extends StorageEngineContract {
   private static final int MIB = 1 << 20;
 

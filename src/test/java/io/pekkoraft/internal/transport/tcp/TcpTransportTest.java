@@ -10,6 +10,7 @@ import io.netty.buffer.Unpooled;
 import io.pekkoraft.FreePorts;
 import io.pekkoraft.LogIndex;
 import io.pekkoraft.PeerId;
+import io.pekkoraft.Slow;
 import io.pekkoraft.Term;
 import io.pekkoraft.admin.GroupId;
 import io.pekkoraft.admin.Incarnation;
@@ -53,6 +54,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 @Timeout(60)
+@Slow
 class TcpTransportTest {
   private static final PeerId P1 = PeerId.of("p1");
   private static final PeerId P2 = PeerId.of("p2");
