@@ -139,6 +139,7 @@ class ViewChangeTest {
         group.write(batch.build());
         copies.add(copyOf(group));
       }
+      assertThat(copies.size()).as("the batches of a request that ends").isLessThan(2 * ROWS);
     } while (change.followUp().repeats());
     return copies;
   }
