@@ -29,7 +29,7 @@ public final class JobActor<J extends Job> {
    * A job handles the failures that it expects. After any other, it goes on slowly. That includes a
    * missing class and a stack overflow, for which Pekko would end the JVM.
    */
-  private static final Duration PAUSE_AFTER_ERROR = Duration.ofSeconds(10);
+  static final Duration PAUSE_AFTER_ERROR = Duration.ofSeconds(10);
 
   private final String name;
   private final J job;

@@ -4,7 +4,6 @@ import static io.pekkoraft.Futures.await;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.typesafe.config.ConfigFactory;
-import java.time.Duration;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
 import org.apache.pekko.actor.testkit.typed.javadsl.ManualTime;
@@ -43,7 +42,8 @@ class JobActorTest {
     for (var step = 1; step <= 3; step++) {
       steps.expectMessage(step);
       await(actor.call(it -> it)); // The step has ended, and has set its timer.
-      ManualTime.get(testKit.system()).timePasses(Duration.ofMinutes(1));
+      // A longer time could also fire the timer that the next step sets meanwhile.
+      ManualTime.get(testKit.system()).timePasses(JobActor.PAUSE_AFTER_ERROR);
     }
 
     steps.expectMessage(4);
