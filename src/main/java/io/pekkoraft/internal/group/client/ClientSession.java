@@ -14,12 +14,18 @@ import org.apache.pekko.pattern.StatusReply;
 
 /** Opens the session of a client, keeps it alive and closes it (thesis §6.3). */
 final class ClientSession {
+  /** The longest pause before a session is opened, as a share of the client's timeout. */
+  private static final double MAX_PAUSE = 0.2;
+
   private final ClientSetup setup;
   private final RequestRetrier requests;
   private Optional<CommandSequence> current = Optional.empty();
   private Optional<PendingRequest<SessionId>> opening = Optional.empty();
   private boolean answeredSinceKeepAlive;
   private boolean keepAliveInFlight;
+
+  /** Whether a session has been opened since the last answer to a command. */
+  private boolean isUnused;
 
   ClientSession(ClientSetup setup, RequestRetrier requests) {
     this.setup = setup;
@@ -52,6 +58,7 @@ final class ClientSession {
                         new CommandSequence(
                             session, requests, setup.settings().limits().clientMaxInFlight()));
                 answeredSinceKeepAlive = true;
+                isUnused = true;
               }
 
               @Override
@@ -61,7 +68,17 @@ final class ClientSession {
               }
             });
     opening = Optional.of(request);
-    requests.add(request);
+    requests.addAfter(pauseNanos(), request);
+  }
+
+  /**
+   * In a group that has no room for more sessions, each new one ends another. If the clients all
+   * opened their next session at once, they could go on ending each other's before its first
+   * command. So a client whose last session has served nothing pauses for a random time.
+   */
+  private long pauseNanos() {
+    var timeout = setup.settings().client().timeout().toNanos();
+    return isUnused ? (long) (setup.random().nextDouble() * MAX_PAUSE * timeout) : 0;
   }
 
   /** The error with which a peer last refused the pending request to open a session, if any. */
@@ -74,6 +91,7 @@ final class ClientSession {
    */
   void commandAnswered(CommandSequence commandSequence) {
     answeredSinceKeepAlive |= isCurrent(commandSequence);
+    isUnused = false;
   }
 
   /** Records that the session has expired. */

@@ -67,8 +67,13 @@ public final class RequestRetrier {
 
   /** Adds a request, and sends it at once if possible. */
   public void add(PendingRequest<?> request) {
+    addAfter(0, request);
+  }
+
+  /** Adds a request, and sends it once the delay has passed. */
+  void addAfter(long delayNanos, PendingRequest<?> request) {
     pending.put(++lastRequestNumber, request);
-    request.schedule(now());
+    request.schedule(now() + delayNanos);
     advance(lastRequestNumber);
   }
 

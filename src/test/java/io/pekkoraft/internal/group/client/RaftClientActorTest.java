@@ -452,6 +452,22 @@ class RaftClientActorTest {
     }
 
     @Test
+    @DisplayName("a client whose session has expired before its first reply pauses before the next")
+    void pausesAfterUnusedSession() {
+      var client = new ClientUnderTest();
+      var caller = client.proposes("a");
+      client.getsReply(OpenSession.class, SESSION);
+
+      client.getsError(client.sends(ProposeOnce.class), new SessionExpired("gone"));
+
+      client.sendsNothing();
+      client.advanceMillis(TIMEOUT_MILLIS / 5);
+      client.getsReply(OpenSession.class, SessionId.of(9));
+      client.getsReply(ProposeOnce.class, resultAt("a", 10));
+      assertThat(caller.receiveMessage().getValue()).isEqualTo("a");
+    }
+
+    @Test
     @DisplayName("an idle client sends keep-alives, one at a time")
     void keepsAlive() {
       var client = ClientUnderTest.withSession("");
