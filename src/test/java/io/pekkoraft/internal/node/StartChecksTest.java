@@ -23,6 +23,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.ExecutionException;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.apache.pekko.actor.typed.ActorSystem;
@@ -78,6 +79,12 @@ class StartChecksTest {
       for (var file : files.toList()) {
         Files.copy(file, directory.resolve(to).resolve(source.relativize(file)));
       }
+    }
+  }
+
+  private List<Path> databasesOf(String node) throws Exception {
+    try (var files = Files.walk(directory.resolve(node + "/state"))) {
+      return files.filter(file -> file.endsWith("CURRENT")).map(Path::getParent).toList();
     }
   }
 
@@ -161,14 +168,19 @@ class StartChecksTest {
       Files.move(directory.resolve(name), directory.resolve(name + "-newer"));
       Files.move(directory.resolve(name + "-older"), directory.resolve(name));
     }
-    var witness = Files.createFile(directory.resolve("n1/state/witness"));
+    var ahead = databasesOf("n1");
+    assertThat(ahead).hasSize(3);
 
     var nodes = startCluster();
     writeFifty(nodes.get(0), "ac", "c");
+    // A follower notices it only when its group's log has reached the last batch of its store.
+    var ids = new AtomicInteger();
     awaitUntil(
-        () ->
-            Files.notExists(witness)
-                && await(Health.get(nodes.get(0)).ready()).problems().isEmpty());
+        () -> {
+          await(Notebook.write(nodes.get(0), "Other|" + ids.incrementAndGet(), "x"));
+          return ahead.stream().noneMatch(Files::exists);
+        });
+    awaitUntil(() -> await(Health.get(nodes.get(0)).ready()).problems().isEmpty());
     PersistenceSystems.stop(nodes.get(2));
     writeFifty(nodes.get(0), "acd", "d");
   }
