@@ -184,7 +184,7 @@ public final class Simulation {
         // A StateDivergence is reported even if the two runs differ, because a handler that uses a
         // clock or random numbers makes each run different.
         if (second instanceof StateDivergence
-            || trace.hash() == hashOnly.hash() && second.toString().equals(first.toString())) {
+            || trace.hash() == hashOnly.hash() && textOf(second).equals(textOf(first))) {
           throw failure(second, trace);
         }
         first.addSuppressed(failure(second, trace));
@@ -200,6 +200,15 @@ public final class Simulation {
               .formatted(seed, first),
           first);
     }
+  }
+
+  /** AssertJ puts stack traces into some messages, and those of the two runs differ. */
+  private static List<String> textOf(Throwable failure) {
+    return failure
+        .toString()
+        .lines()
+        .filter(line -> !line.startsWith("\tat ") && !line.startsWith("\t..."))
+        .toList();
   }
 
   private Run run(Consumer<Cluster> test, Trace trace) {

@@ -117,6 +117,20 @@ class SimulationTest {
   }
 
   @Test
+  @DisplayName("a stack trace in the message of a failure is not taken for nondeterminism")
+  void stackTraceInMessage() {
+    assertThatThrownBy(
+            () ->
+                Simulation.of(CountingStateMachine::new)
+                    .run(
+                        cluster ->
+                            assertThat(cluster.peers())
+                                .allSatisfy(peer -> assertThat(peer).isNull())))
+        .hasMessageContaining("Replay it with")
+        .hasMessageNotContaining("not deterministic");
+  }
+
+  @Test
   @DisplayName("a task from a thread outside the simulation fails the run")
   void otherThread() {
     assertThatThrownBy(
