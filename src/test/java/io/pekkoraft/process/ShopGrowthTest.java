@@ -176,11 +176,7 @@ class ShopGrowthTest {
     requireLevel("live heap, MiB", Footprint::heapMib, 16);
     requireLevel("open files except tables", Footprint::otherFiles, 16);
     if (SIZE.fillsCacheEarly()) {
-      // A follower's cache may go on filling up to its limit for the whole run.
-      requireLevel(
-          "resident memory outside RocksDB's cache, MiB",
-          node -> node.residentMib() - node.cacheMib(),
-          64);
+      requireLevel("resident memory, MiB", Footprint::residentMib, 64);
     }
   }
 
