@@ -2,6 +2,7 @@ package io.pekkoraft.lock;
 
 import io.pekkoraft.Command;
 import io.pekkoraft.RaftException;
+import io.pekkoraft.internal.common.util.Timers;
 import io.pekkoraft.javadsl.RaftClient;
 import io.pekkoraft.lock.LockException.Reason;
 import io.pekkoraft.lock.LockProtocol.Acquire;
@@ -300,7 +301,7 @@ final class Claimant {
   }
 
   private void startTimer(Signal signal, long time) {
-    timers.startSingleTimer(signal, Duration.ofNanos(Math.max(0, time - now())));
+    timers.startSingleTimer(signal, Timers.atLeastANanosecond(Duration.ofNanos(time - now())));
   }
 
   private LockException error(Reason reason) {

@@ -325,6 +325,42 @@ class ManualTimeTest {
     assertThatThrownBy(() -> reply.get(15, SECONDS)).hasCauseInstanceOf(TimeoutException.class);
   }
 
+  @Test
+  @DisplayName("an overdue request runs no timers on its thread, which could set the time back")
+  void overdueRequest() {
+    var hasRun = timerThatIsDue();
+    var silent = kit.<ActorRef<String>>createTestProbe().ref();
+
+    var reply = Ask.<ActorRef<String>, String>ask(kit.system(), silent, it -> it, Duration.ZERO);
+
+    assertThat(hasRun).isNotDone();
+    assertThatThrownBy(() -> whileTimePasses(SECOND, reply))
+        .hasCauseInstanceOf(TimeoutException.class);
+  }
+
+  @Test
+  @DisplayName("a single voter leads at once, and runs no timers on its thread")
+  void singleVoter() {
+    var hasRun = timerThatIsDue();
+    var id = PeerId.of("p1");
+
+    var behavior = Raft.create("counter", id, Set.of(id), Counter::new);
+    peers.put(id, kit.spawn(behavior, DispatcherSelector.fromConfig("pekko-raft.dispatcher")));
+
+    eventually(() -> assertThat(status(id).isLeader()).isTrue());
+    assertThat(hasRun).isNotDone();
+  }
+
+  /** The scheduler counts milliseconds, so this timer is due without any time passing. */
+  private CompletableFuture<Void> timerThatIsDue() {
+    var hasRun = new CompletableFuture<Void>();
+    var system = kit.system();
+    system
+        .scheduler()
+        .scheduleOnce(Duration.ofNanos(1), () -> hasRun.complete(null), system.executionContext());
+    return hasRun;
+  }
+
   private RaftSettings settings(String overrides) {
     return RaftSettings.create(kit.system(), ConfigFactory.parseString(overrides));
   }

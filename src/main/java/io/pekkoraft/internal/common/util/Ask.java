@@ -191,7 +191,7 @@ public final class Ask implements Extension {
     }
     Timers.once(
         system.scheduler(),
-        Duration.ofNanos(Math.max(0, deadline - nanoTime())),
+        Timers.atLeastANanosecond(Duration.ofNanos(deadline - nanoTime())),
         () -> checkTimeouts(newCheck),
         RaftDispatchers.timers(system));
   }

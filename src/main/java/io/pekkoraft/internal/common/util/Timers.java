@@ -24,6 +24,15 @@ public final class Timers {
   }
 
   /**
+   * The delay of a timer for a deadline that may have passed. For a timer without a delay, Pekko's
+   * {@code ManualTime} runs all due timers on the caller's thread, and sets its clock to theirs. If
+   * the test moves the time meanwhile, the rest of that jump is lost.
+   */
+  public static Duration atLeastANanosecond(Duration remaining) {
+    return remaining.isNegative() || remaining.isZero() ? Duration.ofNanos(1) : remaining;
+  }
+
+  /**
    * Pekko's {@code ManualTime} rounds down to milliseconds. A task that schedules itself for the
    * rest of its wait would then run for ever, without time passing.
    */

@@ -117,6 +117,10 @@ public final class LeaderTimers {
     if (millis < checkAtMillis) {
       checkAtMillis = millis;
       context.timers().startSingleTimer(CHECK, CHECK, Duration.ofMillis(millis - now));
+      if (context.manualTime().isPresent() && state.clock().nowMillis() != now) {
+        // The test has moved the time since it was read, so the actor timer is late by that jump.
+        context.actor().getSelf().tell(CHECK);
+      }
     }
   }
 

@@ -152,7 +152,11 @@ public final class ElectionTimer {
   }
 
   private void schedule(Duration delay) {
-    timers.startSingleTimer(TIMEOUT, TIMEOUT, delay);
+    if (isTimeManual && delay.isZero()) {
+      self.tell(TIMEOUT); // See Timers.atLeastANanosecond.
+    } else {
+      timers.startSingleTimer(TIMEOUT, TIMEOUT, delay);
+    }
     clock.timerSet(delay);
     timerDueAt = clock.now() + delay.toNanos();
   }

@@ -4,6 +4,7 @@ import io.pekkoraft.PeerId;
 import io.pekkoraft.ReadConsistency;
 import io.pekkoraft.admin.LogPosition;
 import io.pekkoraft.admin.RaftStatus;
+import io.pekkoraft.internal.common.util.Timers;
 import io.pekkoraft.internal.raft.peer.Peer;
 import io.pekkoraft.internal.raft.persistence.PeerPersistence;
 import io.pekkoraft.internal.raft.protocol.PeerMessage.AppendEntries;
@@ -247,7 +248,8 @@ final class Follower extends Role {
       return nextRole;
     }
     if (hasEnded) {
-      context.timers().startSingleTimer(report, report, peer.leasePromise().remaining());
+      var wait = Timers.atLeastANanosecond(peer.leasePromise().remaining());
+      context.timers().startSingleTimer(report, report, wait);
     }
     if (quiescence.isQuiescent()) {
       quiescence.wakeLeader();

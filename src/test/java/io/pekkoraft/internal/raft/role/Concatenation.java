@@ -9,13 +9,15 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
 import java.nio.charset.StandardCharsets;
+import java.time.Duration;
 
 /**
  * A state machine for tests. Its state is the texts of all commands, joined with commas; a query
  * returns the state.
  *
  * <p>Three texts make the command handler and the query handler fail: "!" throws an exception,
- * "overflow" throws a {@code StackOverflowError}, and "null" returns null.
+ * "overflow" throws a {@code StackOverflowError}, and "null" returns null. The command "later" also
+ * starts a timer of an hour.
  */
 final class Concatenation extends StateMachine<String> {
   @Override
@@ -32,7 +34,10 @@ final class Concatenation extends StateMachine<String> {
         return null;
       }
       var next = state.isEmpty() ? text : state + "," + text;
-      return Effect().persist(next).thenReply(next);
+      var effect = Effect().persist(next);
+      return text.equals("later")
+          ? effect.thenStartTimer(text, Duration.ofHours(1), new Text("due")).thenReply(next)
+          : effect.thenReply(next);
     };
   }
 

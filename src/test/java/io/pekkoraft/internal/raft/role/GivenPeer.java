@@ -23,6 +23,7 @@ import io.pekkoraft.internal.raft.RaftMetrics;
 import io.pekkoraft.internal.raft.peer.PeerSetup;
 import io.pekkoraft.internal.raft.peer.PeerSetup.PeerEnvironment;
 import io.pekkoraft.internal.raft.persistence.MemoryBudget;
+import io.pekkoraft.internal.raft.protocol.ManualTimePeers;
 import io.pekkoraft.internal.raft.protocol.PeerFailureDetector;
 import io.pekkoraft.internal.raft.protocol.PeerNetwork;
 import io.pekkoraft.internal.raft.protocol.SelfMessage.Recovered;
@@ -63,6 +64,7 @@ public final class GivenPeer {
   private Optional<PeerIdentity> identityWithoutGroup = Optional.empty();
   private String settings = "";
   private MemoryBudget memory = MemoryBudget.unlimited();
+  private Optional<ManualTimePeers> manualTime = Optional.empty();
   private boolean diskStalled;
   private long journalLoss;
   private boolean isSnapshotLost;
@@ -141,6 +143,11 @@ public final class GivenPeer {
    */
   public GivenPeer withSettings(String config) {
     settings = config;
+    return this;
+  }
+
+  public GivenPeer underManualTime() {
+    manualTime = Optional.of(ManualTimePeers.NONE_RUNNING);
     return this;
   }
 
@@ -266,7 +273,7 @@ public final class GivenPeer {
             failureDetector,
             memory,
             /* whyClosed= */ Optional::empty,
-            Optional.empty()));
+            manualTime));
   }
 
   private static SnapshotStorage noSnapshotPersistence() {

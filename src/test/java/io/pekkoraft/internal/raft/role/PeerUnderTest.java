@@ -78,6 +78,7 @@ public final class PeerUnderTest {
   private boolean retainsEntries;
   private boolean diskStalled;
   private long nowNanos = 1_000_000_000L;
+  private Duration pendingJump = Duration.ZERO;
 
   record Sent(PeerId to, PeerMessage message) {}
 
@@ -85,7 +86,7 @@ public final class PeerUnderTest {
     kit =
         BehaviorTestKit.create(
             Recovering.create(
-                given.setup(new Network(), () -> nowNanos, events::add, new FailureDetector())));
+                given.setup(new Network(), this::readClock, events::add, new FailureDetector())));
     diskStalled = given.isOnStalledDisk();
     given.recoveryMessages().forEach(this::receives);
     drainSnapshotWrites();
@@ -250,6 +251,18 @@ public final class PeerUnderTest {
 
   public void advanceTime(Duration duration) {
     nowNanos += duration.toNanos();
+  }
+
+  /** Advances the clock just after the peer has read it the next time. */
+  public void advanceTimeAfterNextReading(Duration duration) {
+    pendingJump = duration;
+  }
+
+  private long readClock() {
+    var reading = nowNanos;
+    advanceTime(pendingJump);
+    pendingJump = Duration.ZERO;
+    return reading;
   }
 
   /** Delivers one tick of the heartbeat timer, without advancing the clock. */
