@@ -15,7 +15,6 @@ import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -82,7 +81,6 @@ public final class BulkShop extends AllDirectives {
 
   private volatile int copiedPercent;
   private volatile CompletableFuture<Boolean> scrubPass = CompletableFuture.completedFuture(false);
-  private volatile Optional<CompletableFuture<Void>> cacheFill = Optional.empty();
 
   /**
    * The event for one delivered unit.
@@ -155,7 +153,6 @@ public final class BulkShop extends AllDirectives {
                 path("scrub", () -> json(scrub())),
                 path("copied-percent", () -> json(copiedPercent)),
                 path("used-cache", () -> json(StoreCache.usedBytes(system))),
-                path("fill-cache", () -> json(fillCache())),
                 path("live-heap", () -> json(liveHeap()))));
   }
 
@@ -204,12 +201,6 @@ public final class BulkShop extends AllDirectives {
       scrubPass = scrub.runPass().toCompletableFuture();
     }
     return scrubPass.getNow(false);
-  }
-
-  /** Begins to fill RocksDB's cache, once. Returns whether that is done. */
-  private boolean fillCache() {
-    cacheFill = cacheFill.or(() -> Optional.of(StoreCache.fill(system)));
-    return cacheFill.orElseThrow().thenApply(done -> true).getNow(false);
   }
 
   private Route json(Object value) {

@@ -114,9 +114,6 @@ class ShopGrowthTest {
     if (SIZE.isLarge()) {
       restarts.add(restart());
     }
-    if (SIZE.fillsCacheEarly()) {
-      fillCaches();
-    }
     growTo(STEPS);
     if (SIZE.isLarge()) {
       restarts.add(restart());
@@ -143,15 +140,6 @@ class ShopGrowthTest {
     }
     deliveries.stop();
     endStep("fill to " + 100 * lastStep / STEPS + " %");
-  }
-
-  /** A follower reads so little that its cache would still be filling at the full size. */
-  private void fillCaches() throws Exception {
-    for (var node : cluster.nodes(1, 2, 3)) {
-      cluster.poll(() -> node.get("/fill-cache").body(), "true"::equals);
-    }
-    endStep("filling of the caches");
-    cluster.report("with full caches: %s", sample());
   }
 
   /**

@@ -45,8 +45,8 @@ record StoreSize(long events, int noteBytes) {
   }
 
   /**
-   * Whether a fifth of the size can fill RocksDB's cache. Until that is full, resident memory
-   * grows.
+   * Whether the leader's cache in RocksDB is full at a fifth of the size. Until then, resident
+   * memory grows. A follower reads little, so with small events its cache fills later.
    */
   boolean fillsCacheEarly() {
     return bytes() >= 1_000_000_000;
