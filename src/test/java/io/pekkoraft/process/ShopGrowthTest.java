@@ -14,6 +14,7 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.Callable;
 import java.util.function.ToLongFunction;
 import java.util.regex.Pattern;
 import java.util.stream.IntStream;
@@ -122,7 +123,18 @@ class ShopGrowthTest {
           new Stretch(samples.subList(STEPS - FIFTH, STEPS + 1)));
     }
     for (var node : cluster.nodes(1, 2, 3)) {
-      cluster.poll(() -> Footprint.sizeOf(node.dataDir().toFile()), bytes -> bytes >= SIZE.bytes());
+      growToFullSize(node);
+    }
+  }
+
+  /** Compacted events are smaller than estimated, so the size may take up to a tenth more. */
+  private void growToFullSize(ShopNode node) throws Exception {
+    Callable<Long> size = () -> Footprint.sizeOf(node.dataDir().toFile());
+    if (size.call() < SIZE.bytes()) {
+      deliveries.limit(SIZE.events() * 11 / 10);
+      deliveries.start(Deliveries.CLIENTS, Duration.ZERO);
+      deliveries.await(size, bytes -> bytes >= SIZE.bytes());
+      deliveries.stop();
     }
   }
 

@@ -10,7 +10,7 @@ import java.time.Duration;
 record StoreSize(long events, int noteBytes) {
   private static final int SMALL_NOTE_BYTES = 104;
 
-  /** At least so much of the disk an event takes besides its note. */
+  /** About so much of the disk an event takes besides its note. */
   private static final int KEY_BYTES = 70;
 
   /**
@@ -25,7 +25,7 @@ record StoreSize(long events, int noteBytes) {
         : new StoreSize(Long.getLong("process.events", 20_000), SMALL_NOTE_BYTES);
   }
 
-  /** The least that a replica takes on its disk. */
+  /** The size that the data directory of each node must reach. */
   long bytes() {
     return events * (noteBytes + KEY_BYTES);
   }
