@@ -2,7 +2,6 @@ package io.pekkoraft.lock;
 
 import io.pekkoraft.Command;
 import io.pekkoraft.RaftException;
-import io.pekkoraft.internal.common.util.Timers;
 import io.pekkoraft.javadsl.RaftClient;
 import io.pekkoraft.lock.LockException.Reason;
 import io.pekkoraft.lock.LockProtocol.Acquire;
@@ -301,7 +300,8 @@ final class Claimant {
   }
 
   private void startTimer(Signal signal, long time) {
-    timers.startSingleTimer(signal, Timers.atLeastANanosecond(Duration.ofNanos(time - now())));
+    // A timer without a delay could set Pekko's ManualTime back.
+    timers.startSingleTimer(signal, Duration.ofNanos(Math.max(1, time - now())));
   }
 
   private LockException error(Reason reason) {
