@@ -8,6 +8,7 @@ import com.typesafe.config.ConfigFactory;
 import io.pekkoraft.CborSerializable;
 import io.pekkoraft.ClusterNodes;
 import io.pekkoraft.CommandHandler;
+import io.pekkoraft.FullTier;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.PersistenceSystems;
 import io.pekkoraft.Slow;
@@ -145,6 +146,7 @@ class CtlTranscriptsTest {
   }
 
   @Test
+  @FullTier
   @DisplayName("the commands for the nodes of a cluster print what cluster.txt records")
   void cluster() throws Throwable {
     var settings = PATIENCE + ClusterNodes.LONG_LEASE + "\npekko-raft.event-store.groups = 3";
