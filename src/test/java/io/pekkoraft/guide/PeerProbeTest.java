@@ -21,7 +21,9 @@ import io.pekkoraft.testkit.Rpc.VoteReply;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Predicate;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
+import org.apache.pekko.actor.testkit.typed.javadsl.FishingOutcomes;
 import org.apache.pekko.actor.testkit.typed.javadsl.ManualTime;
 import org.apache.pekko.actor.testkit.typed.javadsl.TestProbe;
 import org.apache.pekko.pattern.StatusReply;
@@ -116,6 +118,7 @@ class PeerProbeTest {
     p1.tell(new VoteReply(term(2), P2, true));
     Runnable acceptAll =
         () -> p1.tell(new AppendAccepted(term(2), P2, index(p1.persisted().log().size())));
+    acceptAll.run(); // The leader sends a follower more entries once it has accepted the no-op.
 
     TestProbe<StatusReply<Boolean>> client = kit.createTestProbe();
     p1.tell(new ClientMessage.Propose<>(new Seats.Reserve("A1"), client.ref()));
@@ -123,7 +126,13 @@ class PeerProbeTest {
     assertThat(p1.status().pendingTimers()).isEqualTo(1);
 
     time.timePasses(Duration.ofMinutes(11));
-    assertThat(p1.persisted().log()).anyMatch(it -> it.firedTimer().equals(Optional.of("A1")));
+    Predicate<Entry> firesA1 = it -> it.firedTimer().equals(Optional.of("A1"));
+    p2.fishForMessage(
+        Duration.ofSeconds(15),
+        rpc ->
+            rpc instanceof AppendEntries append && append.entries().stream().anyMatch(firesA1)
+                ? FishingOutcomes.complete()
+                : FishingOutcomes.continueAndIgnore());
     acceptAll.run();
     assertThat(p1.status().pendingTimers()).isZero();
 
