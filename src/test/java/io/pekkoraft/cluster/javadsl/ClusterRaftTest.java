@@ -7,7 +7,6 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.pekkoraft.ClusterNodes;
 import io.pekkoraft.FreePorts;
-import io.pekkoraft.FullTier;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.Slow;
 import io.pekkoraft.SumMachine;
@@ -82,7 +81,6 @@ class ClusterRaftTest {
   }
 
   @Test
-  @FullTier
   @DisplayName(
       "a group forms in a rollout, serves all nodes, replaces a lost replica, and is deleted")
   void life() throws Exception {

@@ -9,7 +9,6 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
 import com.typesafe.config.ConfigValueFactory;
-import io.pekkoraft.FullTier;
 import io.pekkoraft.LogIndex;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.RaftException.SubscriptionFailed;
@@ -137,7 +136,6 @@ class MachineGroupRestoreTest {
   }
 
   @Test
-  @FullTier
   @DisplayName(
       "a backup has the timers, and is refused with advice while a group lacks its machine")
   void timersAndMissingMachine() throws Exception {
@@ -236,7 +234,6 @@ class MachineGroupRestoreTest {
   }
 
   @Test
-  @FullTier
   @DisplayName(
       "the archive restores the last snapshot before the time, and reports a group that it lacks")
   void archive() throws Exception {

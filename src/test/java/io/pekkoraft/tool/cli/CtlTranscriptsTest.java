@@ -8,7 +8,6 @@ import com.typesafe.config.ConfigFactory;
 import io.pekkoraft.CborSerializable;
 import io.pekkoraft.ClusterNodes;
 import io.pekkoraft.CommandHandler;
-import io.pekkoraft.FullTier;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.PersistenceSystems;
 import io.pekkoraft.Slow;
@@ -146,7 +145,6 @@ class CtlTranscriptsTest {
   }
 
   @Test
-  @FullTier
   @DisplayName("the commands for the nodes of a cluster print what cluster.txt records")
   void cluster() throws Throwable {
     var settings = PATIENCE + ClusterNodes.LONG_LEASE + "\npekko-raft.event-store.groups = 3";
