@@ -165,13 +165,22 @@ class DeletedEventsTest {
         all -> all.stream().filter(it -> it.name().equals(name)).anyMatch(condition));
   }
 
-  private void awaitRefusal() throws Exception {
-    awaitStatus(
-        status ->
-            status.state() == ProjectionStatus.State.STOPPED
-                && status.instances().stream()
-                    .flatMap(it -> it.lastFailure().stream())
-                    .anyMatch(it -> it.text().orElseThrow().contains("acceptingGap")));
+  private void awaitRebuiltRow(String row) throws Exception {
+    awaitValue(this::status, it -> it.rebuild().isEmpty());
+    awaitRow(row);
+  }
+
+  private boolean isRefused(ProjectionStatus status) {
+    return status.state() == ProjectionStatus.State.STOPPED
+        && status.instances().stream()
+            .flatMap(it -> it.lastFailure().stream())
+            .anyMatch(it -> it.text().orElseThrow().contains("acceptingGap"));
+  }
+
+  /** As if the instance had been refused or killed before it could record its source. */
+  private void registerWithoutSource(long generation) throws Exception {
+    var stored = StoredProjection.of(PluginStore.get(system), name);
+    await(stored.write(new Register(name, generation, "1", Optional.of(List.of()), List.of())));
   }
 
   /** Starts a view that has processed the event "a", and pauses it. */
@@ -276,12 +285,13 @@ class DeletedEventsTest {
 
     startView(source -> source);
 
-    awaitRefusal();
+    awaitStatus(this::isRefused);
     assertThat(row()).isEmpty();
     var stored = StoredProjection.of(PluginStore.get(system), name);
     assertThat(Positions.of(await(stored.state(Optional.empty())))).isEmpty();
     await(projections.rebuild(name, true));
     awaitRow("b");
+    assertThat(status().gap()).isEqualTo(Gap.ACCEPTED);
   }
 
   @Test
@@ -293,11 +303,38 @@ class DeletedEventsTest {
     var former = new Feed(Feed.Kind.EVENTS_BY_TAG, "former");
     await(stored.write(new Register(name, 0, "1", Optional.of(List.of()), List.of(former))));
     await(projections.rebuild(name, false));
-    await(stored.write(new Register(name, 1, "1", Optional.of(List.of()), List.of())));
+    registerWithoutSource(1);
 
     await(projections.rebuild(name, true));
+    startView(source -> source);
 
-    assertThat(status().rebuild().orElseThrow().progress().gap()).isEqualTo(Gap.ACCEPTED);
+    awaitValue(() -> status().rebuild().orElseThrow().progress().gap(), Gap.ACCEPTED::equals);
+  }
+
+  @Test
+  @DisplayName("a forced rebuild that lacks nothing is complete, also if a source was unknown")
+  void forcedWithoutGap() throws Exception {
+    write("a", "b");
+    registerWithoutSource(0);
+    await(projections.rebuild(name, true));
+
+    startView(source -> source);
+
+    awaitRebuiltRow("ab");
+    assertThat(status().gap()).isEqualTo(Gap.NONE);
+  }
+
+  @Test
+  @DisplayName("forcing a rebuild with an unknown source does not cover a later deletion")
+  void forcedBeforeGap() throws Exception {
+    registerWithoutSource(0);
+    await(projections.rebuild(name, true));
+    write("a", "b");
+    deleteAndSweep(1);
+
+    startView(source -> source);
+
+    awaitStatus(it -> it.rebuild().map(Rebuild::progress).filter(this::isRefused).isPresent());
   }
 
   @Test

@@ -150,6 +150,7 @@ public sealed interface EventRequest<R> {
           Commit,
           OrderSkip,
           ProjectionRequests.RecordGap,
+          ProjectionRequests.ChangeConsent,
           Backfill,
           SetPaused,
           ChangeRebuild,

@@ -504,6 +504,25 @@ public final class ProjectionRequests {
   }
 
   /**
+   * Stores an operator's consent to a gap that a generation may turn out to have, or makes an
+   * accepted gap of it. It names the generation as {@link RecordGap} does.
+   */
+  public record ChangeConsent(String name, long generation, Step step)
+      implements ProjectionWrite<Done> {
+    public enum Step {
+      /** A rebuild is forced, and some of its sources are not known yet. */
+      GIVE,
+      /** An instance begins with a source that lacks events. */
+      USE
+    }
+
+    @Override
+    public <T> T decideBy(RequestHandler.OfProjectionWrite<T> handler) {
+      return handler.changeConsent(this);
+    }
+  }
+
+  /**
    * Reads the rows of the first keys, as many as fit one page. An absent row has no value.
    *
    * @param keys at least one

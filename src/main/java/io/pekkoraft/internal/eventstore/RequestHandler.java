@@ -33,6 +33,7 @@ import io.pekkoraft.internal.eventstore.ImportRequests.ImportHead;
 import io.pekkoraft.internal.eventstore.ImportRequests.ImportProjection;
 import io.pekkoraft.internal.eventstore.ImportRequests.ImportSlice;
 import io.pekkoraft.internal.eventstore.ProjectionRequests.Backfill;
+import io.pekkoraft.internal.eventstore.ProjectionRequests.ChangeConsent;
 import io.pekkoraft.internal.eventstore.ProjectionRequests.ChangeRebuild;
 import io.pekkoraft.internal.eventstore.ProjectionRequests.ClaimSlices;
 import io.pekkoraft.internal.eventstore.ProjectionRequests.Clear;
@@ -139,6 +140,8 @@ public interface RequestHandler<T> {
     T orderSkip(OrderSkip request);
 
     T recordGap(RecordGap request);
+
+    T changeConsent(ChangeConsent request);
 
     T backfill(Backfill request);
 

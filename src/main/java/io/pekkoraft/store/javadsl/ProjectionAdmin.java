@@ -267,7 +267,7 @@ public final class ProjectionAdmin {
     }
     var gaps = new Gaps(reader.stored(state.name()), state.header().nextGeneration());
     var starts = Positions.of(state).stream().map(it -> new FeedOffset(it.feed(), 0)).toList();
-    // An instance that was refused at its start has no sources, so they count as having a gap.
+    // An instance without sources may have been refused for a gap, or may just be starting.
     var hasUnknownSources =
         state.live().stream()
             .filter(generation -> !RebuildRules.hasForeignSource(generation))
@@ -279,9 +279,10 @@ public final class ProjectionAdmin {
               if (hasGap && !force) {
                 throw rebuildRefused(state, "events of its source were deleted");
               }
-              return hasGap || force && hasUnknownSources
-                  ? gaps.accept()
-                  : completedStage(Done.done());
+              if (hasGap) {
+                return gaps.accept();
+              }
+              return force && hasUnknownSources ? gaps.consent() : completedStage(Done.done());
             });
   }
 

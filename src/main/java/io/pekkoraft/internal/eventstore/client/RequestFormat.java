@@ -44,6 +44,7 @@ import io.pekkoraft.internal.eventstore.ImportRequests.ImportProjection;
 import io.pekkoraft.internal.eventstore.ImportRequests.ImportSlice;
 import io.pekkoraft.internal.eventstore.Payload;
 import io.pekkoraft.internal.eventstore.ProjectionRequests.Backfill;
+import io.pekkoraft.internal.eventstore.ProjectionRequests.ChangeConsent;
 import io.pekkoraft.internal.eventstore.ProjectionRequests.ChangeRebuild;
 import io.pekkoraft.internal.eventstore.ProjectionRequests.ClaimSlices;
 import io.pekkoraft.internal.eventstore.ProjectionRequests.Clear;
@@ -175,6 +176,7 @@ public final class RequestFormat {
           new Kind<>("locate-event/1", LocateEvent.class),
           new Kind<>("list-projections/2", ListProjections.class),
           new Kind<>("record-gap/1", RecordGap.class, DONE),
+          new Kind<>("change-consent/1", ChangeConsent.class, DONE),
           new Kind<>("find-deletions/2", FindDeletions.class),
           new Kind<>(
               "read-rows/2",

@@ -129,12 +129,13 @@ final class ProjectionRecords {
   }
 
   static byte[] encode(Gap gap) {
-    return new RecordOutput().number(gap.acceptedTo()).flag(gap.isMissed()).toArray();
+    var out = new RecordOutput().number(gap.acceptedTo()).flag(gap.isMissed());
+    return (gap.consentTo() == 0 ? out : out.number(gap.consentTo())).toArray();
   }
 
   static Gap gap(byte[] value) {
     var in = new RecordInput(value);
-    return new Gap(in.number(), in.flag());
+    return new Gap(in.number(), in.flag(), in.hasMore() ? in.number() : 0);
   }
 
   static byte[] encode(ViewState view) {

@@ -8,6 +8,7 @@ import io.pekkoraft.internal.eventstore.Gap;
 import io.pekkoraft.internal.eventstore.ImportRequests.ImportProjection;
 import io.pekkoraft.internal.eventstore.ProjectionRequests;
 import io.pekkoraft.internal.eventstore.ProjectionRequests.Backfill;
+import io.pekkoraft.internal.eventstore.ProjectionRequests.ChangeConsent;
 import io.pekkoraft.internal.eventstore.ProjectionRequests.ChangeRebuild;
 import io.pekkoraft.internal.eventstore.ProjectionRequests.ClaimSlices;
 import io.pekkoraft.internal.eventstore.ProjectionRequests.Clear;
@@ -47,6 +48,7 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.BiFunction;
 import java.util.function.Function;
 import java.util.stream.Stream;
 import org.apache.pekko.Done;
@@ -300,7 +302,26 @@ final class ProjectionRules
 
   @Override
   public Decision<Done> recordGap(RecordGap request) {
-    var generation = request.generation();
+    return changeGap(
+        request.generation(),
+        (gap, now) -> request.isAccepted() ? gap.withAcceptedTo(now) : gap.missed());
+  }
+
+  @Override
+  public Decision<Done> changeConsent(ChangeConsent request) {
+    return changeGap(
+        request.generation(),
+        (gap, now) ->
+            switch (request.step()) {
+              case GIVE -> gap.withConsentTo(now);
+              case USE -> gap.withAcceptedTo(gap.consentTo());
+            });
+  }
+
+  /**
+   * @param next gets the stored gap, and the offset of this write
+   */
+  private Decision<Done> changeGap(long generation, BiFunction<Gap, Long, Gap> next) {
     if (generation != stored.nextGeneration()
         && live().stream().noneMatch(it -> it.header.generation() == generation)) {
       return change -> Done.done();
@@ -308,11 +329,7 @@ final class ProjectionRules
     var at = new ProjectionKeys(name, generation);
     var before = gapIn(at);
     return change -> {
-      var gap =
-          request.isAccepted()
-              ? new Gap(change.nextOffset(), before.isMissed())
-              : new Gap(before.acceptedTo(), true);
-      change.put(at.gap(), ProjectionRecords.encode(gap));
+      change.put(at.gap(), ProjectionRecords.encode(next.apply(before, change.nextOffset())));
       return Done.done();
     };
   }

@@ -6,6 +6,7 @@ import io.pekkoraft.internal.common.util.Stages;
 import io.pekkoraft.internal.eventstore.Feed;
 import io.pekkoraft.internal.eventstore.Positions;
 import io.pekkoraft.internal.eventstore.Positions.Position;
+import io.pekkoraft.internal.eventstore.ProjectionRequests.ChangeConsent;
 import io.pekkoraft.internal.eventstore.ProjectionRequests.FeedOffset;
 import io.pekkoraft.internal.eventstore.ProjectionRequests.FindDeletions;
 import io.pekkoraft.internal.eventstore.ProjectionRequests.ReadProjection;
@@ -44,15 +45,33 @@ public record Gaps(StoredProjection stored, long generation) {
             state ->
                 state
                     .filter(it -> isBeginning(it, feed))
-                    .map(it -> objection(begunIn, it, key, feed))
-                    .orElse(completedStage(Optional.empty())))
+                    .map(it -> admitBeginning(begunIn, it, key, feed, accepts))
+                    .orElse(completedStage(Done.done())));
+  }
+
+  private CompletionStage<Done> admitBeginning(
+      ProjectionState begunIn, ProjectionState state, String key, Feed feed, boolean accepts) {
+    var gap = state.gap();
+    return objection(begunIn, state, key, feed, gap.acceptedTo())
         .thenCompose(
             objection -> {
-              if (objection.isPresent() && !accepts) {
+              if (objection.isEmpty()) {
+                return completedStage(Done.done());
+              } else if (accepts) {
+                return accept();
+              } else if (gap.consentTo() <= gap.acceptedTo()) {
                 throw refusal(key, objection.get());
               }
-              return objection.isPresent() ? accept() : completedStage(Done.done());
+              return objection(begunIn, state, key, feed, gap.consentTo())
+                  .thenCompose(remaining -> useConsent(key, remaining));
             });
+  }
+
+  private CompletionStage<Done> useConsent(String key, Optional<String> remainingObjection) {
+    if (remainingObjection.isPresent()) {
+      throw refusal(key, remainingObjection.get());
+    }
+    return stored.write(new ChangeConsent(stored.name(), generation, ChangeConsent.Step.USE));
   }
 
   private static boolean isBeginning(ProjectionState state, Feed feed) {
@@ -60,9 +79,9 @@ public record Gaps(StoredProjection stored, long generation) {
         .noneMatch(it -> hasBegun(state, it) && it.feed().mayOverlap(feed));
   }
 
-  /** Why a feed that begins now would lack events, if it would. */
+  /** Why a feed that begins now would lack events above {@code acceptedTo}, if it would. */
   private CompletionStage<Optional<String>> objection(
-      ProjectionState begunIn, ProjectionState state, String key, Feed feed) {
+      ProjectionState begunIn, ProjectionState state, String key, Feed feed, long acceptedTo) {
     var offset = Positions.numberOf(begunIn.offsetOf(key));
     var isAdded =
         state.view().isPresent()
@@ -72,7 +91,7 @@ public record Gaps(StoredProjection stored, long generation) {
     if (start.isEmpty()) { // Where a time or a foreign offset begins, only its query knows.
       return completedStage(Optional.empty());
     }
-    var neededAfter = Math.max(start.getAsLong(), state.gap().acceptedTo());
+    var neededAfter = Math.max(start.getAsLong(), acceptedTo);
     var needed = List.of(new Position(feed, Optional.empty(), OptionalLong.of(neededAfter)));
     var passedTo = isAdded ? offset.orElse(0) : 0;
     var isPassed =
@@ -120,6 +139,14 @@ public record Gaps(StoredProjection stored, long generation) {
   /** Accepts that the events which were swept so far are missing. */
   public CompletionStage<Done> accept() {
     return stored.write(new RecordGap(stored.name(), generation, /* isAccepted= */ true));
+  }
+
+  /**
+   * Lets an instance begin without the events that were swept so far. Unlike after {@link #accept},
+   * the generation counts as complete until an instance makes use of that.
+   */
+  public CompletionStage<Done> consent() {
+    return stored.write(new ChangeConsent(stored.name(), generation, ChangeConsent.Step.GIVE));
   }
 
   /**

@@ -188,6 +188,8 @@ class RequestFormatTest {
                 1, List.of(new FeedOffset(new Feed(Feed.Kind.EVENTS_BY_TAG, "a"), 2)), true),
             new ChangeRebuild("v", 1, ChangeRebuild.Step.BEGIN),
             new ProjectionRequests.RecordGap("v", 1, true),
+            new ProjectionRequests.ChangeConsent(
+                "v", 1, ProjectionRequests.ChangeConsent.Step.GIVE),
             new RollBack("v", 2),
             new Clear("v", 0, true))
         .forEach(this::assertGolden);
