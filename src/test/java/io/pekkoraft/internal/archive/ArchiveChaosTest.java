@@ -71,6 +71,9 @@ public class ArchiveChaosTest {
       overrideIfNeeded(cluster.archiver());
     }
     cluster.catchUp();
+    // A round commits only what it waits for, so a write may commit during the last one, or later.
+    cluster.commitAll();
+    cluster.catchUp();
 
     assertThat(cluster.archiver().status().lastDrill().orElseThrow().failure()).isEmpty();
     var order = ModelCluster.orderOf(cluster.data());

@@ -528,6 +528,13 @@ final class ModelCluster {
     return groupOf(request).run(request);
   }
 
+  /** Commits the proposals that nothing has waited for. */
+  void commitAll() {
+    for (var group : groups()) {
+      while (group.commit()) {}
+    }
+  }
+
   private Group groupOf(EventRequest<?> request) {
     return existing.get(layout.numberOfSlice(request.slice()));
   }
