@@ -325,6 +325,23 @@ class DeletedEventsTest {
   }
 
   @Test
+  @DisplayName("a forced rebuild also accepts a gap that only its reader notices")
+  void forcedDuringSweep() throws Exception {
+    write("a", "b");
+    registerWithoutSource(0);
+    await(projections.rebuild(name, true));
+    var stored = StoredProjection.of(PluginStore.get(system), name);
+    var tag = new Feed(Feed.Kind.EVENTS_BY_TAG, name);
+    await(stored.write(new Register(name, 1, "1", Optional.of(List.of()), List.of(tag))));
+    deleteAndSweep(1);
+
+    startView(source -> source);
+
+    awaitRebuiltRow("b");
+    assertThat(status().gap()).isEqualTo(Gap.ACCEPTED);
+  }
+
+  @Test
   @DisplayName("forcing a rebuild with an unknown source does not cover a later deletion")
   void forcedBeforeGap() throws Exception {
     registerWithoutSource(0);

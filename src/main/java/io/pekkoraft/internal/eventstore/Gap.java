@@ -16,6 +16,10 @@ public record Gap(long acceptedTo, boolean isMissed, long consentTo) {
     this(acceptedTo, isMissed, 0);
   }
 
+  public boolean hasUnusedConsent() {
+    return consentTo > acceptedTo;
+  }
+
   public Gap withAcceptedTo(long offset) {
     return new Gap(Math.max(acceptedTo, offset), isMissed, consentTo);
   }

@@ -512,7 +512,7 @@ public final class ProjectionRequests {
     public enum Step {
       /** A rebuild is forced, and some of its sources are not known yet. */
       GIVE,
-      /** An instance begins with a source that lacks events. */
+      /** An instance finds that its source lacks events. */
       USE
     }
 

@@ -59,18 +59,21 @@ public record Gaps(StoredProjection stored, long generation) {
                 return completedStage(Done.done());
               } else if (accepts) {
                 return accept();
-              } else if (gap.consentTo() <= gap.acceptedTo()) {
+              } else if (!gap.hasUnusedConsent()) {
                 throw refusal(key, objection.get());
               }
               return objection(begunIn, state, key, feed, gap.consentTo())
-                  .thenCompose(remaining -> useConsent(key, remaining));
+                  .thenCompose(
+                      remaining -> {
+                        if (remaining.isPresent()) {
+                          throw refusal(key, remaining.get());
+                        }
+                        return useConsent();
+                      });
             });
   }
 
-  private CompletionStage<Done> useConsent(String key, Optional<String> remainingObjection) {
-    if (remainingObjection.isPresent()) {
-      throw refusal(key, remainingObjection.get());
-    }
+  private CompletionStage<Done> useConsent() {
     return stored.write(new ChangeConsent(stored.name(), generation, ChangeConsent.Step.USE));
   }
 
@@ -151,7 +154,7 @@ public record Gaps(StoredProjection stored, long generation) {
 
   /**
    * Stores the gap that the reader of an instance has noticed, unless it is accepted, or lies in
-   * slices that a former instance has processed.
+   * slices that a former instance has processed. An operator's consent makes it an accepted one.
    *
    * @param start where the reader has begun, which a stored time does not tell
    */
@@ -163,11 +166,21 @@ public record Gaps(StoredProjection stored, long generation) {
                 : OptionalLong.empty();
     return read(/* mayBeStale= */ false)
         .thenCompose(
-            state ->
-                state.isEmpty() || state.get().gap().isMissed()
-                    ? completedStage(false)
-                    : isBehindSweep(state.get(), ifOwn, /* mayBeStale= */ false))
-        .thenCompose(isNew -> isNew ? recordMissed() : completedStage(Done.done()));
+            state -> {
+              if (state.isEmpty() || state.get().gap().isMissed()) {
+                return completedStage(Done.done());
+              }
+              return isBehindSweep(state.get(), ifOwn, /* mayBeStale= */ false)
+                  .thenCompose(
+                      isNew -> {
+                        if (!isNew) {
+                          return completedStage(Done.done());
+                        }
+                        return state.get().gap().hasUnusedConsent()
+                            ? useConsent().thenCompose(done -> record(key, start))
+                            : recordMissed();
+                      });
+            });
   }
 
   /** Stores that it has missed events, for good. */
