@@ -193,7 +193,8 @@ public record InternalLimits(
             given.duration("tls.reload-interval", Duration.ofMinutes(1)),
             given.number("event-store.scrub.rate", 2 * MIB),
             given.number("event-store.scrub.max-rate", 64 * MIB),
-            given.duration("archive.scrub-interval", Duration.ofDays(7))));
+            given.duration("archive.scrub-interval", Duration.ofDays(7)),
+            given.number("views.max-discarded-calls", 4)));
   }
 
   private record Given(Config config, List<String> askedKeys) {
@@ -226,6 +227,8 @@ public record InternalLimits(
    * @param scrubRate the bytes per second that the scrub reads, if it then ends in time
    * @param scrubMaxRate the bytes per second that it reads at most; enough for 5 TiB a day
    * @param archiveScrubInterval how often the whole archive is read to find damage
+   * @param maxDiscardedCalls of a view's handler for one envelope, before the next call blocks its
+   *     thread until its rows are loaded
    */
   public record NodeLimits(
       int walSegmentBytes,
@@ -235,7 +238,8 @@ public record InternalLimits(
       Duration tlsReloadInterval,
       long scrubRate,
       long scrubMaxRate,
-      Duration archiveScrubInterval) {}
+      Duration archiveScrubInterval,
+      int maxDiscardedCalls) {}
 
   /**
    * Limits for the messages in flight to each follower.

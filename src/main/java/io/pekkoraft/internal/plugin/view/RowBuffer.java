@@ -31,7 +31,7 @@ final class RowBuffer {
   /** With more loaded bytes, a transaction takes no further envelopes. */
   private static final int MAX_LOADED_BYTES = 1 << 20;
 
-  private static final int MAX_DISCARDED_CALLS = 4;
+  private static final int MAX_TRIALS = 4;
 
   /** Of a commit that fits one Raft command. Only a single step may make a larger one. */
   final int maxBytes;
@@ -41,6 +41,7 @@ final class RowBuffer {
   final RowChanges changes = new RowChanges();
 
   private final List<? extends Step> steps;
+  private final int maxDiscardedCalls;
   private final Set<String> reads = new LinkedHashSet<>();
   private final Set<Range> ranges = new LinkedHashSet<>();
 
@@ -66,7 +67,8 @@ final class RowBuffer {
    */
   record Load(Misses needed, Misses expected) {}
 
-  RowBuffer(ViewCodec codec, InstanceRun run, List<? extends Step> steps) {
+  RowBuffer(ViewCodec codec, InstanceRun run, List<? extends Step> steps, int maxDiscardedCalls) {
+    this.maxDiscardedCalls = maxDiscardedCalls;
     this.codec = codec;
     this.loaded = new LoadedRows(run);
     this.steps = steps;
@@ -84,7 +86,7 @@ final class RowBuffer {
         break;
       }
       var call =
-          new HandlerCall(this, discardedCalls < MAX_DISCARDED_CALLS ? Mode.RECORD : Mode.WAIT);
+          new HandlerCall(this, discardedCalls < maxDiscardedCalls ? Mode.RECORD : Mode.WAIT);
       var thrown = call.run(steps.get(done));
       isFull =
           done > 0
@@ -115,12 +117,12 @@ final class RowBuffer {
     all.addAll(own);
     long room = areTrialsUseful && loaded.bytes() <= MAX_LOADED_BYTES ? maxBytes : 0;
     for (var next = done + 1; next < steps.size() && room > 0; next++) {
-      if (trials[next] == MAX_DISCARDED_CALLS) {
+      if (trials[next] == MAX_TRIALS) {
         continue;
       }
       var trial = new HandlerCall(this, Mode.TRIAL);
       trial.run(steps.get(next)); // It lacks the changes before it, so its failure means nothing.
-      trials[next] = trial.hasMissed() ? trials[next] + 1 : MAX_DISCARDED_CALLS;
+      trials[next] = trial.hasMissed() ? trials[next] + 1 : MAX_TRIALS;
       all.addAll(trial.missed);
       room -= trial.bytes();
     }

@@ -1,6 +1,7 @@
 package io.pekkoraft.internal.plugin.view;
 
 import io.pekkoraft.internal.common.clock.ClusterClock;
+import io.pekkoraft.internal.common.settings.InternalLimits;
 import io.pekkoraft.internal.common.util.Bytes;
 import io.pekkoraft.internal.common.util.Causes;
 import io.pekkoraft.internal.common.util.RaftDispatchers;
@@ -61,6 +62,7 @@ public final class ViewWriter {
   private final ViewCodec codec;
   private final ClusterClock clock;
   private final ExecutionContextExecutor handlers;
+  private final int maxDiscardedCalls;
 
   /** About how many steps fill a transaction. The rows of further ones would be loaded in vain. */
   private int window = MAX_STEPS;
@@ -85,6 +87,7 @@ public final class ViewWriter {
     this.codec = codec;
     this.clock = ClusterClock.get(system);
     this.handlers = RaftDispatchers.projections(system);
+    this.maxDiscardedCalls = InternalLimits.ofNode(system.settings().config()).maxDiscardedCalls();
   }
 
   public static Release releaseOf(View<?> view) {
@@ -185,7 +188,9 @@ public final class ViewWriter {
     }
 
     CompletionStage<Result> next() {
-      var buffer = new RowBuffer(codec, run, steps.subList(0, Math.min(window, steps.size())));
+      var buffer =
+          new RowBuffer(
+              codec, run, steps.subList(0, Math.min(window, steps.size())), maxDiscardedCalls);
       return CompletableFuture.completedStage(buffer).thenComposeAsync(this::runHandlers, handlers);
     }
 
