@@ -135,6 +135,17 @@ final class Drill {
     }
   }
 
+  /** An operator who was told that this node has erased must not find the data there again. */
+  private void requireNotErased(BaseBackup base, Instant oldestDeletion) {
+    if (node.scratch().isErased(oldestDeletion)) {
+      skipped = Optional.of(base);
+      LOG.warn(
+          "The newest base backup gets no restore drill, because that may bring back data which"
+              + " this node has erased. Run `pekko-raft ctl request-base`.");
+      throw new CancellationException("An erasure has overtaken the restore drill.");
+    }
+  }
+
   private Instant now() {
     return Instant.ofEpochMilli(node.clock().baselineMicros() / 1000);
   }
@@ -195,6 +206,7 @@ final class Drill {
     var oldestDeletion = steps.base().oldestDeletion();
     requireInTime(base, oldestDeletion);
     try (var scratch = node.scratch().open(group, steps.base().bytesOfGroup(group))) {
+      requireNotErased(base, oldestDeletion);
       LongConsumer progress =
           bytes -> {
             scratch.requireUsable();

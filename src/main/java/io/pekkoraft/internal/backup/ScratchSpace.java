@@ -5,6 +5,7 @@ import io.pekkoraft.internal.eventstore.replica.NodeStore;
 import io.pekkoraft.internal.eventstore.replica.StoreRuntime;
 import io.pekkoraft.internal.eventstore.rocksdb.StoreFiles;
 import java.nio.file.Path;
+import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -36,6 +37,8 @@ public final class ScratchSpace {
 
   /** Whether a copy is still wanted, by its id. It stays here until its files are deleted. */
   private final Map<Long, Boolean> copies = new ConcurrentHashMap<>();
+
+  private volatile Instant lastRequestedErasure = Instant.MIN;
 
   /**
    * Deletes what an earlier process has left.
@@ -134,6 +137,19 @@ public final class ScratchSpace {
               + SETTING
               + ".");
     }
+  }
+
+  /** Call it when an erasure begins that an operator has requested, before {@link #inUse}. */
+  public void onRequestedErasure(Instant began) {
+    lastRequestedErasure = began;
+  }
+
+  /**
+   * Whether an operator has had data erased that was deleted at this time. Ask after {@link #open}:
+   * an erasure that this answer misses then waits for the copy.
+   */
+  public boolean isErased(Instant deletedAt) {
+    return deletedAt.isBefore(lastRequestedErasure);
   }
 
   /** The ids of the copies that have files. */

@@ -84,6 +84,21 @@ class DrillTest extends ArchiveFixture {
   }
 
   @Test
+  @DisplayName("no drill brings back what an operator has had erased, and the next base gets one")
+  void afterRequestedErasure() {
+    write();
+    duringNextBase(() -> cluster.scratch.onRequestedErasure(cluster.now().plusMillis(1)));
+
+    cluster.catchUp();
+    assertThat(catalog().currentChain().orElseThrow().base().drill())
+        .isEqualTo(BaseBackup.DrillResult.NOT_YET);
+
+    cluster.runFor(ModelCluster.SETTINGS.baseInterval().plusMinutes(2));
+    assertThat(catalog().currentChain().orElseThrow().base().drill())
+        .isEqualTo(BaseBackup.DrillResult.PASSED);
+  }
+
+  @Test
   @DisplayName("segments that follow the cut of the running store are no differences")
   void segmentsAfterCut() {
     write();
