@@ -42,7 +42,7 @@
     <!-- Leaves out target/pekko-raft.jar. -->
     <executable.skip>false</executable.skip>
     <!-- What only that jar has. The library's jar and the jar of its sources leave it out. No spaces after the commas. -->
-    <library.excludes>io/pekkoraft/tool/**,io/pekkoraft/internal/raft/wal/ReadOnlyWal*,application.conf,logback.xml,ticket-office*.conf,META-INF/licenses/**</library.excludes>
+    <library.excludes>io/pekkoraft/tool/**,io/pekkoraft/internal/core/raft/wal/ReadOnlyWal*,application.conf,logback.xml,ticket-office*.conf,META-INF/licenses/**</library.excludes>
 
     <pekko.version>1.7.0</pekko.version>
     <!-- The older line, so that the library does not lift an application's. It also runs on the newer one. -->

@@ -2,8 +2,8 @@ package shop;
 
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.pekkoraft.admin.RaftEvent.ReceivingSnapshot;
-import io.pekkoraft.internal.eventstore.replica.StoreCache;
 import io.pekkoraft.internal.node.Node;
+import io.pekkoraft.internal.store.replica.StoreCache;
 import io.pekkoraft.persistence.javadsl.RaftReadJournal;
 import io.pekkoraft.projection.View;
 import io.pekkoraft.projection.ViewRow;

@@ -3,7 +3,7 @@ package shop;
 import static java.nio.file.StandardOpenOption.APPEND;
 import static java.nio.file.StandardOpenOption.CREATE;
 
-import io.pekkoraft.internal.plugin.view.LocalInstances;
+import io.pekkoraft.internal.projection.view.LocalInstances;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;

@@ -1,6 +1,6 @@
 package io.pekkoraft;
 
-import io.pekkoraft.internal.common.util.HandlersByType;
+import io.pekkoraft.internal.core.common.util.HandlersByType;
 import java.util.function.BiFunction;
 
 /**

@@ -1,6 +1,6 @@
 package io.pekkoraft;
 
-import io.pekkoraft.internal.common.util.NameRule;
+import io.pekkoraft.internal.core.common.util.NameRule;
 import java.util.Collection;
 import java.util.Collections;
 import java.util.Objects;

@@ -1,6 +1,6 @@
 package io.pekkoraft;
 
-import io.pekkoraft.internal.common.util.SettingsReader;
+import io.pekkoraft.internal.core.common.util.SettingsReader;
 import io.pekkoraft.javadsl.RaftClient;
 import java.time.Duration;
 import java.util.Objects;

@@ -1,9 +1,9 @@
 package io.pekkoraft;
 
-import io.pekkoraft.internal.common.digest.DifferentStateException;
-import io.pekkoraft.internal.common.digest.ReadBackComparison;
-import io.pekkoraft.internal.common.digest.StateDigest;
-import io.pekkoraft.internal.common.util.PrintableText;
+import io.pekkoraft.internal.core.common.digest.DifferentStateException;
+import io.pekkoraft.internal.core.common.digest.ReadBackComparison;
+import io.pekkoraft.internal.core.common.digest.StateDigest;
+import io.pekkoraft.internal.core.common.util.PrintableText;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;

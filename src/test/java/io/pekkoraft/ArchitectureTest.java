@@ -80,35 +80,35 @@ class ArchitectureTest {
           .importPackages("io.pekkoraft");
 
   /** Packages with Raft's rules: functions and value classes without actors, I/O and threads. */
-  private static final String PURE_PACKAGES = "io.pekkoraft.internal.raft.rules..";
+  private static final String PURE_PACKAGES = "io.pekkoraft.internal.core.raft.rules..";
 
   /** The code that the simulator replays: without threads, clocks and unordered collections. */
   private static final DescribedPredicate<JavaClass> DETERMINISTIC =
       resideInAnyPackage(
-              "..internal.common.digest",
-              "..internal.common.pekko",
-              "..internal.raft..",
-              "..internal.group.client",
-              "..internal.eventstore",
-              "..internal.eventstore.schema",
-              "..internal.eventstore.writer")
-          .and(not(resideInAPackage("..internal.raft.wal")));
+              "..internal.core.common.digest",
+              "..internal.core.common.pekko",
+              "..internal.core.raft..",
+              "..internal.core.group.client",
+              "..internal.store",
+              "..internal.store.schema",
+              "..internal.store.writer")
+          .and(not(resideInAPackage("..internal.core.raft.wal")));
 
   /** The optional dependencies, and the only packages of the library that may use each. */
   private static final Map<String, List<String>> OPTIONAL_DEPENDENCIES =
       Map.of(
           "software.amazon..",
-          List.of("..internal.objectstore"),
+          List.of("..internal.recovery.objectstore"),
           "org.rocksdb..",
-          List.of("..eventstore.rocksdb"),
+          List.of("..store.rocksdb"),
           "io.micrometer..",
           List.of("..metrics"),
           "org.apache.pekko.cluster..",
-          List.of("..placement.cluster", "..internal.downing", "io.pekkoraft.projection.*"),
+          List.of("..placement.cluster", "..internal.cluster.downing", "io.pekkoraft.projection.*"),
           "org.apache.pekko.http..",
-          List.of("..internal.http..", "..management"),
+          List.of("..internal.ops.http..", "..management"),
           "org.apache.pekko.projection..",
-          List.of("..plugin.projection", "io.pekkoraft.projection.*"),
+          List.of("..projection.runtime", "io.pekkoraft.projection.*"),
           "org.apache.pekko.coordination..",
           List.of("io.pekkoraft.lock"),
           "org.pcollections..",
@@ -382,9 +382,9 @@ class ArchitectureTest {
                       "io.pekkoraft",
                       "io.pekkoraft.admin",
                       "io.pekkoraft.protocol",
-                      "io.pekkoraft.internal.common.settings",
-                      "io.pekkoraft.internal.common.values",
-                      "io.pekkoraft.internal.common.util")
+                      "io.pekkoraft.internal.core.common.settings",
+                      "io.pekkoraft.internal.core.common.values",
+                      "io.pekkoraft.internal.core.common.util")
                   .or(resideInAnyPackage(PURE_PACKAGES))
                   .or(IMMUTABLE_COLLECTIONS));
 
@@ -392,14 +392,16 @@ class ArchitectureTest {
       classes()
           .that()
           .resideInAnyPackage(
-              "..internal.raft.role", "..internal.raft.leader", "..internal.raft.peer")
+              "..internal.core.raft.role",
+              "..internal.core.raft.leader",
+              "..internal.core.raft.peer")
           .should()
           .onlyBeAccessed()
           .byAnyPackage(
-              "..internal.group",
-              "..internal.raft.role",
-              "..internal.raft.leader",
-              "..internal.raft.peer");
+              "..internal.core.group",
+              "..internal.core.raft.role",
+              "..internal.core.raft.leader",
+              "..internal.core.raft.peer");
 
   static final ArchRule ONLY_THE_TOOL_READS_A_CLOSED_WAL =
       noClasses()
@@ -415,16 +417,16 @@ class ArchitectureTest {
   static final ArchRule ONLY_ROLES_KNOW_THE_WHOLE_PEER =
       noClasses()
           .that()
-          .resideInAnyPackage("..internal.raft.leader", "..internal.raft.peer")
+          .resideInAnyPackage("..internal.core.raft.leader", "..internal.core.raft.peer")
           .should()
           .dependOnClassesThat()
-          .haveFullyQualifiedName("io.pekkoraft.internal.raft.peer.Peer")
+          .haveFullyQualifiedName("io.pekkoraft.internal.core.raft.peer.Peer")
           .because("a part gets the other parts that it needs");
 
   static final ArchRule NOTHING_TESTS_THE_CLASS_OF_A_ROLE =
       classes()
           .that()
-          .areAssignableTo("io.pekkoraft.internal.raft.role.Role")
+          .areAssignableTo("io.pekkoraft.internal.core.raft.role.Role")
           .should(
               ArchCondition.from(
                   DescribedPredicate.describe(
@@ -434,13 +436,14 @@ class ArchitectureTest {
   static final ArchRule ONLY_ROLE_TRANSITIONS_CREATES_ROLES =
       noClasses()
           .that()
-          .doNotHaveFullyQualifiedName("io.pekkoraft.internal.raft.role.RoleTransitions")
+          .doNotHaveFullyQualifiedName("io.pekkoraft.internal.core.raft.role.RoleTransitions")
           .should()
           .callConstructorWhere(
               DescribedPredicate.describe(
                   "a role is created",
                   call ->
-                      call.getTargetOwner().isAssignableTo("io.pekkoraft.internal.raft.role.Role")
+                      call.getTargetOwner()
+                              .isAssignableTo("io.pekkoraft.internal.core.raft.role.Role")
                           && !isSuperConstructorCall(call)));
 
   private static boolean isSuperConstructorCall(JavaConstructorCall call) {
@@ -453,10 +456,11 @@ class ArchitectureTest {
       noClasses()
           .that()
           .resideOutsideOfPackages(
-              "io.pekkoraft.internal.raft.wal",
-              "io.pekkoraft.internal.common.pekko",
-              "io.pekkoraft.internal.plugin..",
-              "io.pekkoraft.internal.raft.persistence",
+              "io.pekkoraft.internal.core.raft.wal",
+              "io.pekkoraft.internal.core.common.pekko",
+              "io.pekkoraft.internal.store.plugin..",
+              "io.pekkoraft.internal.projection..",
+              "io.pekkoraft.internal.core.raft.persistence",
               "io.pekkoraft.persistence..")
           .and()
           .resideOutsideOfPackage("io.pekkoraft.tool.demo")
@@ -471,7 +475,7 @@ class ArchitectureTest {
   static final ArchRule THE_WAL_DOES_NOT_DEPEND_ON_RAFT =
       noClasses()
           .that()
-          .resideInAnyPackage("io.pekkoraft.internal.raft.wal")
+          .resideInAnyPackage("io.pekkoraft.internal.core.raft.wal")
           .should()
           .dependOnClassesThat(
               resideInAnyPackage("io.pekkoraft..")
@@ -479,17 +483,19 @@ class ArchitectureTest {
                   .and(
                       not(
                           resideInAnyPackage(
-                              "io.pekkoraft.internal.raft.wal",
-                              "io.pekkoraft.internal.common.files",
-                              "io.pekkoraft.internal.common.pekko"))));
+                              "io.pekkoraft.internal.core.raft.wal",
+                              "io.pekkoraft.internal.core.common.files",
+                              "io.pekkoraft.internal.core.common.pekko"))));
 
   static final ArchRule ONLY_THE_GROUP_LAYER_OPENS_SNAPSHOT_FILES =
       classes()
           .that()
-          .haveFullyQualifiedName("io.pekkoraft.internal.raft.snapshotfile.FileSnapshotStorage")
+          .haveFullyQualifiedName(
+              "io.pekkoraft.internal.core.raft.snapshotfile.FileSnapshotStorage")
           .should()
           .onlyBeAccessed()
-          .byAnyPackage("io.pekkoraft.internal.group", "io.pekkoraft.internal.raft.snapshotfile")
+          .byAnyPackage(
+              "io.pekkoraft.internal.core.group", "io.pekkoraft.internal.core.raft.snapshotfile")
           .because("peers use the interface SnapshotStorage, which the simulator implements");
 
   static final ArchRule ONLY_IO_PACKAGES_USE_FILES =
@@ -499,18 +505,18 @@ class ArchitectureTest {
               "io.pekkoraft.admin.backup",
               "io.pekkoraft.store..",
               "io.pekkoraft.tool..",
-              "io.pekkoraft.internal.http",
-              "io.pekkoraft.internal.backup",
-              "io.pekkoraft.internal.standby",
-              "io.pekkoraft.internal.objectstore",
-              "io.pekkoraft.internal.common.files",
-              "io.pekkoraft.internal.raft.wal",
-              "io.pekkoraft.internal.group",
-              "io.pekkoraft.internal.placement.node",
-              "io.pekkoraft.internal.raft.snapshotfile",
-              "io.pekkoraft.internal.eventstore.replica",
-              "io.pekkoraft.internal.eventstore.rocksdb",
-              "io.pekkoraft.internal.transport.tls")
+              "io.pekkoraft.internal.ops.http",
+              "io.pekkoraft.internal.recovery.backup",
+              "io.pekkoraft.internal.recovery.standby",
+              "io.pekkoraft.internal.recovery.objectstore",
+              "io.pekkoraft.internal.core.common.files",
+              "io.pekkoraft.internal.core.raft.wal",
+              "io.pekkoraft.internal.core.group",
+              "io.pekkoraft.internal.cluster.placement.node",
+              "io.pekkoraft.internal.core.raft.snapshotfile",
+              "io.pekkoraft.internal.store.replica",
+              "io.pekkoraft.internal.store.rocksdb",
+              "io.pekkoraft.internal.core.transport.tls")
           .should()
           .dependOnClassesThat()
           .resideInAnyPackage("java.nio.file..", "java.nio.channels..");
@@ -518,7 +524,7 @@ class ArchitectureTest {
   static final ArchRule ONLY_THE_FILES_PACKAGE_CREATES_DIRECTORIES =
       noClasses()
           .that()
-          .resideOutsideOfPackage("io.pekkoraft.internal.common.files")
+          .resideOutsideOfPackage("io.pekkoraft.internal.core.common.files")
           .should()
           .callMethodWhere(
               DescribedPredicate.describe(
@@ -544,14 +550,14 @@ class ArchitectureTest {
   static final ArchRule ONLY_ONE_PACKAGE_OF_THE_LIBRARY_USES_INTERNAL_CLASSES_OF_PEKKO =
       noClasses()
           .that()
-          .resideOutsideOfPackages("io.pekkoraft.internal.common.pekko", "io.pekkoraft.tool..")
+          .resideOutsideOfPackages("io.pekkoraft.internal.core.common.pekko", "io.pekkoraft.tool..")
           .should()
           .dependOnClassesThat(INTERNAL_TO_PEKKO);
 
   static final ArchRule ONLY_ONE_PACKAGE_USES_INTERNAL_CLASSES_OF_PEKKO_PROJECTION =
       noClasses()
           .that()
-          .resideOutsideOfPackage("io.pekkoraft.internal.plugin.projection")
+          .resideOutsideOfPackage("io.pekkoraft.internal.projection.runtime")
           .should()
           .dependOnClassesThat(
               nameMatching(
@@ -561,16 +567,16 @@ class ArchitectureTest {
       noClasses()
           .that(DETERMINISTIC)
           .and()
-          .doNotHaveFullyQualifiedName("io.pekkoraft.internal.raft.persistence.MemoryBudget")
+          .doNotHaveFullyQualifiedName("io.pekkoraft.internal.core.raft.persistence.MemoryBudget")
           .and()
-          .doNotHaveFullyQualifiedName("io.pekkoraft.internal.eventstore.writer.PeerReplica")
+          .doNotHaveFullyQualifiedName("io.pekkoraft.internal.store.writer.PeerReplica")
           .and() // It only logs.
           .doNotHaveFullyQualifiedName(
-              "io.pekkoraft.internal.raft.serialization.ChangedValueWarning")
+              "io.pekkoraft.internal.core.raft.serialization.ChangedValueWarning")
           .and() // The base of the real journals; the simulator has its own.
-          .doNotHaveFullyQualifiedName("io.pekkoraft.internal.common.pekko.DirectJournal")
+          .doNotHaveFullyQualifiedName("io.pekkoraft.internal.core.common.pekko.DirectJournal")
           .and() // A check at the start of a real node; no peer calls it.
-          .doNotHaveFullyQualifiedName("io.pekkoraft.internal.common.pekko.MailboxHooks")
+          .doNotHaveFullyQualifiedName("io.pekkoraft.internal.core.common.pekko.MailboxHooks")
           .should(
               dependOnClassesThat(
                   are(
@@ -617,7 +623,7 @@ class ArchitectureTest {
   static final ArchRule MUTATING_ADMIN_ROUTES_REQUIRE_THE_ADMIN_TOKEN =
       noClasses()
           .that()
-          .doNotHaveFullyQualifiedName("io.pekkoraft.internal.http.AdminDirectives")
+          .doNotHaveFullyQualifiedName("io.pekkoraft.internal.ops.http.AdminDirectives")
           .and()
           .doNotHaveFullyQualifiedName("io.pekkoraft.tool.demo.KeyValueRoute")
           .and()
@@ -646,7 +652,8 @@ class ArchitectureTest {
           .and()
           .areDeclaredInClassesThat()
           // Pekko prescribes these names.
-          .resideOutsideOfPackage("io.pekkoraft.internal.plugin..")
+          .resideOutsideOfPackages(
+              "io.pekkoraft.internal.store.plugin..", "io.pekkoraft.internal.projection..")
           .and()
           .haveNameNotMatching("getInstance|getSettings|getAll")
           .and()
@@ -680,11 +687,11 @@ class ArchitectureTest {
   @ParameterizedTest
   @DisplayName("the rule for layers refuses a higher layer, a sibling, and the facade of either")
   @CsvSource({
-    "internal.group.A, internal.eventstore.replica.B",
-    "internal.eventstore.A, internal.downing.B",
-    "internal.eventstore.A, persistence.javadsl.RaftReadJournal",
-    "internal.backup.A, store.javadsl.StoredEntities",
-    "internal.raft.A, javadsl.RaftGroup"
+    "internal.core.group.A, internal.store.replica.B",
+    "internal.store.A, internal.cluster.downing.B",
+    "internal.store.A, persistence.javadsl.RaftReadJournal",
+    "internal.recovery.backup.A, store.javadsl.StoredEntities",
+    "internal.core.raft.A, javadsl.RaftGroup"
   })
   void refusedDependencies(String user, String used) {
     assertThat(Layer.allows("io.pekkoraft." + user, "io.pekkoraft." + used)).isFalse();

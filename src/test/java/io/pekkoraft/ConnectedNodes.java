@@ -4,7 +4,7 @@ import static io.pekkoraft.Futures.await;
 
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
-import io.pekkoraft.internal.transport.node.RaftNode;
+import io.pekkoraft.internal.core.transport.node.RaftNode;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import org.apache.pekko.actor.Address;

@@ -1,6 +1,6 @@
 package io.pekkoraft;
 
-import io.pekkoraft.internal.raft.RaftMetrics;
+import io.pekkoraft.internal.core.raft.RaftMetrics;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.LongAdder;

@@ -2,8 +2,8 @@ package io.pekkoraft;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.pekkoraft.internal.common.util.Bytes;
-import io.pekkoraft.internal.raft.serialization.RaftCbor;
+import io.pekkoraft.internal.core.common.util.Bytes;
+import io.pekkoraft.internal.core.raft.serialization.RaftCbor;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;

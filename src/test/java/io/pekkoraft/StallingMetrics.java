@@ -1,6 +1,6 @@
 package io.pekkoraft;
 
-import io.pekkoraft.internal.raft.wal.WalMetrics;
+import io.pekkoraft.internal.core.raft.wal.WalMetrics;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;

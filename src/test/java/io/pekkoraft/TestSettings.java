@@ -1,7 +1,7 @@
 package io.pekkoraft;
 
 import com.typesafe.config.ConfigFactory;
-import io.pekkoraft.internal.common.settings.InternalLimits;
+import io.pekkoraft.internal.core.common.settings.InternalLimits;
 import io.pekkoraft.javadsl.RaftSettings;
 import org.apache.pekko.actor.typed.ActorSystem;
 

@@ -2,7 +2,7 @@ package io.pekkoraft.admin;
 
 import com.fasterxml.jackson.annotation.JsonEnumDefaultValue;
 import io.pekkoraft.PeerId;
-import io.pekkoraft.internal.common.util.PrintableText;
+import io.pekkoraft.internal.core.common.util.PrintableText;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Objects;

@@ -1,12 +1,12 @@
 package io.pekkoraft.javadsl;
 
 import io.pekkoraft.Term;
-import io.pekkoraft.internal.common.settings.PeerSettings;
-import io.pekkoraft.internal.common.util.ExtensionKey;
-import io.pekkoraft.internal.common.util.NameRule;
-import io.pekkoraft.internal.common.util.RaftDispatchers;
-import io.pekkoraft.internal.group.GroupPeers;
-import io.pekkoraft.internal.group.LeaderActorSupervisor;
+import io.pekkoraft.internal.core.common.settings.PeerSettings;
+import io.pekkoraft.internal.core.common.util.ExtensionKey;
+import io.pekkoraft.internal.core.common.util.NameRule;
+import io.pekkoraft.internal.core.common.util.RaftDispatchers;
+import io.pekkoraft.internal.core.group.GroupPeers;
+import io.pekkoraft.internal.core.group.LeaderActorSupervisor;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;

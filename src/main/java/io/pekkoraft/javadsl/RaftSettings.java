@@ -2,7 +2,7 @@ package io.pekkoraft.javadsl;
 
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigException;
-import io.pekkoraft.internal.common.settings.PeerSettings;
+import io.pekkoraft.internal.core.common.settings.PeerSettings;
 import org.apache.pekko.actor.typed.ActorSystem;
 
 /**

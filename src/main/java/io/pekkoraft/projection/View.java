@@ -1,6 +1,6 @@
 package io.pekkoraft.projection;
 
-import io.pekkoraft.internal.common.util.NameRule;
+import io.pekkoraft.internal.core.common.util.NameRule;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;

@@ -1,8 +1,8 @@
 package io.pekkoraft.projection;
 
-import io.pekkoraft.internal.common.util.NameRule;
-import io.pekkoraft.internal.common.values.KeyType;
-import io.pekkoraft.internal.common.values.ValueType;
+import io.pekkoraft.internal.core.common.util.NameRule;
+import io.pekkoraft.internal.core.common.values.KeyType;
+import io.pekkoraft.internal.core.common.values.ValueType;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collections;

@@ -1,6 +1,6 @@
 package io.pekkoraft.projection;
 
-import io.pekkoraft.internal.common.values.ValueType;
+import io.pekkoraft.internal.core.common.values.ValueType;
 import java.math.BigDecimal;
 import java.time.Instant;
 import java.util.Arrays;

@@ -1,8 +1,8 @@
 package io.pekkoraft.projection;
 
-import io.pekkoraft.internal.common.util.NameRule;
-import io.pekkoraft.internal.common.values.KeyType;
-import io.pekkoraft.internal.common.values.ValueType;
+import io.pekkoraft.internal.core.common.util.NameRule;
+import io.pekkoraft.internal.core.common.values.KeyType;
+import io.pekkoraft.internal.core.common.values.ValueType;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;

@@ -2,8 +2,8 @@ package io.pekkoraft.testkit;
 
 import io.pekkoraft.PeerId;
 import io.pekkoraft.admin.Incarnation;
-import io.pekkoraft.internal.raft.persistence.PeerEvent;
-import io.pekkoraft.internal.raft.rules.membership.PeerIdentity;
+import io.pekkoraft.internal.core.raft.persistence.PeerEvent;
+import io.pekkoraft.internal.core.raft.rules.membership.PeerIdentity;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayDeque;

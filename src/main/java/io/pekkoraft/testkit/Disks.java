@@ -2,7 +2,7 @@ package io.pekkoraft.testkit;
 
 import io.pekkoraft.PeerId;
 import io.pekkoraft.admin.Configuration;
-import io.pekkoraft.internal.raft.persistence.PeerEvent;
+import io.pekkoraft.internal.core.raft.persistence.PeerEvent;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;

@@ -4,11 +4,11 @@ import static java.util.stream.Collectors.toSet;
 
 import io.pekkoraft.PeerId;
 import io.pekkoraft.Term;
-import io.pekkoraft.internal.raft.protocol.PeerMessage;
-import io.pekkoraft.internal.raft.protocol.PeerMessage.AppendAccepted;
-import io.pekkoraft.internal.raft.protocol.PeerMessage.AppendEntries;
-import io.pekkoraft.internal.raft.protocol.PeerMessage.RequestVote;
-import io.pekkoraft.internal.raft.protocol.PeerMessage.VoteReply;
+import io.pekkoraft.internal.core.raft.protocol.PeerMessage;
+import io.pekkoraft.internal.core.raft.protocol.PeerMessage.AppendAccepted;
+import io.pekkoraft.internal.core.raft.protocol.PeerMessage.AppendEntries;
+import io.pekkoraft.internal.core.raft.protocol.PeerMessage.RequestVote;
+import io.pekkoraft.internal.core.raft.protocol.PeerMessage.VoteReply;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;

@@ -2,9 +2,9 @@ package io.pekkoraft.testkit;
 
 import io.pekkoraft.PeerId;
 import io.pekkoraft.admin.GroupId;
-import io.pekkoraft.internal.raft.protocol.Envelope;
-import io.pekkoraft.internal.raft.protocol.PeerMessage;
-import io.pekkoraft.internal.raft.protocol.PeerNetwork;
+import io.pekkoraft.internal.core.raft.protocol.Envelope;
+import io.pekkoraft.internal.core.raft.protocol.PeerMessage;
+import io.pekkoraft.internal.core.raft.protocol.PeerNetwork;
 import io.pekkoraft.protocol.RaftMessage;
 import java.time.Duration;
 import java.util.Arrays;

@@ -1,7 +1,7 @@
 package io.pekkoraft.testkit;
 
 import io.pekkoraft.PeerId;
-import io.pekkoraft.internal.common.util.SystemClock;
+import io.pekkoraft.internal.core.common.util.SystemClock;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Deque;

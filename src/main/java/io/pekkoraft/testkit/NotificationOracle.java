@@ -4,8 +4,8 @@ import io.pekkoraft.LogIndex;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.RaftException;
 import io.pekkoraft.RaftException.SubscriptionFailed;
-import io.pekkoraft.internal.raft.rules.apply.CommandCodec;
-import io.pekkoraft.internal.raft.rules.apply.Published;
+import io.pekkoraft.internal.core.raft.rules.apply.CommandCodec;
+import io.pekkoraft.internal.core.raft.rules.apply.Published;
 import java.util.NavigableMap;
 import java.util.TreeMap;
 

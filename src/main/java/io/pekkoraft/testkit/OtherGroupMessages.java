@@ -6,10 +6,10 @@ import io.pekkoraft.Term;
 import io.pekkoraft.admin.GroupId;
 import io.pekkoraft.admin.Incarnation;
 import io.pekkoraft.admin.LogPosition;
-import io.pekkoraft.internal.raft.protocol.Envelope;
-import io.pekkoraft.internal.raft.protocol.PeerMessage;
-import io.pekkoraft.internal.raft.rules.log.EntryBatch;
-import io.pekkoraft.internal.raft.rules.log.LogEntry;
+import io.pekkoraft.internal.core.raft.protocol.Envelope;
+import io.pekkoraft.internal.core.raft.protocol.PeerMessage;
+import io.pekkoraft.internal.core.raft.rules.log.EntryBatch;
+import io.pekkoraft.internal.core.raft.rules.log.LogEntry;
 import java.util.List;
 import java.util.random.RandomGenerator;
 

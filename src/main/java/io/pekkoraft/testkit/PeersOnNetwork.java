@@ -1,10 +1,10 @@
 package io.pekkoraft.testkit;
 
 import io.pekkoraft.PeerId;
-import io.pekkoraft.internal.group.PeerRegistry;
-import io.pekkoraft.internal.raft.protocol.PeerNetwork;
-import io.pekkoraft.internal.raft.protocol.ReadBatch;
-import io.pekkoraft.internal.raft.protocol.SelfMessage.GetLeadership;
+import io.pekkoraft.internal.core.group.PeerRegistry;
+import io.pekkoraft.internal.core.raft.protocol.PeerNetwork;
+import io.pekkoraft.internal.core.raft.protocol.ReadBatch;
+import io.pekkoraft.internal.core.raft.protocol.SelfMessage.GetLeadership;
 import io.pekkoraft.protocol.ClientMessage.CloseSession;
 import io.pekkoraft.protocol.ClientMessage.GetMembers;
 import io.pekkoraft.protocol.ClientMessage.KeepAlive;

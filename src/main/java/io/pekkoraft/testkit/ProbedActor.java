@@ -1,6 +1,6 @@
 package io.pekkoraft.testkit;
 
-import io.pekkoraft.internal.common.util.RaftDispatchers;
+import io.pekkoraft.internal.core.common.util.RaftDispatchers;
 import io.pekkoraft.protocol.RaftMessage;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;

@@ -1,6 +1,6 @@
 package io.pekkoraft.testkit;
 
-import io.pekkoraft.internal.common.settings.PeerSettings;
+import io.pekkoraft.internal.core.common.settings.PeerSettings;
 import java.util.random.RandomGenerator;
 
 /**

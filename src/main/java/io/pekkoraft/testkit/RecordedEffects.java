@@ -2,8 +2,8 @@ package io.pekkoraft.testkit;
 
 import io.pekkoraft.Effect;
 import io.pekkoraft.TimerChange;
-import io.pekkoraft.internal.common.util.Bytes;
-import io.pekkoraft.internal.raft.rules.apply.CommandCodec;
+import io.pekkoraft.internal.core.common.util.Bytes;
+import io.pekkoraft.internal.core.raft.rules.apply.CommandCodec;
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;

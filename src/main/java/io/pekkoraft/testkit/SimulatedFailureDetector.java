@@ -1,8 +1,8 @@
 package io.pekkoraft.testkit;
 
 import io.pekkoraft.PeerId;
-import io.pekkoraft.internal.raft.protocol.PeerFailureDetector;
-import io.pekkoraft.internal.raft.protocol.SelfMessage.PeerDown;
+import io.pekkoraft.internal.core.raft.protocol.PeerFailureDetector;
+import io.pekkoraft.internal.core.raft.protocol.SelfMessage.PeerDown;
 import java.util.List;
 import java.util.Map;
 import java.util.OptionalLong;

@@ -1,12 +1,12 @@
 package io.pekkoraft.testkit;
 
 import io.pekkoraft.admin.LogPosition;
-import io.pekkoraft.internal.common.util.Bytes;
-import io.pekkoraft.internal.raft.rules.snapshot.Checksum;
-import io.pekkoraft.internal.raft.rules.snapshot.SnapshotException;
-import io.pekkoraft.internal.raft.rules.snapshot.SnapshotId;
-import io.pekkoraft.internal.raft.rules.snapshot.SnapshotMeta;
-import io.pekkoraft.internal.raft.rules.snapshot.SnapshotStorage;
+import io.pekkoraft.internal.core.common.util.Bytes;
+import io.pekkoraft.internal.core.raft.rules.snapshot.Checksum;
+import io.pekkoraft.internal.core.raft.rules.snapshot.SnapshotException;
+import io.pekkoraft.internal.core.raft.rules.snapshot.SnapshotId;
+import io.pekkoraft.internal.core.raft.rules.snapshot.SnapshotMeta;
+import io.pekkoraft.internal.core.raft.rules.snapshot.SnapshotStorage;
 import java.io.ByteArrayOutputStream;
 import java.util.ArrayList;
 import java.util.Arrays;

@@ -4,7 +4,7 @@ import io.pekkoraft.Command;
 import io.pekkoraft.LogIndex;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.SnapshotFormat;
-import io.pekkoraft.internal.common.util.PrintableText;
+import io.pekkoraft.internal.core.common.util.PrintableText;
 import io.pekkoraft.testkit.ObservedStateMachine.ObservedState;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;

@@ -3,7 +3,7 @@ package io.pekkoraft.testkit;
 import io.pekkoraft.Command;
 import io.pekkoraft.Effect;
 import io.pekkoraft.TimerChange;
-import io.pekkoraft.internal.raft.rules.time.TimerEntry;
+import io.pekkoraft.internal.core.raft.rules.time.TimerEntry;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.HashMap;

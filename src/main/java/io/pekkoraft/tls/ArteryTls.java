@@ -2,7 +2,7 @@ package io.pekkoraft.tls;
 
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
-import io.pekkoraft.internal.transport.tls.TlsSettings;
+import io.pekkoraft.internal.core.transport.tls.TlsSettings;
 import org.apache.pekko.annotation.ApiMayChange;
 
 /**

@@ -8,7 +8,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.pekkoraft.FreePorts;
 import io.pekkoraft.FullTier;
 import io.pekkoraft.PersistenceSystems;
-import io.pekkoraft.internal.status.ClusterMonitor;
+import io.pekkoraft.internal.ops.status.ClusterMonitor;
 import java.nio.file.Path;
 import java.util.List;
 import org.apache.pekko.cluster.typed.Cluster;

@@ -46,7 +46,7 @@ class HowItWorksTest {
   @Test
   @DisplayName("the printed probe test is an excerpt from RequestVoteTest")
   void printedTest() throws IOException {
-    assertThat(Files.readString(TESTS.resolve("internal/raft/figure2/RequestVoteTest.java")))
+    assertThat(Files.readString(TESTS.resolve("internal/core/raft/figure2/RequestVoteTest.java")))
         .containsIgnoringWhitespaces(GuideTest.codeBlocks(PAGE, "java").get(0));
   }
 

@@ -12,7 +12,7 @@ import io.pekkoraft.SumMachine.Get;
 import io.pekkoraft.admin.RaftEvent;
 import io.pekkoraft.admin.health.Health;
 import io.pekkoraft.admin.health.HealthReport;
-import io.pekkoraft.internal.common.util.RaftDispatchers;
+import io.pekkoraft.internal.core.common.util.RaftDispatchers;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CountDownLatch;

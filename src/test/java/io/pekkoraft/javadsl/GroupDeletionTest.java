@@ -17,7 +17,7 @@ import io.pekkoraft.Slow;
 import io.pekkoraft.SumMachine;
 import io.pekkoraft.SumMachine.Add;
 import io.pekkoraft.SumMachine.Get;
-import io.pekkoraft.internal.raft.wal.WalExtension;
+import io.pekkoraft.internal.core.raft.wal.WalExtension;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

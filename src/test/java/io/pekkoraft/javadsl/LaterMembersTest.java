@@ -14,7 +14,7 @@ import io.pekkoraft.SumMachine.Add;
 import io.pekkoraft.SumMachine.Get;
 import io.pekkoraft.TestSettings;
 import io.pekkoraft.admin.management.RaftManagement;
-import io.pekkoraft.internal.transport.node.RaftNode;
+import io.pekkoraft.internal.core.transport.node.RaftNode;
 import io.pekkoraft.protocol.ClientMessage.GetStatus;
 import io.pekkoraft.tool.cli.Shell;
 import java.time.Duration;

@@ -15,7 +15,7 @@ import io.pekkoraft.RaftException;
 import io.pekkoraft.Slow;
 import io.pekkoraft.StateMachine;
 import io.pekkoraft.admin.RaftStatus;
-import io.pekkoraft.internal.common.util.Ask;
+import io.pekkoraft.internal.core.common.util.Ask;
 import io.pekkoraft.protocol.ClientMessage;
 import io.pekkoraft.protocol.SessionId;
 import java.time.Duration;

@@ -3,10 +3,10 @@ package io.pekkoraft.model;
 import static io.pekkoraft.Futures.await;
 
 import io.pekkoraft.CborSerializable;
-import io.pekkoraft.internal.eventstore.ProjectionState.StoredOffset;
-import io.pekkoraft.internal.eventstore.client.PayloadCodec;
-import io.pekkoraft.internal.plugin.PluginStore;
-import io.pekkoraft.internal.plugin.view.StoredProjection;
+import io.pekkoraft.internal.projection.view.StoredProjection;
+import io.pekkoraft.internal.store.ProjectionState.StoredOffset;
+import io.pekkoraft.internal.store.client.PayloadCodec;
+import io.pekkoraft.internal.store.plugin.PluginStore;
 import io.pekkoraft.model.Entity.Event;
 import io.pekkoraft.model.History.Stored;
 import io.pekkoraft.persistence.javadsl.RaftReadJournal;

@@ -17,7 +17,7 @@ final class ArchiveMutants {
   private ArchiveMutants() {}
 
   private static Mutant.Edit in(String type, String text, String replacement) {
-    return edit("internal/archive/" + type + ".java", text, replacement);
+    return edit("internal/recovery/archive/" + type + ".java", text, replacement);
   }
 
   static Stream<Mutant> all() {

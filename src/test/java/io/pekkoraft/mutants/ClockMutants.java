@@ -10,9 +10,9 @@ final class ClockMutants {
   private static final String TRUSTED = "own: a trusted reading is true";
   private static final String OFFSETS = "own: a wrong clock does not move the offsets";
   private static final String SEARCH = "own: a query from a time is right";
-  private static final String CLOCK = "internal/common/clock/ClusterClock.java";
-  private static final String BASELINE = "internal/common/clock/ClockBaseline.java";
-  private static final String MARKS = "internal/eventstore/schema/TimeSearch.java";
+  private static final String CLOCK = "internal/core/common/clock/ClusterClock.java";
+  private static final String BASELINE = "internal/core/common/clock/ClockBaseline.java";
+  private static final String MARKS = "internal/store/schema/TimeSearch.java";
 
   private ClockMutants() {}
 
@@ -52,23 +52,17 @@ final class ClockMutants {
             "offsets follow a jump",
             OFFSETS,
             Story.TIME,
-            edit(
-                "internal/eventstore/writer/Watermark.java",
-                "time.baselineMicros()",
-                "time.micros()")),
+            edit("internal/store/writer/Watermark.java", "time.baselineMicros()", "time.micros()")),
         mutant(
             "a writer does not wait for the clocks of other nodes",
             OFFSETS,
             Story.TIME,
-            edit(
-                "internal/eventstore/writer/WriterActor.java",
-                "clock.time().isInitialized()",
-                "true")),
+            edit("internal/store/writer/WriterActor.java", "clock.time().isInitialized()", "true")),
         mutant(
             "offsets that are ahead stand still",
             "own: an effect follows its cause",
             Story.TIME,
-            edit("internal/eventstore/writer/HybridClock.java", "ahead < 0", "true")),
+            edit("internal/store/writer/HybridClock.java", "ahead < 0", "true")),
         mutant(
             "a search takes offsets for times",
             SEARCH,

@@ -10,9 +10,9 @@ final class CopyMutants {
   private static final String EXACT = "own: a copy has exactly the data of its source";
   private static final String RESUME = "own: a copy survives an election and a restart";
   private static final String BOUNDED = "own: a copy holds nothing for longer than it needs it";
-  private static final String COPY = "internal/eventstore/transfer/Copy.java";
-  private static final String HOLDER = "internal/eventstore/transfer/CheckpointHolder.java";
-  private static final String UNFINISHED = "internal/eventstore/replica/UnfinishedCopy.java";
+  private static final String COPY = "internal/store/transfer/Copy.java";
+  private static final String HOLDER = "internal/store/transfer/CheckpointHolder.java";
+  private static final String UNFINISHED = "internal/store/replica/UnfinishedCopy.java";
 
   private CopyMutants() {}
 
@@ -41,7 +41,7 @@ final class CopyMutants {
             EXACT,
             Story.COPIES,
             edit(
-                "internal/eventstore/transfer/CheckpointService.java",
+                "internal/store/transfer/CheckpointService.java",
                 "after.after(page.batches()).digest() != page.digest()",
                 "false")),
         mutant(
@@ -53,7 +53,10 @@ final class CopyMutants {
             "a snapshot is installed before the copied batches are durable",
             "thesis §5.2",
             Story.CRASH_AFTER_COPY,
-            edit("internal/raft/persistence/SnapshotWriter.java", "diskState.get().flush();", "")),
+            edit(
+                "internal/core/raft/persistence/SnapshotWriter.java",
+                "diskState.get().flush();",
+                "")),
         mutant(
             "a copy begins again with each new leader",
             RESUME,
@@ -74,7 +77,7 @@ final class CopyMutants {
             BOUNDED,
             Story.MOVING_OFFER,
             edit(
-                "internal/raft/leader/LeaderSnapshots.java",
+                "internal/core/raft/leader/LeaderSnapshots.java",
                 "copying.forEach(this::offerNewest);",
                 "")),
         mutant(
@@ -82,7 +85,7 @@ final class CopyMutants {
             BOUNDED,
             Story.COPIES,
             edit(
-                "internal/eventstore/transfer/CheckpointLeases.java",
+                "internal/store/transfer/CheckpointLeases.java",
                 "clock.nanoTime() - expiryNanos.get(handle) > 0",
                 "false")));
   }

@@ -19,48 +19,44 @@ final class DeletionMutants {
             "a deletion asks no projection",
             WAIT,
             Story.HELD_EVENTS,
-            edit("internal/eventstore/schema/Deletion.java", "kept = Optional.of(event);", "")),
+            edit("internal/store/schema/Deletion.java", "kept = Optional.of(event);", "")),
         mutant(
             "projections that were read before a deletion release it",
             WAIT,
             Story.HELD_EVENTS,
-            edit("internal/eventstore/Holds.java", "deletion > knownTo ||", "")),
+            edit("internal/store/Holds.java", "deletion > knownTo ||", "")),
         mutant(
             "a rebuild holds nothing back before its instances start",
             WAIT,
             Story.HELD_EVENTS,
             edit(
-                "internal/eventstore/Holds.java",
+                "internal/store/Holds.java",
                 "RebuildRules.unreadParts(projection)",
                 "List.<Feed>of()")),
         mutant(
             "a rebuild forgets the tags whose instances have not started again",
             WAIT,
             Story.HELD_EVENTS,
-            edit(
-                "internal/eventstore/Positions.java", "!state.formerSources().isEmpty()", "false")),
+            edit("internal/store/Positions.java", "!state.formerSources().isEmpty()", "false")),
         mutant(
             "a sweep leaves no trace for a projection that is behind",
             WAIT,
             Story.HELD_EVENTS,
-            edit("internal/eventstore/schema/Deletion.java", "change.addAll(raisedMarks);", "")),
+            edit("internal/store/schema/Deletion.java", "change.addAll(raisedMarks);", "")),
         mutant(
             "a query shows the events that are held back",
             HIDDEN,
             Story.HELD_EVENTS,
-            edit("internal/eventstore/schema/FeedScan.java", "|| mayHave(Keys.HOLD_MARKS)", "")),
+            edit("internal/store/schema/FeedScan.java", "|| mayHave(Keys.HOLD_MARKS)", "")),
         mutant(
             "a new leader forgets the events that are held back",
             DEADLINE,
             Story.SWEEPER,
-            edit(
-                "internal/eventstore/writer/WriterSession.java",
-                "handover.holdsEvents()",
-                "false")),
+            edit("internal/store/writer/WriterSession.java", "handover.holdsEvents()", "false")),
         mutant(
             "the erasure of held events counts from their sweep",
             DEADLINE,
             Story.SWEEPER,
-            edit("internal/eventstore/schema/Deletion.java", "micros / 1000", "0")));
+            edit("internal/store/schema/Deletion.java", "micros / 1000", "0")));
   }
 }

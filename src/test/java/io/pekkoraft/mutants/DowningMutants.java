@@ -18,13 +18,16 @@ final class DowningMutants {
             "downing: a node only logs that it downs itself",
             ONE_SIDE,
             Story.FAILOVER,
-            edit("internal/downing/ClusterEnvironment.java", "cluster.down(cluster.self());", "")),
+            edit(
+                "internal/cluster/downing/ClusterEnvironment.java",
+                "cluster.down(cluster.self());",
+                "")),
         mutant(
             "downing: a member stays without a lease",
             ONE_SIDE,
             Story.FAILED_MEMBER,
             edit(
-                "internal/downing/rules/DowningNode.java",
+                "internal/cluster/downing/rules/DowningNode.java",
                 "lease.remainingNanos(now) == 0",
                 "false")),
         mutant(
@@ -32,7 +35,7 @@ final class DowningMutants {
             ONE_SIDE,
             Story.FAILED_MEMBER,
             edit(
-                "internal/downing/rules/DowningNode.java",
+                "internal/cluster/downing/rules/DowningNode.java",
                 "evicted.get(member.node()) == Reason.PROCESS_ENDED",
                 "isEvicted(member)")),
         mutant(
@@ -40,7 +43,7 @@ final class DowningMutants {
             ONE_SIDE,
             Story.FAILED_MEMBER,
             edit(
-                "internal/downing/rules/LeaseQuorum.java",
+                "internal/cluster/downing/rules/LeaseQuorum.java",
                 "(values.length - 1) / 2",
                 "values.length - 1")),
         mutant(
@@ -48,57 +51,68 @@ final class DowningMutants {
             ONE_SIDE,
             Story.FAILED_MEMBER,
             edit(
-                "internal/placement/cluster/DowningSettings.java",
+                "internal/cluster/placement/cluster/DowningSettings.java",
                 "* (1 + maxClockDrift) / (1 - maxClockDrift)",
                 "")),
         mutant(
             "downing: an exiting member is removed before its lease ends",
             ONE_SIDE,
             Story.FAILED_MEMBER,
-            edit("internal/downing/rules/DowningNode.java", "next.put(member.node(), true);", "")),
+            edit(
+                "internal/cluster/downing/rules/DowningNode.java",
+                "next.put(member.node(), true);",
+                "")),
         mutant(
             "downing: a voter does not wait for a member without a first lease",
             ONE_SIDE,
             Story.NO_FIRST_LEASE,
             edit(
-                "internal/downing/rules/Grantor.java",
+                "internal/cluster/downing/rules/Grantor.java",
                 "settings.maxLeaseNanos() + settings.lease().toNanos()",
                 "0")),
         mutant(
             "downing: a restarted voter forgets the leases of members",
             ONE_SIDE,
             Story.LEASE_RULES,
-            edit("internal/downing/rules/Grantor.java", "&& now >= unknownGrantsExpireAt", "")),
+            edit(
+                "internal/cluster/downing/rules/Grantor.java",
+                "&& now >= unknownGrantsExpireAt",
+                "")),
         mutant(
             "downing: a voter renews the lease of an evicted member",
             ONE_SIDE,
             Story.LEASE_RULES,
             edit(
-                "internal/downing/rules/Grantor.java", "if (!evicted.contains(uid))", "if (true)")),
+                "internal/cluster/downing/rules/Grantor.java",
+                "if (!evicted.contains(uid))",
+                "if (true)")),
         mutant(
             "downing: a member's lease ignores a move of a voter",
             ONE_SIDE,
             Story.LEASE_RULES,
-            edit("internal/downing/rules/LeaseQuorum.java", "votersOf(moved)", "votersOf(table)")),
+            edit(
+                "internal/cluster/downing/rules/LeaseQuorum.java",
+                "votersOf(moved)",
+                "votersOf(table)")),
         mutant(
             "downing: a member's lease counts from the grant's arrival",
             ONE_SIDE,
             Story.LEASE_RULES,
             edit(
-                "internal/downing/rules/MemberLease.java",
+                "internal/cluster/downing/rules/MemberLease.java",
                 "last.sentAt() + last.leaseNanos()",
                 "now + last.leaseNanos()")),
         mutant(
             "downing: a member downs itself after a pause of all",
             NO_HARM,
             Story.HARMLESS_FAULTS,
-            edit("internal/downing/rules/DowningNode.java", "lease.onResumed(now);", "")),
+            edit("internal/cluster/downing/rules/DowningNode.java", "lease.onResumed(now);", "")),
         mutant(
                 "downing: a slow member gets no longer lease",
                 NO_HARM,
                 Story.HARMLESS_FAULTS,
                 edit(
-                    "internal/downing/rules/MemberLease.java",
+                    "internal/cluster/downing/rules/MemberLease.java",
                     "GAPS_PER_LEASE = 4",
                     "GAPS_PER_LEASE = 0"))
             .withFirstSeed(8));

@@ -21,7 +21,7 @@ final class DurabilityMutants {
             "thesis §10.2.1",
             Story.CHAOS,
             edit(
-                "internal/raft/role/AppendReplies.java",
+                "internal/core/raft/role/AppendReplies.java",
                 "request.lastIndex().min(persistence.durableIndex())",
                 "request.lastIndex()")),
         mutant(
@@ -29,7 +29,7 @@ final class DurabilityMutants {
                 "§5.1",
                 Story.CHAOS,
                 edit(
-                    "internal/raft/role/AppendReplies.java",
+                    "internal/core/raft/role/AppendReplies.java",
                     "|| !persistence.isDurable(state.replyBarrier())",
                     ""))
             .withFirstSeed(222),
@@ -38,7 +38,7 @@ final class DurabilityMutants {
             "thesis §10.2.1",
             Story.CHAOS,
             edit(
-                "internal/raft/peer/Outbox.java",
+                "internal/core/raft/peer/Outbox.java",
                 "return message != null && persistence.isDurable(message.eventNumber());",
                 "return message != null;")),
         mutant(
@@ -46,7 +46,7 @@ final class DurabilityMutants {
                 "§5.3",
                 Story.CHAOS,
                 edit(
-                    "internal/raft/persistence/StagedEvents.java",
+                    "internal/core/raft/persistence/StagedEvents.java",
                     "events.add(staged.event());",
                     "if (!(staged.event() instanceof PeerEvent.LogTruncated)) {"
                         + " events.add(staged.event()); }"))
@@ -56,7 +56,7 @@ final class DurabilityMutants {
                 "§5.3",
                 Story.CHAOS,
                 edit(
-                    "internal/raft/persistence/RecoveredState.java",
+                    "internal/core/raft/persistence/RecoveredState.java",
                     "replayedEntries = replayedEntries.slice(0, (int) keptCount);",
                     ""))
             .withFirstSeed(7),
@@ -65,7 +65,7 @@ final class DurabilityMutants {
             "thesis §10.2.1",
             Story.PAUSED_LEADER,
             edit(
-                "internal/raft/role/Leader.java",
+                "internal/core/raft/role/Leader.java",
                 "replicator.stageNew(); abandonRequests();",
                 "abandonRequests();")));
   }
@@ -77,30 +77,30 @@ final class DurabilityMutants {
                 "§8",
                 Story.CHAOS,
                 edit(
-                    "internal/raft/peer/PeerContext.java",
+                    "internal/core/raft/peer/PeerContext.java",
                     "private long lastNumber;",
-                    "public io.pekkoraft.internal.raft.leader.PendingReplies pending; private long"
-                        + " lastNumber;"),
+                    "public io.pekkoraft.internal.core.raft.leader.PendingReplies pending; private"
+                        + " long lastNumber;"),
                 edit(
-                    "internal/raft/leader/PendingReplies.java",
+                    "internal/core/raft/leader/PendingReplies.java",
                     "final class PendingReplies",
                     "public final class PendingReplies"),
                 edit(
-                    "internal/raft/leader/PendingReplies.java",
+                    "internal/core/raft/leader/PendingReplies.java",
                     "void applied(",
                     "public void applied("),
                 edit(
-                    "internal/raft/leader/LeaderCommands.java",
+                    "internal/core/raft/leader/LeaderCommands.java",
                     "this.pending = new PendingReplies(context.settings().proposals());",
                     "if (context.pending == null) {"
                         + " context.pending = new PendingReplies(context.settings().proposals()); }"
                         + " this.pending = context.pending;"),
                 edit(
-                    "internal/raft/role/Leader.java",
+                    "internal/core/raft/role/Leader.java",
                     "stageNew(); abandonRequests();",
                     "stageNew();"),
                 edit(
-                    "internal/raft/role/Role.java",
+                    "internal/core/raft/role/Role.java",
                     "void onApplied(LogIndex index, LogEntry entry, Outcome outcome) {}",
                     "void onApplied(LogIndex index, LogEntry entry, Outcome outcome) { "
                         + "if (context.pending != null) { context.pending.applied(index, outcome); "
@@ -110,14 +110,14 @@ final class DurabilityMutants {
                 "a former leader applies its own command in place of the committed one",
                 "§5.4.3",
                 Story.CHAOS,
-                edit("internal/raft/leader/LeaderCommands.java", "decoded.clear();", ""))
+                edit("internal/core/raft/leader/LeaderCommands.java", "decoded.clear();", ""))
             .withFirstSeed(3),
         mutant(
                 "an unknown outcome is reported as a refusal",
                 "§8",
                 Story.CHAOS,
                 edit(
-                    "internal/raft/leader/LeaderCommands.java",
+                    "internal/core/raft/leader/LeaderCommands.java",
                     "new OutcomeUnknown( state.id() + \" no longer leads term \" + term"
                         + " + \". The command may still take effect.\")",
                     "new RaftException.NotLeader(Optional.empty())"))
@@ -127,7 +127,7 @@ final class DurabilityMutants {
                 "§8",
                 Story.CHAOS,
                 edit(
-                    "internal/raft/role/Leader.java",
+                    "internal/core/raft/role/Leader.java",
                     "stageNew(); abandonRequests();",
                     "stageNew();"))
             .withFirstSeed(4));

@@ -21,11 +21,11 @@ final class ElectionMutants {
                 "§5.2",
                 Story.SHORT_TIMEOUTS,
                 edit(
-                    "internal/raft/role/RoleTransitions.java",
+                    "internal/core/raft/role/RoleTransitions.java",
                     "new Follower(peer, this, leader),",
                     "new Follower(state.forgetVote(peer), this, leader),"),
                 edit(
-                    "internal/raft/peer/PeerState.java",
+                    "internal/core/raft/peer/PeerState.java",
                     "Term term() {",
                     "Peer forgetVote(Peer peer) { termAndVote = new TermAndVote(term(), "
                         + "java.util.Optional.empty()); return peer; } public Term term() {"))
@@ -35,7 +35,7 @@ final class ElectionMutants {
             "§5.2",
             Story.SHORT_TIMEOUTS,
             edit(
-                "internal/raft/rules/election/TermAndVote.java",
+                "internal/core/raft/rules/election/TermAndVote.java",
                 "return votedFor.isEmpty() || votedFor.get().equals(candidate);",
                 "return true;")),
         mutant(
@@ -71,13 +71,16 @@ final class ElectionMutants {
             "a candidate counts duplicate votes of the same voter",
             "§5.2",
             Story.MINORITY,
-            edit("internal/raft/rules/election/VoteTally.java", "granted.add(voter);", "count++;"),
             edit(
-                "internal/raft/rules/election/VoteTally.java",
+                "internal/core/raft/rules/election/VoteTally.java",
+                "granted.add(voter);",
+                "count++;"),
+            edit(
+                "internal/core/raft/rules/election/VoteTally.java",
                 "return configuration.isQuorum(granted);",
                 "return count > configuration.voters().size() / 2;"),
             edit(
-                "internal/raft/rules/election/VoteTally.java",
+                "internal/core/raft/rules/election/VoteTally.java",
                 "private final Configuration",
                 "private int count; private final Configuration")),
         mutant(
@@ -85,7 +88,7 @@ final class ElectionMutants {
             "§5.2",
             Story.OVERLAPPING_ELECTIONS,
             edit(
-                "internal/raft/role/Candidate.java",
+                "internal/core/raft/role/Candidate.java",
                 "return reply.granted() ? count(reply.from()) : this;",
                 "return count(reply.from());")),
         mutant(
@@ -93,7 +96,7 @@ final class ElectionMutants {
             "§5.2",
             Story.OVERLAPPING_ELECTIONS,
             edit(
-                "internal/raft/role/TermCheck.java",
+                "internal/core/raft/role/TermCheck.java",
                 "|| countsFromOlderTerm(message)",
                 "|| countsFromOlderTerm(message) || message instanceof PeerMessage.VoteReply")),
         mutant(
@@ -109,7 +112,7 @@ final class ElectionMutants {
             "§5.2",
             Story.CHAOS,
             edit(
-                "internal/raft/role/VoteHandler.java",
+                "internal/core/raft/role/VoteHandler.java",
                 "outbox.sendWhenDurable(request.from(), reply);",
                 "outbox.sendNow(request.from(), reply);")),
         mutant(
@@ -117,7 +120,7 @@ final class ElectionMutants {
             "§5.2",
             Story.CHAOS,
             edit(
-                "internal/raft/role/Candidate.java",
+                "internal/core/raft/role/Candidate.java",
                 "peer.outbox().sendWhenDurable(other, request)",
                 "peer.outbox().sendNow(other, request)")),
         mutant(
@@ -125,7 +128,7 @@ final class ElectionMutants {
                 "§5.2",
                 Story.OVERLAPPING_ELECTIONS,
                 edit(
-                    "internal/raft/persistence/RecoveredState.java",
+                    "internal/core/raft/persistence/RecoveredState.java",
                     "votedFor = Optional.of(vote.candidate());",
                     ""))
             .withFirstSeed(11));
@@ -137,13 +140,13 @@ final class ElectionMutants {
             "a newer term without a vote is not persisted",
             "§5.1",
             Story.OLD_TERM,
-            edit("internal/raft/peer/PeerState.java", "stage(new TermStarted(newer));", "")),
+            edit("internal/core/raft/peer/PeerState.java", "stage(new TermStarted(newer));", "")),
         mutant(
                 "only a follower accepts a newer term",
                 "§5.1",
                 Story.CHAOS,
                 edit(
-                    "internal/raft/role/TermCheck.java",
+                    "internal/core/raft/role/TermCheck.java",
                     "if (message.term().isNewerThan(state.term())) {",
                     "if (message.term().isNewerThan(state.term())"
                         + " && role.name() == io.pekkoraft.admin.RaftStatus.Role.FOLLOWER) {"))
@@ -153,7 +156,7 @@ final class ElectionMutants {
                 "§5.1",
                 Story.CHAOS,
                 edit(
-                    "internal/raft/role/TermCheck.java",
+                    "internal/core/raft/role/TermCheck.java",
                     "|| countsFromOlderTerm(message)",
                     "|| countsFromOlderTerm(message) || message instanceof"
                         + " PeerMessage.AppendEntries"))
@@ -163,20 +166,20 @@ final class ElectionMutants {
             "thesis §9.6",
             Story.ISOLATED_FOLLOWER,
             edit(
-                "internal/raft/role/PreCandidate.java",
+                "internal/core/raft/role/PreCandidate.java",
                 "return count(state.id());",
                 "return become.toCandidate();")),
         mutant(
             "a pre-vote is granted while there is a leader",
             "thesis §4.2.3",
             Story.ONE_WAY_LINK,
-            edit("internal/raft/role/VoteHandler.java", "!electionWouldDisrupt &&", "")),
+            edit("internal/core/raft/role/VoteHandler.java", "!electionWouldDisrupt &&", "")),
         mutant(
             "a heartbeat does not restart the election timer",
             "§5.2",
             Story.WITHOUT_FAULTS,
             edit(
-                "internal/raft/role/Follower.java",
+                "internal/core/raft/role/Follower.java",
                 "peer.leaderContact().heard(from); peer.electionTimer().restart();",
                 "peer.leaderContact().heard(from);")),
         mutant(
@@ -184,7 +187,7 @@ final class ElectionMutants {
                 "§8",
                 Story.CHAOS,
                 edit(
-                    "internal/raft/role/Leader.java",
+                    "internal/core/raft/role/Leader.java",
                     "quiescence.scheduleHeartbeat(); replicator.append(LogEntry.noOp(term));",
                     "quiescence.scheduleHeartbeat();"))
             .withFirstSeed(5));

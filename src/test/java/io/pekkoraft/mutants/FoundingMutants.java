@@ -8,7 +8,7 @@ import java.util.stream.Stream;
 /** Mutants (deliberate mistakes) in the founding of a Pekko Cluster. */
 final class FoundingMutants {
   private static final String ONE_CLUSTER = "own: the nodes never form two Pekko Clusters";
-  private static final String FOUNDER = "internal/placement/cluster/ClusterFounder.java";
+  private static final String FOUNDER = "internal/cluster/placement/cluster/ClusterFounder.java";
 
   private FoundingMutants() {}
 
@@ -29,7 +29,7 @@ final class FoundingMutants {
             ONE_CLUSTER,
             Story.NEW_MEMBER,
             edit(
-                "internal/placement/node/PlacementActor.java",
+                "internal/cluster/placement/node/PlacementActor.java",
                 "joiner.isKnownToFounders(nodes, current)",
                 "true")));
   }

@@ -13,8 +13,8 @@ final class JournalMutants {
   private static final String HOLE = "own: no write builds on a lost one";
   private static final String CUT = "own: a backup shows one instant";
   private static final String SOUND = "own: a restored group has exactly the data of its backup";
-  private static final String SOURCE = "internal/backup/EventGroupFiles.java";
-  private static final String STAGED = "internal/backup/StagedGroups.java";
+  private static final String SOURCE = "internal/recovery/backup/EventGroupFiles.java";
+  private static final String STAGED = "internal/recovery/backup/StagedGroups.java";
 
   private JournalMutants() {}
 
@@ -24,16 +24,13 @@ final class JournalMutants {
             "the writer confirms a read although it is deposed",
             ANSWER,
             Story.WRITER,
-            edit(
-                "internal/eventstore/writer/WriterSession.java",
-                "fence.epoch() != epoch",
-                "false")),
+            edit("internal/store/writer/WriterSession.java", "fence.epoch() != epoch", "false")),
         mutant(
             "the writer repeats a write whose outcome is unknown",
             ANSWER,
             Story.WRITER,
             edit(
-                "internal/eventstore/writer/WriterSession.java",
+                "internal/store/writer/WriterSession.java",
                 "failure instanceof NotLeader ||",
                 "failure instanceof RaftException ||")),
         mutant(
@@ -41,7 +38,7 @@ final class JournalMutants {
             ANSWER,
             Story.WRITER,
             edit(
-                "internal/eventstore/writer/BatchPipeline.java",
+                "internal/store/writer/BatchPipeline.java",
                 "fence.contains(epoch, sent.getFirst().number())",
                 "fence.lastBatch() >= sent.getFirst().number()")),
         mutant(
@@ -49,7 +46,7 @@ final class JournalMutants {
             ANSWER,
             Story.WRITER,
             edit(
-                "internal/eventstore/writer/BatchPipeline.java",
+                "internal/store/writer/BatchPipeline.java",
                 "unsent.getLast().writes.add(write);",
                 "unsent.getFirst().writes.add(write);")),
         mutant(
@@ -57,7 +54,7 @@ final class JournalMutants {
             FEED,
             Story.FEEDS,
             edit(
-                "internal/eventstore/schema/FeedScan.java",
+                "internal/store/schema/FeedScan.java",
                 "readTo = entry.offset() - 1;",
                 "readTo = entry.offset();")),
         mutant(
@@ -65,7 +62,7 @@ final class JournalMutants {
             FEED,
             Story.FEEDS,
             edit(
-                "internal/eventstore/schema/FeedScan.java",
+                "internal/store/schema/FeedScan.java",
                 "readTo = Math.min(readTo, references.pollLastEntry().getKey() - 1);",
                 "references.pollLastEntry();")),
         mutant(
@@ -73,7 +70,7 @@ final class JournalMutants {
             DELETION,
             Story.FEEDS,
             edit(
-                "internal/eventstore/schema/FeedScan.java",
+                "internal/store/schema/FeedScan.java",
                 "reference.number() <= headOf(reference).deletedTo()",
                 "false")),
         mutant(
@@ -81,7 +78,7 @@ final class JournalMutants {
             FEED,
             Story.FEEDS,
             edit(
-                "internal/eventstore/schema/FeedScan.java",
+                "internal/store/schema/FeedScan.java",
                 "OffsetGaps.contain(handle, seen)",
                 "false")),
         mutant(
@@ -89,7 +86,7 @@ final class JournalMutants {
             DELETION,
             Story.REQUESTS,
             edit(
-                "internal/eventstore/schema/Deletion.java",
+                "internal/store/schema/Deletion.java",
                 "Keys.numberOf(key) - 1",
                 "Keys.numberOf(key)")),
         mutant(
@@ -97,7 +94,7 @@ final class JournalMutants {
             DELETION,
             Story.REQUESTS,
             edit(
-                "internal/eventstore/schema/Deletion.java",
+                "internal/store/schema/Deletion.java",
                 "head.requireHighest(id, request.expectedSequenceNr());",
                 "")),
         mutant(
@@ -105,7 +102,7 @@ final class JournalMutants {
             DELETION,
             Story.WRITER,
             edit(
-                "internal/eventstore/schema/Deletion.java",
+                "internal/store/schema/Deletion.java",
                 "change.put(keys.sweepMark(), new byte[0]);",
                 "")),
         mutant(
@@ -113,25 +110,25 @@ final class JournalMutants {
             HOLE,
             Story.REQUESTS,
             edit(
-                "internal/eventstore/schema/Head.java",
+                "internal/store/schema/Head.java",
                 "SequenceConflict.requireReached(persistenceId, highest, expected);",
                 "")),
         mutant(
             "a snapshot is stored behind a hole",
             HOLE,
             Story.REQUESTS,
-            edit("internal/eventstore/schema/Snapshots.java", "request.requiredSequenceNr()", "0")),
+            edit("internal/store/schema/Snapshots.java", "request.requiredSequenceNr()", "0")),
         mutant(
             "a durable state is stored behind a hole",
             HOLE,
             Story.REQUESTS,
-            edit("internal/eventstore/schema/States.java", "state.revision() == 1", "true")),
+            edit("internal/store/schema/States.java", "state.revision() == 1", "true")),
         mutant(
             "the writer serves from a store that is ahead of the log",
             ANSWER,
             Story.WRITER,
             edit(
-                "internal/eventstore/writer/WriterActor.java",
+                "internal/store/writer/WriterActor.java",
                 "read.stored() > read.fence().lastBatch()",
                 "false")),
         mutant(
@@ -139,7 +136,7 @@ final class JournalMutants {
             ANSWER,
             Story.WRITER,
             edit(
-                "internal/eventstore/writer/WriterActor.java",
+                "internal/store/writer/WriterActor.java",
                 "compared.latest().lastBatch() < compared.stored()",
                 "true")),
         mutant(
@@ -157,7 +154,7 @@ final class JournalMutants {
             SOUND,
             Story.RESTORED_FILES,
             edit(
-                "internal/backup/BackupDirectory.java",
+                "internal/recovery/backup/BackupDirectory.java",
                 "pieces.accept(piece); } open.requireMatch();",
                 "pieces.accept(piece); }")),
         mutant(
@@ -178,7 +175,7 @@ final class JournalMutants {
             CUT,
             Story.BACKUP_CUT,
             edit(
-                "internal/backup/ConsistentCut.java",
+                "internal/recovery/backup/ConsistentCut.java",
                 "latest.get(group).lastBatch() != handles.get(group)",
                 "false")),
         mutant(
@@ -186,13 +183,13 @@ final class JournalMutants {
             CUT,
             Story.BACKUP_CUT,
             edit(
-                "internal/backup/ConsistentCut.java",
+                "internal/recovery/backup/ConsistentCut.java",
                 "return forAll(groups, hold, \"did not pause\")",
                 "var early = new java.util.ArrayList<CompletionStage<Fence>>(); return"
                     + " forAll(groups, g -> hold.apply(g).whenComplete((v, f) ->"
                     + " early.add(read.apply(g))), \"\")"),
             edit(
-                "internal/backup/ConsistentCut.java",
+                "internal/recovery/backup/ConsistentCut.java",
                 "forAll(groups, read,",
                 "forAll(groups, early::get,")));
   }

@@ -19,7 +19,7 @@ final class LeadershipMutants {
             "thesis §6.2",
             Story.LEADER_WITHOUT_REPLIES,
             edit(
-                "internal/raft/role/Leader.java",
+                "internal/core/raft/role/Leader.java",
                 "return become.toFollowerByQuorumLoss(followers.silentVoters(timeout.min()),"
                     + " silence);",
                 "")),
@@ -28,24 +28,24 @@ final class LeadershipMutants {
             "own: a stalled disk causes no outage",
             Story.STALLED_DISK,
             edit(
-                "internal/raft/role/Leader.java",
+                "internal/core/raft/role/Leader.java",
                 "var cannotLead = peer.diskStallDetector().isStalled() ||",
                 "var cannotLead ="),
             edit(
-                "internal/raft/role/Leader.java",
+                "internal/core/raft/role/Leader.java",
                 "transfer.start(successors.best(voter -> true), Cause.DISK_STALLED);",
                 "")),
         mutant(
             "a peer with a stalled disk becomes a candidate",
             "own: a stalled disk causes no outage",
             Story.STALLED_DISK,
-            edit("internal/raft/peer/Peer.java", "&& !diskStallDetector.isStalled();", ";")),
+            edit("internal/core/raft/peer/Peer.java", "&& !diskStallDetector.isStalled();", ";")),
         mutant(
             "a leadership transfer that times out is never aborted",
             "thesis §3.10",
             Story.FAILED_TRANSFER,
             edit(
-                "internal/raft/leader/LeadershipTransfer.java",
+                "internal/core/raft/leader/LeadershipTransfer.java",
                 "currentTransfer = Optional.empty(); pending.timedOut(limit);",
                 "")),
         mutant(
@@ -53,7 +53,7 @@ final class LeadershipMutants {
             "thesis §3.10",
             Story.TRANSFER,
             edit(
-                "internal/raft/leader/LeadershipTransfer.java",
+                "internal/core/raft/leader/LeadershipTransfer.java",
                 "&& replicator.followers().match(successor).equals(lastIndex)",
                 "")),
         mutant(
@@ -61,7 +61,7 @@ final class LeadershipMutants {
             "own: a transfer fails no command",
             Story.REPLIES_BEFORE_TRANSFER,
             edit(
-                "internal/raft/leader/LeadershipTransfer.java",
+                "internal/core/raft/leader/LeadershipTransfer.java",
                 "&& (applier.lastApplied().equals(lastIndex) "
                     + "|| applyRetry.failedEntry().isPresent())",
                 "")),
@@ -71,7 +71,7 @@ final class LeadershipMutants {
             "own: priorities never leave a group without a leader",
             Story.PREFERRED_LEADER_ISOLATED,
             edit(
-                "internal/common/settings/ElectionTimeout.java",
+                "internal/core/common/settings/ElectionTimeout.java",
                 "return wait.compareTo(max) < 0 ? wait : max;",
                 "return wait.multipliedBy(100);")));
   }

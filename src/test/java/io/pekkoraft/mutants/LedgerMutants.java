@@ -15,8 +15,8 @@ final class LedgerMutants {
   private static final String HONEST = "own: a view is called incomplete only with a cause";
   private static final String CURRENT =
       "own: a read that has waited sees its write, and a lag of 0 means caught up";
-  private static final String HOLDS = "internal/eventstore/Holds.java";
-  private static final String GAPS = "internal/plugin/view/Gaps.java";
+  private static final String HOLDS = "internal/store/Holds.java";
+  private static final String GAPS = "internal/projection/view/Gaps.java";
 
   private LedgerMutants() {}
 
@@ -43,7 +43,7 @@ final class LedgerMutants {
             EXACT,
             Story.LONG_PAUSE,
             edit(
-                "internal/plugin/projection/Intake.java",
+                "internal/projection/runtime/Intake.java",
                 "recordGap.apply(start)",
                 "sources.recorded()")),
         mutant(
@@ -56,28 +56,31 @@ final class LedgerMutants {
             "own: an entity and an ordinary query never see a deleted event",
             Story.LEDGERS,
             edit(
-                "internal/eventstore/schema/FeedScan.java",
+                "internal/store/schema/FeedScan.java",
                 "!request.isForProjection() && isDeleted(reference)",
                 "false")),
         mutant(
             "ledger: a new owner of slices repeats what the former one has saved",
             EXACT,
             Story.LEDGERS,
-            edit("internal/plugin/query/OwnSlices.java", "share.after());", "0);")),
+            edit("internal/store/plugin/query/OwnSlices.java", "share.after());", "0);")),
         mutant(
             "ledger: an older release overwrites the row of a newer one",
             "own: an older release drops nothing that a newer one has written",
             Story.SECOND_RELEASE,
-            edit("internal/eventstore/schema/Commits.java", "highestVersion > version", "false")),
+            edit("internal/store/schema/Commits.java", "highestVersion > version", "false")),
         mutant(
             "ledger: a wait ends while the view is behind",
             CURRENT,
             Story.LEDGERS,
-            edit("internal/plugin/view/ViewWait.java", "return behind.isEmpty();", "return true;")),
+            edit(
+                "internal/projection/view/ViewWait.java",
+                "return behind.isEmpty();",
+                "return true;")),
         mutant(
             "ledger: a lag is 0 while events wait",
             CURRENT,
             Story.LEDGERS,
-            edit("internal/plugin/view/OffsetInspector.java", "backlog.isEmpty()", "true")));
+            edit("internal/projection/view/OffsetInspector.java", "backlog.isEmpty()", "true")));
   }
 }

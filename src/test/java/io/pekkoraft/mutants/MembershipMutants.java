@@ -27,7 +27,7 @@ final class MembershipMutants {
             "§6",
             Story.REPLACED_PEERS,
             edit(
-                "internal/raft/peer/PeerState.java",
+                "internal/core/raft/peer/PeerState.java",
                 "return membership.current();",
                 "return membership.at(log.committed()).configuration();")),
         mutant(
@@ -35,7 +35,7 @@ final class MembershipMutants {
             "§6",
             Story.CHANGE_IN_MINORITY,
             edit(
-                "internal/raft/peer/PeerState.java",
+                "internal/core/raft/peer/PeerState.java",
                 "membership.truncatedFrom(appended.first());",
                 "")),
         mutant(
@@ -43,7 +43,7 @@ final class MembershipMutants {
             "§6",
             Story.REPLACED_PEERS,
             edit(
-                "internal/raft/rules/membership/Membership.java",
+                "internal/core/raft/rules/membership/Membership.java",
                 "return current().isJoint() && committed.isAtLeast(version().max(firstOwnIndex))",
                 "return current().isJoint()")),
         mutant(
@@ -51,7 +51,7 @@ final class MembershipMutants {
             "§6",
             Story.REPLACED_PEERS,
             edit(
-                "internal/raft/leader/LeaderMembership.java",
+                "internal/core/raft/leader/LeaderMembership.java",
                 "state.membership().afterJoint(state.log().committed(), replicator.firstOwnIndex())"
                     + ".ifPresent(this::append);",
                 "")),
@@ -60,7 +60,7 @@ final class MembershipMutants {
             "thesis §4.1",
             Story.CHANGE_AFTER_ELECTION,
             edit(
-                "internal/raft/rules/membership/Membership.java",
+                "internal/core/raft/rules/membership/Membership.java",
                 "if (!committed.isAtLeast(firstOwnIndex)) {",
                 "if (false) {")),
         mutant(
@@ -68,7 +68,7 @@ final class MembershipMutants {
             "§6",
             Story.REPLACED_PEERS,
             edit(
-                "internal/raft/rules/membership/Membership.java",
+                "internal/core/raft/rules/membership/Membership.java",
                 "return current().isJoint() && committed.isAtLeast(version().max(firstOwnIndex))",
                 "return current().isJoint() && committed.isAtLeast(firstOwnIndex)")),
         mutant(
@@ -100,7 +100,7 @@ final class MembershipMutants {
             "§6",
             Story.REMOVED_LEADER,
             edit(
-                "internal/raft/rules/membership/Membership.java",
+                "internal/core/raft/rules/membership/Membership.java",
                 "return !current().isVoter(leader) && isCommitted(committed);",
                 "return !current().isVoter(leader);")),
         mutant(
@@ -108,7 +108,7 @@ final class MembershipMutants {
             "§6",
             Story.REMOVED_LEADER,
             edit(
-                "internal/raft/role/Leader.java",
+                "internal/core/raft/role/Leader.java",
                 "return membership.mustStepDown() ? stepDown() : this;",
                 "return this;")),
         mutant(
@@ -116,7 +116,7 @@ final class MembershipMutants {
             "§6",
             Story.UNKNOWN_CANDIDATE,
             edit(
-                "internal/raft/role/Role.java",
+                "internal/core/raft/role/Role.java",
                 "return mayDepose &&",
                 "return !isMember(request.from()) || mayDepose &&")),
         mutant(
@@ -132,7 +132,7 @@ final class MembershipMutants {
             "own: peers ignore messages of other groups",
             Story.OTHER_GROUP,
             edit(
-                "internal/raft/role/TermCheck.java",
+                "internal/core/raft/role/TermCheck.java",
                 "!envelope.group().equals(state.groupId())",
                 "false")),
         mutant(
@@ -140,11 +140,11 @@ final class MembershipMutants {
             LOST_DISK_TOLERATED,
             Story.LOST_DISK,
             edit(
-                "internal/raft/role/GroupFormation.java",
+                "internal/core/raft/role/GroupFormation.java",
                 "new GroupJoined(newGroup, discoveredFounders())",
                 "new GroupJoined(newGroup, founders)"),
             edit(
-                "internal/raft/role/GroupFormation.java",
+                "internal/core/raft/role/GroupFormation.java",
                 "initialConfiguration.incarnations().get(other)",
                 "discoveryRequests.get(other).incarnation()")),
         mutant(
@@ -152,12 +152,12 @@ final class MembershipMutants {
             "§6",
             Story.REMOVAL_NOTICE,
             edit(
-                "internal/raft/leader/LeaderMembership.java",
+                "internal/core/raft/leader/LeaderMembership.java",
                 "removedPeers.values().forEach(notifier ->",
                 "List.copyOf(removedPeers.keySet()).forEach(this::forget); "
                     + "removedPeers.values().forEach(notifier ->"),
             edit(
-                "internal/raft/leader/LeaderMembership.java",
+                "internal/core/raft/leader/LeaderMembership.java",
                 "import java.util.Set;",
                 "import java.util.*;")),
         mutant(
@@ -165,7 +165,7 @@ final class MembershipMutants {
             LOST_DISK_TOLERATED,
             Story.LEARNER_WITHOUT_DISK,
             edit(
-                "internal/raft/leader/LeaderMembership.java",
+                "internal/core/raft/leader/LeaderMembership.java",
                 "hasAnswered ? followers.match(newVoter) : LogIndex.ZERO,",
                 "followers.match(newVoter),")),
         mutant(
@@ -173,11 +173,11 @@ final class MembershipMutants {
             "thesis §4.2.1",
             Story.UNREACHABLE_VOTER,
             edit(
-                "internal/raft/leader/LeaderMembership.java",
+                "internal/core/raft/leader/LeaderMembership.java",
                 "} else if (verdicts.values().stream().allMatch(Verdict.CAUGHT_UP::equals)) {",
                 "} else {"),
             edit(
-                "internal/raft/leader/LeaderMembership.java",
+                "internal/core/raft/leader/LeaderMembership.java",
                 "requireQuorum(next, PeerId.setOf());",
                 "")));
   }

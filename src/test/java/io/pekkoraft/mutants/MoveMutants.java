@@ -20,26 +20,29 @@ final class MoveMutants {
             "the placement group does not follow the only group",
             ONE_QUORUM,
             Story.MOVE_PLANS,
-            edit("internal/placement/plan/MovePlanner.java", ".or(this::follow)", "")),
+            edit("internal/cluster/placement/plan/MovePlanner.java", ".or(this::follow)", "")),
         mutant(
             "the placement group moves while the only group is copied",
             ONE_QUORUM,
             Story.MOVE_PLANS,
             edit(
-                "internal/placement/plan/MovePlanner.java",
+                "internal/cluster/placement/plan/MovePlanner.java",
                 "&& !(follows(group) && hasMove(FIRST_GROUP))",
                 "")),
         mutant(
             "a move promotes a learner that has not caught up",
             AVAILABLE,
             Story.MOVE_STEPS,
-            edit("internal/placement/driver/ReplicaMove.java", "|| !target.hasCaughtUp()", "")),
+            edit(
+                "internal/cluster/placement/driver/ReplicaMove.java",
+                "|| !target.hasCaughtUp()",
+                "")),
         mutant(
             "a move removes the leader",
             AVAILABLE,
             Story.MOVE_STEPS,
             edit(
-                "internal/placement/driver/ReplicaMove.java",
+                "internal/cluster/placement/driver/ReplicaMove.java",
                 "return new TransferLeadership();",
                 "")),
         mutant(
@@ -47,7 +50,7 @@ final class MoveMutants {
             AVAILABLE,
             Story.MOVE_STEPS,
             edit(
-                "internal/placement/driver/ReplicaMove.java",
+                "internal/cluster/placement/driver/ReplicaMove.java",
                 "2 * sound > remaining.size()",
                 "2 * sound >= remaining.size()")),
         mutant(
@@ -55,7 +58,7 @@ final class MoveMutants {
             TABLE,
             Story.MOVE_STEPS,
             edit(
-                "internal/placement/driver/ReplicaMove.java",
+                "internal/cluster/placement/driver/ReplicaMove.java",
                 "change = change.remove(sourcePeer());",
                 "")),
         mutant(
@@ -63,7 +66,7 @@ final class MoveMutants {
             TABLE,
             Story.MOVE_STEPS,
             edit(
-                "internal/placement/driver/ReplicaMove.java",
+                "internal/cluster/placement/driver/ReplicaMove.java",
                 "moves.contains(move) ? step : WAIT",
                 "step")),
         mutant(
@@ -71,7 +74,7 @@ final class MoveMutants {
             TABLE,
             Story.MOVE_STEPS,
             edit(
-                "internal/placement/driver/ReplicaMove.java",
+                "internal/cluster/placement/driver/ReplicaMove.java",
                 ".filter(committed -> isCurrent(committed, statuses))",
                 "")));
   }

@@ -24,7 +24,7 @@ class MutantEditsTest {
             "outdated",
             "",
             Story.CHAOS,
-            edit("internal/raft/role/Follower.java", "no such code", ""));
+            edit("internal/core/raft/role/Follower.java", "no such code", ""));
     assertThatThrownBy(outdated::patched)
         .hasMessageContaining("\"outdated\" no longer matches")
         .hasStackTraceContaining("role/Follower.java has this code 0 times");

@@ -28,8 +28,8 @@ final class MutantLoader extends ClassLoader {
   private static final PackageDependencies PACKAGES =
       PackageDependencies.of(
           Path.of("target/classes"),
-          Path.of("target/test-classes/io/pekkoraft/internal/eventstore"),
-          Path.of("target/test-classes/io/pekkoraft/internal/archive"),
+          Path.of("target/test-classes/io/pekkoraft/internal/store"),
+          Path.of("target/test-classes/io/pekkoraft/internal/recovery/archive"),
           Path.of("target/test-classes/io/pekkoraft/testkit"),
           Path.of("target/test-classes/io/pekkoraft/mutants"));
 

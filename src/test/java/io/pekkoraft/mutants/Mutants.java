@@ -18,7 +18,7 @@ final class Mutants {
    */
   static final Mutant.Edit PROBE_FROM_MATCH =
       edit(
-          "internal/raft/rules/replication/Progress.java",
+          "internal/core/raft/rules/replication/Progress.java",
           "leaderLog.lastThatCouldMatch(hint).index().min(previous.previous()).max(match).next();",
           "match.next();");
 

@@ -3,7 +3,7 @@ package io.pekkoraft.mutants;
 import static io.pekkoraft.mutants.Mutant.edit;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
-import io.pekkoraft.internal.common.util.FormatVersions;
+import io.pekkoraft.internal.core.common.util.FormatVersions;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -16,12 +16,12 @@ public final class NextRelease {
   /** Each event of the new format contains this text. */
   private static final String HEADER = "an event of the next release";
 
-  private static final String EVENTS = "internal/eventstore/schema/Events.java";
+  private static final String EVENTS = "internal/store/schema/Events.java";
 
   private static final List<Mutant.Edit> EDITS =
       List.of(
           edit(
-              "internal/common/util/FormatVersions.java",
+              "internal/core/common/util/FormatVersions.java",
               ", %d);".formatted(VERSION - 1),
               ", %d);".formatted(VERSION)),
           edit(

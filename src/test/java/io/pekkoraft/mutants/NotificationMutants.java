@@ -12,11 +12,11 @@ final class NotificationMutants {
   private static final String GOES_ON = "own: a subscriber that has missed nothing goes on";
   private static final String LEADS = "own: the leader's actor runs only while its peer is ready";
 
-  private static final String BUFFER = "internal/raft/rules/apply/NotificationBuffer.java";
-  private static final String APPLIER = "internal/raft/rules/apply/Applier.java";
-  private static final String POLLS = "internal/raft/peer/NotificationPolls.java";
-  private static final String SUBSCRIBER = "internal/group/client/SubscriberActor.java";
-  private static final String READINESS = "internal/raft/leader/LeaderReadiness.java";
+  private static final String BUFFER = "internal/core/raft/rules/apply/NotificationBuffer.java";
+  private static final String APPLIER = "internal/core/raft/rules/apply/Applier.java";
+  private static final String POLLS = "internal/core/raft/peer/NotificationPolls.java";
+  private static final String SUBSCRIBER = "internal/core/group/client/SubscriberActor.java";
+  private static final String READINESS = "internal/core/raft/leader/LeaderReadiness.java";
 
   private NotificationMutants() {}
 
@@ -99,7 +99,7 @@ final class NotificationMutants {
             "own: a subscriber gets values without a heartbeat's delay",
             Story.SUBSCRIBER_AT_LEADER,
             edit(
-                "internal/group/client/PeerChoice.java",
+                "internal/core/group/client/PeerChoice.java",
                 "leader.filter(isTrusted)",
                 "Optional.<PeerId>empty()")));
   }
@@ -115,7 +115,7 @@ final class NotificationMutants {
             "the leader's actor goes on after a step-down",
             LEADS,
             Story.JOB_WITHOUT_QUORUM,
-            edit("internal/raft/role/Leader.java", "readiness.end();", "")),
+            edit("internal/core/raft/role/Leader.java", "readiness.end();", "")),
         mutant(
             "the leader's actor goes on while its peer can't apply",
             LEADS,

@@ -9,7 +9,7 @@ import java.util.stream.Stream;
 final class OrderMutants {
   private static final String PROMISE = "own: no write commits below a watermark";
   private static final String CAUSE = "own: an effect follows its cause";
-  private static final String WATERMARK = "internal/eventstore/writer/Watermark.java";
+  private static final String WATERMARK = "internal/store/writer/Watermark.java";
 
   private OrderMutants() {}
 
@@ -48,16 +48,16 @@ final class OrderMutants {
             "a current reader skips to the watermark before it knows its end",
             "own: a reader skips nothing",
             Story.READERS,
-            edit("internal/eventstore/reader/Cursor.java", "readTo < changedTo", "isBehind()")),
+            edit("internal/store/reader/Cursor.java", "readTo < changedTo", "isBehind()")),
         mutant(
             "a reader takes a page although it has dropped the entries before it",
             "own: a reader skips nothing",
             Story.READERS,
-            edit("internal/eventstore/reader/Cursor.java", "readTo < request.after()", "false")),
+            edit("internal/store/reader/Cursor.java", "readTo < request.after()", "false")),
         mutant(
             "messages do not carry the logical clock",
             CAUSE,
             Story.SKEWED_CLOCKS,
-            edit("internal/transport/node/ClockedCalls.java", "node.clock().latest()", "0")));
+            edit("internal/core/transport/node/ClockedCalls.java", "node.clock().latest()", "0")));
   }
 }

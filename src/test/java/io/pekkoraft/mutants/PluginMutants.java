@@ -14,11 +14,13 @@ final class PluginMutants {
   private static final String NO_FAILURE =
       "own: without a fault, the only writer of an id never fails";
   private static final String QUERY = "own: a query has each write once";
-  private static final String JOURNAL = "internal/plugin/journal/ReplicatedJournal.java";
-  private static final String WRITE = "internal/plugin/journal/JournalWrite.java";
-  private static final String SNAPSHOTS = "internal/plugin/snapshot/ReplicatedSnapshotStore.java";
-  private static final String STATES = "internal/plugin/state/ReplicatedDurableStateStore.java";
-  private static final String ENTRIES = "internal/plugin/query/FeedEntries.java";
+  private static final String JOURNAL = "internal/store/plugin/journal/ReplicatedJournal.java";
+  private static final String WRITE = "internal/store/plugin/journal/JournalWrite.java";
+  private static final String SNAPSHOTS =
+      "internal/store/plugin/snapshot/ReplicatedSnapshotStore.java";
+  private static final String STATES =
+      "internal/store/plugin/state/ReplicatedDurableStateStore.java";
+  private static final String ENTRIES = "internal/store/plugin/query/FeedEntries.java";
 
   private PluginMutants() {}
 
@@ -44,13 +46,14 @@ final class PluginMutants {
             "plugin: a rejected event is acknowledged",
             DURABLE,
             Story.ACTORS,
-            edit("internal/common/pekko/DirectJournal.java", "rejection.isPresent()", "false")),
+            edit(
+                "internal/core/common/pekko/DirectJournal.java", "rejection.isPresent()", "false")),
         mutant(
             "plugin: a write whose reply was lost conflicts with itself",
             NO_FAILURE,
             Story.LOST_REPLIES,
             edit(
-                "internal/eventstore/schema/Events.java",
+                "internal/store/schema/Events.java",
                 "!request.events().stream().allMatch(isStored)",
                 "true")),
         mutant(
@@ -79,7 +82,7 @@ final class PluginMutants {
             RECOVERY,
             Story.ACTORS,
             edit(
-                "internal/plugin/journal/PagedReplay.java",
+                "internal/store/plugin/journal/PagedReplay.java",
                 "!page.hasMore() || left == 0",
                 "true")),
         mutant(
@@ -113,7 +116,7 @@ final class PluginMutants {
             QUERY,
             Story.ACTORS,
             edit(
-                "internal/plugin/query/Feeds.java",
+                "internal/store/plugin/query/Feeds.java",
                 "store.namespace().qualify(local.name())",
                 "local.name()")),
         mutant(

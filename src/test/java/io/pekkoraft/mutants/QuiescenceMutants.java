@@ -24,7 +24,7 @@ final class QuiescenceMutants {
             FEW_MESSAGES,
             Story.QUIESCENT_IDLE,
             edit(
-                "internal/raft/leader/LeaderQuiescence.java",
+                "internal/core/raft/leader/LeaderQuiescence.java",
                 "state = State.QUIESCENT; scheduleCheck();",
                 "")),
         mutant(
@@ -32,16 +32,16 @@ final class QuiescenceMutants {
             FEW_MESSAGES,
             Story.QUIESCENT_REMOVED_PEER,
             edit(
-                "internal/raft/role/Leader.java",
+                "internal/core/raft/role/Leader.java",
                 "if (isMember(from)) { quiescence.wake(); }",
                 "quiescence.wake();"),
-            edit("internal/raft/role/Follower.java", "if (isMember(from)) {", "if (true) {")),
+            edit("internal/core/raft/role/Follower.java", "if (isMember(from)) {", "if (true) {")),
         mutant(
             "a command does not wake a quiescent leader",
             AVAILABLE,
             Story.QUIESCENT_IDLE,
             edit(
-                "internal/raft/role/Leader.java",
+                "internal/core/raft/role/Leader.java",
                 "awake(this::onPropose)",
                 "stay(this::onPropose)")),
         mutant(
@@ -49,7 +49,7 @@ final class QuiescenceMutants {
             AVAILABLE,
             Story.QUIESCENT_CRASHED_LEADER,
             edit(
-                "internal/raft/role/Follower.java",
+                "internal/core/raft/role/Follower.java",
                 "if (!quiescence.isAboutLeader(report)) {",
                 "if (true) {")),
         mutant(
@@ -57,11 +57,11 @@ final class QuiescenceMutants {
             "thesis §4.2.3",
             Story.QUIESCENT_ONE_WAY_LINK,
             edit(
-                "internal/raft/role/Follower.java",
+                "internal/core/raft/role/Follower.java",
                 "return quiescence.assumesLeaderIsAlive() ||",
                 "return"),
             edit(
-                "internal/raft/role/FollowerQuiescence.java",
+                "internal/core/raft/role/FollowerQuiescence.java",
                 "&& assumesLeaderIsAlive()) {",
                 "&& false) {")),
         mutant(
@@ -69,20 +69,21 @@ final class QuiescenceMutants {
             AVAILABLE,
             Story.QUIESCENT_COMMAND_TO_FOLLOWER,
             edit(
-                "internal/raft/role/Leader.java",
+                "internal/core/raft/role/Leader.java",
                 "if (isMember(from)) { quiescence.wake(); }",
                 "")),
         mutant(
             "a learner that wakes does not look for its leader",
             AVAILABLE,
             Story.QUIESCENT_LEARNER,
-            edit("internal/raft/role/Follower.java", "quiescence.wakeOtherVoters(); if", "if")),
+            edit(
+                "internal/core/raft/role/Follower.java", "quiescence.wakeOtherVoters(); if", "if")),
         mutant(
             "a quiescent leader answers reads as if a quorum had just replied",
             OLD_REPLIES,
             Story.QUIESCENT_REPLACED_LEADER,
             edit(
-                "internal/raft/role/Leader.java",
+                "internal/core/raft/role/Leader.java",
                 "if (reads.isFreshEnough(request.consistency(), transfer.successorMayTakeOver()))"
                     + " {",
                 "if (quiescence.isQuiescent() || reads.isFreshEnough(request.consistency(),"
@@ -92,7 +93,7 @@ final class QuiescenceMutants {
             AVAILABLE,
             Story.QUIESCENT_MEMBERSHIP_CHANGE,
             edit(
-                "internal/raft/leader/LeaderMembership.java",
+                "internal/core/raft/leader/LeaderMembership.java",
                 "if (quiescence.isAvailabilityUnknown() && deferred.isEmpty()) {",
                 "if (false) {")),
         mutant(
@@ -100,20 +101,23 @@ final class QuiescenceMutants {
             AVAILABLE,
             Story.QUIESCENT_LOST_DISK,
             edit(
-                "internal/raft/leader/LeaderQuiescence.java",
+                "internal/core/raft/leader/LeaderQuiescence.java",
                 "if (isQuiescent()) { wake(); }",
                 "")),
         mutant(
             "a group becomes quiescent before leadership has returned to the preferred leader",
             "own: leadership returns to the preferred leader",
             Story.QUIESCENT_RETURNED_LEADERSHIP,
-            edit("internal/raft/role/Leader.java", "&& !successors.willReturnLeadership()", "")),
+            edit(
+                "internal/core/raft/role/Leader.java",
+                "&& !successors.willReturnLeadership()",
+                "")),
         mutant(
             "a leader that wakes counts the quiescent time as silence of its followers",
             AVAILABLE,
             Story.QUIESCENT_SLOW_REPLIES,
             edit(
-                "internal/raft/leader/Followers.java",
+                "internal/core/raft/leader/Followers.java",
                 "new ArrayList<>(silence().entrySet());",
                 "new ArrayList<Map.Entry<PeerId, Duration>>(); lastHeardAt.forEach((id, at) ->"
                     + " shortestSilenceFirst.add(Map.entry(id,"
@@ -122,7 +126,10 @@ final class QuiescenceMutants {
             "a group becomes quiescent while a follower lacks an entry",
             FEW_MESSAGES + ", once all followers have the whole log",
             Story.QUIESCENT_LOST_MESSAGE,
-            edit("internal/raft/role/Leader.java", "&& followers.areAllUpToDate();", ";"),
-            edit("internal/raft/role/FollowerQuiescence.java", "|| !hasCommittedWholeLog", "")));
+            edit("internal/core/raft/role/Leader.java", "&& followers.areAllUpToDate();", ";"),
+            edit(
+                "internal/core/raft/role/FollowerQuiescence.java",
+                "|| !hasCommittedWholeLog",
+                "")));
   }
 }

@@ -16,7 +16,7 @@ final class ReadMutants {
             "thesis §6.4",
             Story.ISOLATED_READ,
             edit(
-                "internal/raft/role/Leader.java",
+                "internal/core/raft/role/Leader.java",
                 "if (reads.isFreshEnough(request.consistency(), transfer.successorMayTakeOver()))"
                     + " {",
                 "if (true) {")),
@@ -25,7 +25,7 @@ final class ReadMutants {
                 "thesis §6.4",
                 Story.READS,
                 edit(
-                    "internal/raft/leader/LeaderReads.java",
+                    "internal/core/raft/leader/LeaderReads.java",
                     "state.log().committed().max(firstOwnIndex)",
                     "state.log().committed()"))
             .withFirstSeed(16),
@@ -34,7 +34,7 @@ final class ReadMutants {
             "thesis §6.4",
             Story.LATE_REPLIES,
             edit(
-                "internal/raft/rules/read/ReadIndex.java",
+                "internal/core/raft/rules/read/ReadIndex.java",
                 "while (isRoundInProgress() && number >= rounds.peekFirst().number()) {",
                 "while (isRoundInProgress()) {")),
         mutant(
@@ -42,11 +42,11 @@ final class ReadMutants {
             "thesis §6.4",
             Story.DUPLICATE_REPLIES,
             edit(
-                "internal/raft/role/FollowerReads.java",
+                "internal/core/raft/role/FollowerReads.java",
                 "if (!reads.isRoundInProgress() || reply.number() != reads.lastRound()) {",
                 "if (!reads.isRoundInProgress()) {"),
             edit(
-                "internal/raft/rules/read/ReadIndex.java",
+                "internal/core/raft/rules/read/ReadIndex.java",
                 "while (isRoundInProgress() && number >= rounds.peekFirst().number()) {",
                 "while (isRoundInProgress()) {")),
         mutant(
@@ -54,7 +54,7 @@ final class ReadMutants {
                 "thesis §6.4",
                 Story.READS,
                 edit(
-                    "internal/raft/role/Role.java",
+                    "internal/core/raft/role/Role.java",
                     "if (peer.readReplies().isFreshEnough(request.consistency())) {",
                     "if (request.consistency() instanceof io.pekkoraft.ReadConsistency.Follower)"
                         + " {"))
@@ -64,7 +64,7 @@ final class ReadMutants {
             "thesis §6.4",
             Story.READS_WITHOUT_LEADER,
             edit(
-                "internal/raft/rules/read/Freshness.java",
+                "internal/core/raft/rules/read/Freshness.java",
                 "isWithin(reached, stale.maxStaleness(), now);",
                 "reached != null;")),
         mutant(
@@ -72,7 +72,7 @@ final class ReadMutants {
                 "thesis §6.4.1",
                 Story.LEASE,
                 edit(
-                    "internal/raft/rules/replication/HeartbeatRounds.java",
+                    "internal/core/raft/rules/replication/HeartbeatRounds.java",
                     "confirmedRoundStart = roundStart.getValue();",
                     "confirmedRoundStart = roundStart.getValue() + 50_000_000L;"))
             .withFirstSeed(6),
@@ -81,7 +81,7 @@ final class ReadMutants {
                 "thesis §6.4.1",
                 Story.RENEWED_LEASE,
                 edit(
-                    "internal/raft/role/Role.java",
+                    "internal/core/raft/role/Role.java",
                     "&& mayHaveActiveLeader() && !request.transfer();",
                     "&& false;"))
             .withFirstSeed(15),
@@ -89,6 +89,6 @@ final class ReadMutants {
             "a lease continues after the leader has started a transfer",
             "thesis §6.4.1",
             Story.LEASE_DURING_TRANSFER,
-            edit("internal/raft/leader/LeaderReads.java", "&& !successorMayTakeOver", "")));
+            edit("internal/core/raft/leader/LeaderReads.java", "&& !successorMayTakeOver", "")));
   }
 }

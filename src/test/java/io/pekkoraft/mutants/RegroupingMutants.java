@@ -9,9 +9,9 @@ import java.util.stream.Stream;
 final class RegroupingMutants {
   private static final String SAME_DATA = "own: new groups have exactly the data of the old ones";
   private static final String ONE_ORDER = "own: readers see one order across a regrouping";
-  private static final String DIVISION = "internal/eventstore/schema/Regrouping.java";
-  private static final String REWRITE = "internal/backup/GroupRewrite.java";
-  private static final String OPENING = "internal/eventstore/schema/Opening.java";
+  private static final String DIVISION = "internal/store/schema/Regrouping.java";
+  private static final String REWRITE = "internal/recovery/backup/GroupRewrite.java";
+  private static final String OPENING = "internal/store/schema/Opening.java";
 
   private RegroupingMutants() {}
 

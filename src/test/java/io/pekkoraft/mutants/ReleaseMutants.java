@@ -10,11 +10,11 @@ final class ReleaseMutants {
   private static final String KEPT = "own: an older release drops nothing that a newer has written";
   private static final String SWITCH = "own: after a rebuild, a reader never sees less than before";
   private static final String SWEPT = "own: exactly the generations that have ended are deleted";
-  private static final String COMMITS = "internal/eventstore/schema/Commits.java";
-  private static final String RULES = "internal/eventstore/schema/ProjectionRules.java";
-  private static final String GENERATIONS = "internal/eventstore/schema/Generations.java";
-  private static final String REBUILD_RULES = "internal/eventstore/RebuildRules.java";
-  private static final String SWITCHOVER = "internal/plugin/view/Switchover.java";
+  private static final String COMMITS = "internal/store/schema/Commits.java";
+  private static final String RULES = "internal/store/schema/ProjectionRules.java";
+  private static final String GENERATIONS = "internal/store/schema/Generations.java";
+  private static final String REBUILD_RULES = "internal/store/RebuildRules.java";
+  private static final String SWITCHOVER = "internal/projection/view/Switchover.java";
 
   private ReleaseMutants() {}
 
@@ -90,7 +90,7 @@ final class ReleaseMutants {
             SWEPT,
             Story.GENERATIONS,
             edit(
-                "internal/eventstore/ProjectionState.java",
+                "internal/store/ProjectionState.java",
                 "Math.max(generation, rebuild.generation()) + 1",
                 "generation + 1")),
         mutant(

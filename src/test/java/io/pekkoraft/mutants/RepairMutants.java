@@ -17,26 +17,26 @@ final class RepairMutants {
             "an incomplete peer votes",
             RULE,
             Story.LOST_END,
-            edit("internal/raft/peer/PeerState.java", "&& !dataLoss.isIncomplete()", "")),
+            edit("internal/core/raft/peer/PeerState.java", "&& !dataLoss.isIncomplete()", "")),
         mutant(
             "an incomplete peer becomes a candidate",
             RULE,
             Story.LOST_END,
             edit(
-                "internal/raft/peer/Peer.java",
+                "internal/core/raft/peer/Peer.java",
                 "state.dataLoss().exists()",
                 "state.dataLoss().isSnapshotLost()")),
         mutant(
             "a peer without its snapshot keeps its newer log to itself",
             RULE,
             Story.ONLY_LOG_WITHOUT_STATE,
-            edit("internal/raft/role/Follower.java", "peer.mayBeInterimLeader()", "false")),
+            edit("internal/core/raft/role/Follower.java", "peer.mayBeInterimLeader()", "false")),
         mutant(
             "a repair is not recorded in the journal",
             RULE,
             Story.LOST_END,
             edit(
-                "internal/raft/peer/DataLoss.java",
+                "internal/core/raft/peer/DataLoss.java",
                 "stage.accept(new Completeness(true, journalLoss));",
                 "")),
         mutant(
@@ -44,7 +44,7 @@ final class RepairMutants {
             RULE,
             Story.FORGOTTEN_TERM,
             edit(
-                "internal/raft/role/Follower.java",
+                "internal/core/raft/role/Follower.java",
                 "if (repair.awaitsBarrier()) {",
                 "if (false) {")),
         mutant(
@@ -52,7 +52,7 @@ final class RepairMutants {
             RULE,
             Story.FORGOTTEN_TERM,
             edit(
-                "internal/raft/leader/LeaderRepairs.java",
+                "internal/core/raft/leader/LeaderRepairs.java",
                 "state.log().committed().isAtLeast(barrier.index())",
                 "true")),
         mutant(
@@ -60,7 +60,7 @@ final class RepairMutants {
             RULE,
             Story.FORGOTTEN_TERM,
             edit(
-                "internal/raft/leader/LeaderRepairs.java",
+                "internal/core/raft/leader/LeaderRepairs.java",
                 "replicator.append(LogEntry.noOp(state.term()))",
                 "state.log().committed()")),
         mutant(
@@ -68,7 +68,7 @@ final class RepairMutants {
             RULE,
             Story.CRASH_DURING_REPAIR,
             edit(
-                "internal/raft/role/FollowerRepair.java",
+                "internal/core/raft/role/FollowerRepair.java",
                 "&& state.log().contains(barrier.get())",
                 "")),
         mutant(
@@ -76,18 +76,21 @@ final class RepairMutants {
             RULE,
             Story.CRASH_DURING_REPAIR,
             edit(
-                "internal/raft/peer/DataLoss.java",
+                "internal/core/raft/peer/DataLoss.java",
                 "stage.accept(new Completeness(false, journalLoss));",
                 "")),
         mutant(
             "a leader does not repair a follower that runs on an old copy",
             RULE,
             Story.REPAIR_WHILE_IDLE,
-            edit("internal/raft/role/Leader.java", "repairs.checkRejection(reply);", "")),
+            edit("internal/core/raft/role/Leader.java", "repairs.checkRejection(reply);", "")),
         mutant(
             "a peer applies entries before its lost snapshot is repaired",
             RULE,
             Story.LOST_SNAPSHOTS,
-            edit("internal/raft/peer/ApplyLoop.java", "state.dataLoss().isSnapshotLost() ||", "")));
+            edit(
+                "internal/core/raft/peer/ApplyLoop.java",
+                "state.dataLoss().isSnapshotLost() ||",
+                "")));
   }
 }

@@ -13,7 +13,7 @@ final class ReplicaMutants {
   private static final String ERASURE = "own: an erasure reaches all files";
   private static final String FAILURE = "own: nothing relies on a batch that a failure has lost";
 
-  private static final String PACKAGE = "internal/eventstore/replica/";
+  private static final String PACKAGE = "internal/store/replica/";
   private static final String REPLICA = PACKAGE + "Replica.java";
   private static final String DIRECTORY = PACKAGE + "ReplicaDirectory.java";
   private static final String COPY = PACKAGE + "UnfinishedCopy.java";

@@ -21,7 +21,7 @@ final class ReplicationMutants {
             "§5.3",
             Story.LONG_LOG,
             edit(
-                "internal/raft/rules/log/RaftLog.java",
+                "internal/core/raft/rules/log/RaftLog.java",
                 "(lastIndex().isAtLeast(position.index())"
                     + " && at(position.index()).equals(position));",
                 "lastIndex().isAtLeast(position.index());")),
@@ -30,7 +30,7 @@ final class ReplicationMutants {
                 "§5.3",
                 Story.CHAOS,
                 edit(
-                    "internal/raft/rules/log/RaftLog.java",
+                    "internal/core/raft/rules/log/RaftLog.java",
                     "if (next.isAfter(base.index()) && !entry(next).term().equals(entry.term())) {",
                     "if (false) {"))
             .withFirstSeed(7),
@@ -39,7 +39,7 @@ final class ReplicationMutants {
                 "§5.3",
                 Story.CHAOS,
                 edit(
-                    "internal/raft/rules/log/RaftLog.java",
+                    "internal/core/raft/rules/log/RaftLog.java",
                     "return new Appended(false, index.next(), addAll(batch.drop(alreadyInLog)));",
                     "if (lastIndex().isAfter(index)) { truncateFrom(index.next()); return new"
                         + " Appended(true, index.next(), addAll(batch.drop(alreadyInLog))); }"
@@ -51,7 +51,7 @@ final class ReplicationMutants {
             "thesis §10.2.1",
             Story.CHAOS,
             edit(
-                "internal/raft/role/AppendReplies.java",
+                "internal/core/raft/role/AppendReplies.java",
                 ".sendWhenDurable(request.from(), acceptance(",
                 ".sendNow(request.from(), acceptance(")),
         mutant(
@@ -60,7 +60,7 @@ final class ReplicationMutants {
             Story.CONFLICTING_TAIL,
             Mutants.PROBE_FROM_MATCH,
             edit(
-                "internal/raft/role/AppendReplies.java",
+                "internal/core/raft/role/AppendReplies.java",
                 "acceptance(request, request.lastIndex())",
                 "acceptance(request, state.log().lastIndex())")));
   }
@@ -73,7 +73,7 @@ final class ReplicationMutants {
             Story.CONFLICTING_TAIL,
             Mutants.PROBE_FROM_MATCH,
             edit(
-                "internal/raft/role/Follower.java",
+                "internal/core/raft/role/Follower.java",
                 "commitThrough(request.commitIndex().min(request.lastIndex()))",
                 "commitThrough(request.commitIndex().min(state.log().lastIndex()))")),
         mutant(
@@ -81,7 +81,7 @@ final class ReplicationMutants {
             "§5.3",
             Story.CHAOS,
             edit(
-                "internal/raft/role/Follower.java",
+                "internal/core/raft/role/Follower.java",
                 "commitThrough(request.commitIndex().min(request.lastIndex()))",
                 "commitThrough(request.commitIndex())")),
         mutant(
@@ -89,7 +89,7 @@ final class ReplicationMutants {
                 "§5.4.2",
                 Story.FIGURE_8,
                 edit(
-                    "internal/raft/rules/replication/CommitRule.java",
+                    "internal/core/raft/rules/replication/CommitRule.java",
                     "&& log.at(stored).term().equals(term)",
                     ""))
             .withFirstSeed(122),
@@ -98,7 +98,7 @@ final class ReplicationMutants {
             "thesis §10.2.1",
             Story.LOST_TAIL,
             edit(
-                "internal/raft/role/Leader.java",
+                "internal/core/raft/role/Leader.java",
                 "? peer.persistence().durableIndex()",
                 "? state.log().lastIndex()")),
         mutant(
@@ -106,7 +106,7 @@ final class ReplicationMutants {
                 "§5.3",
                 Story.LATE_ACKNOWLEDGEMENT,
                 edit(
-                    "internal/raft/role/TermCheck.java",
+                    "internal/core/raft/role/TermCheck.java",
                     "|| countsFromOlderTerm(message)",
                     "|| countsFromOlderTerm(message) || message instanceof"
                         + " PeerMessage.AppendAccepted"))
@@ -116,7 +116,7 @@ final class ReplicationMutants {
             "§5.3",
             Story.CHAOS,
             edit(
-                "internal/raft/leader/Replicator.java",
+                "internal/core/raft/leader/Replicator.java",
                 "progress.accepted(reply.matchIndex(), reply.round());",
                 "progress.accepted(progress.next().previous(), reply.round());")),
         mutant(
@@ -124,7 +124,7 @@ final class ReplicationMutants {
             "§5.3",
             Story.CHAOS,
             edit(
-                "internal/raft/rules/apply/Applier.java",
+                "internal/core/raft/rules/apply/Applier.java",
                 "} return log.committed().isAfter(lastApplied);",
                 "} var more = log.committed().isAfter(lastApplied);"
                     + " if (more) { lastApplied = lastApplied.previous(); } return more;")));
@@ -137,11 +137,11 @@ final class ReplicationMutants {
             "§5.3",
             Story.SHORT_OUTAGE,
             edit(
-                "internal/raft/leader/Heartbeats.java",
+                "internal/core/raft/leader/Heartbeats.java",
                 "followers.all().values().forEach(Progress::heartbeat);",
                 ""),
             edit(
-                "internal/raft/leader/Replicator.java",
+                "internal/core/raft/leader/Replicator.java",
                 "} else if (asked.contains(follower)) { send(",
                 "} else if (asked.contains(follower) && progress.maySend()) { send(")),
         mutant(
@@ -149,11 +149,11 @@ final class ReplicationMutants {
             "§5.3",
             Story.REORDERED_MESSAGES,
             edit(
-                "internal/raft/rules/replication/Progress.java",
+                "internal/core/raft/rules/replication/Progress.java",
                 "answeredRound < probeRound ||",
                 ""),
             edit(
-                "internal/raft/rules/replication/Progress.java",
+                "internal/core/raft/rules/replication/Progress.java",
                 "&& answeredRound >= probeRound",
                 "")),
         mutant(
@@ -161,7 +161,7 @@ final class ReplicationMutants {
             "§5.3",
             Story.REPLICATING_AGAIN,
             edit(
-                "internal/raft/role/AppendReplies.java",
+                "internal/core/raft/role/AppendReplies.java",
                 "state.term(), matched, request.round(), state.incarnation()",
                 "state.term(), matched, 0L, state.incarnation()")),
         mutant(
@@ -169,7 +169,7 @@ final class ReplicationMutants {
             "§5.3",
             Story.REORDERED_MESSAGES,
             edit(
-                "internal/raft/rules/replication/InflightWindow.java",
+                "internal/core/raft/rules/replication/InflightWindow.java",
                 "return inFlight.size() < maxMessages && bytes < maxBytes;",
                 "return true;")),
         mutant(
@@ -177,7 +177,7 @@ final class ReplicationMutants {
             "§5.3",
             Story.SHORT_OUTAGE,
             edit(
-                "internal/raft/rules/replication/InflightWindow.java",
+                "internal/core/raft/rules/replication/InflightWindow.java",
                 "while (!inFlight.isEmpty() && matched",
                 "while (false && matched")),
         mutant(
@@ -185,7 +185,7 @@ final class ReplicationMutants {
             "§5.3",
             Story.SHORT_OUTAGE,
             edit(
-                "internal/raft/rules/replication/Progress.java",
+                "internal/core/raft/rules/replication/Progress.java",
                 "if (answeredRound < probeRound || !wasSent || !previous.isAfter(match)) {",
                 "if (true) {")));
   }

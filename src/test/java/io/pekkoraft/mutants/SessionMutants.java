@@ -25,7 +25,7 @@ final class SessionMutants {
             AT_MOST_ONCE_RULE,
             Story.LATE_DUPLICATES,
             edit(
-                "internal/raft/rules/session/SessionTable.java",
+                "internal/core/raft/rules/session/SessionTable.java",
                 "applyingSession.replies().add(reply);",
                 "")),
         mutant(
@@ -33,7 +33,7 @@ final class SessionMutants {
             AT_MOST_ONCE_RULE,
             Story.LATE_DUPLICATES,
             edit(
-                "internal/raft/rules/session/SessionTable.java",
+                "internal/core/raft/rules/session/SessionTable.java",
                 "if (reply != null) {",
                 "if (reply != null && number.sequence() < 0) {")),
         mutant(
@@ -41,7 +41,7 @@ final class SessionMutants {
             AT_MOST_ONCE_RULE,
             Story.LATE_DUPLICATES,
             edit(
-                "internal/raft/rules/session/SessionTable.java",
+                "internal/core/raft/rules/session/SessionTable.java",
                 "if (number.sequence() < replies.lowest()) {",
                 "if (number.sequence() < 0) {")),
         mutant(
@@ -49,7 +49,7 @@ final class SessionMutants {
             ORDER_RULE,
             Story.PIPELINED_COMMANDS,
             edit(
-                "internal/raft/rules/session/SessionTable.java",
+                "internal/core/raft/rules/session/SessionTable.java",
                 "return SessionDecision.OUT_OF_ORDER;",
                 "")),
         mutant(
@@ -57,7 +57,7 @@ final class SessionMutants {
                 AT_MOST_ONCE_RULE,
                 Story.EXPIRING_SESSIONS,
                 edit(
-                    "internal/raft/rules/session/SessionTable.java",
+                    "internal/core/raft/rules/session/SessionTable.java",
                     "if (session == null) { return SessionDecision.EXPIRED; }",
                     "if (session == null) { session = new Session(number.session(), "
                         + "clock, new CachedReplies(number.lowestUnanswered())); "
@@ -68,22 +68,22 @@ final class SessionMutants {
             AT_MOST_ONCE_RULE,
             Story.EXPIRING_SESSIONS,
             edit(
-                "internal/raft/peer/Peer.java",
+                "internal/core/raft/peer/Peer.java",
                 "context::isChangedInPlace);",
                 "context::isChangedInPlace);"
                     + " this.applier.sessionTime(setup.environment().nanoTime());"),
             edit(
-                "internal/raft/rules/apply/Applier.java",
+                "internal/core/raft/rules/apply/Applier.java",
                 "public SessionTable sessions() {",
                 "public void sessionTime(java.util.function.LongSupplier own) { "
                     + "sessions.own = own; } public SessionTable sessions() {"),
             edit(
-                "internal/raft/rules/apply/SessionApplier.java",
+                "internal/core/raft/rules/apply/SessionApplier.java",
                 "private SessionTable sessions = new SessionTable();",
                 "java.util.function.LongSupplier own; private SessionTable "
                     + "sessions = new SessionTable();"),
             edit(
-                "internal/raft/rules/apply/SessionApplier.java",
+                "internal/core/raft/rules/apply/SessionApplier.java",
                 "sessions.decide(number, nowMillis);",
                 "sessions.decide(number, own.getAsLong() / 1_000_000);")),
         mutant(
@@ -91,7 +91,7 @@ final class SessionMutants {
                 AT_MOST_ONCE_RULE,
                 Story.EXPIRING_SESSIONS,
                 edit(
-                    "internal/raft/rules/apply/Applier.java",
+                    "internal/core/raft/rules/apply/Applier.java",
                     "sessions.restore(SessionTable.decode(snapshot.sessions()));",
                     "sessions.restore(new SessionTable());"))
             .withFirstSeed(3));
@@ -104,11 +104,11 @@ final class SessionMutants {
                 AT_MOST_ONCE_RULE,
                 Story.EXPIRING_SESSIONS,
                 edit(
-                    "internal/group/client/ClientCommands.java",
+                    "internal/core/group/client/ClientCommands.java",
                     "commandSequence.serialNumber(sequence)",
                     "commandSequence.serialNumberOfAttempt()"),
                 edit(
-                    "internal/group/client/CommandSequence.java",
+                    "internal/core/group/client/CommandSequence.java",
                     "SessionId session() {",
                     "long attempts; SerialNumber serialNumberOfAttempt() { attempts++; return new"
                         + " SerialNumber(session, attempts, attempts); } SessionId session() {"))
@@ -118,7 +118,7 @@ final class SessionMutants {
                 AT_MOST_ONCE_RULE,
                 Story.EXPIRING_SESSIONS,
                 edit(
-                    "internal/group/client/ClientCommands.java",
+                    "internal/core/group/client/ClientCommands.java",
                     "if (hadNoEffect) {",
                     "if (true) {"))
             .withFirstSeed(46),
@@ -126,13 +126,16 @@ final class SessionMutants {
             "a new session begins before the commands of the expired one have ended",
             ORDER_RULE,
             Story.PIPELINED_COMMANDS,
-            edit("internal/group/client/ClientCommands.java", "&& !lastUsed.isIdle()", "&& false")),
+            edit(
+                "internal/core/group/client/ClientCommands.java",
+                "&& !lastUsed.isIdle()",
+                "&& false")),
         mutant(
                 "a command that timed out is reported as never sent",
                 "§8",
                 Story.EXPIRING_SESSIONS,
                 edit(
-                    "internal/group/client/ClientCommands.java",
+                    "internal/core/group/client/ClientCommands.java",
                     "hadNoEffect ? requests.noEffectError(refusal) :"
                         + " requests.outcomeUnknownError()",
                     "requests.noEffectError(refusal)"))
@@ -142,7 +145,7 @@ final class SessionMutants {
             AT_MOST_ONCE_RULE,
             Story.EVICTED_SESSION,
             edit(
-                "internal/group/client/PendingRequest.java",
+                "internal/core/group/client/PendingRequest.java",
                 "void outcomeUnknown(int attempt, long retryAt) {",
                 "void outcomeUnknown(int attempt, long retryAt) { unresolvedAttempts--;")),
         mutant(
@@ -150,7 +153,7 @@ final class SessionMutants {
                 "§8",
                 Story.EXPIRING_SESSIONS,
                 edit(
-                    "internal/group/client/RequestRetrier.java",
+                    "internal/core/group/client/RequestRetrier.java",
                     "if (request.isPastDeadline(now)) { pending.remove(number);",
                     "if (request.isPastDeadline(now) && request.asked().isEmpty()) { "
                         + "request.timedOut(); } else if (request.isPastDeadline(now)) { "
@@ -161,7 +164,7 @@ final class SessionMutants {
                 "§8",
                 Story.COMMANDS_WITHOUT_SESSION,
                 edit(
-                    "internal/group/client/RequestRetrier.java",
+                    "internal/core/group/client/RequestRetrier.java",
                     "if (request.retry() == Retry.AT_MOST_ONCE) {",
                     "if (false) {"))
             .withFirstSeed(15),
@@ -170,7 +173,7 @@ final class SessionMutants {
             SESSION_READS_RULE,
             Story.READS_OWN_WRITES,
             edit(
-                "internal/group/client/ClientCommands.java",
+                "internal/core/group/client/ClientCommands.java",
                 "reads.recordSeen(reply.index());",
                 "")),
         mutant(
@@ -178,7 +181,7 @@ final class SessionMutants {
             SESSION_READS_RULE,
             Story.MONOTONIC_READS,
             edit(
-                "internal/group/client/ClientReads.java",
+                "internal/core/group/client/ClientReads.java",
                 "recordSeen(reply.index()); request",
                 "request")));
   }

@@ -9,9 +9,9 @@ import java.util.stream.Stream;
 final class SliceMutants {
   private static final String ONCE = "own: each slice continues where its former owner has stopped";
   private static final String PROGRESS = "own: instances do not fight over slices";
-  private static final String HANDOVER = "internal/eventstore/SliceHandover.java";
-  private static final String POSITIONS = "internal/eventstore/Positions.java";
-  private static final String OWN_SLICES = "internal/plugin/query/OwnSlices.java";
+  private static final String HANDOVER = "internal/store/SliceHandover.java";
+  private static final String POSITIONS = "internal/store/Positions.java";
+  private static final String OWN_SLICES = "internal/store/plugin/query/OwnSlices.java";
 
   private SliceMutants() {}
 

@@ -21,7 +21,7 @@ final class SnapshotMutants {
             "§7",
             Story.SNAPSHOTS,
             edit(
-                "internal/raft/persistence/EventRetention.java",
+                "internal/core/raft/persistence/EventRetention.java",
                 "return count - oldest + 1;",
                 "return count - oldest;")),
         mutant(
@@ -29,7 +29,7 @@ final class SnapshotMutants {
             "§7",
             Story.SNAPSHOT_FILES,
             edit(
-                "internal/raft/persistence/SnapshotWriter.java",
+                "internal/core/raft/persistence/SnapshotWriter.java",
                 "neededIds.addAll(newSnapshots);",
                 "")),
         mutant(
@@ -37,7 +37,7 @@ final class SnapshotMutants {
                 "§7",
                 Story.SNAPSHOTS,
                 edit(
-                    "internal/raft/peer/PeerSnapshots.java",
+                    "internal/core/raft/peer/PeerSnapshots.java",
                     "state.discardThrough(taken.meta().position().index());",
                     "state.discardThrough(state.log().committed());"))
             .withFirstSeed(11));
@@ -50,10 +50,10 @@ final class SnapshotMutants {
                 "§7",
                 Story.SNAPSHOTS,
                 edit(
-                    "internal/raft/peer/PeerSnapshots.java",
+                    "internal/core/raft/peer/PeerSnapshots.java",
                     "capturedState = applier.captureState(context.format()::freeze);",
                     "var frozen = applier.captureState(context.format()::freeze); capturedState ="
-                        + " new io.pekkoraft.internal.raft.rules.apply.Applier.CapturedState(state.log().last(),"
+                        + " new io.pekkoraft.internal.core.raft.rules.apply.Applier.CapturedState(state.log().last(),"
                         + " frozen.machineState(), frozen.sessions(), frozen.runtime());"))
             .withFirstSeed(10),
         mutant(
@@ -61,7 +61,7 @@ final class SnapshotMutants {
             "§6",
             Story.RESTARTED_FROM_SNAPSHOTS,
             edit(
-                "internal/raft/peer/PeerSnapshots.java",
+                "internal/core/raft/peer/PeerSnapshots.java",
                 "ConfigurationFormat.encode(state.groupId(), state.membership().at(index))",
                 "ConfigurationFormat.encode(state.groupId(), "
                     + "io.pekkoraft.admin.VersionedConfiguration.initial(io.pekkoraft.admin.Configuration.NONE))")));
@@ -74,7 +74,7 @@ final class SnapshotMutants {
                 "§7",
                 Story.SNAPSHOTS,
                 edit(
-                    "internal/raft/role/SnapshotInstaller.java",
+                    "internal/core/raft/role/SnapshotInstaller.java",
                     "outbox.sendWhenDurable(to, reply(ack.get()))",
                     "outbox.sendNow(to, reply(ack.get()))"))
             .withFirstSeed(3),
@@ -83,7 +83,7 @@ final class SnapshotMutants {
             "Figure 13, steps 6 and 7",
             Story.SNAPSHOT_OVER_CONFLICT,
             edit(
-                "internal/raft/rules/log/RaftLog.java",
+                "internal/core/raft/rules/log/RaftLog.java",
                 "if (contains(snapshot)) {",
                 "if (lastIndex().isAtLeast(snapshot.index())) {")),
         mutant(
@@ -91,7 +91,7 @@ final class SnapshotMutants {
             "§7",
             Story.SNAPSHOT_OVER_CONFLICT,
             edit(
-                "internal/raft/peer/PeerState.java",
+                "internal/core/raft/peer/PeerState.java",
                 "new LogTruncated(position.index().next())",
                 "new LogTruncated(log.firstIndex())")),
         mutant(
@@ -99,7 +99,7 @@ final class SnapshotMutants {
                 "thesis §10.2.1",
                 Story.SNAPSHOTS,
                 edit(
-                    "internal/raft/peer/PeerState.java",
+                    "internal/core/raft/peer/PeerState.java",
                     "compact(snapshot); raiseReplyBarrier();",
                     "compact(snapshot);"))
             .withFirstSeed(186),
@@ -108,7 +108,7 @@ final class SnapshotMutants {
                 "§7",
                 Story.SNAPSHOTS,
                 edit(
-                    "internal/raft/peer/PeerSnapshots.java",
+                    "internal/core/raft/peer/PeerSnapshots.java",
                     "applier.restore(loaded.at(meta.position()));",
                     ""))
             .withFirstSeed(3));
@@ -121,7 +121,7 @@ final class SnapshotMutants {
                 "§7",
                 Story.SNAPSHOTS,
                 edit(
-                    "internal/raft/leader/FollowerCatchUp.java",
+                    "internal/core/raft/leader/FollowerCatchUp.java",
                     "if (result instanceof EntriesNotRead &&"
                         + " request.index().equals(progress.next())) {",
                     "if (result instanceof EntriesNotRead) { return Optional.empty(); } if (false)"
@@ -132,7 +132,7 @@ final class SnapshotMutants {
                 "§5.3",
                 Story.RETAINED_ENTRIES,
                 edit(
-                    "internal/raft/persistence/PageReader.java",
+                    "internal/core/raft/persistence/PageReader.java",
                     "if (slot < entries.size()) {",
                     "if (false) {"))
             .withFirstSeed(14),
@@ -140,17 +140,17 @@ final class SnapshotMutants {
             "a leader discards entries that a follower needs after its snapshot transfer",
             "§7",
             Story.SNAPSHOT_UNDER_LOAD,
-            edit("internal/raft/leader/FollowerCatchUp.java", "retention.pin(follower);", "")),
+            edit("internal/core/raft/leader/FollowerCatchUp.java", "retention.pin(follower);", "")),
         mutant(
             "a log at its size limit does not trigger a snapshot",
             "§7",
             Story.CRASHED_FOLLOWER,
             edit(
-                "internal/common/settings/SnapshotPolicy.java",
+                "internal/core/common/settings/SnapshotPolicy.java",
                 "(mustFreeMemory ? 1 : minEntries)",
                 "minEntries"),
             edit(
-                "internal/common/settings/SnapshotPolicy.java",
+                "internal/core/common/settings/SnapshotPolicy.java",
                 "return mustFreeMemory || applied",
                 "return applied")),
         mutant(
@@ -158,7 +158,7 @@ final class SnapshotMutants {
             "§7",
             Story.SLOW_DISKS,
             edit(
-                "internal/raft/leader/LeaderSnapshots.java",
+                "internal/core/raft/leader/LeaderSnapshots.java",
                 "if (pendingReads.getOrDefault(sender.transfer(), 0) == 0) {",
                 "if (true) {")),
         mutant(
@@ -166,7 +166,7 @@ final class SnapshotMutants {
                 "§7",
                 Story.SNAPSHOTS,
                 edit(
-                    "internal/raft/rules/snapshot/SnapshotSender.java",
+                    "internal/core/raft/rules/snapshot/SnapshotSender.java",
                     "if (ticksWithoutReply % limits.resendAfterHeartbeats() == 0 && !isInstalled())"
                         + " {",
                     "if (false) {"))

@@ -15,7 +15,7 @@ final class StandbyMutants {
   private StandbyMutants() {}
 
   private static Mutant.Edit in(String type, String text, String replacement) {
-    return edit("internal/standby/" + type + ".java", text, replacement);
+    return edit("internal/recovery/standby/" + type + ".java", text, replacement);
   }
 
   static Stream<Mutant> all() {
@@ -61,7 +61,9 @@ final class StandbyMutants {
             LOSSLESS,
             Story.PROMOTION,
             edit(
-                "internal/archive/ArchivedStops.java", "!id.startsWith(standby + \".\")", "false")),
+                "internal/recovery/archive/ArchivedStops.java",
+                "!id.startsWith(standby + \".\")",
+                "false")),
         mutant(
             "a copy of a standby's directory founds its peers again",
             VOTES,

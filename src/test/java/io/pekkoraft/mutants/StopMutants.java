@@ -13,7 +13,7 @@ final class StopMutants {
   private StopMutants() {}
 
   private static Mutant.Edit in(String type, String text, String replacement) {
-    return edit("internal/archive/" + type + ".java", text, replacement);
+    return edit("internal/recovery/archive/" + type + ".java", text, replacement);
   }
 
   static Stream<Mutant> all() {
@@ -22,13 +22,13 @@ final class StopMutants {
             "a closed peer votes for a node that is open",
             FINAL,
             Story.ABSENT_AT_CLOSING,
-            edit("internal/group/PeerFactory.java", "gate.maySendTo(to)", "true")),
+            edit("internal/core/group/PeerFactory.java", "gate.maySendTo(to)", "true")),
         mutant(
             "a closed machine group accepts commands",
             FINAL,
             Story.CLOSED_MACHINE,
             edit(
-                "internal/group/PeerFactory.java",
+                "internal/core/group/PeerFactory.java",
                 "isMachineGroup ? gate::refusal : Optional::empty",
                 "Optional::empty")),
         mutant(
@@ -36,7 +36,7 @@ final class StopMutants {
             FINAL,
             Story.WRITER,
             edit(
-                "internal/eventstore/writer/WriterSession.java",
+                "internal/store/writer/WriterSession.java",
                 "isWrite || job.request instanceof Watch && !isDrained",
                 "isWrite")),
         mutant(

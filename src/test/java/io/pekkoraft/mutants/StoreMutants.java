@@ -22,13 +22,13 @@ final class StoreMutants {
             "a replaced payload is only overwritten",
             "own: an erasure reaches all files",
             Story.ENTITY_REPAIR,
-            edit("internal/eventstore/schema/Replacement.java", "change.delete(key);", "")),
+            edit("internal/store/schema/Replacement.java", "change.delete(key);", "")),
         mutant(
             "a replacement ignores the hash of the old payload",
             EVIDENCE,
             Story.ENTITY_REPAIR,
             edit(
-                "internal/eventstore/schema/Replacement.java",
+                "internal/store/schema/Replacement.java",
                 "!payload.sha256().equals(request.expectedSha256())",
                 "false")),
         mutant(
@@ -36,51 +36,49 @@ final class StoreMutants {
             EVIDENCE,
             Story.ENTITY_REPAIR,
             edit(
-                "internal/eventstore/schema/Deletion.java",
+                "internal/store/schema/Deletion.java",
                 "else if (head.exists())",
                 "else if (false)")),
         mutant(
             "a copy votes beside its source",
             EVIDENCE,
             Story.VOTES,
-            edit("internal/eventstore/scrub/Verdict.java", "!it.isCopy()", "true")),
+            edit("internal/store/scrub/Verdict.java", "!it.isCopy()", "true")),
         mutant(
             "a replay passes a missing event",
             EVIDENCE,
             Story.MISSING_DATA,
             edit(
-                "internal/eventstore/schema/EventScan.java",
-                "stored.predecessor() > reached",
-                "false")),
+                "internal/store/schema/EventScan.java", "stored.predecessor() > reached", "false")),
         mutant(
             "a replay ends before its last event",
             EVIDENCE,
             Story.MISSING_DATA,
             edit(
-                "internal/eventstore/schema/EventScan.java",
+                "internal/store/schema/EventScan.java",
                 "throw MissingData.event(id, head.highest());",
                 "")),
         mutant(
             "regrouping drops the gaps",
             HISTORY,
             Story.REGROUPING,
-            edit("internal/eventstore/schema/Opening.java", "gap.after() < lastOffset", "false")),
+            edit("internal/store/schema/Opening.java", "gap.after() < lastOffset", "false")),
         mutant(
             "regrouping accepts the offsets after the end of an old group",
             HISTORY,
             Story.REGROUPING,
-            edit("internal/eventstore/schema/Opening.java", "lastOffset < end", "false")),
+            edit("internal/store/schema/Opening.java", "lastOffset < end", "false")),
         mutant(
             "a batch of a deposed writer is accepted",
             FENCE,
             Story.OUTDATED_WRITERS,
-            edit("internal/eventstore/replica/Fence.java", "batch.epoch() == epoch", "true")),
+            edit("internal/store/replica/Fence.java", "batch.epoch() == epoch", "true")),
         mutant(
             "a batch is accepted although an earlier one is missing",
             FENCE,
             Story.OUTDATED_WRITERS,
             edit(
-                "internal/eventstore/replica/Fence.java",
+                "internal/store/replica/Fence.java",
                 "batch.number() == lastBatch + 1",
                 "batch.number() > lastBatch")),
         mutant(
@@ -88,7 +86,7 @@ final class StoreMutants {
             EVICTION,
             Story.EVICTED_NODES,
             edit(
-                "internal/eventstore/writer/WriterSession.java",
+                "internal/store/writer/WriterSession.java",
                 "fencing.requireNotFenced(job.sender);",
                 "if (job.request.addsData()) fencing.requireNotFenced(job.sender);")),
         mutant(
@@ -96,20 +94,20 @@ final class StoreMutants {
             EVICTION,
             Story.EVICTED_NODES,
             edit(
-                "internal/eventstore/schema/FencedNodes.java",
+                "internal/store/schema/FencedNodes.java",
                 "new RecordInput(value).list(RecordInput::number)",
                 "List.<Long>of()")),
         mutant(
             "a recovery does not name the evicted nodes",
             EVICTION,
             Story.EVICTED_NODES,
-            edit("internal/eventstore/Sender.java", "carriesEvictions ?", "false ?")),
+            edit("internal/store/Sender.java", "carriesEvictions ?", "false ?")),
         mutant(
             "a recovery reads before the fencing of an evicted node is committed",
             EVICTION,
             Story.FENCING,
             edit(
-                "internal/eventstore/writer/NodeFencing.java",
+                "internal/store/writer/NodeFencing.java",
                 "pipeline.lastCommitted() >= fencingBatch",
                 "true")),
         mutant(
@@ -117,7 +115,7 @@ final class StoreMutants {
             EVICTION,
             Story.FENCING,
             edit(
-                "internal/eventstore/writer/WriterActor.java",
+                "internal/store/writer/WriterActor.java",
                 "session.learnEvictions(setup.evictions().get());",
                 "")),
         mutant(
@@ -125,15 +123,13 @@ final class StoreMutants {
             CHECKPOINT,
             Story.LOST_STORES,
             edit(
-                "internal/eventstore/replica/FenceFormat.java",
-                "data.get().requireStored(fence);",
-                "")),
+                "internal/store/replica/FenceFormat.java", "data.get().requireStored(fence);", "")),
         mutant(
             "a checkpoint does not wait for a flush of the event store",
             CHECKPOINT,
             Story.CRASHES_AFTER_CHECKPOINTS,
             edit(
-                "internal/raft/persistence/SnapshotWriter.java",
+                "internal/core/raft/persistence/SnapshotWriter.java",
                 "diskState.ifPresent(DiskState::flush);",
                 "")),
         mutant(
@@ -141,7 +137,7 @@ final class StoreMutants {
             CHECKPOINT,
             Story.CRASHES_AFTER_CHECKPOINTS,
             edit(
-                "internal/eventstore/replica/Replica.java",
+                "internal/store/replica/Replica.java",
                 "locked(this::upToDate).ifPresent",
                 "locked(this::existing).ifPresent")));
   }

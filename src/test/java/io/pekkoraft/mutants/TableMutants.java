@@ -10,10 +10,10 @@ final class TableMutants {
   private static final String SERIAL = "own: the instances of a view take effect in a serial order";
   private static final String WHOLE = "own: a large change is seen wholly or not at all";
   private static final String NO_MISS = "own: a scan finds each key of its snapshot";
-  private static final String ROWS = "internal/eventstore/schema/Rows.java";
-  private static final String RULES = "internal/eventstore/schema/ProjectionRules.java";
-  private static final String CHANGE = "internal/eventstore/schema/ViewChange.java";
-  private static final String RANGES = "internal/eventstore/rocksdb/EmptyRanges.java";
+  private static final String ROWS = "internal/store/schema/Rows.java";
+  private static final String RULES = "internal/store/schema/ProjectionRules.java";
+  private static final String CHANGE = "internal/store/schema/ViewChange.java";
+  private static final String RANGES = "internal/store/rocksdb/EmptyRanges.java";
 
   private TableMutants() {}
 
@@ -24,7 +24,7 @@ final class TableMutants {
             SERIAL,
             Story.OVERLAPPING_RANGES,
             edit(
-                "internal/eventstore/schema/Commits.java",
+                "internal/store/schema/Commits.java",
                 "allMatch(this::isUnchanged)",
                 "allMatch(any -> true)")),
         mutant(
@@ -42,7 +42,7 @@ final class TableMutants {
             SERIAL,
             Story.OVERLAPPING_RANGES,
             edit(
-                "internal/plugin/view/HandlerCall.java",
+                "internal/projection/view/HandlerCall.java",
                 "found.addAll(buffer.changes.find(range, limit, changes::has));",
                 "")),
         mutant(
@@ -50,7 +50,7 @@ final class TableMutants {
             SERIAL,
             Story.ROW_BUFFER,
             edit(
-                "internal/plugin/view/HandlerCall.java",
+                "internal/projection/view/HandlerCall.java",
                 "isChanged(match.key()) ? valueOf(match.key()) : match.value()",
                 "valueOf(match.key())")),
         mutant(
@@ -63,7 +63,7 @@ final class TableMutants {
             WHOLE,
             Story.LARGE_CHANGES,
             edit(
-                "internal/plugin/view/ViewReads.java",
+                "internal/projection/view/ViewReads.java",
                 "latest != largeChange.orElse(latest)",
                 "false")),
         mutant(
@@ -79,7 +79,7 @@ final class TableMutants {
             WHOLE,
             Story.LARGE_CHANGES,
             edit(
-                "internal/eventstore/schema/GroupContent.java",
+                "internal/store/schema/GroupContent.java",
                 "whole(projection.name()) .scan(",
                 "scan(")),
         mutant(

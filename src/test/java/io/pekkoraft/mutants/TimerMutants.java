@@ -25,7 +25,7 @@ final class TimerMutants {
             ONCE,
             Story.TIMERS,
             edit(
-                "internal/raft/rules/apply/Applier.java",
+                "internal/core/raft/rules/apply/Applier.java",
                 "runtime = runtime.withTimers(runtime.timers().without(timer.name()));",
                 "")),
         mutant(
@@ -33,7 +33,7 @@ final class TimerMutants {
             ONCE,
             Story.TIMERS,
             edit(
-                "internal/raft/rules/apply/TimerChanges.java",
+                "internal/core/raft/rules/apply/TimerChanges.java",
                 "timers = timers.without(change.name());",
                 "")),
         mutant(
@@ -41,7 +41,7 @@ final class TimerMutants {
             ONCE,
             Story.TIMER_RESTARTED_UNDER_WAY,
             edit(
-                "internal/raft/rules/time/TimerTable.java",
+                "internal/core/raft/rules/time/TimerTable.java",
                 ".filter(timer -> timer.startedAt().equals(entry.startedAt()))",
                 "")),
         mutant(
@@ -49,7 +49,7 @@ final class TimerMutants {
             ONCE,
             Story.TIMER_IN_SNAPSHOTS,
             edit(
-                "internal/raft/persistence/RuntimeStateFormat.java",
+                "internal/core/raft/persistence/RuntimeStateFormat.java",
                 "TimerTable::with",
                 "(timers, timer) -> timers")),
         mutant(
@@ -57,7 +57,7 @@ final class TimerMutants {
             ONCE,
             Story.QUIESCENT_TIMER,
             edit(
-                "internal/raft/leader/LeaderTimers.java",
+                "internal/core/raft/leader/LeaderTimers.java",
                 "if (millis < checkAtMillis) {",
                 "if (millis < 0) {")),
         mutant(
@@ -65,7 +65,7 @@ final class TimerMutants {
             NEVER_EARLY,
             Story.JUMPING_WALL_CLOCKS,
             edit(
-                "internal/raft/peer/PeerState.java",
+                "internal/core/raft/peer/PeerState.java",
                 "new ElapsedClock(setup.environment().nanoTime())",
                 "new ElapsedClock(() -> setup.environment().wallMillis().getAsLong() *"
                     + " 1_000_000)")),
@@ -74,20 +74,23 @@ final class TimerMutants {
             NEVER_EARLY,
             Story.SUCCESSOR_WITH_LATER_CLOCK,
             edit(
-                "internal/raft/rules/time/ElapsedClock.java",
+                "internal/core/raft/rules/time/ElapsedClock.java",
                 "stampMillis = elapsedMillis;",
                 "stampMillis = Math.max(elapsedMillis, nowMillis());")),
         mutant(
             "a batch of timers includes those that are not due",
             NEVER_EARLY,
             Story.TIMERS,
-            edit("internal/raft/leader/LeaderTimers.java", "now < timer.dueAtMillis() || ", "")),
+            edit(
+                "internal/core/raft/leader/LeaderTimers.java",
+                "now < timer.dueAtMillis() || ",
+                "")),
         mutant(
             "a timer ignores that its stamp was rounded down",
             NEVER_EARLY,
             Story.TIMER_RULES,
             edit(
-                "internal/raft/rules/time/Timer.java",
+                "internal/core/raft/rules/time/Timer.java",
                 "return deadlineMillis + 1;",
                 "return deadlineMillis;")),
         mutant(
@@ -95,7 +98,7 @@ final class TimerMutants {
             NOT_POSTPONED,
             Story.FREQUENT_ELECTIONS,
             edit(
-                "internal/raft/leader/Replicator.java",
+                "internal/core/raft/leader/Replicator.java",
                 "this.lastBatchedIndex = state.log().lastIndex();",
                 "this.lastBatchedIndex = state.log().lastIndex();"
                     + " state.log().lastStamp().ifPresent(last ->"
@@ -105,7 +108,7 @@ final class TimerMutants {
             NOT_POSTPONED,
             Story.FREQUENT_RESTARTS,
             edit(
-                "internal/raft/peer/PeerState.java",
+                "internal/core/raft/peer/PeerState.java",
                 "log.lastStamp().orElse(Stamp.ZERO)",
                 "Stamp.ZERO")),
         mutant(
@@ -113,14 +116,14 @@ final class TimerMutants {
             NOT_POSTPONED,
             Story.TIMER_IN_SNAPSHOTS,
             edit(
-                "internal/raft/leader/LeaderTimers.java",
+                "internal/core/raft/leader/LeaderTimers.java",
                 "var nextEntryAt = Math.min(dueAt, nextStampAt(dueAt));",
                 "var nextEntryAt = dueAt;")),
         mutant(
             "all timers that are due fire in one batch",
             "own: timers do not hold clients up",
             Story.MANY_TIMERS,
-            edit("internal/raft/leader/LeaderTimers.java", " || left-- == 0", "")));
+            edit("internal/core/raft/leader/LeaderTimers.java", " || left-- == 0", "")));
   }
 
   private static Stream<Mutant> versions() {
@@ -130,7 +133,7 @@ final class TimerMutants {
             VERSION,
             Story.ROLLING_DEPLOYMENT,
             edit(
-                "internal/raft/rules/apply/Applier.java",
+                "internal/core/raft/rules/apply/Applier.java",
                 "runtime.contextOf(index, term)",
                 "runtime.contextOf(index, term).withVersion(supportedVersion)")),
         mutant(
@@ -138,7 +141,7 @@ final class TimerMutants {
             VERSION,
             Story.ROLLING_DEPLOYMENT,
             edit(
-                "internal/raft/leader/LeaderVersion.java",
+                "internal/core/raft/leader/LeaderVersion.java",
                 "followers.all().keySet().stream()",
                 "state.otherVoters().stream()")),
         mutant(
@@ -146,13 +149,15 @@ final class TimerMutants {
             VERSION,
             Story.EARLY_ROLLBACK,
             edit(
-                "internal/raft/leader/LeaderVersion.java", "answering.contains(follower)", "true")),
+                "internal/core/raft/leader/LeaderVersion.java",
+                "answering.contains(follower)",
+                "true")),
         mutant(
             "a peer goes on applying after its machine version is exceeded",
             VERSION,
             Story.LATE_ROLLBACK,
             edit(
-                "internal/raft/rules/apply/Applier.java",
+                "internal/core/raft/rules/apply/Applier.java",
                 "if (version > supportedVersion) {",
                 "if (version < 0) {")),
         mutant(
@@ -160,7 +165,7 @@ final class TimerMutants {
             VERSION,
             Story.NEWER_SNAPSHOT,
             edit(
-                "internal/raft/persistence/SnapshotContent.java",
+                "internal/core/raft/persistence/SnapshotContent.java",
                 "runtime.version() > supportedVersion",
                 "runtime.version() < 0")),
         mutant(
@@ -168,7 +173,7 @@ final class TimerMutants {
             VERSION,
             Story.OUTDATED_VOTER,
             edit(
-                "internal/raft/leader/LeaderMembership.java",
+                "internal/core/raft/leader/LeaderMembership.java",
                 "catchingUp.keySet().forEach(version::requireUpToDate);",
                 "")),
         mutant(
@@ -176,7 +181,7 @@ final class TimerMutants {
             VERSION,
             Story.VERSION_OF_NEW_GROUP,
             edit(
-                "internal/raft/leader/LeaderVersion.java",
+                "internal/core/raft/leader/LeaderVersion.java",
                 "return isFounding &&",
                 "return false &&")));
   }

@@ -1,6 +1,6 @@
 package io.pekkoraft.mutants;
 
-import io.pekkoraft.internal.common.util.Invariant;
+import io.pekkoraft.internal.core.common.util.Invariant;
 import java.io.IOException;
 import java.lang.annotation.Annotation;
 import java.lang.reflect.Method;

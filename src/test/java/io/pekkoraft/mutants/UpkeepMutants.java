@@ -11,9 +11,9 @@ final class UpkeepMutants {
   private static final String KEPT = "own: a sound replica, or the last copy, is never given up";
   private static final String DEADLINE = "own: deleted data leaves all files within its deadline";
 
-  private static final String SCRUB = "internal/eventstore/scrub/";
-  private static final String PASS = "internal/erasure/ErasurePass.java";
-  private static final String REPLICA_PASS = "internal/erasure/ReplicaPass.java";
+  private static final String SCRUB = "internal/store/scrub/";
+  private static final String PASS = "internal/ops/erasure/ErasurePass.java";
+  private static final String REPLICA_PASS = "internal/ops/erasure/ReplicaPass.java";
 
   private UpkeepMutants() {}
 
@@ -80,7 +80,7 @@ final class UpkeepMutants {
             "an erasure waits for a follower beyond its deadline",
             DEADLINE,
             Story.FOLLOWER_IS_DOWN,
-            edit("internal/erasure/ErasureSchedule.java", "return Patience.NONE;", "")),
+            edit("internal/ops/erasure/ErasureSchedule.java", "return Patience.NONE;", "")),
         mutant(
             "an erasure rewrites the batches that a checkpoint retains",
             DEADLINE,
@@ -116,7 +116,7 @@ final class UpkeepMutants {
             DEADLINE,
             Story.MOVED_REPLICA,
             edit(
-                "internal/eventstore/replica/NodeStore.java",
+                "internal/store/replica/NodeStore.java",
                 "dropped::add",
                 "(mark, mayHaveMissed) -> {}")),
         mutant(
@@ -124,7 +124,7 @@ final class UpkeepMutants {
             DEADLINE,
             Story.REQUEST_AND_COPY,
             edit(
-                "internal/erasure/ErasureJob.java",
+                "internal/ops/erasure/ErasureJob.java",
                 "it.containsAll(ErasurePass.holdings(node))",
                 "true")));
   }

@@ -10,9 +10,9 @@ final class ViewMutants {
   private static final String FOLD = "own: a view is the fold of the events up to its offsets";
   private static final String INDEX = "own: a complete index has exactly the rows of its view";
   private static final String SKIPS = "own: a projection lists what it skips, or is incomplete";
-  private static final String SKIP_RULES = "internal/eventstore/schema/SkipRules.java";
-  private static final String OFFSETS = "internal/plugin/projection/KnownOffsets.java";
-  private static final String COMMITS = "internal/eventstore/schema/Commits.java";
+  private static final String SKIP_RULES = "internal/store/schema/SkipRules.java";
+  private static final String OFFSETS = "internal/projection/runtime/KnownOffsets.java";
+  private static final String COMMITS = "internal/store/schema/Commits.java";
 
   private ViewMutants() {}
 
@@ -77,7 +77,7 @@ final class ViewMutants {
             FOLD,
             Story.RIVAL_INSTANCES,
             edit(
-                "internal/plugin/view/RowBuffer.java",
+                "internal/projection/view/RowBuffer.java",
                 "if (thrown.isPresent()) {",
                 "if (thrown.isPresent()) { changes.putAll(call.changes);")),
         mutant(
@@ -85,20 +85,20 @@ final class ViewMutants {
             SKIPS,
             Story.SKIPPING_RIVALS,
             edit(
-                "internal/plugin/projection/ViewProcessing.java",
+                "internal/projection/runtime/ViewProcessing.java",
                 "run.skips.addEach(skipped, skip.get());",
                 "")),
         mutant(
             "projection: an event is skipped with the part that has the same offset",
             SKIPS,
             Story.INTAKE,
-            edit("internal/plugin/projection/Intake.java", "it.ofEarlier() != offset", "true")),
+            edit("internal/projection/runtime/Intake.java", "it.ofEarlier() != offset", "true")),
         mutant(
             "projection: a run with many pending envelopes counts as idle",
             FOLD,
             Story.INTAKE,
             edit(
-                "internal/plugin/projection/Intake.java",
+                "internal/projection/runtime/Intake.java",
                 "lastCommitted.get() >= lastAccepted.get()",
                 "pending.isEmpty()")),
         mutant(
@@ -106,7 +106,7 @@ final class ViewMutants {
             SKIPS,
             Story.SKIPPING_RIVALS,
             edit(
-                "internal/plugin/projection/HandlerProcessing.java",
+                "internal/projection/runtime/HandlerProcessing.java",
                 "run.skips.add(one, it)",
                 "{}")),
         mutant(
@@ -114,14 +114,14 @@ final class ViewMutants {
             SKIPS,
             Story.UNREADABLE_EVENT,
             edit(
-                "internal/plugin/view/ViewWriter.java",
+                "internal/projection/view/ViewWriter.java",
                 "buffer.done()), skips, Optional.of(transaction)",
                 "buffer.done()), List.of(), Optional.of(transaction)")),
         mutant(
             "projection: a skip is recorded before an offset passes it",
             SKIPS,
             Story.UNREADABLE_EVENT,
-            edit("internal/plugin/projection/RunSkips.java", "it.getKey() <= reached", "true")),
+            edit("internal/projection/runtime/RunSkips.java", "it.getKey() <= reached", "true")),
         mutant(
             "projection: a skip beyond the bound of the list is forgotten",
             SKIPS,
@@ -137,7 +137,7 @@ final class ViewMutants {
             "own: a strategy skips an envelope only for a fault of its own",
             Story.RECOVERY_RULE,
             edit(
-                "internal/plugin/projection/RecoveryRule.java",
+                "internal/projection/runtime/RecoveryRule.java",
                 "noneMatch(RecoveryRule::isFaultOfOthers)",
                 "noneMatch(any -> false)")),
         mutant(
@@ -145,7 +145,7 @@ final class ViewMutants {
             FOLD,
             Story.MISSED_REBUILD,
             edit(
-                "internal/eventstore/schema/ProjectionRules.java",
+                "internal/store/schema/ProjectionRules.java",
                 "commit.generation() != header.generation()",
                 "false")),
         mutant(
@@ -180,13 +180,13 @@ final class ViewMutants {
             "projection: a commit may precede its events in the order",
             "own: a restored view is not ahead of the restored events",
             Story.VIEW_WITH_SLOW_CLOCK,
-            edit("internal/transport/node/ClockedCalls.java", "node.clock().latest()", "0")),
+            edit("internal/core/transport/node/ClockedCalls.java", "node.clock().latest()", "0")),
         mutant(
             "projection: an offset is stored although its handler has failed",
             "own: a projection processes each event at least once",
             Story.RIVAL_INSTANCES,
             edit(
-                "internal/plugin/projection/HandlerProcessing.java",
+                "internal/projection/runtime/HandlerProcessing.java",
                 "Optional.ofNullable(Causes.unwrapped(failure))",
                 "Optional.empty()")));
   }

@@ -9,9 +9,9 @@ import java.util.stream.Stream;
 final class WaitMutants {
   private static final String OWN_WRITE = "own: a read that has waited sees its write";
   private static final String LAG = "own: a lag of 0 means that a projection has caught up";
-  private static final String WAIT = "internal/plugin/view/ViewWait.java";
-  private static final String GOAL = "internal/plugin/view/WaitGoal.java";
-  private static final String BACKLOG = "internal/eventstore/SourceBacklog.java";
+  private static final String WAIT = "internal/projection/view/ViewWait.java";
+  private static final String GOAL = "internal/projection/view/WaitGoal.java";
+  private static final String BACKLOG = "internal/store/SourceBacklog.java";
 
   private WaitMutants() {}
 
@@ -64,7 +64,7 @@ final class WaitMutants {
             "wait: a view adds a tag whose events it has passed",
             OWN_WRITE,
             Story.VIEW_WAITS,
-            edit("internal/plugin/view/Gaps.java", "passedTo <= neededAfter", "true")),
+            edit("internal/projection/view/Gaps.java", "passedTo <= neededAfter", "true")),
         mutant(
             "wait: it ends at the last offset of the group that has written least recently",
             OWN_WRITE,
@@ -80,7 +80,7 @@ final class WaitMutants {
             LAG,
             Story.BACKLOGS,
             edit(
-                "internal/eventstore/schema/Backlogs.java",
+                "internal/store/schema/Backlogs.java",
                 "timestamp = OptionalLong.of(0);",
                 "return false;")));
   }

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.typesafe.config.ConfigFactory;
 import io.pekkoraft.admin.RaftEvent;
-import io.pekkoraft.internal.metrics.RaftMeter;
+import io.pekkoraft.internal.ops.metrics.RaftMeter;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -34,7 +34,7 @@ class JsonLogTest {
       mdc.put("role", "LEADER");
       mdc.put("term", "7");
       context
-          .getLogger("io.pekkoraft.internal.raft.peer.RaftEventLog")
+          .getLogger("io.pekkoraft.internal.core.raft.peer.RaftEventLog")
           .warn("{} has \"quotes\"\nand lines", "kv/p1", new IllegalStateException("test failure"));
       context.stop(); // Writes the buffered lines.
     } finally {
@@ -45,7 +45,7 @@ class JsonLogTest {
     var json = new ObjectMapper().readTree(lines[0]);
     assertThat(json.get("level").textValue()).isEqualTo("WARN");
     assertThat(json.get("loggerName").textValue())
-        .isEqualTo("io.pekkoraft.internal.raft.peer.RaftEventLog");
+        .isEqualTo("io.pekkoraft.internal.core.raft.peer.RaftEventLog");
     assertThat(json.get("formattedMessage").textValue())
         .isEqualTo("kv/p1 has \"quotes\"\nand lines");
     assertThat(json.get("timestamp").isNumber()).isTrue();

@@ -6,7 +6,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.pekkoraft.FullTier;
 import io.pekkoraft.Programs;
-import io.pekkoraft.internal.placement.PlacementStatus;
+import io.pekkoraft.internal.cluster.placement.PlacementStatus;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

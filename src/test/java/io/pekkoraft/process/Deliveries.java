@@ -3,7 +3,7 @@ package io.pekkoraft.process;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import io.pekkoraft.internal.common.util.Slices;
+import io.pekkoraft.internal.core.common.util.Slices;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;

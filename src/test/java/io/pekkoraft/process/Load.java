@@ -4,7 +4,7 @@ import static io.pekkoraft.Futures.awaitUntil;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import io.pekkoraft.internal.common.util.Slices;
+import io.pekkoraft.internal.core.common.util.Slices;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;

@@ -5,7 +5,7 @@ import static io.pekkoraft.Futures.awaitValue;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.pekkoraft.TestMatrix;
-import io.pekkoraft.internal.placement.plan.Eviction;
+import io.pekkoraft.internal.cluster.placement.plan.Eviction;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

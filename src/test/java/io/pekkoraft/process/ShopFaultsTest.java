@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.pekkoraft.FourEventLoops;
 import io.pekkoraft.TestMatrix;
-import io.pekkoraft.internal.common.util.Slices;
-import io.pekkoraft.internal.eventstore.ProjectionRequests;
+import io.pekkoraft.internal.core.common.util.Slices;
+import io.pekkoraft.internal.store.ProjectionRequests;
 import io.pekkoraft.store.javadsl.RaftStore;
 import java.nio.file.Files;
 import java.nio.file.Path;

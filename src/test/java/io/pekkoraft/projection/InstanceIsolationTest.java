@@ -10,7 +10,7 @@ import io.pekkoraft.Slow;
 import io.pekkoraft.admin.Problem;
 import io.pekkoraft.admin.ProjectionStatus.State;
 import io.pekkoraft.admin.health.Health;
-import io.pekkoraft.internal.status.ClusterMonitor;
+import io.pekkoraft.internal.ops.status.ClusterMonitor;
 import io.pekkoraft.projection.javadsl.RaftProjection;
 import io.pekkoraft.projection.javadsl.ViewReader;
 import io.pekkoraft.store.javadsl.RaftStore;

@@ -4,12 +4,12 @@ import static io.pekkoraft.Futures.await;
 import static io.pekkoraft.Futures.awaitValue;
 
 import com.typesafe.config.ConfigFactory;
-import io.pekkoraft.internal.common.util.Stages;
-import io.pekkoraft.internal.eventstore.ProjectionRequests.Clear;
-import io.pekkoraft.internal.plugin.PluginStore;
-import io.pekkoraft.internal.plugin.view.LocalInstances;
-import io.pekkoraft.internal.plugin.view.LocalInstances.Report;
-import io.pekkoraft.internal.plugin.view.StoredProjection;
+import io.pekkoraft.internal.core.common.util.Stages;
+import io.pekkoraft.internal.projection.view.LocalInstances;
+import io.pekkoraft.internal.projection.view.LocalInstances.Report;
+import io.pekkoraft.internal.projection.view.StoredProjection;
+import io.pekkoraft.internal.store.ProjectionRequests.Clear;
+import io.pekkoraft.internal.store.plugin.PluginStore;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;

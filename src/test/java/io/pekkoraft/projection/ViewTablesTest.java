@@ -7,7 +7,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.pekkoraft.CborSerializable;
 import io.pekkoraft.Slow;
 import io.pekkoraft.admin.ProjectionStatus.TableSize;
-import io.pekkoraft.internal.operator.ProjectionReader;
+import io.pekkoraft.internal.ops.operator.ProjectionReader;
 import io.pekkoraft.projection.javadsl.RaftProjection;
 import io.pekkoraft.projection.javadsl.ViewHandler;
 import io.pekkoraft.projection.javadsl.ViewReader;

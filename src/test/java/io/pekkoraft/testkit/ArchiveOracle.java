@@ -3,12 +3,12 @@ package io.pekkoraft.testkit;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.pekkoraft.admin.backup.BackupException;
-import io.pekkoraft.internal.archive.SimulatedArchive;
-import io.pekkoraft.internal.common.clock.ClusterClock;
-import io.pekkoraft.internal.common.util.Bytes;
-import io.pekkoraft.internal.eventstore.replica.Mutations;
-import io.pekkoraft.internal.eventstore.replica.ReadHandle;
-import io.pekkoraft.internal.eventstore.schema.WriterHandover;
+import io.pekkoraft.internal.core.common.clock.ClusterClock;
+import io.pekkoraft.internal.core.common.util.Bytes;
+import io.pekkoraft.internal.recovery.archive.SimulatedArchive;
+import io.pekkoraft.internal.store.replica.Mutations;
+import io.pekkoraft.internal.store.replica.ReadHandle;
+import io.pekkoraft.internal.store.schema.WriterHandover;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;

@@ -2,8 +2,8 @@ package io.pekkoraft.testkit;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.pekkoraft.internal.archive.SimulatedArchive;
-import io.pekkoraft.internal.placement.Placement;
+import io.pekkoraft.internal.cluster.placement.Placement;
+import io.pekkoraft.internal.recovery.archive.SimulatedArchive;
 import java.time.Duration;
 import java.util.function.Consumer;
 

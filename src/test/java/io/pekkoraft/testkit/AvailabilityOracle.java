@@ -1,7 +1,7 @@
 package io.pekkoraft.testkit;
 
-import io.pekkoraft.internal.placement.Placement;
-import io.pekkoraft.internal.placement.plan.PlacementTable;
+import io.pekkoraft.internal.cluster.placement.Placement;
+import io.pekkoraft.internal.cluster.placement.plan.PlacementTable;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;

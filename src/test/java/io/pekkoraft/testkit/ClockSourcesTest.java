@@ -3,7 +3,7 @@ package io.pekkoraft.testkit;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.pekkoraft.Slow;
-import io.pekkoraft.internal.common.clock.ClusterClock;
+import io.pekkoraft.internal.core.common.clock.ClusterClock;
 import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.DisplayName;

@@ -1,9 +1,9 @@
 package io.pekkoraft.testkit;
 
-import io.pekkoraft.internal.common.util.Bytes;
-import io.pekkoraft.internal.eventstore.replica.Mutations;
-import io.pekkoraft.internal.eventstore.replica.Mutations.Stamp;
-import io.pekkoraft.internal.eventstore.replica.ReplicaCommand.Batch;
+import io.pekkoraft.internal.core.common.util.Bytes;
+import io.pekkoraft.internal.store.replica.Mutations;
+import io.pekkoraft.internal.store.replica.Mutations.Stamp;
+import io.pekkoraft.internal.store.replica.ReplicaCommand.Batch;
 import java.util.Arrays;
 import java.util.Map;
 import java.util.TreeMap;

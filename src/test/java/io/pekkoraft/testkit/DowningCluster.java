@@ -1,13 +1,13 @@
 package io.pekkoraft.testkit;
 
 import com.typesafe.config.ConfigFactory;
-import io.pekkoraft.internal.downing.rules.DowningNode;
-import io.pekkoraft.internal.downing.rules.LeaseMessage;
-import io.pekkoraft.internal.downing.rules.MemberState.Status;
-import io.pekkoraft.internal.placement.cluster.DowningSettings;
-import io.pekkoraft.internal.placement.plan.PlacementTable;
-import io.pekkoraft.internal.placement.plan.PlacementTable.Move;
-import io.pekkoraft.internal.placement.plan.SamplePlacement;
+import io.pekkoraft.internal.cluster.downing.rules.DowningNode;
+import io.pekkoraft.internal.cluster.downing.rules.LeaseMessage;
+import io.pekkoraft.internal.cluster.downing.rules.MemberState.Status;
+import io.pekkoraft.internal.cluster.placement.cluster.DowningSettings;
+import io.pekkoraft.internal.cluster.placement.plan.PlacementTable;
+import io.pekkoraft.internal.cluster.placement.plan.PlacementTable.Move;
+import io.pekkoraft.internal.cluster.placement.plan.SamplePlacement;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;

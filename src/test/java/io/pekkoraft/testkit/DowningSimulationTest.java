@@ -5,7 +5,7 @@ import static org.junit.jupiter.api.Named.named;
 
 import io.pekkoraft.Seeds;
 import io.pekkoraft.Slow;
-import io.pekkoraft.internal.placement.plan.Eviction.Reason;
+import io.pekkoraft.internal.cluster.placement.plan.Eviction.Reason;
 import java.time.Duration;
 import java.util.TreeMap;
 import java.util.function.LongConsumer;

@@ -4,8 +4,8 @@ import static io.pekkoraft.testkit.DowningCluster.HOSTS;
 import static io.pekkoraft.testkit.DowningCluster.nanos;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.pekkoraft.internal.downing.rules.MemberState.Status;
-import io.pekkoraft.internal.placement.plan.Eviction;
+import io.pekkoraft.internal.cluster.downing.rules.MemberState.Status;
+import io.pekkoraft.internal.cluster.placement.plan.Eviction;
 import java.util.List;
 import java.util.Set;
 import java.util.function.Consumer;

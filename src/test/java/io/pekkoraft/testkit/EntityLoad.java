@@ -2,12 +2,12 @@ package io.pekkoraft.testkit;
 
 import io.pekkoraft.RaftException;
 import io.pekkoraft.RaftException.CommandRefused;
-import io.pekkoraft.internal.common.util.Ask;
-import io.pekkoraft.internal.common.util.Causes;
-import io.pekkoraft.internal.common.util.Namespace;
-import io.pekkoraft.internal.eventstore.EventRequest.DeleteEntity;
-import io.pekkoraft.internal.eventstore.EventRequest.IdRequest;
-import io.pekkoraft.internal.eventstore.SequenceConflict;
+import io.pekkoraft.internal.core.common.util.Ask;
+import io.pekkoraft.internal.core.common.util.Causes;
+import io.pekkoraft.internal.core.common.util.Namespace;
+import io.pekkoraft.internal.store.EventRequest.DeleteEntity;
+import io.pekkoraft.internal.store.EventRequest.IdRequest;
+import io.pekkoraft.internal.store.SequenceConflict;
 import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.List;

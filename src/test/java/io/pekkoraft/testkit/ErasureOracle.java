@@ -2,9 +2,9 @@ package io.pekkoraft.testkit;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
-import io.pekkoraft.internal.erasure.Erasure;
-import io.pekkoraft.internal.placement.Placement;
-import io.pekkoraft.internal.raft.persistence.PeerPersistence;
+import io.pekkoraft.internal.cluster.placement.Placement;
+import io.pekkoraft.internal.core.raft.persistence.PeerPersistence;
+import io.pekkoraft.internal.ops.erasure.Erasure;
 import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.List;

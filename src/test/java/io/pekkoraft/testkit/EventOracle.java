@@ -2,17 +2,17 @@ package io.pekkoraft.testkit;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.pekkoraft.internal.common.util.Bytes;
-import io.pekkoraft.internal.common.util.GroupLayout;
-import io.pekkoraft.internal.eventstore.EventRecord;
-import io.pekkoraft.internal.eventstore.EventRequest.Append;
-import io.pekkoraft.internal.eventstore.EventRequest.Describe;
-import io.pekkoraft.internal.eventstore.Feed;
-import io.pekkoraft.internal.eventstore.FeedPage;
-import io.pekkoraft.internal.eventstore.Payload;
-import io.pekkoraft.internal.eventstore.TestEvents;
-import io.pekkoraft.internal.eventstore.replica.ReadHandle;
-import io.pekkoraft.internal.placement.Placement;
+import io.pekkoraft.internal.cluster.placement.Placement;
+import io.pekkoraft.internal.core.common.util.Bytes;
+import io.pekkoraft.internal.core.common.util.GroupLayout;
+import io.pekkoraft.internal.store.EventRecord;
+import io.pekkoraft.internal.store.EventRequest.Append;
+import io.pekkoraft.internal.store.EventRequest.Describe;
+import io.pekkoraft.internal.store.Feed;
+import io.pekkoraft.internal.store.FeedPage;
+import io.pekkoraft.internal.store.Payload;
+import io.pekkoraft.internal.store.TestEvents;
+import io.pekkoraft.internal.store.replica.ReadHandle;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;

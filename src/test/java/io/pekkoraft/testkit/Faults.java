@@ -1,6 +1,6 @@
 package io.pekkoraft.testkit;
 
-import io.pekkoraft.internal.placement.cluster.DowningSettings;
+import io.pekkoraft.internal.cluster.placement.cluster.DowningSettings;
 import io.pekkoraft.testkit.Disk.Conditions;
 import java.time.Duration;
 import java.util.ArrayList;

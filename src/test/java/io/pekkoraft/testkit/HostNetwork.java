@@ -1,8 +1,8 @@
 package io.pekkoraft.testkit;
 
 import io.pekkoraft.PeerId;
-import io.pekkoraft.internal.transport.NodeMessage;
-import io.pekkoraft.internal.transport.NodeTransport;
+import io.pekkoraft.internal.core.transport.NodeMessage;
+import io.pekkoraft.internal.core.transport.NodeTransport;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;

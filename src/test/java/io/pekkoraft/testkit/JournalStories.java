@@ -2,8 +2,8 @@ package io.pekkoraft.testkit;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.pekkoraft.internal.placement.Placement;
-import io.pekkoraft.internal.placement.plan.Eviction;
+import io.pekkoraft.internal.cluster.placement.Placement;
+import io.pekkoraft.internal.cluster.placement.plan.Eviction;
 import java.time.Duration;
 import java.util.List;
 import java.util.function.Consumer;

@@ -1,7 +1,7 @@
 package io.pekkoraft.testkit;
 
 import io.pekkoraft.admin.ProjectionStatus;
-import io.pekkoraft.internal.common.util.GroupLayout;
+import io.pekkoraft.internal.core.common.util.GroupLayout;
 import io.pekkoraft.persistence.javadsl.RaftReadJournal;
 import io.pekkoraft.projection.javadsl.RaftProjection;
 import io.pekkoraft.store.javadsl.ProjectionAdmin;

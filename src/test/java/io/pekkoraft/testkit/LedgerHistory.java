@@ -1,6 +1,6 @@
 package io.pekkoraft.testkit;
 
-import io.pekkoraft.internal.eventstore.RecordInput;
+import io.pekkoraft.internal.store.RecordInput;
 import io.pekkoraft.testkit.Ledger.Ref;
 import java.nio.ByteBuffer;
 import java.time.Duration;

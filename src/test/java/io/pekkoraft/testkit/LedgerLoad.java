@@ -2,13 +2,13 @@ package io.pekkoraft.testkit;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.pekkoraft.internal.eventstore.EventRecord;
-import io.pekkoraft.internal.eventstore.EventRequest.Append;
-import io.pekkoraft.internal.eventstore.EventRequest.DeleteEntity;
-import io.pekkoraft.internal.eventstore.EventRequest.DeleteEvents;
-import io.pekkoraft.internal.eventstore.EventRequest.Describe;
-import io.pekkoraft.internal.eventstore.Payload;
-import io.pekkoraft.internal.eventstore.client.PayloadCodec;
+import io.pekkoraft.internal.store.EventRecord;
+import io.pekkoraft.internal.store.EventRequest.Append;
+import io.pekkoraft.internal.store.EventRequest.DeleteEntity;
+import io.pekkoraft.internal.store.EventRequest.DeleteEvents;
+import io.pekkoraft.internal.store.EventRequest.Describe;
+import io.pekkoraft.internal.store.Payload;
+import io.pekkoraft.internal.store.client.PayloadCodec;
 import io.pekkoraft.testkit.Ledger.Ref;
 import java.time.Duration;
 import java.util.HashSet;

@@ -2,17 +2,17 @@ package io.pekkoraft.testkit;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.pekkoraft.internal.common.util.Bytes;
-import io.pekkoraft.internal.eventstore.Payload;
-import io.pekkoraft.internal.eventstore.ProjectionRequests.ReadProjection;
-import io.pekkoraft.internal.eventstore.ProjectionRequests.ReadSkips;
-import io.pekkoraft.internal.eventstore.ProjectionState;
-import io.pekkoraft.internal.eventstore.RecordInput;
-import io.pekkoraft.internal.eventstore.RowKeys;
-import io.pekkoraft.internal.eventstore.TestEvents;
-import io.pekkoraft.internal.eventstore.client.PayloadCodec;
-import io.pekkoraft.internal.eventstore.replica.Mutations;
-import io.pekkoraft.internal.eventstore.schema.InMemoryEventGroup;
+import io.pekkoraft.internal.core.common.util.Bytes;
+import io.pekkoraft.internal.store.Payload;
+import io.pekkoraft.internal.store.ProjectionRequests.ReadProjection;
+import io.pekkoraft.internal.store.ProjectionRequests.ReadSkips;
+import io.pekkoraft.internal.store.ProjectionState;
+import io.pekkoraft.internal.store.RecordInput;
+import io.pekkoraft.internal.store.RowKeys;
+import io.pekkoraft.internal.store.TestEvents;
+import io.pekkoraft.internal.store.client.PayloadCodec;
+import io.pekkoraft.internal.store.replica.Mutations;
+import io.pekkoraft.internal.store.schema.InMemoryEventGroup;
 import io.pekkoraft.testkit.Ledger.Ref;
 import io.pekkoraft.testkit.LedgerHistory.Event;
 import java.nio.ByteBuffer;

@@ -11,7 +11,7 @@ import io.pekkoraft.Query;
 import io.pekkoraft.QueryHandler;
 import io.pekkoraft.StateMachine;
 import io.pekkoraft.Term;
-import io.pekkoraft.internal.raft.rules.time.TimerEntry;
+import io.pekkoraft.internal.core.raft.rules.time.TimerEntry;
 import io.pekkoraft.testkit.linearizability.History;
 import io.pekkoraft.testkit.linearizability.Linearizability;
 import java.time.Duration;

@@ -1,14 +1,14 @@
 package io.pekkoraft.testkit;
 
-import io.pekkoraft.internal.common.util.Namespace;
-import io.pekkoraft.internal.eventstore.EventRecord;
-import io.pekkoraft.internal.eventstore.EventRequest.Append;
-import io.pekkoraft.internal.eventstore.EventRequest.DeleteEntity;
-import io.pekkoraft.internal.eventstore.EventRequest.Describe;
-import io.pekkoraft.internal.eventstore.EventRequest.IdRequest;
-import io.pekkoraft.internal.eventstore.EventRequest.SaveState;
-import io.pekkoraft.internal.eventstore.StateRecord;
-import io.pekkoraft.internal.eventstore.client.PayloadCodec;
+import io.pekkoraft.internal.core.common.util.Namespace;
+import io.pekkoraft.internal.store.EventRecord;
+import io.pekkoraft.internal.store.EventRequest.Append;
+import io.pekkoraft.internal.store.EventRequest.DeleteEntity;
+import io.pekkoraft.internal.store.EventRequest.Describe;
+import io.pekkoraft.internal.store.EventRequest.IdRequest;
+import io.pekkoraft.internal.store.EventRequest.SaveState;
+import io.pekkoraft.internal.store.StateRecord;
+import io.pekkoraft.internal.store.client.PayloadCodec;
 import io.pekkoraft.testkit.Activation.Delete;
 import io.pekkoraft.testkit.Activation.Read;
 import io.pekkoraft.testkit.Activation.Write;

@@ -1,8 +1,8 @@
 package io.pekkoraft.testkit;
 
-import io.pekkoraft.internal.common.util.Namespace;
-import io.pekkoraft.internal.common.util.Slices;
-import io.pekkoraft.internal.plugin.state.ReplicatedDurableStateStore;
+import io.pekkoraft.internal.core.common.util.Namespace;
+import io.pekkoraft.internal.core.common.util.Slices;
+import io.pekkoraft.internal.store.plugin.state.ReplicatedDurableStateStore;
 import io.pekkoraft.persistence.javadsl.RaftReadJournal;
 import io.pekkoraft.testkit.ModelEntity.Kind;
 import java.util.Optional;

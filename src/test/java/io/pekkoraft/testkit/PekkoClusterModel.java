@@ -1,13 +1,13 @@
 package io.pekkoraft.testkit;
 
-import io.pekkoraft.internal.downing.Downing;
-import io.pekkoraft.internal.downing.Members;
-import io.pekkoraft.internal.downing.rules.MemberState;
-import io.pekkoraft.internal.downing.rules.MemberState.Status;
-import io.pekkoraft.internal.placement.cluster.DowningSettings;
-import io.pekkoraft.internal.placement.cluster.PekkoCluster;
-import io.pekkoraft.internal.placement.cluster.PekkoCluster.ClusterMember;
-import io.pekkoraft.internal.placement.plan.NodeIncarnation;
+import io.pekkoraft.internal.cluster.downing.Downing;
+import io.pekkoraft.internal.cluster.downing.Members;
+import io.pekkoraft.internal.cluster.downing.rules.MemberState;
+import io.pekkoraft.internal.cluster.downing.rules.MemberState.Status;
+import io.pekkoraft.internal.cluster.placement.cluster.DowningSettings;
+import io.pekkoraft.internal.cluster.placement.cluster.PekkoCluster;
+import io.pekkoraft.internal.cluster.placement.cluster.PekkoCluster.ClusterMember;
+import io.pekkoraft.internal.cluster.placement.plan.NodeIncarnation;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;

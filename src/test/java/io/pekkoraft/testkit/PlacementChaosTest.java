@@ -6,7 +6,7 @@ import io.pekkoraft.FullTier;
 import io.pekkoraft.Seeds;
 import io.pekkoraft.Slow;
 import io.pekkoraft.admin.health.HealthReport;
-import io.pekkoraft.internal.placement.plan.PlacementTable;
+import io.pekkoraft.internal.cluster.placement.plan.PlacementTable;
 import java.time.Duration;
 import java.util.List;
 import java.util.stream.IntStream;

@@ -1,11 +1,11 @@
 package io.pekkoraft.testkit;
 
-import io.pekkoraft.internal.archive.ArchiveChaosTest;
-import io.pekkoraft.internal.archive.ArchiveSimulation;
-import io.pekkoraft.internal.common.clock.ClusterClockTest;
-import io.pekkoraft.internal.eventstore.replica.StoreStories;
-import io.pekkoraft.internal.eventstore.writer.FencingStories;
-import io.pekkoraft.internal.raft.wal.JournalCrashTest;
+import io.pekkoraft.internal.core.common.clock.ClusterClockTest;
+import io.pekkoraft.internal.core.raft.wal.JournalCrashTest;
+import io.pekkoraft.internal.recovery.archive.ArchiveChaosTest;
+import io.pekkoraft.internal.recovery.archive.ArchiveSimulation;
+import io.pekkoraft.internal.store.replica.StoreStories;
+import io.pekkoraft.internal.store.writer.FencingStories;
 import io.pekkoraft.lock.LockChaos;
 import java.time.Duration;
 import org.junit.jupiter.api.function.ThrowingConsumer;

@@ -2,7 +2,7 @@ package io.pekkoraft.testkit;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.pekkoraft.internal.placement.Placement;
+import io.pekkoraft.internal.cluster.placement.Placement;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Comparator;

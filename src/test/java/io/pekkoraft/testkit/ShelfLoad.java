@@ -2,11 +2,11 @@ package io.pekkoraft.testkit;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.pekkoraft.internal.common.util.GroupLayout;
-import io.pekkoraft.internal.eventstore.EventRecord;
-import io.pekkoraft.internal.eventstore.EventRequest.Append;
-import io.pekkoraft.internal.eventstore.client.PayloadCodec;
-import io.pekkoraft.internal.placement.Placement;
+import io.pekkoraft.internal.cluster.placement.Placement;
+import io.pekkoraft.internal.core.common.util.GroupLayout;
+import io.pekkoraft.internal.store.EventRecord;
+import io.pekkoraft.internal.store.EventRequest.Append;
+import io.pekkoraft.internal.store.client.PayloadCodec;
 import io.pekkoraft.persistence.javadsl.RaftReadJournal;
 import io.pekkoraft.projection.ViewRow;
 import io.pekkoraft.projection.javadsl.RaftProjection;

@@ -2,10 +2,10 @@ package io.pekkoraft.testkit;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.pekkoraft.internal.common.util.Bytes;
-import io.pekkoraft.internal.eventstore.rocksdb.StorageEngine;
-import io.pekkoraft.internal.eventstore.rocksdb.StoredFile;
-import io.pekkoraft.internal.raft.serialization.RaftCbor;
+import io.pekkoraft.internal.core.common.util.Bytes;
+import io.pekkoraft.internal.core.raft.serialization.RaftCbor;
+import io.pekkoraft.internal.store.rocksdb.StorageEngine;
+import io.pekkoraft.internal.store.rocksdb.StoredFile;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.ArrayList;

@@ -1,8 +1,8 @@
 package io.pekkoraft.testkit;
 
-import io.pekkoraft.internal.common.util.Bytes;
-import io.pekkoraft.internal.eventstore.rocksdb.StorageEngine;
-import io.pekkoraft.internal.eventstore.rocksdb.StoreFiles;
+import io.pekkoraft.internal.core.common.util.Bytes;
+import io.pekkoraft.internal.store.rocksdb.StorageEngine;
+import io.pekkoraft.internal.store.rocksdb.StoreFiles;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.ArrayList;

@@ -1,7 +1,7 @@
 package io.pekkoraft.testkit;
 
-import io.pekkoraft.internal.eventstore.replica.NodeStore;
-import io.pekkoraft.internal.eventstore.replica.ReplicaStateMachine;
+import io.pekkoraft.internal.store.replica.NodeStore;
+import io.pekkoraft.internal.store.replica.ReplicaStateMachine;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.SplittableRandom;

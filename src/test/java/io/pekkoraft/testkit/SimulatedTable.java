@@ -1,7 +1,7 @@
 package io.pekkoraft.testkit;
 
-import io.pekkoraft.internal.common.util.Bytes;
-import io.pekkoraft.internal.raft.rules.snapshot.Checksum;
+import io.pekkoraft.internal.core.common.util.Bytes;
+import io.pekkoraft.internal.core.raft.rules.snapshot.Checksum;
 import java.io.ByteArrayOutputStream;
 import java.nio.BufferUnderflowException;
 import java.nio.ByteBuffer;

@@ -3,12 +3,12 @@ package io.pekkoraft.testkit;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.pekkoraft.Tickets;
-import io.pekkoraft.internal.archive.OrderlyStop;
-import io.pekkoraft.internal.archive.SimulatedArchive;
-import io.pekkoraft.internal.eventstore.TestEvents;
-import io.pekkoraft.internal.group.PeerRegistry;
-import io.pekkoraft.internal.group.WriteGate;
-import io.pekkoraft.internal.placement.Placement;
+import io.pekkoraft.internal.cluster.placement.Placement;
+import io.pekkoraft.internal.core.group.PeerRegistry;
+import io.pekkoraft.internal.core.group.WriteGate;
+import io.pekkoraft.internal.recovery.archive.OrderlyStop;
+import io.pekkoraft.internal.recovery.archive.SimulatedArchive;
+import io.pekkoraft.internal.store.TestEvents;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;

@@ -2,15 +2,15 @@ package io.pekkoraft.testkit;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.pekkoraft.internal.common.util.GroupLayout;
-import io.pekkoraft.internal.eventstore.EventRecord;
-import io.pekkoraft.internal.eventstore.EventRequest.Append;
-import io.pekkoraft.internal.eventstore.Payload;
-import io.pekkoraft.internal.eventstore.ProjectionRequests;
-import io.pekkoraft.internal.eventstore.ProjectionRequests.Clear;
-import io.pekkoraft.internal.eventstore.ProjectionRequests.OrderSkip;
-import io.pekkoraft.internal.eventstore.client.PayloadCodec;
-import io.pekkoraft.internal.placement.Placement;
+import io.pekkoraft.internal.cluster.placement.Placement;
+import io.pekkoraft.internal.core.common.util.GroupLayout;
+import io.pekkoraft.internal.store.EventRecord;
+import io.pekkoraft.internal.store.EventRequest.Append;
+import io.pekkoraft.internal.store.Payload;
+import io.pekkoraft.internal.store.ProjectionRequests;
+import io.pekkoraft.internal.store.ProjectionRequests.Clear;
+import io.pekkoraft.internal.store.ProjectionRequests.OrderSkip;
+import io.pekkoraft.internal.store.client.PayloadCodec;
 import io.pekkoraft.persistence.javadsl.RaftReadJournal;
 import io.pekkoraft.projection.View;
 import io.pekkoraft.projection.ViewQuery;

@@ -3,7 +3,7 @@ package io.pekkoraft.tls;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.pekkoraft.Programs;
-import io.pekkoraft.internal.transport.tls.TlsFiles;
+import io.pekkoraft.internal.core.transport.tls.TlsFiles;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;

@@ -5,7 +5,7 @@ import io.pekkoraft.admin.Problem;
 import io.pekkoraft.admin.Problem.Check;
 import io.pekkoraft.admin.Problem.Kind;
 import io.pekkoraft.admin.RaftStatus;
-import io.pekkoraft.internal.raft.rules.diagnosis.SameProblems;
+import io.pekkoraft.internal.core.raft.rules.diagnosis.SameProblems;
 import java.util.Optional;
 import java.util.function.Predicate;
 import java.util.stream.Stream;

@@ -3,9 +3,9 @@ package io.pekkoraft.cluster.javadsl;
 import static java.util.Objects.requireNonNull;
 
 import io.pekkoraft.StateMachine;
-import io.pekkoraft.internal.common.util.ExtensionKey;
+import io.pekkoraft.internal.cluster.placement.MachineGroups;
+import io.pekkoraft.internal.core.common.util.ExtensionKey;
 import io.pekkoraft.internal.node.Node;
-import io.pekkoraft.internal.placement.MachineGroups;
 import io.pekkoraft.javadsl.RaftGroup;
 import io.pekkoraft.javadsl.RaftSettings;
 import java.util.concurrent.CompletionStage;

@@ -2,17 +2,17 @@ package io.pekkoraft.internal.node;
 
 import static java.util.concurrent.CompletableFuture.completedStage;
 
-import io.pekkoraft.internal.adminapi.AdminJson;
-import io.pekkoraft.internal.common.clock.ClusterClock;
-import io.pekkoraft.internal.common.clock.LogicalClock;
-import io.pekkoraft.internal.common.util.RaftDispatchers;
-import io.pekkoraft.internal.common.util.Timers;
-import io.pekkoraft.internal.eventstore.writer.HybridClock;
-import io.pekkoraft.internal.placement.ClusterPlacement;
-import io.pekkoraft.internal.placement.Placement;
-import io.pekkoraft.internal.placement.plan.PlacementTable;
-import io.pekkoraft.internal.status.ClockStatus;
-import io.pekkoraft.internal.transport.node.ClockedCalls;
+import io.pekkoraft.internal.cluster.placement.ClusterPlacement;
+import io.pekkoraft.internal.cluster.placement.Placement;
+import io.pekkoraft.internal.cluster.placement.plan.PlacementTable;
+import io.pekkoraft.internal.core.common.clock.ClusterClock;
+import io.pekkoraft.internal.core.common.clock.LogicalClock;
+import io.pekkoraft.internal.core.common.util.RaftDispatchers;
+import io.pekkoraft.internal.core.common.util.Timers;
+import io.pekkoraft.internal.core.transport.node.ClockedCalls;
+import io.pekkoraft.internal.ops.adminapi.AdminJson;
+import io.pekkoraft.internal.ops.status.ClockStatus;
+import io.pekkoraft.internal.store.writer.HybridClock;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.Optional;

@@ -1,10 +1,10 @@
 package io.pekkoraft.internal.node;
 
 import com.typesafe.config.Config;
-import io.pekkoraft.internal.common.files.DataDirectory;
-import io.pekkoraft.internal.placement.ClusterPlacement;
-import io.pekkoraft.internal.placement.Placement;
-import io.pekkoraft.internal.placement.cluster.PekkoCluster;
+import io.pekkoraft.internal.cluster.placement.ClusterPlacement;
+import io.pekkoraft.internal.cluster.placement.Placement;
+import io.pekkoraft.internal.cluster.placement.cluster.PekkoCluster;
+import io.pekkoraft.internal.core.common.files.DataDirectory;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;

@@ -1,7 +1,7 @@
 package io.pekkoraft.internal.node;
 
 import com.typesafe.config.Config;
-import io.pekkoraft.internal.common.pekko.MailboxHooks;
+import io.pekkoraft.internal.core.common.pekko.MailboxHooks;
 import org.apache.pekko.actor.ActorRef;
 import org.apache.pekko.actor.ActorSystem;
 import org.apache.pekko.actor.typed.javadsl.Adapter;

@@ -3,7 +3,7 @@ package io.pekkoraft.internal.node;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.admin.RaftEvent.RoleChanged;
 import io.pekkoraft.admin.RaftStatus.Role;
-import io.pekkoraft.internal.placement.plan.PlacementTable;
+import io.pekkoraft.internal.cluster.placement.plan.PlacementTable;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.Map;

@@ -1,9 +1,9 @@
 package io.pekkoraft.internal.node;
 
-import io.pekkoraft.internal.eventstore.replica.ReplicaStateMachine;
-import io.pekkoraft.internal.group.MovableStateMachine;
-import io.pekkoraft.internal.placement.ClusterPlacement;
-import io.pekkoraft.internal.placement.Placement;
+import io.pekkoraft.internal.cluster.placement.ClusterPlacement;
+import io.pekkoraft.internal.cluster.placement.Placement;
+import io.pekkoraft.internal.core.group.MovableStateMachine;
+import io.pekkoraft.internal.store.replica.ReplicaStateMachine;
 import java.util.function.BiFunction;
 import java.util.function.Supplier;
 import org.apache.pekko.actor.setup.Setup;

@@ -1,7 +1,7 @@
 package io.pekkoraft.internal.node;
 
-import io.pekkoraft.internal.common.pekko.RefusedStart;
-import io.pekkoraft.internal.common.settings.TestPlugins;
+import io.pekkoraft.internal.core.common.pekko.RefusedStart;
+import io.pekkoraft.internal.core.common.settings.TestPlugins;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.actor.typed.Extension;
 import org.apache.pekko.actor.typed.ExtensionId;

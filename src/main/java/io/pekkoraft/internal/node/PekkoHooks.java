@@ -1,7 +1,7 @@
 package io.pekkoraft.internal.node;
 
-import io.pekkoraft.internal.common.pekko.RecoveryPermitMailbox;
-import io.pekkoraft.internal.downing.QuorumFailureDetector;
+import io.pekkoraft.internal.cluster.downing.QuorumFailureDetector;
+import io.pekkoraft.internal.core.common.pekko.RecoveryPermitMailbox;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;

@@ -1,11 +1,11 @@
 package io.pekkoraft.internal.node;
 
-import io.pekkoraft.internal.common.files.DataDirectory;
-import io.pekkoraft.internal.common.util.OptionalDependency;
-import io.pekkoraft.internal.placement.Placement;
-import io.pekkoraft.internal.placement.StoreSettings;
-import io.pekkoraft.internal.placement.cluster.PekkoCluster;
-import io.pekkoraft.internal.plugin.Plugins;
+import io.pekkoraft.internal.cluster.placement.Placement;
+import io.pekkoraft.internal.cluster.placement.StoreSettings;
+import io.pekkoraft.internal.cluster.placement.cluster.PekkoCluster;
+import io.pekkoraft.internal.core.common.files.DataDirectory;
+import io.pekkoraft.internal.core.common.util.OptionalDependency;
+import io.pekkoraft.internal.store.plugin.Plugins;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.apache.pekko.Done;

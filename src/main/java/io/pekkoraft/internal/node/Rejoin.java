@@ -1,11 +1,11 @@
 package io.pekkoraft.internal.node;
 
-import io.pekkoraft.internal.common.pekko.MailboxHooks;
-import io.pekkoraft.internal.common.settings.TestPlugins;
-import io.pekkoraft.internal.placement.ClusterPlacement;
-import io.pekkoraft.internal.placement.Placement;
-import io.pekkoraft.internal.placement.cluster.PekkoCluster;
-import io.pekkoraft.internal.placement.cluster.PekkoCluster.Provider;
+import io.pekkoraft.internal.cluster.placement.ClusterPlacement;
+import io.pekkoraft.internal.cluster.placement.Placement;
+import io.pekkoraft.internal.cluster.placement.cluster.PekkoCluster;
+import io.pekkoraft.internal.cluster.placement.cluster.PekkoCluster.Provider;
+import io.pekkoraft.internal.core.common.pekko.MailboxHooks;
+import io.pekkoraft.internal.core.common.settings.TestPlugins;
 import org.apache.pekko.actor.ExtendedActorSystem;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.actor.typed.javadsl.Adapter;

@@ -1,14 +1,14 @@
 package io.pekkoraft.internal.node;
 
-import io.pekkoraft.internal.common.clock.ClusterClock;
-import io.pekkoraft.internal.common.util.Namespace;
-import io.pekkoraft.internal.common.util.PersistenceIds;
-import io.pekkoraft.internal.eventstore.Inventory;
-import io.pekkoraft.internal.placement.Placement;
-import io.pekkoraft.internal.placement.cluster.ShardRegions;
-import io.pekkoraft.internal.plugin.repair.CleanupRun;
-import io.pekkoraft.internal.transport.node.TypedService;
-import io.pekkoraft.internal.transport.node.TypedService.Empty;
+import io.pekkoraft.internal.cluster.placement.Placement;
+import io.pekkoraft.internal.cluster.placement.cluster.ShardRegions;
+import io.pekkoraft.internal.core.common.clock.ClusterClock;
+import io.pekkoraft.internal.core.common.util.Namespace;
+import io.pekkoraft.internal.core.common.util.PersistenceIds;
+import io.pekkoraft.internal.core.transport.node.TypedService;
+import io.pekkoraft.internal.core.transport.node.TypedService.Empty;
+import io.pekkoraft.internal.store.Inventory;
+import io.pekkoraft.internal.store.plugin.repair.CleanupRun;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;

@@ -1,9 +1,9 @@
 package io.pekkoraft.internal.node;
 
-import io.pekkoraft.internal.common.files.IgnoredIncludes;
-import io.pekkoraft.internal.common.pekko.RefusedStart;
-import io.pekkoraft.internal.common.settings.UnknownSettingsCheck;
-import io.pekkoraft.internal.common.util.SupportedStack;
+import io.pekkoraft.internal.core.common.files.IgnoredIncludes;
+import io.pekkoraft.internal.core.common.pekko.RefusedStart;
+import io.pekkoraft.internal.core.common.settings.UnknownSettingsCheck;
+import io.pekkoraft.internal.core.common.util.SupportedStack;
 import org.apache.pekko.actor.AbstractExtensionId;
 import org.apache.pekko.actor.ExtendedActorSystem;
 import org.apache.pekko.actor.Extension;

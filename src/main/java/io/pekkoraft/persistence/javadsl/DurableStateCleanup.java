@@ -1,7 +1,7 @@
 package io.pekkoraft.persistence.javadsl;
 
-import io.pekkoraft.internal.plugin.PluginStore;
-import io.pekkoraft.internal.plugin.repair.EntityChanges;
+import io.pekkoraft.internal.store.plugin.PluginStore;
+import io.pekkoraft.internal.store.plugin.repair.EntityChanges;
 import java.util.List;
 import java.util.concurrent.CompletionStage;
 import org.apache.pekko.Done;

@@ -1,9 +1,9 @@
 package io.pekkoraft.persistence.javadsl;
 
-import io.pekkoraft.internal.common.util.Stages;
-import io.pekkoraft.internal.plugin.PluginSections;
-import io.pekkoraft.internal.plugin.PluginStore;
-import io.pekkoraft.internal.plugin.repair.EntityChanges;
+import io.pekkoraft.internal.core.common.util.Stages;
+import io.pekkoraft.internal.store.plugin.PluginSections;
+import io.pekkoraft.internal.store.plugin.PluginStore;
+import io.pekkoraft.internal.store.plugin.repair.EntityChanges;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;

@@ -1,6 +1,6 @@
 package io.pekkoraft.persistence.scaladsl;
 
-import io.pekkoraft.internal.plugin.PluginStore;
+import io.pekkoraft.internal.store.plugin.PluginStore;
 import org.apache.pekko.Done;
 import org.apache.pekko.actor.ClassicActorSystemProvider;
 import org.apache.pekko.annotation.ApiMayChange;

@@ -1,7 +1,7 @@
 package io.pekkoraft.persistence.scaladsl;
 
-import io.pekkoraft.internal.plugin.PluginSections;
-import io.pekkoraft.internal.plugin.PluginStore;
+import io.pekkoraft.internal.store.plugin.PluginSections;
+import io.pekkoraft.internal.store.plugin.PluginStore;
 import org.apache.pekko.Done;
 import org.apache.pekko.actor.ClassicActorSystemProvider;
 import org.apache.pekko.annotation.ApiMayChange;

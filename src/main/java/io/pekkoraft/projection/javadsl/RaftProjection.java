@@ -1,12 +1,12 @@
 package io.pekkoraft.projection.javadsl;
 
-import io.pekkoraft.internal.plugin.projection.EnvelopeSource;
-import io.pekkoraft.internal.plugin.projection.HandlerProcessing;
-import io.pekkoraft.internal.plugin.projection.HandlerProcessing.Mode;
-import io.pekkoraft.internal.plugin.projection.Processing;
-import io.pekkoraft.internal.plugin.projection.StoreProjection;
-import io.pekkoraft.internal.plugin.projection.ViewProcessing;
-import io.pekkoraft.internal.plugin.view.TableCall;
+import io.pekkoraft.internal.projection.runtime.EnvelopeSource;
+import io.pekkoraft.internal.projection.runtime.HandlerProcessing;
+import io.pekkoraft.internal.projection.runtime.HandlerProcessing.Mode;
+import io.pekkoraft.internal.projection.runtime.Processing;
+import io.pekkoraft.internal.projection.runtime.StoreProjection;
+import io.pekkoraft.internal.projection.runtime.ViewProcessing;
+import io.pekkoraft.internal.projection.view.TableCall;
 import io.pekkoraft.projection.View;
 import java.util.List;
 import java.util.Optional;

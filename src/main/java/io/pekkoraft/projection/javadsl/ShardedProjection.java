@@ -1,7 +1,7 @@
 package io.pekkoraft.projection.javadsl;
 
-import io.pekkoraft.internal.common.util.Slices;
-import io.pekkoraft.internal.plugin.projection.StoreProjection;
+import io.pekkoraft.internal.core.common.util.Slices;
+import io.pekkoraft.internal.projection.runtime.StoreProjection;
 import java.util.Objects;
 import java.util.Optional;
 import org.apache.pekko.actor.typed.ActorSystem;

@@ -1,7 +1,7 @@
 package io.pekkoraft.projection.scaladsl;
 
-import io.pekkoraft.internal.plugin.view.MemoryView;
-import io.pekkoraft.internal.plugin.view.TableCall;
+import io.pekkoraft.internal.projection.view.MemoryView;
+import io.pekkoraft.internal.projection.view.TableCall;
 import io.pekkoraft.projection.View;
 import org.apache.pekko.actor.ClassicActorSystemProvider;
 

@@ -1,13 +1,13 @@
 package io.pekkoraft.projection.scaladsl;
 
-import io.pekkoraft.internal.eventstore.client.PayloadCodec;
-import io.pekkoraft.internal.plugin.projection.EnvelopeSource;
-import io.pekkoraft.internal.plugin.projection.HandlerProcessing;
-import io.pekkoraft.internal.plugin.projection.HandlerProcessing.Mode;
-import io.pekkoraft.internal.plugin.projection.Processing;
-import io.pekkoraft.internal.plugin.projection.StoreProjection;
-import io.pekkoraft.internal.plugin.projection.ViewProcessing;
-import io.pekkoraft.internal.plugin.view.TableCall;
+import io.pekkoraft.internal.projection.runtime.EnvelopeSource;
+import io.pekkoraft.internal.projection.runtime.HandlerProcessing;
+import io.pekkoraft.internal.projection.runtime.HandlerProcessing.Mode;
+import io.pekkoraft.internal.projection.runtime.Processing;
+import io.pekkoraft.internal.projection.runtime.StoreProjection;
+import io.pekkoraft.internal.projection.runtime.ViewProcessing;
+import io.pekkoraft.internal.projection.view.TableCall;
+import io.pekkoraft.internal.store.client.PayloadCodec;
 import io.pekkoraft.projection.View;
 import org.apache.pekko.Done;
 import org.apache.pekko.projection.ProjectionContext;

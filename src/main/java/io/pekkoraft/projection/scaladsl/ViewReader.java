@@ -1,8 +1,8 @@
 package io.pekkoraft.projection.scaladsl;
 
-import io.pekkoraft.internal.plugin.PluginSections;
-import io.pekkoraft.internal.plugin.PluginStore;
-import io.pekkoraft.internal.plugin.view.ViewReads;
+import io.pekkoraft.internal.projection.view.ViewReads;
+import io.pekkoraft.internal.store.plugin.PluginSections;
+import io.pekkoraft.internal.store.plugin.PluginStore;
 import io.pekkoraft.projection.View;
 import io.pekkoraft.projection.ViewKey;
 import io.pekkoraft.projection.ViewQuery;

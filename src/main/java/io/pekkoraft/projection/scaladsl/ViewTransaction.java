@@ -1,6 +1,6 @@
 package io.pekkoraft.projection.scaladsl;
 
-import io.pekkoraft.internal.plugin.view.TableCall;
+import io.pekkoraft.internal.projection.view.TableCall;
 import io.pekkoraft.projection.ViewKey;
 import io.pekkoraft.projection.ViewQuery;
 import io.pekkoraft.projection.ViewRow;

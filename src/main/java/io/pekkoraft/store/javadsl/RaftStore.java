@@ -2,12 +2,12 @@ package io.pekkoraft.store.javadsl;
 
 import static java.util.Objects.requireNonNull;
 
-import io.pekkoraft.internal.adminapi.ErasureApi.ErasureRequest;
-import io.pekkoraft.internal.common.util.ExtensionKey;
-import io.pekkoraft.internal.common.util.Namespace;
-import io.pekkoraft.internal.common.util.RaftDispatchers;
+import io.pekkoraft.internal.cluster.placement.Placement;
+import io.pekkoraft.internal.core.common.util.ExtensionKey;
+import io.pekkoraft.internal.core.common.util.Namespace;
+import io.pekkoraft.internal.core.common.util.RaftDispatchers;
 import io.pekkoraft.internal.node.Node;
-import io.pekkoraft.internal.placement.Placement;
+import io.pekkoraft.internal.ops.adminapi.ErasureApi.ErasureRequest;
 import io.pekkoraft.javadsl.RaftGroup;
 import java.time.temporal.ChronoUnit;
 import java.util.List;

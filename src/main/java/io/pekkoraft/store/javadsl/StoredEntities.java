@@ -2,12 +2,12 @@ package io.pekkoraft.store.javadsl;
 
 import io.pekkoraft.RaftException;
 import io.pekkoraft.RaftException.Overloaded;
-import io.pekkoraft.internal.adminapi.ErasureApi.ErasureRequest;
-import io.pekkoraft.internal.common.util.Namespace;
-import io.pekkoraft.internal.common.util.RaftDispatchers;
+import io.pekkoraft.internal.core.common.util.Namespace;
+import io.pekkoraft.internal.core.common.util.RaftDispatchers;
 import io.pekkoraft.internal.node.Node;
-import io.pekkoraft.internal.operator.EntityReader;
-import io.pekkoraft.internal.plugin.repair.EntityChanges;
+import io.pekkoraft.internal.ops.adminapi.ErasureApi.ErasureRequest;
+import io.pekkoraft.internal.ops.operator.EntityReader;
+import io.pekkoraft.internal.store.plugin.repair.EntityChanges;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;

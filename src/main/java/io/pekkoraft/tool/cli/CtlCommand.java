@@ -1,7 +1,7 @@
 package io.pekkoraft.tool.cli;
 
-import io.pekkoraft.internal.adminapi.ClusterStatus;
-import io.pekkoraft.internal.adminapi.GroupApi.GroupMembers;
+import io.pekkoraft.internal.ops.adminapi.ClusterStatus;
+import io.pekkoraft.internal.ops.adminapi.GroupApi.GroupMembers;
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
 import java.util.List;

@@ -1,12 +1,12 @@
 package io.pekkoraft.tool.cli;
 
 import io.pekkoraft.PeerId;
-import io.pekkoraft.internal.common.files.ChecksummedFile;
-import io.pekkoraft.internal.raft.persistence.PeerEvent;
-import io.pekkoraft.internal.raft.rules.snapshot.SnapshotException;
-import io.pekkoraft.internal.raft.snapshotfile.SnapshotDirectory;
-import io.pekkoraft.internal.raft.snapshotfile.SnapshotDirectory.Item;
-import io.pekkoraft.internal.raft.wal.ReadOnlyWal.Event;
+import io.pekkoraft.internal.core.common.files.ChecksummedFile;
+import io.pekkoraft.internal.core.raft.persistence.PeerEvent;
+import io.pekkoraft.internal.core.raft.rules.snapshot.SnapshotException;
+import io.pekkoraft.internal.core.raft.snapshotfile.SnapshotDirectory;
+import io.pekkoraft.internal.core.raft.snapshotfile.SnapshotDirectory.Item;
+import io.pekkoraft.internal.core.raft.wal.ReadOnlyWal.Event;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;

@@ -1,7 +1,7 @@
 package io.pekkoraft.tool.cli;
 
-import io.pekkoraft.internal.adminapi.ClusterApi.DeleteGroupRequest;
-import io.pekkoraft.internal.adminapi.ClusterApi.GroupDeleted;
+import io.pekkoraft.internal.ops.adminapi.ClusterApi.DeleteGroupRequest;
+import io.pekkoraft.internal.ops.adminapi.ClusterApi.GroupDeleted;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;

@@ -1,9 +1,9 @@
 package io.pekkoraft.tool.cli;
 
-import io.pekkoraft.internal.adminapi.AdminJson;
-import io.pekkoraft.internal.adminapi.ClusterApi.ProblemDetails;
-import io.pekkoraft.internal.common.util.Causes;
-import io.pekkoraft.internal.common.util.PrintableText;
+import io.pekkoraft.internal.core.common.util.Causes;
+import io.pekkoraft.internal.core.common.util.PrintableText;
+import io.pekkoraft.internal.ops.adminapi.AdminJson;
+import io.pekkoraft.internal.ops.adminapi.ClusterApi.ProblemDetails;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.ConnectException;

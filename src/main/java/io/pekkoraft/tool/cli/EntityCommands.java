@@ -2,17 +2,17 @@ package io.pekkoraft.tool.cli;
 
 import static io.pekkoraft.tool.cli.CommandException.requireUsage;
 
-import io.pekkoraft.internal.adminapi.ArchiveApi;
-import io.pekkoraft.internal.adminapi.EntityApi;
-import io.pekkoraft.internal.adminapi.EntityApi.FindRequest;
-import io.pekkoraft.internal.adminapi.EntityApi.FoundPage;
-import io.pekkoraft.internal.adminapi.EntityApi.IdsPage;
-import io.pekkoraft.internal.adminapi.EntityApi.IdsRequest;
-import io.pekkoraft.internal.adminapi.EntityApi.Item;
-import io.pekkoraft.internal.adminapi.EntityApi.ItemsPage;
-import io.pekkoraft.internal.adminapi.EntityApi.NamespaceNames;
-import io.pekkoraft.internal.adminapi.EntityApi.ReadRequest;
-import io.pekkoraft.internal.adminapi.EntityApi.ShownPayload;
+import io.pekkoraft.internal.ops.adminapi.ArchiveApi;
+import io.pekkoraft.internal.ops.adminapi.EntityApi;
+import io.pekkoraft.internal.ops.adminapi.EntityApi.FindRequest;
+import io.pekkoraft.internal.ops.adminapi.EntityApi.FoundPage;
+import io.pekkoraft.internal.ops.adminapi.EntityApi.IdsPage;
+import io.pekkoraft.internal.ops.adminapi.EntityApi.IdsRequest;
+import io.pekkoraft.internal.ops.adminapi.EntityApi.Item;
+import io.pekkoraft.internal.ops.adminapi.EntityApi.ItemsPage;
+import io.pekkoraft.internal.ops.adminapi.EntityApi.NamespaceNames;
+import io.pekkoraft.internal.ops.adminapi.EntityApi.ReadRequest;
+import io.pekkoraft.internal.ops.adminapi.EntityApi.ShownPayload;
 import java.time.Instant;
 import java.util.List;
 import java.util.Locale;

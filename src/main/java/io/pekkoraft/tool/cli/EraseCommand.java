@@ -2,17 +2,17 @@ package io.pekkoraft.tool.cli;
 
 import static io.pekkoraft.tool.cli.CommandException.requireUsage;
 
-import io.pekkoraft.internal.adminapi.AdminJson;
-import io.pekkoraft.internal.adminapi.EntityApi.CleanupRequest;
-import io.pekkoraft.internal.adminapi.EntityApi.PreviewRequest;
-import io.pekkoraft.internal.adminapi.ErasureApi.ErasureReport;
-import io.pekkoraft.internal.adminapi.ErasureApi.ErasureRequest;
-import io.pekkoraft.internal.adminapi.ErasureApi.NodeProgress;
-import io.pekkoraft.internal.plugin.repair.Cleanup;
-import io.pekkoraft.internal.plugin.repair.CleanupRun;
-import io.pekkoraft.internal.plugin.repair.RepairOption;
-import io.pekkoraft.internal.plugin.repair.RepairReport;
-import io.pekkoraft.internal.plugin.repair.RepairReport.Status;
+import io.pekkoraft.internal.ops.adminapi.AdminJson;
+import io.pekkoraft.internal.ops.adminapi.EntityApi.CleanupRequest;
+import io.pekkoraft.internal.ops.adminapi.EntityApi.PreviewRequest;
+import io.pekkoraft.internal.ops.adminapi.ErasureApi.ErasureReport;
+import io.pekkoraft.internal.ops.adminapi.ErasureApi.ErasureRequest;
+import io.pekkoraft.internal.ops.adminapi.ErasureApi.NodeProgress;
+import io.pekkoraft.internal.store.plugin.repair.Cleanup;
+import io.pekkoraft.internal.store.plugin.repair.CleanupRun;
+import io.pekkoraft.internal.store.plugin.repair.RepairOption;
+import io.pekkoraft.internal.store.plugin.repair.RepairReport;
+import io.pekkoraft.internal.store.plugin.repair.RepairReport.Status;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;

@@ -1,15 +1,15 @@
 package io.pekkoraft.tool.cli;
 
-import io.pekkoraft.internal.common.files.FormatMarker;
-import io.pekkoraft.internal.eventstore.replica.Fence;
-import io.pekkoraft.internal.eventstore.replica.FenceFormat;
-import io.pekkoraft.internal.eventstore.replica.StoredReplica;
-import io.pekkoraft.internal.eventstore.rocksdb.LocalFiles;
-import io.pekkoraft.internal.eventstore.rocksdb.StorageEngine;
-import io.pekkoraft.internal.raft.persistence.SnapshotContent;
-import io.pekkoraft.internal.raft.rules.membership.PeerIdentity;
-import io.pekkoraft.internal.raft.snapshotfile.SnapshotDirectory;
-import io.pekkoraft.internal.raft.snapshotfile.SnapshotInputStream;
+import io.pekkoraft.internal.core.common.files.FormatMarker;
+import io.pekkoraft.internal.core.raft.persistence.SnapshotContent;
+import io.pekkoraft.internal.core.raft.rules.membership.PeerIdentity;
+import io.pekkoraft.internal.core.raft.snapshotfile.SnapshotDirectory;
+import io.pekkoraft.internal.core.raft.snapshotfile.SnapshotInputStream;
+import io.pekkoraft.internal.store.replica.Fence;
+import io.pekkoraft.internal.store.replica.FenceFormat;
+import io.pekkoraft.internal.store.replica.StoredReplica;
+import io.pekkoraft.internal.store.rocksdb.LocalFiles;
+import io.pekkoraft.internal.store.rocksdb.StorageEngine;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

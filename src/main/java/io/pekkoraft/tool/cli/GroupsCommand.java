@@ -1,10 +1,10 @@
 package io.pekkoraft.tool.cli;
 
-import io.pekkoraft.internal.adminapi.AdminJson;
-import io.pekkoraft.internal.adminapi.ClusterStatus;
-import io.pekkoraft.internal.adminapi.ClusterStatus.Group;
-import io.pekkoraft.internal.adminapi.ClusterStatus.GroupState;
-import io.pekkoraft.internal.adminapi.ClusterStatus.Replica;
+import io.pekkoraft.internal.ops.adminapi.AdminJson;
+import io.pekkoraft.internal.ops.adminapi.ClusterStatus;
+import io.pekkoraft.internal.ops.adminapi.ClusterStatus.Group;
+import io.pekkoraft.internal.ops.adminapi.ClusterStatus.GroupState;
+import io.pekkoraft.internal.ops.adminapi.ClusterStatus.Replica;
 import java.util.List;
 import java.util.stream.Collectors;
 import picocli.CommandLine.Command;

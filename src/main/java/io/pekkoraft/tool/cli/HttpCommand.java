@@ -1,7 +1,7 @@
 package io.pekkoraft.tool.cli;
 
-import io.pekkoraft.internal.adminapi.AdminJson;
-import io.pekkoraft.internal.transport.tls.TlsFiles;
+import io.pekkoraft.internal.core.transport.tls.TlsFiles;
+import io.pekkoraft.internal.ops.adminapi.AdminJson;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.nio.file.Path;

@@ -6,8 +6,8 @@ import static java.nio.file.StandardOpenOption.CREATE;
 import static java.nio.file.StandardOpenOption.TRUNCATE_EXISTING;
 import static java.nio.file.StandardOpenOption.WRITE;
 
-import io.pekkoraft.internal.common.files.DataDirectory;
-import io.pekkoraft.internal.common.util.Namespace;
+import io.pekkoraft.internal.core.common.files.DataDirectory;
+import io.pekkoraft.internal.core.common.util.Namespace;
 import io.pekkoraft.tool.migration.Findings;
 import io.pekkoraft.tool.migration.Import;
 import io.pekkoraft.tool.migration.RaftStorage;

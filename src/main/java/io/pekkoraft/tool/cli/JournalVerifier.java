@@ -3,16 +3,16 @@ package io.pekkoraft.tool.cli;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.Term;
 import io.pekkoraft.admin.LogPosition;
-import io.pekkoraft.internal.common.util.Bytes;
-import io.pekkoraft.internal.eventstore.replica.ReplicaSerializer;
-import io.pekkoraft.internal.raft.persistence.PeerEvent;
-import io.pekkoraft.internal.raft.persistence.PeerEvent.EntriesAppended;
-import io.pekkoraft.internal.raft.persistence.PeerPersistence;
-import io.pekkoraft.internal.raft.persistence.RecoveredState;
-import io.pekkoraft.internal.raft.rules.log.EntryBatch;
-import io.pekkoraft.internal.raft.rules.log.LogEntry;
-import io.pekkoraft.internal.raft.rules.membership.PeerIdentity;
-import io.pekkoraft.internal.raft.rules.snapshot.SnapshotMeta;
+import io.pekkoraft.internal.core.common.util.Bytes;
+import io.pekkoraft.internal.core.raft.persistence.PeerEvent;
+import io.pekkoraft.internal.core.raft.persistence.PeerEvent.EntriesAppended;
+import io.pekkoraft.internal.core.raft.persistence.PeerPersistence;
+import io.pekkoraft.internal.core.raft.persistence.RecoveredState;
+import io.pekkoraft.internal.core.raft.rules.log.EntryBatch;
+import io.pekkoraft.internal.core.raft.rules.log.LogEntry;
+import io.pekkoraft.internal.core.raft.rules.membership.PeerIdentity;
+import io.pekkoraft.internal.core.raft.rules.snapshot.SnapshotMeta;
+import io.pekkoraft.internal.store.replica.ReplicaSerializer;
 import java.util.Optional;
 
 /**

@@ -2,8 +2,8 @@ package io.pekkoraft.tool.cli;
 
 import io.pekkoraft.PeerId;
 import io.pekkoraft.admin.backup.BackupException;
-import io.pekkoraft.internal.common.util.Causes;
-import io.pekkoraft.internal.common.util.PrintableText;
+import io.pekkoraft.internal.core.common.util.Causes;
+import io.pekkoraft.internal.core.common.util.PrintableText;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.io.PrintWriter;

@@ -1,6 +1,6 @@
 package io.pekkoraft.tool.cli;
 
-import io.pekkoraft.internal.adminapi.ClusterApi.StopVerdict;
+import io.pekkoraft.internal.ops.adminapi.ClusterApi.StopVerdict;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Parameters;
 

@@ -1,8 +1,8 @@
 package io.pekkoraft.tool.cli;
 
 import io.pekkoraft.PeerId;
-import io.pekkoraft.internal.adminapi.GroupApi.ChangeMembers;
-import io.pekkoraft.internal.adminapi.GroupApi.GroupMembers;
+import io.pekkoraft.internal.ops.adminapi.GroupApi.ChangeMembers;
+import io.pekkoraft.internal.ops.adminapi.GroupApi.GroupMembers;
 import io.pekkoraft.tool.cli.CtlCommand.GroupSubcommand;
 import java.time.Duration;
 import java.util.Locale;

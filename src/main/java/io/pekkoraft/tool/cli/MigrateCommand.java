@@ -4,8 +4,8 @@ import static io.pekkoraft.tool.cli.CommandException.requireUsage;
 
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
-import io.pekkoraft.internal.common.util.Namespace;
-import io.pekkoraft.internal.common.util.PrintableText;
+import io.pekkoraft.internal.core.common.util.Namespace;
+import io.pekkoraft.internal.core.common.util.PrintableText;
 import io.pekkoraft.tool.migration.MigrationNode;
 import io.pekkoraft.tool.migration.PassRunner;
 import io.pekkoraft.tool.migration.RaftStorage;

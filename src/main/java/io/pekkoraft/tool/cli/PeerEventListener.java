@@ -1,9 +1,9 @@
 package io.pekkoraft.tool.cli;
 
-import io.pekkoraft.internal.common.util.PrintableText;
-import io.pekkoraft.internal.raft.persistence.PeerEvent;
-import io.pekkoraft.internal.raft.serialization.RaftSerializer;
-import io.pekkoraft.internal.raft.wal.ReadOnlyWal;
+import io.pekkoraft.internal.core.common.util.PrintableText;
+import io.pekkoraft.internal.core.raft.persistence.PeerEvent;
+import io.pekkoraft.internal.core.raft.serialization.RaftSerializer;
+import io.pekkoraft.internal.core.raft.wal.ReadOnlyWal;
 import java.io.IOException;
 
 /** Receives the events of a peer's journal, which it deserializes without an actor system. */

@@ -1,11 +1,11 @@
 package io.pekkoraft.tool.cli;
 
-import io.pekkoraft.internal.adminapi.AdminJson;
-import io.pekkoraft.internal.adminapi.ClusterApi.NodeRequest;
-import io.pekkoraft.internal.adminapi.ClusterApi.ReplicasRequest;
-import io.pekkoraft.internal.placement.PlacementStatus;
-import io.pekkoraft.internal.placement.PlacementStatus.State;
-import io.pekkoraft.internal.placement.plan.PlacementTable;
+import io.pekkoraft.internal.cluster.placement.PlacementStatus;
+import io.pekkoraft.internal.cluster.placement.PlacementStatus.State;
+import io.pekkoraft.internal.cluster.placement.plan.PlacementTable;
+import io.pekkoraft.internal.ops.adminapi.AdminJson;
+import io.pekkoraft.internal.ops.adminapi.ClusterApi.NodeRequest;
+import io.pekkoraft.internal.ops.adminapi.ClusterApi.ReplicasRequest;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;

@@ -1,8 +1,8 @@
 package io.pekkoraft.tool.cli;
 
-import io.pekkoraft.internal.raft.persistence.PeerPersistence;
-import io.pekkoraft.internal.raft.wal.ReadOnlyWal;
-import io.pekkoraft.internal.raft.wal.WalException;
+import io.pekkoraft.internal.core.raft.persistence.PeerPersistence;
+import io.pekkoraft.internal.core.raft.wal.ReadOnlyWal;
+import io.pekkoraft.internal.core.raft.wal.WalException;
 import io.pekkoraft.tool.cli.DataVerifier.PeerName;
 import java.nio.file.Path;
 import java.util.List;

@@ -2,11 +2,11 @@ package io.pekkoraft.tool.cli;
 
 import static io.pekkoraft.tool.cli.CommandException.requireUsage;
 
-import io.pekkoraft.internal.adminapi.ClusterApi.PlanRequest;
-import io.pekkoraft.internal.adminapi.ClusterApi.RecoverRequest;
-import io.pekkoraft.internal.placement.RecoveryPlan;
-import io.pekkoraft.internal.placement.plan.PlacementTable;
-import io.pekkoraft.internal.status.ClusterDiagnosis;
+import io.pekkoraft.internal.cluster.placement.RecoveryPlan;
+import io.pekkoraft.internal.cluster.placement.plan.PlacementTable;
+import io.pekkoraft.internal.ops.adminapi.ClusterApi.PlanRequest;
+import io.pekkoraft.internal.ops.adminapi.ClusterApi.RecoverRequest;
+import io.pekkoraft.internal.ops.status.ClusterDiagnosis;
 import java.time.temporal.ChronoUnit;
 import java.util.Comparator;
 import java.util.LinkedHashSet;

@@ -1,6 +1,6 @@
 package io.pekkoraft.tool.cli;
 
-import io.pekkoraft.internal.placement.RecoveryPlan;
+import io.pekkoraft.internal.cluster.placement.RecoveryPlan;
 import java.util.List;
 
 /**

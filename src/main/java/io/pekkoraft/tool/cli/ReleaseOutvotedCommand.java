@@ -1,7 +1,7 @@
 package io.pekkoraft.tool.cli;
 
-import io.pekkoraft.internal.adminapi.ClusterApi.NodeRequest;
-import io.pekkoraft.internal.adminapi.ErasureApi.Released;
+import io.pekkoraft.internal.ops.adminapi.ClusterApi.NodeRequest;
+import io.pekkoraft.internal.ops.adminapi.ErasureApi.Released;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Parameters;

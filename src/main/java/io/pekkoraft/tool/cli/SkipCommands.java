@@ -1,10 +1,10 @@
 package io.pekkoraft.tool.cli;
 
-import io.pekkoraft.internal.adminapi.AdminJson;
-import io.pekkoraft.internal.adminapi.ProjectionApi.NoFields;
-import io.pekkoraft.internal.adminapi.ProjectionApi.SetOffsetRequest;
-import io.pekkoraft.internal.adminapi.ProjectionApi.SkipRequest;
-import io.pekkoraft.internal.adminapi.ProjectionApi.SkippedEvents;
+import io.pekkoraft.internal.ops.adminapi.AdminJson;
+import io.pekkoraft.internal.ops.adminapi.ProjectionApi.NoFields;
+import io.pekkoraft.internal.ops.adminapi.ProjectionApi.SetOffsetRequest;
+import io.pekkoraft.internal.ops.adminapi.ProjectionApi.SkipRequest;
+import io.pekkoraft.internal.ops.adminapi.ProjectionApi.SkippedEvents;
 import io.pekkoraft.tool.cli.ProjectionCommands.Named;
 import java.time.Instant;
 import java.util.Optional;

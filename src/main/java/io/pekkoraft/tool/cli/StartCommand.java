@@ -1,6 +1,6 @@
 package io.pekkoraft.tool.cli;
 
-import io.pekkoraft.internal.common.util.Causes;
+import io.pekkoraft.internal.core.common.util.Causes;
 import org.slf4j.LoggerFactory;
 
 /** A command that starts a server, and returns when it accepts requests. */

@@ -1,6 +1,6 @@
 package io.pekkoraft.tool.cli;
 
-import io.pekkoraft.internal.common.util.Namespace;
+import io.pekkoraft.internal.core.common.util.Namespace;
 import io.pekkoraft.tool.migration.RaftStorage;
 import io.pekkoraft.tool.migration.jdbc.CopyToJdbc;
 import io.pekkoraft.tool.migration.jdbc.JdbcStorage;

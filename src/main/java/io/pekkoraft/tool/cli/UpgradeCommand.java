@@ -1,6 +1,6 @@
 package io.pekkoraft.tool.cli;
 
-import io.pekkoraft.internal.placement.UpgradeStatus;
+import io.pekkoraft.internal.cluster.placement.UpgradeStatus;
 import java.util.Map;
 import picocli.CommandLine.Command;
 

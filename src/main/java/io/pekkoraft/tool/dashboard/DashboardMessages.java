@@ -7,9 +7,9 @@ import io.pekkoraft.PeerId;
 import io.pekkoraft.admin.RaftEvent;
 import io.pekkoraft.admin.RaftEvent.ConfigurationChanged;
 import io.pekkoraft.admin.RaftEvent.RoleChanged;
-import io.pekkoraft.internal.adminapi.AdminJson;
-import io.pekkoraft.internal.adminapi.GroupApi.GroupMembers;
-import io.pekkoraft.internal.common.settings.PeerSettings;
+import io.pekkoraft.internal.core.common.settings.PeerSettings;
+import io.pekkoraft.internal.ops.adminapi.AdminJson;
+import io.pekkoraft.internal.ops.adminapi.GroupApi.GroupMembers;
 import java.util.SortedSet;
 import org.apache.pekko.http.javadsl.model.sse.ServerSentEvent;
 

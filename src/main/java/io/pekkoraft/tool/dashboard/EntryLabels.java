@@ -2,9 +2,9 @@ package io.pekkoraft.tool.dashboard;
 
 import io.pekkoraft.LogIndex;
 import io.pekkoraft.admin.LogPosition;
-import io.pekkoraft.internal.common.util.PrintableText;
-import io.pekkoraft.internal.raft.rules.log.LogEntry;
-import io.pekkoraft.internal.raft.serialization.PekkoCommandCodec;
+import io.pekkoraft.internal.core.common.util.PrintableText;
+import io.pekkoraft.internal.core.raft.rules.log.LogEntry;
+import io.pekkoraft.internal.core.raft.serialization.PekkoCommandCodec;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Optional;

@@ -1,10 +1,10 @@
 package io.pekkoraft.tool.dashboard;
 
 import io.pekkoraft.PeerId;
-import io.pekkoraft.internal.common.util.ExtensionKey;
-import io.pekkoraft.internal.group.MessageListeners;
-import io.pekkoraft.internal.group.PeerRegistry;
-import io.pekkoraft.internal.transport.PeerKey;
+import io.pekkoraft.internal.core.common.util.ExtensionKey;
+import io.pekkoraft.internal.core.group.MessageListeners;
+import io.pekkoraft.internal.core.group.PeerRegistry;
+import io.pekkoraft.internal.core.transport.PeerKey;
 import java.util.Set;
 import java.util.SortedSet;
 import java.util.TreeSet;

@@ -2,8 +2,8 @@ package io.pekkoraft.tool.dashboard;
 
 import io.pekkoraft.PeerId;
 import io.pekkoraft.admin.RaftEvent;
-import io.pekkoraft.internal.group.GroupPeers;
-import io.pekkoraft.internal.group.MessageListeners;
+import io.pekkoraft.internal.core.group.GroupPeers;
+import io.pekkoraft.internal.core.group.MessageListeners;
 import io.pekkoraft.javadsl.RaftAdmin;
 import io.pekkoraft.tool.dashboard.GroupStateJson.ObservedPeer;
 import java.time.Duration;

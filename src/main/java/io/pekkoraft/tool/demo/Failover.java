@@ -1,6 +1,6 @@
 package io.pekkoraft.tool.demo;
 
-import io.pekkoraft.internal.adminapi.AdminJson;
+import io.pekkoraft.internal.ops.adminapi.AdminJson;
 import io.pekkoraft.tool.demo.NodeObserver.ObservedNode;
 import io.pekkoraft.tool.demo.SalesLedger.Audit;
 import io.pekkoraft.tool.demo.TicketOfficeNodes.NodeSlot.Phase;

@@ -1,6 +1,6 @@
 package io.pekkoraft.tool.demo;
 
-import io.pekkoraft.internal.common.util.Stages;
+import io.pekkoraft.internal.core.common.util.Stages;
 import io.pekkoraft.tool.demo.Failover.Step;
 import io.pekkoraft.tool.demo.NodeObserver.ObservedNode;
 import io.pekkoraft.tool.demo.SalesLedger.Audit;

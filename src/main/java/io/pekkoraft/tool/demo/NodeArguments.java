@@ -1,7 +1,7 @@
 package io.pekkoraft.tool.demo;
 
 import io.pekkoraft.PeerId;
-import io.pekkoraft.internal.common.util.PrintableText;
+import io.pekkoraft.internal.core.common.util.PrintableText;
 import java.nio.file.Path;
 import java.util.Collections;
 import java.util.LinkedHashMap;

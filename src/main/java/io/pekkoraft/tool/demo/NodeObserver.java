@@ -2,8 +2,8 @@ package io.pekkoraft.tool.demo;
 
 import io.pekkoraft.admin.RaftEvent.RoleChanged;
 import io.pekkoraft.admin.RaftStatus;
-import io.pekkoraft.internal.common.util.GroupLayout;
-import io.pekkoraft.internal.group.Explanations;
+import io.pekkoraft.internal.core.common.util.GroupLayout;
+import io.pekkoraft.internal.core.group.Explanations;
 import io.pekkoraft.tool.demo.TicketOfficeNodes.NodeSlot.Phase;
 import java.time.Duration;
 import java.util.ArrayDeque;

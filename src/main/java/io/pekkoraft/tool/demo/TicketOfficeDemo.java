@@ -1,7 +1,7 @@
 package io.pekkoraft.tool.demo;
 
 import com.typesafe.config.Config;
-import io.pekkoraft.internal.common.util.Stages;
+import io.pekkoraft.internal.core.common.util.Stages;
 import io.pekkoraft.tool.demo.TicketOffice.GetShow;
 import java.time.Duration;
 import java.util.Locale;

@@ -1,9 +1,9 @@
 package io.pekkoraft.tool.demo;
 
-import io.pekkoraft.internal.common.settings.PeerSettings;
-import io.pekkoraft.internal.http.RaftJson;
-import io.pekkoraft.internal.http.StaticFiles;
-import io.pekkoraft.internal.http.console.Console;
+import io.pekkoraft.internal.core.common.settings.PeerSettings;
+import io.pekkoraft.internal.ops.http.RaftJson;
+import io.pekkoraft.internal.ops.http.StaticFiles;
+import io.pekkoraft.internal.ops.http.console.Console;
 import io.pekkoraft.tool.dashboard.Dashboard;
 import java.time.Duration;
 import java.util.List;

@@ -1,7 +1,7 @@
 package io.pekkoraft.tool.migration;
 
-import io.pekkoraft.internal.eventstore.Payload;
-import io.pekkoraft.internal.eventstore.SnapshotRecord;
+import io.pekkoraft.internal.store.Payload;
+import io.pekkoraft.internal.store.SnapshotRecord;
 import java.util.Optional;
 
 /**

@@ -1,6 +1,6 @@
 package io.pekkoraft.tool.migration;
 
-import io.pekkoraft.internal.common.util.Causes;
+import io.pekkoraft.internal.core.common.util.Causes;
 import java.util.Objects;
 import java.util.function.Supplier;
 

@@ -1,8 +1,8 @@
 package io.pekkoraft.tool.migration;
 
-import io.pekkoraft.internal.common.files.DataDirectory;
-import io.pekkoraft.internal.eventstore.RecordOutput;
-import io.pekkoraft.internal.eventstore.rocksdb.NativeLibrary;
+import io.pekkoraft.internal.core.common.files.DataDirectory;
+import io.pekkoraft.internal.store.RecordOutput;
+import io.pekkoraft.internal.store.rocksdb.NativeLibrary;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;

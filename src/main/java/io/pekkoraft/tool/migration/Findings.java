@@ -1,6 +1,6 @@
 package io.pekkoraft.tool.migration;
 
-import io.pekkoraft.internal.common.util.PrintableText;
+import io.pekkoraft.internal.core.common.util.PrintableText;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;

@@ -1,8 +1,8 @@
 package io.pekkoraft.tool.migration;
 
-import io.pekkoraft.internal.eventstore.IdSummary;
-import io.pekkoraft.internal.eventstore.RecordInput;
-import io.pekkoraft.internal.eventstore.RecordOutput;
+import io.pekkoraft.internal.store.IdSummary;
+import io.pekkoraft.internal.store.RecordInput;
+import io.pekkoraft.internal.store.RecordOutput;
 import java.util.List;
 
 /**

@@ -1,6 +1,6 @@
 package io.pekkoraft.tool.migration;
 
-import io.pekkoraft.internal.common.util.Stages;
+import io.pekkoraft.internal.core.common.util.Stages;
 import io.pekkoraft.tool.migration.Fingerprint.Part;
 import io.pekkoraft.tool.migration.FingerprintTable.OfId;
 import java.util.ArrayList;

@@ -1,7 +1,7 @@
 package io.pekkoraft.tool.migration;
 
-import io.pekkoraft.internal.eventstore.RecordInput;
-import io.pekkoraft.internal.eventstore.RecordOutput;
+import io.pekkoraft.internal.store.RecordInput;
+import io.pekkoraft.internal.store.RecordOutput;
 import java.util.List;
 import java.util.UUID;
 

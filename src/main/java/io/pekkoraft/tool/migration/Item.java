@@ -1,10 +1,10 @@
 package io.pekkoraft.tool.migration;
 
-import io.pekkoraft.internal.eventstore.EventRecord;
-import io.pekkoraft.internal.eventstore.Payload;
-import io.pekkoraft.internal.eventstore.RecordInput;
-import io.pekkoraft.internal.eventstore.RecordOutput;
-import io.pekkoraft.internal.eventstore.SnapshotRecord;
+import io.pekkoraft.internal.store.EventRecord;
+import io.pekkoraft.internal.store.Payload;
+import io.pekkoraft.internal.store.RecordInput;
+import io.pekkoraft.internal.store.RecordOutput;
+import io.pekkoraft.internal.store.SnapshotRecord;
 import io.pekkoraft.tool.migration.Fingerprint.Part;
 import java.util.Optional;
 import java.util.Set;
@@ -108,7 +108,7 @@ public sealed interface Item {
   /**
    * The numbers of an exported id, which precede its events. The offset of its row may be 0.
    *
-   * @see io.pekkoraft.internal.eventstore.ImportRequests.ImportHead
+   * @see io.pekkoraft.internal.store.ImportRequests.ImportHead
    */
   record Head(long deletedTo, long erasedAt, boolean exists) implements Item {
     /** Of an id that has never had a deletion. */

@@ -1,8 +1,8 @@
 package io.pekkoraft.tool.migration;
 
-import io.pekkoraft.internal.common.util.Bytes;
-import io.pekkoraft.internal.eventstore.EventRecord;
-import io.pekkoraft.internal.eventstore.Payload;
+import io.pekkoraft.internal.core.common.util.Bytes;
+import io.pekkoraft.internal.store.EventRecord;
+import io.pekkoraft.internal.store.Payload;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;

@@ -1,6 +1,6 @@
 package io.pekkoraft.tool.migration;
 
-import io.pekkoraft.internal.common.util.Stages;
+import io.pekkoraft.internal.core.common.util.Stages;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;

@@ -1,6 +1,6 @@
 package io.pekkoraft.tool.migration;
 
-import io.pekkoraft.internal.eventstore.SizeLimit;
+import io.pekkoraft.internal.store.SizeLimit;
 import io.pekkoraft.tool.migration.Fingerprint.Part;
 
 /**

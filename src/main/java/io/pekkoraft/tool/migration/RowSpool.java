@@ -1,10 +1,10 @@
 package io.pekkoraft.tool.migration;
 
-import io.pekkoraft.internal.common.util.Namespace;
-import io.pekkoraft.internal.common.util.Sha256;
-import io.pekkoraft.internal.eventstore.Offsets;
-import io.pekkoraft.internal.eventstore.RecordInput;
-import io.pekkoraft.internal.eventstore.RecordOutput;
+import io.pekkoraft.internal.core.common.util.Namespace;
+import io.pekkoraft.internal.core.common.util.Sha256;
+import io.pekkoraft.internal.store.Offsets;
+import io.pekkoraft.internal.store.RecordInput;
+import io.pekkoraft.internal.store.RecordOutput;
 import io.pekkoraft.tool.migration.Fingerprint.Part;
 import io.pekkoraft.tool.migration.Fingerprint.Rows;
 import io.pekkoraft.tool.migration.RowRules.Outline;

@@ -1,8 +1,8 @@
 package io.pekkoraft.tool.migration;
 
-import io.pekkoraft.internal.common.util.Namespace;
-import io.pekkoraft.internal.eventstore.RecordOutput;
-import io.pekkoraft.internal.eventstore.SizeLimit;
+import io.pekkoraft.internal.core.common.util.Namespace;
+import io.pekkoraft.internal.store.RecordOutput;
+import io.pekkoraft.internal.store.SizeLimit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.UnaryOperator;
 

@@ -1,8 +1,8 @@
 package io.pekkoraft.admin.health;
 
-import static io.pekkoraft.internal.raft.rules.diagnosis.TestPeers.explained;
-import static io.pekkoraft.internal.raft.rules.diagnosis.TestPeers.voters;
-import static io.pekkoraft.internal.raft.rules.diagnosis.TestPeers.withoutAnswer;
+import static io.pekkoraft.internal.core.raft.rules.diagnosis.TestPeers.explained;
+import static io.pekkoraft.internal.core.raft.rules.diagnosis.TestPeers.voters;
+import static io.pekkoraft.internal.core.raft.rules.diagnosis.TestPeers.withoutAnswer;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.pekkoraft.LogIndex;
@@ -12,8 +12,8 @@ import io.pekkoraft.admin.Problem;
 import io.pekkoraft.admin.Problem.Check;
 import io.pekkoraft.admin.Problem.Kind;
 import io.pekkoraft.admin.RaftStatus;
-import io.pekkoraft.internal.common.values.RaftStatusValue;
-import io.pekkoraft.internal.raft.rules.diagnosis.TestPeers;
+import io.pekkoraft.internal.core.common.values.RaftStatusValue;
+import io.pekkoraft.internal.core.raft.rules.diagnosis.TestPeers;
 import java.util.Map;
 import java.util.Optional;
 import java.util.stream.IntStream;

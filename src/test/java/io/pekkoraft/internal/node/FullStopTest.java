@@ -12,7 +12,7 @@ import io.pekkoraft.Futures;
 import io.pekkoraft.LongRun;
 import io.pekkoraft.Notebook;
 import io.pekkoraft.PersistenceSystems;
-import io.pekkoraft.internal.downing.Downing;
+import io.pekkoraft.internal.cluster.downing.Downing;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Set;

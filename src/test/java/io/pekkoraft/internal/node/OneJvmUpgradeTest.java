@@ -9,7 +9,7 @@ import io.pekkoraft.ChildJvm;
 import io.pekkoraft.FullTier;
 import io.pekkoraft.Notebook;
 import io.pekkoraft.PersistenceSystems;
-import io.pekkoraft.internal.common.files.FormatMarker;
+import io.pekkoraft.internal.core.common.files.FormatMarker;
 import io.pekkoraft.mutants.NextRelease;
 import io.pekkoraft.store.javadsl.RaftStore;
 import io.pekkoraft.tool.cli.Shell;

@@ -9,7 +9,7 @@ import io.pekkoraft.CutJournal;
 import io.pekkoraft.FullTier;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.admin.RaftEvent;
-import io.pekkoraft.internal.raft.persistence.PeerPersistence;
+import io.pekkoraft.internal.core.raft.persistence.PeerPersistence;
 import io.pekkoraft.javadsl.Raft;
 import io.pekkoraft.javadsl.RaftGroup;
 import io.pekkoraft.tool.demo.KeyValue;

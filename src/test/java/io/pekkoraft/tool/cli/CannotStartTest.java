@@ -3,7 +3,7 @@ package io.pekkoraft.tool.cli;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.pekkoraft.FreePorts;
-import io.pekkoraft.internal.common.files.DirectoryLock;
+import io.pekkoraft.internal.core.common.files.DirectoryLock;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;

@@ -6,7 +6,7 @@ import com.typesafe.config.ConfigFactory;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.Slow;
 import io.pekkoraft.admin.GroupId;
-import io.pekkoraft.internal.common.files.ChecksummedFile;
+import io.pekkoraft.internal.core.common.files.ChecksummedFile;
 import io.pekkoraft.javadsl.RaftGroup;
 import io.pekkoraft.tool.cli.Shell.Outcome;
 import io.pekkoraft.tool.demo.KeyValue;

@@ -2,8 +2,8 @@ package io.pekkoraft.tool.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.pekkoraft.internal.adminapi.AdminJson;
-import io.pekkoraft.internal.adminapi.ClusterStatus;
+import io.pekkoraft.internal.ops.adminapi.AdminJson;
+import io.pekkoraft.internal.ops.adminapi.ClusterStatus;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.time.Instant;

@@ -8,7 +8,7 @@ import com.typesafe.config.ConfigFactory;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.Term;
 import io.pekkoraft.admin.RaftEvent;
-import io.pekkoraft.internal.common.settings.PeerSettings;
+import io.pekkoraft.internal.core.common.settings.PeerSettings;
 import io.pekkoraft.javadsl.RaftGroup;
 import io.pekkoraft.javadsl.RaftSettings;
 import io.pekkoraft.tool.demo.KeyValue;

@@ -1,6 +1,6 @@
 package io.pekkoraft.tool.dashboard;
 
-import io.pekkoraft.internal.common.settings.PeerSettings;
+import io.pekkoraft.internal.core.common.settings.PeerSettings;
 import io.pekkoraft.javadsl.RaftGroup;
 import java.time.Duration;
 import java.util.Optional;

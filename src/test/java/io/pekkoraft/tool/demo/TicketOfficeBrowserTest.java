@@ -7,7 +7,7 @@ import com.typesafe.config.ConfigFactory;
 import io.pekkoraft.Browser;
 import io.pekkoraft.FullTier;
 import io.pekkoraft.HttpTestClient;
-import io.pekkoraft.internal.placement.plan.Eviction;
+import io.pekkoraft.internal.cluster.placement.plan.Eviction;
 import java.net.URI;
 import java.nio.file.Path;
 import java.util.List;

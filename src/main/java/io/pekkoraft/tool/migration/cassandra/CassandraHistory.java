@@ -1,6 +1,6 @@
 package io.pekkoraft.tool.migration.cassandra;
 
-import io.pekkoraft.internal.eventstore.EventRecord;
+import io.pekkoraft.internal.store.EventRecord;
 import io.pekkoraft.tool.migration.Findings;
 import io.pekkoraft.tool.migration.Item;
 import io.pekkoraft.tool.migration.cassandra.CassandraDecisions.Duplicates;

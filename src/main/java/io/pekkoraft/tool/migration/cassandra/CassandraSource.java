@@ -1,7 +1,7 @@
 package io.pekkoraft.tool.migration.cassandra;
 
-import io.pekkoraft.internal.eventstore.RecordInput;
-import io.pekkoraft.internal.eventstore.RecordOutput;
+import io.pekkoraft.internal.store.RecordInput;
+import io.pekkoraft.internal.store.RecordOutput;
 import io.pekkoraft.tool.migration.DiskTables;
 import io.pekkoraft.tool.migration.Findings;
 import io.pekkoraft.tool.migration.Item;

@@ -1,12 +1,12 @@
 package io.pekkoraft.tool.migration.file;
 
-import io.pekkoraft.internal.common.util.Namespace;
-import io.pekkoraft.internal.eventstore.EventRecord;
-import io.pekkoraft.internal.eventstore.RecordInput;
-import io.pekkoraft.internal.eventstore.RecordOutput;
-import io.pekkoraft.internal.eventstore.SnapshotRecord;
-import io.pekkoraft.internal.export.Line;
-import io.pekkoraft.internal.export.Origin;
+import io.pekkoraft.internal.core.common.util.Namespace;
+import io.pekkoraft.internal.recovery.export.Line;
+import io.pekkoraft.internal.recovery.export.Origin;
+import io.pekkoraft.internal.store.EventRecord;
+import io.pekkoraft.internal.store.RecordInput;
+import io.pekkoraft.internal.store.RecordOutput;
+import io.pekkoraft.internal.store.SnapshotRecord;
 import io.pekkoraft.tool.migration.CopyFailures;
 import io.pekkoraft.tool.migration.DiskTables;
 import io.pekkoraft.tool.migration.Findings;

@@ -1,11 +1,11 @@
 package io.pekkoraft.tool.migration.file;
 
-import io.pekkoraft.internal.adminapi.AdminJson;
-import io.pekkoraft.internal.common.util.Slices;
-import io.pekkoraft.internal.eventstore.Feed;
-import io.pekkoraft.internal.eventstore.Feed.Kind;
-import io.pekkoraft.internal.eventstore.schema.Topic;
-import io.pekkoraft.internal.export.Origin;
+import io.pekkoraft.internal.core.common.util.Slices;
+import io.pekkoraft.internal.ops.adminapi.AdminJson;
+import io.pekkoraft.internal.recovery.export.Origin;
+import io.pekkoraft.internal.store.Feed;
+import io.pekkoraft.internal.store.Feed.Kind;
+import io.pekkoraft.internal.store.schema.Topic;
 import io.pekkoraft.tool.migration.DiskTables;
 import io.pekkoraft.tool.migration.Fingerprint.Part;
 import io.pekkoraft.tool.migration.ScanContext;

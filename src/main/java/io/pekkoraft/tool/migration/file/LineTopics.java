@@ -1,11 +1,11 @@
 package io.pekkoraft.tool.migration.file;
 
-import io.pekkoraft.internal.common.util.Namespace;
-import io.pekkoraft.internal.common.util.PersistenceIds;
-import io.pekkoraft.internal.common.util.Slices;
-import io.pekkoraft.internal.eventstore.Feed.Kind;
-import io.pekkoraft.internal.eventstore.schema.Topic;
-import io.pekkoraft.internal.export.Origin;
+import io.pekkoraft.internal.core.common.util.Namespace;
+import io.pekkoraft.internal.core.common.util.PersistenceIds;
+import io.pekkoraft.internal.core.common.util.Slices;
+import io.pekkoraft.internal.recovery.export.Origin;
+import io.pekkoraft.internal.store.Feed.Kind;
+import io.pekkoraft.internal.store.schema.Topic;
 import io.pekkoraft.tool.migration.Fingerprint.Part;
 import java.util.ArrayList;
 import java.util.List;

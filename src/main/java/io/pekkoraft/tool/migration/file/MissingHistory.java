@@ -1,14 +1,14 @@
 package io.pekkoraft.tool.migration.file;
 
-import io.pekkoraft.internal.common.util.Slices;
-import io.pekkoraft.internal.common.util.Stages;
-import io.pekkoraft.internal.eventstore.DeletionMark;
-import io.pekkoraft.internal.eventstore.Feed.Kind;
-import io.pekkoraft.internal.eventstore.ImportRequests.ImportSlice;
-import io.pekkoraft.internal.eventstore.ImportRequests.OffsetRange;
-import io.pekkoraft.internal.eventstore.Offsets;
-import io.pekkoraft.internal.eventstore.schema.Topic;
-import io.pekkoraft.internal.export.Origin;
+import io.pekkoraft.internal.core.common.util.Slices;
+import io.pekkoraft.internal.core.common.util.Stages;
+import io.pekkoraft.internal.recovery.export.Origin;
+import io.pekkoraft.internal.store.DeletionMark;
+import io.pekkoraft.internal.store.Feed.Kind;
+import io.pekkoraft.internal.store.ImportRequests.ImportSlice;
+import io.pekkoraft.internal.store.ImportRequests.OffsetRange;
+import io.pekkoraft.internal.store.Offsets;
+import io.pekkoraft.internal.store.schema.Topic;
 import io.pekkoraft.tool.migration.CopyFailures;
 import io.pekkoraft.tool.migration.DiskTables;
 import io.pekkoraft.tool.migration.Fingerprint.Part;

@@ -1,15 +1,15 @@
 package io.pekkoraft.tool.migration.file;
 
-import io.pekkoraft.internal.common.util.Bytes;
-import io.pekkoraft.internal.common.util.Namespace;
-import io.pekkoraft.internal.common.util.Slices;
-import io.pekkoraft.internal.eventstore.ImportRequests.OffsetRange;
-import io.pekkoraft.internal.eventstore.Offsets;
-import io.pekkoraft.internal.eventstore.Payload;
-import io.pekkoraft.internal.eventstore.RecordInput;
-import io.pekkoraft.internal.eventstore.RecordOutput;
-import io.pekkoraft.internal.eventstore.Skip;
-import io.pekkoraft.internal.export.Line;
+import io.pekkoraft.internal.core.common.util.Bytes;
+import io.pekkoraft.internal.core.common.util.Namespace;
+import io.pekkoraft.internal.core.common.util.Slices;
+import io.pekkoraft.internal.recovery.export.Line;
+import io.pekkoraft.internal.store.ImportRequests.OffsetRange;
+import io.pekkoraft.internal.store.Offsets;
+import io.pekkoraft.internal.store.Payload;
+import io.pekkoraft.internal.store.RecordInput;
+import io.pekkoraft.internal.store.RecordOutput;
+import io.pekkoraft.internal.store.Skip;
 import io.pekkoraft.tool.migration.CopyFailures;
 import io.pekkoraft.tool.migration.DiskTables;
 import io.pekkoraft.tool.migration.Item;

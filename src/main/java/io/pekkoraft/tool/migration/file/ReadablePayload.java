@@ -6,7 +6,7 @@ import com.fasterxml.jackson.core.JsonFactory;
 import com.fasterxml.jackson.core.StreamReadConstraints;
 import com.fasterxml.jackson.databind.node.TextNode;
 import com.fasterxml.jackson.dataformat.cbor.CBORFactory;
-import io.pekkoraft.internal.eventstore.client.PayloadJson;
+import io.pekkoraft.internal.store.client.PayloadJson;
 import java.io.IOException;
 import java.io.StringWriter;
 import java.util.Optional;

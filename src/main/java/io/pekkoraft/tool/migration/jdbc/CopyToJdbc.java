@@ -1,10 +1,10 @@
 package io.pekkoraft.tool.migration.jdbc;
 
-import io.pekkoraft.internal.common.files.ChecksummedFile;
-import io.pekkoraft.internal.common.files.DataDirectory;
-import io.pekkoraft.internal.common.util.Namespace;
-import io.pekkoraft.internal.common.util.PersistenceIds;
-import io.pekkoraft.internal.eventstore.Feed;
+import io.pekkoraft.internal.core.common.files.ChecksummedFile;
+import io.pekkoraft.internal.core.common.files.DataDirectory;
+import io.pekkoraft.internal.core.common.util.Namespace;
+import io.pekkoraft.internal.core.common.util.PersistenceIds;
+import io.pekkoraft.internal.store.Feed;
 import io.pekkoraft.tool.migration.CopyFailures;
 import io.pekkoraft.tool.migration.Item;
 import io.pekkoraft.tool.migration.PassRunner;

@@ -1,6 +1,6 @@
 package io.pekkoraft.tool.migration.jdbc;
 
-import io.pekkoraft.internal.eventstore.SnapshotRecord;
+import io.pekkoraft.internal.store.SnapshotRecord;
 import io.pekkoraft.tool.migration.CopyFailures;
 import io.pekkoraft.tool.migration.Findings;
 import io.pekkoraft.tool.migration.Fingerprint.Part;

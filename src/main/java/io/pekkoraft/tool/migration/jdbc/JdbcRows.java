@@ -1,9 +1,9 @@
 package io.pekkoraft.tool.migration.jdbc;
 
-import io.pekkoraft.internal.common.util.Bytes;
-import io.pekkoraft.internal.eventstore.EventRecord;
-import io.pekkoraft.internal.eventstore.Payload;
-import io.pekkoraft.internal.eventstore.SnapshotRecord;
+import io.pekkoraft.internal.core.common.util.Bytes;
+import io.pekkoraft.internal.store.EventRecord;
+import io.pekkoraft.internal.store.Payload;
+import io.pekkoraft.internal.store.SnapshotRecord;
 import io.pekkoraft.tool.migration.Item;
 import java.sql.ResultSet;
 import java.sql.SQLException;

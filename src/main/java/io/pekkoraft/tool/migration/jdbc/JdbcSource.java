@@ -2,7 +2,7 @@ package io.pekkoraft.tool.migration.jdbc;
 
 import static io.pekkoraft.tool.migration.jdbc.JdbcDatabase.sql;
 
-import io.pekkoraft.internal.eventstore.Offsets;
+import io.pekkoraft.internal.store.Offsets;
 import io.pekkoraft.tool.migration.Fingerprint;
 import io.pekkoraft.tool.migration.Fingerprint.Part;
 import io.pekkoraft.tool.migration.Fingerprint.Rows;

@@ -5,10 +5,10 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.datastax.oss.driver.api.core.uuid.Uuids;
 import com.typesafe.config.ConfigFactory;
-import io.pekkoraft.internal.common.util.Bytes;
-import io.pekkoraft.internal.eventstore.EventRecord;
-import io.pekkoraft.internal.eventstore.Offsets;
-import io.pekkoraft.internal.eventstore.Payload;
+import io.pekkoraft.internal.core.common.util.Bytes;
+import io.pekkoraft.internal.store.EventRecord;
+import io.pekkoraft.internal.store.Offsets;
+import io.pekkoraft.internal.store.Payload;
 import io.pekkoraft.tool.migration.Findings;
 import io.pekkoraft.tool.migration.Item;
 import io.pekkoraft.tool.migration.PipelineParts;

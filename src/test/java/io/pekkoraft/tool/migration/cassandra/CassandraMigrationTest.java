@@ -15,7 +15,7 @@ import io.pekkoraft.FullTier;
 import io.pekkoraft.Notebook;
 import io.pekkoraft.PersistenceSystems;
 import io.pekkoraft.guide.PrintedOffsets;
-import io.pekkoraft.internal.plugin.ScriptedActor;
+import io.pekkoraft.internal.store.plugin.ScriptedActor;
 import io.pekkoraft.persistence.javadsl.RaftReadJournal;
 import io.pekkoraft.projection.javadsl.RaftProjection;
 import io.pekkoraft.tool.cli.Shell;

@@ -3,11 +3,11 @@ package io.pekkoraft.tool.migration.file;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.pekkoraft.internal.common.util.Slices;
-import io.pekkoraft.internal.eventstore.ImportRequests.OffsetRange;
-import io.pekkoraft.internal.eventstore.Offsets;
-import io.pekkoraft.internal.eventstore.TestEvents;
-import io.pekkoraft.internal.export.Line;
+import io.pekkoraft.internal.core.common.util.Slices;
+import io.pekkoraft.internal.recovery.export.Line;
+import io.pekkoraft.internal.store.ImportRequests.OffsetRange;
+import io.pekkoraft.internal.store.Offsets;
+import io.pekkoraft.internal.store.TestEvents;
 import io.pekkoraft.tool.migration.DiskTables;
 import io.pekkoraft.tool.migration.Findings;
 import io.pekkoraft.tool.migration.Item;

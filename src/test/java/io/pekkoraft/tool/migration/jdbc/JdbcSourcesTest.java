@@ -11,7 +11,7 @@ import io.pekkoraft.MariaDb;
 import io.pekkoraft.PersistenceSystems;
 import io.pekkoraft.Postgres;
 import io.pekkoraft.SqlServer;
-import io.pekkoraft.internal.plugin.ScriptedActor;
+import io.pekkoraft.internal.store.plugin.ScriptedActor;
 import io.pekkoraft.persistence.javadsl.RaftReadJournal;
 import io.pekkoraft.tool.cli.Shell;
 import io.pekkoraft.tool.migration.CopyFailures;

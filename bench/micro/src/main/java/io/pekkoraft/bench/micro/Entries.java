@@ -1,9 +1,9 @@
 package io.pekkoraft.bench.micro;
 
 import io.pekkoraft.Term;
-import io.pekkoraft.internal.common.util.Bytes;
-import io.pekkoraft.internal.raft.rules.log.EntryBatch;
-import io.pekkoraft.internal.raft.rules.log.LogEntry;
+import io.pekkoraft.internal.core.common.util.Bytes;
+import io.pekkoraft.internal.core.raft.rules.log.EntryBatch;
+import io.pekkoraft.internal.core.raft.rules.log.LogEntry;
 import java.util.Collections;
 
 /** The entries that all benchmarks use: commands of 256 bytes of one term. */

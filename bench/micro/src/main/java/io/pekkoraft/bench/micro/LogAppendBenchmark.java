@@ -1,9 +1,9 @@
 package io.pekkoraft.bench.micro;
 
 import io.pekkoraft.admin.LogPosition;
-import io.pekkoraft.internal.raft.rules.log.EntryBatch;
-import io.pekkoraft.internal.raft.rules.log.EntryList;
-import io.pekkoraft.internal.raft.rules.log.RaftLog;
+import io.pekkoraft.internal.core.raft.rules.log.EntryBatch;
+import io.pekkoraft.internal.core.raft.rules.log.EntryList;
+import io.pekkoraft.internal.core.raft.rules.log.RaftLog;
 import java.util.concurrent.TimeUnit;
 import org.openjdk.jmh.annotations.Benchmark;
 import org.openjdk.jmh.annotations.BenchmarkMode;

@@ -1,6 +1,0 @@
-package io.pekkoraft.internal.archive;
-
-import io.pekkoraft.internal.backup.SavedSnapshots;
-
-/** All that a new cluster begins with: the event groups, and the snapshots of the other groups. */
-public record ArchivedState(ArchiveCut cut, SavedSnapshots snapshots) {}

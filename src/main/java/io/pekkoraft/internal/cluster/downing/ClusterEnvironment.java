@@ -1,0 +1,175 @@
+package io.pekkoraft.internal.cluster.downing;
+
+import io.pekkoraft.internal.cluster.downing.rules.Environment;
+import io.pekkoraft.internal.cluster.downing.rules.Environment.ProcessState;
+import io.pekkoraft.internal.cluster.downing.rules.LeaseMessage;
+import io.pekkoraft.internal.cluster.downing.rules.LeaseMessage.Grant;
+import io.pekkoraft.internal.cluster.downing.rules.LeaseMessage.Renewal;
+import io.pekkoraft.internal.cluster.downing.rules.MemberState;
+import io.pekkoraft.internal.cluster.placement.ClusterPlacement;
+import io.pekkoraft.internal.cluster.placement.plan.Eviction;
+import io.pekkoraft.internal.cluster.placement.plan.Eviction.Reason;
+import io.pekkoraft.internal.cluster.placement.plan.NodeIncarnation;
+import io.pekkoraft.internal.cluster.placement.plan.PlacementTable;
+import io.pekkoraft.internal.core.common.clock.ClusterClock;
+import io.pekkoraft.internal.core.transport.node.RaftNode;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Consumer;
+import org.apache.pekko.actor.Address;
+import org.apache.pekko.actor.CoordinatedShutdown;
+import org.apache.pekko.actor.typed.ActorSystem;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** The {@link Environment} of a real node. Not thread-safe. */
+final class ClusterEnvironment implements Environment {
+  private static final Logger LOG = LoggerFactory.getLogger(Downing.class);
+  private static final String SERVICE = "raft-leases";
+
+  private final Members cluster;
+  private final Downing downing;
+  private final ActorSystem<?> system;
+  private final ClusterClock clock;
+  private final Consumer<byte[]> inbox;
+
+  /**
+   * @param inbox receives the messages for this node, on any thread
+   */
+  ClusterEnvironment(ActorSystem<?> system, Members cluster, Consumer<byte[]> inbox) {
+    this.cluster = cluster;
+    this.downing = Downing.get(system);
+    this.system = system;
+    this.clock = ClusterClock.get(system);
+    this.inbox = inbox;
+    downing.whenConnected(placement -> placement.node().orElseThrow().listen(SERVICE, inbox));
+  }
+
+  private ClusterPlacement placement() {
+    return downing.placement().orElseThrow();
+  }
+
+  private RaftNode transport() {
+    return placement().node().orElseThrow();
+  }
+
+  @Override
+  public List<MemberState> members() {
+    return cluster.states();
+  }
+
+  @Override
+  public void down(NodeIncarnation member) {
+    cluster.down(member);
+  }
+
+  @Override
+  public void logDowned(NodeIncarnation member) {
+    table()
+        .flatMap(table -> table.evictionOf(member))
+        .ifPresent(
+            eviction ->
+                LOG.warn(
+                    "Member {} is downed. It was evicted because {}.",
+                    member,
+                    eviction.reason().description()));
+  }
+
+  @Override
+  public void downSelf(String reason) {
+    var wasStopping = CoordinatedShutdown.get(system).getShutdownReason().isPresent();
+    cluster.down(cluster.self());
+    if (wasStopping) {
+      // When all nodes stop together, the last ones outlive the quorum.
+      LOG.info(
+          "Node {} completes its shutdown without the other members, because {}.",
+          cluster.self(),
+          reason);
+    } else {
+      LOG.error(
+          "Node {} downs itself and shuts down, because {}. Restart it with the same data"
+              + " directory.",
+          cluster.self(),
+          reason);
+    }
+  }
+
+  @Override
+  public void overrideDetector(Map<NodeIncarnation, Boolean> availability) {
+    cluster.overrideDetector(availability);
+  }
+
+  @Override
+  public Optional<PlacementTable> table() {
+    return downing.placement().flatMap(placement -> placement.known().table());
+  }
+
+  @Override
+  public Optional<Integer> ownDataDir() {
+    var known = placement().known();
+    return known.ownDataDir().filter(number -> !known.refused().isDone());
+  }
+
+  @Override
+  public Map<Integer, Long> presentDataDirs() {
+    var table = table().orElseThrow();
+    var present = new HashMap<Integer, Long>();
+    placement()
+        .known()
+        .directory()
+        .orElseThrow()
+        .present()
+        .forEach(
+            (id, node) ->
+                table
+                    .dataDirNumberOf(id)
+                    .ifPresent(number -> present.put(number, node.membership().self())));
+    return present;
+  }
+
+  @Override
+  public CompletionStage<?> evict(long number, NodeIncarnation member, Reason reason) {
+    return placement()
+        .operations()
+        .orElseThrow()
+        .evict(new Eviction(number, member, reason, clock.read().millis()));
+  }
+
+  @Override
+  public long processUid() {
+    return transport().uid();
+  }
+
+  @Override
+  public ProcessState processOf(NodeIncarnation node, long processUid) {
+    var address = node.parsedAddress();
+    if (transport().uidOf(address).equals(Optional.of(processUid))) {
+      return ProcessState.RUNNING;
+    }
+    return transport().hasEnded(address, processUid) ? ProcessState.ENDED : ProcessState.UNKNOWN;
+  }
+
+  @Override
+  public void send(int voter, Renewal renewal) {
+    placement()
+        .known()
+        .of(PlacementTable.GROUP, PlacementTable.peerOn(voter))
+        .ifPresent(node -> send(node, renewal));
+  }
+
+  @Override
+  public void send(NodeIncarnation member, Grant grant) {
+    send(member.parsedAddress(), grant);
+  }
+
+  private void send(Address node, LeaseMessage message) {
+    if (node.equals(transport().address())) {
+      inbox.accept(LeaseFormat.write(message));
+    } else {
+      transport().tell(node, SERVICE, LeaseFormat.write(message));
+    }
+  }
+}

@@ -1,0 +1,69 @@
+package io.pekkoraft.internal.cluster.downing;
+
+import io.pekkoraft.internal.cluster.downing.rules.DowningNode;
+import io.pekkoraft.internal.cluster.placement.cluster.DowningSettings;
+import io.pekkoraft.internal.core.common.util.SystemClock;
+import java.util.function.Supplier;
+import org.apache.pekko.actor.AbstractActorWithTimers;
+import org.apache.pekko.actor.DeadLetterSuppression;
+import org.apache.pekko.actor.Props;
+import org.apache.pekko.actor.typed.javadsl.Adapter;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Runs the {@link DowningNode} for as long as Pekko Cluster runs, on Pekko's internal dispatcher.
+ * It is a classic actor, because a downing provider supplies {@code Props}.
+ */
+public final class DowningActor extends AbstractActorWithTimers {
+  private static final Logger LOG = LoggerFactory.getLogger(Downing.class);
+
+  private final Downing downing;
+  private final DowningNode node;
+
+  private record Tick() implements DeadLetterSuppression {}
+
+  private record Received(byte[] content) implements DeadLetterSuppression {}
+
+  /**
+   * @param cluster is called inside the actor, because Pekko Cluster creates it while it starts
+   */
+  public static Props props(Supplier<Members> cluster) {
+    return Props.create(DowningActor.class, () -> new DowningActor(cluster.get()));
+  }
+
+  private DowningActor(Members cluster) {
+    var system = Adapter.toTyped(getContext().getSystem());
+    var self = getSelf();
+    var environment =
+        new ClusterEnvironment(system, cluster, content -> self.tell(new Received(content), self));
+    this.downing = Downing.get(system);
+    this.node =
+        new DowningNode(
+            cluster.self(),
+            DowningSettings.of(system.settings().config()),
+            environment,
+            SystemClock.of(system)::nanoTime);
+    getTimers().startTimerWithFixedDelay(Tick.class, new Tick(), DowningSettings.TICK_INTERVAL);
+  }
+
+  @Override
+  public Receive createReceive() {
+    return receiveBuilder()
+        .match(Tick.class, tick -> run(node::tick))
+        .match(
+            Received.class,
+            received -> run(() -> node.receive(LeaseFormat.read(received.content()))))
+        .build();
+  }
+
+  /** A restart of this actor would forget when the lease ends. */
+  private void run(Runnable step) {
+    try {
+      step.run();
+      downing.setRemainingLease(node.remainingLease());
+    } catch (RuntimeException e) {
+      LOG.error("A step of the downing provider has failed. Report this as a bug.", e);
+    }
+  }
+}

@@ -1,0 +1,141 @@
+package io.pekkoraft.internal.cluster.downing;
+
+import com.typesafe.config.Config;
+import com.typesafe.config.ConfigUtil;
+import io.pekkoraft.internal.cluster.placement.cluster.DowningSettings;
+import io.pekkoraft.internal.cluster.placement.plan.PlacementTable;
+import io.pekkoraft.internal.core.common.files.DataDirectory;
+import io.pekkoraft.internal.core.common.util.SettingsReader;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.Stream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Finds the settings of an application that defeat the {@link QuorumDowningProvider}. */
+public final class DowningConfigCheck {
+  private static final Logger LOG = LoggerFactory.getLogger(Downing.class);
+  private static final String CLUSTER = "pekko.cluster.";
+  private static final String JOIN_DECIDER =
+      "pekko.management.cluster.bootstrap.join-decider.class";
+
+  /** Pekko's default for its periodic tasks, which the include shortens. */
+  private static final Duration SLOW_INTERVAL = Duration.ofSeconds(1);
+
+  private DowningConfigCheck() {}
+
+  /**
+   * Logs a warning for each setting that delays or prevents a failover.
+   *
+   * @throws IllegalArgumentException if a setting is invalid or unsafe, or there is no provider
+   */
+  public static void run(Config config) {
+    warnings(config).forEach(LOG::warn);
+  }
+
+  static List<String> warnings(Config config) {
+    var cluster = config.getConfig("pekko.cluster");
+    var provider = cluster.getString("downing-provider-class");
+    if (provider.isEmpty()) {
+      throw new IllegalArgumentException(
+          "The event store needs a downing provider on a Pekko Cluster, or the shards of a failed"
+              + " node would never move. Begin the settings with include classpath(\"pekko-raft\"),"
+              + " and remove pekko.cluster.downing-provider-class or name another provider there.");
+    }
+    if (!provider.equals(QuorumDowningProvider.class.getName())) {
+      LOG.info(
+          "{} decides which members stay. To let a Raft quorum decide, which is faster, remove"
+              + " {}downing-provider-class.",
+          provider,
+          CLUSTER);
+      return List.of();
+    }
+    DowningSettings.of(config);
+    require(
+        cluster
+            .getString("failure-detector.implementation-class")
+            .equals(QuorumFailureDetector.class.getName()),
+        "failure-detector.implementation-class",
+        "Pekko could remove an exiting member that still runs");
+    require(
+        cluster.getBoolean("run-coordinated-shutdown-when-down"),
+        "run-coordinated-shutdown-when-down",
+        "a downed node would keep its replicas, but grant no leases");
+
+    var warnings = new ArrayList<String>();
+    Stream.concat(
+            Stream.of("min-nr-of-members"),
+            cluster.getObject("role").keySet().stream()
+                .sorted()
+                .map(role -> ConfigUtil.joinPath("role", role, "min-nr-of-members")))
+        .filter(key -> cluster.hasPath(key) && cluster.getInt(key) > 1)
+        .forEach(
+            key ->
+                warnings.add(
+                    warning(
+                        cluster,
+                        key,
+                        "keeps a new shard coordinator from starting any shard while fewer members"
+                            + " run")));
+    if (SettingsReader.durationOrOff(cluster, "down-removal-margin")
+        .filter(margin -> !margin.isZero())
+        .isPresent()) {
+      warnings.add(
+          warning(
+              cluster,
+              "down-removal-margin",
+              "is added to each failover, although pekko-raft.downing.stop-margin has passed by"
+                  + " then"));
+    }
+    Stream.of(
+            "gossip-interval",
+            "leader-actions-interval",
+            "unreachable-nodes-reaper-interval",
+            "sharding.retry-interval")
+        .filter(
+            key -> cluster.hasPath(key) && cluster.getDuration(key).compareTo(SLOW_INTERVAL) >= 0)
+        .forEach(key -> warnings.add(warning(cluster, key, "delays each failover")));
+    Stream.of("sharding.use-lease", "singleton.use-lease")
+        .filter(key -> cluster.hasPath(key) && !cluster.getString(key).isEmpty())
+        .forEach(
+            key ->
+                warnings.add(
+                    warning(cluster, key, "delays each failover until that lease expires")));
+    if (cluster.getStringList("seed-nodes").isEmpty()
+        && config.hasPath(JOIN_DECIDER)
+        && !config.getString(JOIN_DECIDER).startsWith("io.pekkoraft.")) {
+      warnings.add(
+          JOIN_DECIDER
+              + " lets Cluster Bootstrap found a cluster without a quorum, and hides the discovered"
+              + " nodes from the replicas. Use include classpath(\"pekko-raft\"), and do"
+              + " not set the key.");
+    }
+    // A temporary store belongs to a test, which needs no failover of its single replica.
+    if (config.getInt("pekko-raft.event-store.replicas") < 3
+        && !config.getBoolean(DataDirectory.TEMPORARY)) {
+      warnings.add(
+          "With pekko-raft.event-store.replicas below 3, all members shut down when one voter of"
+              + " the group "
+              + PlacementTable.GROUP
+              + " stops. Use at least 3 replicas.");
+    }
+    return warnings;
+  }
+
+  private static String warning(Config cluster, String key, String effect) {
+    return CLUSTER + key + " = " + cluster.getString(key) + " " + effect + ". Remove the setting.";
+  }
+
+  private static void require(boolean isValid, String key, String harm) {
+    if (!isValid) {
+      throw new IllegalArgumentException(
+          "Downing by a Raft quorum can't work with this value of "
+              + CLUSTER
+              + key
+              + ": "
+              + harm
+              + ". Use include classpath(\"pekko-raft\"), and do not set the key.");
+    }
+  }
+}

@@ -1,0 +1,31 @@
+package io.pekkoraft.internal.cluster.downing;
+
+import com.fasterxml.jackson.databind.DeserializationFeature;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import io.pekkoraft.internal.cluster.downing.rules.LeaseMessage;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+
+/** Serializes a {@link LeaseMessage} as JSON. */
+final class LeaseFormat {
+  private static final ObjectMapper JSON =
+      new ObjectMapper().disable(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES);
+
+  private LeaseFormat() {}
+
+  static byte[] write(LeaseMessage message) {
+    try {
+      return JSON.writeValueAsBytes(message);
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+
+  static LeaseMessage read(byte[] bytes) {
+    try {
+      return JSON.readValue(bytes, LeaseMessage.class);
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+}

@@ -1,0 +1,373 @@
+package io.pekkoraft.internal.cluster.placement;
+
+import com.typesafe.config.Config;
+import io.pekkoraft.PeerId;
+import io.pekkoraft.admin.Problem;
+import io.pekkoraft.internal.cluster.placement.cluster.MembershipDiagnosis;
+import io.pekkoraft.internal.cluster.placement.cluster.NodeRoster;
+import io.pekkoraft.internal.cluster.placement.cluster.OrderlyLeave;
+import io.pekkoraft.internal.cluster.placement.cluster.PekkoCluster;
+import io.pekkoraft.internal.cluster.placement.cluster.SeedNodes;
+import io.pekkoraft.internal.cluster.placement.driver.GroupClients;
+import io.pekkoraft.internal.cluster.placement.driver.PlacementStateMachine;
+import io.pekkoraft.internal.cluster.placement.gossip.NodeReport;
+import io.pekkoraft.internal.cluster.placement.node.DurableStorage;
+import io.pekkoraft.internal.cluster.placement.node.KnownPlacement;
+import io.pekkoraft.internal.cluster.placement.node.OwnDataDir;
+import io.pekkoraft.internal.cluster.placement.node.PlacementActor;
+import io.pekkoraft.internal.cluster.placement.node.PlacementFiles;
+import io.pekkoraft.internal.cluster.placement.node.PlacementSettings;
+import io.pekkoraft.internal.cluster.placement.node.PlacementStorage;
+import io.pekkoraft.internal.cluster.placement.plan.Eviction;
+import io.pekkoraft.internal.cluster.placement.plan.NodeIncarnation;
+import io.pekkoraft.internal.cluster.placement.plan.PlacementTable;
+import io.pekkoraft.internal.core.common.files.DataDirectory;
+import io.pekkoraft.internal.core.common.util.FormatVersions;
+import io.pekkoraft.internal.core.common.util.GroupLayout;
+import io.pekkoraft.internal.core.common.util.RaftDispatchers;
+import io.pekkoraft.internal.core.group.PeerFactory;
+import io.pekkoraft.internal.core.transport.node.RaftNode;
+import io.pekkoraft.javadsl.RaftGroup;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.concurrent.CompletionStage;
+import java.util.stream.Stream;
+import org.apache.pekko.Done;
+import org.apache.pekko.actor.Address;
+import org.apache.pekko.actor.typed.ActorSystem;
+
+/**
+ * Distributes the event groups over the data directories of a Pekko Cluster. Each node runs the
+ * peers that the placement table assigns to its directory.
+ */
+public final class ClusterPlacement implements Placement {
+  private final ActorSystem<?> system;
+  private final RaftNode node;
+  private final PlacementSettings settings;
+  private final KnownPlacement knownPlacement;
+  private final Placement.Setup setup;
+  private final GroupClients groups;
+  private final PekkoCluster cluster;
+  private final MachineGroups machines;
+
+  /** Empty on a node without a data directory. */
+  private final Optional<OwnDataDir> ownDataDir;
+
+  private volatile Optional<PlacementOperations> operations = Optional.empty();
+
+  /**
+   * @throws IllegalArgumentException when a setting is invalid
+   * @throws java.io.UncheckedIOException when the data directory can't be read or written
+   * @throws IllegalStateException when a file in that directory is damaged
+   */
+  public ClusterPlacement(ActorSystem<?> system, Placement.Setup setup) {
+    this(
+        system,
+        setup,
+        checkedCluster(system, setup),
+        placementDirectory(system).map(PlacementFiles::in));
+    OrderlyLeave.register(system);
+  }
+
+  /** For simulations. */
+  public ClusterPlacement(
+      ActorSystem<?> system,
+      Placement.Setup setup,
+      PekkoCluster cluster,
+      Optional<PlacementStorage> directory) {
+    this.system = system;
+    this.setup = setup;
+    this.cluster = cluster;
+    var mismatch =
+        directory
+            .flatMap(PlacementStorage::saved)
+            .flatMap(saved -> saved.table().groupMismatch(setup.groups()));
+    if (mismatch.isPresent()) {
+      throw new IllegalArgumentException(mismatch.get());
+    }
+    this.knownPlacement = new KnownPlacement();
+    this.node = RaftNode.get(system);
+    node.requireSupported(setup.raft());
+    this.settings = PlacementSettings.create(configOf(system), node.address());
+    this.groups = new GroupClients(system, knownPlacement, setup.groups(), setup.raft());
+    this.machines =
+        new ClusterMachineGroups(system, knownPlacement, groups, () -> operations.orElseThrow());
+    if (directory.isPresent()) {
+      PeerFactory.validateAndOpenJournal(
+          system, PlacementTable.GROUP, new PlacementStateMachine(), setup.raft());
+    }
+    this.ownDataDir =
+        directory.map(
+            files -> new OwnDataDir(system, files, knownPlacement, groups, setup.machine()));
+  }
+
+  private static Config configOf(ActorSystem<?> system) {
+    return DataDirectory.settingsOf(system);
+  }
+
+  private static PekkoCluster checkedCluster(ActorSystem<?> system, Placement.Setup setup) {
+    SeedNodes.requireOtherSeedNode(system, setup.replicas());
+    if (Placement.hasDataDir(system)) {
+      DurableStorage.require(system.settings().config(), system.address().getHost().orElseThrow());
+    }
+    return PekkoCluster.of(system, configOf(system).getString("event-store.role"));
+  }
+
+  /** Empty on a node without a data directory. */
+  private static Optional<String> placementDirectory(ActorSystem<?> system) {
+    return Placement.hasDataDir(system)
+        ? Optional.of(PlacementSettings.directoryOf(configOf(system)))
+        : Optional.empty();
+  }
+
+  /** Whether this node has a data directory that has saved a placement table. Starts nothing. */
+  public static boolean hasSavedTable(ActorSystem<?> system) {
+    return placementDirectory(system).filter(PlacementFiles::hasTable).isPresent();
+  }
+
+  @Override
+  public void start() {
+    layout().numbers().forEach(this::group);
+    groups.of(PlacementTable.GROUP); // Tells the transport where the peers of this group are.
+    var actor =
+        system.systemActorOf(
+            PlacementActor.create(
+                new PlacementActor.Setup(
+                    settings,
+                    setup.groups(),
+                    setup.replicas(),
+                    knownPlacement,
+                    ownDataDir,
+                    groups,
+                    cluster)),
+            "raft-placement",
+            RaftDispatchers.BLOCKING);
+    var lastWrites = new LastWrites(system, node, setup.timeOf());
+    lastWrites.serve();
+    operations =
+        Optional.of(
+            new PlacementOperations(
+                system, knownPlacement, groups, lastWrites, actor, setup.replicas()));
+  }
+
+  @Override
+  public RaftGroup group(int number) {
+    return groups.of(Placement.groupName(number));
+  }
+
+  @Override
+  public MachineGroups machines() {
+    return machines;
+  }
+
+  @Override
+  public GroupLayout layout() {
+    return new GroupLayout(setup.groups());
+  }
+
+  public KnownPlacement known() {
+    return knownPlacement;
+  }
+
+  @Override
+  public CompletionStage<Done> placed() {
+    return knownPlacement.placed();
+  }
+
+  @Override
+  public CompletionStage<Done> opened() {
+    return knownPlacement.opened();
+  }
+
+  @Override
+  public boolean isInUnverifiedCluster() {
+    return !knownPlacement.clusterVerified().isDone()
+        && knownPlacement.placed().isDone()
+        && !cluster.members().isEmpty();
+  }
+
+  @Override
+  public CompletionStage<Done> clusterVerified() {
+    return knownPlacement.clusterVerified();
+  }
+
+  @Override
+  public CompletionStage<Throwable> refused() {
+    return knownPlacement.refused();
+  }
+
+  @Override
+  public boolean hasNewDataDir() {
+    return ownDataDir.filter(OwnDataDir::isNew).isPresent();
+  }
+
+  @Override
+  public int replicas() {
+    return knownPlacement.table().map(PlacementTable::replicas).orElse(setup.replicas());
+  }
+
+  @Override
+  public List<PeerId> peers(int group) {
+    return List.copyOf(knownPlacement.peers(Placement.groupName(group)));
+  }
+
+  @Override
+  public Map<String, List<PeerId>> peersByGroup() {
+    var peers = new TreeMap<String, List<PeerId>>();
+    knownPlacement
+        .table()
+        .ifPresent(
+            table -> {
+              for (var group : table.groups().keySet()) {
+                peers.put(
+                    group, table.dataDirsOf(group).stream().map(PlacementTable::peerOn).toList());
+              }
+            });
+    peers.remove(PlacementTable.GROUP);
+    return peers;
+  }
+
+  @Override
+  public Optional<RaftNode> node() {
+    return Optional.of(node);
+  }
+
+  @Override
+  public Optional<Address> nodeOf(PeerId peer) {
+    // Another process at the same address may have another data directory.
+    return knownPlacement
+        .ownerOf(peer)
+        .filter(owner -> !node.hasEnded(owner.address(), owner.uid()))
+        .map(NodeReport::address);
+  }
+
+  @Override
+  public Optional<PlacementOperations> operations() {
+    return operations;
+  }
+
+  @Override
+  public Optional<MembershipDiagnosis> membership() {
+    return knownPlacement
+        .table()
+        .flatMap(
+            table ->
+                knownPlacement
+                    .directory()
+                    .map(directory -> new MembershipDiagnosis(cluster, directory, table)));
+  }
+
+  @Override
+  public Map<String, NodeRoster.Entry> roster() {
+    return knownPlacement.roster();
+  }
+
+  @Override
+  public Optional<NodeIncarnation> incarnation() {
+    return Optional.of(NodeIncarnation.of(node.address(), cluster.selfUid()));
+  }
+
+  @Override
+  public List<Eviction> evictions() {
+    return knownPlacement.table().map(PlacementTable::evictions).orElse(List.of());
+  }
+
+  @Override
+  public int formatVersion() {
+    return knownPlacement
+        .table()
+        .map(PlacementTable::formatVersion)
+        .orElse(FormatVersions.SUPPORTED.oldest());
+  }
+
+  @Override
+  public Upgrade upgrade() {
+    return operations.orElseThrow().upgrade();
+  }
+
+  @Override
+  public List<Problem> problems() {
+    return knownPlacement
+        .problem()
+        .or(this::notFormedProblem)
+        .or(this::unverifiedClusterProblem)
+        .map(List::of)
+        .orElseGet(
+            () ->
+                Stream.concat(unreachableGroupProblem().stream(), notStartedProblems().stream())
+                    .toList());
+  }
+
+  private Optional<Problem> unverifiedClusterProblem() {
+    return isInUnverifiedCluster()
+        ? Optional.of(
+            Problem.notReady(
+                "This node holds its requests until the oldest storing member of the Pekko Cluster"
+                    + " reports the same placement table, and that table records this node. If"
+                    + " this lasts, one of the two has the data directory of another cluster, or"
+                    + " the group "
+                    + PlacementTable.GROUP
+                    + " has no quorum."))
+        : Optional.empty();
+  }
+
+  /** The placement group needs all of its founders to form. */
+  private Optional<Problem> notFormedProblem() {
+    return knownPlacement
+        .table()
+        .filter(table -> table.version() == 0)
+        .map(
+            first ->
+                first.groups().get(PlacementTable.GROUP).stream()
+                    .map(dataDir -> first.dataDirs().get(dataDir).node())
+                    .toList())
+        .map(
+            founders ->
+                Problem.notReady(
+                    "The event groups get their peers when these nodes have started for the first"
+                        + " time: "
+                        + founders
+                        + ". If one of them has lost its disk meanwhile, and no event was ever"
+                        + " used, stop all nodes and start them with empty data directories."));
+  }
+
+  private List<Problem> notStartedProblems() {
+    var missing = new TreeSet<>(knownPlacement.ownGroups());
+    ownDataDir.map(OwnDataDir::runningGroups).ifPresent(missing::removeAll);
+    missing.removeIf(
+        group ->
+            machines.states().containsKey(group)
+                && knownPlacement.machines().find(group).isEmpty());
+    return knownPlacement.ownDataDir().map(PlacementTable::peerOn).stream()
+        .flatMap(
+            self ->
+                missing.stream()
+                    .filter(
+                        group ->
+                            !knownPlacement.isMoving(group, self)
+                                && !knownPlacement.isInactive(group))
+                    .map(group -> Problem.notStarted(group + "/" + self + " has not started.")))
+        .toList();
+  }
+
+  private Optional<Problem> unreachableGroupProblem() {
+    return QuorumCondition.problem(
+        layout().numbers().stream().map(this::peers).toList(), this::isReachable, this::nodeName);
+  }
+
+  private String nodeName(PeerId peer) {
+    return knownPlacement.table().stream()
+        .flatMap(table -> table.dataDirs().entrySet().stream())
+        .filter(dataDir -> PlacementTable.peerOn(dataDir.getKey()).equals(peer))
+        .map(dataDir -> dataDir.getValue().node())
+        .findAny()
+        .orElse(peer.value());
+  }
+
+  private boolean isReachable(PeerId peer) {
+    return nodeOf(peer).filter(node::isReachable).isPresent();
+  }
+}

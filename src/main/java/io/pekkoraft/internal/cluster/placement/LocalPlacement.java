@@ -1,0 +1,226 @@
+package io.pekkoraft.internal.cluster.placement;
+
+import io.pekkoraft.PeerId;
+import io.pekkoraft.StateMachine;
+import io.pekkoraft.admin.Problem;
+import io.pekkoraft.internal.cluster.placement.driver.PlacementGroup;
+import io.pekkoraft.internal.cluster.placement.driver.PlacementStateMachine;
+import io.pekkoraft.internal.cluster.placement.plan.PlacementRules;
+import io.pekkoraft.internal.cluster.placement.plan.PlacementTable;
+import io.pekkoraft.internal.core.common.files.DataDirectory;
+import io.pekkoraft.internal.core.common.files.FormatMarker;
+import io.pekkoraft.internal.core.common.settings.LogSize;
+import io.pekkoraft.internal.core.common.util.Causes;
+import io.pekkoraft.internal.core.common.util.FormatVersions;
+import io.pekkoraft.internal.core.common.util.GroupLayout;
+import io.pekkoraft.internal.core.common.util.RaftDispatchers;
+import io.pekkoraft.internal.core.group.PeerStorage;
+import io.pekkoraft.internal.core.transport.node.RaftNode;
+import io.pekkoraft.javadsl.RaftGroup;
+import io.pekkoraft.javadsl.RaftSettings;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Supplier;
+import java.util.stream.IntStream;
+import org.apache.pekko.Done;
+import org.apache.pekko.actor.Address;
+import org.apache.pekko.actor.typed.ActorSystem;
+
+/**
+ * Runs one replica of each event group in this actor system: more would share its disk, and protect
+ * nothing. The placement group only stores the number of groups and the format version.
+ */
+public final class LocalPlacement implements Placement {
+
+  public static final PeerId PEER = peer(1);
+
+  /** The setting with which the library's tests get elections without a cluster. */
+  public static final String TEST_REPLICAS = "pekko-raft-test.local-replicas";
+
+  private final ActorSystem<?> system;
+  private final Placement.Setup setup;
+  private final List<PeerId> peers;
+  private final Map<Integer, RaftGroup> groups = new ConcurrentHashMap<>();
+  private final CompletableFuture<Done> placed = new CompletableFuture<>();
+  private final CompletableFuture<Throwable> refused = new CompletableFuture<>();
+  private volatile int formatVersion = FormatVersions.SUPPORTED.oldest();
+  private volatile PlacementGroup placementGroup;
+  private volatile LocalMachineGroups machines;
+
+  public LocalPlacement(ActorSystem<?> system, Placement.Setup setup) {
+    this.system = system;
+    this.setup = setup;
+    var config = system.settings().config();
+    var replicas = config.hasPath(TEST_REPLICAS) ? config.getInt(TEST_REPLICAS) : 1;
+    this.peers = IntStream.rangeClosed(1, replicas).mapToObj(LocalPlacement::peer).toList();
+  }
+
+  private static PeerId peer(int number) {
+    return PeerId.of("r" + number);
+  }
+
+  /** The groups that can start at once, although the table can be read only when its group runs. */
+  private int groupsInJournal() {
+    var count = 0;
+    while (PeerStorage.usesEmbeddedJournal(setup.raft())
+        && PeerStorage.hasJournalOf(system, Placement.groupName(count), PEER)) {
+      count++;
+    }
+    return count;
+  }
+
+  @Override
+  public void start() {
+    placementGroup = new PlacementGroup(spawn(PlacementTable.GROUP, PlacementStateMachine::new));
+    // Only the groups that certainly exist: one too many would stay in the WAL.
+    spawnGroups(Math.max(1, groupsInJournal()));
+    var stored =
+        StartupRequest.untilAnswered(system, this::readOrStoreTable).thenCompose(this::activate);
+    machines = new LocalMachineGroups(system, placementGroup, stored);
+    stored
+        .thenAcceptBothAsync(
+            machines.loaded(), (table, loaded) -> follow(table), RaftDispatchers.blocking(system))
+        .whenComplete(
+            (done, failure) -> {
+              if (failure == null) {
+                placed.complete(Done.done());
+              } else {
+                refused.complete(Causes.unwrapped(failure));
+              }
+            });
+  }
+
+  @Override
+  public RaftGroup group(int number) {
+    var spawned = groups.get(number);
+    return spawned != null
+        ? spawned
+        : RaftGroup.of(system, Placement.groupName(number), Set.copyOf(peers), settings());
+  }
+
+  @Override
+  public MachineGroups machines() {
+    return machines;
+  }
+
+  @Override
+  public GroupLayout layout() {
+    return new GroupLayout(setup.groups());
+  }
+
+  private void follow(PlacementTable table) {
+    var mismatch = table.groupMismatch(setup.groups());
+    if (mismatch.isPresent()) {
+      throw new IllegalStateException(mismatch.get());
+    }
+    spawnGroups(table.eventGroupCount());
+  }
+
+  private void spawnGroups(int count) {
+    for (var number = groups.size(); number < count; number++) {
+      groups.put(number, spawn(Placement.groupName(number), setup.machine()));
+    }
+  }
+
+  private RaftSettings settings() {
+    return RaftSettings.create(LogSize.sharedAmong(setup.groups(), setup.raft().config()));
+  }
+
+  /** Reads first: even a rejected table stays in the log, where it would prevent a rollback. */
+  private CompletionStage<PlacementTable> readOrStoreTable() {
+    return placementGroup
+        .read()
+        .thenCompose(
+            stored ->
+                stored
+                    .map(CompletableFuture::completedStage)
+                    .orElseGet(
+                        () ->
+                            placementGroup.store(
+                                firstTable(Math.max(groups.size(), setup.groups())))));
+  }
+
+  private CompletionStage<PlacementTable> activate(PlacementTable table) {
+    return CompletableFuture.supplyAsync(
+        () -> {
+          FormatMarker.raiseIfMarked(DataDirectory.of(system), table.formatVersion());
+          formatVersion = table.formatVersion();
+          return table;
+        },
+        RaftDispatchers.blocking(system));
+  }
+
+  private RaftGroup spawn(String name, Supplier<? extends StateMachine<?>> machine) {
+    return RaftGroup.spawn(system, name, Set.copyOf(peers), machine, settings());
+  }
+
+  public static PlacementTable firstTable(int groups) {
+    return PlacementRules.firstTable("local", List.of(), groups, 0).withVersion(1);
+  }
+
+  @Override
+  public CompletionStage<Done> placed() {
+    return placed;
+  }
+
+  @Override
+  public CompletionStage<Done> opened() {
+    return placed;
+  }
+
+  @Override
+  public CompletionStage<Throwable> refused() {
+    return refused;
+  }
+
+  @Override
+  public int replicas() {
+    return peers.size();
+  }
+
+  @Override
+  public List<PeerId> peers(int group) {
+    return peers;
+  }
+
+  @Override
+  public Optional<RaftNode> node() {
+    return Optional.empty();
+  }
+
+  @Override
+  public Optional<Address> nodeOf(PeerId peer) {
+    return Optional.empty();
+  }
+
+  @Override
+  public List<Problem> problems() {
+    return placed.isDone()
+        ? List.of()
+        : List.of(Problem.notStarted("Group " + PlacementTable.GROUP + " has not answered yet."));
+  }
+
+  @Override
+  public Optional<PlacementOperations> operations() {
+    return Optional.empty();
+  }
+
+  @Override
+  public int formatVersion() {
+    return formatVersion;
+  }
+
+  @Override
+  public Upgrade upgrade() {
+    var self = new UpgradeStatus.Node(system.name(), Optional.of(FormatVersions.SUPPORTED));
+    return new Upgrade(
+        placementGroup,
+        table -> new UpgradeStatus(table.formatVersion(), List.of(self)),
+        this::activate);
+  }
+}

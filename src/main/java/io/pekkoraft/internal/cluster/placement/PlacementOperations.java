@@ -1,0 +1,326 @@
+package io.pekkoraft.internal.cluster.placement;
+
+import io.pekkoraft.admin.RaftStatus;
+import io.pekkoraft.internal.cluster.placement.PlacementStatus.State;
+import io.pekkoraft.internal.cluster.placement.driver.GroupClients;
+import io.pekkoraft.internal.cluster.placement.driver.PlacementGroup;
+import io.pekkoraft.internal.cluster.placement.node.KnownPlacement;
+import io.pekkoraft.internal.cluster.placement.node.PlacementActor;
+import io.pekkoraft.internal.cluster.placement.plan.Eviction;
+import io.pekkoraft.internal.cluster.placement.plan.MachinePlanner;
+import io.pekkoraft.internal.cluster.placement.plan.PlacementRules;
+import io.pekkoraft.internal.cluster.placement.plan.PlacementTable;
+import io.pekkoraft.internal.cluster.placement.plan.PlacementTable.DataDir;
+import io.pekkoraft.internal.cluster.placement.plan.PlacementTable.DataDirState;
+import io.pekkoraft.internal.cluster.placement.plan.PlacementTable.Move;
+import io.pekkoraft.internal.core.common.util.Ask;
+import io.pekkoraft.internal.core.common.util.RaftDispatchers;
+import io.pekkoraft.internal.core.common.util.Stages;
+import io.pekkoraft.internal.core.transport.node.RaftNode;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.SortedSet;
+import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.atomic.AtomicBoolean;
+import org.apache.pekko.Done;
+import org.apache.pekko.actor.typed.ActorRef;
+import org.apache.pekko.actor.typed.ActorSystem;
+
+/** The operations with which an operator inspects and changes the placement, from any node. */
+public final class PlacementOperations {
+  private static final Duration APPLY_TIMEOUT = Duration.ofSeconds(5);
+
+  private final ActorSystem<?> system;
+  private final KnownPlacement knownPlacement;
+  private final GroupClients groups;
+  private final LastWrites lastWrites;
+  private final PlacementGroup placementGroup;
+  private final ActorRef<PlacementActor.Message> actor;
+  private final int configuredReplicas;
+
+  PlacementOperations(
+      ActorSystem<?> system,
+      KnownPlacement knownPlacement,
+      GroupClients groups,
+      LastWrites lastWrites,
+      ActorRef<PlacementActor.Message> actor,
+      int configuredReplicas) {
+    this.system = system;
+    this.knownPlacement = knownPlacement;
+    this.groups = groups;
+    this.lastWrites = lastWrites;
+    this.placementGroup = new PlacementGroup(groups);
+    this.actor = actor;
+    this.configuredReplicas = configuredReplicas;
+  }
+
+  /**
+   * The state of all data directories and moves, from the latest reports of the nodes.
+   *
+   * @throws IllegalStateException while this node knows no placement
+   */
+  public CompletionStage<PlacementStatus> status() {
+    return statusIfKnown().orElseThrow(PlacementGroup::noTable);
+  }
+
+  /** Like {@link #status}, but empty while this node knows no placement. */
+  public Optional<CompletionStage<PlacementStatus>> statusIfKnown() {
+    return knownPlacement.table().map(this::status);
+  }
+
+  private CompletionStage<PlacementStatus> status(PlacementTable table) {
+    var moves = table.moves().stream().map(move -> moveStatus(table, move)).toList();
+    return Stages.all(moves)
+        .thenApplyAsync(all -> placementStatus(table, all), RaftDispatchers.clients(system));
+  }
+
+  private static Optional<String> nodeNameOf(PlacementTable table, int dataDir) {
+    return Optional.ofNullable(table.dataDirs().get(dataDir)).map(DataDir::node);
+  }
+
+  private CompletableFuture<PlacementStatus.Move> moveStatus(PlacementTable table, Move move) {
+    var target =
+        move.hasTarget()
+            ? groups.of(move.group()).admin().status(PlacementTable.peerOn(move.to()))
+            : CompletableFuture.completedStage(Optional.<RaftStatus>empty());
+    return target
+        .toCompletableFuture()
+        .thenApply(
+            peer ->
+                new PlacementStatus.Move(
+                    move.group(),
+                    nodeNameOf(table, move.from()),
+                    nodeNameOf(table, move.to()),
+                    peer.map(PlacementOperations::catchUpProgress).orElse(0.0)));
+  }
+
+  /** A replica applies nothing until its copy is complete, which may take hours. */
+  private static double catchUpProgress(RaftStatus peer) {
+    if (peer.snapshotProgress() > 0) {
+      return peer.snapshotProgress();
+    }
+    var target = peer.catchUpTarget().value();
+    return target == 0 ? 0 : Math.min(1, (double) peer.lastApplied().value() / target);
+  }
+
+  private PlacementStatus placementStatus(PlacementTable table, List<PlacementStatus.Move> moves) {
+    var leaderCounts = new HashMap<String, Integer>();
+    var observation = knownPlacement.observation();
+    var leaders = observation.leaders();
+    for (var dataDir : observation.dataDirs()) {
+      leaderCounts.put(
+          dataDir.id(),
+          table
+              .dataDirNumberOf(dataDir.id())
+              .map(number -> Collections.frequency(leaders.values(), number))
+              .orElse(0));
+    }
+    var present = PlacementRules.dataDirNumbers(table, observation.dataDirs());
+    var dataDirs = new ArrayList<PlacementStatus.DataDir>();
+    table
+        .dataDirs()
+        .forEach(
+            (number, dataDir) -> dataDirs.add(dataDirStatus(table, number, leaderCounts, present)));
+    dataDirs.sort(
+        Comparator.comparing(PlacementStatus.DataDir::node)
+            .thenComparing(PlacementStatus.DataDir::peer));
+    var isBalanced =
+        PlacementRules.isBalanced(table, leaderCounts.keySet(), leaders)
+            && MachinePlanner.of(table, observation).isBalanced()
+            && PlacementRules.areLeadersBalanced(table, leaders);
+    return new PlacementStatus(
+        table.version(),
+        table.paused(),
+        table.replicas(),
+        table.replicasToChange(),
+        configuredReplicas,
+        table.eventGroupCount(),
+        dataDirs,
+        moves,
+        isBalanced,
+        RaftNode.get(system).hasJustStarted() ? List.of() : withoutQuorum(table, observation));
+  }
+
+  private static List<String> withoutQuorum(
+      PlacementTable table, PlacementRules.Observation observation) {
+    var present = PlacementRules.dataDirNumbers(table, observation.dataDirs());
+    return table.groups().keySet().stream()
+        .filter(
+            group ->
+                !observation.leaders().containsKey(group)
+                    && !table.isForming(group)
+                    && !table.hasQuorumOn(group, present))
+        .toList();
+  }
+
+  private static PlacementStatus.DataDir dataDirStatus(
+      PlacementTable table, int number, Map<String, Integer> leaderCounts, Set<Integer> present) {
+    var dataDir = table.dataDirs().get(number);
+    var groups = table.groupsOn(number);
+    return new PlacementStatus.DataDir(
+        dataDir.node(),
+        PlacementTable.peerOn(number).value(),
+        stateOf(dataDir, groups, leaderCounts),
+        Optional.of(dataDir.zone()).filter(zone -> !zone.isEmpty()),
+        eventGroups(groups).size(),
+        leaderCounts.getOrDefault(dataDir.id(), 0),
+        PlacementRules.whyNoReplica(table, number, present));
+  }
+
+  /** The given groups without {@link PlacementTable#GROUP}. */
+  private static SortedSet<String> eventGroups(SortedSet<String> groups) {
+    var eventGroups = new TreeSet<>(groups);
+    eventGroups.remove(PlacementTable.GROUP);
+    return eventGroups;
+  }
+
+  private static State stateOf(
+      DataDir dataDir, SortedSet<String> groups, Map<String, Integer> leaderCounts) {
+    return switch (dataDir.state()) {
+      case LOST, LOST_WHILE_DRAINING -> State.LOST;
+      case DRAINING -> {
+        var draining = leaderCounts.containsKey(dataDir.id()) ? State.DRAINING : State.DOWN;
+        yield groups.isEmpty() ? State.DRAINED : draining;
+      }
+      case UP -> leaderCounts.containsKey(dataDir.id()) ? State.UP : State.DOWN;
+    };
+  }
+
+  /**
+   * Starts or ends the draining of a node. All replicas of a draining node are moved to other
+   * nodes.
+   *
+   * @param node the name of the node, {@code pekko-raft.event-store.node-name}
+   * @return completes when the change is stored, before the placement driver moves the replicas;
+   *     fails with an {@link IllegalArgumentException} if there is no such node, or its data
+   *     directory is lost
+   */
+  public CompletionStage<Done> setDraining(String node, boolean isDraining) {
+    return placementGroup
+        .change(
+            table -> {
+              var next = table;
+              for (var number : dataDirsOf(table, node)) {
+                next =
+                    next.withDataDir(
+                        number,
+                        dataDir ->
+                            dataDir.withState(
+                                isDraining ? DataDirState.DRAINING : DataDirState.UP));
+              }
+              return next;
+            })
+        .thenCompose(this::applyLocally);
+  }
+
+  /**
+   * Sends a changed table to this node's placement actor and waits until the actor has handled it,
+   * so that a later {@link #status()} shows the change.
+   */
+  private CompletionStage<Done> applyLocally(PlacementTable changedTable) {
+    return Ask.<PlacementActor.Message, Done>ask(
+            system,
+            actor,
+            replyTo -> new PlacementActor.TableStored(changedTable, replyTo),
+            APPLY_TIMEOUT)
+        .exceptionally(timeout -> Done.done());
+  }
+
+  /** Commits an eviction, unless another one was committed since it was decided. */
+  public CompletionStage<Done> evict(Eviction eviction) {
+    return placementGroup
+        .change(table -> table.withEvictionIfNext(eviction))
+        .thenCompose(this::applyLocally);
+  }
+
+  /**
+   * The numbers of a node's data directories that are not lost.
+   *
+   * @throws IllegalArgumentException if the node has no such directory
+   */
+  private static List<Integer> dataDirsOf(PlacementTable table, String node) {
+    var dataDirs =
+        table.dataDirs().entrySet().stream()
+            .filter(
+                dataDir ->
+                    dataDir.getValue().node().equals(node) && !dataDir.getValue().state().isLost())
+            .map(Map.Entry::getKey)
+            .toList();
+    if (dataDirs.isEmpty()) {
+      throw new IllegalArgumentException(
+          "There is no node "
+              + node
+              + ", or its data directory is lost. Choose one of "
+              + table.dataDirs().values().stream()
+                  .filter(dataDir -> !dataDir.state().isLost())
+                  .map(DataDir::node)
+                  .sorted()
+                  .distinct()
+                  .toList()
+              + ".");
+    }
+    return dataDirs;
+  }
+
+  /** Pauses or resumes the moving of replicas and leaders. Moves that have begun are completed. */
+  public CompletionStage<Done> setPaused(boolean isPaused) {
+    return placementGroup
+        .change(table -> table.withPaused(isPaused))
+        .thenCompose(this::applyLocally);
+  }
+
+  /** See {@link PlacementRules#withReplicas}. Completes when the number is stored. */
+  public CompletionStage<Done> setReplicas(int replicas) {
+    return placementGroup
+        .change(
+            table ->
+                PlacementRules.withReplicas(
+                    table,
+                    replicas,
+                    PlacementRules.dataDirNumbers(table, knownPlacement.observation().dataDirs())))
+        .thenCompose(this::applyLocally);
+  }
+
+  /** Removes a machine group from the table, and completes with whether the table had it. */
+  CompletionStage<Boolean> deleteMachineGroup(String name) {
+    var hasExisted = new AtomicBoolean();
+    return placementGroup
+        .change(
+            table -> {
+              hasExisted.compareAndSet(false, table.isMachineGroup(name));
+              return table.withoutMachine(name);
+            })
+        .thenCompose(this::applyLocally)
+        .thenApply(done -> hasExisted.get());
+  }
+
+  public RecoveryOperations recovery() {
+    return new RecoveryOperations(knownPlacement, groups, lastWrites, this::applyLocally);
+  }
+
+  Upgrade upgrade() {
+    return new Upgrade(placementGroup, this::upgradeStatus, this::applyLocally);
+  }
+
+  private UpgradeStatus upgradeStatus(PlacementTable table) {
+    var directory =
+        knownPlacement
+            .directory()
+            .filter(known -> known.self().open())
+            .orElseThrow(
+                () ->
+                    new IllegalStateException(
+                        "Only a node with an open data directory knows the versions of all nodes."
+                            + " Ask such a node."));
+    return UpgradeStatus.of(table, directory);
+  }
+}

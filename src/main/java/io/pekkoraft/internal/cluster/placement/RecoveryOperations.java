@@ -1,0 +1,235 @@
+package io.pekkoraft.internal.cluster.placement;
+
+import io.pekkoraft.PeerId;
+import io.pekkoraft.admin.LogPosition;
+import io.pekkoraft.admin.RaftStatus;
+import io.pekkoraft.internal.cluster.placement.driver.GroupClients;
+import io.pekkoraft.internal.cluster.placement.driver.PlacementGroup;
+import io.pekkoraft.internal.cluster.placement.node.KnownPlacement;
+import io.pekkoraft.internal.cluster.placement.plan.PlacementRules;
+import io.pekkoraft.internal.cluster.placement.plan.PlacementTable;
+import io.pekkoraft.internal.cluster.placement.plan.QuorumRecovery;
+import io.pekkoraft.internal.core.common.util.Stages;
+import java.nio.charset.StandardCharsets;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.SortedSet;
+import java.util.TreeSet;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Function;
+import org.apache.pekko.Done;
+
+/**
+ * The operations with which an operator gives up dead nodes, from any node. {@code PlacementAdmin}
+ * describes them.
+ */
+public final class RecoveryOperations {
+  /** Lets a recovered table supersede the versions that only lost data directories have. */
+  private static final long SKIPPED_VERSIONS = 1_000_000;
+
+  private final KnownPlacement known;
+  private final GroupClients groups;
+  private final LastWrites lastWrites;
+  private final PlacementGroup placementGroup;
+  private final Function<PlacementTable, CompletionStage<Done>> applyLocally;
+
+  RecoveryOperations(
+      KnownPlacement known,
+      GroupClients groups,
+      LastWrites lastWrites,
+      Function<PlacementTable, CompletionStage<Done>> applyLocally) {
+    this.known = known;
+    this.groups = groups;
+    this.lastWrites = lastWrites;
+    this.placementGroup = new PlacementGroup(groups);
+    this.applyLocally = applyLocally;
+  }
+
+  public CompletionStage<Done> declareLost(String node) {
+    return placementGroup
+        .change(
+            table -> {
+              var next = table;
+              for (var number : absentDataDirsOf(table, node)) {
+                next =
+                    next.withDataDir(
+                        number, dataDir -> dataDir.withState(dataDir.state().whenLost()));
+              }
+              return next;
+            })
+        .thenCompose(applyLocally);
+  }
+
+  /** The data directories that neither this node nor a node that it reaches can reach. */
+  private SortedSet<Integer> absentDataDirs(PlacementTable table) {
+    var absent = new TreeSet<>(table.dataDirs().keySet());
+    for (var present : PlacementRules.dataDirNumbers(table, known.observation().dataDirs())) {
+      absent.remove(present);
+      known
+          .ownerOf(PlacementTable.peerOn(present))
+          .ifPresent(
+              report ->
+                  absent.removeIf(
+                      dataDir ->
+                          report
+                              .presentDataDirs()
+                              .containsKey(table.dataDirs().get(dataDir).id())));
+    }
+    return absent;
+  }
+
+  private List<Integer> absentDataDirsOf(PlacementTable table, String node) {
+    var absent = absentDataDirs(table);
+    var dataDirs =
+        absent.stream()
+            .filter(dataDir -> table.dataDirs().get(dataDir).node().equals(node))
+            .toList();
+    if (dataDirs.isEmpty()) {
+      throw new IllegalArgumentException(
+          "There is no node "
+              + node
+              + ", or it still answers. Nothing was changed. The nodes that do not answer are "
+              + names(table, absent)
+              + ".");
+    }
+    return dataDirs;
+  }
+
+  private static List<String> names(PlacementTable table, Collection<Integer> dataDirs) {
+    return dataDirs.stream()
+        .map(dataDir -> table.dataDirs().get(dataDir).node())
+        .distinct()
+        .toList();
+  }
+
+  public CompletionStage<RecoveryPlan> plan(Set<String> lostNodes) {
+    return examine(lostNodes).thenCompose(this::planWithTimes);
+  }
+
+  private CompletionStage<RecoveryPlan> planWithTimes(QuorumRecovery recovery) {
+    var times = new HashMap<String, CompletableFuture<Optional<Instant>>>();
+    for (var choice : recovery.choices()) {
+      times.put(
+          choice.group(), lastWrites.of(choice.group(), PlacementTable.peerOn(choice.founder())));
+    }
+    return Stages.all(times.values())
+        .thenApply(all -> planOf(recovery, group -> times.get(group).join()));
+  }
+
+  public CompletionStage<Done> recover(Set<String> lostNodes, String planId) {
+    return examine(lostNodes)
+        .thenCompose(
+            recovery -> {
+              var plan = planOf(recovery, group -> Optional.empty());
+              if (!plan.id().equals(planId)) {
+                throw QuorumRecovery.outdatedPlan();
+              }
+              if (plan.groups().isEmpty()) {
+                return CompletableFuture.completedStage(Done.done());
+              }
+              return plan.groups().stream()
+                      .anyMatch(group -> group.name().equals(PlacementTable.GROUP))
+                  ? replaceTable(recovery)
+                  : placementGroup.change(recovery::applyTo).thenCompose(applyLocally);
+            });
+  }
+
+  /** Without the placement group, the table reaches the other nodes by gossip alone. */
+  private CompletionStage<Done> replaceTable(QuorumRecovery recovery) {
+    // A newer table may have switched to other groups, which an older one would delete.
+    if (!known.dataDirsWithVersion(recovery.table().version() + 1).isEmpty()) {
+      throw QuorumRecovery.outdatedPlan();
+    }
+    var next =
+        recovery
+            .applyTo(recovery.table())
+            .withVersion(recovery.table().version() + SKIPPED_VERSIONS);
+    return applyLocally
+        .apply(next)
+        .thenApply(
+            done -> {
+              if (known.table().orElseThrow().version() < next.version()) {
+                throw new IllegalStateException(
+                    "This node has not saved the recovered placement yet. Check its log and its"
+                        + " disk, then ask for a new plan.");
+              }
+              return done;
+            });
+  }
+
+  private CompletionStage<QuorumRecovery> examine(Set<String> lostNodes) {
+    return CompletableFuture.completedStage(known.table())
+        .thenCompose(
+            found -> {
+              var table =
+                  found.filter(stored -> stored.version() > 0).orElseThrow(PlacementGroup::noTable);
+              var lost = lostDataDirs(table, lostNodes);
+              var statuses = new ConcurrentHashMap<String, Map<PeerId, RaftStatus>>();
+              var asked = new ArrayList<CompletionStage<Void>>();
+              for (var group : table.groups().keySet()) {
+                asked.add(
+                    groups.of(group).admin().status().thenAccept(all -> statuses.put(group, all)));
+              }
+              return Stages.all(asked).thenApply(all -> new QuorumRecovery(table, lost, statuses));
+            });
+  }
+
+  /**
+   * Only an operator gives a data directory up. A directory that is lost after {@code lost-after}
+   * may still return.
+   */
+  private SortedSet<Integer> lostDataDirs(PlacementTable table, Set<String> lostNodes) {
+    var lost = new TreeSet<Integer>();
+    lostNodes.forEach(node -> lost.addAll(absentDataDirsOf(table, node)));
+    table.recoveries().abandoned().forEach(id -> table.dataDirNumberOf(id).ifPresent(lost::add));
+    var unnamed = absentDataDirs(table);
+    unnamed.removeAll(lost);
+    if (!unnamed.isEmpty()) {
+      throw new IllegalArgumentException(
+          "The nodes "
+              + names(table, unnamed)
+              + " do not answer. Nothing was changed. Start them, or name them as lost if their"
+              + " data is gone permanently.");
+    }
+    return lost;
+  }
+
+  private static RecoveryPlan planOf(
+      QuorumRecovery recovery, Function<String, Optional<Instant>> lastWrite) {
+    var table = recovery.table();
+    var groups =
+        recovery.choices().stream()
+            .<RecoveryPlan.Group>map(
+                choice ->
+                    new RecoveryPlan.Group(
+                        choice.group(),
+                        table.dataDirs().get(choice.founder()).node(),
+                        choice
+                            .survivor()
+                            .map(
+                                replica ->
+                                    new LogPosition(replica.lastTerm(), replica.lastIndex())),
+                        lastWrite.apply(choice.group()),
+                        choice.survivor().flatMap(RaftStatus::dataLoss).isPresent()))
+            .toList();
+    var content =
+        table.id()
+            + recovery.lost()
+            + groups.stream()
+                .map(it -> List.of(it.name(), it.node(), it.last(), it.damaged()))
+                .toList();
+    return new RecoveryPlan(
+        UUID.nameUUIDFromBytes(content.getBytes(StandardCharsets.UTF_8)).toString(),
+        names(table, recovery.lost()),
+        groups);
+  }
+}

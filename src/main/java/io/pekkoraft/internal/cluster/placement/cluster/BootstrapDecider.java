@@ -1,0 +1,41 @@
+package io.pekkoraft.internal.cluster.placement.cluster;
+
+import java.util.List;
+import org.apache.pekko.actor.ActorSystem;
+import org.apache.pekko.actor.typed.javadsl.Adapter;
+import org.apache.pekko.management.cluster.bootstrap.ClusterBootstrapSettings;
+import org.apache.pekko.management.cluster.bootstrap.JoinDecider;
+import org.apache.pekko.management.cluster.bootstrap.JoinDecision;
+import org.apache.pekko.management.cluster.bootstrap.KeepProbing;
+import org.apache.pekko.management.cluster.bootstrap.LowestAddressJoinDecider;
+import org.apache.pekko.management.cluster.bootstrap.SeedNodesInformation;
+import org.apache.pekko.management.cluster.bootstrap.SeedNodesObservation;
+import scala.concurrent.Future;
+
+/**
+ * Connects Cluster Bootstrap to the placement. Pekko Discovery finds only management ports;
+ * Bootstrap asks each for the address of its node, even while it has too few of them to form a
+ * cluster. Only Bootstrap loads this class.
+ */
+public final class BootstrapDecider implements JoinDecider {
+  private final JoinDecider standard;
+  private final BootstrapState state;
+
+  public BootstrapDecider(ActorSystem system, ClusterBootstrapSettings settings) {
+    this.standard = new LowestAddressJoinDecider(system, settings);
+    this.state = BootstrapState.ID.apply(Adapter.toTyped(system));
+  }
+
+  @Override
+  public Future<JoinDecision> decide(SeedNodesInformation information) {
+    state.discovered =
+        new PekkoCluster.Discovered(
+            information.getSeedNodesObservations().stream()
+                .map(SeedNodesObservation::sourceAddress)
+                .toList(),
+            List.copyOf(information.getAllSeedNodes()));
+    return state.mayFound || information.hasSeedNodes()
+        ? standard.decide(information)
+        : KeepProbing.asCompletedFuture();
+  }
+}

@@ -1,0 +1,79 @@
+package io.pekkoraft.internal.cluster.placement.cluster;
+
+import io.pekkoraft.internal.cluster.placement.cluster.PekkoCluster.Provider;
+import io.pekkoraft.internal.cluster.placement.gossip.NodeDirectory;
+import io.pekkoraft.internal.cluster.placement.gossip.NodeReport;
+import io.pekkoraft.internal.cluster.placement.plan.PlacementTable;
+import java.util.Optional;
+
+/**
+ * Describes this node's place in the Pekko Cluster, for the log, the health checks and the status.
+ */
+public record MembershipDiagnosis(
+    PekkoCluster cluster, NodeDirectory directory, PlacementTable table) {
+  private ClusterRules rules() {
+    return new ClusterRules(directory, table, cluster.seedNodes());
+  }
+
+  /** Why the application can't serve on this node, which needs a member that is up. */
+  public Optional<String> readinessProblem() {
+    var self = directory.self();
+    var eviction = table.evictionOf(self.incarnation());
+    if (eviction.isPresent()) {
+      return Optional.of(
+          "This node was evicted because "
+              + eviction.get().reason().description()
+              + ". Restart it.");
+    }
+    if (!self.hasJoined() || rules().secondCluster().contains(self)) {
+      return warning();
+    }
+    return cluster.members().stream()
+            .anyMatch(member -> member.uid() == self.membership().self() && member.isUp())
+        ? Optional.empty()
+        : Optional.of(
+            "This node is not up in the Pekko Cluster: it is joining or leaving. If this lasts,"
+                + " start or down the unreachable members.");
+  }
+
+  /** Present if this node is in no cluster, or the nodes are in more than one. */
+  Optional<String> warning() {
+    if (!directory.self().hasJoined()) {
+      return Optional.of(
+          "This node has not joined the Pekko Cluster. Its replicas do not need that, but Cluster"
+              + " Sharding and singletons do. "
+              + joinAdvice());
+    }
+    return Optional.of(rules().strays().stream().map(NodeReport::address).toList())
+        .filter(strays -> !strays.isEmpty())
+        .map(
+            strays ->
+                "The nodes "
+                    + strays
+                    + " are in a second Pekko Cluster. Replicas are not affected, but singletons"
+                    + " and shards may run twice. Restart these nodes.");
+  }
+
+  private String joinAdvice() {
+    if (!rules().mainCluster().isEmpty()) {
+      return "A restarted node rejoins only while all other members are reachable: start or down"
+          + " them.";
+    }
+    return cluster.mayFound()
+        ? "A cluster is founded when the group "
+            + PlacementTable.GROUP
+            + " has a quorum, and any leases of the former members have expired."
+        : seedAdvice(cluster);
+  }
+
+  static String seedAdvice(PekkoCluster cluster) {
+    if (cluster.usesBootstrap()) {
+      return "Check that Cluster Bootstrap is started, and its new-cluster-enabled and"
+          + " required-contact-point-nr.";
+    }
+    return cluster.seedNodes().isEmpty()
+        ? "Set pekko.cluster.seed-nodes, use Cluster Bootstrap, or join in the application's code."
+        : "Check pekko.cluster.seed-nodes; a new cluster needs "
+            + (cluster.provider() == Provider.QUORUM ? "all seed nodes." : "the first seed node.");
+  }
+}

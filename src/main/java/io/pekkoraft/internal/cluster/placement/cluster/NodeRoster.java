@@ -1,0 +1,183 @@
+package io.pekkoraft.internal.cluster.placement.cluster;
+
+import io.pekkoraft.internal.cluster.placement.cluster.NodeInfo.Membership;
+import io.pekkoraft.internal.cluster.placement.cluster.PekkoCluster.ClusterMember;
+import io.pekkoraft.internal.cluster.placement.gossip.NodeDirectory;
+import io.pekkoraft.internal.cluster.placement.gossip.NodeReport;
+import io.pekkoraft.internal.cluster.placement.gossip.NodeReport.Label;
+import io.pekkoraft.internal.cluster.placement.plan.Eviction;
+import io.pekkoraft.internal.cluster.placement.plan.NodeIncarnation;
+import io.pekkoraft.internal.cluster.placement.plan.PlacementTable;
+import io.pekkoraft.internal.cluster.placement.plan.PlacementTable.DataDir;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Collections;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+import org.apache.pekko.actor.Address;
+
+/** Describes all nodes for the status, and remembers those that are down. Not thread-safe. */
+public final class NodeRoster {
+  /** How long an evicted node without a data directory stays listed. */
+  private static final Duration KEEP_EVICTED = Duration.ofMinutes(15);
+
+  private final PekkoCluster cluster;
+  private Map<String, Entry> entries = Map.of();
+
+  /**
+   * @param uid in Pekko Cluster; empty if no process of the node is known
+   */
+  public record Entry(Address address, Optional<Long> uid, NodeInfo info) {
+    /** Whether the node is down and no member, as opposed to a member that does not answer. */
+    public boolean hasStopped() {
+      return info.downSince().isPresent()
+          && (info.membership() == Membership.NONE || info.membership() == Membership.EVICTED);
+    }
+  }
+
+  private record Sighting(Address address, Optional<Long> uid, Label label, boolean isUp) {}
+
+  public NodeRoster(PekkoCluster cluster) {
+    this.cluster = cluster;
+  }
+
+  /** Returns the nodes by name. Call it several times a second. */
+  public Map<String, Entry> update(NodeDirectory directory, PlacementTable table, Instant now) {
+    var rules = new ClusterRules(directory, table, cluster.seedNodes());
+    var main = rules.mainCluster();
+    var second = rules.secondCluster();
+    var storing = table.dataDirs().values().stream().map(DataDir::node).toList();
+    var next = new TreeMap<String, Entry>();
+    sightings(directory, table)
+        .forEach(
+            (name, node) -> {
+              var info = describe(node, membership(node, rules, main, second), table, now);
+              if (storing.contains(name) || isOfInterest(info, now)) {
+                next.put(name, new Entry(node.address(), node.uid(), info));
+              }
+            });
+    entries = Collections.unmodifiableMap(next);
+    return entries;
+  }
+
+  private static boolean isOfInterest(NodeInfo node, Instant now) {
+    return node.downSince().isEmpty()
+        || node.membership() == Membership.UNREACHABLE
+        || node.membership() == Membership.EVICTED
+            && now.isBefore(node.downSince().get().plus(KEEP_EVICTED));
+  }
+
+  /** A current report is the best source, then an earlier one, the table, and Pekko Cluster. */
+  private Map<String, Sighting> sightings(NodeDirectory directory, PlacementTable table) {
+    var nodes = new TreeMap<String, Sighting>();
+    for (var node : directory.sharingTable()) {
+      nodes.putIfAbsent(
+          node.label().name(),
+          new Sighting(node.address(), Optional.of(node.membership().self()), node.label(), true));
+    }
+    entries.forEach(
+        (name, last) -> {
+          if (last.uid().isPresent() && !hasAddress(nodes, last.address())) {
+            nodes.putIfAbsent(
+                name,
+                new Sighting(
+                    last.address(),
+                    last.uid(),
+                    new Label(name, last.info().version(), last.info().appVersion()),
+                    false));
+          }
+        });
+    var members = cluster.members();
+    for (var dataDir : table.dataDirs().values()) {
+      dataDir
+          .lastAddress()
+          .ifPresent(
+              address -> {
+                var uid =
+                    members.stream()
+                        .filter(
+                            member ->
+                                member.address().equals(address) && !hasAddress(nodes, address))
+                        .map(ClusterMember::uid)
+                        .findAny();
+                nodes.putIfAbsent(
+                    dataDir.node(), new Sighting(address, uid, label(dataDir.node()), false));
+              });
+    }
+    // Nodes without a data directory need not report to each other.
+    for (var member : members) {
+      var name = hostAndPort(member.address());
+      if (!member.mayHaveDataDir()
+          && directory.nodeAt(member.address()).isEmpty()
+          && (nodes.containsKey(name) || !hasAddress(nodes, member.address()))) {
+        nodes.put(
+            name,
+            new Sighting(
+                member.address(), Optional.of(member.uid()), label(name), member.isReachable()));
+      }
+    }
+    return nodes;
+  }
+
+  private static boolean hasAddress(Map<String, Sighting> nodes, Address address) {
+    return nodes.values().stream().anyMatch(node -> node.address().equals(address));
+  }
+
+  private static Label label(String name) {
+    return new Label(name, Optional.empty(), Optional.empty());
+  }
+
+  private static String hostAndPort(Address address) {
+    return address.getHost().orElseThrow() + ":" + address.getPort().orElseThrow();
+  }
+
+  private Membership membership(
+      Sighting node, ClusterRules rules, List<NodeReport> main, List<NodeReport> second) {
+    if (node.uid().isEmpty()) {
+      return Membership.NONE;
+    }
+    long uid = node.uid().get();
+    var eviction = rules.table().evictionOf(NodeIncarnation.of(node.address(), uid));
+    if (eviction.filter(it -> isShown(it, node)).isPresent()) {
+      return Membership.EVICTED;
+    }
+    if (ClusterRules.hasMember(main, uid)) {
+      return node.isUp() ? Membership.MEMBER : Membership.UNREACHABLE;
+    }
+    if (node.isUp() && ClusterRules.hasMember(second, uid)) {
+      return Membership.SECOND_CLUSTER;
+    }
+    return node.isUp() ? Membership.JOINING : Membership.NONE;
+  }
+
+  /** The replacement of a whole cluster concerns only a former member that still runs. */
+  private static boolean isShown(Eviction eviction, Sighting node) {
+    return !eviction.reason().isReplacement()
+        || node.isUp() && node.uid().equals(Optional.of(eviction.node().uid()));
+  }
+
+  private NodeInfo describe(
+      Sighting node, Membership membership, PlacementTable table, Instant now) {
+    var before = Optional.ofNullable(entries.get(node.label().name())).map(Entry::info);
+    Optional<NodeInfo.Eviction> eviction =
+        table.evictions().stream()
+            .filter(it -> it.node().address().equals(node.address().toString()))
+            .filter(it -> isShown(it, node))
+            .reduce((older, newer) -> newer)
+            .map(
+                it ->
+                    new NodeInfo.Eviction(
+                        Instant.ofEpochMilli(it.timeMillis()), it.reason().description()));
+    return new NodeInfo(
+        hostAndPort(node.address()),
+        membership,
+        node.label().version(),
+        node.label().appVersion(),
+        node.isUp()
+            ? Optional.empty()
+            : Optional.of(before.flatMap(NodeInfo::downSince).orElse(now)),
+        eviction.or(() -> before.flatMap(NodeInfo::lastEviction)));
+  }
+}

@@ -1,0 +1,42 @@
+package io.pekkoraft.internal.cluster.placement.cluster;
+
+import java.util.List;
+import org.apache.pekko.actor.Address;
+import org.apache.pekko.actor.AddressFromURIString;
+import org.apache.pekko.actor.typed.ActorSystem;
+import org.apache.pekko.cluster.Cluster;
+
+/** Checks the seed nodes of the cluster. */
+public final class SeedNodes {
+  private static final String SEED_NODES = "pekko.cluster.seed-nodes";
+
+  private SeedNodes() {}
+
+  /**
+   * Checks that this node is not its own only seed node. Such a node forms a new cluster at each
+   * start.
+   *
+   * @param replicas the number of peers of each group
+   * @throws IllegalArgumentException when {@code pekko.cluster.seed-nodes} names only this node,
+   *     and {@code replicas} is more than 1
+   */
+  public static void requireOtherSeedNode(ActorSystem<?> system, int replicas) {
+    var seeds = system.settings().config().getStringList(SEED_NODES);
+    requireOtherSeedNode(seeds, Cluster.get(system).selfAddress(), replicas);
+  }
+
+  static void requireOtherSeedNode(List<String> seeds, Address self, int replicas) {
+    var isOnlySeedNode =
+        !seeds.isEmpty() && seeds.stream().map(AddressFromURIString::parse).allMatch(self::equals);
+    if (isOnlySeedNode && replicas > 1) {
+      throw new IllegalArgumentException(
+          "pekko.cluster.seed-nodes names only this node, "
+              + self
+              + ", but "
+              + replicas
+              + " nodes are expected (pekko-raft.event-store.replicas). After a restart, this node"
+              + " would form a cluster of its own and never find the others. List the first nodes"
+              + " of the cluster in pekko.cluster.seed-nodes, in the same order on each node.");
+    }
+  }
+}

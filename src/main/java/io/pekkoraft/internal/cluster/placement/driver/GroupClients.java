@@ -1,0 +1,99 @@
+package io.pekkoraft.internal.cluster.placement.driver;
+
+import com.typesafe.config.ConfigFactory;
+import io.pekkoraft.admin.RaftStatus;
+import io.pekkoraft.admin.VersionedConfiguration;
+import io.pekkoraft.internal.cluster.placement.plan.PlacementTable;
+import io.pekkoraft.internal.core.common.files.DataDirectory;
+import io.pekkoraft.internal.core.common.settings.LogSize;
+import io.pekkoraft.internal.core.common.settings.PeerSettings;
+import io.pekkoraft.internal.core.group.GroupNames;
+import io.pekkoraft.internal.core.group.GroupPeers;
+import io.pekkoraft.internal.core.group.PeerRegistry;
+import io.pekkoraft.internal.core.transport.PeerLocator;
+import io.pekkoraft.javadsl.RaftGroup;
+import io.pekkoraft.javadsl.RaftSettings;
+import java.util.Collection;
+import java.util.Optional;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentMap;
+import org.apache.pekko.actor.typed.ActorSystem;
+
+/** This node's clients for the groups of the placement. Thread-safe. */
+public final class GroupClients {
+  private final ActorSystem<?> system;
+  private final PeerLocator locator;
+  private final int eventGroups;
+  private final PeerSettings eventGroupSettings;
+  private final ConcurrentMap<Integer, PeerSettings> settingsByCount = new ConcurrentHashMap<>();
+  private final PeerSettings placementSettings;
+  private final ConcurrentMap<String, RaftGroup> groups = new ConcurrentHashMap<>();
+
+  public GroupClients(
+      ActorSystem<?> system,
+      PeerLocator locator,
+      int eventGroups,
+      PeerSettings eventGroupSettings) {
+    this.eventGroups = eventGroups;
+    this.system = system;
+    this.locator = locator;
+    this.eventGroupSettings = eventGroupSettings;
+    this.placementSettings =
+        PeerSettings.create(
+            ConfigFactory.parseString("quiescence.after = off")
+                .withFallback(DataDirectory.settingsOf(system)));
+  }
+
+  /**
+   * The settings of a group's peers and clients. The placement group never becomes quiescent: the
+   * driver runs with that group's leader, so if the leader stopped, no request would wake the
+   * group.
+   */
+  public PeerSettings settingsOf(String group) {
+    if (group.equals(PlacementTable.GROUP)) {
+      return placementSettings;
+    }
+    return settingsByCount.computeIfAbsent(
+        PlacementTable.numberOf(group).isPresent() ? eventGroups : 1,
+        count -> PeerSettings.create(LogSize.sharedAmong(count, eventGroupSettings.config())));
+  }
+
+  public RaftGroup of(String group) {
+    return groups.computeIfAbsent(group, name -> newClient(name, settingsOf(name)));
+  }
+
+  private RaftGroup newClient(String group, PeerSettings settings) {
+    var clientSettings = RaftSettings.create(settings.config());
+    if (!PlacementTable.isOfEventStore(group)
+        && !GroupNames.get(system).takeForMachineGroup(group)) {
+      // The placement must not mistake this node's plain group for the machine group.
+      return RaftGroup.placed(
+          system,
+          group,
+          clientSettings,
+          () -> Optional.of("A plain group has the name " + group + " on this node."));
+    }
+    PeerRegistry.get(system).useLocator(group, locator);
+    return RaftGroup.located(system, group, clientSettings);
+  }
+
+  /**
+   * The configuration of a group, if it is committed. An uncommitted configuration may still be
+   * undone when the leader fails.
+   *
+   * @return empty while the group has no leader or is changing its members
+   */
+  public CompletionStage<Optional<VersionedConfiguration>> committedConfiguration(String group) {
+    return of(group).admin().status().thenApply(all -> committedConfiguration(all.values()));
+  }
+
+  /** Like {@link #committedConfiguration(String)}, from the statuses of the group's peers. */
+  public static Optional<VersionedConfiguration> committedConfiguration(
+      Collection<RaftStatus> statuses) {
+    return GroupPeers.leaderAmong(statuses)
+        .filter(leader -> leader.commitIndex().isAtLeast(leader.configuration().version()))
+        .map(RaftStatus::configuration)
+        .filter(versioned -> !versioned.configuration().isJoint());
+  }
+}

@@ -1,0 +1,404 @@
+package io.pekkoraft.internal.cluster.placement.driver;
+
+import io.pekkoraft.internal.cluster.placement.driver.ThrottledLog.Topic;
+import io.pekkoraft.internal.cluster.placement.plan.LeaderPlanner;
+import io.pekkoraft.internal.cluster.placement.plan.LeaderPlanner.Transfer;
+import io.pekkoraft.internal.cluster.placement.plan.PlacementRules;
+import io.pekkoraft.internal.cluster.placement.plan.PlacementRules.Observation;
+import io.pekkoraft.internal.cluster.placement.plan.PlacementTable;
+import io.pekkoraft.internal.cluster.placement.plan.PlacementTable.Move;
+import io.pekkoraft.internal.core.common.util.Ask;
+import io.pekkoraft.internal.core.common.util.Causes;
+import io.pekkoraft.internal.core.common.util.LogLevels;
+import io.pekkoraft.internal.core.common.util.Stopwatches;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Consumer;
+import java.util.function.LongFunction;
+import java.util.function.Supplier;
+import org.apache.pekko.actor.typed.Behavior;
+import org.apache.pekko.actor.typed.javadsl.AbstractBehavior;
+import org.apache.pekko.actor.typed.javadsl.ActorContext;
+import org.apache.pekko.actor.typed.javadsl.Behaviors;
+import org.apache.pekko.actor.typed.javadsl.Receive;
+import org.apache.pekko.actor.typed.javadsl.TimerScheduler;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Decides which replicas and leaders move. The driver runs on the node that leads the placement
+ * group. All state that has to survive a leader change is in the {@link PlacementTable}, so a new
+ * driver continues where the last one stopped.
+ */
+public final class PlacementDriver extends AbstractBehavior<PlacementDriver.Message> {
+  private static final Duration TICK_INTERVAL = Duration.ofMillis(500);
+
+  /**
+   * How long a data directory is present before it gets leaders, so that its node has finished
+   * starting.
+   */
+  private static final Duration WARM_UP = Duration.ofSeconds(3);
+
+  /** How long a leadership transfer overrides the leader that the reports name. */
+  private static final Duration REPORT_DELAY = Duration.ofSeconds(2);
+
+  private final Setup setup;
+  private final PlacementGroup placement;
+
+  private final Stopwatches<Integer> presence = new Stopwatches<>();
+
+  /** The successors of recent leadership transfers by group, which reports may not show yet. */
+  private final Map<String, RecentTransfer> recentTransfers = new HashMap<>();
+
+  /** Whether {@link #plan} has run since the last tick. */
+  private boolean hasPlannedThisTick;
+
+  /** The placement table; empty until it has been read from its group. */
+  private Optional<PlacementTable> table = Optional.empty();
+
+  /** Whether the table is being read or stored. */
+  private boolean isAwaitingTable;
+
+  /** Why the table could not be read or stored the last time. */
+  private Optional<Throwable> tableFailure = Optional.empty();
+
+  private final ThrottledLog throttledLog;
+
+  /** The moves that have a step in progress. */
+  private final Set<Move> runningMoves = new HashSet<>();
+
+  private final EndedMoves endedMoves = new EndedMoves();
+
+  /** The last table that this driver has tried to store. */
+  private Optional<PlacementTable> proposed = Optional.empty();
+
+  /** The version of the table in which this driver has first seen each move. */
+  private final Map<Move, Long> firstVersions = new HashMap<>();
+
+  /** The groups that have a leadership transfer in progress. */
+  private final Set<String> transferring = new HashSet<>();
+
+  /**
+   * @param ownTable the table of this node, which becomes the first table of the placement group
+   * @param observation returns the current state of the cluster
+   * @param dataDirsWithVersion returns the data directories that have saved at least this version
+   *     of the table
+   * @param onTable receives the stored table, to pass it to all nodes
+   */
+  public record Setup(
+      PlacementRules rules,
+      GroupClients groups,
+      PlacementTable ownTable,
+      Supplier<Observation> observation,
+      LongFunction<Set<Integer>> dataDirsWithVersion,
+      Consumer<PlacementTable> onTable) {}
+
+  private record RecentTransfer(int successor, long endedAtNanos) {}
+
+  public sealed interface Message {}
+
+  private record Tick() implements Message {}
+
+  /**
+   * @param table the table that the group has now; empty when it could not be read or stored
+   * @param failure the reason if {@code table} is empty
+   */
+  private record TableResult(Optional<PlacementTable> table, Optional<Throwable> failure)
+      implements Message {}
+
+  /**
+   * @param version of the table from which the step began
+   * @param result the result of the step; null if it failed
+   * @param failure why the step failed; null if it succeeded. A failed step is retried
+   */
+  private record MoveStepEnded(
+      Move move, long version, ReplicaMove.@Nullable StepResult result, @Nullable Throwable failure)
+      implements Message {}
+
+  private record TransferEnded(Transfer transfer, boolean hasSucceeded) implements Message {}
+
+  private PlacementDriver(
+      ActorContext<Message> context, TimerScheduler<Message> timers, Setup setup) {
+    super(context);
+    context.setLoggerName(PlacementDriver.class);
+    this.setup = setup;
+    this.placement = new PlacementGroup(setup.groups());
+    this.throttledLog =
+        new ThrottledLog(
+            TICK_INTERVAL,
+            (level, message) -> LogLevels.log(context.getLog(), level, "{}", message));
+
+    timers.startTimerWithFixedDelay(new Tick(), Duration.ZERO, TICK_INTERVAL);
+  }
+
+  public static Behavior<Message> create(Setup setup) {
+    return Behaviors.setup(
+        context -> Behaviors.withTimers(timers -> new PlacementDriver(context, timers, setup)));
+  }
+
+  @Override
+  public Receive<Message> createReceive() {
+    return newReceiveBuilder()
+        .onMessage(Tick.class, tick -> onTick())
+        .onMessage(TableResult.class, this::onTableResult)
+        .onMessage(MoveStepEnded.class, this::onMoveStepEnded)
+        .onMessage(TransferEnded.class, this::onTransferEnded)
+        .build();
+  }
+
+  /**
+   * Continues the moves and reads the table, which an operator may have changed. A planning round
+   * follows when the table has been read.
+   */
+  private Behavior<Message> onTick() {
+    throttledLog.warnIfLasting(
+        Topic.TABLE,
+        tableFailure.map(
+            reason ->
+                "The placement driver can't read or update the placement table in group "
+                    + PlacementTable.GROUP
+                    + ", so it starts no new moves of replicas. The driver keeps trying. If nodes"
+                    + " are down, start them. Cause: "
+                    + reason));
+
+    table.ifPresent(known -> known.moves().forEach(this::continueMove));
+    hasPlannedThisTick = false;
+    if (!isAwaitingTable) {
+      awaitTable(
+          placement
+              .read()
+              .thenCompose(
+                  stored ->
+                      stored
+                          .map(CompletableFuture::completedStage)
+                          .orElseGet(this::storeFirstTable)));
+    }
+    return this;
+  }
+
+  private CompletionStage<PlacementTable> storeFirstTable() {
+    return placement.store(setup.ownTable().withVersion(1));
+  }
+
+  private void awaitTable(CompletionStage<PlacementTable> stored) {
+    isAwaitingTable = true;
+    getContext()
+        .pipeToSelf(
+            stored,
+            (next, failure) ->
+                new TableResult(
+                    Optional.ofNullable(next),
+                    Optional.ofNullable(failure).map(Causes::unwrapped)));
+  }
+
+  /** After a failure, the table is read again with the next tick. */
+  private Behavior<Message> onTableResult(TableResult result) {
+    isAwaitingTable = false;
+    tableFailure = result.failure();
+    if (result.table().isEmpty()) {
+      return this;
+    }
+    var next = result.table().get();
+    setup.onTable().accept(next);
+
+    if (!table.equals(result.table())) {
+      logDataDirChanges(next);
+      logMoves(next);
+      table = result.table();
+      endedMoves.tableChanged(next, /* isOwn= */ table.equals(proposed));
+      firstVersions.keySet().retainAll(next.moves());
+    }
+    if (!hasPlannedThisTick) {
+      hasPlannedThisTick = true;
+      plan();
+    }
+    return this;
+  }
+
+  /**
+   * Runs a planning round: stores the next table if anything has to change, and schedules
+   * leadership transfers.
+   */
+  private void plan() {
+
+    var current = endedMoves.applyTo(table.get());
+    var observation = setup.observation().get();
+    var next = setup.rules().next(current, observation);
+    var newMoves = next.moves().stream().filter(move -> !current.moves().contains(move)).toList();
+    for (var move : newMoves) {
+      // A cancelled move may be planned again before it has left the table.
+      endedMoves.remove(move);
+    }
+    if (!next.equals(table.get())) {
+      proposed = Optional.of(next.withVersion(current.version() + 1));
+      awaitTable(placement.store(proposed.get()));
+    }
+    if (!next.paused() && newMoves.isEmpty()) {
+      leaderPlanner().next(LeaderPlanner.MAX_TRANSFERS_PER_ROUND).forEach(this::transfer);
+    }
+  }
+
+  private void logDataDirChanges(PlacementTable next) {
+    var before = table.map(PlacementTable::dataDirs).orElseGet(TreeMap::new);
+    var changes =
+        next.dataDirs().entrySet().stream()
+            .filter(dataDir -> !dataDir.getValue().equals(before.get(dataDir.getKey())))
+            .map(
+                dataDir ->
+                    "data directory "
+                        + dataDir.getKey()
+                        + " on node "
+                        + dataDir.getValue().node()
+                        + " is "
+                        + dataDir.getValue().state())
+            .toList();
+    if (!changes.isEmpty()) {
+      getContext().getLog().info("In the placement table, {}.", String.join(", ", changes));
+    }
+  }
+
+  private void logMoves(PlacementTable next) {
+    var before = table.map(PlacementTable::moves).orElse(List.of());
+    var log = getContext().getLog();
+    for (var move : before) {
+      if (!next.moves().contains(move)) {
+        var isComplete = endedMoves.isComplete(move);
+        log.info("{} is {}.", describe(move, table.get()), isComplete ? "complete" : "cancelled");
+      }
+    }
+    for (var move : next.moves()) {
+      if (!before.contains(move)) {
+        log.info("{} is under way.", describe(move, next));
+      }
+    }
+  }
+
+  private static String describe(Move move, PlacementTable table) {
+    return "The move of a replica of "
+        + move.group()
+        + (move.hasSource() ? " from " + describe(move.from(), table) : "")
+        + (move.hasTarget() ? " to " + describe(move.to(), table) : "");
+  }
+
+  private static String describe(int number, PlacementTable table) {
+    var dataDir = table.dataDirs().get(number);
+    return "data directory " + number + (dataDir == null ? "" : " on node " + dataDir.node());
+  }
+
+  // Moves.
+
+  private void continueMove(Move move) {
+    if (!endedMoves.contains(move) && runningMoves.add(move)) {
+      var target = table.get().dataDirs().get(move.to());
+      var isTargetLost = target == null || target.state().isLost() || lacksMachine(move);
+      var version = table.get().version();
+      var successors = leaderPlanner().successorsFor(move);
+      getContext()
+          .pipeToSelf(
+              new ReplicaMove(move, isTargetLost, successors, mayChangeVoters(move))
+                  .step(setup.groups().of(move.group()).admin(), this::storedMoves),
+              (result, failure) -> new MoveStepEnded(move, version, result, failure));
+    }
+  }
+
+  /** The target may have restarted with a release that does not know the group's machine. */
+  private boolean lacksMachine(Move move) {
+    return table.orElseThrow().isMachineGroup(move.group())
+        && !setup.observation().get().machines().of(move.group()).contains(move.to());
+  }
+
+  private CompletionStage<List<Move>> storedMoves() {
+    return placement.read().thenApply(stored -> stored.orElseThrow().moves());
+  }
+
+  /** The voters of the placement group grant member leases according to their own tables. */
+  private boolean mayChangeVoters(Move move) {
+    var current = table.orElseThrow();
+    var version = firstVersions.computeIfAbsent(move, first -> current.version());
+    return !move.group().equals(PlacementTable.GROUP)
+        || current.hasQuorumOn(move.group(), setup.dataDirsWithVersion().apply(version));
+  }
+
+  private Behavior<Message> onMoveStepEnded(MoveStepEnded ended) {
+    var move = ended.move();
+    runningMoves.remove(move);
+    if (ended.failure() != null) {
+      getContext()
+          .getLog()
+          .debug(
+              "A step of {} has failed and will be retried. Cause: {}",
+              move,
+              Causes.unwrapped(ended.failure()).toString());
+    } else if (table.orElseThrow().moves().contains(move)) {
+      if (ended.result() == ReplicaMove.StepResult.CONTINUE) {
+        continueMove(move);
+      } else if (ended.result() != ReplicaMove.StepResult.WAIT) {
+        endedMoves.add(move, ended.result(), ended.version());
+      }
+    }
+    return this;
+  }
+
+  // Leaders.
+
+  private long nanoTime() {
+    return Ask.in(getContext().getSystem()).nanoTime();
+  }
+
+  private LeaderPlanner leaderPlanner() {
+    var now = nanoTime();
+    var current = endedMoves.applyTo(table.get());
+    var observation = setup.observation().get();
+    var leaders = new TreeMap<>(observation.leaders());
+    recentTransfers
+        .values()
+        .removeIf(recent -> now - recent.endedAtNanos() > REPORT_DELAY.toNanos());
+    recentTransfers.forEach((group, recent) -> leaders.put(group, recent.successor()));
+    return new LeaderPlanner(
+        current,
+        presence.heldFor(
+            WARM_UP, PlacementRules.dataDirNumbers(current, observation.dataDirs()), now),
+        leaders);
+  }
+
+  private void transfer(Transfer transfer) {
+    if (transferring.add(transfer.group())) {
+      var successor = PlacementTable.peerOn(transfer.to());
+      var admin = setup.groups().of(transfer.group()).admin();
+      getContext()
+          .pipeToSelf(
+              admin
+                  .status(successor)
+                  .thenCompose(
+                      status ->
+                          status
+                                  .filter(
+                                      known ->
+                                          known.isVoter()
+                                              && known.hasCaughtUp()
+                                              && !known.diskFull()
+                                              && known.dataLoss().isEmpty())
+                                  .isPresent()
+                              ? admin.transferLeadership(successor).thenApply(leader -> true)
+                              : CompletableFuture.completedStage(false)),
+              (hasTransferred, failure) ->
+                  new TransferEnded(transfer, Boolean.TRUE.equals(hasTransferred)));
+    }
+  }
+
+  private Behavior<Message> onTransferEnded(TransferEnded ended) {
+    transferring.remove(ended.transfer().group());
+    if (ended.hasSucceeded()) {
+      recentTransfers.put(
+          ended.transfer().group(), new RecentTransfer(ended.transfer().to(), nanoTime()));
+    }
+    return this;
+  }
+}

@@ -1,0 +1,91 @@
+package io.pekkoraft.internal.cluster.placement.driver;
+
+import io.pekkoraft.internal.cluster.placement.driver.PlacementStateMachine.Read;
+import io.pekkoraft.internal.cluster.placement.driver.PlacementStateMachine.Replace;
+import io.pekkoraft.internal.cluster.placement.driver.PlacementStateMachine.State;
+import io.pekkoraft.internal.cluster.placement.plan.PlacementTable;
+import io.pekkoraft.javadsl.RaftGroup;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.UnaryOperator;
+
+/** Reads and changes the placement table in the placement group, from any node. */
+public final class PlacementGroup {
+  private static final int MAX_ATTEMPTS = 20;
+
+  private final RaftGroup group;
+
+  public PlacementGroup(GroupClients groups) {
+    this(groups.of(PlacementTable.GROUP));
+  }
+
+  public PlacementGroup(RaftGroup group) {
+    this.group = group;
+  }
+
+  /** The current table; empty before the first one is stored. */
+  public CompletionStage<Optional<PlacementTable>> read() {
+    return group.read(new Read()).thenApply(State::table);
+  }
+
+  /** The error of an operation that needs the table before the first one is stored. */
+  public static IllegalStateException noTable() {
+    return new IllegalStateException(
+        "No placement is known yet. The placement is created when the event store has started on"
+            + " enough nodes (pekko-raft.event-store.replicas).");
+  }
+
+  /**
+   * Stores the table if its version directly follows the stored version. Otherwise nothing changes.
+   *
+   * @return the table that the group has afterwards
+   */
+  public CompletionStage<PlacementTable> store(PlacementTable next) {
+    return group.propose(new Replace(next));
+  }
+
+  /**
+   * Changes the table. If another node changes it at the same time, the change is repeated on the
+   * new table.
+   *
+   * @param change returns the same table if there is nothing to change; if the function throws an
+   *     exception, the returned future fails
+   * @return the table that contains the change
+   */
+  public CompletionStage<PlacementTable> change(UnaryOperator<PlacementTable> change) {
+    return change(change, MAX_ATTEMPTS);
+  }
+
+  private CompletionStage<PlacementTable> change(
+      UnaryOperator<PlacementTable> change, int attemptsLeft) {
+    return read()
+        .thenCompose(
+            storedTable -> {
+              var table = storedTable.orElseThrow(PlacementGroup::noTable);
+              var changedTable = change.apply(table);
+              if (changedTable.equals(table)) {
+                return CompletableFuture.completedStage(table);
+              }
+              var next = changedTable.withVersion(table.version() + 1);
+              return store(next)
+                  .thenCompose(
+                      tableAfterStore ->
+                          tableAfterStore.equals(next)
+                              ? CompletableFuture.completedStage(tableAfterStore)
+                              : retry(change, attemptsLeft - 1));
+            });
+  }
+
+  private CompletionStage<PlacementTable> retry(
+      UnaryOperator<PlacementTable> change, int attemptsLeft) {
+    return attemptsLeft > 0
+        ? change(change, attemptsLeft)
+        : CompletableFuture.failedStage(
+            new IllegalStateException(
+                "Nothing was changed, because a concurrent change of the placement interfered with"
+                    + " each of "
+                    + MAX_ATTEMPTS
+                    + " attempts. Try again later."));
+  }
+}

@@ -1,0 +1,88 @@
+package io.pekkoraft.internal.cluster.placement.driver;
+
+import io.pekkoraft.Command;
+import io.pekkoraft.CommandHandler;
+import io.pekkoraft.Effect;
+import io.pekkoraft.Query;
+import io.pekkoraft.QueryHandler;
+import io.pekkoraft.SnapshotFormat;
+import io.pekkoraft.StateMachine;
+import io.pekkoraft.internal.cluster.placement.plan.PlacementSerializable;
+import io.pekkoraft.internal.cluster.placement.plan.PlacementTable;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
+import java.util.Optional;
+import java.util.OptionalLong;
+import org.apache.pekko.serialization.Serialization;
+
+/** The state machine of the placement group, which stores the {@link PlacementTable}. */
+public final class PlacementStateMachine extends StateMachine<PlacementStateMachine.State> {
+  /**
+   * @param table empty until the group has a table
+   */
+  public record State(Optional<PlacementTable> table) implements PlacementSerializable {}
+
+  /**
+   * Stores {@code table} if it has the id of the stored table and the next version. The first table
+   * must have version 1. The reply is the table that is stored afterwards, or {@code table} if
+   * there is still none.
+   */
+  public record Replace(PlacementTable table)
+      implements Command<PlacementTable>, PlacementSerializable {}
+
+  public record Read() implements Query<State>, PlacementSerializable {}
+
+  @Override
+  public State emptyState() {
+    return new State(Optional.empty());
+  }
+
+  @Override
+  public CommandHandler<State> commandHandler() {
+    return newCommandHandlerBuilder()
+        .onCommand(
+            Replace.class,
+            (state, replace) -> {
+              var next = replace.table();
+              var current = state.table();
+              var isNext =
+                  current
+                      .map(
+                          table ->
+                              table.id().equals(next.id()) && table.version() + 1 == next.version())
+                      .orElse(next.version() == 1);
+              return isNext
+                  ? Effect().persist(new State(Optional.of(next))).thenReply(next)
+                  : Effect().reply(current.orElse(next));
+            })
+        .build();
+  }
+
+  @Override
+  public QueryHandler<State> queryHandler() {
+    return newQueryHandlerBuilder().onQuery(Read.class, (state, read) -> state).build();
+  }
+
+  /** A table has only ordered collections, so the peers can compare digests of its bytes. */
+  @Override
+  public SnapshotFormat<State> snapshotFormat(Serialization serialization) {
+    var serialized = SnapshotFormat.<State>serialized(serialization);
+    return new SnapshotFormat<>() {
+      @Override
+      public void write(State state, OutputStream out) throws IOException {
+        serialized.write(state, out);
+      }
+
+      @Override
+      public State read(InputStream in) throws IOException {
+        return serialized.read(in);
+      }
+
+      @Override
+      public OptionalLong digest(State state, long maxSize) throws IOException {
+        return digestOfBytes(state, maxSize);
+      }
+    };
+  }
+}

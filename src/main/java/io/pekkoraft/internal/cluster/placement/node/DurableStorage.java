@@ -1,0 +1,144 @@
+package io.pekkoraft.internal.cluster.placement.node;
+
+import com.typesafe.config.Config;
+import io.pekkoraft.internal.core.common.files.DataDirectory;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Optional;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+
+/**
+ * Keeps a storing node of a cluster off storage that ends with its container or machine. A rollout
+ * would replace all such disks, one after the other.
+ */
+public final class DurableStorage {
+  private static final String DATA_DIR = "pekko-raft.data-dir";
+  private static final String DEFAULT_DATA_DIR = "data/journal";
+  private static final String ALLOW = "pekko-raft.event-store.allow-ephemeral-storage";
+  private static final Path MOUNT_INFO = Path.of("/proc/self/mountinfo");
+  private static final Pattern LOOPBACK = Pattern.compile("localhost|127(\\.\\d+){3}|\\[?::1]?");
+
+  private DurableStorage() {}
+
+  /**
+   * @param root the directory of the file system that appears at the mount point
+   */
+  private record Mount(String root, String point, String type) {
+    /** A line of mountinfo; see proc(5). */
+    private static final Pattern LINE =
+        Pattern.compile("(?m)^(?:\\S+ ){3}(\\S+) (\\S+) .*? - (\\S+)");
+
+    static Stream<Mount> parseAll(String mountInfo) {
+      return LINE.matcher(mountInfo)
+          .results()
+          .map(
+              line -> new Mount(line.group(1), line.group(2).replace("\\040", " "), line.group(3)));
+    }
+
+    boolean contains(Path path) {
+      return point.equals("/") || (path + "/").startsWith(point + "/");
+    }
+
+    Optional<String> ephemeralKind() {
+      if (type.equals("tmpfs") || type.equals("ramfs")) {
+        return Optional.of("in memory (" + type + ")");
+      }
+      if (root.contains("/kubernetes.io~empty-dir/")) {
+        return Optional.of("on an emptyDir volume");
+      }
+      return point.equals("/") && type.contains("overlay")
+          ? Optional.of("on the root file system of a container")
+          : Optional.empty();
+    }
+  }
+
+  /**
+   * Checks the directories of a node. Creates no file.
+   *
+   * @param host the host of the node's address
+   * @throws IllegalArgumentException if the node must not store replicas there
+   */
+  public static void require(Config config, String host) {
+    require(config, host, mountInfo());
+  }
+
+  static void require(Config config, String host, String mountInfo) {
+    var isAllowed =
+        config.getString(ALLOW).equals("auto")
+            ? LOOPBACK.matcher(host).matches()
+            : config.getBoolean(ALLOW);
+    if (config.getBoolean(DataDirectory.TEMPORARY)) {
+      if (!isAllowed) {
+        throw new IllegalArgumentException(
+            DataDirectory.TEMPORARY
+                + " = on deletes the data when the node stops, but this node has the address "
+                + host
+                + ". Include pekko-raft-test only in tests. If the data may be lost, set "
+                + ALLOW
+                + " = on.");
+      }
+      return;
+    }
+    if (config.getString(DATA_DIR).equals(DEFAULT_DATA_DIR)) {
+      throw new IllegalArgumentException(
+          DATA_DIR
+              + " has its default, "
+              + DEFAULT_DATA_DIR
+              + ", but this node stores the data of a cluster. Set it to an absolute path on a disk"
+              + " that outlives the node. Any data that the node already has is in "
+              + Path.of(DEFAULT_DATA_DIR).toAbsolutePath()
+              + ".");
+    }
+    for (var key : List.of(DATA_DIR, "pekko-raft.snapshots.dir")) {
+      if (!isAllowed && !config.getString(key).isEmpty()) {
+        requireDurable(key, Path.of(config.getString(key)), mountInfo);
+      }
+    }
+  }
+
+  private static void requireDurable(String key, Path directory, String mountInfo) {
+    var path = withoutLinks(directory.toAbsolutePath());
+    // Of two mounts at one point, the later one hides the earlier one.
+    var kind =
+        Mount.parseAll(mountInfo)
+            .filter(mount -> mount.contains(path))
+            .reduce((best, next) -> next.point().length() >= best.point().length() ? next : best)
+            .flatMap(Mount::ephemeralKind);
+    if (kind.isPresent()) {
+      throw new IllegalArgumentException(
+          key
+              + " = "
+              + directory
+              + " is "
+              + kind.get()
+              + ", so restarting the nodes would destroy the cluster's data. Use a persistent"
+              + " volume (on Kubernetes, a StatefulSet), or leave the data to other nodes with"
+              + " pekko-raft.event-store.role. If the data may be lost, set "
+              + ALLOW
+              + " = on.");
+    }
+  }
+
+  /** The end of the path need not exist yet. */
+  private static Path withoutLinks(Path path) {
+    try {
+      return path.toRealPath();
+    } catch (IOException e) {
+      return path.getParent() == null
+          ? path
+          : withoutLinks(path.getParent()).resolve(path.getFileName()).normalize();
+    }
+  }
+
+  private static String mountInfo() {
+    try {
+      return new String(Files.readAllBytes(MOUNT_INFO), StandardCharsets.UTF_8);
+    } catch (IOException e) {
+      return ""; // Only Linux has the file.
+    }
+  }
+}

@@ -1,0 +1,84 @@
+package io.pekkoraft.internal.cluster.placement.node;
+
+import io.pekkoraft.internal.core.common.pekko.Mailboxes;
+import io.pekkoraft.internal.core.common.util.RaftDispatchers;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Supplier;
+import org.apache.pekko.Done;
+import org.apache.pekko.actor.typed.ActorRef;
+import org.apache.pekko.actor.typed.ActorSystem;
+import org.apache.pekko.actor.typed.Behavior;
+import org.apache.pekko.actor.typed.javadsl.Behaviors;
+
+/**
+ * Starts and stops the replicas on this node's data directory, at most one for each group.
+ * Thread-safe.
+ */
+public final class LocalReplicas {
+  private final ActorSystem<?> system;
+  private final Map<String, Running> running = new TreeMap<>();
+
+  /** Makes the names of the actors unique: a stopped actor's name is not available at once. */
+  private int starts;
+
+  private record Running(int dataDir, ActorRef<Stop> host, CompletableFuture<Done> stopped) {}
+
+  private record Stop() {}
+
+  public LocalReplicas(ActorSystem<?> system) {
+    this.system = system;
+  }
+
+  synchronized Set<String> runningGroups() {
+    running.values().removeIf(replica -> replica.stopped().isDone());
+    return new TreeSet<>(running.keySet());
+  }
+
+  /** Starts the replica of a group, unless one is running. */
+  public synchronized void start(int dataDir, String group, Supplier<Behavior<Void>> peer) {
+    if (!running.containsKey(group) || running.get(group).stopped().isDone()) {
+      var stopped = new CompletableFuture<Done>();
+      var host =
+          system.systemActorOf(
+              host(peer.get(), stopped),
+              Mailboxes.nameInGroup("raft-replica-" + ++starts, group),
+              RaftDispatchers.PEERS);
+      running.put(group, new Running(dataDir, host, stopped));
+    }
+  }
+
+  private static Behavior<Stop> host(Behavior<Void> peer, CompletableFuture<Done> stopped) {
+    return Behaviors.setup(
+        context -> {
+          context.spawn(peer, "peer", RaftDispatchers.PEERS);
+          return Behaviors.receiveMessage(
+              stop -> Behaviors.stopped(() -> stopped.complete(Done.done())));
+        });
+  }
+
+  /** Stops the replica of a group, if it runs under this data directory number. */
+  public synchronized CompletionStage<Done> stop(int dataDir, String group) {
+    var replica = running.get(group);
+    if (replica == null || replica.dataDir() != dataDir || replica.stopped().isDone()) {
+      return CompletableFuture.completedStage(Done.done());
+    }
+    replica.host().tell(new Stop());
+    return replica.stopped();
+  }
+
+  /** Stops all replicas, except those that run under the given data directory number. */
+  synchronized void stopAllExcept(Optional<Integer> dataDir) {
+    running.forEach(
+        (group, replica) -> {
+          if (!dataDir.equals(Optional.of(replica.dataDir()))) {
+            stop(replica.dataDir(), group);
+          }
+        });
+  }
+}

@@ -1,0 +1,640 @@
+package io.pekkoraft.internal.cluster.placement.node;
+
+import io.pekkoraft.admin.Problem;
+import io.pekkoraft.admin.RaftEvent.PeerFailed;
+import io.pekkoraft.admin.RaftEvent.RoleChanged;
+import io.pekkoraft.admin.RaftStatus;
+import io.pekkoraft.internal.cluster.placement.cluster.ClusterJoiner;
+import io.pekkoraft.internal.cluster.placement.cluster.FirstTable;
+import io.pekkoraft.internal.cluster.placement.cluster.NodeRoster;
+import io.pekkoraft.internal.cluster.placement.cluster.PekkoCluster;
+import io.pekkoraft.internal.cluster.placement.cluster.PekkoCluster.ClusterMember;
+import io.pekkoraft.internal.cluster.placement.driver.GroupClients;
+import io.pekkoraft.internal.cluster.placement.driver.PlacementDriver;
+import io.pekkoraft.internal.cluster.placement.driver.PlacementGroup;
+import io.pekkoraft.internal.cluster.placement.driver.ThrottledLog;
+import io.pekkoraft.internal.cluster.placement.driver.ThrottledLog.Topic;
+import io.pekkoraft.internal.cluster.placement.gossip.ClusterObserver;
+import io.pekkoraft.internal.cluster.placement.gossip.DataDirCheck;
+import io.pekkoraft.internal.cluster.placement.gossip.DataDirCheck.Decision;
+import io.pekkoraft.internal.cluster.placement.gossip.DataDirOwners;
+import io.pekkoraft.internal.cluster.placement.gossip.NodeDirectory;
+import io.pekkoraft.internal.cluster.placement.gossip.NodeGossip;
+import io.pekkoraft.internal.cluster.placement.gossip.NodeReport;
+import io.pekkoraft.internal.cluster.placement.gossip.NodeReport.ClusterMembership;
+import io.pekkoraft.internal.cluster.placement.gossip.NodeReport.TableSummary;
+import io.pekkoraft.internal.cluster.placement.plan.PlacementRules;
+import io.pekkoraft.internal.cluster.placement.plan.PlacementTable;
+import io.pekkoraft.internal.cluster.placement.plan.PlacementTable.DataDir;
+import io.pekkoraft.internal.cluster.placement.plan.PlacementTable.DataDirState;
+import io.pekkoraft.internal.core.common.clock.ClusterClock;
+import io.pekkoraft.internal.core.common.util.Ask;
+import io.pekkoraft.internal.core.common.util.FormatVersions;
+import io.pekkoraft.internal.core.common.util.LogLevels;
+import io.pekkoraft.internal.core.common.util.RaftDispatchers;
+import io.pekkoraft.internal.core.common.util.Release;
+import io.pekkoraft.internal.core.transport.node.RaftNode;
+import java.io.UncheckedIOException;
+import java.time.Duration;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.SortedSet;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Consumer;
+import java.util.stream.Collectors;
+import org.apache.pekko.Done;
+import org.apache.pekko.actor.Address;
+import org.apache.pekko.actor.CoordinatedShutdown;
+import org.apache.pekko.actor.typed.ActorRef;
+import org.apache.pekko.actor.typed.Behavior;
+import org.apache.pekko.actor.typed.SupervisorStrategy;
+import org.apache.pekko.actor.typed.eventstream.EventStream;
+import org.apache.pekko.actor.typed.javadsl.AbstractBehavior;
+import org.apache.pekko.actor.typed.javadsl.ActorContext;
+import org.apache.pekko.actor.typed.javadsl.Behaviors;
+import org.apache.pekko.actor.typed.javadsl.Receive;
+import org.apache.pekko.actor.typed.javadsl.TimerScheduler;
+import org.slf4j.event.Level;
+
+/**
+ * Makes this node run the replicas that the placement table assigns to it. The table says which
+ * data directories hold the replicas of each Raft group. Each node of a cluster has one such actor.
+ *
+ * <p>The table is replicated by a Raft group of its own, the placement group. But a starting node
+ * can't simply ask that group: only the table says where it runs, and after a stop of all nodes it
+ * does not run at all. So each node saves the table, starts from its saved one, and learns newer
+ * versions by gossip. The gossip also carries each node's description of itself, its {@link
+ * NodeReport}.
+ *
+ * <p>Like a Kubernetes controller, the actor does not act on single changes. Every 250 ms, and when
+ * it has news, {@link #reconcile} takes whichever of these steps is possible:
+ *
+ * <ol>
+ *   <li>Get a table: the saved one or a received one, or create the first one of a new cluster.
+ *   <li>Open the data directory, if {@link DataDirCheck} finds that it is neither a clone of
+ *       another one nor from another cluster. If it is, the node is <em>refused</em>, and shuts
+ *       down.
+ *   <li>Publish the table in the {@link KnownPlacement}, by which the node routes its requests.
+ *   <li>Start the replicas that the table assigns to this data directory.
+ * </ol>
+ *
+ * <p>For example, version 8 of the table moves a replica of {@code events-0} from node C to node D.
+ * D hears of version 8, saves it, and starts an empty peer (the Raft actor of a replica), which the
+ * group's leader fills. A later version ends the move, and C deletes its replica.
+ *
+ * <p>This actor only follows such decisions. The {@link PlacementDriver} makes them, and runs as
+ * its child while this node leads the placement group.
+ */
+public final class PlacementActor extends AbstractBehavior<PlacementActor.Message> {
+  private static final Duration TICK_INTERVAL = Duration.ofMillis(250);
+
+  /** How long a node contacts the seed nodes even if it misses no data directory. */
+  private static final Duration SEED_SEARCH_TIME = Duration.ofSeconds(30);
+
+  /** How long a node without a data directory keeps a new table that no directory has confirmed. */
+  private static final Duration CONFIRMATION_TIME = Duration.ofSeconds(3);
+
+  /** How long a refused node waits for a join that may be under way, so that it leaves in order. */
+  private static final Duration JOIN_TIME = Duration.ofSeconds(5);
+
+  /**
+   * With this many contacts, changed reports wait for the next tick: see {@link #reconcileSoon}.
+   */
+  private static final int LARGE_CLUSTER_NODES = 8;
+
+  private final Setup setup;
+
+  /** Shows the state of this actor to the other threads of the node. */
+  private final KnownPlacement known;
+
+  private final RaftNode node;
+  private final ThrottledLog log;
+  private final NodeGossip gossip;
+  private final ClusterJoiner joiner;
+  private final NodeRoster roster;
+  private final ClusterObserver observer = new ClusterObserver();
+  private final DataDirOwners owners = new DataDirOwners();
+
+  /** The groups whose leader runs on this node. All of them are in {@link #table}. */
+  private final SortedSet<String> ledGroups = new TreeSet<>();
+
+  /**
+   * The table in use; empty until the node has one. A node with a data directory saves it before it
+   * uses it, so a restart never returns to an older one. Version 0 is the first table of a new
+   * cluster, which the placement group has not committed yet.
+   */
+  private Optional<PlacementTable> table;
+
+  /** When this process first had a table; until then, when it started. */
+  private long firstTableAtNanos;
+
+  /** When {@link #adopt} last replaced the table. */
+  private long latestTableAtNanos;
+
+  /** When the node was refused; meaningful only if {@link #isRefused}. */
+  private long refusedAtNanos;
+
+  /**
+   * Whether replicas may run. If so, the node has a data directory and a table, and is not refused.
+   */
+  private boolean isDataDirOpen;
+
+  /** Whether this node has started with a saved table that its cluster has not confirmed yet. */
+  private boolean mayHaveForeignTable;
+
+  /** The reports of this node and of the nodes that it reaches, as of the last reconciliation. */
+  private NodeDirectory nodes;
+
+  /** The nodes to which this one sends its gossip; never itself. */
+  private SortedSet<Address> contacts;
+
+  /** Present exactly while this node leads the placement group. */
+  private Optional<ActorRef<PlacementDriver.Message>> driver = Optional.empty();
+
+  /**
+   * @param groupCount the configured number of event groups
+   * @param replicas the configured number of replicas of each group
+   * @param ownDataDir empty on a node that only sends commands
+   */
+  public record Setup(
+      PlacementSettings settings,
+      int groupCount,
+      int replicas,
+      KnownPlacement known,
+      Optional<OwnDataDir> ownDataDir,
+      GroupClients groups,
+      PekkoCluster cluster) {}
+
+  public sealed interface Message {}
+
+  /**
+   * A table from the placement group. The reply follows when the actor has handled it. The
+   * placement then shows it, unless this node has a better table, can't save this one, or is
+   * refused.
+   */
+  public record TableStored(PlacementTable table, ActorRef<Done> replyTo) implements Message {}
+
+  private record Tick() implements Message {}
+
+  private record ReachabilityChanged() implements Message {}
+
+  private record GossipReceived(NodeGossip.Received received) implements Message {}
+
+  private record PeerRoleChanged(RoleChanged event) implements Message {}
+
+  private record PeerHasFailed(PeerFailed event) implements Message {}
+
+  private record DeletionEnded(OwnDataDir.DeletionResult result) implements Message {}
+
+  private PlacementActor(
+      ActorContext<Message> context, TimerScheduler<Message> timers, Setup setup) {
+    super(context);
+    context.setLoggerName(PlacementActor.class);
+    var self = context.getSelf();
+    this.setup = setup;
+    this.known = setup.known();
+    this.node = RaftNode.get(context.getSystem());
+    this.log =
+        new ThrottledLog(
+            TICK_INTERVAL,
+            (level, message) -> LogLevels.log(context.getLog(), level, "{}", message));
+    this.gossip =
+        new NodeGossip(context.getSystem(), received -> self.tell(new GossipReceived(received)));
+    var clock = ClusterClock.get(context.getSystem());
+    this.joiner = new ClusterJoiner(setup.cluster(), () -> clock.read().millis(), this::storeTable);
+    this.roster = new NodeRoster(setup.cluster());
+    this.table = setup.ownDataDir().flatMap(OwnDataDir::savedTable);
+    this.firstTableAtNanos = nanoTime();
+    table.ifPresent(this::warnIfReplicaCountDiffers);
+    this.mayHaveForeignTable = table.isPresent();
+    var events = context.getSystem().eventStream();
+    events.tell(
+        new EventStream.Subscribe<>(
+            RoleChanged.class, context.messageAdapter(RoleChanged.class, PeerRoleChanged::new)));
+    events.tell(
+        new EventStream.Subscribe<>(
+            PeerFailed.class, context.messageAdapter(PeerFailed.class, PeerHasFailed::new)));
+    node.subscribe(event -> self.tell(new ReachabilityChanged()));
+    timers.startTimerWithFixedDelay(new Tick(), Duration.ZERO, TICK_INTERVAL);
+    reconcile();
+  }
+
+  public static Behavior<Message> create(Setup setup) {
+    Behavior<Message> actor =
+        Behaviors.setup(
+            context -> Behaviors.withTimers(timers -> new PlacementActor(context, timers, setup)));
+    // An unreadable message of another node must not end the placement.
+    return Behaviors.supervise(actor).onFailure(SupervisorStrategy.resume());
+  }
+
+  @Override
+  public Receive<Message> createReceive() {
+    return newReceiveBuilder()
+        .onMessage(Tick.class, tick -> onTick())
+        .onMessage(ReachabilityChanged.class, changed -> reconcileSoon())
+        .onMessage(GossipReceived.class, this::onGossip)
+        .onMessage(TableStored.class, this::onTableStored)
+        .onMessage(PeerRoleChanged.class, this::onPeerRoleChanged)
+        .onMessage(PeerHasFailed.class, this::onPeerFailed)
+        .onMessage(DeletionEnded.class, this::onDeletionEnded)
+        .build();
+  }
+
+  private long nanoTime() {
+    return Ask.in(getContext().getSystem()).nanoTime();
+  }
+
+  private Duration since(long nanos) {
+    return Duration.ofNanos(nanoTime() - nanos);
+  }
+
+  private boolean isRefused() {
+    return known.refused().isDone();
+  }
+
+  private Behavior<Message> onTick() {
+    log.tick();
+    reconcile();
+    gossip.send(contacts, nanoTime());
+    if (!isRefused()) {
+      log.warnIfLasting(Topic.NOT_JOINED, joiner.tick(nodes, table, nanoTime()));
+    } else if (nodes.self().hasJoined() || since(refusedAtNanos).compareTo(JOIN_TIME) > 0) {
+      setup.cluster().shutDown(); // A member gets shards, whose entities could not recover here.
+    }
+    table.ifPresent(
+        current ->
+            known.setRoster(
+                roster.update(
+                    nodes, current, ClusterClock.get(getContext().getSystem()).read().instant())));
+    if (isDataDirOpen) {
+      var self = getContext().getSelf();
+      var dataDir = setup.ownDataDir().orElseThrow();
+      dataDir.deleteRemovedPeers(result -> self.tell(new DeletionEnded(result)));
+      log.warnIfLasting(Topic.REMOVED_PEERS, dataDir.deletionWarning());
+    }
+    return Behaviors.same();
+  }
+
+  private Behavior<Message> onGossip(GossipReceived message) {
+    var before = gossip.known();
+    var hasNewTable =
+        gossip
+            .receive(message.received(), known.clients(), nanoTime())
+            .filter(this::adopt)
+            .isPresent();
+    if (hasNewTable) {
+      return reconcile();
+    }
+    return before.equals(gossip.known()) ? Behaviors.same() : reconcileSoon();
+  }
+
+  /** All nodes report each change, so in a large cluster the next tick takes them together. */
+  private Behavior<Message> reconcileSoon() {
+    return contacts.size() < LARGE_CLUSTER_NODES ? reconcile() : Behaviors.same();
+  }
+
+  private Behavior<Message> onTableStored(TableStored message) {
+    if (adopt(message.table())) {
+      reconcile();
+      gossip.send(contacts, nanoTime());
+    }
+    message.replyTo().tell(Done.done());
+    return Behaviors.same();
+  }
+
+  /** Takes those steps of the class comment that are possible now. Repeating it does no harm. */
+  private Behavior<Message> reconcile() {
+    var members = setup.cluster().members();
+    var memberAddresses = members.stream().map(ClusterMember::address).collect(Collectors.toSet());
+    var configured = new HashSet<>(memberAddresses);
+    configured.addAll(setup.cluster().seedNodes());
+    updateNodes(members);
+    if (!isRefused()) {
+      checkDataDir(members, configured);
+      updateNodes(members);
+    }
+    gossip.update(nodes.self(), table);
+    known.setDirectory(nodes);
+    updateContacts(members);
+    configured.addAll(contacts);
+    known.update(table, owners.update(nodes, gossip.known()), gossip.known(), configured);
+    if (table.isPresent() && !isRefused()) {
+      known.setObservation(observer.observe(table.get(), nodes, memberAddresses, nanoTime()));
+      applyTable(table.get());
+    }
+    return Behaviors.same();
+  }
+
+  /** Builds this node's own report, and combines it with those of the others. */
+  private void updateNodes(List<ClusterMember> members) {
+    var settings = setup.settings();
+    var dataDir =
+        setup
+            .ownDataDir()
+            .filter(own -> !isRefused())
+            .map(
+                own ->
+                    new DataDir(
+                        own.id(),
+                        settings.nodeName(),
+                        settings.zone(),
+                        settings.capacity(),
+                        node.address().toString(),
+                        DataDirState.UP));
+    var membership =
+        new ClusterMembership(
+            setup.cluster().selfUid(),
+            new TreeSet<>(members.stream().map(ClusterMember::uid).toList()));
+    var presentDataDirs = new TreeMap<String, Address>();
+    nodes =
+        new NodeDirectory(
+            new NodeReport(
+                node.address(),
+                node.uid(),
+                FormatVersions.SUPPORTED,
+                dataDir,
+                isDataDirOpen,
+                tableSummary(),
+                new TreeSet<>(ledGroups),
+                presentDataDirs,
+                membership,
+                new NodeReport.Label(
+                    settings.nodeName(), Release.VERSION, setup.cluster().appVersion()),
+                known.machines().names()),
+            gossip.reached(nanoTime()));
+    // This completes the report above, which holds this map and not a copy of it.
+    nodes.present().forEach((id, report) -> presentDataDirs.put(id, report.address()));
+  }
+
+  private void updateContacts(List<ClusterMember> members) {
+    contacts = Contacts.of(nodes, gossip.known(), table, members);
+    if (table.filter(nodes::areAllPresent).isEmpty()
+        || since(firstTableAtNanos).compareTo(SEED_SEARCH_TIME) < 0) {
+      contacts.addAll(setup.cluster().seedNodes());
+    }
+    if (!nodes.self().hasJoined()) {
+      contacts.addAll(setup.cluster().discovered().nodes());
+    }
+    contacts.remove(node.address());
+  }
+
+  // The data directory.
+
+  /**
+   * Opens the data directory, waits, or refuses the node. In a new cluster, it creates the table
+   * first.
+   */
+  private void checkDataDir(List<ClusterMember> members, Set<Address> configured) {
+    var oldest = oldestStoringMember(members);
+    var decision =
+        setup.ownDataDir().isPresent()
+            ? DataDirCheck.decide(
+                nodes, table, since(firstTableAtNanos), configured::contains, oldest)
+            : new Decision.Open();
+    if (decision instanceof Decision.Refuse refuse) {
+      refuse(new IllegalStateException(refuse.reason()));
+    } else if (table.isEmpty()) {
+      createFirstTable(new FirstTable(nodes, members, setup.replicas()));
+    } else if (decision instanceof Decision.Wait wait) {
+      reportWaiting(wait.reason());
+    } else {
+      isDataDirOpen = setup.ownDataDir().isPresent();
+    }
+    verifyCluster(oldest);
+  }
+
+  /**
+   * Lets this node's requests pass once its cluster has the same table, and that table knows it.
+   */
+  private void verifyCluster(Optional<NodeReport> oldest) {
+    if (oldest.filter(member -> member.table().hasSameId(tableSummary())).isPresent()) {
+      mayHaveForeignTable = false;
+    }
+    if (!mayHaveForeignTable
+        && table.filter(current -> joiner.isKnownToFounders(nodes, current)).isPresent()) {
+      known.clusterVerified().complete(Done.done());
+    }
+  }
+
+  /**
+   * The report of the oldest reachable member that may store data; empty until it has sent one. Its
+   * table shows which event store this Pekko Cluster uses.
+   */
+  private Optional<NodeReport> oldestStoringMember(List<ClusterMember> members) {
+    return members.stream()
+        .filter(member -> member.mayHaveDataDir() && member.isReachable())
+        .findFirst()
+        .flatMap(member -> nodes.nodeAt(member.address()));
+  }
+
+  /** Stops the peers and the driver of this node for good. A later tick shuts the node down. */
+  private void refuse(IllegalStateException reason) {
+    isDataDirOpen = false;
+    refusedAtNanos = nanoTime();
+    setup.ownDataDir().ifPresent(OwnDataDir::stopPeers);
+    setLeadership(PlacementTable.GROUP, false);
+    known.setProblem(
+        Optional.of(
+            Problem.notStarted("This node can't run its replicas.")
+                .withAdvice(reason.getMessage())));
+    known.refused().complete(reason);
+    getContext()
+        .getLog()
+        .error(
+            "Node {} shuts down, because the event store refuses it. {}",
+            node.address(),
+            reason.getMessage());
+  }
+
+  private void reportWaiting(String reason) {
+    known.setProblem(Optional.of(Problem.notReady(reason)));
+    log.log(Topic.DATA_DIR_STATE, Level.INFO, reason);
+  }
+
+  // The table.
+
+  private TableSummary tableSummary() {
+    return table.map(TableSummary::of).orElse(TableSummary.NONE);
+  }
+
+  private CompletionStage<?> storeTable(PlacementTable next) {
+    return new PlacementGroup(setup.groups()).store(next).thenAccept(tableReceiver());
+  }
+
+  /** A callback that passes a committed table to this actor. Any thread may call it. */
+  private Consumer<PlacementTable> tableReceiver() {
+    var self = getContext().getSelf();
+    ActorRef<Done> ignore = getContext().getSystem().ignoreRef();
+    return stored -> self.tell(new TableStored(stored, ignore));
+  }
+
+  private void createFirstTable(FirstTable first) {
+    if (first.isDue()) {
+      var id = setup.ownDataDir().orElseThrow().id() + "-" + Long.toHexString(node.uid());
+      adopt(
+          PlacementRules.firstTable(id, first.dataDirs(), setup.groupCount(), setup.replicas())
+              .withFormatVersion(first.formatVersion()));
+    } else {
+      reportWaiting(first.describeWait());
+    }
+  }
+
+  /** Saves and uses a table, unless this node has a better one. Returns whether it has done so. */
+  private boolean adopt(PlacementTable next) {
+    if (isRefused() || !shouldAdopt(TableSummary.of(next))) {
+      return false;
+    }
+    var refusal =
+        FormatVersions.SUPPORTED
+            .refusal("The cluster", next.formatVersion())
+            .or(() -> next.groupMismatch(setup.groupCount()));
+    if (refusal.isPresent()) {
+      refuse(new IllegalStateException(refusal.get()));
+      return false;
+    }
+    try {
+      setup.ownDataDir().ifPresent(own -> own.save(next));
+    } catch (UncheckedIOException e) {
+      log.log(
+          Topic.DATA_DIR_STATE,
+          Level.ERROR,
+          "This node can't save version "
+              + next.version()
+              + " of the placement table, so it does not use this version yet. "
+              + e.getMessage());
+      return false;
+    }
+    latestTableAtNanos = nanoTime();
+    if (table.isEmpty()) {
+      firstTableAtNanos = latestTableAtNanos;
+    }
+    if (table.filter(old -> old.replicas() == next.replicas()).isEmpty()) {
+      warnIfReplicaCountDiffers(next);
+    }
+    table.filter(before -> before.id().equals(next.id())).stream()
+        .flatMap(before -> before.machines().keySet().stream())
+        .filter(name -> !next.isMachineGroup(name))
+        .forEach(known.machines()::remove); // Otherwise the deleted group would be founded again.
+    table = Optional.of(next);
+    ledGroups.retainAll(next.groups().keySet()); // A leader that is stopped reports no new role.
+    return true;
+  }
+
+  private void warnIfReplicaCountDiffers(PlacementTable current) {
+    if (current.replicas() != setup.replicas()) {
+      getContext()
+          .getLog()
+          .warn(
+              "The cluster keeps {} replicas of each group, but this node has"
+                  + " pekko-raft.event-store.replicas = {}, which applies only to a new cluster."
+                  + " Correct the setting, or change the cluster with `pekko-raft ctl replicas`.",
+              current.replicas(),
+              setup.replicas());
+    }
+  }
+
+  /**
+   * Whether a table should replace this node's. Normally it must be a newer version. There are two
+   * exceptions. If two nodes of a new cluster have each made a first table, and that blocks the
+   * start, the table with the higher rank wins. And a table is replaced if no storing node has it
+   * any more.
+   */
+  private boolean shouldAdopt(TableSummary next) {
+    return next.supersedes(tableSummary())
+        || next.outranks(tableSummary()) && nodes.isFoundingBlocked(table.orElseThrow())
+        || isTableAbandoned();
+  }
+
+  /**
+   * Whether this node has no data directory, and its table is still ahead of all storing nodes that
+   * it reaches, seconds after it arrived. Their directories were then emptied or restored from a
+   * backup, and this node must follow them.
+   */
+  private boolean isTableAbandoned() {
+    return setup.ownDataDir().isEmpty()
+        && since(latestTableAtNanos).compareTo(CONFIRMATION_TIME) > 0
+        && nodes.present().values().stream()
+            .allMatch(other -> tableSummary().supersedes(other.table()));
+  }
+
+  /** Starts the assigned replicas, and tells the waiting parts of the node how far the start is. */
+  private void applyTable(PlacementTable current) {
+    current
+        .machines()
+        .keySet()
+        .forEach(setup.groups()::of); // Tells the transport where their peers are.
+    var isStored = current.version() > 0;
+    if (isStored) {
+      known.placed().complete(Done.done());
+    }
+    if (isDataDirOpen) {
+      var dataDir = setup.ownDataDir().orElseThrow();
+      var number = current.dataDirNumberOf(dataDir.id());
+      known.setOwnDataDir(number);
+      if (number.isPresent() && !isShuttingDown()) {
+        dataDir.startPeers(number.get(), nanoTime());
+      }
+    }
+    if (isDataDirOpen || setup.ownDataDir().isEmpty()) {
+      known.setProblem(Optional.empty());
+      if (isStored) {
+        known.opened().complete(Done.done());
+      }
+    }
+  }
+
+  private boolean isShuttingDown() {
+    return CoordinatedShutdown.get(getContext().getSystem()).getShutdownReason().isPresent();
+  }
+
+  // The replicas.
+
+  private Behavior<Message> onDeletionEnded(DeletionEnded ended) {
+    setup.ownDataDir().orElseThrow().deletionEnded(ended.result());
+    return Behaviors.same();
+  }
+
+  private Behavior<Message> onPeerRoleChanged(PeerRoleChanged message) {
+    var event = message.event();
+    if (event.leader().isPresent()) {
+      setup.ownDataDir().ifPresent(own -> own.leaderFound(event.group()));
+    }
+    return setLeadership(event.group(), isDataDirOpen && event.role() == RaftStatus.Role.LEADER);
+  }
+
+  private Behavior<Message> onPeerFailed(PeerHasFailed failed) {
+    return setLeadership(failed.event().group(), false);
+  }
+
+  private Behavior<Message> setLeadership(String group, boolean leads) {
+    if (leads && table.orElseThrow().groups().containsKey(group)) {
+      ledGroups.add(group);
+    } else {
+      ledGroups.remove(group);
+    }
+    if (group.equals(PlacementTable.GROUP)) {
+      driver.ifPresent(getContext()::stop);
+      driver = leads ? Optional.of(spawnDriver()) : Optional.empty();
+    }
+    return Behaviors.same();
+  }
+
+  private ActorRef<PlacementDriver.Message> spawnDriver() {
+    var rules = new PlacementRules(setup.settings().lostAfter(), PlacementSettings.MOVES_PER_NODE);
+    return getContext()
+        .spawnAnonymous(
+            PlacementDriver.create(
+                new PlacementDriver.Setup(
+                    rules,
+                    setup.groups(),
+                    table.orElseThrow(),
+                    known::observation,
+                    known::dataDirsWithVersion,
+                    tableReceiver())),
+            RaftDispatchers.BLOCKING);
+  }
+}

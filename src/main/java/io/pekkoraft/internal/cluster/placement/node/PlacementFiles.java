@@ -1,0 +1,145 @@
+package io.pekkoraft.internal.cluster.placement.node;
+
+import com.fasterxml.jackson.core.JsonProcessingException;
+import com.fasterxml.jackson.databind.DeserializationFeature;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import com.fasterxml.jackson.datatype.jdk8.Jdk8Module;
+import io.pekkoraft.internal.cluster.placement.node.PlacementStorage.Saved;
+import io.pekkoraft.internal.core.common.files.ChecksummedFile;
+import io.pekkoraft.internal.core.common.files.DataDirectory;
+import io.pekkoraft.internal.core.common.files.FormatMarker;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Optional;
+import java.util.UUID;
+
+/**
+ * The files that a node keeps beside its journal: the id of its data directory, and the placement
+ * table as the node last knew it. Each is a {@link ChecksummedFile}.
+ */
+public final class PlacementFiles implements PlacementStorage {
+  private static final String DATA_DIR_ID_FILE = "data-dir-id";
+  private static final String PLACEMENT_FILE = "placement";
+  private static final String CHECK_DISK = ". Check the disk and the permissions.";
+
+  /** Ignores unknown fields, because a newer version of the library may have added some. */
+  private static final ObjectMapper JSON =
+      new ObjectMapper()
+          .registerModule(new Jdk8Module())
+          .disable(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES);
+
+  private final Path directory;
+
+  private PlacementFiles(Path directory) {
+    this.directory = directory;
+  }
+
+  /**
+   * @param directory a subdirectory of the data directory; created if it does not exist
+   * @throws IllegalStateException when the data directory has an unsupported format, or was written
+   *     without a cluster
+   * @throws UncheckedIOException when the directory can't be created
+   */
+  public static PlacementFiles in(String directory) {
+    try {
+      var path = Path.of(directory).toAbsolutePath();
+      FormatMarker.claim(path.getParent(), FormatMarker.Mode.CLUSTER);
+      DataDirectory.create(path);
+      return new PlacementFiles(path);
+    } catch (IOException e) {
+      throw new UncheckedIOException("Can't use directory " + directory + ": " + e + CHECK_DISK, e);
+    }
+  }
+
+  /**
+   * The id of this data directory. If the directory has no id yet, this method creates and saves
+   * one.
+   *
+   * @throws UncheckedIOException when the file can't be read or written
+   * @throws IllegalStateException when the file is damaged
+   */
+  @Override
+  public String id() {
+    var file = directory.resolve(DATA_DIR_ID_FILE);
+    if (read(file).isEmpty()) {
+      writeAtomically(file, UUID.randomUUID().toString());
+    }
+    return read(file).orElseThrow();
+  }
+
+  /** Gives a directory that a restore writes the id by which the other nodes know it. */
+  public void assignId(String id) {
+    writeAtomically(directory.resolve(DATA_DIR_ID_FILE), id);
+  }
+
+  /**
+   * Reads the placement that {@link #save} has written last.
+   *
+   * @return empty when nothing was saved
+   * @throws UncheckedIOException when the file can't be read
+   * @throws IllegalStateException when the file is damaged
+   */
+  @Override
+  public Optional<Saved> saved() {
+    var file = directory.resolve(PLACEMENT_FILE);
+    return read(file)
+        .map(
+            text -> {
+              try {
+
+                return JSON.readValue(text, Saved.class);
+              } catch (JsonProcessingException e) {
+                throw damaged(file, e.getOriginalMessage());
+              }
+            });
+  }
+
+  /**
+   * Replaces the saved placement, after raising the data directory to the table's format version.
+   *
+   * @throws UncheckedIOException when the file can't be written
+   */
+  @Override
+  public void save(Saved next) {
+    FormatMarker.raise(directory.getParent(), next.table().formatVersion());
+    try {
+      writeAtomically(directory.resolve(PLACEMENT_FILE), JSON.writeValueAsString(next));
+    } catch (JsonProcessingException e) {
+      throw new IllegalStateException("Can't serialize the placement table: " + e.getMessage(), e);
+    }
+  }
+
+  private static IllegalStateException damaged(Path file, String reason) {
+    return new IllegalStateException(
+        file
+            + " is damaged ("
+            + reason
+            + "). If the other nodes work, start this node with an empty data directory; it then"
+            + " receives new replicas from them. Otherwise restore a backup on all nodes.");
+  }
+
+  private static Optional<String> read(Path file) {
+    try {
+      return new ChecksummedFile(file).read();
+    } catch (ChecksummedFile.Damaged e) {
+      throw damaged(file, "its checksum is wrong or missing");
+    } catch (IOException e) {
+      throw new UncheckedIOException("Can't read " + file + ": " + e + CHECK_DISK, e);
+    }
+  }
+
+  private static void writeAtomically(Path file, String text) {
+    try {
+      new ChecksummedFile(file).write(text);
+    } catch (IOException e) {
+      throw new UncheckedIOException("Can't write " + file + ": " + e + CHECK_DISK, e);
+    }
+  }
+
+  /** Whether a placement table is saved in a directory. Creates nothing. */
+  public static boolean hasTable(String directory) {
+    return Files.exists(Path.of(directory, PLACEMENT_FILE));
+  }
+}

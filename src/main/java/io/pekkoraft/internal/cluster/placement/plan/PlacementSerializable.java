@@ -1,0 +1,4 @@
+package io.pekkoraft.internal.cluster.placement.plan;
+
+/** Marks the types that {@code PlacementSerializer} writes. */
+public interface PlacementSerializable {}

@@ -1,5 +1,0 @@
-package io.pekkoraft.internal.common.values;
-
-import io.pekkoraft.admin.backup.BackupProgress;
-
-public record BackupProgressValue(long bytes, double fraction) implements BackupProgress {}

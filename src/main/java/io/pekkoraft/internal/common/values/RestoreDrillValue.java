@@ -1,7 +1,0 @@
-package io.pekkoraft.internal.common.values;
-
-import io.pekkoraft.admin.backup.RestoreDrill;
-import java.time.Instant;
-import java.util.Optional;
-
-public record RestoreDrillValue(Instant time, Optional<String> failure) implements RestoreDrill {}

@@ -1,0 +1,263 @@
+package io.pekkoraft.internal.core.common.digest;
+
+import com.fasterxml.jackson.databind.SerializerProvider;
+import io.pekkoraft.internal.core.common.digest.Shape.Composite;
+import io.pekkoraft.internal.core.common.digest.Shape.Container;
+import io.pekkoraft.internal.core.common.digest.Shape.Opaque;
+import io.pekkoraft.internal.core.common.digest.Shape.Scalar;
+import io.pekkoraft.internal.core.common.pekko.JacksonSerializers;
+import java.net.URL;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.IdentityHashMap;
+import java.util.LinkedHashMap;
+import java.util.LinkedList;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import org.apache.pekko.serialization.Serializer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Compares a value with the copy that Jackson has read back from its serialized form. For example,
+ * Scala's {@code Map[Long, Int]} comes back with keys of the type {@code String}.
+ *
+ * <p>{@code equals} does not suit: many classes lack it, and it ignores the order of sets and maps.
+ * This comparison follows the properties that Jackson writes. It uses {@code equals} for objects
+ * with a serializer of their own, and passes over those that lack it. It reports only certain
+ * differences. A report names classes and properties, but no values, because it is logged.
+ */
+public final class ReadBackComparison {
+  private static final ClassValue<Boolean> HAS_EQUALS =
+      new ClassValue<>() {
+        @Override
+        protected Boolean computeValue(Class<?> type) {
+          try {
+            // A URL would ask the name server.
+            return type != URL.class
+                && type.getMethod("equals", Object.class).getDeclaringClass() != Object.class;
+          } catch (NoSuchMethodException e) {
+            throw new IllegalStateException(e);
+          }
+        }
+      };
+
+  private final SerializerProvider serializers;
+
+  /** The objects that may be part of a cycle, and whose comparison has begun. */
+  private final Set<Object> visited = Collections.newSetFromMap(new IdentityHashMap<>());
+
+  private ReadBackComparison(SerializerProvider serializers) {
+    this.serializers = serializers;
+  }
+
+  /**
+   * Describes the first difference, such as {@code Bill.lines[] changes from Discounted to Line}.
+   *
+   * @param serializer the serializer of {@code written}
+   * @return empty if no difference was found, or if the serializer does not use Jackson
+   */
+  public static Optional<String> difference(
+      Serializer serializer, Object written, @Nullable Object read) {
+    var jackson = JacksonSerializers.mapperOf(serializer);
+    if (jackson.isEmpty()) {
+      return Optional.empty();
+    }
+    var comparison = new ReadBackComparison(jackson.get().getSerializerProviderInstance());
+    return at(typeOf(written), comparison.compare(written, read));
+  }
+
+  private Optional<String> compare(@Nullable Object written, @Nullable Object read) {
+    if (written == null || read == null) {
+      return written == read ? Optional.empty() : otherType(written, read);
+    }
+    var shape = Shape.of(written, serializers);
+    if (shape instanceof Scalar) {
+      // The equals of Scala's BigInt and BigDecimal accepts other kinds of numbers.
+      var isOtherNumber = written instanceof Number && written.getClass() != read.getClass();
+      return isOtherNumber ? otherType(written, read) : compareWithEquals(written, read);
+    }
+    var copy = Shape.of(read, serializers);
+    if (shape instanceof Container container) {
+      return copy instanceof Container other && container.family() == other.family()
+          ? lostBehavior(written, read).or(() -> compareElements(container, other))
+          : otherType(written, read);
+    }
+    if (shape instanceof Composite composite) {
+      if (!(copy instanceof Composite other) || !composite.type().equals(other.type())) {
+        return otherType(written, read);
+      }
+      var isVisited = composite.mayFormCycle() && !visited.add(written);
+      return isVisited ? Optional.empty() : compareParts(composite, other);
+    }
+    if (HAS_EQUALS.get(written.getClass())) {
+      return compareWithEquals(written, read);
+    }
+    return copy instanceof Scalar || copy instanceof Container
+        ? otherType(written, read)
+        : Optional.empty();
+  }
+
+  private static Optional<String> compareWithEquals(Object written, Object read) {
+    if (written.equals(read)) {
+      return Optional.empty();
+    }
+    return written.getClass() == read.getClass()
+        ? Optional.of(" changes to another " + typeOf(read))
+        : otherType(written, read);
+  }
+
+  /** Finds a difference that does not show in the present elements, but in later commands. */
+  private static Optional<String> lostBehavior(Object written, Object read) {
+    if (Shape.hasComparator(written) && !Shape.hasComparator(read)) {
+      return Optional.of(" loses its comparator");
+    }
+    return Shape.hasDefault(written) && !Shape.hasDefault(read)
+        ? Optional.of(" loses its default value")
+        : Optional.empty();
+  }
+
+  private Optional<String> compareParts(Composite written, Composite read) {
+    var copies = read.parts().iterator();
+    for (var part : written.parts()) {
+      var difference = compare(part.value(), copies.next().value());
+      if (difference.isPresent()) {
+        return at(part.path(), difference);
+      }
+    }
+    return Optional.empty();
+  }
+
+  private Optional<String> compareElements(Container written, Container read) {
+    int size = written.elements().size();
+    if (size != read.elements().size()) {
+      return at(
+          keysOf(written),
+          Optional.of(" changes its size from " + size + " to " + read.elements().size()));
+    }
+    return written.isOrdered() ? compareInOrder(written, read) : compareInAnyOrder(written, read);
+  }
+
+  private Optional<String> compareInOrder(Container written, Container read) {
+    var copies = read.elements().iterator();
+    for (var element : written.elements()) {
+      var copy = copies.next();
+      var difference = compareElement(written, element, copy);
+      if (difference.isPresent()) {
+        var key = keyOf(written, element);
+        var hasMoved =
+            key != null
+                && !key.equals(keyOf(read, copy))
+                && read.elements().stream().anyMatch(other -> key.equals(keyOf(read, other)));
+        return hasMoved ? Optional.of(keysOf(written) + " changes its order") : difference;
+      }
+    }
+    return Optional.empty();
+  }
+
+  private Optional<String> compareInAnyOrder(Container written, Container read) {
+    var copies = new LinkedHashMap<@Nullable Object, @Nullable Object>();
+    var otherCopies = new ArrayList<@Nullable Object>();
+    for (var copy : read.elements()) {
+      if (copies.containsKey(keyOf(read, copy))) {
+        otherCopies.add(copy);
+      } else {
+        copies.put(keyOf(read, copy), copy);
+      }
+    }
+    var unmatched = new ArrayList<@Nullable Object>();
+    for (var element : written.elements()) {
+      var key = keyOf(written, element);
+      if (copies.containsKey(key)) {
+        var difference = compareElement(written, element, copies.remove(key));
+        if (difference.isPresent()) {
+          return difference;
+        }
+      } else {
+        unmatched.add(element);
+      }
+    }
+    otherCopies.addAll(copies.values());
+    return matchByContent(written, unmatched, otherCopies);
+  }
+
+  /** Pairs the elements that have no equal copy. They have changed, or just lack {@code equals}. */
+  private Optional<String> matchByContent(
+      Container container, List<@Nullable Object> elements, List<@Nullable Object> copies) {
+    var byHash = new LinkedHashMap<Long, List<@Nullable Object>>();
+    for (var copy : copies) {
+      byHash.computeIfAbsent(hashOfElement(container, copy), hash -> new LinkedList<>()).add(copy);
+    }
+    for (var element : elements) {
+      var candidates = byHash.getOrDefault(hashOfElement(container, element), List.of()).iterator();
+      var isFound = false;
+      while (!isFound && candidates.hasNext()) {
+        isFound = compareElement(container, element, candidates.next()).isEmpty();
+      }
+      if (!isFound) {
+        var type = typeOf(keyOf(container, element));
+        return Optional.of(keysOf(container) + " loses an element of the type " + type);
+      }
+      candidates.remove();
+    }
+    return Optional.empty();
+  }
+
+  private Optional<String> compareElement(
+      Container container, @Nullable Object written, @Nullable Object read) {
+    var ofKey = compare(keyOf(container, written), keyOf(container, read));
+    return at(keysOf(container) + "[]", ofKey)
+        .or(() -> at("[]", compare(valueOf(container, written), valueOf(container, read))));
+  }
+
+  /** Equal for values without a difference. It ignores the order of all containers. */
+  private long hashOf(@Nullable Object value) {
+    var shape = value == null ? new Scalar() : Shape.of(value, serializers);
+    var hash = 0L;
+    if (shape instanceof Container container) {
+      for (var element : container.elements()) {
+        hash += hashOfElement(container, element);
+      }
+    } else if (shape instanceof Composite composite && !composite.mayFormCycle()) {
+      for (var part : composite.parts()) {
+        hash = 31 * hash + hashOf(part.value());
+      }
+    } else if (shape instanceof Scalar
+        || shape instanceof Opaque && HAS_EQUALS.get(value.getClass())) {
+      hash = Objects.hashCode(value);
+    }
+    return DigestGenerator.mix(hash);
+  }
+
+  private long hashOfElement(Container container, @Nullable Object element) {
+    return DigestGenerator.mix(
+        31 * hashOf(keyOf(container, element)) + hashOf(valueOf(container, element)));
+  }
+
+  /** The key of a map's entry, or an element of another container. */
+  private static @Nullable Object keyOf(Container container, @Nullable Object element) {
+    return container.isMap() ? ((Map.Entry<?, ?>) element).getKey() : element;
+  }
+
+  private static @Nullable Object valueOf(Container container, @Nullable Object element) {
+    return container.isMap() ? ((Map.Entry<?, ?>) element).getValue() : null;
+  }
+
+  private static String keysOf(Container container) {
+    return container.isMap() ? ".keySet()" : "";
+  }
+
+  private static Optional<String> otherType(@Nullable Object written, @Nullable Object read) {
+    return Optional.of(" changes from " + typeOf(written) + " to " + typeOf(read));
+  }
+
+  private static String typeOf(@Nullable Object value) {
+    return value == null ? "null" : value.getClass().getSimpleName();
+  }
+
+  private static Optional<String> at(String path, Optional<String> difference) {
+    return difference.map(rest -> path + rest);
+  }
+}

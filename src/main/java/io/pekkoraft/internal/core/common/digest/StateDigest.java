@@ -1,0 +1,119 @@
+package io.pekkoraft.internal.core.common.digest;
+
+import com.fasterxml.jackson.core.JsonGenerator;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import io.pekkoraft.internal.core.common.pekko.JacksonSerializers;
+import java.io.IOException;
+import java.io.OutputStream;
+import java.io.UncheckedIOException;
+import java.util.OptionalLong;
+import java.util.Set;
+import org.apache.pekko.serialization.Serialization;
+import org.apache.pekko.serialization.Serialization$;
+
+/**
+ * Computes a 64-bit digest of a state, so that peers can compare their states. Equal states have
+ * equal digests in every JVM, although their serialized bytes may differ: the iteration order of a
+ * {@code HashMap} depends on its history, and that of {@code Set.of} on a random salt in each JVM.
+ */
+public final class StateDigest {
+  /** Types that an unconfigured {@link ObjectMapper} can write. */
+  private static final Set<Class<?>> SIMPLE_TYPES =
+      Set.of(String.class, Boolean.class, Long.class, Integer.class);
+
+  private static final ObjectMapper DEFAULT_MAPPER = new ObjectMapper();
+
+  private StateDigest() {}
+
+  /**
+   * Computes the digest of a state that has a Jackson serializer, or is a {@code byte[]}, {@code
+   * String}, {@code Boolean}, {@code Long} or {@code Integer}. Other states have no digest, because
+   * their serialized bytes may depend on the iteration order of sets and maps.
+   *
+   * @param maxSize the largest content to digest, in bytes
+   * @return empty if the state has no digest or more than {@code maxSize} bytes
+   * @throws IOException when the state cannot be serialized
+   */
+  public static OptionalLong of(Serialization serialization, Object state, long maxSize)
+      throws IOException {
+    var generator = new DigestGenerator(maxSize);
+    try {
+      if (state instanceof byte[] bytes) {
+        generator.writeBinary(bytes);
+      } else if (SIMPLE_TYPES.contains(state.getClass())) {
+        DEFAULT_MAPPER.writeValue(generator, state);
+      } else {
+        var mapper = JacksonSerializers.mapperOf(serialization.findSerializerFor(state));
+        if (mapper.isEmpty()) {
+          return OptionalLong.empty();
+        }
+        writeWithActorRefs(serialization, mapper.get(), generator, state);
+      }
+    } catch (DigestGenerator.TooLargeException e) {
+      return OptionalLong.empty();
+    }
+    return OptionalLong.of(generator.digest());
+  }
+
+  /** Pekko's Jackson module finds the actor system of an ActorRef in a thread-local variable. */
+  private static void writeWithActorRefs(
+      Serialization serialization, ObjectMapper mapper, JsonGenerator generator, Object state)
+      throws IOException {
+    try {
+      Serialization$.MODULE$.withTransportInformation(
+          serialization.system(),
+          () -> {
+            try {
+              mapper.writeValue(generator, state);
+              return null;
+            } catch (IOException e) {
+              throw new UncheckedIOException(e);
+            }
+          });
+    } catch (UncheckedIOException e) {
+      throw e.getCause();
+    }
+  }
+
+  /** Writes a state as bytes that are equal for equal states. */
+  @FunctionalInterface
+  public interface StateWriter {
+    void writeTo(OutputStream out) throws IOException;
+  }
+
+  /**
+   * Computes the digest of the bytes that {@code writer} writes.
+   *
+   * @param maxSize the largest content to digest, in bytes
+   * @return empty if there are more than {@code maxSize} bytes
+   */
+  public static OptionalLong ofBytes(StateWriter writer, long maxSize) throws IOException {
+    var stream = new DigestStream(maxSize);
+    try {
+      writer.writeTo(stream);
+    } catch (DigestGenerator.TooLargeException e) {
+      return OptionalLong.empty();
+    }
+    return OptionalLong.of(stream.hash);
+  }
+
+  /** Computes the FNV-1a hash of the written bytes. */
+  private static final class DigestStream extends OutputStream {
+    private static final long FNV_OFFSET_BASIS = 0xCBF29CE484222325L;
+
+    private long remainingBytes;
+    private long hash = FNV_OFFSET_BASIS;
+
+    private DigestStream(long maxSize) {
+      remainingBytes = maxSize;
+    }
+
+    @Override
+    public void write(int value) throws IOException {
+      if (--remainingBytes < 0) {
+        throw new DigestGenerator.TooLargeException();
+      }
+      hash = (hash ^ value & 0xFF) * DigestGenerator.FNV_PRIME;
+    }
+  }
+}

@@ -1,0 +1,90 @@
+package io.pekkoraft.internal.core.common.files;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.nio.file.StandardOpenOption;
+import java.util.Arrays;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Optional;
+import java.util.zip.CRC32C;
+
+/** A small text file that is replaced atomically. Its last line is the checksum of the text. */
+public record ChecksummedFile(Path path) {
+  public static final String UNFINISHED_SUFFIX = ".new";
+  private static final int LAST_LINE_BYTES = lastLine(new byte[0]).length;
+
+  /** The text of a file does not match its checksum. */
+  public static final class Damaged extends IOException {
+    private Damaged(Path path) {
+      super("the file [" + path + "] is damaged: its checksum is wrong or missing");
+    }
+  }
+
+  /** The files of a directory, without those of unfinished writes; none if it does not exist. */
+  public static List<ChecksummedFile> allIn(Path directory) throws IOException {
+    try (var paths = Files.list(directory)) {
+      return paths
+          .filter(path -> Files.isRegularFile(path) && !path.toString().endsWith(UNFINISHED_SUFFIX))
+          .sorted()
+          .map(ChecksummedFile::new)
+          .toList();
+    } catch (NoSuchFileException e) {
+      return List.of();
+    }
+  }
+
+  /**
+   * Reads the text; empty if the file does not exist.
+   *
+   * @throws Damaged if the checksum is wrong or missing
+   */
+  public Optional<String> read() throws IOException {
+    if (Files.notExists(path)) {
+      return Optional.empty();
+    }
+    var text = withoutChecksum(Files.readAllBytes(path)).orElseThrow(() -> new Damaged(path));
+    return Optional.of(new String(text, UTF_8));
+  }
+
+  /** The content of a file without its last line; empty if that is not its checksum. */
+  public static Optional<byte[]> withoutChecksum(byte[] content) {
+    var text = Arrays.copyOf(content, Math.max(0, content.length - LAST_LINE_BYTES));
+    return Optional.of(text).filter(it -> Arrays.equals(withChecksum(it), content));
+  }
+
+  public static byte[] withChecksum(byte[] text) {
+    return ByteBuffer.allocate(text.length + LAST_LINE_BYTES).put(text).put(lastLine(text)).array();
+  }
+
+  /** Replaces the text, and returns when it is on disk. A crash leaves the old or the new text. */
+  public void write(String text) throws IOException {
+    var content = ByteBuffer.wrap(withChecksum(text.getBytes(UTF_8)));
+    var unfinished = path.resolveSibling(path.getFileName() + UNFINISHED_SUFFIX);
+    try (var channel =
+        DataDirectory.openPrivate(
+            unfinished,
+            StandardOpenOption.CREATE,
+            StandardOpenOption.TRUNCATE_EXISTING,
+            StandardOpenOption.WRITE)) {
+      while (content.hasRemaining()) {
+        channel.write(content, content.position());
+      }
+      channel.force(true);
+    }
+    Files.move(unfinished, path, StandardCopyOption.ATOMIC_MOVE);
+    DataDirectory.sync(path.toAbsolutePath().getParent());
+  }
+
+  private static byte[] lastLine(byte[] text) {
+    var crc = new CRC32C();
+    crc.update(text);
+    return ("\ncrc32c " + HexFormat.of().toHexDigits((int) crc.getValue()) + "\n").getBytes(UTF_8);
+  }
+}

@@ -1,0 +1,211 @@
+package io.pekkoraft.internal.core.common.files;
+
+import com.typesafe.config.Config;
+import com.typesafe.config.ConfigValueFactory;
+import java.io.File;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.channels.FileChannel;
+import java.nio.file.FileAlreadyExistsException;
+import java.nio.file.Files;
+import java.nio.file.LinkOption;
+import java.nio.file.OpenOption;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.nio.file.attribute.FileAttribute;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.util.HashSet;
+import java.util.Set;
+import java.util.function.Function;
+import org.apache.pekko.actor.typed.ActorSystem;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Locates, creates and syncs the directories in which the library stores its data. */
+public final class DataDirectory {
+  private static final Logger LOG = LoggerFactory.getLogger(DataDirectory.class);
+
+  /** The subdirectory in which a restore prepares the content of a data directory. */
+  public static final String UNFINISHED_RESTORE = "unfinished-restore";
+
+  /** The setting that replaces {@code data-dir} by a temporary directory. */
+  public static final String TEMPORARY = "pekko-raft.temporary-data-dir";
+
+  /** The subdirectory in which a migration keeps persistence ids, and payloads during a run. */
+  public static final String MIGRATION_PROGRESS = "migration-progress";
+
+  /** The id of the journal plugin of Pekko's persistence test kit. */
+  public static final String TEST_KIT_JOURNAL = "pekko.persistence.testkit.journal";
+
+  private static final String JOURNAL_SETTING = "wal.journal-plugin-id";
+  private static final String UNFINISHED_MIGRATION = "unfinished-migration";
+  private static final boolean WINDOWS = File.separatorChar == '\\';
+
+  private DataDirectory() {}
+
+  /** The data directory of an actor system. */
+  public static String of(ActorSystem<?> system) {
+    return settingsOf(system).getString("data-dir");
+  }
+
+  /** A data directory that is deleted when the actor system terminates. */
+  public static String temporaryOf(ActorSystem<?> system) {
+    return TemporaryDataDir.ID.get(system).settings().getString("data-dir");
+  }
+
+  /**
+   * The section {@code pekko-raft}, with the directories and the journal that the actor system
+   * really uses. With the journal of Pekko's test kit, the snapshots must end with the actor system
+   * too.
+   */
+  public static Config settingsOf(ActorSystem<?> system) {
+    var config = system.settings().config();
+    if (config.getString("pekko.persistence.journal.plugin").equals(TEST_KIT_JOURNAL)
+        && config.getString("pekko-raft." + JOURNAL_SETTING).equals("auto")) {
+      return TemporaryDataDir.ID
+          .get(system)
+          .settings()
+          .withValue(JOURNAL_SETTING, ConfigValueFactory.fromAnyRef(TEST_KIT_JOURNAL));
+    }
+    return config.getBoolean(TEMPORARY)
+        ? TemporaryDataDir.ID.get(system).settings()
+        : config.getConfig("pekko-raft");
+  }
+
+  /**
+   * Creates the directory and its missing parents and {@linkplain #sync syncs} their directory
+   * entries. On a file system with POSIX permissions, new directories get mode 0700. An existing
+   * directory keeps its mode, because it may be shared, like /tmp, or belong to another user, like
+   * a mounted volume. So files are created with {@link #openPrivate}.
+   *
+   * @throws IOException if a directory cannot be created or synced, for example because a file has
+   *     its name
+   */
+  public static void create(Path directory) throws IOException {
+    var absolute = directory.toAbsolutePath();
+    var parent = absolute.getParent();
+    if (Files.isDirectory(absolute) || parent == null) {
+      return;
+    }
+    create(parent);
+    try {
+      Files.createDirectory(absolute, withMode(absolute, "rwx------"));
+    } catch (FileAlreadyExistsException e) {
+      if (!Files.isDirectory(absolute)) {
+        throw e;
+      }
+      // Another thread or process has created the directory since the check above.
+    }
+    sync(parent);
+  }
+
+  /** Throws an exception if a restore is writing to the directory, or was interrupted there. */
+  public static void requireNoRestore(String directory, Function<String, RuntimeException> error) {
+    if (Files.exists(Path.of(directory, UNFINISHED_RESTORE))) {
+      throw error.apply(
+          "A restore into ["
+              + directory
+              + "] is running or was interrupted. Wait for it, or repeat its command. That of a"
+              + " standby ends after `pekko-raft backup promote ARCHIVE`. If the command refuses"
+              + " the directory, empty all its data directories first.");
+    }
+  }
+
+  /** Durably records whether a migration has yet to finish its copy. */
+  public static void markMigration(Path directory, boolean isUnfinished) {
+    var mark = directory.resolve(UNFINISHED_MIGRATION);
+    try {
+      if (isUnfinished) {
+        create(mark);
+      } else if (Files.deleteIfExists(mark)) {
+        sync(directory);
+      }
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+
+  /**
+   * @throws IllegalStateException if a migration has yet to finish its copy
+   */
+  public static void requireNoMigration(String directory) {
+    if (Files.exists(Path.of(directory, UNFINISHED_MIGRATION))) {
+      throw new IllegalStateException(
+          "["
+              + directory
+              + "] holds an unfinished copy of another journal. Stop the old application, and run"
+              + " `migrate` to its end, so without --live. If that has already said that both sides"
+              + " are equal, remove `"
+              + UNFINISHED_MIGRATION
+              + "` from this directory.");
+    }
+  }
+
+  /** Deletes the files of a finished migration, which no erasure would reach. */
+  public static void deleteMigrationProgress(String directory) {
+    try {
+      deleteTree(Path.of(directory, MIGRATION_PROGRESS));
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+
+  /**
+   * Deletes a file, or a directory with all its content, if it exists. Follows no symbolic link.
+   */
+  public static void deleteTree(Path root) throws IOException {
+    if (Files.isDirectory(root, LinkOption.NOFOLLOW_LINKS)) {
+      try (var entries = Files.list(root)) {
+        for (var entry : entries.toList()) {
+          deleteTree(entry);
+        }
+      }
+    }
+    Files.deleteIfExists(root);
+  }
+
+  /** Opens a file. If that creates it, only its owner can read it, whatever the umask is. */
+  public static FileChannel openPrivate(Path file, OpenOption... options) throws IOException {
+    return FileChannel.open(file, Set.of(options), withMode(file, "rw-------"));
+  }
+
+  /**
+   * Takes all permissions of other users from a file or directory that holds nothing but our data.
+   * A copy or an older version may have left it open. Logs a warning if that is not permitted.
+   */
+  public static void makePrivate(Path path) {
+    try {
+      if (isPosix(path)) {
+        var permissions = new HashSet<>(Files.getPosixFilePermissions(path));
+        if (permissions.retainAll(PosixFilePermissions.fromString("rwx------"))) {
+          Files.setPosixFilePermissions(path, permissions);
+        }
+      }
+    } catch (IOException e) {
+      LOG.warn(
+          "Other users may be able to read [{}], whose mode can't be changed: {}", path, "" + e);
+    }
+  }
+
+  private static boolean isPosix(Path path) {
+    return path.getFileSystem().supportedFileAttributeViews().contains("posix");
+  }
+
+  private static FileAttribute<?>[] withMode(Path path, String mode) {
+    return isPosix(path)
+        ? new FileAttribute<?>[] {
+          PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString(mode))
+        }
+        : new FileAttribute<?>[0];
+  }
+
+  /** Syncs a directory, so that its entries survive a power failure. Does nothing on Windows. */
+  public static void sync(Path directory) throws IOException {
+    if (WINDOWS) {
+      return; // Java can't open directories on Windows.
+    }
+    try (var channel = FileChannel.open(directory, StandardOpenOption.READ)) {
+      channel.force(true);
+    }
+  }
+}

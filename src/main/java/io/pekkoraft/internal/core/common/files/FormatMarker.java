@@ -1,0 +1,155 @@
+package io.pekkoraft.internal.core.common.files;
+
+import com.fasterxml.jackson.databind.DeserializationFeature;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import io.pekkoraft.internal.core.common.util.FormatVersions;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The file that says which format version and mode a data directory has. It is written before any
+ * data, and checked before any other file is opened. The methods block, and throw an {@link
+ * UncheckedIOException} if the disk fails.
+ *
+ * @param mode null until an event store has used the directory
+ */
+public record FormatMarker(int version, @Nullable Mode mode) {
+  public static final String FILE = "format";
+
+  /** The WAL, the event store and the placement. */
+  private static final String DATA = "{journal.manifest,*.segment,state,placement}";
+
+  /** A newer marker has to be read far enough to refuse it. */
+  private static final ObjectMapper JSON =
+      new ObjectMapper()
+          .disable(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES)
+          .enable(DeserializationFeature.READ_UNKNOWN_ENUM_VALUES_AS_NULL);
+
+  /** How the event store runs. Each mode has other peers, and would not see the other's data. */
+  public enum Mode {
+    ONE_JVM(
+        "was written without Pekko Cluster, but this node runs on one. Nothing was changed. Take"
+            + " its data along with `pekko-raft journal to-cluster`, or use an empty directory."),
+    CLUSTER(
+        "belongs to a node of a Pekko Cluster, but this node runs without one. Nothing was changed."
+            + " Write include classpath(\"pekko-raft\") in its configuration, or restore a backup"
+            + " with `pekko-raft backup restore --no-cluster`.");
+
+    private final String refusal;
+
+    Mode(String refusal) {
+      this.refusal = refusal;
+    }
+  }
+
+  /**
+   * Checks that this build may use a directory. Changes nothing.
+   *
+   * @return empty if the directory is new
+   * @throws IllegalStateException if the version is unknown or not supported
+   */
+  public static synchronized Optional<FormatMarker> check(Path directory) {
+    if (!Files.isDirectory(directory)) {
+      return Optional.empty();
+    }
+    var name = "The data directory [" + directory + "]";
+    try {
+      var text = new ChecksummedFile(directory.resolve(FILE)).read();
+      if (text.isPresent()) {
+        var marker = JSON.readValue(text.get(), FormatMarker.class);
+        FormatVersions.SUPPORTED.require(name, marker.version());
+        return Optional.of(marker);
+      } else if (hasData(directory)) {
+        throw new IllegalStateException(
+            name
+                + " has data, but no file `format`, so it is an incomplete copy. Nothing was"
+                + " changed. Use a complete copy, or an empty directory.");
+      }
+      return Optional.empty();
+    } catch (ChecksummedFile.Damaged e) {
+      throw new IllegalStateException(
+          name
+              + " has a damaged file `format`. Nothing was changed. Check the disk, and copy that"
+              + " file from another node or from a restored backup.",
+          e);
+    } catch (IOException e) {
+      throw unusable(directory, e);
+    }
+  }
+
+  /** Like {@link #check}, but creates and marks a new directory. */
+  public static void checkOrCreate(Path directory) {
+    raise(directory, FormatVersions.SUPPORTED.oldest());
+  }
+
+  /** Like {@link #checkOrCreate}, and durably raises the version if it is lower. */
+  public static synchronized void raise(Path directory, int version) {
+    var found = check(directory);
+    if (found.filter(marker -> marker.version() >= version).isEmpty()) {
+      new FormatMarker(version, found.map(FormatMarker::mode).orElse(null)).writeTo(directory);
+    }
+  }
+
+  /**
+   * Like {@link #checkOrCreate}, and durably records the mode at the first call.
+   *
+   * @throws IllegalStateException if the directory has the other mode
+   */
+  public static synchronized void claim(Path directory, Mode mode) {
+    var found = check(directory);
+    var recorded = found.map(FormatMarker::mode);
+    var actual = recorded.orElse(mode);
+    if (actual != mode) {
+      throw new IllegalStateException("The data directory [" + directory + "] " + actual.refusal);
+    }
+    if (recorded.isEmpty()) {
+      int version = found.map(FormatMarker::version).orElse(FormatVersions.SUPPORTED.oldest());
+      new FormatMarker(version, mode).writeTo(directory);
+    }
+  }
+
+  public static void claim(String directory, Mode mode) {
+    claim(Path.of(directory).toAbsolutePath(), mode);
+  }
+
+  /** Whether the directory is recorded as that of an event store without a cluster. */
+  public static boolean isOfOneJvm(Path directory) {
+    return check(directory).filter(marker -> marker.mode() == Mode.ONE_JVM).isPresent();
+  }
+
+  private void writeTo(Path directory) {
+    try {
+      DataDirectory.create(directory);
+      new ChecksummedFile(directory.resolve(FILE)).write(JSON.writeValueAsString(this));
+    } catch (IOException e) {
+      throw unusable(directory, e);
+    }
+  }
+
+  /** Like {@link #raise}, but does nothing for a node that keeps its data in memory. */
+  public static void raiseIfMarked(String directory, int version) {
+    if (Files.exists(Path.of(directory, FILE))) {
+      raise(Path.of(directory), version);
+    }
+  }
+
+  private static boolean hasData(Path directory) throws IOException {
+    try (var data = Files.newDirectoryStream(directory, DATA)) {
+      return data.iterator().hasNext();
+    }
+  }
+
+  private static UncheckedIOException unusable(Path directory, IOException cause) {
+    return new UncheckedIOException(
+        "The directory ["
+            + directory
+            + "] cannot be used: "
+            + cause
+            + ". Check its permissions and the disk.",
+        cause);
+  }
+}

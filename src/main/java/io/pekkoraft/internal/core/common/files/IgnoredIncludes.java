@@ -1,0 +1,113 @@
+package io.pekkoraft.internal.core.common.files;
+
+import com.typesafe.config.Config;
+import com.typesafe.config.ConfigOrigin;
+import java.io.File;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Objects;
+import java.util.Set;
+import java.util.function.Function;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/**
+ * Typesafe Config silently ignores an include without {@code classpath(...)} in a file that was
+ * named without a directory. In a resource that lies in a directory, it searches only there.
+ */
+public final class IgnoredIncludes {
+  private static final String INCLUDE = "(?m)^[^#/\\n]*\\binclude\\s+";
+  private static final String NAME = "\"([^\"]+?)(?:\\.conf)?\"";
+  private static final Pattern PLAIN_INCLUDE = Pattern.compile(INCLUDE + NAME);
+  private static final Pattern ANY_INCLUDE = Pattern.compile(INCLUDE + "[a-z(]*" + NAME);
+
+  private final ClassLoader loader;
+  private final Set<String> loadedResources;
+
+  private IgnoredIncludes(ClassLoader loader, Set<String> loadedResources) {
+    this.loader = loader;
+    this.loadedResources = loadedResources;
+  }
+
+  /**
+   * @throws IllegalArgumentException if that has left out one of the library's files
+   */
+  public static void refuse(Config config, ClassLoader loader) {
+    var resources = sources(config, ConfigOrigin::resource, "config.resource");
+    var check = new IgnoredIncludes(loader, resources);
+    sources(config, ConfigOrigin::filename, "config.file").forEach(check::checkFile);
+    resources.forEach(check::checkResource);
+  }
+
+  /** A source that has only includes is the origin of no value, but a property may name it. */
+  private static Set<String> sources(
+      Config config, Function<ConfigOrigin, String> nameOf, String property) {
+    return Stream.concat(
+            config.entrySet().stream().map(it -> nameOf.apply(it.getValue().origin())),
+            Stream.of(System.getProperty(property)))
+        .filter(Objects::nonNull)
+        .collect(Collectors.toSet());
+  }
+
+  private void checkFile(String file) {
+    if (new File(file).getParent() == null) {
+      includes(PLAIN_INCLUDE, textOfFile(file)).forEach(name -> checkIgnored(name, file));
+    }
+  }
+
+  private void checkResource(String resource) {
+    var directory = resource.substring(0, resource.lastIndexOf('/') + 1);
+    if (!directory.isEmpty()) {
+      includes(PLAIN_INCLUDE, textOfResource(resource)).stream()
+          .filter(name -> loader.getResource(directory + name + ".conf") == null)
+          .forEach(name -> checkIgnored(name, resource));
+    }
+  }
+
+  private void checkIgnored(String name, String source) {
+    if (leadsToMissingFile(name, new HashSet<>())) {
+      throw new IllegalArgumentException(
+          "Typesafe Config has ignored the line include \""
+              + name
+              + "\" in "
+              + source
+              + ". Write include classpath(\""
+              + name
+              + "\").");
+    }
+  }
+
+  private boolean leadsToMissingFile(String name, Set<String> visited) {
+    if (name.equals("pekko-raft") || name.startsWith("pekko-raft-")) {
+      return !loadedResources.contains(name + ".conf");
+    }
+    return visited.add(name)
+        && includes(ANY_INCLUDE, textOfResource(name + ".conf")).stream()
+            .anyMatch(next -> leadsToMissingFile(next, visited));
+  }
+
+  private static List<String> includes(Pattern kind, String text) {
+    return kind.matcher(text).results().map(include -> include.group(1)).toList();
+  }
+
+  private static String textOfFile(String name) {
+    try {
+      return Files.readString(Path.of(name));
+    } catch (IOException gone) {
+      return "";
+    }
+  }
+
+  private String textOfResource(String name) {
+    try (var content = loader.getResourceAsStream(name)) {
+      return content == null ? "" : new String(content.readAllBytes(), StandardCharsets.UTF_8);
+    } catch (IOException gone) {
+      return "";
+    }
+  }
+}

@@ -1,0 +1,62 @@
+package io.pekkoraft.internal.core.common.pekko;
+
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
+import org.apache.pekko.Version;
+import org.apache.pekko.actor.AbstractExtensionId;
+import org.apache.pekko.actor.ActorSystem;
+import org.apache.pekko.actor.ExtendedActorSystem;
+import org.apache.pekko.actor.Extension;
+import org.apache.pekko.dispatch.MailboxType;
+
+/**
+ * Checks that Pekko's own actors have got the library's mailboxes. The settings assign them by the
+ * private names of those actors, so a release of Pekko that renames one would silently ignore its
+ * mailbox. Thread-safe.
+ */
+public final class MailboxHooks implements Extension {
+  private static final AbstractExtensionId<MailboxHooks> ID =
+      new AbstractExtensionId<>() {
+        @Override
+        public MailboxHooks createExtension(ExtendedActorSystem system) {
+          return new MailboxHooks();
+        }
+      };
+
+  private final Map<Class<?>, CompletableFuture<Boolean>> uses = new ConcurrentHashMap<>();
+
+  private MailboxHooks() {}
+
+  /** Records that Pekko has created a mailbox of this type. */
+  public static void confirm(ActorSystem system, MailboxType type) {
+    useOf(system, type.getClass()).complete(true);
+  }
+
+  /**
+   * Waits for the mailbox of an actor that Pekko is starting, for at most {@code
+   * pekko.actor.creation-timeout}.
+   *
+   * @param harm what could happen without the mailbox
+   * @throws IllegalStateException if no actor has got it
+   */
+  public static void require(ActorSystem system, Class<? extends MailboxType> type, String harm) {
+    var millis = system.settings().CreationTimeout().duration().toMillis();
+    if (!useOf(system, type).completeOnTimeout(false, millis, TimeUnit.MILLISECONDS).join()) {
+      throw new IllegalStateException(
+          "Pekko "
+              + Version.current()
+              + " has not used the "
+              + type.getSimpleName()
+              + " of Pekko Raft, so "
+              + harm
+              + ". Keep the library's entries in pekko.actor.deployment, and use a version of Pekko"
+              + " from 1.0.3 to 1.7.");
+    }
+  }
+
+  private static CompletableFuture<Boolean> useOf(ActorSystem system, Class<?> type) {
+    return ID.get(system).uses.computeIfAbsent(type, unused -> new CompletableFuture<>());
+  }
+}

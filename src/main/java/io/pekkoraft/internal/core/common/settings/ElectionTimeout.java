@@ -1,0 +1,119 @@
+package io.pekkoraft.internal.core.common.settings;
+
+import io.pekkoraft.internal.core.common.util.SettingsReader;
+import java.time.Duration;
+import java.util.random.RandomGenerator;
+
+/**
+ * The range of the election timeout. Each election timeout is drawn at random from this range, so
+ * that peers rarely become candidates at the same time (§5.2).
+ *
+ * @param min the shortest timeout, inclusive; positive
+ * @param max the longest timeout, exclusive; greater than {@code min}
+ * @param maxExtensionFactor the maximum factor by which {@code min} and {@code max} are extended
+ *     when a busy machine delays messages or timers; at least 1. The value 1 turns the extension
+ *     off
+ */
+public record ElectionTimeout(Duration min, Duration max, int maxExtensionFactor) {
+  /** A timeout that is not extended on a busy machine. */
+  public ElectionTimeout(Duration min, Duration max) {
+    this(min, max, 1);
+  }
+
+  public ElectionTimeout {
+    if (maxExtensionFactor < 1) {
+      throw new IllegalArgumentException(
+          "maxExtensionFactor = " + maxExtensionFactor + ": it must be at least 1.");
+    }
+    if (min.isNegative() || min.isZero() || min.compareTo(max) >= 0) {
+      throw new IllegalArgumentException(
+          "pekko-raft.election-timeout: min must be positive and less than max, but min = "
+              + SettingsReader.text(min)
+              + " and max = "
+              + SettingsReader.text(max)
+              + ".");
+    }
+  }
+
+  /**
+   * The additional time that a peer waits before it becomes a candidate, if {@code rank} voters
+   * have a higher priority (see {@link LeaderPriorities}). The delay is at most {@code max}, so
+   * that a group soon has a leader when its preferred peers are down.
+   */
+  public Duration priorityDelay(int rank) {
+    if (rank == 0) {
+      return Duration.ZERO;
+    }
+    var wait = max.minus(min).multipliedBy(rank);
+    return wait.compareTo(max) < 0 ? wait : max;
+  }
+
+  /**
+   * How long a peer waits before it becomes a candidate, after it was told that its group has no
+   * leader. The peers that become candidates earlier can win an election in this time.
+   *
+   * <p>The wait is {@code initialWait}, plus a quarter of {@code current.min} for each earlier
+   * candidate, plus a random time of up to an eighth of {@code min}.
+   *
+   * @param initialWait the time for which even the first candidate waits
+   * @param place the number of peers that become candidates before this one
+   * @param current the timeout in use, which may be extended on a busy machine
+   */
+  public Duration staggeredDelay(
+      Duration initialWait, int place, ElectionTimeout current, RandomGenerator random) {
+    return initialWait
+        .plus(current.min.dividedBy(4).multipliedBy(place))
+        .plusNanos(random.nextLong(min.toNanos() / 8 + 1));
+  }
+
+  /**
+   * The timeout to use after another peer was silent for {@code silence} although it was running.
+   * {@code min} is extended to twice the silence, but at most by the factor {@code
+   * maxExtensionFactor}.
+   */
+  public ElectionTimeout extendedFor(Duration silence) {
+    var required = requiredMin(silence);
+    if (required.compareTo(min) <= 0) {
+      return this; // Fast path: this method runs for each message from the leader.
+    }
+    var longest = longestMin();
+    return atLeast(required.compareTo(longest) < 0 ? required : longest);
+  }
+
+  /** Whether {@code maxExtensionFactor} allows a timeout of twice {@code silence}. */
+  public boolean canExtendFor(Duration silence) {
+    return requiredMin(silence).compareTo(longestMin()) <= 0;
+  }
+
+  /** Avoids {@link Duration#multipliedBy}, which computes with {@code BigDecimal}. */
+  private Duration longestMin() {
+    return Duration.ofSeconds(
+        min.getSeconds() * maxExtensionFactor, (long) min.getNano() * maxExtensionFactor);
+  }
+
+  /**
+   * The {@code min} that is needed to tolerate {@code silence} from a running peer: twice the
+   * silence.
+   */
+  private static Duration requiredMin(Duration silence) {
+    return silence.plus(silence);
+  }
+
+  /**
+   * Extends {@code min} and {@code max} by the same factor, so that {@code min} is at least {@code
+   * lowerBound}.
+   */
+  public ElectionTimeout atLeast(Duration lowerBound) {
+    if (lowerBound.compareTo(min) <= 0) {
+      return this;
+    }
+    var factor = (double) lowerBound.toNanos() / min.toNanos();
+    return new ElectionTimeout(
+        lowerBound, Duration.ofNanos((long) Math.ceil(max.toNanos() * factor)), maxExtensionFactor);
+  }
+
+  /** A random timeout between {@code min} and {@code max}. */
+  public Duration draw(RandomGenerator random) {
+    return Duration.ofNanos(random.nextLong(min.toNanos(), max.toNanos()));
+  }
+}

@@ -1,0 +1,99 @@
+package io.pekkoraft.internal.core.common.util;
+
+/**
+ * Calls the application's code. An exception or {@code Error} of that code reaches the caller as an
+ * {@link ApplicationFailure}. If a fatal {@code Error} reached the actor system instead, it could
+ * end the JVM with all other groups in it.
+ */
+public final class ApplicationCode {
+  private ApplicationCode() {}
+
+  @FunctionalInterface
+  public interface Call<T> {
+    T run() throws Exception;
+  }
+
+  /**
+   * Runs {@code code} and returns its result.
+   *
+   * @throws ApplicationFailure if {@code code} throws anything
+   */
+  public static <T> T call(Call<T> code) {
+    try {
+      return code.run();
+    } catch (ApplicationFailure nested) {
+      throw nested;
+    } catch (Throwable thrown) {
+      if (thrown instanceof InterruptedException) {
+        Thread.currentThread().interrupt();
+      }
+      throw new ApplicationFailure(thrown);
+    }
+  }
+
+  /**
+   * Thrown when the application's code throws anything. The cause is the original exception; the
+   * message describes that exception and is truncated if it is very long.
+   */
+  public static final class ApplicationFailure extends RuntimeException {
+    /**
+     * The number of characters after which messages are truncated. Exception messages are logged,
+     * sent and replicated, and an application may put its whole state into one.
+     */
+    static final int MAX_MESSAGE_LENGTH = 2000;
+
+    private final boolean deterministic;
+
+    public ApplicationFailure(Throwable thrown) {
+      super(truncated(describe(thrown)), thrown);
+      this.deterministic = isDeterministic(thrown) && !IoErrors.caused(thrown);
+    }
+
+    /**
+     * Whether other peers are expected to fail in the same way. False for failures that depend on
+     * this process, such as a stack overflow, too little memory, a missing class, an interrupt or
+     * an I/O error.
+     */
+    public boolean isDeterministic() {
+      return deterministic;
+    }
+
+    /** Whether a disk, a database or a network has failed. */
+    public boolean isIoError() {
+      return IoErrors.caused(getCause());
+    }
+
+    private static boolean isDeterministic(Throwable thrown) {
+      if (!(thrown instanceof Exception || thrown instanceof AssertionError)) {
+        return false;
+      }
+      // Check the causes too: serializers and reflection wrap JVM errors in exceptions.
+      return Causes.of(thrown).stream()
+          .noneMatch(
+              cause ->
+                  cause instanceof VirtualMachineError
+                      || cause instanceof LinkageError
+                      || cause instanceof InterruptedException);
+    }
+
+    private static String truncated(String message) {
+      return message.length() <= MAX_MESSAGE_LENGTH
+          ? message
+          : message.substring(0, MAX_MESSAGE_LENGTH) + "…";
+    }
+
+    /**
+     * Describes an {@code Error} with the place where it was thrown, because it may lack a message.
+     */
+    private static String describe(Throwable thrown) {
+      try {
+        var stack = thrown.getStackTrace();
+        return thrown instanceof Error && stack.length > 0
+            ? thrown + " at " + stack[0]
+            : "" + thrown;
+      } catch (Throwable unprintable) {
+        return thrown.getClass().getName();
+      }
+    }
+  }
+}

@@ -1,0 +1,56 @@
+package io.pekkoraft.internal.core.common.util;
+
+import java.nio.ByteBuffer;
+import java.util.Arrays;
+
+/**
+ * A read-only range of a byte array. Two ranges are equal if their content is equal.
+ *
+ * @param array the array, which is not copied and must not be changed afterwards
+ * @param offset the index of the first byte in {@code array}
+ * @param size the number of bytes
+ */
+public record Bytes(byte[] array, int offset, int size) {
+  public static final Bytes EMPTY = wrap(new byte[0]);
+
+  public static Bytes wrap(byte[] array) {
+    return new Bytes(array, 0, array.length);
+  }
+
+  /** A read-only view, positioned at the first byte. */
+  public ByteBuffer buffer() {
+    return ByteBuffer.wrap(array, offset, size).slice().asReadOnlyBuffer();
+  }
+
+  /** A copy of the bytes of this range. */
+  public byte[] toArray() {
+    return Arrays.copyOfRange(array, offset, offset + size);
+  }
+
+  public void copyTo(ByteBuffer target) {
+    target.put(array, offset, size);
+  }
+
+  /** Compares in the order of the store's keys: lexicographically, as unsigned bytes. */
+  public int compareTo(Bytes that) {
+    return Arrays.compareUnsigned(
+        array, offset, offset + size, that.array, that.offset, that.offset + that.size);
+  }
+
+  @Override
+  public boolean equals(Object other) {
+    return other instanceof Bytes that
+        && Arrays.equals(
+            array, offset, offset + size, that.array, that.offset, that.offset + that.size);
+  }
+
+  @Override
+  public int hashCode() {
+    return buffer().hashCode();
+  }
+
+  @Override
+  public String toString() {
+    return size + " bytes";
+  }
+}

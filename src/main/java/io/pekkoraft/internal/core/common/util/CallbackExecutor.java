@@ -1,0 +1,194 @@
+package io.pekkoraft.internal.core.common.util;
+
+import java.time.Duration;
+import java.util.Queue;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.Executor;
+import java.util.concurrent.ForkJoinPool;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.BooleanSupplier;
+import org.apache.pekko.actor.typed.ActorSystem;
+import org.apache.pekko.actor.typed.DispatcherSelector;
+import org.apache.pekko.actor.typed.Extension;
+import org.jspecify.annotations.Nullable;
+import scala.concurrent.ExecutionContextExecutor;
+
+/**
+ * Runs callbacks of the application on a dispatcher. One task of the dispatcher runs many
+ * callbacks. A separate task for each callback would cost more than most callbacks do.
+ *
+ * <p>A callback may block: when the callbacks queued behind it have waited for {@link #MAX_WAIT},
+ * an additional task runs them. After the actor system has terminated, callbacks run in the common
+ * pool, because dispatchers and timers have ended.
+ */
+final class CallbackExecutor implements ExecutionContextExecutor, Extension {
+  private static final ExtensionKey<CallbackExecutor> ID =
+      new ExtensionKey<>(system -> new CallbackExecutor(system, "pekko-raft.client-dispatcher"));
+
+  private static final Duration MAX_WAIT = Duration.ofMillis(10);
+  private static final ThreadLocal<Burst> BURST = ThreadLocal.withInitial(Burst::new);
+
+  private final ActorSystem<?> system;
+  private final DispatcherSelector selector;
+  private final Queue<Runnable> callbacks = new ConcurrentLinkedQueue<>();
+
+  /** The most recently started task; null once that task has emptied the queue. */
+  private final AtomicReference<@Nullable Task> current = new AtomicReference<>();
+
+  private final AtomicBoolean isCheckScheduled = new AtomicBoolean();
+
+  private final Executor afterTermination;
+  private volatile boolean hasTerminated;
+
+  /**
+   * Whether callbacks that were queued when the backlog check was scheduled are still waiting. If
+   * so, the check starts an additional task.
+   */
+  private volatile boolean hasBacklog;
+
+  CallbackExecutor(ActorSystem<?> system, String dispatcherId) {
+    this.selector = DispatcherSelector.fromConfig(dispatcherId);
+    this.system = system;
+    // A simulation has only one thread.
+    var isSimulated = system.settings().setup().get(SystemClock.Provided.class).isPresent();
+    this.afterTermination = isSimulated ? Runnable::run : ForkJoinPool.commonPool();
+    system.getWhenTerminated().thenRun(this::terminated);
+  }
+
+  /** The executor for the callbacks of clients. */
+  static CallbackExecutor get(ActorSystem<?> system) {
+    return ID.apply(system);
+  }
+
+  private ExecutionContextExecutor dispatcher() {
+    return system.dispatchers().lookup(selector);
+  }
+
+  private void terminated() {
+    // Set the flag first: if the loop misses a concurrent callback, execute() sees the flag.
+    hasTerminated = true;
+    drainAfterTermination();
+  }
+
+  private void drainAfterTermination() {
+    for (var next = callbacks.poll(); next != null; next = callbacks.poll()) {
+      afterTermination.execute(next);
+    }
+  }
+
+  @Override
+  public void execute(Runnable callback) {
+    callbacks.add(callback);
+    if (hasTerminated) {
+      drainAfterTermination();
+    } else if ((isPutOff() || !startTaskIfIdle())
+        && !isCheckScheduled.get()
+        && isCheckScheduled.compareAndSet(false, true)) {
+      beginBacklogCheck();
+    }
+  }
+
+  /** See {@link RaftDispatchers#withCallbacksTogether}. */
+  static boolean together(BooleanSupplier work) {
+    var burst = BURST.get();
+    burst.isUnderWay = true;
+    try {
+      return work.getAsBoolean();
+    } finally {
+      burst.isUnderWay = false;
+      var waiting = burst.waiting;
+      burst.waiting = null;
+      if (waiting != null) {
+        waiting.startTaskIfIdle();
+      }
+    }
+  }
+
+  /** Whether the current thread will start a task later, at the end of its burst of callbacks. */
+  private boolean isPutOff() {
+    var burst = BURST.get();
+    if (burst.isUnderWay && burst.waiting == null) {
+      burst.waiting = this;
+    }
+    return burst.waiting == this;
+  }
+
+  /** What a thread has put off while it runs {@link #together}. */
+  private static final class Burst {
+    private boolean isUnderWay;
+    private @Nullable CallbackExecutor waiting;
+  }
+
+  /** Starts a task unless one is running, and returns whether it has done so. */
+  private boolean startTaskIfIdle() {
+    if (current.get() != null) {
+      return false;
+    }
+    var task = new Task();
+    var isStarted = current.compareAndSet(null, task);
+    if (isStarted) {
+      dispatcher().execute(task);
+    }
+    return isStarted;
+  }
+
+  private final class Task implements Runnable {
+    private volatile boolean hasStarted;
+
+    @Override
+    public void run() {
+      hasStarted = true;
+      for (var next = callbacks.poll(); next != null; next = callbacks.poll()) {
+        CallbackExecutor.this.run(next);
+      }
+      // A concurrent execute() may have seen this task as running, and so started no new task.
+      if (current.compareAndSet(this, null) && !callbacks.isEmpty()) {
+        startTaskIfIdle();
+      }
+    }
+  }
+
+  private void run(Runnable callback) {
+    try {
+      callback.run();
+    } catch (RuntimeException | LinkageError | StackOverflowError | AssertionError e) {
+      reportFailure(e);
+    }
+  }
+
+  private void beginBacklogCheck() {
+    hasBacklog = true;
+    // This marker runs once all callbacks that are queued now have been taken from the queue.
+    callbacks.add(() -> hasBacklog = false);
+    scheduleBacklogCheck();
+  }
+
+  private void scheduleBacklogCheck() {
+    Timers.once(system.scheduler(), MAX_WAIT, this::checkBacklog, RaftDispatchers.timers(system));
+  }
+
+  private void checkBacklog() {
+    if (hasBacklog) {
+      var currentTask = current.get();
+      // If that task has not started, no thread is free, and more tasks would only pile up.
+      if (currentTask == null || currentTask.hasStarted) {
+        var task = new Task();
+        current.set(task);
+        dispatcher().execute(task);
+      }
+      scheduleBacklogCheck();
+    } else {
+      isCheckScheduled.set(false);
+      // A concurrent execute() may have seen this check as scheduled, and so scheduled no new one.
+      if (!callbacks.isEmpty() && isCheckScheduled.compareAndSet(false, true)) {
+        beginBacklogCheck();
+      }
+    }
+  }
+
+  @Override
+  public void reportFailure(Throwable cause) {
+    dispatcher().reportFailure(cause);
+  }
+}

@@ -1,0 +1,21 @@
+package io.pekkoraft.internal.core.common.util;
+
+import java.time.Instant;
+
+/** Times as microseconds since 1970. */
+public final class EpochMicros {
+  private static final long PER_SECOND = 1_000_000;
+  private static final long MAX_SECONDS = Long.MAX_VALUE / PER_SECOND - 1;
+
+  private EpochMicros() {}
+
+  public static long now() {
+    return of(Instant.now());
+  }
+
+  /** Rounds down, and saturates. */
+  public static long of(Instant time) {
+    var seconds = Math.max(-MAX_SECONDS, Math.min(time.getEpochSecond(), MAX_SECONDS));
+    return seconds * PER_SECOND + time.getNano() / 1000;
+  }
+}

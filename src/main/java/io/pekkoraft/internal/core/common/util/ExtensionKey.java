@@ -1,0 +1,23 @@
+package io.pekkoraft.internal.core.common.util;
+
+import java.util.function.Function;
+import org.apache.pekko.actor.typed.ActorSystem;
+import org.apache.pekko.actor.typed.Extension;
+import org.apache.pekko.actor.typed.ExtensionId;
+
+/**
+ * An {@link ExtensionId} that creates its Pekko extension with a function. The extension exists
+ * once in each actor system and is created at its first use.
+ */
+public final class ExtensionKey<T extends Extension> extends ExtensionId<T> {
+  private final Function<ActorSystem<?>, T> creator;
+
+  public ExtensionKey(Function<ActorSystem<?>, T> creator) {
+    this.creator = creator;
+  }
+
+  @Override
+  public T createExtension(ActorSystem<?> system) {
+    return creator.apply(system);
+  }
+}

@@ -1,0 +1,67 @@
+package io.pekkoraft.internal.core.common.util;
+
+import java.util.LinkedHashMap;
+import java.util.Map;
+
+/**
+ * The handlers of an application's commands or queries, by type. A handler for the exact class
+ * takes precedence; otherwise the handlers for supertypes are tried in the order in which they were
+ * added.
+ */
+public final class HandlersByType<Handler> {
+  private final String messageKind;
+  private final Map<Class<?>, Handler> handlers;
+
+  /**
+   * @param messageKind {@code commands} or {@code queries}, for error messages
+   */
+  public HandlersByType(String messageKind) {
+    this(messageKind, new LinkedHashMap<>());
+  }
+
+  private HandlersByType(String messageKind, Map<Class<?>, Handler> handlers) {
+    this.messageKind = messageKind;
+    this.handlers = handlers;
+  }
+
+  public HandlersByType<Handler> copy() {
+    return new HandlersByType<>(messageKind, new LinkedHashMap<>(handlers));
+  }
+
+  /**
+   * @throws IllegalArgumentException if the type has a handler already
+   */
+  public void add(Class<?> type, Handler handler) {
+    if (handlers.putIfAbsent(type, handler) != null) {
+      throw new IllegalArgumentException(
+          "The state machine has two handlers for "
+              + messageKind
+              + " of type "
+              + type.getName()
+              + ". Remove one.");
+    }
+  }
+
+  /**
+   * Returns the handler for a command or query.
+   *
+   * @throws IllegalArgumentException if no handler was added for the type of {@code message}
+   */
+  public Handler of(Object message) {
+    var exact = handlers.get(message.getClass());
+    if (exact != null) {
+      return exact;
+    }
+    for (var candidate : handlers.entrySet()) {
+      if (candidate.getKey().isInstance(message)) {
+        return candidate.getValue();
+      }
+    }
+    throw new IllegalArgumentException(
+        "The state machine has no handler for "
+            + messageKind
+            + " of type "
+            + message.getClass().getName()
+            + ". Add one.");
+  }
+}

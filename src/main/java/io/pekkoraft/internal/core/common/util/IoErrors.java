@@ -1,0 +1,43 @@
+package io.pekkoraft.internal.core.common.util;
+
+import java.util.Objects;
+import java.util.Set;
+import java.util.stream.Stream;
+
+/**
+ * Tells failures of a disk, a database or a network from other exceptions. Many parsers throw an
+ * {@code IOException} for malformed input. That is no I/O error: it happens on every peer, and one
+ * malformed command must not stop a group.
+ *
+ * <p>Classes are matched by their simple names, because their libraries may be absent or shaded.
+ */
+final class IoErrors {
+  private static final Set<String> IO_ERRORS =
+      Set.of("IOException", "IOError", "RocksDBException", "SQLException", "TimeoutException");
+
+  private static final Set<String> INPUT_ERRORS =
+      Set.of(
+          "JacksonException",
+          "InvalidProtocolBufferException",
+          "ObjectStreamException",
+          "CharacterCodingException",
+          "CharConversionException",
+          "UTFDataFormatException",
+          "MalformedURLException",
+          "SQLDataException",
+          "SQLIntegrityConstraintViolationException");
+
+  private IoErrors() {}
+
+  /** Whether {@code thrown} or one of its causes is an I/O error. */
+  static boolean caused(Throwable thrown) {
+    return Causes.of(thrown).stream()
+        .anyMatch(cause -> isOneOf(IO_ERRORS, cause) && !isOneOf(INPUT_ERRORS, cause));
+  }
+
+  private static boolean isOneOf(Set<String> names, Throwable thrown) {
+    return Stream.<Class<?>>iterate(thrown.getClass(), Objects::nonNull, Class::getSuperclass)
+        .map(Class::getSimpleName)
+        .anyMatch(names::contains);
+  }
+}

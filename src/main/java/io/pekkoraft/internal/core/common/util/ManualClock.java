@@ -1,0 +1,84 @@
+package io.pekkoraft.internal.core.common.util;
+
+import java.lang.reflect.Method;
+import java.util.Optional;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
+import org.apache.pekko.actor.Scheduler;
+import org.apache.pekko.actor.typed.ActorSystem;
+import org.apache.pekko.actor.typed.Extension;
+
+/**
+ * The clocks of an actor system whose test moves the time with Pekko's {@code ManualTime}. They
+ * show the time of its scheduler, in whole milliseconds, so a timer and a deadline agree. The
+ * scheduler is read by reflection, because Pekko's test kit need not be on the class path.
+ */
+final class ManualClock implements SystemClock {
+  private static final String SCHEDULER = "org.apache.pekko.testkit.ExplicitlyTriggeredScheduler";
+
+  private static final ExtensionKey<Choice> CHOICE = new ExtensionKey<>(ManualClock::choose);
+
+  private final Scheduler scheduler;
+  private final Method currentTimeMs;
+  private final long startMicros = EpochMicros.now();
+
+  /** The scheduler sets its time back when it runs a timer that another thread has just added. */
+  private final AtomicLong latestMillis = new AtomicLong();
+
+  private record Choice(Optional<SystemClock> clock) implements Extension {}
+
+  private ManualClock(Scheduler scheduler, Method currentTimeMs) {
+    this.scheduler = scheduler;
+    this.currentTimeMs = currentTimeMs;
+  }
+
+  /** Empty if the actor system has a scheduler that runs in real time. */
+  static Optional<SystemClock> of(ActorSystem<?> system) {
+    return CHOICE.apply(system).clock();
+  }
+
+  private static Choice choose(ActorSystem<?> system) {
+    var scheduler = system.classicSystem().scheduler();
+    for (Class<?> type = scheduler.getClass(); type != null; type = type.getSuperclass()) {
+      if (type.getName().equals(SCHEDULER)) {
+        try {
+          return new Choice(
+              Optional.of(new ManualClock(scheduler, type.getMethod("currentTimeMs"))));
+        } catch (NoSuchMethodException e) {
+          throw unreadable(e);
+        }
+      }
+    }
+    return new Choice(Optional.empty());
+  }
+
+  private long elapsedMillis() {
+    try {
+      return latestMillis.accumulateAndGet((Long) currentTimeMs.invoke(scheduler), Math::max);
+    } catch (ReflectiveOperationException e) {
+      throw unreadable(e);
+    }
+  }
+
+  private static IllegalStateException unreadable(ReflectiveOperationException cause) {
+    return new IllegalStateException(
+        "Pekko Raft can't read the time of ManualTime in this version of Pekko. Run the test"
+            + " without ManualTime.",
+        cause);
+  }
+
+  @Override
+  public long nanoTime() {
+    return TimeUnit.MILLISECONDS.toNanos(elapsedMillis());
+  }
+
+  @Override
+  public long wallMicros() {
+    return startMicros + TimeUnit.MILLISECONDS.toMicros(elapsedMillis());
+  }
+
+  @Override
+  public boolean isManual() {
+    return true;
+  }
+}

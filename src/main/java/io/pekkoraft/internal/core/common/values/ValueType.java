@@ -1,0 +1,202 @@
+package io.pekkoraft.internal.core.common.values;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import java.io.ByteArrayOutputStream;
+import java.math.BigDecimal;
+import java.math.BigInteger;
+import java.nio.ByteBuffer;
+import java.time.Instant;
+import java.time.format.DateTimeParseException;
+import java.util.Locale;
+import java.util.Optional;
+
+/**
+ * The type of a value in the key or in an index of a view. It turns values into bytes that sort as
+ * the values do, which is part of the format on disk.
+ *
+ * <p>Further parts, or the key of a row, follow these bytes. So each encoding marks its own end:
+ * otherwise ("a", "z") would sort after ("ab", "c"). No encoding begins with 0xff, so that byte
+ * gives a bound behind all that continue a value.
+ */
+public enum ValueType {
+  /** It ends with a zero byte, so each zero within it is followed by 0xff. */
+  TEXT {
+    @Override
+    public void write(Object value, ByteArrayOutputStream out) {
+      writePrefix((String) value, out);
+      out.write(0);
+    }
+
+    @Override
+    Object read(ByteBuffer in) {
+      var text = new ByteArrayOutputStream();
+      for (var next = in.get(); next != 0 || skipsEscape(in); next = in.get()) {
+        text.write(next);
+      }
+      return text.toString(UTF_8);
+    }
+
+    private boolean skipsEscape(ByteBuffer in) {
+      var isEscape = in.hasRemaining() && in.get(in.position()) == (byte) LAST_BYTE;
+      in.position(in.position() + (isEscape ? 1 : 0));
+      return isEscape;
+    }
+  },
+
+  /**
+   * The sign, the place of the decimal point, the digits and a zero byte: 120 is "+", 3, "12". For
+   * a negative number, all but the sign is inverted, because a greater magnitude sorts first.
+   */
+  NUMBER {
+    @Override
+    public void write(Object value, ByteArrayOutputStream out) {
+      var number = decimalOf(value).stripTrailingZeros();
+      var digits = (number.unscaledValue().abs() + "\0").getBytes(UTF_8);
+      var magnitude =
+          ByteBuffer.allocate(Integer.BYTES + digits.length)
+              .putInt(Math.subtractExact(number.precision(), number.scale()) ^ Integer.MIN_VALUE)
+              .put(digits);
+      out.write(number.signum() + 1);
+      for (var next : magnitude.array()) {
+        out.write(number.signum() < 0 ? ~next : next);
+      }
+    }
+
+    @Override
+    Object read(ByteBuffer in) {
+      var isNegative = in.get() == 0;
+      var inversion = isNegative ? -1 : 0;
+      var point = in.getInt() ^ inversion ^ Integer.MIN_VALUE;
+      var digits = new StringBuilder();
+      for (var next = in.get() ^ inversion; next != 0; next = in.get() ^ inversion) {
+        digits.append((char) next);
+      }
+      var number = new BigDecimal(new BigInteger(digits.toString()), digits.length() - point);
+      return normalized(isNegative ? number.negate() : number);
+    }
+  },
+
+  INSTANT {
+    @Override
+    public void write(Object value, ByteArrayOutputStream out) {
+      var time = (Instant) value;
+      out.writeBytes(
+          ByteBuffer.allocate(Long.BYTES + Integer.BYTES)
+              .putLong(time.getEpochSecond() ^ Long.MIN_VALUE)
+              .putInt(time.getNano())
+              .array());
+    }
+
+    @Override
+    Object read(ByteBuffer in) {
+      return Instant.ofEpochSecond(in.getLong() ^ Long.MIN_VALUE, in.getInt());
+    }
+  };
+
+  public static final int LAST_BYTE = 0xff;
+
+  /** A whole number with more zeros than this is printed with an exponent. */
+  private static final int MAX_PRINTED_ZEROS = 40;
+
+  /**
+   * Appends a value of this type.
+   *
+   * @throws IllegalArgumentException if a number is not finite, or a text is not valid Unicode
+   */
+  public abstract void write(Object value, ByteArrayOutputStream out);
+
+  abstract Object read(ByteBuffer in);
+
+  /** Appends the bytes with which all texts begin that have a prefix. */
+  public static void writePrefix(String prefix, ByteArrayOutputStream out) {
+    for (var next : utf8(prefix)) {
+      out.write(next);
+      if (next == 0) {
+        out.write(LAST_BYTE);
+      }
+    }
+  }
+
+  /** UTF-8 writes each unpaired surrogate as '?', so different texts would share their bytes. */
+  static byte[] utf8(String text) {
+    var bytes = text.getBytes(UTF_8);
+    if (!new String(bytes, UTF_8).equals(text)) {
+      throw new IllegalArgumentException(
+          "A key or an indexed text is not valid Unicode: it has an unpaired surrogate.");
+    }
+    return bytes;
+  }
+
+  /** The type for the instances of a class; empty if keys and indexes can't have them. */
+  public static Optional<ValueType> of(Class<?> type) {
+    if (type == String.class) {
+      return Optional.of(TEXT);
+    } else if (type == Instant.class) {
+      return Optional.of(INSTANT);
+    }
+    // Scala's classOf[Int] is the primitive type.
+    var isPrimitiveNumber =
+        type.isPrimitive() && type != boolean.class && type != char.class && type != void.class;
+    return Optional.of(NUMBER)
+        .filter(it -> isPrimitiveNumber || Number.class.isAssignableFrom(type));
+  }
+
+  /** A class for which {@link #of} gives this type. */
+  public Class<?> javaType() {
+    return this == TEXT ? String.class : this == NUMBER ? Number.class : Instant.class;
+  }
+
+  public boolean has(Object value) {
+    return of(value.getClass()).equals(Optional.of(this));
+  }
+
+  /**
+   * One form for all values that compare as equal: a number becomes a {@link BigDecimal}.
+   *
+   * @throws IllegalArgumentException unless the value is a text, a finite number or an instant
+   */
+  public static Object normalized(Object value) {
+    if (of(value.getClass()).isEmpty()) {
+      throw new IllegalArgumentException(
+          "A key or an index has texts, numbers and instants, but no "
+              + value.getClass().getName()
+              + ". Convert it into one of those.");
+    } else if (!(value instanceof Number)) {
+      return value;
+    }
+    var number = decimalOf(value).stripTrailingZeros();
+    return number.scale() < 0 && number.scale() >= -MAX_PRINTED_ZEROS ? number.setScale(0) : number;
+  }
+
+  private static BigDecimal decimalOf(Object value) {
+    if (value instanceof Long || value instanceof Integer) {
+      return BigDecimal.valueOf(((Number) value).longValue());
+    }
+    try {
+      return new BigDecimal(value.toString());
+    } catch (NumberFormatException e) {
+      throw new IllegalArgumentException(
+          "A key or an index takes only finite numbers, not " + value + ".");
+    }
+  }
+
+  /** The inverse of a value's {@code toString}; empty if the text is no value of this type. */
+  Optional<Object> parse(String text) {
+    try {
+      return Optional.of(
+          switch (this) {
+            case TEXT -> text;
+            case NUMBER -> normalized(new BigDecimal(text));
+            case INSTANT -> Instant.parse(text);
+          });
+    } catch (NumberFormatException | ArithmeticException | DateTimeParseException e) {
+      return Optional.empty();
+    }
+  }
+
+  @Override
+  public String toString() {
+    return name().toLowerCase(Locale.ROOT);
+  }
+}

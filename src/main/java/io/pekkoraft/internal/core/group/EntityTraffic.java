@@ -1,0 +1,96 @@
+package io.pekkoraft.internal.core.group;
+
+import io.pekkoraft.internal.core.common.util.ExtensionKey;
+import io.pekkoraft.internal.core.raft.RaftMetrics;
+import java.util.List;
+import java.util.Map;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.LongAdder;
+import java.util.function.Function;
+import java.util.stream.Stream;
+import org.apache.pekko.actor.typed.ActorSystem;
+import org.apache.pekko.actor.typed.Extension;
+
+/**
+ * Counts the writes to the replicated journal, by entity type. The node that sends a write counts
+ * it, so failures and latencies are those that the application sees, and the sum over all nodes
+ * counts each write once. Thread-safe.
+ */
+public final class EntityTraffic implements Extension {
+  private static final ExtensionKey<EntityTraffic> ID =
+      new ExtensionKey<>(
+          system -> new EntityTraffic(type -> MetricsExtension.ofEntityType(system, type)));
+
+  /** An application may build persistence ids in a way that gives each of them its own type. */
+  static final int MAX_TYPES = 100;
+
+  private static final String OTHER_TYPES = "(other)";
+  private static final String NO_TYPE = "(none)";
+
+  private final Function<String, RaftMetrics.EntityType> metrics;
+  private final Map<String, Counters> types = new ConcurrentHashMap<>();
+
+  EntityTraffic(Function<String, RaftMetrics.EntityType> metrics) {
+    this.metrics = metrics;
+  }
+
+  public static EntityTraffic get(ActorSystem<?> system) {
+    return ID.apply(system);
+  }
+
+  /**
+   * @param type the name of an entity type; empty for persistence ids that have none
+   */
+  public Counters of(String type) {
+    var name = type.isEmpty() ? NO_TYPE : type;
+    var counters = types.get(name);
+    return counters != null
+        ? counters
+        : types.computeIfAbsent(
+            types.size() < MAX_TYPES ? name : OTHER_TYPES,
+            admitted -> new Counters(metrics.apply(admitted)));
+  }
+
+  /** The traffic since the start of the actor system, by type. */
+  public SortedMap<String, Traffic> snapshot() {
+    var snapshot = new TreeMap<String, Traffic>();
+    types.forEach((type, counters) -> snapshot.put(type, counters.snapshot()));
+    return snapshot;
+  }
+
+  /** The counters of one type. Counting takes no lock. */
+  public static final class Counters {
+    private final RaftMetrics.EntityType metrics;
+    private final LongAdder failures = new LongAdder();
+    private final LongAdder totalNanos = new LongAdder();
+    private final List<LongAdder> buckets =
+        Stream.generate(LongAdder::new).limit(Traffic.BUCKETS).toList();
+
+    private Counters(RaftMetrics.EntityType metrics) {
+      this.metrics = metrics;
+    }
+
+    /**
+     * @param startNanos the value of {@link System#nanoTime} when the write was sent
+     */
+    public void completed(long startNanos, boolean hasFailed) {
+      record(Math.max(0, System.nanoTime() - startNanos), hasFailed);
+    }
+
+    void record(long nanos, boolean hasFailed) {
+      buckets.get(Traffic.bucketOf(nanos)).increment();
+      totalNanos.add(nanos);
+      if (hasFailed) {
+        failures.increment();
+      }
+      metrics.completed(nanos, hasFailed);
+    }
+
+    private Traffic snapshot() {
+      return new Traffic(
+          failures.sum(), totalNanos.sum(), buckets.stream().map(LongAdder::sum).toList());
+    }
+  }
+}

@@ -1,0 +1,140 @@
+package io.pekkoraft.internal.core.group;
+
+import io.pekkoraft.SnapshotFormat;
+import io.pekkoraft.StateMachine;
+import io.pekkoraft.internal.core.common.util.ApplicationCode;
+import io.pekkoraft.internal.core.common.util.ApplicationCode.ApplicationFailure;
+import io.pekkoraft.internal.core.raft.rules.snapshot.SnapshotException;
+import java.io.ByteArrayInputStream;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
+import java.util.OptionalLong;
+import org.apache.pekko.actor.typed.ActorSystem;
+import org.apache.pekko.serialization.SerializationExtension;
+
+/**
+ * Wraps an application's snapshot format. Each call goes through {@link ApplicationCode}, which
+ * turns a failure of the application's code into an {@link ApplicationFailure}.
+ */
+record GuardedSnapshotFormat<State>(SnapshotFormat<State> format) implements SnapshotFormat<State> {
+  /**
+   * Returns the snapshot format of a state machine. The format is tested now with the empty state,
+   * because otherwise a fault would show only at the first snapshot, which may be much later.
+   *
+   * @throws IllegalArgumentException if the empty state cannot be written
+   */
+  static <S> GuardedSnapshotFormat<S> of(ActorSystem<?> system, StateMachine<S> machine) {
+    var serialization = SerializationExtension.get(system);
+    var format =
+        new GuardedSnapshotFormat<>(
+            ApplicationCode.call(() -> machine.snapshotFormat(serialization)));
+    var emptyState = format.freeze(ApplicationCode.call(machine::emptyState));
+    var written = new ByteArrayOutputStream();
+    try {
+      format.write(emptyState, written);
+      logIfUnreadable(system, format, emptyState, written.toByteArray());
+    } catch (IOException | RuntimeException e) {
+      throw new IllegalArgumentException(
+          "A snapshot of the state can't be written ("
+              + describe(e)
+              + "). Make "
+              + emptyState.getClass().getName()
+              + " a record that implements CborSerializable, bind a serializer to it, or let"
+              + " StateMachine.snapshotFormat return a format that can write it.",
+          e);
+    } finally {
+      format.release(emptyState);
+    }
+    return format;
+  }
+
+  /**
+   * Logs an error if the state cannot be read back. The peer may still start, because it never
+   * discards log entries for a snapshot that it cannot read back.
+   */
+  private static <S> void logIfUnreadable(
+      ActorSystem<?> system, SnapshotFormat<S> format, S emptyState, byte[] written) {
+    try {
+      format.verify(emptyState, new ByteArrayInputStream(written));
+    } catch (IOException | RuntimeException e) {
+      system
+          .log()
+          .error(
+              "A snapshot of the state class {} can be written, but not read back. While snapshots"
+                  + " fail, the Raft log grows, and commands are refused when the log reaches"
+                  + " pekko-raft.snapshots.max-log-size. Make sure that the state's serializer can"
+                  + " read the state and everything that it contains, or override"
+                  + " StateMachine.snapshotFormat. Cause: {}",
+              emptyState.getClass().getName(),
+              describe(e));
+    }
+  }
+
+  /** The message of an {@link ApplicationFailure} already names the original exception. */
+  private static String describe(Exception failure) {
+    return failure instanceof ApplicationFailure ? failure.getMessage() : failure.toString();
+  }
+
+  /**
+   * Calls the application's format. An {@link IOException} or {@link SnapshotException} is rethrown
+   * unwrapped: the streams throw these exceptions when the disk fails, which is not a failure of
+   * the application.
+   */
+  private static <T> T call(ApplicationCode.Call<T> code) throws IOException {
+    try {
+      return ApplicationCode.call(code);
+    } catch (ApplicationFailure failure) {
+      if (failure.getCause() instanceof IOException io) {
+        throw io;
+      }
+      if (failure.getCause() instanceof SnapshotException disk) {
+        throw disk;
+      }
+      throw failure;
+    }
+  }
+
+  @Override
+  public void write(State state, OutputStream out) throws IOException {
+    call(
+        () -> {
+          format.write(state, out);
+          return null;
+        });
+  }
+
+  @Override
+  public State read(InputStream in) throws IOException {
+    return call(() -> format.read(in));
+  }
+
+  @Override
+  public void verify(State written, InputStream in) throws IOException {
+    call(
+        () -> {
+          format.verify(written, in);
+          return null;
+        });
+  }
+
+  @Override
+  public OptionalLong digest(State frozen, long maxSize) throws IOException {
+    return call(() -> format.digest(frozen, maxSize));
+  }
+
+  @Override
+  public State freeze(State state) {
+    return ApplicationCode.call(() -> format.freeze(state));
+  }
+
+  @Override
+  public void release(State frozen) {
+    ApplicationCode.call(
+        () -> {
+          format.release(frozen);
+          return null;
+        });
+  }
+}

@@ -1,0 +1,127 @@
+package io.pekkoraft.internal.core.group;
+
+import com.typesafe.config.Config;
+import io.pekkoraft.internal.core.common.files.DataDirectory;
+import io.pekkoraft.internal.core.common.settings.PeerSettings;
+import io.pekkoraft.internal.core.common.settings.TestPlugins;
+import io.pekkoraft.internal.core.common.util.ExtensionKey;
+import io.pekkoraft.internal.core.common.util.SettingsReader;
+import java.time.Duration;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicBoolean;
+import org.apache.pekko.actor.typed.ActorSystem;
+import org.apache.pekko.actor.typed.Extension;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Checks that the peers' Pekko Persistence journal is configured safely for Raft: its replay filter
+ * must fail on events of two writers, and its circuit breaker should not refuse writes for long.
+ */
+final class JournalConfigCheck implements Extension {
+  private static final ExtensionKey<JournalConfigCheck> ID =
+      new ExtensionKey<>(system -> new JournalConfigCheck(system.settings().config()));
+
+  /** The longest acceptable time for which an open circuit breaker may refuse all writes. */
+  private static final Duration MAX_RESET_TIMEOUT = Duration.ofSeconds(1);
+
+  /** A circuit breaker with at least this number of allowed failures never opens in practice. */
+  private static final int EFFECTIVELY_UNLIMITED_FAILURES = 1_000_000;
+
+  private final Config config;
+  private final Set<String> checkedPluginIds = ConcurrentHashMap.newKeySet();
+  private final AtomicBoolean hasWarnedOfDisk = new AtomicBoolean();
+
+  private JournalConfigCheck(Config config) {
+    this.config = config;
+  }
+
+  /**
+   * Checks each journal plugin once, and logs a warning about an unsuitable circuit breaker.
+   *
+   * @throws IllegalArgumentException unless the plugin's {@code replay-filter.mode} is {@code fail}
+   */
+  static void requireSafeConfig(ActorSystem<?> system, PeerSettings settings) {
+    var check = ID.apply(system);
+    check.requireSafeConfig(settings.wal().journalPluginId());
+    if (settings.wal().isAuto()) {
+      check.warnIfDefaultJournalIsInMemory();
+    }
+  }
+
+  /**
+   * Applications that keep only snapshots or durable states use {@code inmem} in production, so the
+   * peers must not follow it. But the author of a test may expect that they do.
+   */
+  private void warnIfDefaultJournalIsInMemory() {
+    var journal = config.getString("pekko.persistence.journal.plugin");
+    if (TestPlugins.JOURNALS_IN_MEMORY.contains(journal)
+        && hasWarnedOfDisk.compareAndSet(false, true)) {
+      LoggerFactory.getLogger(JournalConfigCheck.class)
+          .warn(
+              "The default journal, {}, is in memory, but Raft peers write to the disk. In a test,"
+                  + " set pekko-raft.wal.journal-plugin-id = \"{}\" and"
+                  + " pekko-raft.temporary-data-dir = on. To keep the disk without this warning,"
+                  + " set the former to \"{}\".",
+              journal,
+              journal,
+              PeerSettings.Wal.EMBEDDED);
+    }
+  }
+
+  private void requireSafeConfig(String pluginId) {
+    // The test kit's journal has no writer in another process, and no outages.
+    if (checkedPluginIds.contains(pluginId) || pluginId.equals(DataDirectory.TEST_KIT_JOURNAL)) {
+      return;
+    }
+    if (config.hasPath(pluginId + ".class")
+        && config
+            .getString(pluginId + ".class")
+            .startsWith("io.pekkoraft.internal.store.plugin.")) {
+      throw new IllegalArgumentException(
+          "pekko-raft.wal.journal-plugin-id names the replicated journal, which itself needs the"
+              + " peers' journal. Remove the setting, or name another plugin.");
+    }
+    var defaults = config.getConfig("pekko.persistence.journal-plugin-fallback");
+    var plugin =
+        config.hasPath(pluginId) ? config.getConfig(pluginId).withFallback(defaults) : defaults;
+    requireFailingReplayFilter(pluginId, plugin);
+    if (checkedPluginIds.add(pluginId)) {
+      warnIfCircuitBreakerIsUnsuitable(pluginId, plugin);
+    }
+  }
+
+  /**
+   * When two writers have written with the same persistence id, Pekko's default mode drops events
+   * of the older writer and only logs a warning. The dropped events may include a vote, so the peer
+   * could vote twice in one term.
+   */
+  private static void requireFailingReplayFilter(String pluginId, Config plugin) {
+    var mode = plugin.getString("replay-filter.mode");
+    if (!mode.equals("fail")) {
+      throw new IllegalArgumentException(
+          pluginId
+              + ".replay-filter.mode = "
+              + mode
+              + ": in this mode, a peer could recover from the events of two writers. Set the mode"
+              + " to fail.");
+    }
+  }
+
+  private static void warnIfCircuitBreakerIsUnsuitable(String pluginId, Config plugin) {
+    var maxFailures = plugin.getInt("circuit-breaker.max-failures");
+    var resetTimeout = plugin.getDuration("circuit-breaker.reset-timeout");
+    if (maxFailures < EFFECTIVELY_UNLIMITED_FAILURES
+        && resetTimeout.compareTo(MAX_RESET_TIMEOUT) > 0) {
+      LoggerFactory.getLogger(JournalConfigCheck.class)
+          .warn(
+              "After {} consecutive failures, Pekko refuses all writes to the journal {} for {},"
+                  + " even if the journal recovers earlier. The peers on this node store nothing"
+                  + " during this time. Set {}.circuit-breaker.max-failures = 2147483647.",
+              maxFailures,
+              pluginId,
+              SettingsReader.text(resetTimeout),
+              pluginId);
+    }
+  }
+}

@@ -1,0 +1,396 @@
+package io.pekkoraft.internal.core.group;
+
+import io.pekkoraft.PeerId;
+import io.pekkoraft.RaftException;
+import io.pekkoraft.RaftException.NotLeader;
+import io.pekkoraft.RaftException.OutcomeUnknown;
+import io.pekkoraft.internal.core.common.pekko.TraceContext;
+import io.pekkoraft.internal.core.common.settings.InternalLimits;
+import io.pekkoraft.internal.core.common.settings.PeerSettings;
+import io.pekkoraft.internal.core.common.util.Ask;
+import io.pekkoraft.internal.core.common.util.Ask.Deadline;
+import io.pekkoraft.internal.core.common.util.RaftDispatchers;
+import io.pekkoraft.internal.core.common.util.Timers;
+import io.pekkoraft.internal.core.group.client.ClientEvent.PeerReply;
+import io.pekkoraft.internal.core.group.client.ClientSetup;
+import io.pekkoraft.internal.core.group.client.PeerTransport;
+import io.pekkoraft.internal.core.group.client.PendingRequest;
+import io.pekkoraft.internal.core.group.client.PendingRequest.Retry;
+import io.pekkoraft.internal.core.group.client.PendingRequest.Target;
+import io.pekkoraft.internal.core.group.client.RequestRetrier;
+import io.pekkoraft.protocol.ClientMessage.Request;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.SplittableRandom;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.Executor;
+import java.util.concurrent.ThreadLocalRandom;
+import java.util.function.BiConsumer;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import org.apache.pekko.actor.typed.ActorRef;
+import org.apache.pekko.pattern.StatusReply;
+import org.jspecify.annotations.Nullable;
+import scala.concurrent.ExecutionContextExecutor;
+
+/**
+ * Routes requests to the leader of a group. If the leader is known, a request is sent to it
+ * directly. If the leader is unknown, or the direct attempt fails, {@link RequestRetrier} takes
+ * over the request.
+ *
+ * <p>A lock protects {@code RequestRetrier}. Messages are sent and futures completed after the lock
+ * is released, because serialization takes time and callbacks may block.
+ */
+public final class LeaderRouter {
+  private final GroupPeers peers;
+  private final PeerRegistry registry;
+  private final PeerSettings.Client settings;
+  private final RequestRetrier retrier;
+
+  /** The messages to send when the lock is released. */
+  private List<Runnable> toSend = new ArrayList<>();
+
+  /** The futures to complete when the lock is released. */
+  private List<Runnable> toComplete = new ArrayList<>();
+
+  /**
+   * Runs when the actor system has terminated. Only calls {@link #update}, which then fails the
+   * pending requests.
+   */
+  private final Runnable terminationTask = () -> update(() -> {});
+
+  private boolean isTickScheduled;
+
+  private volatile Optional<PeerId> leader = Optional.empty();
+
+  /**
+   * The end of the start timeout, by {@link PeerRegistry#nanoTime}. Until the first leader is
+   * known, the time left until this deadline is added to each request's timeout.
+   */
+  private final long startDeadlineNanos;
+
+  /** Whether a leader has been known at any time. */
+  private volatile boolean hasKnownLeader;
+
+  public LeaderRouter(GroupPeers peers, PeerSettings settings) {
+    this(peers, settings, Duration.ZERO);
+  }
+
+  /**
+   * @param startTimeout how long from now requests wait for the first leader, in addition to their
+   *     own timeouts
+   */
+  public LeaderRouter(GroupPeers peers, PeerSettings settings, Duration startTimeout) {
+    this.peers = peers;
+    this.registry = PeerRegistry.get(peers.system());
+    this.startDeadlineNanos = registry.nanoTime() + startTimeout.toNanos();
+    this.settings = settings.client();
+    this.retrier =
+        new RequestRetrier(
+            new ClientSetup(
+                peers.group(),
+                peers::all,
+                settings,
+                new DeferredTransport(),
+                registry::nanoTime,
+                new SplittableRandom(ThreadLocalRandom.current().nextLong())),
+            this::onPeerReply,
+            this::scheduleTick);
+  }
+
+  /**
+   * Changes the state of the requests under the lock, then sends messages and completes futures.
+   */
+  private void update(Runnable change) {
+    List<Runnable> messages;
+    List<Runnable> results;
+    synchronized (this) {
+      change.run();
+      updateTerminationTask();
+      leader = retrier.leader();
+      if (leader.isPresent()) {
+        hasKnownLeader = true;
+      }
+      messages = toSend;
+      toSend = new ArrayList<>();
+      results = toComplete;
+      toComplete = new ArrayList<>();
+    }
+    messages.forEach(Runnable::run);
+    for (var i = 1; i < results.size(); i++) {
+      // Only the first future is completed on this thread, because its callbacks may wait for
+      // another of these futures.
+      clientDispatcher().execute(results.get(i));
+    }
+    results.stream().findFirst().ifPresent(Runnable::run);
+  }
+
+  /**
+   * Keeps {@link #terminationTask} registered while requests are pending, because timers no longer
+   * fire after termination. Fails the pending requests if the actor system has already terminated.
+   */
+  private void updateTerminationTask() {
+    if (retrier.size() == 0) {
+      registry.terminationTasks().remove(terminationTask);
+      return;
+    }
+    // Add the task before the check below, so that a concurrent termination is not missed.
+    registry.terminationTasks().add(terminationTask);
+    if (registry.hasTerminated()) {
+      retrier.stop();
+    }
+  }
+
+  private void onPeerReply(PeerReply reply) {
+    update(() -> retrier.answered(reply));
+  }
+
+  private void scheduleTick() {
+    if (isTickScheduled) {
+      return;
+    }
+    isTickScheduled = true;
+    Timers.once(
+        peers.system().scheduler(), InternalLimits.RETRY_BACKOFF, this::tick, clientDispatcher());
+  }
+
+  private void tick() {
+    update(
+        () -> {
+          isTickScheduled = false;
+          retrier.tick();
+        });
+  }
+
+  /** Sends a request to the leader, and retries it as {@code retry} allows. */
+  public <R> CompletionStage<R> ask(
+      Retry retry, Function<ActorRef<StatusReply<R>>, Request<R>> request) {
+    return ask(Target.LEADER, retry, request, settings.timeout());
+  }
+
+  /**
+   * Like {@link #ask(Retry, Function)}, but passes the result to a callback without switching
+   * threads.
+   *
+   * @param callback called once, with the result or the failure. It must not block, because it may
+   *     run on the leader's thread
+   */
+  public <R> void askWithCallback(
+      Retry retry,
+      Function<ActorRef<StatusReply<R>>, Request<R>> request,
+      BiConsumer<@Nullable R, @Nullable Throwable> callback) {
+    ask(Target.LEADER, retry, request, settings.timeout(), Runnable::run, callback);
+  }
+
+  /**
+   * Sends a request that may take longer than {@code client.timeout}, and does not repeat it when
+   * its outcome is unknown.
+   */
+  public <R> CompletionStage<R> askWithTimeout(
+      Duration timeout, Function<ActorRef<StatusReply<R>>, Request<R>> request) {
+    return ask(Target.LEADER, Retry.AT_MOST_ONCE, request, timeout);
+  }
+
+  /**
+   * Sends a read-only request to one peer after another, a local one first, until one answers it.
+   */
+  public <R> CompletionStage<R> askAnyPeer(Function<ActorRef<StatusReply<R>>, Request<R>> request) {
+    return ask(Target.ANY_PEER, Retry.UNTIL_DEADLINE, request, settings.timeout());
+  }
+
+  private <R> CompletionStage<R> ask(
+      Target target,
+      Retry retry,
+      Function<ActorRef<StatusReply<R>>, Request<R>> request,
+      Duration requestTimeout) {
+    var result = new CompletableFuture<R>();
+    ask(
+        target,
+        retry,
+        request,
+        requestTimeout,
+        clientDispatcher(),
+        TraceContext.wrap(Ask.completing(result)));
+    return result;
+  }
+
+  private <R> void ask(
+      Target target,
+      Retry retry,
+      Function<ActorRef<StatusReply<R>>, Request<R>> request,
+      Duration requestTimeout,
+      Executor executor,
+      BiConsumer<@Nullable R, @Nullable Throwable> callback) {
+    var timeout = withStartTime(requestTimeout);
+    var call = new Call<>(target, retry, request, registry.deadlineAfter(timeout), callback);
+    var knownLeader = leader;
+    if (target == Target.ANY_PEER
+        || knownLeader.isEmpty()
+        || peers.whyClosed().get().isPresent()
+        || !call.trySend(knownLeader.get(), executor)) {
+      update(() -> retrier.add(call.pending()));
+    }
+  }
+
+  /** The leader; empty while it is unknown. */
+  public Optional<PeerId> leader() {
+    return leader;
+  }
+
+  /** A timeout, extended by the rest of the start timeout until the first leader is known. */
+  public Duration withStartTime(Duration timeout) {
+    return hasKnownLeader ? timeout : timeout.plus(startTimeLeft());
+  }
+
+  private ExecutionContextExecutor clientDispatcher() {
+    return RaftDispatchers.clients(peers.system());
+  }
+
+  private Duration startTimeLeft() {
+    return Duration.ofNanos(Math.max(0, startDeadlineNanos - registry.nanoTime()));
+  }
+
+  /**
+   * Sends a request to a peer. The reply, a timeout or an exception from sending is passed to
+   * {@code onReply}.
+   *
+   * @return false if the peer can't be reached; {@code onReply} is then not called
+   */
+  private <R> boolean trySend(
+      PeerId to,
+      Function<ActorRef<StatusReply<R>>, Request<R>> request,
+      Deadline deadline,
+      Executor executor,
+      BiConsumer<@Nullable StatusReply<R>, @Nullable Throwable> onReply) {
+    try {
+      return registry.ask(peers.group(), to, request, deadline, executor, onReply);
+    } catch (RuntimeException e) { // Sending can throw while the actor system is terminating.
+      onReply.accept(StatusReply.error(e), null);
+      return true;
+    }
+  }
+
+  /** One request of a caller. Passes the result or the failure to the caller's callback. */
+  private final class Call<R> implements PendingRequest.Callback<R> {
+    private final Target target;
+    private final Retry retry;
+    private final Function<ActorRef<StatusReply<R>>, Request<R>> request;
+    private final Deadline deadline;
+    private final BiConsumer<@Nullable R, @Nullable Throwable> callback;
+
+    private Call(
+        Target target,
+        Retry retry,
+        Function<ActorRef<StatusReply<R>>, Request<R>> request,
+        Deadline deadline,
+        BiConsumer<@Nullable R, @Nullable Throwable> callback) {
+      this.target = target;
+      this.retry = retry;
+      this.request = request;
+      this.deadline = deadline;
+      this.callback = callback;
+    }
+
+    /** Converts this call into a request that {@link RequestRetrier} can take over. */
+    private PendingRequest<R> pending() {
+      return new PendingRequest<>(request, target, retry, deadline.nanos(), this);
+    }
+
+    /** Makes the first attempt without the lock; false if the peer can't be reached. */
+    private boolean trySend(PeerId to, Executor executor) {
+      return !registry.hasTerminated()
+          && LeaderRouter.this.trySend(
+              to, request, deadline, executor, (reply, failure) -> onReply(to, reply, failure));
+    }
+
+    private void onReply(PeerId from, @Nullable StatusReply<R> reply, @Nullable Throwable failure) {
+      var status = peers.replyOrError(from, reply, failure);
+      if (status.isSuccess()) {
+        callback.accept(status.getValue(), null);
+      } else { // Switch threads, so that the leader's thread never waits for the lock.
+        clientDispatcher().execute(() -> update(() -> retrier.addFailed(pending(), from, status)));
+      }
+    }
+
+    @Override
+    public void succeeded(R result) {
+      toComplete.add(() -> callback.accept(result, null));
+    }
+
+    @Override
+    public void failed(Throwable failure) {
+      toComplete.add(() -> callback.accept(null, failure));
+    }
+
+    @Override
+    public void timedOut(boolean hadNoEffect, Optional<RaftException> refusal) {
+      var reason =
+          registry.hasTerminated()
+              ? "The actor system "
+                  + peers.system().name()
+                  + " has terminated, so it can't reach group "
+                  + peers.group()
+                  + "."
+              : peers.whyClosed().get().orElseGet(this::notServedReason);
+      if (target == Target.ANY_PEER
+          && refusal.filter(it -> !(it instanceof NotLeader)).isPresent()) {
+        failed(refusal.get());
+        return;
+      }
+      failed(
+          hadNoEffect || retry != Retry.AT_MOST_ONCE
+              ? new NotLeader(reason, Optional.empty())
+              : new OutcomeUnknown(reason + " The request may still take effect."));
+    }
+
+    private String notServedReason() {
+      return "No peer of group "
+          + peers.group()
+          + " "
+          + peers.all()
+          + " has served the request within "
+          + deadline.timeout().toMillis()
+          + " ms. "
+          + retrier.whyNotServed();
+    }
+  }
+
+  /** Defers sending each request until the lock is released. */
+  private final class DeferredTransport implements PeerTransport {
+    @Override
+    public Optional<String> whyUnreachable(PeerId peer) {
+      return peers.whyUnreachable(peer);
+    }
+
+    @Override
+    public boolean isLocal(PeerId peer) {
+      return peers.isLocal(peer);
+    }
+
+    @Override
+    public <A> boolean ask(
+        PeerId to,
+        Function<ActorRef<StatusReply<A>>, Request<A>> request,
+        Duration timeout,
+        Consumer<StatusReply<A>> onReply) {
+      if (!peers.isReachable(to)) {
+        return false;
+      }
+      toSend.add(
+          () -> {
+            if (!trySend(
+                to,
+                request,
+                registry.deadlineAfter(timeout),
+                clientDispatcher(),
+                (reply, failure) -> onReply.accept(peers.replyOrError(to, reply, failure)))) {
+              onReply.accept(StatusReply.error(new NotLeader(Optional.empty())));
+            }
+          });
+      return true;
+    }
+  }
+}

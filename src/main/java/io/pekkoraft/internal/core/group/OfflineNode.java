@@ -1,0 +1,104 @@
+package io.pekkoraft.internal.core.group;
+
+import com.typesafe.config.ConfigFactory;
+import io.pekkoraft.PeerId;
+import io.pekkoraft.admin.LogPosition;
+import io.pekkoraft.internal.core.common.settings.PeerSettings;
+import io.pekkoraft.internal.core.raft.persistence.PeerEvent;
+import io.pekkoraft.internal.core.raft.protocol.SelfMessage.Recovered;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
+import org.apache.pekko.actor.typed.ActorSystem;
+import org.apache.pekko.actor.typed.javadsl.Behaviors;
+import org.slf4j.LoggerFactory;
+
+/** Writes to the data directory of a node that is not running. The methods block. */
+public final class OfflineNode implements AutoCloseable {
+  private static final Duration WRITE_TIMEOUT = Duration.ofMinutes(10);
+
+  private final Path directory;
+  private final ActorSystem<Void> system;
+  private final PeerSettings settings;
+
+  /** Uses none of the application's settings, so that it starts nothing of the application. */
+  public OfflineNode(Path directory) {
+    var config =
+        ConfigFactory.parseMap(
+                Map.of(
+                    "pekko-raft.data-dir",
+                    directory.toString(),
+                    "pekko.loglevel",
+                    "WARNING",
+                    "pekko.library-extensions",
+                    List.of(),
+                    "pekko.coordinated-shutdown.run-by-jvm-shutdown-hook",
+                    "off"))
+            .withFallback(ConfigFactory.defaultReferenceUnresolved())
+            .resolve();
+    // SLF4J prints warnings if the actor system's threads log while it initializes.
+    LoggerFactory.getILoggerFactory();
+    this.directory = directory;
+    this.system = ActorSystem.create(Behaviors.empty(), "offline-node", config);
+    this.settings = PeerSettings.create(system);
+  }
+
+  public ActorSystem<?> system() {
+    return system;
+  }
+
+  /** See {@link NewGroup#fromSnapshot}. */
+  public void addFounder(
+      NewGroup group, PeerId peer, LogPosition position, NewGroup.Content content)
+      throws IOException {
+    try (var snapshots = PeerStorage.snapshotsOf(group.name(), peer, settings).get()) {
+      append(group.name(), peer, List.of(group.fromSnapshot(peer, snapshots, position, content)));
+    }
+  }
+
+  /**
+   * Appends events to a peer's journal, after which the peer counts as complete.
+   *
+   * @throws UncheckedIOException if the write fails, or is not confirmed in time
+   */
+  public void append(String group, PeerId peer, List<PeerEvent> events) {
+    edit(group, peer, journal -> events);
+  }
+
+  /** Makes a peer the only voter of a new group; see {@link NewGroup#continuing}. */
+  public void continueAlone(String group, PeerId peer) {
+    edit(
+        group,
+        peer,
+        journal -> NewGroup.continuing(system, group, NewGroup.randomId(), peer, journal));
+  }
+
+  private void edit(String group, PeerId peer, Function<Recovered, List<PeerEvent>> edit) {
+    var stored = PeerStorage.edit(system, group, peer, settings, edit);
+    try {
+      stored.toCompletableFuture().orTimeout(WRITE_TIMEOUT.toSeconds(), TimeUnit.SECONDS).join();
+    } catch (CompletionException e) {
+      throw new UncheckedIOException(
+          String.format(
+              Locale.ROOT,
+              "The journal in [%s] can't be written: %s. Check its permissions and the free disk"
+                  + " space.",
+              directory,
+              e.getCause()),
+          new IOException(e.getCause()));
+    }
+  }
+
+  @Override
+  public void close() {
+    system.terminate();
+    system.getWhenTerminated().toCompletableFuture().join();
+  }
+}

@@ -1,0 +1,117 @@
+package io.pekkoraft.internal.core.group;
+
+import io.pekkoraft.PeerId;
+import io.pekkoraft.internal.core.raft.protocol.PeerFailureDetector;
+import io.pekkoraft.internal.core.raft.protocol.SelfMessage.PeerDown;
+import io.pekkoraft.internal.core.transport.PeerKey;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentMap;
+import org.apache.pekko.actor.typed.ActorRef;
+import org.apache.pekko.actor.typed.ActorSystem;
+
+/** Notifies actors when a peer, or its node, is down. */
+public final class PeerDeathWatch {
+  private final ConcurrentMap<PeerKey, Set<Watch>> watches = new ConcurrentHashMap<>();
+  private final ActorSystem<?> system;
+  private final PeerRegistry registry;
+
+  /**
+   * A request to notify {@code watcher} when {@code peer} no longer runs with {@code uid}.
+   *
+   * @param uid the uid of the peer's actor if the peer is local, otherwise that of its node
+   * @param isLocal whether the peer runs in this actor system
+   */
+  private record Watch(
+      PeerKey peer, long uid, boolean isLocal, ActorRef<? super PeerDown> watcher) {}
+
+  PeerDeathWatch(ActorSystem<?> system, PeerRegistry registry) {
+    this.system = system;
+    this.registry = registry;
+  }
+
+  /** Tells a peer whether the other peers of its group, or their nodes, are running. */
+  PeerFailureDetector failureDetectorOf(String group) {
+    return new GroupFailureDetector(group);
+  }
+
+  private void add(Watch watch) {
+    watches.compute(
+        watch.peer(),
+        (key, set) -> {
+          var all = set == null ? ConcurrentHashMap.<Watch>newKeySet() : set;
+          all.add(watch);
+          return all;
+        });
+    check(watch); // Check after adding, so that a concurrent change is not missed.
+  }
+
+  private void remove(Watch watch) {
+    watches.computeIfPresent(
+        watch.peer(),
+        (key, all) -> {
+          all.remove(watch);
+          return all.isEmpty() ? null : all;
+        });
+  }
+
+  /** Checks all watches after a change that may concern any peer. */
+  void checkAll() {
+    watches.keySet().forEach(this::checkWatchesOf);
+  }
+
+  /** Checks the watches of one peer after it has started or stopped, or was isolated. */
+  public void checkWatchesOf(PeerKey peer) {
+    watches.getOrDefault(peer, Set.of()).forEach(this::check);
+  }
+
+  private void check(Watch watch) {
+    downNotification(watch).ifPresent(watch.watcher()::tell);
+  }
+
+  /** The notification for a watch; empty while the watched peer still runs with the watched uid. */
+  private Optional<PeerDown> downNotification(Watch watch) {
+    var peerKey = watch.peer();
+    var uid = watch.uid();
+    if (!registry.uidOf(peerKey).equals(OptionalLong.of(uid))) {
+      return Optional.of(
+          new PeerDown(
+              peerKey.peer(), uid, watch.isLocal() || registry.hasNodeEnded(peerKey, uid)));
+    }
+    return watch.isLocal() && MessageListeners.get(system).isIsolated(peerKey)
+        ? Optional.of(new PeerDown(peerKey.peer(), uid, false))
+        : Optional.empty();
+  }
+
+  private final class GroupFailureDetector implements PeerFailureDetector {
+    private final String group;
+    private final List<Watch> own = new ArrayList<>();
+
+    private GroupFailureDetector(String group) {
+      this.group = group;
+    }
+
+    @Override
+    public OptionalLong uid(PeerId peer) {
+      return registry.uidOf(new PeerKey(group, peer));
+    }
+
+    @Override
+    public void watch(PeerId peer, long uid, ActorRef<? super PeerDown> self) {
+      var peerKey = new PeerKey(group, peer);
+      var watch = new Watch(peerKey, uid, registry.isRegistered(peerKey), self);
+      own.add(watch);
+      add(watch);
+    }
+
+    @Override
+    public void unwatchAll() {
+      own.forEach(PeerDeathWatch.this::remove);
+      own.clear();
+    }
+  }
+}

@@ -1,0 +1,550 @@
+package io.pekkoraft.internal.core.group;
+
+import static java.util.stream.Collectors.groupingBy;
+import static java.util.stream.Collectors.mapping;
+import static java.util.stream.Collectors.toCollection;
+import static java.util.stream.Collectors.toSet;
+
+import io.pekkoraft.PeerId;
+import io.pekkoraft.RaftException.ChangeRefused;
+import io.pekkoraft.admin.GroupId;
+import io.pekkoraft.internal.core.common.settings.InternalLimits;
+import io.pekkoraft.internal.core.common.util.Ask;
+import io.pekkoraft.internal.core.common.util.Ask.Deadline;
+import io.pekkoraft.internal.core.common.util.ExtensionKey;
+import io.pekkoraft.internal.core.common.util.MessageBatcher;
+import io.pekkoraft.internal.core.common.util.RaftDispatchers;
+import io.pekkoraft.internal.core.common.util.ShutdownPhases;
+import io.pekkoraft.internal.core.common.util.Stages;
+import io.pekkoraft.internal.core.common.util.SystemClock;
+import io.pekkoraft.internal.core.raft.protocol.Envelope;
+import io.pekkoraft.internal.core.raft.protocol.PeerNetwork;
+import io.pekkoraft.internal.core.raft.protocol.ReadBatch;
+import io.pekkoraft.internal.core.transport.LocalPeers;
+import io.pekkoraft.internal.core.transport.PeerKey;
+import io.pekkoraft.internal.core.transport.PeerLocator;
+import io.pekkoraft.internal.core.transport.node.RaftNode;
+import io.pekkoraft.protocol.ClientMessage;
+import io.pekkoraft.protocol.ClientMessage.PrepareToStop;
+import io.pekkoraft.protocol.ClientMessage.ReadRequest;
+import io.pekkoraft.protocol.RaftMessage;
+import java.time.Duration;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.Set;
+import java.util.SortedSet;
+import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentMap;
+import java.util.concurrent.Executor;
+import java.util.function.BiConsumer;
+import java.util.function.Function;
+import java.util.stream.Stream;
+import org.apache.pekko.Done;
+import org.apache.pekko.actor.Address;
+import org.apache.pekko.actor.CoordinatedShutdown;
+import org.apache.pekko.actor.typed.ActorRef;
+import org.apache.pekko.actor.typed.ActorSystem;
+import org.apache.pekko.actor.typed.Extension;
+import org.jspecify.annotations.Nullable;
+
+/** Registers the peers that run in this actor system, and sends messages to peers on any node. */
+public final class PeerRegistry implements Extension, LocalPeers {
+  private static final ExtensionKey<PeerRegistry> ID = new ExtensionKey<>(PeerRegistry::new);
+
+  private final ActorSystem<?> system;
+  private final Ask ask;
+  private final WriteGate gate = new WriteGate();
+  private final ConcurrentMap<PeerKey, LocalPeer> peers = new ConcurrentHashMap<>();
+
+  /** The id of each group that a running local peer belongs to, by the group's name. */
+  private final ConcurrentMap<String, GroupId> groupIds = new ConcurrentHashMap<>();
+
+  /** For each group with a running local founder, see {@link PeerNetwork#deletedGroup}. */
+  private final ConcurrentMap<String, GroupId> deletedIds = new ConcurrentHashMap<>();
+
+  /** The names of the groups whose data is being deleted, and whose peers must not start. */
+  private final Set<String> deletions = ConcurrentHashMap.newKeySet();
+
+  private volatile RaftNode connectedNode;
+  private final Set<Runnable> terminationTasks = ConcurrentHashMap.newKeySet();
+  private volatile boolean hasTerminated;
+
+  private final PeerDeathWatch peerDeathWatch;
+
+  /** A peer that runs in this actor system, from its start or restart to its next stop. */
+  private static final class LocalPeer {
+    private final ActorRef<RaftMessage> actor;
+    private final MessageBatcher<ReadRequest<?>> reads;
+
+    /** Whether the peer is about to be stopped. */
+    private volatile boolean isLeaving;
+
+    private LocalPeer(ActorRef<RaftMessage> actor) {
+      this.actor = actor;
+      this.reads = new MessageBatcher<>(batch -> actor.tell(new ReadBatch(batch)));
+    }
+
+    private boolean acceptsRequests() {
+      return !isLeaving && !Ask.hasStopped(actor);
+    }
+
+    private void send(ClientMessage request) {
+      if (request instanceof ReadRequest<?> read) {
+        reads.tell(read);
+      } else {
+        actor.tell(request);
+      }
+    }
+  }
+
+  private PeerRegistry(ActorSystem<?> system) {
+    this.system = system;
+    this.ask = Ask.in(system);
+    this.peerDeathWatch = new PeerDeathWatch(system, this);
+
+    system.getWhenTerminated().thenRun(this::onTermination);
+    UndeliveredRequests.start(system);
+    CoordinatedShutdown.get(system)
+        .addTask(
+            ShutdownPhases.of(system).transferLeadership(),
+            "pekko-raft-transfer-leadership",
+            () -> prepareToStop());
+  }
+
+  private void onTermination() {
+    // Set the flag first, so that a caller that adds its task too late to be run sees the flag.
+    hasTerminated = true;
+    // Run the tasks on other threads, because a callback that one task invokes may wait for a
+    // request that another task fails.
+    terminationTasks.forEach(RaftDispatchers.clients(system)::execute);
+  }
+
+  /** Decides whether the event groups and machine groups on this node accept writes. */
+  public WriteGate gate() {
+    return gate;
+  }
+
+  /** The clock for timeouts of requests, in nanoseconds. */
+  public long nanoTime() {
+    return ask.nanoTime();
+  }
+
+  /** See {@link Ask#deadlineAfter}. */
+  Deadline deadlineAfter(Duration timeout) {
+    return ask.deadlineAfter(timeout);
+  }
+
+  /**
+   * The tasks that run when the actor system has terminated. They fail the requests that wait for a
+   * timer, because timers no longer fire after termination.
+   */
+  Set<Runnable> terminationTasks() {
+    return terminationTasks;
+  }
+
+  boolean hasTerminated() {
+    return hasTerminated;
+  }
+
+  public static PeerRegistry get(ActorSystem<?> system) {
+    return ID.apply(system);
+  }
+
+  /**
+   * Whether this registry exists, that is, whether the application has used any group in {@code
+   * system}.
+   */
+  public static boolean isUsed(ActorSystem<?> system) {
+    return system.hasExtension(ID);
+  }
+
+  /** The actor of a peer; empty if it does not run here or is about to be stopped. */
+  public Optional<ActorRef<RaftMessage>> find(String group, PeerId peer) {
+    return Optional.ofNullable(peers.get(new PeerKey(group, peer)))
+        .filter(LocalPeer::acceptsRequests)
+        .map(local -> local.actor);
+  }
+
+  /**
+   * This actor system's {@link RaftNode}; empty if none was started. The first call that finds the
+   * node connects this registry to it, so that messages from other nodes reach the local peers.
+   */
+  private Optional<RaftNode> node() {
+    if (connectedNode == null) {
+      RaftNode.find(system).ifPresent(this::connect);
+    }
+    return Optional.ofNullable(connectedNode);
+  }
+
+  /** Uses {@code locator} to find the peers of {@code group}. */
+  public void useLocator(String group, PeerLocator locator) {
+    var node = RaftNode.get(system);
+    node.useLocator(group, locator);
+    connect(node);
+  }
+
+  /** Finds the peers of {@code group} in {@code nodes}, and later members through these nodes. */
+  public void useNodes(String group, Map<PeerId, Address> nodes) {
+    useLocator(group, PeerLocator.of(nodes));
+    RaftNode.get(system).discoverMembersOf(group);
+  }
+
+  private synchronized void connect(RaftNode node) {
+    if (connectedNode == null) {
+      node.serve(this);
+      node.subscribe(event -> peerDeathWatch.checkAll());
+      connectedNode = node;
+    }
+  }
+
+  /** The node of a peer that runs on another node; empty if it runs here or is unknown. */
+  Optional<Address> remoteNodeOf(String group, PeerId peer) {
+    return node()
+        .flatMap(
+            localNode ->
+                localNode
+                    .nodeOf(group, peer)
+                    .filter(address -> !address.equals(localNode.address())));
+  }
+
+  /** Whether requests can be sent to the peer: it runs here or on a reachable node. */
+  boolean isReachable(String group, PeerId peer) {
+    return find(group, peer).isPresent() || reachableNodeOf(group, peer).isPresent();
+  }
+
+  private Optional<Address> reachableNodeOf(String group, PeerId peer) {
+    return remoteNodeOf(group, peer).filter(address -> connectedNode.isReachable(address));
+  }
+
+  /**
+   * Sends a request to a peer on any node.
+   *
+   * @return the reply, which fails with a {@link java.util.concurrent.TimeoutException} after
+   *     {@code timeout}; empty if the peer cannot be reached
+   */
+  <R> Optional<CompletableFuture<R>> ask(
+      String group,
+      PeerId peer,
+      Function<ActorRef<R>, ? extends ClientMessage> message,
+      Duration timeout) {
+    var reply = new CompletableFuture<R>();
+    return ask(
+            group,
+            peer,
+            message,
+            deadlineAfter(timeout),
+            RaftDispatchers.clients(system),
+            Ask.completing(reply))
+        ? Optional.of(reply)
+        : Optional.empty();
+  }
+
+  /**
+   * Sends a request to a peer on any node.
+   *
+   * @param callback called once, on {@code executor}, with the reply, or with a {@link
+   *     java.util.concurrent.TimeoutException} at the deadline
+   * @return whether the peer can be reached; otherwise the callback is not called
+   */
+  public <R> boolean ask(
+      String group,
+      PeerId peer,
+      Function<ActorRef<R>, ? extends ClientMessage> message,
+      Deadline deadline,
+      Executor executor,
+      BiConsumer<@Nullable R, @Nullable Throwable> callback) {
+    var local = peers.get(new PeerKey(group, peer));
+    if (local != null && local.acceptsRequests()) {
+      ask.<ClientMessage, R>ask(local.actor, local::send, message, deadline, executor, callback);
+      return true;
+    }
+    var timeout = deadline.timeout();
+    var address = reachableNodeOf(group, peer);
+    address.ifPresent(
+        remote ->
+            PeerRegistry.<R>castReply(
+                    node()
+                        .orElseThrow()
+                        .ask(remote, group, peer, message.apply(system.ignoreRef()), timeout))
+                .whenComplete(ask.expect(timeout, executor, callback)));
+    return address.isPresent();
+  }
+
+  @SuppressWarnings("unchecked") // A peer answers a request with the request's reply type.
+  private static <R> CompletableFuture<R> castReply(CompletableFuture<Object> reply) {
+    return (CompletableFuture<R>) reply;
+  }
+
+  @Override
+  public boolean tell(String group, PeerId to, Envelope envelope) {
+    var peer = peers.get(new PeerKey(group, to));
+    if (peer != null) {
+      peer.actor.tell(envelope);
+    }
+    return peer != null;
+  }
+
+  private boolean hasLocalPeer(String group) {
+    return peers.keySet().stream().anyMatch(peerKey -> peerKey.group().equals(group));
+  }
+
+  @Override
+  public GroupId groupIdOf(String group) {
+    return groupIds.getOrDefault(group, GroupId.NONE);
+  }
+
+  @Override
+  public GroupId deletedGroupIdOf(String group) {
+    return groupIds.containsKey(group)
+        ? GroupId.NONE
+        : deletedIds.getOrDefault(group, GroupId.NONE);
+  }
+
+  /**
+   * Keeps the peers of a group from starting, until {@link #endDeletion}. A peer that starts at the
+   * same moment registers before it looks for a deletion, so at least one of the two is refused.
+   *
+   * @throws ChangeRefused if a peer of the group runs or awaits its restart, or a deletion runs
+   */
+  void beginDeletion(String group) {
+    if (!deletions.add(group)) {
+      throw new ChangeRefused(
+          ChangeRefused.Reason.IN_PROGRESS, "Group " + group + " is being deleted already.");
+    }
+    if (hasLocalPeer(group)
+        || ExpectedPeers.get(system).all().stream().anyMatch(key -> key.group().equals(group))) {
+      endDeletion(group);
+      throw new ChangeRefused(
+          ChangeRefused.Reason.IN_PROGRESS,
+          "Nothing was deleted, because this actor system runs peers of group "
+              + group
+              + " that this RaftGroup has not spawned. Stop them first.");
+    }
+  }
+
+  void endDeletion(String group) {
+    deletions.remove(group);
+  }
+
+  private void requireNoDeletion(String group) {
+    if (deletions.contains(group)) {
+      throw new IllegalStateException(
+          "Group " + group + " is being deleted. Spawn it when the deletion has completed.");
+    }
+  }
+
+  @Override
+  public Optional<CompletionStage<Object>> askHere(
+      String group,
+      PeerId to,
+      Function<ActorRef<Object>, ClientMessage> message,
+      Duration timeout) {
+    return find(group, to)
+        .map(
+            peer ->
+                Ask.<RaftMessage, Object>ask(
+                    system, peer, message::apply, timeout, RaftDispatchers.peers(system)));
+  }
+
+  /**
+   * Marks a peer as about to be stopped. Client requests are no longer sent to it, but messages
+   * from the other peers of its group still are.
+   */
+  void markLeaving(String group, PeerId peer) {
+    Optional.ofNullable(peers.get(new PeerKey(group, peer)))
+        .ifPresent(local -> local.isLeaving = true);
+  }
+
+  private CompletionStage<Done> prepareToStop() {
+    if (SystemClock.of(system).isManual()) {
+      // The test has ended, so no time passes in which a transfer could time out.
+      return CompletableFuture.completedFuture(Done.done());
+    }
+    var timeout = InternalLimits.TRANSFER_TIMEOUT;
+    var groups =
+        peers.keySet().stream()
+            .collect(
+                groupingBy(PeerKey::group, mapping(PeerKey::peer, toCollection(TreeSet::new))));
+    return whenAllEnded(
+        groups.entrySet().stream()
+            .map(group -> prepareToStop(group.getKey(), group.getValue(), timeout)));
+  }
+
+  /**
+   * Tells the peers in {@code stopping} that they are about to be stopped. Completes when each of
+   * them no longer leads, has given up transferring leadership, or has not replied within {@code
+   * timeout}.
+   */
+  public CompletionStage<Done> prepareToStop(
+      String group, SortedSet<PeerId> stopping, Duration timeout) {
+    return whenAllEnded(
+        stopping.stream()
+            .flatMap(peer -> find(group, peer).stream())
+            .map(
+                peer ->
+                    Ask.<RaftMessage, Done>ask(
+                        system, peer, replyTo -> new PrepareToStop(stopping, replyTo), timeout)));
+  }
+
+  private static CompletionStage<Done> whenAllEnded(
+      Stream<? extends CompletionStage<Done>> stages) {
+    return Stages.all(stages.map(stage -> stage.exceptionally(noReply -> Done.done())).toList())
+        .thenApply(all -> Done.done());
+  }
+
+  /** The running peers, except those that are about to be stopped. */
+  Set<PeerKey> running() {
+    return peers.entrySet().stream()
+        .filter(entry -> !entry.getValue().isLeaving)
+        .map(Map.Entry::getKey)
+        .collect(toSet());
+  }
+
+  /** The peers of a group that run here, and those on other nodes that this node knows. */
+  public SortedSet<PeerId> peersOf(String group) {
+    var all = new TreeSet<PeerId>();
+    peers.keySet().stream()
+        .filter(peerKey -> peerKey.group().equals(group))
+        .forEach(peerKey -> all.add(peerKey.peer()));
+    node().ifPresent(localNode -> all.addAll(localNode.peersOf(group)));
+    return all;
+  }
+
+  /**
+   * @throws IllegalStateException if the peer is running, or its group is being deleted
+   */
+  public void requireNotRunning(String group, PeerId peer) {
+    requireNoDeletion(group);
+    var peerKey = new PeerKey(group, peer);
+    var other = peers.get(peerKey);
+    if (other != null) {
+      throw alreadyRunning(peerKey, other.actor);
+    }
+  }
+
+  private static IllegalStateException alreadyRunning(
+      PeerKey peerKey, ActorRef<RaftMessage> other) {
+    return new IllegalStateException(
+        "Peer "
+            + peerKey.peer()
+            + " of group "
+            + peerKey.group()
+            + " is already running as "
+            + other.path()
+            + ". Stop it first: two instances would write to the same journal.");
+  }
+
+  /** The network between {@code self} and the other peers of its group. */
+  public PeerNetwork networkOf(String group, PeerId self) {
+    return networkOf(group, self, GroupId.NONE);
+  }
+
+  /**
+   * @param deletedGroup see {@link PeerNetwork#deletedGroup}
+   */
+  PeerNetwork networkOf(String group, PeerId self, GroupId deletedGroup) {
+    return new RegistryNetwork(group, new PeerKey(group, self), deletedGroup);
+  }
+
+  public PeerDeathWatch deathWatch() {
+    return peerDeathWatch;
+  }
+
+  boolean isRegistered(PeerKey peerKey) {
+    return peers.containsKey(peerKey);
+  }
+
+  /** The uid of a local peer's actor, or of a remote peer's node; empty if it is not reachable. */
+  OptionalLong uidOf(PeerKey peerKey) {
+    var peer = peers.get(peerKey);
+    if (peer != null) {
+      return OptionalLong.of(peer.actor.path().uid());
+    }
+    return remoteNodeOf(peerKey.group(), peerKey.peer())
+        .flatMap(address -> node().orElseThrow().uidOf(address))
+        .map(OptionalLong::of)
+        .orElse(OptionalLong.empty());
+  }
+
+  /** Whether the process with {@code uid} on the peer's remote node has certainly ended. */
+  boolean hasNodeEnded(PeerKey peerKey, long uid) {
+    return remoteNodeOf(peerKey.group(), peerKey.peer())
+        .filter(address -> node().orElseThrow().hasEnded(address, uid))
+        .isPresent();
+  }
+
+  private final class RegistryNetwork implements PeerNetwork {
+    private final String group;
+    private final PeerKey peerKey;
+    private final GroupId deletedGroup;
+    private LocalPeer registered;
+
+    private RegistryNetwork(String group, PeerKey peerKey, GroupId deletedGroup) {
+      this.deletedGroup = deletedGroup;
+      this.group = group;
+      this.peerKey = peerKey;
+    }
+
+    @Override
+    public void register(ActorRef<RaftMessage> self) {
+      var local = peers.computeIfAbsent(peerKey, absent -> new LocalPeer(self));
+      if (!local.actor.equals(self)) {
+        throw alreadyRunning(peerKey, local.actor);
+      }
+      registered = local;
+      try {
+        requireNoDeletion(group);
+      } catch (IllegalStateException e) {
+        unregister();
+        throw e;
+      }
+      deletedIds.put(group, deletedGroup);
+      peerDeathWatch.checkWatchesOf(peerKey);
+    }
+
+    @Override
+    public GroupId deletedGroup() {
+      return deletedGroup;
+    }
+
+    @Override
+    public void setGroupId(GroupId groupId) {
+      groupIds.put(group, groupId);
+    }
+
+    @Override
+    public void unregister() {
+      if (registered != null) {
+        peers.remove(peerKey, registered);
+        groupIds.computeIfPresent(group, (name, id) -> hasLocalPeer(name) ? id : null);
+        deletedIds.computeIfPresent(group, (name, id) -> hasLocalPeer(name) ? id : null);
+        peerDeathWatch.checkWatchesOf(peerKey);
+      }
+    }
+
+    @Override
+    public void send(PeerId to, Envelope envelope) {
+      if (!tell(group, to, envelope)) {
+        remoteNodeOf(group, to)
+            .ifPresent(address -> node().orElseThrow().send(address, group, to, envelope));
+      }
+    }
+
+    @Override
+    public void sendCoalesced(PeerId to, Envelope envelope) {
+      if (!tell(group, to, envelope)) {
+        remoteNodeOf(group, to)
+            .ifPresent(address -> node().orElseThrow().sendCoalesced(address, group, to, envelope));
+      }
+    }
+
+    @Override
+    public boolean isMoving(PeerId peer) {
+      return node().filter(localNode -> localNode.isMoving(group, peer)).isPresent();
+    }
+  }
+}

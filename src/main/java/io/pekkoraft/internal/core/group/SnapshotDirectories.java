@@ -1,0 +1,81 @@
+package io.pekkoraft.internal.core.group;
+
+import io.pekkoraft.PeerId;
+import io.pekkoraft.internal.core.common.files.FileScan;
+import io.pekkoraft.internal.core.common.settings.PeerSettings;
+import io.pekkoraft.internal.core.common.util.ExtensionKey;
+import io.pekkoraft.internal.core.raft.protocol.SelfMessage;
+import io.pekkoraft.internal.core.raft.rules.snapshot.SnapshotException;
+import io.pekkoraft.internal.core.raft.snapshotfile.SnapshotDirectory;
+import io.pekkoraft.internal.core.transport.PeerKey;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import org.apache.pekko.actor.typed.ActorSystem;
+import org.apache.pekko.actor.typed.Extension;
+
+/**
+ * Knows where the peers of this actor system keep their snapshot files, so that a backup and the
+ * scrub can read them without occupying a peer's actor. A peer is registered from its start until
+ * its storage is closed. Thread-safe.
+ */
+public final class SnapshotDirectories implements Extension {
+  private static final ExtensionKey<SnapshotDirectories> ID =
+      new ExtensionKey<>(SnapshotDirectories::new);
+
+  private final ActorSystem<?> system;
+  private final Map<PeerKey, Path> directories = new ConcurrentHashMap<>();
+
+  private SnapshotDirectories(ActorSystem<?> system) {
+    this.system = system;
+  }
+
+  public static SnapshotDirectories get(ActorSystem<?> system) {
+    return ID.apply(system);
+  }
+
+  void register(String group, PeerId peer, PeerSettings settings) {
+    directories.put(new PeerKey(group, peer), PeerStorage.snapshotDirectory(group, peer, settings));
+  }
+
+  void unregister(String group, PeerId peer) {
+    directories.remove(new PeerKey(group, peer));
+  }
+
+  /**
+   * @throws SnapshotException if the peer is not registered
+   */
+  Path of(String group, PeerId peer) {
+    var directory = directories.get(new PeerKey(group, peer));
+    if (directory == null) {
+      throw new SnapshotException("Peer " + peer + " of group " + group + " has left this node.");
+    }
+    return directory;
+  }
+
+  /** A scan of the snapshot files of all running peers. A peer replaces a damaged one. Blocks. */
+  public FileScan scrub() throws IOException {
+    var files = new ArrayList<SnapshotScan.File>();
+    for (var entry : directories.entrySet()) {
+      var peer = PeerRegistry.get(system).find(entry.getKey().group(), entry.getKey().peer());
+      for (var item : SnapshotDirectory.list(entry.getValue())) {
+        if (peer.isPresent() && item.isCommitted()) {
+          files.add(
+              new SnapshotScan.File(item, () -> peer.get().tell(new SelfMessage.RenewSnapshot())));
+        }
+      }
+    }
+    return new SnapshotScan(files);
+  }
+
+  /** Lets all running peers take a snapshot, so that they need no older record of the WAL. */
+  public void renewAll() {
+    for (var key : directories.keySet()) {
+      PeerRegistry.get(system)
+          .find(key.group(), key.peer())
+          .ifPresent(peer -> peer.tell(new SelfMessage.RenewSnapshot()));
+    }
+  }
+}

@@ -1,0 +1,214 @@
+package io.pekkoraft.internal.core.group.client;
+
+import io.pekkoraft.RaftException.Overloaded;
+import io.pekkoraft.internal.core.common.settings.InternalLimits;
+import io.pekkoraft.internal.core.common.settings.PeerSettings;
+import io.pekkoraft.internal.core.group.client.ClientEvent.PeerReply;
+import io.pekkoraft.internal.core.group.client.ClientEvent.TimerKey;
+import io.pekkoraft.protocol.RaftClientRequest;
+import io.pekkoraft.protocol.RaftClientRequest.Close;
+import io.pekkoraft.protocol.RaftClientRequest.Propose;
+import io.pekkoraft.protocol.RaftClientRequest.Read;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import org.apache.pekko.Done;
+import org.apache.pekko.actor.typed.ActorRef;
+import org.apache.pekko.actor.typed.Behavior;
+import org.apache.pekko.actor.typed.PostStop;
+import org.apache.pekko.actor.typed.javadsl.AbstractBehavior;
+import org.apache.pekko.actor.typed.javadsl.ActorContext;
+import org.apache.pekko.actor.typed.javadsl.Behaviors;
+import org.apache.pekko.actor.typed.javadsl.Receive;
+import org.apache.pekko.actor.typed.javadsl.TimerScheduler;
+import org.apache.pekko.pattern.StatusReply;
+
+/**
+ * The actor behind a {@code RaftClient}. It accepts a limited number of requests, passes them to
+ * {@link ClientCommands} and {@link ClientReads}, and runs the timers for retries and keep-alives.
+ */
+public final class RaftClientActor extends AbstractBehavior<Object> {
+  private static final int KEEP_ALIVES_PER_EXPIRY = 3;
+
+  private final TimerScheduler<Object> timers;
+  private final ClientSetup setup;
+  private final PeerSettings.Client settings;
+  private final int maxPending;
+  private final RequestRetrier requests;
+  private final ClientSession session;
+  private final ClientReads reads;
+  private final ClientCommands commands;
+  private final List<ActorRef<Done>> closeWaiters = new ArrayList<>();
+  private boolean isSessionClosing;
+
+  /** Until the client knows a leader, the timeouts of its requests begin at this time. */
+  private long startDeadline;
+
+  private RaftClientActor(
+      ActorContext<Object> context,
+      TimerScheduler<Object> timers,
+      ClientSetup setup,
+      Duration startTime) {
+    super(context);
+    this.timers = timers;
+    this.setup = setup;
+    this.startDeadline = now() + startTime.toNanos();
+    this.settings = setup.settings().client();
+    this.maxPending = setup.settings().limits().clientMaxPending();
+    this.requests = new RequestRetrier(setup, context.getSelf()::tell, this::ensureTickTimer);
+    this.session = new ClientSession(setup, requests);
+    this.reads = new ClientReads(requests);
+    this.commands = new ClientCommands(setup, requests, session, reads);
+    timers.startTimerWithFixedDelay(TimerKey.KEEP_ALIVE, TimerKey.KEEP_ALIVE, keepAliveInterval());
+  }
+
+  /**
+   * @param startTime how long from now requests wait for a first leader, in addition to their own
+   *     timeouts
+   */
+  public static Behavior<RaftClientRequest> create(ClientSetup setup, Duration startTime) {
+    return Behaviors.<Object>setup(
+            context ->
+                Behaviors.withTimers(
+                    timers -> new RaftClientActor(context, timers, setup, startTime)))
+        .narrow();
+  }
+
+  private Duration keepAliveInterval() {
+    var interval = setup.settings().sessions().expireAfter().dividedBy(KEEP_ALIVES_PER_EXPIRY);
+    return interval.compareTo(InternalLimits.RETRY_BACKOFF) > 0
+        ? interval
+        : InternalLimits.RETRY_BACKOFF;
+  }
+
+  @Override
+  public Receive<Object> createReceive() {
+    return newReceiveBuilder()
+        .onMessage(PeerReply.class, this::onReply)
+        .onMessage(Propose.class, this::onPropose)
+        .onMessage(Read.class, this::onRead)
+        .onMessageEquals(TimerKey.TICK, this::onTick)
+        .onMessageEquals(TimerKey.KEEP_ALIVE, this::onKeepAlive)
+        .onMessage(Close.class, this::onClose)
+        .onSignal(PostStop.class, stop -> onPostStop())
+        .build();
+  }
+
+  // Requests.
+
+  private Behavior<Object> onPropose(Propose<?> request) {
+    if (admit(request.replyTo())) {
+      commands.propose(request, deadline());
+    }
+    return Behaviors.same();
+  }
+
+  private Behavior<Object> onRead(Read<?> request) {
+    if (admit(request.replyTo())) {
+      reads.read(request, deadline());
+    }
+    return Behaviors.same();
+  }
+
+  /** Returns whether the client accepts a request; otherwise replies with the reason. */
+  private <R> boolean admit(ActorRef<StatusReply<R>> replyTo) {
+    if (!closeWaiters.isEmpty()) {
+      replyTo.tell(StatusReply.error(clientClosedError(setup.group())));
+      return false;
+    }
+    if (pendingCount() >= maxPending) {
+      replyTo.tell(
+          StatusReply.error(
+              new Overloaded(
+                  "The client of group "
+                      + setup.group()
+                      + " has "
+                      + maxPending
+                      + " pending requests, which is its limit. Send fewer at once.")));
+      return false;
+    }
+    return true;
+  }
+
+  public static IllegalStateException clientClosedError(String group) {
+    return new IllegalStateException(
+        "The client of group " + group + " is closed. Create a new client.");
+  }
+
+  private Behavior<Object> onClose(Close request) {
+    closeWaiters.add(request.replyTo());
+    return closeWhenIdle();
+  }
+
+  /**
+   * Closes the session when all requests have ended, and then stops the client, even if the session
+   * could not be closed.
+   */
+  private Behavior<Object> closeWhenIdle() {
+    if (closeWaiters.isEmpty() || pendingCount() > 0) {
+      return Behaviors.same();
+    }
+    if (!isSessionClosing) {
+      isSessionClosing = true;
+      session.close();
+      return closeWhenIdle();
+    }
+    return Behaviors.stopped(() -> closeWaiters.forEach(caller -> caller.tell(Done.done())));
+  }
+
+  // Replies and timers.
+
+  private Behavior<Object> onReply(PeerReply peerReply) {
+    requests.answered(peerReply);
+    commands.sendDue();
+    return closeWhenIdle();
+  }
+
+  private Behavior<Object> onTick() {
+    // commands.tick() must run first. A command that times out reports why no session could be
+    // opened, and requests.tick() may discard that reason.
+    commands.tick();
+    requests.tick();
+    commands.sendDue();
+    if (pendingCount() == 0) {
+      timers.cancel(TimerKey.TICK);
+    }
+    return closeWhenIdle();
+  }
+
+  private void ensureTickTimer() {
+    if (!timers.isTimerActive(TimerKey.TICK)) {
+      timers.startTimerWithFixedDelay(TimerKey.TICK, TimerKey.TICK, InternalLimits.RETRY_BACKOFF);
+    }
+  }
+
+  private Behavior<Object> onKeepAlive() {
+    if (closeWaiters.isEmpty()) {
+      session.keepAlive();
+    }
+    return Behaviors.same();
+  }
+
+  private Behavior<Object> onPostStop() {
+    commands.stop();
+    requests.stop();
+    return Behaviors.same();
+  }
+
+  /** The number of requests that have not ended, including commands that wait to be sent. */
+  private int pendingCount() {
+    return requests.size() + commands.waitingCount();
+  }
+
+  private long deadline() {
+    var now = now();
+    if (requests.leader().isPresent() || now - startDeadline > 0) {
+      startDeadline = now;
+    }
+    return startDeadline + settings.timeout().toNanos();
+  }
+
+  private long now() {
+    return setup.nanoTime().getAsLong();
+  }
+}

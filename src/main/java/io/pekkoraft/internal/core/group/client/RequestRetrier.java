@@ -1,0 +1,412 @@
+package io.pekkoraft.internal.core.group.client;
+
+import io.pekkoraft.PeerId;
+import io.pekkoraft.RaftException;
+import io.pekkoraft.RaftException.NotLeader;
+import io.pekkoraft.RaftException.OutcomeUnknown;
+import io.pekkoraft.RaftException.Overloaded;
+import io.pekkoraft.RaftException.SessionExpired;
+import io.pekkoraft.admin.VersionedConfiguration;
+import io.pekkoraft.internal.core.common.settings.InternalLimits;
+import io.pekkoraft.internal.core.common.settings.PeerSettings.Client;
+import io.pekkoraft.internal.core.common.util.SettingsReader;
+import io.pekkoraft.internal.core.group.client.ClientEvent.PeerReply;
+import io.pekkoraft.internal.core.group.client.PendingRequest.Retry;
+import io.pekkoraft.internal.core.group.client.PendingRequest.Target;
+import io.pekkoraft.protocol.ClientMessage.GetMembers;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.function.Consumer;
+import org.apache.pekko.pattern.StatusReply;
+
+/**
+ * Sends the requests of a client, retries them and redirects them to other peers, as their {@link
+ * Retry} allows.
+ */
+public final class RequestRetrier {
+  /** The maximum number of times that the backoff is doubled. */
+  private static final int MAX_DOUBLINGS = 20;
+
+  private final ClientSetup setup;
+  private final Client settings;
+  private final Consumer<PeerReply> onReply;
+  private final Runnable scheduleTick;
+  private final LeaderCache leaderCache;
+  private final LeaderHints hints;
+  private final ReadRotation readRotation;
+  private final SortedMap<Long, PendingRequest<?>> pending = new TreeMap<>();
+  private List<PeerId> peers;
+
+  /** The request that searches for the leader; empty if there is none. */
+  private Optional<PendingRequest<?>> search = Optional.empty();
+
+  private long lastRequestNumber;
+
+  /**
+   * @param onReply called with each reply, on any thread; must pass the reply to {@link #answered}
+   * @param scheduleTick called when a request needs another {@link #tick}
+   */
+  public RequestRetrier(ClientSetup setup, Consumer<PeerReply> onReply, Runnable scheduleTick) {
+    this.setup = setup;
+    this.settings = setup.settings().client();
+    this.onReply = onReply;
+    this.scheduleTick = scheduleTick;
+    this.hints = new LeaderHints(setup.transport());
+    this.readRotation = new ReadRotation(setup.transport());
+    this.peers = setup.peers().get();
+    this.leaderCache = new LeaderCache(() -> peers, InternalLimits.RETRY_BACKOFF.toNanos());
+  }
+
+  /** The number of requests that have not ended. */
+  public int size() {
+    return pending.size();
+  }
+
+  /** Adds a request, and sends it at once if possible. */
+  public void add(PendingRequest<?> request) {
+    addAfter(0, request);
+  }
+
+  /** Adds a request, and sends it once the delay has passed. */
+  void addAfter(long delayNanos, PendingRequest<?> request) {
+    pending.put(++lastRequestNumber, request);
+    request.schedule(now() + delayNanos);
+    advance(lastRequestNumber);
+  }
+
+  /**
+   * Adds a request whose first attempt the caller has already sent to {@code asked}, and which has
+   * failed with {@code reply}.
+   */
+  public void addFailed(PendingRequest<?> request, PeerId asked, StatusReply<?> reply) {
+    pending.put(++lastRequestNumber, request);
+    var attempt = request.nextAttempt();
+    request.sent(asked, now() + settings.resendAfter().toNanos());
+    answered(new PeerReply(lastRequestNumber, attempt, asked, reply));
+  }
+
+  /** Adds a request that only {@link #sendBehind} sends until its release. Returns its number. */
+  long addHeld(PendingRequest<?> request) {
+    pending.put(++lastRequestNumber, request);
+    request.hold();
+    return lastRequestNumber;
+  }
+
+  /**
+   * Sends a held request to the leader, if {@code earlier} is on its way there.
+   *
+   * @return whether the request was sent
+   */
+  boolean sendBehind(PendingRequest<?> earlier, long number) {
+    var now = now();
+    var request = pending.get(number);
+    var to = earlier.asked();
+    return to.isPresent()
+        && to.equals(leader())
+        && !request.isPastDeadline(now)
+        && trySend(number, request, to.get(), now);
+  }
+
+  /**
+   * Retries a held request from now on, like any other.
+   *
+   * @param sendNow whether to send it at once even if an attempt is in flight
+   */
+  void release(long number, boolean sendNow) {
+    var request = pending.get(number);
+    request.release();
+    if (sendNow || request.asked().isEmpty()) {
+      request.schedule(now());
+    }
+    advance(number);
+  }
+
+  /** The leader; empty while it is unknown. */
+  public Optional<PeerId> leader() {
+    return leaderCache.known();
+  }
+
+  // Sending.
+
+  /** Ends requests that have timed out, and sends those that are due. */
+  public void tick() {
+    peers = setup.peers().get();
+    advanceAll();
+  }
+
+  private void advanceAll() {
+    List.copyOf(pending.keySet()).forEach(this::advance);
+  }
+
+  /** Ends the request if its deadline has passed, or else sends it if an attempt is due. */
+  private void advance(long number) {
+    var now = now();
+    var request = pending.get(number);
+    if (request == null) {
+      return; // The request has ended.
+    }
+    if (request.isPastDeadline(now)) {
+      pending.remove(number);
+      request.timedOut();
+      return;
+    }
+    if (request.isDue(now)) {
+      if (request.isForLeader()) {
+        request.asked().ifPresent(silent -> leaderCache.markSilent(silent, now));
+      }
+      send(number, request, now);
+    }
+    if (request.needsTick()) {
+      scheduleTick.run();
+    }
+  }
+
+  private void send(long number, PendingRequest<?> request, long now) {
+    for (var tried = 0; tried < peers.size(); tried++) {
+      if (request.needsKnownLeader() && leaderCache.known().isEmpty()) {
+        findLeader(number, request, now);
+        return;
+      }
+      var to =
+          request.isForLeader() ? leaderCache.peerToAsk(now) : request.rotate(readRotation, peers);
+      if (to.isEmpty() || trySend(number, request, to.get(), now)) {
+        return;
+      }
+      if (request.isForLeader()) {
+        leaderCache.markSilent(to.get(), now);
+      }
+    }
+    request.schedule(now + InternalLimits.RETRY_BACKOFF.toNanos());
+  }
+
+  /**
+   * Searches for the leader with {@code GetMembers}, which changes nothing and which only a leader
+   * can serve. A request that must not be retried is not used as the probe: if the asked peer did
+   * not answer, the request's outcome would be unknown, even if that peer does not lead.
+   *
+   * <p>If a search is already running and its last refusal was {@link Overloaded}, {@code request}
+   * fails with that error.
+   */
+  private void findLeader(long number, PendingRequest<?> request, long now) {
+    if (search.isEmpty()) {
+      var deadline = now + settings.timeout().toNanos();
+      var searchRequest =
+          new PendingRequest<>(
+              GetMembers::new, Target.LEADER, Retry.UNTIL_DEADLINE, deadline, new SearchCallback());
+      search = Optional.of(searchRequest);
+      add(searchRequest);
+      return;
+    }
+    search
+        .flatMap(PendingRequest::refusal)
+        .filter(Overloaded.class::isInstance)
+        .ifPresent(
+            overloaded -> {
+              pending.remove(number);
+              request.failed(overloaded);
+            });
+  }
+
+  private final class SearchCallback implements PendingRequest.Callback<VersionedConfiguration> {
+    @Override
+    public void succeeded(VersionedConfiguration members) {
+      search = Optional.empty();
+    }
+
+    @Override
+    public void failed(Throwable failure) {
+      search = Optional.empty();
+    }
+
+    @Override
+    public void timedOut(boolean hadNoEffect, Optional<RaftException> refusal) {
+      search = Optional.empty();
+    }
+  }
+
+  private <A> boolean trySend(long number, PendingRequest<A> request, PeerId to, long now) {
+    var attempt = request.nextAttempt();
+    var isReachable =
+        setup.transport().closedReason().isEmpty()
+            && request
+                .attemptOver(setup.transport())
+                .send(
+                    to,
+                    Duration.ofNanos(request.timeLeft(now)),
+                    reply -> onReply.accept(new PeerReply(number, attempt, to, reply)));
+    if (isReachable) {
+      if (request.isForLeader()) {
+        leaderCache.requestSent(now, settings.resendAfter());
+      }
+      request.sent(to, now + settings.resendAfter().toNanos());
+    }
+    return isReachable;
+  }
+
+  // Replies.
+
+  /** Records that {@code peer} is probably the leader, and sends the requests that wait for it. */
+  void markLeader(PeerId peer) {
+    if (leaderCache.markLeader(peer)) {
+      hints.clear();
+      advanceAll();
+    }
+  }
+
+  public void answered(PeerReply peerReply) {
+    var request = pending.get(peerReply.request());
+    if (request == null) {
+      return; // The request has ended.
+    }
+    if (peerReply.reply().isSuccess()) {
+      pending.remove(peerReply.request());
+      recordServedBy(request, peerReply.from());
+      succeed(request, peerReply.reply().getValue());
+    } else {
+      failed(request, peerReply, peerReply.reply().getError());
+    }
+  }
+
+  @SuppressWarnings("unchecked") // The reply belongs to this request.
+  private static <A> void succeed(PendingRequest<A> request, Object reply) {
+    request.succeeded((A) reply);
+  }
+
+  private void failed(PendingRequest<?> request, PeerReply peerReply, Throwable failure) {
+    if (failure instanceof NotLeader notLeader) {
+      onNotLeader(request, peerReply, notLeader);
+    } else if (failure instanceof Overloaded overloaded) {
+      onOverloaded(request, peerReply, overloaded);
+    } else if (failure instanceof OutcomeUnknown unknown) {
+      onOutcomeUnknown(request, peerReply, unknown);
+    } else {
+      pending.remove(peerReply.request());
+      recordServedBy(request, peerReply.from());
+      if (failure instanceof SessionExpired) {
+        request.expired();
+      } else {
+        request.failed(failure);
+      }
+    }
+  }
+
+  private void onNotLeader(PendingRequest<?> request, PeerReply peerReply, NotLeader notLeader) {
+    var now = now();
+    hints.record(peerReply.from(), notLeader.leader());
+    leaderCache.doesNotLead(peerReply.from(), notLeader.leader(), now);
+    notLeader.leader().ifPresent(named -> request.redirectToLeader());
+    request.refused(peerReply.attempt(), notLeader, now + delayAfterNotLeader(request));
+    advance(peerReply.request());
+  }
+
+  private void onOverloaded(PendingRequest<?> request, PeerReply peerReply, Overloaded overloaded) {
+    var now = now();
+    if (request.retry() == Retry.UNTIL_DEADLINE) {
+      request.refused(peerReply.attempt(), overloaded, now + backoff(request));
+    } else {
+      pending.remove(peerReply.request());
+      request.failed(overloaded);
+    }
+    if (request.isForLeader() && leaderCache.markOverloaded(peerReply.from(), now)) {
+      advanceAll();
+    }
+  }
+
+  private void onOutcomeUnknown(
+      PendingRequest<?> request, PeerReply peerReply, OutcomeUnknown unknown) {
+    var now = now();
+    leaderCache.mayHaveSteppedDown(peerReply.from(), now);
+    if (request.retry() == Retry.AT_MOST_ONCE) {
+      pending.remove(peerReply.request());
+      request.failed(unknown);
+    } else {
+      // The first retry is immediate, because usually the leader has only stepped down.
+      request.outcomeUnknown(
+          peerReply.attempt(), request.failedAttempts() == 0 ? now : now + backoff(request));
+      advance(peerReply.request());
+    }
+  }
+
+  /**
+   * The delay before the next attempt after {@code NotLeader}, in nanoseconds. A request that is
+   * sent only to a known leader backs off after repeated refusals, because that leader may be
+   * transferring leadership.
+   */
+  private long delayAfterNotLeader(PendingRequest<?> request) {
+    if (!request.isForLeader()) { // Each peer is asked once without a delay.
+      return request.failedAttempts() < peers.size() - 1 ? 0 : backoff(request);
+    }
+    return request.needsKnownLeader() && request.failedAttempts() > 0
+        ? InternalLimits.RETRY_BACKOFF.toNanos()
+        : 0;
+  }
+
+  /** Records that {@code peer} leads if it has served a request that only a leader can serve. */
+  private void recordServedBy(PendingRequest<?> request, PeerId peer) {
+    if (request.isForLeader()) {
+      markLeader(peer);
+    }
+  }
+
+  /** An exponential backoff with jitter, in nanoseconds. */
+  private long backoff(PendingRequest<?> request) {
+    var longest = settings.resendAfter().toNanos();
+    var wait =
+        InternalLimits.RETRY_BACKOFF.toNanos() << Math.min(request.failedAttempts(), MAX_DOUBLINGS);
+    var bound = wait > 0 ? Math.min(wait, longest) : longest;
+    return bound / 2 + (long) (setup.random().nextDouble() * bound / 2);
+  }
+
+  private long now() {
+    return setup.nanoTime().getAsLong();
+  }
+
+  /** Ends all requests when the client stops. */
+  public void stop() {
+    for (var number : List.copyOf(pending.keySet())) {
+      pending.remove(number).timedOut();
+    }
+  }
+
+  /**
+   * The error for a request that had no effect within the timeout, with the reason that a peer has
+   * given, if any.
+   */
+  RaftException noEffectError(Optional<RaftException> refusal) {
+    return refusal
+        .filter(reason -> !(reason instanceof NotLeader))
+        .orElseGet(
+            () ->
+                new NotLeader(
+                    "No peer of group "
+                        + setup.group()
+                        + " "
+                        + peers
+                        + " served the request before the client gave up. The timeout is "
+                        + SettingsReader.text(settings.timeout())
+                        + " (pekko-raft.client.timeout). The request had no effect, so you can"
+                        + " repeat it. "
+                        + whyNotServed(),
+                    Optional.empty()));
+  }
+
+  /** The probable reason why no peer has served a request, as sentences. */
+  public String whyNotServed() {
+    return setup.transport().closedReason().orElseGet(() -> hints.cause(peers));
+  }
+
+  /** The error for a command that may have taken effect. */
+  OutcomeUnknown outcomeUnknownError() {
+    return new OutcomeUnknown(
+        "The command was sent to group "
+            + setup.group()
+            + ", but the client received no result. It may have taken effect or may"
+            + " still do so, at most once. The timeout is "
+            + SettingsReader.text(settings.timeout())
+            + " (pekko-raft.client.timeout). Repeat the command only if it does no harm when it"
+            + " takes effect twice.");
+  }
+}

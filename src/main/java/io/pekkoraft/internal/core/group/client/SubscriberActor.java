@@ -1,0 +1,351 @@
+package io.pekkoraft.internal.core.group.client;
+
+import io.pekkoraft.IndexedResult;
+import io.pekkoraft.LogIndex;
+import io.pekkoraft.PeerId;
+import io.pekkoraft.RaftException;
+import io.pekkoraft.RaftException.CommandRefused;
+import io.pekkoraft.RaftException.NotLeader;
+import io.pekkoraft.RaftException.OutcomeUnknown;
+import io.pekkoraft.RaftException.SubscriptionFailed;
+import io.pekkoraft.RaftException.SubscriptionFailed.Reason;
+import io.pekkoraft.ReadConsistency;
+import io.pekkoraft.admin.GroupId;
+import io.pekkoraft.internal.core.common.settings.InternalLimits;
+import io.pekkoraft.internal.core.common.util.SettingsReader;
+import io.pekkoraft.internal.core.raft.protocol.NotificationPage;
+import io.pekkoraft.internal.core.raft.protocol.OpenSubscription;
+import io.pekkoraft.internal.core.raft.rules.apply.Published;
+import io.pekkoraft.protocol.ClientMessage.PollNotifications;
+import io.pekkoraft.protocol.ClientMessage.ReadWithIndex;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Consumer;
+import org.apache.pekko.actor.typed.Behavior;
+import org.apache.pekko.actor.typed.PostStop;
+import org.apache.pekko.actor.typed.javadsl.AbstractBehavior;
+import org.apache.pekko.actor.typed.javadsl.ActorContext;
+import org.apache.pekko.actor.typed.javadsl.Behaviors;
+import org.apache.pekko.actor.typed.javadsl.Receive;
+import org.apache.pekko.actor.typed.javadsl.TimerScheduler;
+import org.apache.pekko.pattern.StatusReply;
+
+/**
+ * One subscription to the notifications of a group. Its whole position is the group's id and a log
+ * index, which any peer can serve, so it goes on at another peer when one fails.
+ *
+ * <p>It first reads {@link OpenSubscription}. After that, each {@link Message#FETCH} makes it poll
+ * until it has a page with notifications. One request is in flight at a time.
+ */
+public final class SubscriberActor extends AbstractBehavior<Object> {
+  /** A peer answers a poll within the first of these two waits. */
+  private static final Duration REPLY_TIMEOUT = InternalLimits.POLL_WAIT.multipliedBy(2);
+
+  /** How long a {@link GapSearch} goes on after all peers were asked, as one may be restarting. */
+  private static final Duration SEARCH_TIME = Duration.ofSeconds(5);
+
+  private static final Duration MAX_BACKOFF = Duration.ofMillis(500);
+  private static final InternalLimits.Backoff BACKOFF =
+      new InternalLimits.Backoff(InternalLimits.RETRY_BACKOFF, MAX_BACKOFF);
+
+  private final TimerScheduler<Object> timers;
+  private final ClientSetup setup;
+  private final SubscriptionStart start;
+  private final Listener listener;
+  private final PeerChoice choice;
+  private final boolean isTimeManual;
+
+  /** Present from a peer's report of a gap until the subscription makes progress. */
+  private Optional<GapSearch> search = Optional.empty();
+
+  /** {@link GroupId#NONE} until the subscription is open. */
+  private GroupId groupId = GroupId.NONE;
+
+  /** The listener has got all notifications up to this index. */
+  private LogIndex position = LogIndex.ZERO;
+
+  private boolean hasDemand;
+  private long attempt;
+
+  /** The number of failed attempts since a peer last served the subscription. */
+  private int failures;
+
+  private Optional<RaftException> failure = Optional.empty();
+
+  /** Receives what happens to a subscription, on the actor's thread. */
+  public interface Listener {
+    /** The subscription is open, and has the notifications after this index. */
+    void opened(LogIndex after);
+
+    /** The answer to one {@link Message#FETCH}: at least one notification. */
+    void received(List<Published> notifications);
+
+    /**
+     * The actor has stopped.
+     *
+     * @param failure empty if it was cancelled, or its actor system terminates
+     */
+    void ended(Optional<RaftException> failure);
+  }
+
+  public enum Message {
+    /** Asks for the next notifications. Must not be repeated before they have arrived. */
+    FETCH,
+    CANCEL
+  }
+
+  private enum Timer {
+    RETRY,
+    /** No peer has served the subscription for too long. */
+    GIVE_UP,
+    /** No peer has delivered the values that one peer can't serve. */
+    END_SEARCH
+  }
+
+  private record Reply(long attempt, PeerId from, StatusReply<?> reply) {}
+
+  private record NoReply(PeerId from) {}
+
+  private SubscriberActor(
+      ActorContext<Object> context,
+      TimerScheduler<Object> timers,
+      ClientSetup setup,
+      SubscriptionStart start,
+      Listener listener,
+      boolean isTimeManual) {
+    super(context);
+    this.timers = timers;
+    this.setup = setup;
+    this.start = start;
+    this.listener = listener;
+    this.isTimeManual = isTimeManual;
+    this.choice = new PeerChoice(setup.peers(), start.leader());
+    timers.startSingleTimer(Timer.GIVE_UP, start.timeout());
+    send();
+  }
+
+  /**
+   * @param isTimeManual whether a test moves the time with Pekko's {@code ManualTime}
+   */
+  public static Behavior<Message> create(
+      ClientSetup setup, SubscriptionStart start, Listener listener, boolean isTimeManual) {
+    return Behaviors.<Object>setup(
+            context ->
+                Behaviors.withTimers(
+                    timers ->
+                        new SubscriberActor(context, timers, setup, start, listener, isTimeManual)))
+        .narrow();
+  }
+
+  @Override
+  public Receive<Object> createReceive() {
+    return newReceiveBuilder()
+        .onMessage(Reply.class, reply -> reply.attempt() == attempt ? onReply(reply) : this)
+        .onMessageEquals(Message.FETCH, this::onFetch)
+        .onMessageEquals(Message.CANCEL, Behaviors::stopped)
+        .onMessage(NoReply.class, silent -> onSilence(silent.from()))
+        .onMessageEquals(Timer.RETRY, this::send)
+        .onMessageEquals(
+            Timer.GIVE_UP, () -> fail(search.map(GapSearch::reason).orElseGet(this::unavailable)))
+        .onMessageEquals(Timer.END_SEARCH, () -> fail(search.orElseThrow().reason()))
+        .onSignal(PostStop.class, stopped -> onPostStop())
+        .build();
+  }
+
+  private Behavior<Object> onFetch() {
+    hasDemand = true;
+    return isOpen() ? send() : this;
+  }
+
+  private boolean isOpen() {
+    return !groupId.equals(GroupId.NONE);
+  }
+
+  // Requests.
+
+  private Behavior<Object> send() {
+    attempt++;
+    var now = setup.nanoTime().getAsLong();
+    for (var to = nextPeer(now); to.isPresent(); to = nextPeer(now)) {
+      if (trySend(to.get())) {
+        // The same key as RETRY, so that each of the two timers replaces the other.
+        timers.startSingleTimer(Timer.RETRY, new NoReply(to.get()), REPLY_TIMEOUT);
+        return this;
+      }
+      choice.backOff(to.get(), now, BACKOFF.delayAfterFailure(failures));
+    }
+    startTimeout();
+    timers.startSingleTimer(Timer.RETRY, BACKOFF.delayAfterFailure(failures++));
+    return this;
+  }
+
+  private Optional<PeerId> nextPeer(long now) {
+    var unasked = search.flatMap(GapSearch::takeUnasked);
+    if (search.isPresent() && unasked.isEmpty() && !timers.isTimerActive(Timer.END_SEARCH)) {
+      timers.startSingleTimer(Timer.END_SEARCH, SEARCH_TIME);
+    }
+    return unasked.or(() -> choice.next(now));
+  }
+
+  private boolean trySend(PeerId to) {
+    if (isOpen()) {
+      var id = groupId;
+      var after = position;
+      var leader = choice.leader();
+      return setup
+          .transport()
+          .<Object>ask(
+              to,
+              replyTo -> new PollNotifications(id, after, leader, replyTo),
+              REPLY_TIMEOUT,
+              onReply(to));
+    }
+    // A peer refuses atLeast only after its leader has confirmed that the index does not exist.
+    var consistency =
+        start.after().map(ReadConsistency::atLeast).orElseGet(ReadConsistency::linearizable);
+    return setup
+        .transport()
+        .<IndexedResult<Long>>ask(
+            to,
+            replyTo -> new ReadWithIndex<>(new OpenSubscription(), consistency, replyTo),
+            REPLY_TIMEOUT,
+            onReply(to));
+  }
+
+  private <A> Consumer<StatusReply<A>> onReply(PeerId from) {
+    var self = getContext().getSelf();
+    var number = attempt;
+    return reply -> self.tell(new Reply(number, from, reply));
+  }
+
+  // Replies.
+
+  private Behavior<Object> onReply(Reply reply) {
+    attempt++;
+    timers.cancel(Timer.RETRY);
+    if (reply.reply().isError()) {
+      return onRefusal(reply.from(), reply.reply().getError());
+    }
+    failures = 0;
+    timers.cancel(Timer.GIVE_UP);
+    var result = reply.reply().getValue();
+    if (result instanceof NotificationPage page) {
+      choice.served(reply.from(), page.leader());
+      onPage(page);
+    } else {
+      onOpened((IndexedResult<?>) result);
+    }
+    return hasDemand ? send() : this;
+  }
+
+  private void onOpened(IndexedResult<?> result) {
+    groupId = GroupId.of((Long) result.result());
+    position = start.after().orElse(result.index());
+    listener.opened(position);
+  }
+
+  private void onPage(NotificationPage page) {
+    var notifications = page.notifications();
+    if (!notifications.isEmpty()) {
+      endSearch();
+      position = notifications.get(notifications.size() - 1).index();
+      hasDemand = false;
+      listener.received(notifications);
+    } else if (search.filter(it -> it.reason().reason() == Reason.OTHER_GROUP).isPresent()) {
+      endSearch(); // The group still exists. After a gap, this peer would merely lag behind it.
+    }
+  }
+
+  private void endSearch() {
+    search = Optional.empty();
+    timers.cancel(Timer.END_SEARCH);
+  }
+
+  private Behavior<Object> onRefusal(PeerId from, Throwable error) {
+    if (error instanceof SubscriptionFailed reason) {
+      return isOpen() ? onUnable(from, reason) : fail(reason);
+    }
+    if (error instanceof CommandRefused refused && !isOpen()) {
+      return fail(
+          refused.reason() == CommandRefused.Reason.NO_SUCH_INDEX ? noSuchIndex() : refused);
+    }
+    if (error instanceof NotLeader notLeader) {
+      choice.redirected(notLeader.leader());
+      return tryAnother(from, BACKOFF.delayAfterFailure(failures));
+    }
+    return error instanceof OutcomeUnknown ? onSilence(from) : suspect(from);
+  }
+
+  /**
+   * A jump of manual time ends the wait of a poll and its timeout at once. A peer of the same actor
+   * system is then silent only because it had no time to answer.
+   */
+  private Behavior<Object> onSilence(PeerId peer) {
+    return isTimeManual && setup.transport().isLocal(peer) ? send() : suspect(peer);
+  }
+
+  private Behavior<Object> suspect(PeerId peer) {
+    choice.suspect(peer, setup.nanoTime().getAsLong());
+    return tryAnother(peer, BACKOFF.delayAfterFailure(failures));
+  }
+
+  /** One peer's gap is no failure while another peer may have the values. */
+  private Behavior<Object> onUnable(PeerId from, SubscriptionFailed reason) {
+    var peers = setup.peers().get();
+    search = search.or(() -> Optional.of(new GapSearch(reason, peers)));
+    search.orElseThrow().markUnable(from);
+    return search.orElseThrow().isHopeless(peers)
+        ? fail(reason)
+        : tryAnother(from, InternalLimits.POLL_WAIT);
+  }
+
+  private Behavior<Object> tryAnother(PeerId failed, Duration backoff) {
+    startTimeout();
+    choice.backOff(failed, setup.nanoTime().getAsLong(), backoff);
+    return send();
+  }
+
+  private void startTimeout() {
+    if (!timers.isTimerActive(Timer.GIVE_UP)) {
+      timers.startSingleTimer(Timer.GIVE_UP, setup.settings().notifications().timeout());
+    }
+  }
+
+  // The end.
+
+  private SubscriptionFailed unavailable() {
+    var timeout = isOpen() ? setup.settings().notifications().timeout() : start.timeout();
+    return new SubscriptionFailed(
+        Reason.UNAVAILABLE,
+        "No peer of group "
+            + setup.group()
+            + " "
+            + setup.peers().get()
+            + " has served the subscription for "
+            + SettingsReader.text(timeout)
+            + ". Check that a quorum of them is running and reachable. Then subscribe again"
+            + (isOpen() ? " after index " + position + "." : "."));
+  }
+
+  private SubscriptionFailed noSuchIndex() {
+    return new SubscriptionFailed(
+        Reason.NO_SUCH_INDEX,
+        "Group "
+            + setup.group()
+            + " has not committed index "
+            + start.after().orElseThrow()
+            + ". The index may come from another group, or from a deleted one of the same name."
+            + " Read the state with readWithIndex, and subscribe after that index.");
+  }
+
+  private Behavior<Object> fail(RaftException reason) {
+    failure = Optional.of(reason);
+    return Behaviors.stopped();
+  }
+
+  private Behavior<Object> onPostStop() {
+    listener.ended(failure);
+    return this;
+  }
+}

@@ -1,0 +1,40 @@
+package io.pekkoraft.internal.core.raft.leader;
+
+import io.pekkoraft.LogIndex;
+import io.pekkoraft.internal.core.raft.RaftMetrics;
+import io.pekkoraft.internal.core.raft.peer.PeerContext;
+import java.util.ArrayDeque;
+import java.util.Deque;
+
+/**
+ * Measures the time from when a leader sends a batch of entries until it has applied them. The time
+ * is measured for each batch, because reading the clock for each command would cost too much.
+ */
+public final class CommandLatency {
+  private final PeerContext context;
+  private final Deque<Batch> unapplied = new ArrayDeque<>();
+
+  private record Batch(LogIndex last, int size, long sentAtNanos) {}
+
+  CommandLatency(PeerContext context) {
+    this.context = context;
+  }
+
+  /**
+   * Records that a batch of {@code size} entries, the last one at {@code last}, is being written
+   * and sent.
+   */
+  void sent(LogIndex last, int size) {
+    if (context.metrics() != RaftMetrics.NONE) {
+      unapplied.addLast(new Batch(last, size, context.nanoTime()));
+    }
+  }
+
+  /** Records that the entries through {@code index} are applied. */
+  public void applied(LogIndex index) {
+    while (!unapplied.isEmpty() && index.isAtLeast(unapplied.peekFirst().last())) {
+      var batch = unapplied.removeFirst();
+      context.metrics().applied(batch.size(), context.nanoTime() - batch.sentAtNanos());
+    }
+  }
+}

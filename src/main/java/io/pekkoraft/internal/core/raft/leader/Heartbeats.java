@@ -1,0 +1,147 @@
+package io.pekkoraft.internal.core.raft.leader;
+
+import io.pekkoraft.LogIndex;
+import io.pekkoraft.PeerId;
+import io.pekkoraft.admin.LogPosition;
+import io.pekkoraft.internal.core.raft.peer.Outbox;
+import io.pekkoraft.internal.core.raft.peer.PeerContext;
+import io.pekkoraft.internal.core.raft.peer.PeerState;
+import io.pekkoraft.internal.core.raft.protocol.PeerMessage.AppendEntries;
+import io.pekkoraft.internal.core.raft.protocol.PeerMessage.Quiesce;
+import io.pekkoraft.internal.core.raft.rules.log.EntryBatch;
+import io.pekkoraft.internal.core.raft.rules.replication.HeartbeatRounds;
+import io.pekkoraft.internal.core.raft.rules.replication.Progress;
+import io.pekkoraft.internal.core.raft.rules.replication.QuorumFirst;
+import java.util.ArrayList;
+import java.util.Set;
+
+/**
+ * Begins a leader's rounds. A round sends a message to the followers at once, with entries if there
+ * are any. It keeps them from starting an election (§5.2), and their replies prove that this peer
+ * still leads (thesis §6.2, §6.4). {@link LeaderQuiescence} has the timer.
+ */
+public final class Heartbeats {
+  private final PeerContext context;
+  private final PeerState state;
+  private final Outbox outbox;
+  private final Replicator replicator;
+  private final Followers followers;
+  private final HeartbeatRounds rounds;
+  private final QuorumFirst quorumFirst;
+  private long lastHeartbeatAtNanos;
+
+  /** The last index of the log at the most recent regular heartbeat. */
+  private LogIndex lastIndexAtRegularHeartbeat;
+
+  /** The last round that began before the most recent regular heartbeat. */
+  private long roundBeforeRegularHeartbeat;
+
+  public Heartbeats(PeerContext context, PeerState state, Outbox outbox, Replicator replicator) {
+    this.context = context;
+    this.state = state;
+    this.outbox = outbox;
+    this.replicator = replicator;
+    this.followers = replicator.followers();
+    this.rounds = followers.rounds();
+    this.quorumFirst = replicator.quorumFirst();
+    this.lastHeartbeatAtNanos = context.nanoTime();
+    this.lastIndexAtRegularHeartbeat = state.log().lastIndex();
+  }
+
+  /** Sends a heartbeat to all followers at once. */
+  public void sendNow() {
+    send(/* mayCoalesce= */ false);
+  }
+
+  /**
+   * Sends a regular heartbeat, which may wait briefly to be combined with those of other groups.
+   */
+  void sendOnSchedule() {
+    quorumFirst.intervalEnded(
+        state.log().lastIndex().value() - lastIndexAtRegularHeartbeat.value());
+    lastIndexAtRegularHeartbeat = state.log().lastIndex();
+    roundBeforeRegularHeartbeat = rounds.last();
+    replicator.catchUp().snapshots().tick();
+    var behindBulk = new ArrayList<PeerId>();
+    for (var follower : followers.all().entrySet()) {
+      if (follower.getValue().hasBulkInFlight()) {
+        behindBulk.add(follower.getKey());
+      }
+    }
+    send(/* mayCoalesce= */ true);
+    behindBulk.forEach(this::sendOutOfBand);
+  }
+
+  /** See {@link AppendEntries#mayOvertake}. */
+  private void sendOutOfBand(PeerId follower) {
+    outbox.sendNow(follower, replicator.appendEntries(LogPosition.ORIGIN, EntryBatch.EMPTY));
+  }
+
+  /** A follower that is being probed is probed again, in case the last probe was lost. */
+  private void send(boolean mayCoalesce) {
+    lastHeartbeatAtNanos = context.nanoTime();
+    followers.all().values().forEach(Progress::heartbeat);
+    beginRound(followers.all().keySet(), mayCoalesce);
+  }
+
+  /** Begins a round with all followers, which does not count as their next heartbeat. */
+  void beginRound() {
+    beginRound(followers.all().keySet(), /* mayCoalesce= */ false);
+  }
+
+  /**
+   * Begins a round and asks only the fastest followers that make up a quorum, if they are known. If
+   * one of these peers does not answer, the replies to the next heartbeat can confirm the round.
+   */
+  void beginRoundWithFastestQuorum() {
+    var fastest = rounds.fastestQuorum(state.configuration());
+    beginRound(fastest.isEmpty() ? followers.all().keySet() : fastest, /* mayCoalesce= */ false);
+  }
+
+  private void beginRound(Set<PeerId> asked, boolean mayCoalesce) {
+    followers.beginRound();
+    if (asked.containsAll(followers.all().keySet())) {
+      rounds.sentToAll();
+      quorumFirst.releaseThrough(state.log().lastIndex());
+    }
+    replicator.sendEntriesOrHeartbeat(asked, mayCoalesce);
+    rounds.updateConfirmed(state.configuration()); // The leader alone may be a quorum.
+  }
+
+  /**
+   * Asks all followers to become quiescent. The request replaces a heartbeat.
+   *
+   * @return the round of the request
+   */
+  long requestQuiescence() {
+    lastHeartbeatAtNanos = context.nanoTime();
+    rounds.begin(lastHeartbeatAtNanos);
+    var request =
+        new Quiesce(
+            state.id(), state.term(), state.log().last(), rounds.last(), replicator.leaseNanos());
+    followers.all().keySet().forEach(follower -> outbox.sendNow(follower, request));
+    rounds.updateConfirmed(state.configuration());
+    return rounds.last();
+  }
+
+  /**
+   * Whether a heartbeat must not wait for the timer. The timer is always a little late, and a
+   * second heartbeat just before it would cost each deferred follower another write.
+   */
+  boolean isDue() {
+    var interval = context.settings().heartbeatInterval().toNanos();
+    return context.nanoTime() - lastHeartbeatAtNanos
+        >= interval + (quorumFirst.isActive() ? interval / 2 : 0);
+  }
+
+  /**
+   * Whether a follower lags by at most about one heartbeat interval: it has answered the last round
+   * that began before the most recent regular heartbeat, and has all entries that were in the log
+   * at that heartbeat.
+   */
+  boolean keepsUp(PeerId follower) {
+    return rounds.answeredBy(follower) >= roundBeforeRegularHeartbeat
+        && followers.match(follower).isAtLeast(lastIndexAtRegularHeartbeat)
+        && !replicator.catchUp().snapshots().isSendingTo(follower);
+  }
+}

@@ -1,0 +1,62 @@
+package io.pekkoraft.internal.core.raft.leader;
+
+import io.pekkoraft.IndexedResult;
+import io.pekkoraft.LogIndex;
+import io.pekkoraft.PeerId;
+import io.pekkoraft.internal.core.common.util.Bytes;
+import io.pekkoraft.internal.core.raft.peer.PeerContext;
+import io.pekkoraft.internal.core.raft.peer.PeerState;
+import io.pekkoraft.internal.core.raft.rules.apply.Applier.Outcome;
+import io.pekkoraft.internal.core.raft.rules.session.SessionEntry;
+import io.pekkoraft.protocol.ClientMessage.CloseSession;
+import io.pekkoraft.protocol.ClientMessage.KeepAlive;
+import io.pekkoraft.protocol.ClientMessage.ProposeOnce;
+import io.pekkoraft.protocol.ClientMessage.SessionRequest;
+import io.pekkoraft.protocol.SessionId;
+import java.util.Optional;
+import org.apache.pekko.pattern.StatusReply;
+
+/** Appends the session requests of a leader's clients to the log (thesis §6.3). */
+public final class LeaderSessions {
+  private final PeerContext context;
+  private final PeerState state;
+  private final LeaderCommands commands;
+
+  public LeaderSessions(PeerContext context, PeerState state, LeaderCommands commands) {
+    this.context = context;
+    this.state = state;
+    this.commands = commands;
+  }
+
+  /**
+   * @param successor the peer to which leadership is being transferred; empty if there is no
+   *     transfer
+   */
+  public void append(SessionRequest<?> request, Optional<PeerId> successor) {
+    commands.append(
+        request,
+        request instanceof ProposeOnce<?> once ? once.command() : null,
+        successor,
+        payload -> entry(request, payload).toLogEntry(state.term()),
+        request instanceof ProposeOnce ? LeaderSessions::replyWithIndex : LeaderCommands::reply);
+  }
+
+  private SessionEntry entry(SessionRequest<?> request, Bytes command) {
+    if (request instanceof ProposeOnce<?> once) {
+      return new SessionEntry.Command(once.number(), command);
+    }
+    if (request instanceof KeepAlive keepAlive) {
+      return new SessionEntry.KeepAlive(keepAlive.session(), keepAlive.lowestUnanswered());
+    }
+    if (request instanceof CloseSession close) {
+      return new SessionEntry.Close(close.session());
+    }
+    return new SessionEntry.Open(SessionId.of(context.nextNumber()), context.settings().sessions());
+  }
+
+  private static StatusReply<Object> replyWithIndex(LogIndex index, Outcome outcome) {
+    return outcome.failure() == null
+        ? StatusReply.success(new IndexedResult<>(outcome.result(), index))
+        : StatusReply.error(outcome.failure());
+  }
+}

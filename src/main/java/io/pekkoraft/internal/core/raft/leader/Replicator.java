@@ -1,0 +1,334 @@
+package io.pekkoraft.internal.core.raft.leader;
+
+import io.pekkoraft.LogIndex;
+import io.pekkoraft.PeerId;
+import io.pekkoraft.Term;
+import io.pekkoraft.admin.LogPosition;
+import io.pekkoraft.internal.core.common.util.Invariant;
+import io.pekkoraft.internal.core.raft.peer.LeaderContact;
+import io.pekkoraft.internal.core.raft.peer.Outbox;
+import io.pekkoraft.internal.core.raft.peer.PeerContext;
+import io.pekkoraft.internal.core.raft.peer.PeerSnapshots;
+import io.pekkoraft.internal.core.raft.peer.PeerState;
+import io.pekkoraft.internal.core.raft.persistence.PeerEventWriter;
+import io.pekkoraft.internal.core.raft.protocol.PeerMessage.AppendAccepted;
+import io.pekkoraft.internal.core.raft.protocol.PeerMessage.AppendEntries;
+import io.pekkoraft.internal.core.raft.protocol.PeerMessage.AppendRejected;
+import io.pekkoraft.internal.core.raft.protocol.PeerMessage.InstallSnapshotReply;
+import io.pekkoraft.internal.core.raft.protocol.SelfMessage.JournalRead;
+import io.pekkoraft.internal.core.raft.rules.log.EntryBatch;
+import io.pekkoraft.internal.core.raft.rules.log.LogEntry;
+import io.pekkoraft.internal.core.raft.rules.log.RaftLog;
+import io.pekkoraft.internal.core.raft.rules.log.Stamp;
+import io.pekkoraft.internal.core.raft.rules.replication.Progress;
+import io.pekkoraft.internal.core.raft.rules.replication.QuorumFirst;
+import java.util.Set;
+
+/**
+ * Replicates a leader's log to its {@link Followers} (§5.3). New entries are collected in batches.
+ * Each batch goes to the leader's own persistence actor and to the followers in parallel (thesis
+ * §10.2.1). A follower that is behind the log in memory needs {@link FollowerCatchUp} first.
+ */
+public final class Replicator {
+  private final PeerContext context;
+  private final PeerState state;
+  private final Outbox outbox;
+  private final Term term;
+  private final Followers followers;
+  private final JournalPages pages;
+  private final FollowerCatchUp catchUp;
+  private final QuorumFirst quorumFirst;
+  private final CommandLatency commandLatency;
+  private final LogIndex firstOwnIndex;
+  private final long leaseNanos;
+
+  /** The last index that was passed to the persistence actor and can be sent. */
+  private LogIndex lastBatchedIndex;
+
+  private int unbatchedBytes;
+
+  /** The elapsed time in the last stamp of this leader; -1 before its first entry. */
+  private long lastStampMillis = -1;
+
+  public Replicator(
+      PeerContext context,
+      PeerState state,
+      PeerEventWriter persistence,
+      Outbox outbox,
+      PeerSnapshots peerSnapshots,
+      LeaderContact leaderContact) {
+    this.context = context;
+    this.state = state;
+    this.outbox = outbox;
+    this.term = state.term();
+    this.followers = new Followers(context, state, leaderContact);
+    this.pages = new JournalPages(context, state.log(), persistence);
+    var snapshots = new LeaderSnapshots(context, state, outbox, peerSnapshots);
+    var retention =
+        new LeaderRetention(context, state, persistence, outbox, snapshots, followers.all());
+    this.catchUp = new FollowerCatchUp(state.log(), followers, pages, snapshots, retention);
+    this.quorumFirst =
+        new QuorumFirst(
+            context.settings().limits().quorumFirst().orElse(context.diskState().isPresent()),
+            context.settings().limits().replication().maxBatchBytes() / 2);
+    this.commandLatency = new CommandLatency(context);
+    this.lastBatchedIndex = state.log().lastIndex();
+    this.firstOwnIndex = lastBatchedIndex.next();
+    this.leaseNanos =
+        context.settings().reads().leaseDuration(context.settings().electionTimeout()).toNanos();
+  }
+
+  /**
+   * The index of the first entry of the leader's own term. Until it is committed, the leader does
+   * not know which earlier entries are committed (§8).
+   */
+  public LogIndex firstOwnIndex() {
+    return firstOwnIndex;
+  }
+
+  public Followers followers() {
+    return followers;
+  }
+
+  public FollowerCatchUp catchUp() {
+    return catchUp;
+  }
+
+  public CommandLatency commandLatency() {
+    return commandLatency;
+  }
+
+  QuorumFirst quorumFirst() {
+    return quorumFirst;
+  }
+
+  long leaseNanos() {
+    return leaseNanos;
+  }
+
+  /**
+   * Starts replication to a peer from scratch. Earlier replies do not count, because the peer may
+   * have had another disk.
+   */
+  void restartReplication(PeerId follower) {
+    stopReplication(follower);
+    followers.addInNewRound(follower, lastBatchedIndex.next());
+  }
+
+  void stopReplication(PeerId follower) {
+    followers.remove(follower);
+    catchUp.end(follower);
+  }
+
+  // Batching new entries.
+
+  /**
+   * Appends an entry to the log and to the current batch. The batch is sent with the next flush, or
+   * as soon as it is full.
+   */
+  public LogIndex append(LogEntry entry) {
+    Invariant.check(
+        entry.term().equals(term),
+        "an entry of term %d must not come from the leader of term %d",
+        entry.term().value(),
+        term.value());
+    var index = state.append(stamped(entry));
+    context.requestFlush();
+    // Under load, the Flush waits behind many messages in the mailbox, so a full batch must not
+    // wait for it.
+    unbatchedBytes += entry.payload().size();
+    if (unbatchedBytes >= context.settings().limits().replication().maxBatchBytes()) {
+      endBatch();
+    }
+    return index;
+  }
+
+  /** A busy leader appends hundreds of entries in a millisecond, and stamps only the first. */
+  private LogEntry stamped(LogEntry entry) {
+    var nowMillis = state.clock().nowMillis();
+    if (nowMillis == lastStampMillis) {
+      return entry;
+    }
+    lastStampMillis = nowMillis;
+    return entry.withStamp(new Stamp(nowMillis, context.wallMillis()));
+  }
+
+  long lastStampMillis() {
+    return lastStampMillis;
+  }
+
+  /** Passes the new entries to the persistence actor and sends them to all followers. */
+  public void endBatch() {
+    quorumFirst.releaseThrough(state.log().lastIndex());
+    endBatchQuorumFirst();
+  }
+
+  /** Like {@link #endBatch}, but the followers that {@link QuorumFirst} defers have to wait. */
+  public void endBatchQuorumFirst() {
+    stageNew();
+    followers.all().forEach(this::replicate);
+  }
+
+  /** Sends the entries that wait for the next heartbeat. */
+  public void sendDeferred() {
+    if (quorumFirst.isActive()) {
+      endBatch();
+    }
+  }
+
+  /** Learns the fastest quorum from the commit of {@code index}. */
+  public void committed(LogIndex index) {
+    if (quorumFirst.isActive()) {
+      followers
+          .all()
+          .forEach(
+              (follower, progress) -> {
+                // A new voter's catch-up is timed, so only voters are deferred.
+                quorumFirst.committed(
+                    follower,
+                    index.isAfter(progress.match()) && state.configuration().isVoter(follower));
+                replicate(follower, progress);
+              });
+    }
+  }
+
+  /**
+   * Passes new entries to the persistence actor. They are in the log, so they must be stored even
+   * if this peer steps down before it sends them.
+   */
+  public void stageNew() {
+    unbatchedBytes = 0;
+    while (state.log().lastIndex().isAfter(lastBatchedIndex)) {
+      var first = lastBatchedIndex.next();
+      var batch = pack(state.log(), first, state.log().lastIndex());
+      state.write(first, batch);
+      lastBatchedIndex = lastBatchedIndex.plus(batch.size());
+      commandLatency.sent(lastBatchedIndex, batch.size());
+      quorumFirst.batched(state.log().lastIndex(), batch.packed().size());
+    }
+  }
+
+  private EntryBatch pack(RaftLog log, LogIndex first, LogIndex last) {
+    return log.pack(first, last, context.settings().limits().replication().maxBatchBytes());
+  }
+
+  // Sending AppendEntries.
+
+  /** Sends a follower the entries that are in memory, as far as its in-flight window allows. */
+  private void replicate(PeerId follower, Progress progress) {
+    while (canSendEntries(follower, progress)) {
+      var log = pages.logWithEntry(follower, progress.next()).orElseThrow();
+      send(
+          follower,
+          progress,
+          pack(log, progress.next(), lastBatchedIndex.min(log.lastIndex())),
+          /* mayCoalesce= */ false);
+    }
+  }
+
+  private boolean canSendEntries(PeerId follower, Progress progress) {
+    return progress.maySend()
+        && lastBatchedIndex.isAtLeast(progress.next())
+        && !quorumFirst.defers(follower, progress.next())
+        && pages.logWithEntry(follower, progress.next()).isPresent();
+  }
+
+  /**
+   * Sends all followers the entries that are due, and a heartbeat to the other {@code asked} ones.
+   */
+  void sendEntriesOrHeartbeat(Set<PeerId> asked, boolean mayCoalesce) {
+    stageNew();
+    followers
+        .all()
+        .forEach(
+            (follower, progress) -> {
+              if (canSendEntries(follower, progress)) {
+                replicate(follower, progress);
+              } else if (asked.contains(follower)) {
+                send(follower, progress, EntryBatch.EMPTY, mayCoalesce);
+              }
+            });
+  }
+
+  /**
+   * @param mayCoalesce whether the message may wait briefly to be combined with those of other
+   *     groups, if the follower already has all entries
+   */
+  private void send(PeerId follower, Progress progress, EntryBatch batch, boolean mayCoalesce) {
+    var index = progress.next().previous();
+    // A follower that waits for a page or a snapshot gets a heartbeat with the log's base. Its
+    // rejection shows that it still follows.
+    var previous =
+        pages.logAt(follower, index).map(log -> log.at(index)).orElse(state.log().base());
+    Invariant.check(
+        batch.isEmpty() || previous.index().equals(index),
+        "the entries after index %d must not be sent as those after index %d",
+        index.value(),
+        previous.index().value());
+    Invariant.check(
+        batch.isEmpty() || index.value() + batch.size() <= lastBatchedIndex.value(),
+        "entry %d must not be sent while the leader stores its log only through %d",
+        index.value() + batch.size(),
+        lastBatchedIndex.value());
+    if (previous.index().equals(index)) {
+      progress.sent(batch);
+    }
+    var message = appendEntries(previous, batch);
+    if (mayCoalesce && progress.isUpToDate()) {
+      outbox.sendCoalesced(follower, message);
+    } else {
+      outbox.sendNow(follower, message);
+    }
+  }
+
+  AppendEntries appendEntries(LogPosition previous, EntryBatch batch) {
+    var round = followers.rounds().last();
+    return new AppendEntries(
+        state.id(), term, previous, batch, state.log().committed(), round, leaseNanos);
+  }
+
+  // Continuing after a reply.
+
+  /** Advances the follower's {@code matchIndex} and {@code nextIndex}. */
+  public void accepted(AppendAccepted reply) {
+    var progress = followers.all().get(reply.from());
+    followers.answered(reply.from(), reply.round());
+    followers.versions().record(reply.from(), reply.machineVersion(), reply.round());
+    progress.accepted(reply.matchIndex(), reply.round());
+    catchUp.endSnapshotTransferIfDone(reply.from(), progress);
+    continueWith(reply.from(), progress);
+  }
+
+  /** Lowers the follower's {@code nextIndex}, and tries again. */
+  public void rejected(AppendRejected reply) {
+    var progress = followers.all().get(reply.from());
+    followers.answered(reply.from(), reply.round());
+    var log = pages.logAt(reply.from(), reply.hint().index()).orElse(state.log());
+    if (progress.rejected(reply.previous(), reply.hint(), reply.round(), log)) {
+      progress.probeInRound(followers.beginRound());
+      replicate(reply.from(), progress);
+    }
+    pages.readIfNeeded(reply.from(), progress);
+  }
+
+  public void onJournalRead(JournalRead result) {
+    catchUp
+        .onJournalRead(result)
+        .ifPresent(follower -> continueWith(follower, followers.all().get(follower)));
+  }
+
+  public void onInstallSnapshotReply(InstallSnapshotReply reply) {
+    if (catchUp.onInstallSnapshotReply(reply)) {
+      continueWith(reply.from(), followers.all().get(reply.from()));
+    }
+  }
+
+  /**
+   * Only a reply starts a read, so the leader reads neither its journal nor its snapshot for a
+   * follower that does not answer.
+   */
+  private void continueWith(PeerId follower, Progress progress) {
+    replicate(follower, progress);
+    pages.readIfNeeded(follower, progress);
+  }
+}

@@ -1,0 +1,87 @@
+package io.pekkoraft.internal.core.raft.leader;
+
+import io.pekkoraft.PeerId;
+import io.pekkoraft.internal.core.common.settings.PeerSettings.Leadership;
+import io.pekkoraft.internal.core.raft.peer.LeaderContact;
+import io.pekkoraft.internal.core.raft.peer.PeerContext;
+import io.pekkoraft.internal.core.raft.peer.PeerState;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Predicate;
+
+/** Chooses the peer to which a leader {@linkplain LeadershipTransfer transfers} leadership. */
+public final class Successors {
+  private final PeerState state;
+  private final LeaderContact leaderContact;
+  private final Leadership settings;
+  private final Followers followers;
+  private final LeaderSnapshots snapshots;
+  private final Heartbeats heartbeats;
+  private final LeaderVersion version;
+  private final PreferredLeaderPolicy policy = new PreferredLeaderPolicy();
+
+  public Successors(
+      PeerContext context,
+      PeerState state,
+      LeaderContact leaderContact,
+      Replicator replicator,
+      Heartbeats heartbeats,
+      LeaderVersion version) {
+    this.state = state;
+    this.leaderContact = leaderContact;
+    this.settings = context.settings().leadership();
+    this.followers = replicator.followers();
+    this.snapshots = replicator.catchUp().snapshots();
+    this.heartbeats = heartbeats;
+    this.version = version;
+  }
+
+  /**
+   * The best of the {@code eligible} voters: preferably one that has answered recently, and of
+   * these the one with the highest match index.
+   */
+  public Optional<PeerId> best(Predicate<PeerId> eligible) {
+    return followers.all().keySet().stream()
+        .filter(state.configuration()::isVoter)
+        .filter(eligible)
+        .filter(this::isUpToDate)
+        .max(
+            Comparator.<PeerId, Boolean>comparing(followers.recentlyHeard()::contains)
+                .thenComparing(follower -> !followers.isPaused(follower))
+                .thenComparing(follower -> !snapshots.isSendingTo(follower))
+                .thenComparing(followers::match)
+                .thenComparingLong(followers.rounds()::answeredBy));
+  }
+
+  /** Whether the voter's state machine is new enough to lead, as far as the leader knows. */
+  boolean isUpToDate(PeerId voter) {
+    return !version.isOutdated(voter);
+  }
+
+  /** Each other voter in turn, for a leader that can't tell which of them is able to lead. */
+  public Optional<PeerId> inTurn(int attempt) {
+    var others = List.copyOf(state.otherVoters());
+    return others.isEmpty() ? Optional.empty() : Optional.of(others.get(attempt % others.size()));
+  }
+
+  /** Returns the preferred leader if it should take over now. Call it with each heartbeat. */
+  public Optional<PeerId> preferredIfDue() {
+    return settings
+        .returnLeadershipAfter()
+        .flatMap(
+            firstWait ->
+                policy.onHeartbeat(
+                    preferred().filter(heartbeats::keepsUp).filter(this::isUpToDate),
+                    firstWait,
+                    leaderContact.clock().now()));
+  }
+
+  public boolean willReturnLeadership() {
+    return settings.returnLeadershipAfter().isPresent() && preferred().isPresent();
+  }
+
+  private Optional<PeerId> preferred() {
+    return settings.priorities().preferredTo(state.id(), state.configuration().voters());
+  }
+}

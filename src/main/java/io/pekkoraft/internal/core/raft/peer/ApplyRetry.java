@@ -1,0 +1,126 @@
+package io.pekkoraft.internal.core.raft.peer;
+
+import io.pekkoraft.LogIndex;
+import io.pekkoraft.admin.Problem;
+import io.pekkoraft.admin.RaftEvent;
+import io.pekkoraft.internal.core.raft.protocol.SelfMessage.RetryApply;
+import io.pekkoraft.internal.core.raft.rules.apply.Applier;
+import io.pekkoraft.internal.core.raft.rules.apply.Applier.FailedEntry;
+import java.time.Duration;
+import java.util.Optional;
+
+/**
+ * Retries a committed entry that the peer cannot apply, after a backoff. Meanwhile the peer votes
+ * and replicates as usual: if no peer can apply the entry, the group has to agree on skipping it.
+ */
+public final class ApplyRetry {
+  private final PeerContext context;
+  private final PeerState state;
+  private final Applier<?> applier;
+  private Optional<FailedEntry> failedEntry = Optional.empty();
+  private long failingSinceNanos;
+  private int failedAttempts;
+  private boolean isBackoffOver;
+
+  ApplyRetry(PeerContext context, PeerState state, Applier<?> applier) {
+    this.context = context;
+    this.state = state;
+    this.applier = applier;
+  }
+
+  /** The entry that could not be applied, with the reason; empty if there is none. */
+  public Optional<FailedEntry> failedEntry() {
+    return failedEntry;
+  }
+
+  /** How often applying {@link #failedEntry()} has failed. */
+  public int failedAttempts() {
+    return failedAttempts;
+  }
+
+  public void backoffOver() {
+    isBackoffOver = true;
+  }
+
+  /** Whether the peer waits for the end of the backoff. */
+  boolean isWaiting() {
+    return !isBackoffOver && failedEntry.map(FailedEntry::index).filter(this::isNext).isPresent();
+  }
+
+  /**
+   * Whether the entry at {@code index} still has to be applied next. This is no longer so once the
+   * group has skipped the entry, or this peer has installed a leader's snapshot that includes it.
+   */
+  private boolean isNext(LogIndex index) {
+    return applier.lastApplied().next().equals(index) && !isSkipped(index);
+  }
+
+  private boolean isSkipped(LogIndex index) {
+    return state.log().skippedBy(index).map(state.log().committed()::isAtLeast).orElse(false);
+  }
+
+  /**
+   * Records the result of applying entries.
+   *
+   * @return whether an entry could not be applied
+   */
+  boolean recordResult() {
+    isBackoffOver = false;
+    var latestFailedEntry = applier.failedEntry();
+    if (latestFailedEntry.isEmpty()) {
+      failedEntry.map(FailedEntry::index).ifPresent(this::resumeIfApplied);
+      if (failedEntry.isPresent()) {
+        // The failed entry is being skipped, but the SKIP entry is not committed yet. A new leader
+        // may truncate the SKIP entry, so the retries continue.
+        scheduleRetry();
+      }
+      return false;
+    }
+    var isNew =
+        !failedEntry.map(FailedEntry::index).equals(latestFailedEntry.map(FailedEntry::index));
+    if (isNew) {
+      failingSinceNanos = context.nanoTime();
+      failedAttempts = 0;
+    }
+    failedEntry = latestFailedEntry;
+    scheduleRetry();
+    failedAttempts++;
+    if (isNew) {
+      var reason = latestFailedEntry.get().reason();
+      context.publish(
+          new RaftEvent.ApplyFailed(
+              state.group(), state.id(), latestFailedEntry.get().index(), reason));
+    }
+    return true;
+  }
+
+  private void scheduleRetry() {
+    var wait = context.settings().limits().restartBackoff().delayAfterFailure(failedAttempts);
+    context.timers().startSingleTimer(this, new RetryApply(), wait);
+  }
+
+  private void resumeIfApplied(LogIndex index) {
+    if (applier.lastApplied().isAtLeast(index)) {
+      failedEntry = Optional.empty();
+      context.timers().cancel(this);
+      context.publish(new RaftEvent.ApplyResumed(state.group(), state.id(), index, failingFor()));
+    }
+  }
+
+  private Duration failingFor() {
+    return Duration.ofNanos(context.nanoTime() - failingSinceNanos);
+  }
+
+  public Optional<Problem> problem() {
+    return failedEntry.map(
+        entry ->
+            Problem.of(
+                Problem.Kind.APPLY_FAILING,
+                "has not been able to apply the entry at index "
+                    + entry.index()
+                    + " for "
+                    + failingFor().toMillis()
+                    + " ms, and applies nothing after it: "
+                    + entry.reason()));
+  }
+}

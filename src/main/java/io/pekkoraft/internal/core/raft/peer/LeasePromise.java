@@ -1,0 +1,54 @@
+package io.pekkoraft.internal.core.raft.peer;
+
+import java.time.Duration;
+import java.util.function.LongSupplier;
+
+/**
+ * The time during which this peer neither votes for another peer nor becomes a candidate, so that
+ * its leader can answer reads without asking the followers (thesis §6.4.1).
+ *
+ * <p>The leader sends the lease duration in its requests, because this peer's settings may differ.
+ * The promise lasts at least that duration from the arrival of each request. A request never
+ * shortens the promise.
+ *
+ * <p>A restarted peer does not know when its last promise ends, because the monotonic clock does
+ * not survive a restart. The journal therefore stores the duration of the longest promise that may
+ * still be valid. After a restart, the peer is bound for that whole duration again.
+ *
+ * <p>The promise is measured in real time, like the leader's lease. The election timeout, in
+ * contrast, uses a {@code MailboxClock}, which stops while the peer is busy or paused.
+ */
+public final class LeasePromise {
+  private final PeerState state;
+  private final LongSupplier nanoTime;
+  private long untilNanos;
+
+  LeasePromise(PeerState state, LongSupplier nanoTime) {
+    this.state = state;
+    this.nanoTime = nanoTime;
+    this.untilNanos = nanoTime.getAsLong() + state.promisedLease();
+  }
+
+  public boolean isValid() {
+    return !remaining().isZero();
+  }
+
+  public Duration remaining() {
+    return Duration.ofNanos(Math.max(0, untilNanos - nanoTime.getAsLong()));
+  }
+
+  /**
+   * Promises a lease of {@code nanos} nanoseconds from now, and stores the duration if necessary.
+   */
+  public void give(long nanos) {
+    var now = nanoTime.getAsLong();
+    if (now + nanos - untilNanos > 0) {
+      untilNanos = now + nanos;
+    }
+    var longest = state.promisedLease();
+    var haveLongerPromisesEnded = nanos < longest && untilNanos - now <= nanos;
+    if (nanos > longest || haveLongerPromisesEnded) {
+      state.promiseLease(nanos);
+    }
+  }
+}

@@ -1,0 +1,49 @@
+package io.pekkoraft.internal.core.raft.peer;
+
+import io.pekkoraft.SnapshotFormat;
+import io.pekkoraft.internal.core.common.util.RaftDispatchers;
+import io.pekkoraft.internal.core.raft.persistence.CancellationFlag;
+import io.pekkoraft.internal.core.raft.persistence.SnapshotReader;
+import io.pekkoraft.internal.core.raft.persistence.SnapshotWriter;
+import io.pekkoraft.internal.core.raft.rules.apply.MachineVersion;
+import io.pekkoraft.protocol.RaftMessage;
+import org.apache.pekko.actor.typed.ActorRef;
+import org.apache.pekko.actor.typed.javadsl.ActorContext;
+
+/**
+ * The child actors of a peer that read and write snapshots. They block, so they run on their own
+ * dispatcher.
+ *
+ * @param cancellationFlag cancels the current work of {@code writer} when the peer stops
+ */
+public record SnapshotWorkers(
+    ActorRef<SnapshotWriter.Command> writer,
+    ActorRef<SnapshotReader.Command> reader,
+    CancellationFlag cancellationFlag) {
+  public static SnapshotWorkers spawn(ActorContext<RaftMessage> context, PeerSetup setup) {
+    var cancellationFlag = new CancellationFlag();
+    var self = context.getSelf();
+    var storage = setup.environment().snapshots();
+    var dispatcher = RaftDispatchers.SNAPSHOTS;
+    @SuppressWarnings("unchecked") // The format matches the type of the machine's state.
+    var format = (SnapshotFormat<Object>) setup.format();
+    var peerName = setup.group() + "/" + setup.id();
+    var writer =
+        context.spawn(
+            SnapshotWriter.create(
+                peerName,
+                storage,
+                format,
+                MachineVersion.of(setup.machine()),
+                setup.diskState(),
+                cancellationFlag,
+                self.narrow()),
+            "snapshot-writer",
+            dispatcher);
+    var reader =
+        context.spawn(SnapshotReader.create(storage, self.narrow()), "snapshot-reader", dispatcher);
+    context.watch(writer);
+    context.watch(reader);
+    return new SnapshotWorkers(writer, reader, cancellationFlag);
+  }
+}

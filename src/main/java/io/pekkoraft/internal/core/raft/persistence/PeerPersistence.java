@@ -1,0 +1,346 @@
+package io.pekkoraft.internal.core.raft.persistence;
+
+import io.pekkoraft.LogIndex;
+import io.pekkoraft.PeerId;
+import io.pekkoraft.internal.core.common.pekko.JournalReplay;
+import io.pekkoraft.internal.core.common.pekko.RecoveryPermitMailbox;
+import io.pekkoraft.internal.core.raft.protocol.SelfMessage;
+import io.pekkoraft.internal.core.raft.protocol.SelfMessage.EntriesNotRead;
+import io.pekkoraft.internal.core.raft.protocol.SelfMessage.PersistenceFailed;
+import io.pekkoraft.internal.core.raft.protocol.SelfMessage.Stored;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.LongSupplier;
+import java.util.stream.Stream;
+import org.apache.pekko.actor.Props;
+import org.apache.pekko.actor.typed.ActorRef;
+import org.apache.pekko.actor.typed.javadsl.ActorContext;
+import org.apache.pekko.actor.typed.javadsl.Adapter;
+import org.apache.pekko.persistence.AbstractPersistentActor;
+import org.apache.pekko.persistence.DeleteMessagesFailure;
+import org.apache.pekko.persistence.DeleteMessagesSuccess;
+import org.apache.pekko.persistence.Recovery;
+import org.apache.pekko.persistence.RecoveryCompleted;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Persists the term, the vote and the log of a peer, in a child actor. The peer does not persist
+ * them itself, because a persistent actor handles no messages while it persists, and the peer must
+ * keep receiving heartbeats.
+ *
+ * <p>The persistence actor is a classic persistent actor. A typed one can delete events only after
+ * it has saved a snapshot in Pekko's snapshot store, which peers do not use.
+ *
+ * @param persistenceId identifies the journal
+ * @param journalPluginId the path of the journal plugin in the configuration
+ * @param keepBytes the maximum size of the entries that are retained for followers after a snapshot
+ */
+public record PeerPersistence(String persistenceId, String journalPluginId, long keepBytes) {
+  /**
+   * The id of the plugin that disables Pekko's snapshot store. Peers write their snapshots to files
+   * instead.
+   */
+  static final String NO_SNAPSHOT_PERSISTENCE = "pekko.persistence.no-snapshot-store";
+
+  /** Precedes {@code group/peer} in a persistence id. */
+  public static final String ID_PREFIX = "raft|";
+
+  private static final Logger LOG = LoggerFactory.getLogger(PeerPersistence.class);
+
+  /** Starts the persistence actor of a peer. */
+  @FunctionalInterface
+  public interface Factory {
+    /**
+     * Spawns the persistence actor as a child of the peer.
+     *
+     * @param peer the context of the peer
+     * @param replyTo receives {@link SelfMessage.Recovered} first, then {@link Stored} for each
+     *     write. After {@link PersistenceFailed}, the persistence actor has stopped, and it is
+     *     unknown whether the last write is on disk
+     */
+    ActorRef<Command> spawn(ActorContext<?> peer, ActorRef<SelfMessage> replyTo, String dispatcher);
+  }
+
+  /** A request of the peer to its persistence actor. */
+  public sealed interface Command {}
+
+  /**
+   * Writes all {@code events} or none.
+   *
+   * @param lastEventNumber the number that the {@link PeerEventWriter} gave to the last of these
+   *     events; {@link Stored} repeats it
+   */
+  public record Write(long lastEventNumber, List<PeerEvent> events) implements Command {}
+
+  /**
+   * Reads the durable entry at {@code index}, and its neighbors up to about {@code maxBytes}. The
+   * reply is a {@link SelfMessage.JournalRead} with the same {@code number}.
+   */
+  public record Read(long number, LogIndex index, long maxBytes) implements Command {}
+
+  /**
+   * Sets which entries the journal retains although a snapshot includes them.
+   *
+   * @param after some peer may lack the entries after this index; they are retained up to {@code
+   *     keepBytes}
+   * @param pinnedAfter a follower that gets a snapshot needs the entries after this index
+   * @param pinBytes how far these entries may exceed {@code keepBytes}
+   */
+  public record Retain(LogIndex after, Optional<LogIndex> pinnedAfter, long pinBytes)
+      implements Command {
+    /** Applies until the peer knows better. */
+    static final Retain ALL = unpinned(LogIndex.ZERO);
+
+    public static Retain unpinned(LogIndex after) {
+      return new Retain(after, Optional.empty(), 0);
+    }
+  }
+
+  /** From the next snapshot on, no {@link Retain} keeps the entries through this index. */
+  record Discard(LogIndex through) implements Command {}
+
+  /** The journal has been replayed, or has failed to do so. */
+  private record ReplayEnded(Optional<Throwable> failure) {}
+
+  public static String persistenceId(String group, PeerId peer) {
+    return ID_PREFIX + group + "/" + peer.value();
+  }
+
+  /**
+   * Returns a factory for this store.
+   *
+   * @param journalLoss identifies the last loss of acknowledged writes that the journal has
+   *     detected, also before a restart; 0 if there was none. It is read after the replay
+   */
+  public Factory factory(LongSupplier journalLoss) {
+    return (peer, replyTo, dispatcher) -> {
+      var props =
+          Props.create(
+                  PersistentPersistence.class,
+                  () -> new PersistentPersistence(replyTo, journalLoss))
+              .withDispatcher(dispatcher);
+      return Adapter.toTyped(Adapter.actorOf(peer, props, "persistence"));
+    };
+  }
+
+  /**
+   * This is an inner class, because the constructor of the superclass calls {@link
+   * #journalPluginId} before the fields of this class are set.
+   */
+  private final class PersistentPersistence extends AbstractPersistentActor
+      implements RecoveryPermitMailbox.Exempt {
+    private final ActorRef<SelfMessage> peer;
+    private final LongSupplier journalLoss;
+    private final RecoveredState state = new RecoveredState();
+    private final RetainedLog retained = new RetainedLog(keepBytes);
+    private Retain needed = Retain.ALL;
+    private long deletedThrough;
+    private int unconfirmedEvents;
+
+    private PersistentPersistence(ActorRef<SelfMessage> peer, LongSupplier journalLoss) {
+      this.journalLoss = journalLoss;
+      this.peer = peer;
+    }
+
+    @Override
+    public String persistenceId() {
+      return persistenceId;
+    }
+
+    @Override
+    public String journalPluginId() {
+      return journalPluginId;
+    }
+
+    @Override
+    public String snapshotPluginId() {
+      return NO_SNAPSHOT_PERSISTENCE;
+    }
+
+    /**
+     * Only reads the last sequence number. The events are replayed in pages, because the retained
+     * entries need not fit in memory.
+     */
+    @Override
+    public Recovery recovery() {
+      return Recovery.none();
+    }
+
+    @Override
+    public Receive createReceiveRecover() {
+      return receiveBuilder().match(RecoveryCompleted.class, completed -> recover()).build();
+    }
+
+    private void recover() {
+      if (lastSequenceNr() == 0) {
+        onRecovered();
+      } else {
+        replay(1, lastSequenceNr(), new RecoveryListener());
+      }
+    }
+
+    /**
+     * Changes the state from the replaying actor. The persistence actor gets no commands before the
+     * peer has recovered.
+     */
+    private final class RecoveryListener implements JournalReplay.Listener {
+      private final ActorRef<ReplayEnded> persistence = Adapter.toTyped(getSelf());
+
+      @Override
+      public long onEvent(long sequenceNr, Object event) {
+        state.skipThrough(sequenceNr - 1);
+        state.apply((PeerEvent) event);
+        retained.apply(sequenceNr, (PeerEvent) event);
+        return RetainedLog.bytesOf(event);
+      }
+
+      @Override
+      public void onCompleted() {
+        persistence.tell(new ReplayEnded(Optional.empty()));
+      }
+
+      @Override
+      public void onFailed(Throwable cause) {
+        persistence.tell(new ReplayEnded(Optional.of(cause)));
+      }
+    }
+
+    private void replay(long from, long to, JournalReplay.Listener listener) {
+      var range = new JournalReplay.Range(journalPluginId, persistenceId, from, to);
+      getContext()
+          .actorOf(
+              JournalReplay.props(range, listener)
+                  .withDispatcher(getContext().props().dispatcher()));
+    }
+
+    private void onRecovered() {
+      state.skipThrough(lastSequenceNr());
+      try {
+        peer.tell(state.toRecovered(journalLoss.getAsLong()));
+      } catch (RuntimeException e) {
+        fail(e);
+      }
+    }
+
+    @Override
+    public Receive createReceive() {
+      return receiveBuilder()
+          .match(Write.class, this::onWrite)
+          .match(Read.class, this::onRead)
+          .match(Retain.class, this::onRetain)
+          .match(Discard.class, discard -> retained.discardThrough(discard.through()))
+          .match(
+              ReplayEnded.class,
+              ended -> ended.failure().ifPresentOrElse(this::fail, this::onRecovered))
+          .match(DeleteMessagesSuccess.class, deleted -> {})
+          .match(DeleteMessagesFailure.class, this::onDeleteFailed)
+          .build();
+    }
+
+    /**
+     * Persists the events. If one of them contradicts the earlier events, none is written and the
+     * store fails.
+     */
+    private void onWrite(Write write) {
+      try {
+        write.events().forEach(state::apply);
+      } catch (RuntimeException e) {
+        fail(e);
+        return;
+      }
+      var events = withCompleteness(write.events());
+      unconfirmedEvents = events.size();
+      persistAll(
+          events,
+          event -> { // Pekko calls this once for each event, after all of them are written.
+            retained.apply(lastSequenceNr(), event);
+            if (--unconfirmedEvents == 0) {
+              onStored(write);
+            }
+          });
+    }
+
+    /** Adds the peer's completeness to a write with which a later replay may begin. */
+    private List<PeerEvent> withCompleteness(List<PeerEvent> events) {
+      var completeness = state.completeness();
+      if (completeness.equals(PeerEvent.Completeness.INITIAL)
+          || events.stream()
+              .noneMatch(
+                  event ->
+                      event instanceof PeerEvent.PeerCreated
+                          || event instanceof PeerEvent.Compacted)) {
+        return events;
+      }
+      state.apply(completeness);
+      return Stream.concat(events.stream(), Stream.of(completeness)).toList();
+    }
+
+    private void onStored(Write write) {
+      peer.tell(new Stored(write.lastEventNumber()));
+      if (write.events().stream().anyMatch(PeerEvent.Compacted.class::isInstance)) {
+        deleteUnneeded();
+      }
+    }
+
+    private void onRead(Read read) {
+      retained
+          .locate(read.index(), read.maxBytes())
+          .ifPresentOrElse(
+              page ->
+                  replay(
+                      page.firstEvent(),
+                      page.lastEvent(),
+                      new PageReader(read.number(), page, peer)),
+              () -> peer.tell(new EntriesNotRead(read.number())));
+    }
+
+    private void onRetain(Retain retain) {
+      needed = retain;
+      deleteUnneeded();
+    }
+
+    private void deleteUnneeded() {
+      retained.trim(needed);
+      var lastUnneeded =
+          Math.min(lastSequenceNr() - state.neededEvents(), retained.firstEvent() - 1);
+      if (lastUnneeded > deletedThrough) {
+        deletedThrough = lastUnneeded;
+        deleteMessages(lastUnneeded);
+      }
+    }
+
+    private void onDeleteFailed(DeleteMessagesFailure failed) {
+      deletedThrough = 0;
+      LOG.warn(
+          "Could not delete the events of persistence id {} up to sequence number {}. The deletion"
+              + " is retried after the next snapshot. If this warning repeats, check the journal's"
+              + " disk or database. Cause: {}",
+          persistenceId,
+          failed.toSequenceNr(),
+          failed.cause().toString());
+    }
+
+    // These overrides replace Pekko's log messages, because the peer logs the failures.
+
+    @Override
+    public void onPersistFailure(Throwable cause, Object event, long sequenceNr) {
+      fail(cause);
+    }
+
+    @Override
+    public void onPersistRejected(Throwable cause, Object event, long sequenceNr) {
+      fail(cause);
+    }
+
+    @Override
+    public void onRecoveryFailure(Throwable cause, scala.Option<Object> event) {
+      fail(cause);
+    }
+
+    private void fail(Throwable cause) {
+      peer.tell(new PersistenceFailed(cause));
+      getContext().stop(getSelf());
+    }
+  }
+}

@@ -1,0 +1,70 @@
+package io.pekkoraft.internal.core.raft.persistence;
+
+import io.pekkoraft.LogIndex;
+import io.pekkoraft.internal.core.raft.rules.apply.RuntimeState;
+import io.pekkoraft.internal.core.raft.rules.log.Stamp;
+import io.pekkoraft.internal.core.raft.rules.time.Timer;
+import io.pekkoraft.internal.core.raft.rules.time.TimerTable;
+import java.io.DataInputStream;
+import java.io.DataOutputStream;
+import java.io.IOException;
+import java.util.function.BiFunction;
+
+/**
+ * The format of a {@link RuntimeState} in a snapshot. The number after a field's name is its size
+ * in bytes. Times are in milliseconds.
+ *
+ * <pre>
+ *   state := machine-version:4 restored-at:8 last-published:8
+ *            elapsed:8 wall-clock:8 session-time:8 count:4 timer*
+ *   timer := name (modified UTF-8) started-at:8 deadline:8 size:4 command
+ * </pre>
+ */
+final class RuntimeStateFormat {
+  private RuntimeStateFormat() {}
+
+  static void write(RuntimeState state, DataOutputStream out) throws IOException {
+    out.writeInt(state.version());
+    out.writeLong(state.restoredAt().value());
+    out.writeLong(state.lastPublished().value());
+    out.writeLong(state.stamp().elapsedMillis());
+    out.writeLong(state.stamp().wallMillis());
+    out.writeLong(state.sessionMillis());
+    out.writeInt(state.timers().size());
+    for (var timer : state.timers()) {
+      out.writeUTF(timer.name());
+      out.writeLong(timer.startedAt().value());
+      out.writeLong(timer.deadlineMillis());
+      SnapshotContent.writeSized(timer.command(), out);
+    }
+  }
+
+  static RuntimeState read(DataInputStream in) throws IOException {
+    return read(in, TimerTable::with);
+  }
+
+  /** Reads past the state without building the table of its timers. */
+  static void skip(DataInputStream in) throws IOException {
+    read(in, (timers, timer) -> timers);
+  }
+
+  private static RuntimeState read(
+      DataInputStream in, BiFunction<TimerTable, Timer, TimerTable> add) throws IOException {
+    var version = in.readInt();
+    var restoredAt = LogIndex.of(in.readLong());
+    var lastPublished = LogIndex.of(in.readLong());
+    var stamp = new Stamp(in.readLong(), in.readLong());
+    var sessionMillis = in.readLong();
+    var timers = TimerTable.EMPTY;
+    for (var left = in.readInt(); left > 0; left--) {
+      var timer =
+          new Timer(
+              in.readUTF(),
+              LogIndex.of(in.readLong()),
+              in.readLong(),
+              SnapshotContent.readSized(in, "timer"));
+      timers = add.apply(timers, timer);
+    }
+    return new RuntimeState(stamp, sessionMillis, timers, version, restoredAt, lastPublished);
+  }
+}

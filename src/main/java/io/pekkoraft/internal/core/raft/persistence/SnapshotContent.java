@@ -1,0 +1,137 @@
+package io.pekkoraft.internal.core.raft.persistence;
+
+import io.pekkoraft.LogIndex;
+import io.pekkoraft.SnapshotFormat;
+import io.pekkoraft.internal.core.common.util.Bytes;
+import io.pekkoraft.internal.core.raft.protocol.SnapshotProgress.State;
+import io.pekkoraft.internal.core.raft.rules.apply.Applier.CapturedState;
+import io.pekkoraft.internal.core.raft.rules.apply.MachineVersion;
+import io.pekkoraft.internal.core.raft.rules.apply.RuntimeState;
+import io.pekkoraft.internal.core.raft.rules.session.SessionTable;
+import java.io.BufferedOutputStream;
+import java.io.DataInputStream;
+import java.io.DataOutputStream;
+import java.io.EOFException;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
+
+/**
+ * Writes and reads the content of a snapshot: a header with what the group keeps for the state
+ * machine, followed by the state machine's own state.
+ *
+ * <pre>
+ *   version   1 byte
+ *   size      4 bytes  the size of the session table in bytes
+ *   sessions           the encoded session table
+ *   runtime            time, timers and version, as {@link RuntimeStateFormat} writes them
+ *   state              as the application's SnapshotFormat writes it
+ * </pre>
+ */
+public final class SnapshotContent {
+  private static final byte VERSION = 2;
+
+  private SnapshotContent() {}
+
+  public static void write(CapturedState state, SnapshotFormat<Object> format, OutputStream out)
+      throws IOException {
+    writeHeader(state.sessions(), state.runtime(), out);
+    format.write(state.machineState(), out);
+    out.flush();
+  }
+
+  /**
+   * Copies a content for the first snapshot of a restored group. The copy has the same state,
+   * timers and version, but no sessions. It needs no class of the application.
+   *
+   * @param restoredAt the index at which the new group begins
+   */
+  public static void copyAsRestored(InputStream in, LogIndex restoredAt, OutputStream out)
+      throws IOException {
+    var data = new DataInputStream(in);
+    readSessions(data);
+    var runtime = RuntimeStateFormat.read(data);
+    writeHeader(new SessionTable().encode(), runtime.withRestoredAt(restoredAt), out);
+    in.transferTo(out);
+    out.flush();
+  }
+
+  private static void writeHeader(Bytes sessions, RuntimeState runtime, OutputStream out)
+      throws IOException {
+    var data = new DataOutputStream(new BufferedOutputStream(out));
+    data.writeByte(VERSION);
+    writeSized(sessions, data);
+    RuntimeStateFormat.write(runtime, data);
+    data.flush();
+  }
+
+  /**
+   * @param supportedVersion the version of the reader's state machine. An older machine might drop
+   *     parts of a newer state, so such a state is not read
+   */
+  public static State read(SnapshotFormat<Object> format, int supportedVersion, InputStream in)
+      throws IOException {
+    var data = new DataInputStream(in);
+    var sessions = readSessions(data);
+    var runtime = RuntimeStateFormat.read(data);
+    if (runtime.version() > supportedVersion) {
+      throw new IOException(MachineVersion.outdatedReason(runtime.version(), supportedVersion));
+    }
+    return new State(format.read(in), sessions, runtime);
+  }
+
+  /** Checks that the content can be decoded, without keeping the result. */
+  public static void verify(SnapshotFormat<Object> format, Object written, InputStream in)
+      throws IOException {
+    skipHeader(in);
+    format.verify(written, in);
+  }
+
+  /** Reads and checks the content up to the start of the state machine's state. */
+  public static void skipHeader(InputStream in) throws IOException {
+    var data = new DataInputStream(in);
+    SessionTable.decode(readSessions(data));
+    RuntimeStateFormat.skip(data);
+  }
+
+  private static Bytes readSessions(DataInputStream in) throws IOException {
+    var version = in.readByte();
+    if (version != VERSION) {
+      throw new IOException(
+          "The content of the snapshot has the format version "
+              + version
+              + ", but this peer supports only "
+              + VERSION
+              + ". If a newer version of Pekko Raft wrote it, run this peer with that version.");
+    }
+    return readSized(in, "session table");
+  }
+
+  static void writeSized(Bytes bytes, DataOutputStream out) throws IOException {
+    out.writeInt(bytes.size());
+    out.write(bytes.array(), bytes.offset(), bytes.size());
+  }
+
+  /**
+   * @param part names the bytes in an error
+   */
+  static Bytes readSized(DataInputStream in, String part) throws IOException {
+    var size = in.readInt();
+    if (size < 0) {
+      throw new IOException(
+          "The snapshot is damaged: its " + part + " has a size of " + size + " bytes.");
+    }
+    var bytes = in.readNBytes(size);
+    if (bytes.length < size) {
+      throw new EOFException(
+          "The snapshot is incomplete: it has "
+              + bytes.length
+              + " of "
+              + size
+              + " bytes of its "
+              + part
+              + ".");
+    }
+    return Bytes.wrap(bytes);
+  }
+}

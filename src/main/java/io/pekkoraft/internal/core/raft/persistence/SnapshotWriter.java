@@ -1,0 +1,380 @@
+package io.pekkoraft.internal.core.raft.persistence;
+
+import io.pekkoraft.LogIndex;
+import io.pekkoraft.SnapshotFormat;
+import io.pekkoraft.admin.LogPosition;
+import io.pekkoraft.internal.core.common.util.Bytes;
+import io.pekkoraft.internal.core.common.util.Causes;
+import io.pekkoraft.internal.core.raft.protocol.SelfMessage;
+import io.pekkoraft.internal.core.raft.protocol.SnapshotProgress.Appended;
+import io.pekkoraft.internal.core.raft.protocol.SnapshotProgress.DataBehind;
+import io.pekkoraft.internal.core.raft.protocol.SnapshotProgress.Digested;
+import io.pekkoraft.internal.core.raft.protocol.SnapshotProgress.Loaded;
+import io.pekkoraft.internal.core.raft.protocol.SnapshotProgress.NotLoaded;
+import io.pekkoraft.internal.core.raft.protocol.SnapshotProgress.NotReceived;
+import io.pekkoraft.internal.core.raft.protocol.SnapshotProgress.NotTaken;
+import io.pekkoraft.internal.core.raft.protocol.SnapshotProgress.Opened;
+import io.pekkoraft.internal.core.raft.protocol.SnapshotProgress.Received;
+import io.pekkoraft.internal.core.raft.protocol.SnapshotProgress.State;
+import io.pekkoraft.internal.core.raft.protocol.SnapshotProgress.Taken;
+import io.pekkoraft.internal.core.raft.rules.apply.Applier.CapturedState;
+import io.pekkoraft.internal.core.raft.rules.snapshot.SnapshotException;
+import io.pekkoraft.internal.core.raft.rules.snapshot.SnapshotId;
+import io.pekkoraft.internal.core.raft.rules.snapshot.SnapshotMeta;
+import io.pekkoraft.internal.core.raft.rules.snapshot.SnapshotReceiver.Attempt;
+import io.pekkoraft.internal.core.raft.rules.snapshot.SnapshotStorage;
+import io.pekkoraft.internal.core.raft.snapshotfile.SnapshotInputStream;
+import io.pekkoraft.internal.core.raft.snapshotfile.SnapshotOutputStream;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.List;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.SortedSet;
+import java.util.TreeSet;
+import java.util.function.Supplier;
+import org.apache.pekko.actor.typed.ActorRef;
+import org.apache.pekko.actor.typed.Behavior;
+import org.apache.pekko.actor.typed.PostStop;
+import org.apache.pekko.actor.typed.javadsl.AbstractBehavior;
+import org.apache.pekko.actor.typed.javadsl.ActorContext;
+import org.apache.pekko.actor.typed.javadsl.Behaviors;
+import org.apache.pekko.actor.typed.javadsl.Receive;
+
+/**
+ * Does the blocking work on a peer's snapshots (§7): writes the peer's own snapshots, stores those
+ * from a leader, loads snapshots and deletes old ones. It also computes the digests of the state,
+ * because that requires serializing the state as well.
+ */
+public final class SnapshotWriter extends AbstractBehavior<SnapshotWriter.Command> {
+  private final String peerName;
+  private final Supplier<SnapshotStorage> storageSupplier;
+  private final SnapshotFormat<Object> format;
+  private final int supportedVersion;
+  private final Optional<DiskState> diskState;
+  private final CancellationFlag cancellationFlag;
+  private final ActorRef<SelfMessage> peer;
+  private Optional<SnapshotStorage> openedStorage = Optional.empty();
+  private Optional<SnapshotStorage.IncomingSnapshot> receiving = Optional.empty();
+
+  /** The snapshots that the peer needed when it last sent {@link Load} or {@link Retain}. */
+  private Collection<SnapshotId> retained = List.of();
+
+  /**
+   * Snapshots that were taken or received so recently that the last {@link Retain} may not list
+   * them.
+   */
+  private final SortedSet<SnapshotId> newSnapshots = new TreeSet<>();
+
+  /** The requests of the peer. */
+  public sealed interface Command {}
+
+  /**
+   * Reads the snapshot to which the journal refers.
+   *
+   * @param deletesOthers false if the journal has lost its end, which may have named a newer
+   *     snapshot. {@code recover --new-group} can still use that
+   */
+  public record Load(SnapshotMeta meta, boolean deletesOthers) implements Command {}
+
+  /**
+   * Writes a snapshot of the peer's own state.
+   *
+   * @param configuration the configuration at the position of the snapshot, with its version
+   */
+  public record Take(CapturedState state, Bytes configuration) implements Command {}
+
+  /**
+   * Computes the digest of the peer's own state. The leader compares the peers' digests to detect
+   * state divergence.
+   *
+   * @param maxSize the maximum size of the state in bytes; no digest is computed for a larger state
+   */
+  public record Digest(LogIndex index, Object state, long maxSize) implements Command {}
+
+  /**
+   * Starts or resumes receiving a snapshot. Any other snapshot that is being received is aborted.
+   */
+  public record Open(Attempt attempt, SnapshotMeta meta) implements Command {}
+
+  /** Writes a chunk of the snapshot that is being received. */
+  public record Append(Attempt attempt, long offset, Bytes content) implements Command {}
+
+  /** Commits the snapshot that was received, and loads its state. */
+  public record Finish(Attempt attempt) implements Command {}
+
+  /**
+   * Deletes all snapshots except those in {@code ids} and new ones that the peer may not know of
+   * yet.
+   */
+  public record Retain(Collection<SnapshotId> ids) implements Command {}
+
+  private SnapshotWriter(
+      ActorContext<Command> context,
+      String peerName,
+      Supplier<SnapshotStorage> storageSupplier,
+      SnapshotFormat<Object> format,
+      int supportedVersion,
+      Optional<DiskState> diskState,
+      CancellationFlag cancellationFlag,
+      ActorRef<SelfMessage> peer) {
+    super(context);
+    this.peerName = peerName;
+    this.storageSupplier = storageSupplier;
+    this.format = format;
+    this.supportedVersion = supportedVersion;
+    this.diskState = diskState;
+    this.cancellationFlag = cancellationFlag;
+    this.peer = peer;
+  }
+
+  /**
+   * @param peerName names the peer in log lines, as {@code group/peer}
+   * @param storageSupplier opens the snapshot directory; called when it is first needed
+   * @param supportedVersion the version of the peer's state machine
+   * @param cancellationFlag aborts the reading or writing of a snapshot when the peer stops
+   * @param peer receives the results
+   */
+  public static Behavior<Command> create(
+      String peerName,
+      Supplier<SnapshotStorage> storageSupplier,
+      SnapshotFormat<Object> format,
+      int supportedVersion,
+      Optional<DiskState> diskState,
+      CancellationFlag cancellationFlag,
+      ActorRef<SelfMessage> peer) {
+    return Behaviors.setup(
+        context ->
+            new SnapshotWriter(
+                context,
+                peerName,
+                storageSupplier,
+                format,
+                supportedVersion,
+                diskState,
+                cancellationFlag,
+                peer));
+  }
+
+  @Override
+  public Receive<Command> createReceive() {
+    return newReceiveBuilder()
+        .onMessage(Append.class, this::onAppend)
+        .onMessage(Take.class, this::onTake)
+        .onMessage(Digest.class, this::onDigest)
+        .onMessage(Open.class, this::onOpen)
+        .onMessage(Finish.class, this::onFinish)
+        .onMessage(Retain.class, this::onRetain)
+        .onMessage(Load.class, this::onLoad)
+        .onSignal(PostStop.class, stop -> onStop())
+        .build();
+  }
+
+  private SnapshotStorage storage() {
+    if (openedStorage.isEmpty()) {
+      openedStorage = Optional.of(storageSupplier.get());
+    }
+    return openedStorage.get();
+  }
+
+  private Behavior<Command> onLoad(Load load) {
+    storage(); // Fails the peer if the directory is unusable: no other snapshot could be received.
+    var id = load.meta().id();
+    State state;
+    try {
+      state = read(id);
+    } catch (IOException | RuntimeException e) {
+      var reason = "the snapshot " + id + " can't be loaded: " + SnapshotException.reason(e);
+      if (Causes.of(e).stream().anyMatch(DiskState.Unavailable.class::isInstance)) {
+        throw new SnapshotException(reason, e);
+      }
+      peer.tell(new NotLoaded(reason));
+      return this;
+    }
+    retained = List.of(id);
+    if (load.deletesOthers()) {
+      deleteUnneeded();
+    }
+    peer.tell(new Loaded(load.meta(), state));
+    return this;
+  }
+
+  private State read(SnapshotId id) throws IOException {
+    try (var reading = storage().read(id)) {
+      return SnapshotContent.read(
+          format, supportedVersion, cancellationFlag.wrap(new SnapshotInputStream(reading)));
+    }
+  }
+
+  private Behavior<Command> onTake(Take take) {
+    var position = take.state().position();
+    try (var writing = storage().write(position, take.configuration())) {
+      SnapshotContent.write(
+          take.state(), format, cancellationFlag.wrap(new SnapshotOutputStream(writing)));
+      diskState.ifPresent(DiskState::flush);
+      var meta = writing.commit();
+      verify(meta.id(), take.state().machineState());
+      peer.tell(new Taken(recordAsNew(meta)));
+    } catch (IOException | RuntimeException e) {
+      peer.tell(new NotTaken(position, SnapshotException.reason(e)));
+    } finally {
+      release(take.state().machineState());
+    }
+    return this;
+  }
+
+  /**
+   * Releases the frozen state from which a snapshot or a digest was made. An exception from the
+   * application's code is only logged: it might occur on all peers, and must not stop them.
+   */
+  private void release(Object frozenState) {
+    try {
+      format.release(frozenState);
+    } catch (RuntimeException e) {
+      getContext()
+          .getLog()
+          .warn(
+              "{} could not release a frozen state, so its resources may leak. Fix the"
+                  + " application's SnapshotFormat.release, which threw: {}",
+              peerName,
+              SnapshotException.reason(e));
+    }
+  }
+
+  /**
+   * Reads a new snapshot back. This happens before the peer is notified, because the peer then
+   * discards the entries that the snapshot includes.
+   */
+  private void verify(SnapshotId id, Object written) {
+    try (var reading = storage().read(id)) {
+      SnapshotContent.verify(
+          format, written, cancellationFlag.wrap(new SnapshotInputStream(reading)));
+    } catch (IOException | RuntimeException e) {
+      // Deletes the unreadable snapshot, unless the peer still needs a snapshot with the same id.
+      deleteUnneeded();
+      throw new SnapshotException(
+          "the snapshot was written, but can't be read back: " + SnapshotException.reason(e), e);
+    }
+  }
+
+  /** Errors are only logged, because the digest is used only to detect state divergence. */
+  private Behavior<Command> onDigest(Digest request) {
+    var digest = OptionalLong.empty();
+    try {
+      digest = format.digest(request.state(), request.maxSize());
+    } catch (IOException | RuntimeException | StackOverflowError | LinkageError e) {
+      getContext()
+          .getLog()
+          .debug(
+              "{} can't compute the digest of its state at index {}, so the leader does not compare"
+                  + " this state with its own. Cause: {}",
+              peerName,
+              request.index(),
+              e.toString());
+    } finally {
+      release(request.state());
+    }
+    peer.tell(new Digested(request.index(), digest));
+    return this;
+  }
+
+  private Behavior<Command> onOpen(Open open) {
+    closeReceiving();
+    try {
+      var file = storage().receive(open.meta());
+      receiving = Optional.of(file);
+      peer.tell(new Opened(open.attempt(), file.nextOffset()));
+    } catch (RuntimeException e) {
+      closeReceiving();
+      peer.tell(new NotReceived(open.attempt(), SnapshotException.reason(e)));
+    }
+    return this;
+  }
+
+  private Behavior<Command> onAppend(Append append) {
+    if (receiving.isEmpty()) {
+      return this; // Receiving has failed before, and the peer was notified.
+    }
+    try {
+
+      receiving.get().append(append.offset(), append.content());
+      peer.tell(new Appended(append.attempt(), receiving.get().nextOffset()));
+    } catch (RuntimeException e) {
+      closeReceiving();
+      peer.tell(new NotReceived(append.attempt(), SnapshotException.reason(e)));
+    }
+    return this;
+  }
+
+  private Behavior<Command> onFinish(Finish finish) {
+    if (receiving.isEmpty()) {
+      return this;
+    }
+    try {
+      var meta = receiving.get().commit();
+      closeReceiving();
+      // Throws if the snapshot cannot be read, so the peer never uses it.
+      var state = read(meta.id());
+      if (diskState.isPresent()) {
+        diskState.get().flush(); // The snapshot promises that the copied data is durable.
+      }
+      peer.tell(new Received(finish.attempt(), recordAsNew(meta), state));
+    } catch (DiskState.Behind e) {
+      peer.tell(new DataBehind(finish.attempt()));
+    } catch (IOException | RuntimeException e) {
+      closeReceiving();
+      peer.tell(new NotReceived(finish.attempt(), SnapshotException.reason(e)));
+    }
+    return this;
+  }
+
+  private SnapshotMeta recordAsNew(SnapshotMeta meta) {
+    newSnapshots.add(meta.id());
+    return meta;
+  }
+
+  /**
+   * Deletes the snapshots that the peer no longer needs. A new snapshot is kept until the peer
+   * retains a later one: the peer may have sent this request before it learned of the new snapshot.
+   * By now, the peer's journal may refer to the new snapshot.
+   */
+  private Behavior<Command> onRetain(Retain retain) {
+    retained = retain.ids();
+    var retainedIndexes = retained.stream().map(SnapshotId::position).map(LogPosition::index);
+    retainedIndexes.max(LogIndex::compareTo).ifPresent(this::forgetNewSnapshotsBefore);
+    deleteUnneeded();
+    return this;
+  }
+
+  private void deleteUnneeded() {
+    var neededIds = new ArrayList<>(retained);
+    neededIds.addAll(newSnapshots);
+    try {
+      storage().retain(neededIds);
+    } catch (RuntimeException e) {
+      getContext()
+          .getLog()
+          .warn(
+              "{} could not delete old snapshots, and tries again after the next snapshot. If this"
+                  + " repeats, check the permissions of the snapshot directory. Cause: {}",
+              peerName,
+              SnapshotException.reason(e));
+    }
+  }
+
+  private void forgetNewSnapshotsBefore(LogIndex index) {
+    newSnapshots.removeIf(id -> index.isAfter(id.position().index()));
+  }
+
+  private void closeReceiving() {
+    receiving.ifPresent(SnapshotStorage.IncomingSnapshot::close);
+    receiving = Optional.empty();
+  }
+
+  private Behavior<Command> onStop() {
+    closeReceiving();
+    openedStorage.ifPresent(SnapshotStorage::close);
+    return this;
+  }
+}

@@ -1,0 +1,49 @@
+package io.pekkoraft.internal.core.raft.protocol;
+
+import io.pekkoraft.PeerId;
+import io.pekkoraft.internal.core.raft.protocol.SelfMessage.PeerDown;
+import java.util.OptionalLong;
+import org.apache.pekko.actor.typed.ActorRef;
+
+/**
+ * Tells a peer whether the other peers of its group are running, so that a quiescent group notices
+ * a failure without heartbeats. Its information may be late or wrong; no safety guarantee of Raft
+ * depends on it.
+ *
+ * <p>Each peer has its own instance, which only that peer calls. The methods never block and never
+ * throw.
+ */
+public interface PeerFailureDetector {
+  /** A detector that never knows a peer to be running, so groups never become quiescent. */
+  PeerFailureDetector UNKNOWN =
+      new PeerFailureDetector() {
+        @Override
+        public OptionalLong uid(PeerId peer) {
+          return OptionalLong.empty();
+        }
+
+        @Override
+        public void watch(PeerId peer, long uid, ActorRef<? super PeerDown> self) {
+          self.tell(new PeerDown(peer, uid, false));
+        }
+
+        @Override
+        public void unwatchAll() {}
+      };
+
+  /**
+   * The uid of a peer or its node: a number that changes with each restart. Empty if the peer is
+   * not running, or its node has not answered recently.
+   */
+  OptionalLong uid(PeerId peer);
+
+  /**
+   * Sends a {@link PeerDown} to {@code self} when {@code peer} no longer runs with this uid. If
+   * that is already the case, the message is sent immediately. Previous watches remain active. The
+   * message may be sent more than once, and may be sent even though the peer is still running.
+   */
+  void watch(PeerId peer, long uid, ActorRef<? super PeerDown> self);
+
+  /** Removes all watches. */
+  void unwatchAll();
+}

@@ -1,0 +1,89 @@
+package io.pekkoraft.internal.core.raft.protocol;
+
+import io.pekkoraft.LogIndex;
+import io.pekkoraft.admin.LogPosition;
+import io.pekkoraft.internal.core.common.util.Bytes;
+import io.pekkoraft.internal.core.raft.rules.apply.Applier.CapturedState;
+import io.pekkoraft.internal.core.raft.rules.apply.RuntimeState;
+import io.pekkoraft.internal.core.raft.rules.snapshot.SnapshotMeta;
+import io.pekkoraft.internal.core.raft.rules.snapshot.SnapshotReceiver.Attempt;
+import io.pekkoraft.internal.core.raft.rules.snapshot.SnapshotSender.ChunkRange;
+import java.util.OptionalLong;
+
+/**
+ * The result of an operation on the peer's state or its snapshots (§7). Other actors execute these
+ * operations, because they would block the peer.
+ */
+public sealed interface SnapshotProgress extends SelfMessage {
+  /**
+   * The content of a snapshot: the state of the state machine, the serialized client sessions, and
+   * the time, timers and version.
+   */
+  record State(Object machineState, Bytes sessions, RuntimeState runtime) {
+    /** This content as the state after the entry at {@code position}. */
+    public CapturedState at(LogPosition position) {
+      return new CapturedState(position, machineState, sessions, runtime);
+    }
+  }
+
+  /** During recovery, the snapshot that the journal refers to has been loaded. */
+  record Loaded(SnapshotMeta meta, State state) implements SnapshotProgress {}
+
+  /** During recovery, the snapshot that the journal refers to is missing or can't be read. */
+  record NotLoaded(String reason) implements SnapshotProgress {}
+
+  /** The result of taking a snapshot of the peer's own state. */
+  sealed interface TakeResult extends SnapshotProgress {}
+
+  /** The snapshot is on disk. */
+  record Taken(SnapshotMeta meta) implements TakeResult {}
+
+  /** The snapshot at {@code position} could not be taken, or turned out to be unusable. */
+  record NotTaken(LogPosition position, String reason) implements TakeResult {}
+
+  /** The result of a step in receiving a leader's snapshot. */
+  sealed interface ReceiveResult extends SnapshotProgress {
+    Attempt attempt();
+  }
+
+  /**
+   * The file for the incoming snapshot is open.
+   *
+   * @param next the offset of the next expected byte
+   */
+  record Opened(Attempt attempt, long next) implements ReceiveResult {}
+
+  /**
+   * A chunk of the incoming snapshot was written to its file.
+   *
+   * @param writtenBytes the number of bytes of the snapshot that have been written so far
+   */
+  record Appended(Attempt attempt, long writtenBytes) implements ReceiveResult {}
+
+  /** The snapshot is complete, valid and on disk, and {@code state} has been read from it. */
+  record Received(Attempt attempt, SnapshotMeta meta, State state) implements ReceiveResult {}
+
+  /** The snapshot is complete, but the data on disk is older, and has to be copied first. */
+  record DataBehind(Attempt attempt) implements ReceiveResult {}
+
+  /** The snapshot could not be received. */
+  record NotReceived(Attempt attempt, String reason) implements ReceiveResult {}
+
+  /**
+   * The digest of the peer's own state after the entry at {@code index}.
+   *
+   * @param digest empty if no digest could be computed
+   */
+  record Digested(LogIndex index, OptionalLong digest) implements SnapshotProgress {}
+
+  /** The result of reading a chunk of a snapshot for a follower. */
+  sealed interface ReadResult extends SnapshotProgress {
+    ChunkRange range();
+  }
+
+  /** The chunk was read, and {@code content} has its bytes. */
+  record ChunkRead(ChunkRange range, Bytes content) implements ReadResult {}
+
+  /** The chunk could not be read. */
+  record ChunkNotRead(ChunkRange range, String reason) implements ReadResult {}
+}

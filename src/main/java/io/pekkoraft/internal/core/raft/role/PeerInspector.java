@@ -1,0 +1,102 @@
+package io.pekkoraft.internal.core.raft.role;
+
+import io.pekkoraft.LogIndex;
+import io.pekkoraft.admin.Explanation;
+import io.pekkoraft.admin.LogPosition;
+import io.pekkoraft.admin.Problem;
+import io.pekkoraft.admin.RaftStatus;
+import io.pekkoraft.internal.core.common.values.RaftStatusValue;
+import io.pekkoraft.internal.core.raft.peer.Peer;
+import io.pekkoraft.internal.core.raft.peer.PeerState;
+import io.pekkoraft.internal.core.raft.protocol.PeerDetails;
+import io.pekkoraft.internal.core.raft.rules.diagnosis.Diagnosis;
+import io.pekkoraft.internal.core.raft.rules.diagnosis.PeerFacts;
+import io.pekkoraft.internal.core.raft.rules.snapshot.SnapshotMeta;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.stream.LongStream;
+
+/**
+ * Reports a peer's state at one moment: its status, its details, and the facts from which {@code
+ * Diagnosis} derives an explanation.
+ */
+record PeerInspector(Peer peer, PeerState state, RoleTransitions transitions, Role role) {
+  RaftStatus status() {
+    var log = state.log();
+    return new RaftStatusValue(
+        state.id(),
+        state.group(),
+        role.name(),
+        state.term(),
+        role.leader(),
+        state.termAndVote().votedFor(),
+        log.committed(),
+        peer.applier().lastApplied(),
+        log.firstIndex(),
+        log.lastIndex(),
+        Collections.unmodifiableSortedMap(role.followers()),
+        state.membership().latest(),
+        state.hasIncarnationMismatch(),
+        role.isQuiescent(),
+        catchUpTarget(),
+        state.groupId(),
+        peer.otherGroupDetector().problem(),
+        peer.diskStallDetector().isStalled(),
+        state.dataLoss().description(),
+        log.last().term(),
+        state.dataLoss().isIncomplete(),
+        peer.context().isDiskFull(),
+        role.incomingSnapshotProgress(),
+        peer.applier().runtime().timers().size(),
+        peer.applier().runtime().version(),
+        peer.applier().supportedVersion());
+  }
+
+  /** A peer that waits for a snapshot can't help a quorum, however few entries it lacks. */
+  private LogIndex catchUpTarget() {
+    var ofSnapshot = role.incomingSnapshot().map(LogPosition::index).orElse(LogIndex.ZERO);
+    return peer.applyLoop().catchUpTarget().max(ofSnapshot);
+  }
+
+  /** The peer's details, with at most {@code maxEntries} entries from the end of its log. */
+  PeerDetails details(int maxEntries) {
+    var log = state.log();
+    var last = log.lastIndex().value();
+    var first = Math.max(log.firstIndex().value(), last - maxEntries + 1);
+    var tail = LongStream.rangeClosed(first, last).mapToObj(LogIndex::of).map(log::entry).toList();
+    return new PeerDetails(
+        status(),
+        peer.electionTimer().countdown(),
+        peer.snapshots().inEffect().map(SnapshotMeta::position),
+        LogIndex.of(first),
+        tail,
+        peer.persistence().durableIndex());
+  }
+
+  Explanation explanation() {
+    return Diagnosis.about(facts(), peer.context().settings());
+  }
+
+  private PeerFacts facts() {
+    return new PeerFacts(
+        status(),
+        transitions.leaderlessFor(),
+        peer.diskStallDetector().writingFor(),
+        new PeerFacts.Memory(
+            peer.context().sharedMemory().used(), peer.context().sharedMemory().max()),
+        peer.isPreparingToStop(),
+        role.votes(),
+        role.incomingSnapshot(),
+        role.leaderFacts(),
+        failures(),
+        peer.otherGroupDetector().recentSenders());
+  }
+
+  private List<Problem> failures() {
+    var failures = new ArrayList<Problem>();
+    peer.applyRetry().problem().ifPresent(failures::add);
+    peer.snapshots().failure().ifPresent(failures::add);
+    return failures;
+  }
+}

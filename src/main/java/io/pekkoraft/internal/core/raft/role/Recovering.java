@@ -1,0 +1,317 @@
+package io.pekkoraft.internal.core.raft.role;
+
+import io.pekkoraft.LogIndex;
+import io.pekkoraft.PeerId;
+import io.pekkoraft.RaftException.ChangeRefused;
+import io.pekkoraft.RaftException.NotLeader;
+import io.pekkoraft.Term;
+import io.pekkoraft.admin.RaftStatus;
+import io.pekkoraft.internal.core.common.util.RaftDispatchers;
+import io.pekkoraft.internal.core.common.values.RaftStatusValue;
+import io.pekkoraft.internal.core.raft.peer.Peer;
+import io.pekkoraft.internal.core.raft.peer.PeerSetup;
+import io.pekkoraft.internal.core.raft.peer.RaftEventLog;
+import io.pekkoraft.internal.core.raft.peer.SnapshotWorkers;
+import io.pekkoraft.internal.core.raft.persistence.PeerPersistence;
+import io.pekkoraft.internal.core.raft.persistence.SnapshotWriter;
+import io.pekkoraft.internal.core.raft.protocol.Envelope;
+import io.pekkoraft.internal.core.raft.protocol.PeerDetails;
+import io.pekkoraft.internal.core.raft.protocol.ReadBatch;
+import io.pekkoraft.internal.core.raft.protocol.SelfMessage;
+import io.pekkoraft.internal.core.raft.protocol.SelfMessage.Recovered;
+import io.pekkoraft.internal.core.raft.protocol.SnapshotProgress.Loaded;
+import io.pekkoraft.internal.core.raft.protocol.SnapshotProgress.NotLoaded;
+import io.pekkoraft.internal.core.raft.protocol.SnapshotProgress.NotTaken;
+import io.pekkoraft.internal.core.raft.protocol.SnapshotProgress.State;
+import io.pekkoraft.internal.core.raft.protocol.SnapshotProgress.Taken;
+import io.pekkoraft.internal.core.raft.rules.diagnosis.Diagnosis;
+import io.pekkoraft.internal.core.raft.rules.membership.PeerIdentity;
+import io.pekkoraft.internal.core.raft.rules.snapshot.SnapshotException;
+import io.pekkoraft.protocol.ClientMessage;
+import io.pekkoraft.protocol.RaftMessage;
+import java.time.Duration;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import org.apache.pekko.Done;
+import org.apache.pekko.actor.typed.ActorRef;
+import org.apache.pekko.actor.typed.Behavior;
+import org.apache.pekko.actor.typed.ChildFailed;
+import org.apache.pekko.actor.typed.PostStop;
+import org.apache.pekko.actor.typed.PreRestart;
+import org.apache.pekko.actor.typed.javadsl.AbstractBehavior;
+import org.apache.pekko.actor.typed.javadsl.ActorContext;
+import org.apache.pekko.actor.typed.javadsl.Behaviors;
+import org.apache.pekko.actor.typed.javadsl.Receive;
+import org.apache.pekko.actor.typed.javadsl.TimerScheduler;
+import org.apache.pekko.pattern.StatusReply;
+
+/**
+ * The behavior of a peer before its first role. The peer waits until its persistence actor has read
+ * the journal and its snapshot is loaded. A peer that belongs to no group founds or joins one
+ * ({@link GroupFormation}).
+ */
+public final class Recovering extends AbstractBehavior<RaftMessage> {
+  private final TimerScheduler<RaftMessage> timers;
+  private final PeerSetup setup;
+  private final ActorRef<PeerPersistence.Command> persistence;
+  private final SnapshotWorkers workers;
+  private final long startedAtNanos;
+  private final RaftEventLog peerEventLog;
+  private Optional<Recovered> recovered = Optional.empty();
+  private Optional<GroupFormation> formation = Optional.empty();
+  private Optional<LogRenewal> renewal = Optional.empty();
+  private Optional<String> snapshotFailure = Optional.empty();
+
+  private Recovering(
+      ActorContext<RaftMessage> context, TimerScheduler<RaftMessage> timers, PeerSetup setup) {
+    super(context);
+    this.timers = timers;
+    this.setup = setup;
+    this.startedAtNanos = nanoTime();
+    this.peerEventLog = new RaftEventLog(context, setup, () -> Term.ZERO);
+    setup.environment().network().register(context.getSelf());
+    try {
+      this.persistence =
+          setup.persistence().spawn(context, context.getSelf().narrow(), RaftDispatchers.PEERS_ID);
+      this.workers = SnapshotWorkers.spawn(context, setup);
+    } catch (RuntimeException e) {
+      // No behavior exists yet whose PostStop handler would unregister the peer.
+      setup.environment().network().unregister();
+      throw e;
+    }
+  }
+
+  /** Creates the initial behavior of a peer. */
+  public static Behavior<RaftMessage> create(PeerSetup setup) {
+    return Behaviors.setup(
+        context -> Behaviors.withTimers(timers -> new Recovering(context, timers, setup)));
+  }
+
+  @Override
+  public Receive<RaftMessage> createReceive() {
+    return newReceiveBuilder()
+        .onMessage(Recovered.class, this::onRecovered)
+        .onMessage(Loaded.class, this::onLoaded)
+        .onMessage(NotLoaded.class, this::onNotLoaded)
+        .onMessage(SelfMessage.ContinueApplying.class, next -> continueRenewal())
+        .onMessage(Taken.class, this::onTaken)
+        .onMessage(
+            NotTaken.class,
+            failure -> onFailed("new start", new SnapshotException(failure.reason())))
+        .onMessage(Envelope.class, this::onEnvelope)
+        .onMessage(SelfMessage.Stored.class, this::onStored)
+        .onMessage(
+            SelfMessage.PersistenceFailed.class,
+            failure -> onFailed("persistence", failure.cause()))
+        .onMessage(SelfMessage.RetryDiscovery.class, this::onRetryDiscovery)
+        .onMessage(ClientMessage.TakeSnapshot.class, this::onTakeSnapshot)
+        .onMessage(ClientMessage.Request.class, this::onRequest)
+        .onMessage(ReadBatch.class, this::onReadBatch)
+        .onMessage(ClientMessage.GetStatus.class, this::onGetStatus)
+        .onMessage(SelfMessage.Inspect.class, this::onInspect)
+        .onMessage(ClientMessage.Explain.class, this::onExplain)
+        .onMessage(ClientMessage.PrepareToStop.class, this::onPrepareToStop)
+        .onAnyMessage(message -> this)
+        .onSignal(
+            ChildFailed.class, failure -> onFailed(failure.getRef().path().name(), failure.cause()))
+        .onSignal(PostStop.class, stop -> onStop())
+        .onSignal(PreRestart.class, restart -> onStop())
+        .build();
+  }
+
+  private Behavior<RaftMessage> onRecovered(Recovered journal) {
+    recovered = Optional.of(journal);
+    if (journal.identity().filter(PeerIdentity::hasGroup).isEmpty()) {
+      peerEventLog.roleChanged(RaftStatus.Role.JOINING);
+      formation =
+          Optional.of(
+              new GroupFormation(setup, journal.identity(), timers, persistence, peerEventLog));
+      return this;
+    }
+    if (journal.snapshot().isEmpty()) {
+      return startWith(Optional.empty());
+    }
+    workers.writer().tell(new SnapshotWriter.Load(journal.snapshot().get(), journal.isComplete()));
+    return this;
+  }
+
+  private Behavior<RaftMessage> onLoaded(Loaded loaded) {
+    return startWith(Optional.of(loaded.state()));
+  }
+
+  private Behavior<RaftMessage> startWith(Optional<State> state) {
+    var journal = recovered.orElseThrow();
+    if (journal.newStart().isEmpty()) {
+      return becomeFollower(journal, state);
+    }
+    renewal = Optional.of(new LogRenewal(setup, journal, state));
+    return continueRenewal();
+  }
+
+  private Behavior<RaftMessage> continueRenewal() {
+    try {
+      renewal
+          .orElseThrow()
+          .advance()
+          .ifPresentOrElse(
+              workers.writer()::tell,
+              () -> getContext().getSelf().tell(new SelfMessage.ContinueApplying()));
+      return this;
+    } catch (IllegalStateException e) {
+      return onFailed("new start", e);
+    }
+  }
+
+  private Behavior<RaftMessage> onTaken(Taken taken) {
+    var event = renewal.orElseThrow().eventFor(taken.meta());
+    recovered = Optional.of(renewal.get().journalWith(taken.meta()));
+    persistence.tell(new PeerPersistence.Write(1, List.of(event)));
+    return this;
+  }
+
+  private Behavior<RaftMessage> onNotLoaded(NotLoaded failure) {
+    if (recovered.orElseThrow().newStart().isPresent()) {
+      return onFailed("new start", new SnapshotException(failure.reason()));
+    }
+    snapshotFailure = Optional.of(failure.reason());
+    return becomeFollower(recovered.orElseThrow(), Optional.empty());
+  }
+
+  private Behavior<RaftMessage> onEnvelope(Envelope envelope) {
+    formation.ifPresent(it -> it.receive(envelope));
+    return this;
+  }
+
+  private Behavior<RaftMessage> onRetryDiscovery(SelfMessage.RetryDiscovery retry) {
+    formation.ifPresent(GroupFormation::retryDiscovery);
+    return this;
+  }
+
+  private Behavior<RaftMessage> onStored(SelfMessage.Stored stored) {
+    if (renewal.isPresent()) {
+      renewal = Optional.empty();
+      return onRecovered(recovered.orElseThrow());
+    }
+    return formation
+        .orElseThrow()
+        .stored(stored)
+        .map(identity -> becomeFollower(recovered.orElseThrow().with(identity), Optional.empty()))
+        .orElse(this);
+  }
+
+  private Behavior<RaftMessage> becomeFollower(Recovered journal, Optional<State> state) {
+    var self = getContext().getSelf();
+    var memory = setup.environment().memory().open(() -> self.tell(new SelfMessage.Flush()));
+    try {
+      var peer =
+          new Peer(getContext(), timers, setup, memory, persistence, workers, journal, state);
+      if (snapshotFailure.isPresent()
+          && journal.isComplete()
+          && peer.state().configuration().allVoters().equals(Set.of(setup.id()))) {
+        // No other peer can lead and send a snapshot. A restart tries the file again.
+        return onFailed("recovery", new SnapshotException(snapshotFailure.get()));
+      }
+      peer.state().dataLoss().recovered(snapshotFailure);
+      return new RoleTransitions(peer).start();
+    } catch (RuntimeException e) {
+      memory.close(); // No role exists yet that would close the account.
+      throw e;
+    }
+  }
+
+  private Behavior<RaftMessage> onTakeSnapshot(ClientMessage.TakeSnapshot request) {
+    request
+        .replyTo()
+        .tell(
+            StatusReply.error(
+                new ChangeRefused(
+                    ChangeRefused.Reason.NOT_READY,
+                    setup.id()
+                        + " can't take a snapshot before it has read its journal and belongs to a"
+                        + " group. Try again later.")));
+    return this;
+  }
+
+  private Behavior<RaftMessage> onRequest(ClientMessage.Request<?> request) {
+    request.replyTo().tell(StatusReply.error(new NotLeader(Optional.empty())));
+    return this;
+  }
+
+  private Behavior<RaftMessage> onReadBatch(ReadBatch batch) {
+    batch.reads().take().forEach(this::onRequest);
+    return this;
+  }
+
+  private Behavior<RaftMessage> onExplain(ClientMessage.Explain request) {
+    var elapsed = Duration.ofNanos(nanoTime() - startedAtNanos);
+    request.replyTo().tell(Diagnosis.whileRecovering(status(), elapsed));
+    return this;
+  }
+
+  private long nanoTime() {
+    return setup.environment().nanoTime().getAsLong();
+  }
+
+  private Behavior<RaftMessage> onPrepareToStop(ClientMessage.PrepareToStop request) {
+    request.replyTo().tell(Done.done());
+    return this;
+  }
+
+  private Behavior<RaftMessage> onGetStatus(ClientMessage.GetStatus request) {
+    request.replyTo().tell(status());
+    return this;
+  }
+
+  private Behavior<RaftMessage> onInspect(SelfMessage.Inspect request) {
+    request
+        .replyTo()
+        .tell(
+            new PeerDetails(
+                status(),
+                Optional.empty(),
+                Optional.empty(),
+                LogIndex.of(1),
+                List.of(),
+                LogIndex.ZERO));
+    return this;
+  }
+
+  private RaftStatus status() {
+    var recovering = RaftStatusValue.recovering(setup.id(), setup.group());
+    return formation
+        .map(
+            it ->
+                recovering
+                    .withRole(RaftStatus.Role.JOINING)
+                    .withIncarnationMismatch(it.hasIncarnationMismatch())
+                    .withGroupProblem(Optional.of(it.problem())))
+        .orElse(recovering);
+  }
+
+  private Behavior<RaftMessage> onStop() {
+    setup.environment().network().unregister();
+    workers.cancellationFlag().cancel();
+    return this;
+  }
+
+  private Behavior<RaftMessage> onFailed(String child, Throwable cause) {
+    onStop(); // PostStop only arrives after all other children have stopped.
+    throw childFailure(setup.group(), setup.id(), child, cause);
+  }
+
+  /** Creates the exception that stops a peer after its child actor {@code child} has failed. */
+  static IllegalStateException childFailure(
+      String group, PeerId id, String child, Throwable cause) {
+    return new IllegalStateException(
+        group
+            + "/"
+            + id
+            + " stops, because its "
+            + child
+            + " failed: "
+            + Objects.requireNonNullElse(cause.getMessage(), cause.toString()),
+        cause);
+  }
+}

@@ -1,0 +1,115 @@
+package io.pekkoraft.internal.core.raft.rules.apply;
+
+import io.pekkoraft.RaftException.CommandFailed;
+import io.pekkoraft.RaftException.ResultLost;
+import io.pekkoraft.internal.core.common.util.ApplicationCode.ApplicationFailure;
+import io.pekkoraft.internal.core.common.util.Bytes;
+import io.pekkoraft.internal.core.raft.rules.apply.Applier.CannotApplyException;
+import io.pekkoraft.internal.core.raft.rules.apply.Applier.Outcome;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+
+/**
+ * The binary format in which a session caches the outcome of a command, so that a repeated command
+ * gets the same reply. Cached replies are part of snapshots, so every change of the format needs a
+ * new code (the first byte). Below, {@code text:250} is a field of 250 bytes, and {@code 0:1} is
+ * the value 0 in one byte.
+ *
+ * <pre>
+ *   result        0:1 result                      the bytes that the codec writes
+ *   failed        1:1 text:250                    the message of the handler's exception
+ *   result lost   2:1 text:250                    applied, but the result can't be serialized
+ * </pre>
+ *
+ * <p>A text is UTF-8, truncated or padded with zeros to a fixed size. The text may differ from peer
+ * to peer, for example if it contains an object's address. Its size must not differ, because the
+ * total size of the cached replies decides which sessions expire.
+ */
+final class CachedReply {
+  private static final byte RESULT = 0;
+  private static final byte FAILED = 1;
+  private static final byte LOST = 2;
+  private static final int TEXT_BYTES = 250;
+
+  private CachedReply() {}
+
+  static Bytes of(Outcome outcome, CommandCodec codec) {
+    if (outcome.failure() != null) {
+      return encodeText(FAILED, outcome.failure().getMessage());
+    }
+    try {
+      var result = codec.encode(outcome.result());
+      return Bytes.wrap(
+          ByteBuffer.allocate(1 + result.size()).put(RESULT).put(result.buffer()).array());
+    } catch (ApplicationFailure e) {
+      if (!e.isDeterministic()) {
+        throw new CannotApplyException(
+            "The command's result can't be serialized: " + e.getMessage(), e);
+      }
+      return encodeText(
+          LOST,
+          "The command took effect, but its result can't be serialized. Let the result implement"
+              + " CborSerializable or bind a serializer: "
+              + e.getMessage());
+    }
+  }
+
+  private static Bytes encodeText(byte code, String text) {
+    var bytes = text.getBytes(StandardCharsets.UTF_8);
+    var end = Math.min(bytes.length, TEXT_BYTES);
+    while (end < bytes.length && isUtf8Continuation(bytes[end])) {
+      end--;
+    }
+    return Bytes.wrap(ByteBuffer.allocate(1 + TEXT_BYTES).put(code).put(bytes, 0, end).array());
+  }
+
+  private static boolean isUtf8Continuation(byte next) {
+    return (next & 0xC0) == 0x80;
+  }
+
+  static boolean isResult(Bytes reply) {
+    return code(reply) == RESULT;
+  }
+
+  private static byte code(Bytes reply) {
+    return reply.array()[reply.offset()];
+  }
+
+  static Outcome outcome(Bytes reply, CommandCodec codec) {
+    var rest = new Bytes(reply.array(), reply.offset() + 1, reply.size() - 1);
+    return switch (code(reply)) {
+      case RESULT -> decodeResult(rest, codec);
+      case FAILED -> new Outcome(null, new CommandFailed(decodeText(rest), null));
+      case LOST -> new Outcome(null, new ResultLost(decodeText(rest)));
+      default ->
+          throw new IllegalArgumentException(
+              "A cached reply has the unknown code "
+                  + code(reply)
+                  + ". If a newer version of Pekko Raft wrote it, run this peer with that"
+                  + " version.");
+    };
+  }
+
+  /**
+   * The decoded result is only a reply to the client and not part of the state. A failure to decode
+   * it is therefore returned to the client and does not stop the peer.
+   */
+  private static Outcome decodeResult(Bytes result, CommandCodec codec) {
+    try {
+      return new Outcome(codec.decode(result), null);
+    } catch (Exception e) {
+      return new Outcome(
+          null,
+          new ResultLost("The command took effect, but its result can't be deserialized: " + e));
+    }
+  }
+
+  private static String decodeText(Bytes padded) {
+    var bytes = padded.toArray();
+    var end = bytes.length;
+    while (end > 0 && bytes[end - 1] == 0) {
+      end--;
+    }
+    return new String(bytes, 0, end, StandardCharsets.UTF_8);
+  }
+}

@@ -1,0 +1,39 @@
+package io.pekkoraft.internal.core.raft.rules.apply;
+
+import io.pekkoraft.internal.core.common.util.ApplicationCode.ApplicationFailure;
+import io.pekkoraft.internal.core.common.util.Bytes;
+import org.jspecify.annotations.Nullable;
+
+/** Serializes the application's objects, such as commands and results. */
+public interface CommandCodec {
+  /**
+   * @throws ApplicationFailure when the value has no serializer, or its serializer fails
+   */
+  Bytes encode(Object value);
+
+  /**
+   * @throws ApplicationFailure when the bytes cannot be deserialized
+   */
+  Object decode(Bytes payload);
+
+  /**
+   * Serializes a value and checks that it can be deserialized. Use this method if the bytes may
+   * become the only copy of the value.
+   *
+   * @throws ApplicationFailure when the value cannot be serialized or deserialized
+   */
+  default Bytes encodeReadable(Object value) {
+    return encodeAndReadBack(value).bytes();
+  }
+
+  /** Like {@link #encodeReadable}, but also returns what the check has read. */
+  default Encoded encodeAndReadBack(Object value) {
+    var bytes = encode(value);
+    return new Encoded(bytes, decode(bytes));
+  }
+
+  /**
+   * @param readBack the value that {@code bytes} decode to; null if they needed no check
+   */
+  record Encoded(Bytes bytes, @Nullable Object readBack) {}
+}

@@ -1,0 +1,106 @@
+package io.pekkoraft.internal.core.raft.rules.apply;
+
+import io.pekkoraft.Command;
+import io.pekkoraft.LogIndex;
+import io.pekkoraft.RaftException.CommandFailed;
+import io.pekkoraft.TimerChange;
+import io.pekkoraft.internal.core.common.util.ApplicationCode.ApplicationFailure;
+import io.pekkoraft.internal.core.common.util.Bytes;
+import io.pekkoraft.internal.core.raft.rules.apply.Applier.CannotApplyException;
+import io.pekkoraft.internal.core.raft.rules.time.Timer;
+import io.pekkoraft.internal.core.raft.rules.time.TimerTable;
+import java.util.List;
+import java.util.Locale;
+import java.util.function.BooleanSupplier;
+
+/**
+ * Carries out the starts and cancellations of an effect. All peers must refuse the same effects, so
+ * the limits are constants instead of settings.
+ */
+public final class TimerChanges {
+  static final int MAX_TIMERS = 1_000_000;
+  static final int MAX_COMMAND_BYTES = 64 << 10;
+  static final long MAX_TOTAL_BYTES = 256 << 20;
+
+  private static final long NANOS_PER_MILLI = 1_000_000;
+
+  private final CommandCodec codec;
+  private final BooleanSupplier canUndo;
+
+  /**
+   * @param canUndo whether the change of the state can be undone after the handler has returned. If
+   *     not, the effect can't be refused: the limits do not apply, and a command that can't be
+   *     serialized stops the peer
+   */
+  public TimerChanges(CommandCodec codec, BooleanSupplier canUndo) {
+    this.codec = codec;
+    this.canUndo = canUndo;
+  }
+
+  /**
+   * Returns the timers after the changes of the command at {@code index}.
+   *
+   * @throws CommandFailed if the effect is refused
+   */
+  public TimerTable apply(List<TimerChange> changes, LogIndex index, RuntimeState before) {
+    var timers = before.timers();
+    for (var change : changes) {
+      if (change instanceof TimerChange.Start start) {
+        var delayMillis = start.delay().plusNanos(NANOS_PER_MILLI - 1).toMillis();
+        var deadline = before.stamp().elapsedMillis() + delayMillis;
+        timers = timers.with(new Timer(start.name(), index, deadline, encode(start.command())));
+      } else {
+        timers = timers.without(change.name());
+      }
+    }
+    // Changes in place may have exceeded the limits, and cancellations must still be possible.
+    if (changes.stream().anyMatch(TimerChange.Start.class::isInstance)) {
+      requireWithinLimits(timers);
+    }
+    return timers;
+  }
+
+  private void requireWithinLimits(TimerTable timers) {
+    requireAtMost(
+        MAX_TIMERS,
+        timers.size(),
+        "the group would have %d pending timers; the limit is %d. Try again when some have fired or"
+            + " were cancelled.");
+    requireAtMost(
+        MAX_TOTAL_BYTES,
+        timers.bytes(),
+        "the pending timers would have %d bytes; the limit is %d. Try again when some have fired or"
+            + " were cancelled.");
+  }
+
+  private Bytes encode(Command<?> command) {
+    Bytes bytes;
+    try {
+      bytes = codec.encodeReadable(command);
+    } catch (ApplicationFailure e) {
+      var problem = "a timer's command can't be serialized and deserialized";
+      if (!e.isDeterministic() || !canUndo.getAsBoolean()) {
+        throw new CannotApplyException(
+            "The effect can't take place, because "
+                + problem
+                + ". "
+                + EffectRefusal.adviceFor(command)
+                + ": "
+                + e.getMessage(),
+            e);
+      }
+      throw EffectRefusal.forLackOfSerializer(problem, command, e);
+    }
+    requireAtMost(
+        MAX_COMMAND_BYTES,
+        bytes.size(),
+        "a timer's command has %d bytes; the limit is %d. Keep large data in the state.");
+    return bytes;
+  }
+
+  private void requireAtMost(long limit, long value, String problem) {
+    if (value > limit && canUndo.getAsBoolean()) {
+      throw EffectRefusal.because(String.format(Locale.ROOT, problem, value, limit));
+    }
+  }
+}

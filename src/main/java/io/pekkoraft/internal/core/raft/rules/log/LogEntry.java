@@ -1,0 +1,152 @@
+package io.pekkoraft.internal.core.raft.rules.log;
+
+import io.pekkoraft.LogIndex;
+import io.pekkoraft.Term;
+import io.pekkoraft.internal.core.common.util.Bytes;
+import java.nio.ByteBuffer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * One entry of the replicated log (§5.3). Its index follows from its place in the log or in a
+ * batch.
+ *
+ * @param term the term of the leader that created the entry
+ * @param payload the content, whose format depends on {@code kind}
+ * @param stamp null if the entry has the time of the entry before it
+ */
+public record LogEntry(Term term, Kind kind, Bytes payload, @Nullable Stamp stamp) {
+  /** The size in bytes of an entry without its stamp and payload. */
+  public static final int HEADER_BYTES = Long.BYTES + 1 + Integer.BYTES;
+
+  /**
+   * The type of an entry. The codes are stored on disk and sent between nodes, so they must never
+   * change.
+   */
+  public enum Kind {
+    /**
+     * No operation. A leader appends one at the start of its term, to commit the entries of earlier
+     * terms (§8). It also appends one to mark the index at which the peers' states are compared.
+     */
+    NO_OP(0),
+    /** A command for the state machine. */
+    COMMAND(1),
+    /** The configuration of the group from this entry on (§6). */
+    CONFIGURATION(2),
+    /** Opens a client session (thesis §6.3). */
+    OPEN_SESSION(3),
+    /**
+     * A command for the state machine that takes effect at most once, however often it is sent
+     * (thesis §6.3).
+     */
+    SESSION_COMMAND(4),
+    /** Prevents the session of an idle client from expiring (thesis §6.3). */
+    KEEP_ALIVE(5),
+    /** Closes a client session (thesis §6.3). */
+    CLOSE_SESSION(6),
+    /**
+     * Makes every peer skip a committed command. The leader appends this entry at an operator's
+     * request ({@code pekko-raft ctl skip-entry}) when the command cannot be applied and blocks all
+     * later entries. The payload is the index of the command. This kind is an extension of Raft.
+     */
+    SKIP(7),
+    /** Fires a timer, unless an earlier entry has cancelled or restarted it. */
+    TIMER(8),
+    /** Only carries a stamp, so that a restart loses little of the time that a timer has waited. */
+    CLOCK(9),
+    /** Raises the version of the state machine that is in effect. The payload is that version. */
+    VERSION(10);
+
+    private final byte code;
+
+    Kind(int code) {
+      this.code = (byte) code;
+    }
+
+    public byte code() {
+      return code;
+    }
+
+    public static Kind ofCode(byte code) {
+      return switch (code) {
+        case 0 -> NO_OP;
+        case 1 -> COMMAND;
+        case 2 -> CONFIGURATION;
+        case 3 -> OPEN_SESSION;
+        case 4 -> SESSION_COMMAND;
+        case 5 -> KEEP_ALIVE;
+        case 6 -> CLOSE_SESSION;
+        case 7 -> SKIP;
+        case 8 -> TIMER;
+        case 9 -> CLOCK;
+        case 10 -> VERSION;
+        default ->
+            throw new IllegalArgumentException(
+                "A log entry has the unknown kind "
+                    + code
+                    + ". If a newer version of Pekko Raft wrote it, run this peer with that"
+                    + " version.");
+      };
+    }
+  }
+
+  /** An entry without a stamp. */
+  public LogEntry(Term term, Kind kind, Bytes payload) {
+    this(term, kind, payload, null);
+  }
+
+  public LogEntry withStamp(@Nullable Stamp other) {
+    return new LogEntry(term, kind, payload, other);
+  }
+
+  public static LogEntry noOp(Term term) {
+    return new LogEntry(term, Kind.NO_OP, Bytes.EMPTY);
+  }
+
+  public static LogEntry command(Term term, Bytes payload) {
+    return new LogEntry(term, Kind.COMMAND, payload);
+  }
+
+  public static LogEntry configuration(Term term, Bytes payload) {
+    return new LogEntry(term, Kind.CONFIGURATION, payload);
+  }
+
+  /**
+   * An entry that makes all peers skip the command at {@code index}, which is an earlier entry of
+   * the log.
+   */
+  public static LogEntry skip(Term term, LogIndex index) {
+    return new LogEntry(
+        term,
+        Kind.SKIP,
+        Bytes.wrap(ByteBuffer.allocate(Long.BYTES).putLong(index.value()).array()));
+  }
+
+  /** The index of the skipped command. Only for entries of the kind {@link Kind#SKIP}. */
+  public LogIndex skipped() {
+    return LogIndex.of(payload.buffer().getLong());
+  }
+
+  public static LogEntry clock(Term term) {
+    return new LogEntry(term, Kind.CLOCK, Bytes.EMPTY);
+  }
+
+  public static LogEntry version(Term term, int version) {
+    return new LogEntry(
+        term, Kind.VERSION, Bytes.wrap(ByteBuffer.allocate(Integer.BYTES).putInt(version).array()));
+  }
+
+  /** The version of the state machine. Only for entries of the kind {@link Kind#VERSION}. */
+  public int version() {
+    return payload.buffer().getInt();
+  }
+
+  /** The size of this entry in a batch, in bytes. */
+  public int packedSize() {
+    return HEADER_BYTES + (stamp == null ? 0 : Stamp.BYTES) + payload.size();
+  }
+
+  @Override
+  public String toString() {
+    return kind + "@" + term + "[" + payload + "]";
+  }
+}

@@ -1,0 +1,61 @@
+package io.pekkoraft.internal.core.raft.rules.log;
+
+import io.pekkoraft.LogIndex;
+import java.util.List;
+import java.util.Optional;
+import java.util.SortedMap;
+import java.util.TreeMap;
+
+/**
+ * The {@code SKIP} entries of a log, each of which makes all peers skip an earlier command. Most
+ * logs have no such entries.
+ */
+final class SkipEntries {
+  /** Maps the index of each {@code SKIP} entry to the index of the command that it skips. */
+  private final SortedMap<LogIndex, LogIndex> targets = new TreeMap<>();
+
+  void appended(LogIndex index, LogEntry entry) {
+    if (entry.kind() == LogEntry.Kind.SKIP) {
+      targets.put(index, entry.skipped());
+    }
+  }
+
+  void truncatedFrom(LogIndex first) {
+    targets.tailMap(first).clear();
+  }
+
+  void discardedThrough(LogIndex last) {
+    targets.headMap(last.next()).clear();
+  }
+
+  void clear() {
+    targets.clear();
+  }
+
+  /** The index of the first {@code SKIP} entry that skips the command at {@code target}. */
+  Optional<LogIndex> skippedBy(LogIndex target) {
+    if (targets.isEmpty()) {
+      return Optional.empty();
+    }
+    return targets.entrySet().stream()
+        .filter(skip -> skip.getValue().equals(target))
+        .map(SortedMap.Entry::getKey)
+        .findFirst();
+  }
+
+  /**
+   * The indexes of the commands that are skipped by the {@code SKIP} entries between {@code from}
+   * (exclusive) and {@code to} (inclusive).
+   */
+  Iterable<LogIndex> targets(LogIndex from, LogIndex to) {
+    return targets.isEmpty() ? List.of() : targets.subMap(from.next(), to.next()).values();
+  }
+
+  /**
+   * Whether a {@code SKIP} entry after {@code index} skips a command at or before {@code index}.
+   */
+  boolean spans(LogIndex index) {
+    return !targets.isEmpty()
+        && targets.tailMap(index.next()).values().stream().anyMatch(index::isAtLeast);
+  }
+}

@@ -1,0 +1,16 @@
+package io.pekkoraft.internal.core.raft.rules.log;
+
+/**
+ * The time at which a leader has appended an entry. A leader stamps its first entry, and then only
+ * the first entry of each millisecond. An entry without a stamp has the time of the entry before
+ * it.
+ *
+ * @param elapsedMillis the group's elapsed time, by which timers fire and sessions expire. It never
+ *     decreases along a log, and never advances faster than the leaders' monotonic clocks
+ * @param wallMillis the leader's wall clock, in milliseconds since 1970. It may jump
+ */
+public record Stamp(long elapsedMillis, long wallMillis) {
+  public static final Stamp ZERO = new Stamp(0, 0);
+
+  static final int BYTES = 2 * Long.BYTES;
+}

@@ -1,0 +1,129 @@
+package io.pekkoraft.internal.core.raft.rules.read;
+
+import io.pekkoraft.LogIndex;
+import io.pekkoraft.internal.core.common.util.Invariant;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.List;
+import java.util.function.Consumer;
+
+/**
+ * The pending reads of the ReadIndex protocol, which wait for proof that the leader still leads
+ * (thesis §6.4). Each read waits for a round that begins after the read has arrived. On a leader,
+ * this is a heartbeat round: the replies of a quorum prove that no newer leader had been elected
+ * when the read arrived. On a follower, a round is a request to its leader for the read index. The
+ * read then waits until the entries that were committed when the round began are applied.
+ *
+ * <p>Reads that arrive during a round share the next one.
+ *
+ * @param <T> the type of a read
+ */
+public final class ReadIndex<T> {
+  /**
+   * The number of waiting reads at which another round begins while an earlier one is still in
+   * progress. The value is a break-even point: if the peers run in separate processes, one round
+   * costs about as much CPU time as this many reads.
+   */
+  static final int READS_PER_EXTRA_ROUND = 64;
+
+  private final int maxRounds;
+  private final Deque<Round<T>> rounds = new ArrayDeque<>();
+  private final Deque<Confirmed<T>> confirmed = new ArrayDeque<>();
+  private List<T> waiting = new ArrayList<>();
+  private long lastRound;
+  private int size;
+
+  private record Round<T>(long number, List<T> reads) {}
+
+  private record Confirmed<T>(LogIndex index, List<T> reads) {}
+
+  /**
+   * @param maxRounds the maximum number of rounds in progress at the same time
+   */
+  public ReadIndex(int maxRounds) {
+    this.maxRounds = maxRounds;
+  }
+
+  /** The number of pending reads. */
+  public int size() {
+    return size;
+  }
+
+  /** The number of reads that wait for the next round. */
+  public int waiting() {
+    return waiting.size();
+  }
+
+  public void add(T read) {
+    waiting.add(read);
+    size++;
+  }
+
+  /** Whether a round should begin now for the reads that wait for one. */
+  public boolean needsRound() {
+    return rounds.isEmpty()
+        ? !waiting.isEmpty()
+        : waiting.size() >= READS_PER_EXTRA_ROUND && rounds.size() < maxRounds;
+  }
+
+  public boolean isRoundInProgress() {
+    return !rounds.isEmpty();
+  }
+
+  /** The number of the round that began last. */
+  public long lastRound() {
+    return lastRound;
+  }
+
+  /**
+   * Begins a round for all waiting reads.
+   *
+   * @param number the leader's heartbeat round, or the number of a follower's request to its leader
+   */
+  public void begin(long number) {
+    Invariant.check(
+        rounds.isEmpty() || number > lastRound,
+        "round %d must follow round %d, which is in progress",
+        number,
+        lastRound);
+    lastRound = number;
+    rounds.addLast(new Round<>(number, waiting));
+    waiting = new ArrayList<>();
+  }
+
+  /**
+   * Records that the round {@code number} and all earlier ones have been confirmed.
+   *
+   * @param index the read index, which must be applied before the reads are answered. It is at
+   *     least the commit index at the start of the round
+   */
+  public void confirmed(long number, LogIndex index) {
+    while (isRoundInProgress() && number >= rounds.peekFirst().number()) {
+      confirmed.addLast(new Confirmed<>(index, rounds.removeFirst().reads()));
+    }
+  }
+
+  /**
+   * Records that all entries through {@code index} are applied, and passes the reads that waited
+   * for them to {@code answer}.
+   */
+  public void applied(LogIndex index, Consumer<T> answer) {
+    while (!confirmed.isEmpty() && index.isAtLeast(confirmed.peekFirst().index())) {
+      var reads = confirmed.removeFirst().reads();
+      size -= reads.size();
+      reads.forEach(answer);
+    }
+  }
+
+  /** Removes all pending reads and passes them to {@code refuse}. */
+  public void abandon(Consumer<T> refuse) {
+    confirmed.forEach(batch -> batch.reads().forEach(refuse));
+    rounds.forEach(round -> round.reads().forEach(refuse));
+    waiting.forEach(refuse);
+    confirmed.clear();
+    rounds.clear();
+    waiting = new ArrayList<>();
+    size = 0;
+  }
+}

@@ -1,0 +1,130 @@
+package io.pekkoraft.internal.core.raft.rules.session;
+
+import io.pekkoraft.internal.core.common.util.Bytes;
+import io.pekkoraft.internal.core.raft.rules.log.LogEntry;
+import io.pekkoraft.protocol.SerialNumber;
+import io.pekkoraft.protocol.SessionId;
+import java.nio.BufferUnderflowException;
+import java.nio.ByteBuffer;
+
+/**
+ * The binary format of a {@link SessionEntry}, on disk and on the wire. Every change of the format
+ * needs a new format version. Below, the number after a field's name is the field's size in bytes.
+ * Times are in milliseconds.
+ *
+ * <pre>
+ *   OPEN_SESSION     version:1 session:8 limits
+ *   SESSION_COMMAND  version:1 session:8 sequence:8 lowest-unanswered:8 command
+ *   KEEP_ALIVE       version:1 session:8 lowest-unanswered:8
+ *   CLOSE_SESSION    version:1 session:8
+ *   limits           expire-after:8 max-sessions:4 max-total-reply-size:8 max-in-flight:4
+ * </pre>
+ */
+final class SessionEntryFormat {
+  private static final byte VERSION = 2;
+  private static final int HEADER_BYTES = 1;
+  private static final int LIMITS_BYTES = 8 + 4 + 8 + 4;
+
+  private SessionEntryFormat() {}
+
+  static LogEntry.Kind kindOf(SessionEntry entry) {
+    if (entry instanceof SessionEntry.Open) {
+      return LogEntry.Kind.OPEN_SESSION;
+    }
+    if (entry instanceof SessionEntry.Command) {
+      return LogEntry.Kind.SESSION_COMMAND;
+    }
+    return entry instanceof SessionEntry.KeepAlive
+        ? LogEntry.Kind.KEEP_ALIVE
+        : LogEntry.Kind.CLOSE_SESSION;
+  }
+
+  static Bytes encode(SessionEntry entry) {
+    if (entry instanceof SessionEntry.Open open) {
+      var limits = open.limits();
+      return Bytes.wrap(
+          allocateWithHeader(Long.BYTES + LIMITS_BYTES)
+              .putLong(open.session().value())
+              .putLong(limits.expireAfterMillis())
+              .putInt(limits.maxSessions())
+              .putLong(limits.maxTotalReplyBytes())
+              .putInt(limits.maxInFlight())
+              .array());
+    }
+    if (entry instanceof SessionEntry.Command command) {
+      var number = command.number();
+      return Bytes.wrap(
+          allocateWithHeader(3 * Long.BYTES + command.command().size())
+              .putLong(number.session().value())
+              .putLong(number.sequence())
+              .putLong(number.lowestUnanswered())
+              .put(command.command().buffer())
+              .array());
+    }
+    if (entry instanceof SessionEntry.KeepAlive keepAlive) {
+      return Bytes.wrap(
+          allocateWithHeader(2 * Long.BYTES)
+              .putLong(keepAlive.session().value())
+              .putLong(keepAlive.lowestUnanswered())
+              .array());
+    }
+    var close = (SessionEntry.Close) entry;
+    return Bytes.wrap(allocateWithHeader(Long.BYTES).putLong(close.session().value()).array());
+  }
+
+  private static ByteBuffer allocateWithHeader(int bodyBytes) {
+    return ByteBuffer.allocate(HEADER_BYTES + bodyBytes).put(VERSION);
+  }
+
+  static SessionEntry decode(LogEntry.Kind kind, Bytes payload) {
+    var in = payload.buffer();
+    try {
+      var version = in.get();
+      if (version != VERSION) {
+        throw malformed(
+            kind,
+            "has the format version "
+                + version
+                + ", but this peer supports only "
+                + VERSION
+                + ". If a newer version of Pekko Raft wrote it, run this peer with that version");
+      }
+      var entry = read(kind, payload, in);
+      if (in.hasRemaining()) {
+        throw malformed(kind, "is followed by " + in.remaining() + " unexpected bytes");
+      }
+      return entry;
+    } catch (BufferUnderflowException e) {
+      throw malformed(kind, "is truncated: it has only " + payload.size() + " bytes");
+    }
+  }
+
+  private static SessionEntry read(LogEntry.Kind kind, Bytes payload, ByteBuffer in) {
+    return switch (kind) {
+      case OPEN_SESSION ->
+          new SessionEntry.Open(
+              SessionId.of(in.getLong()),
+              new StoredLimits(in.getLong(), in.getInt(), in.getLong(), in.getInt())
+                  .validated(problem -> malformed(kind, problem)));
+      case SESSION_COMMAND -> {
+        var session = SessionId.of(in.getLong());
+        var number = new SerialNumber(session, in.getLong(), in.getLong());
+        yield new SessionEntry.Command(number, remainingBytes(payload, in));
+      }
+      case KEEP_ALIVE -> new SessionEntry.KeepAlive(SessionId.of(in.getLong()), in.getLong());
+      case CLOSE_SESSION -> new SessionEntry.Close(SessionId.of(in.getLong()));
+      default -> throw malformed(kind, "is not about a session");
+    };
+  }
+
+  private static Bytes remainingBytes(Bytes payload, ByteBuffer in) {
+    var remainingBytes =
+        new Bytes(payload.array(), payload.offset() + in.position(), in.remaining());
+    in.position(in.limit());
+    return remainingBytes;
+  }
+
+  private static IllegalArgumentException malformed(LogEntry.Kind kind, String problem) {
+    return new IllegalArgumentException("An entry of kind " + kind + " " + problem + ".");
+  }
+}

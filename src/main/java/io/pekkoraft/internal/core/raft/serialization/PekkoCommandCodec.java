@@ -1,0 +1,146 @@
+package io.pekkoraft.internal.core.raft.serialization;
+
+import io.pekkoraft.internal.core.common.util.ApplicationCode;
+import io.pekkoraft.internal.core.common.util.Bytes;
+import io.pekkoraft.internal.core.raft.rules.apply.CommandCodec;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.function.Function;
+import org.apache.pekko.Done;
+import org.apache.pekko.serialization.Serialization;
+import org.apache.pekko.serialization.Serialization$;
+import org.apache.pekko.serialization.Serializers;
+
+/**
+ * Serializes the application's objects, such as commands, results and events, with Pekko
+ * Serialization. Not thread-safe.
+ *
+ * <pre>
+ *   payload := serializer id (4 bytes)
+ *              manifest length (2 bytes)
+ *              manifest (UTF-8)
+ *              output of the serializer
+ * </pre>
+ *
+ * <p>The payload of {@link Done} is empty, because its serializer belongs to Pekko's remoting,
+ * which an application in one JVM does not need.
+ */
+public final class PekkoCommandCodec implements CommandCodec {
+  private static final int MAX_MANIFEST_BYTES = 0xFFFF;
+
+  private final Serialization serialization;
+  private final Deserializer deserializer;
+  private final ManifestCache manifests = new ManifestCache();
+
+  /** The parts of a payload that is not empty, for a reader without an actor system. */
+  public record Parts(int serializerId, String manifest, byte[] bytes) {
+    public static Parts of(Bytes payload) {
+      return of(payload, manifest -> new String(manifest, StandardCharsets.UTF_8));
+    }
+
+    private static Parts of(Bytes payload, Function<byte[], String> text) {
+      var in = payload.buffer();
+      var serializerId = in.getInt();
+      var manifest = new byte[Short.toUnsignedInt(in.getShort())];
+      in.get(manifest);
+      var bytes = new byte[in.remaining()];
+      in.get(bytes);
+      return new Parts(serializerId, text.apply(manifest), bytes);
+    }
+  }
+
+  public PekkoCommandCodec(Serialization serialization) {
+    this.serialization = serialization;
+    this.deserializer = Deserializer.of(serialization);
+  }
+
+  @Override
+  public Bytes encode(Object value) {
+    return encode(value, false).bytes();
+  }
+
+  @Override
+  public Encoded encodeAndReadBack(Object value) {
+    return encode(value, true);
+  }
+
+  /** Serializers need the transport information to write and read an ActorRef. */
+  private Encoded encode(Object value, boolean mustReadBack) {
+    return ApplicationCode.call(
+        () ->
+            Serialization$.MODULE$.withTransportInformation(
+                serialization.system(), () -> write(value, mustReadBack)));
+  }
+
+  private Encoded write(Object value, boolean mustReadBack) {
+    if (value instanceof Done) {
+      return new Encoded(Bytes.EMPTY, value);
+    }
+    var serializer = serialization.findSerializerFor(value);
+    var manifestText = Serializers.manifestFor(serializer, value);
+    var manifest = manifestText.getBytes(StandardCharsets.UTF_8);
+    if (manifest.length > MAX_MANIFEST_BYTES) {
+      throw new IllegalArgumentException(
+          "The manifest of "
+              + value.getClass().getName()
+              + " must have at most "
+              + MAX_MANIFEST_BYTES
+              + " bytes, but its serializer returned "
+              + manifest.length
+              + ".");
+    }
+    var bytes = serializer.toBinary(value);
+    var payload =
+        ByteBuffer.allocate(Integer.BYTES + Short.BYTES + manifest.length + bytes.length)
+            .putInt(serializer.identifier())
+            .putShort((short) manifest.length)
+            .put(manifest)
+            .put(bytes);
+    var readBack =
+        mustReadBack ? deserializer.requireReadable(bytes, serializer, manifestText) : null;
+    deserializer.warnIfChanged(value, bytes, serializer, manifestText);
+    return new Encoded(Bytes.wrap(payload.array()), readBack);
+  }
+
+  @Override
+  public Object decode(Bytes payload) {
+    return ApplicationCode.call(() -> read(payload));
+  }
+
+  private Object read(Bytes payload) {
+    if (payload.size() == 0) {
+      return Done.done();
+    }
+    var parts = Parts.of(payload, manifests::decode);
+    return deserializer.read(parts.bytes(), parts.serializerId(), parts.manifest());
+  }
+
+  /**
+   * Caches the most recently decoded manifest strings, because the commands, events and states of a
+   * group usually have only a few types.
+   */
+  private static final class ManifestCache {
+    private static final int MAX_CACHED = 8;
+
+    private record Manifest(byte[] bytes, String text) {}
+
+    private final List<Manifest> cached = new ArrayList<>();
+
+    String decode(byte[] bytes) {
+      for (var manifest : cached) {
+        if (Arrays.equals(manifest.bytes(), bytes)) {
+          return manifest.text();
+        }
+      }
+      if (cached.size() == MAX_CACHED) {
+        cached.remove(0);
+      }
+      var manifest = new Manifest(bytes, new String(bytes, StandardCharsets.UTF_8));
+      cached.add(manifest);
+      return manifest.text();
+    }
+  }
+}

@@ -1,0 +1,171 @@
+package io.pekkoraft.internal.core.raft.serialization;
+
+import com.fasterxml.jackson.annotation.JsonAutoDetect.Visibility;
+import com.fasterxml.jackson.annotation.JsonCreator;
+import com.fasterxml.jackson.annotation.JsonIgnoreProperties;
+import com.fasterxml.jackson.annotation.JsonSetter;
+import com.fasterxml.jackson.annotation.JsonValue;
+import com.fasterxml.jackson.annotation.Nulls;
+import com.fasterxml.jackson.annotation.PropertyAccessor;
+import com.fasterxml.jackson.core.JsonGenerator;
+import com.fasterxml.jackson.core.JsonParser;
+import com.fasterxml.jackson.databind.DeserializationContext;
+import com.fasterxml.jackson.databind.DeserializationFeature;
+import com.fasterxml.jackson.databind.MapperFeature;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import com.fasterxml.jackson.databind.ObjectReader;
+import com.fasterxml.jackson.databind.SerializerProvider;
+import com.fasterxml.jackson.databind.deser.std.StdDeserializer;
+import com.fasterxml.jackson.databind.module.SimpleModule;
+import com.fasterxml.jackson.databind.ser.std.StdSerializer;
+import com.fasterxml.jackson.datatype.jdk8.Jdk8Module;
+import com.fasterxml.jackson.datatype.jsr310.JavaTimeModule;
+import io.pekkoraft.LogIndex;
+import io.pekkoraft.PeerId;
+import io.pekkoraft.Term;
+import io.pekkoraft.admin.Configuration;
+import io.pekkoraft.admin.GroupId;
+import io.pekkoraft.admin.Incarnation;
+import io.pekkoraft.internal.core.common.util.Bytes;
+import io.pekkoraft.internal.core.common.util.CborFormat;
+import io.pekkoraft.internal.core.common.util.PrintableText;
+import io.pekkoraft.internal.core.common.values.ValueModule;
+import io.pekkoraft.internal.core.raft.rules.log.EntryBatch;
+import io.pekkoraft.internal.core.raft.rules.membership.ConfigurationFormat;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.util.List;
+import java.util.function.Function;
+
+/**
+ * The Jackson configuration for Pekko Raft's own records. Fields are stored by name. A reader
+ * ignores unknown fields, but rejects a record that lacks a known field.
+ *
+ * <p>Therefore, never add a field to an existing record. Add a new record instead, and keep the old
+ * one readable. The new record needs its own manifest in {@link RaftSerializer} or, for a client
+ * message, its own name in {@code ClientMessageFormat}.
+ */
+public final class RaftCbor {
+  private static final ObjectMapper RECORDS = recordMapper();
+
+  private RaftCbor() {}
+
+  /** Creates a mapper. The caller may change its configuration. */
+  public static ObjectMapper mapper() {
+    return CborFormat.strictMapper()
+        .addModule(new Jdk8Module())
+        .addMixIn(Term.class, LongValueMixIn.class)
+        .addMixIn(LogIndex.class, LongValueMixIn.class)
+        .addMixIn(Incarnation.class, LongValueMixIn.class)
+        .addMixIn(GroupId.class, LongValueMixIn.class)
+        .addMixIn(PeerId.class, StringValueMixIn.class)
+        .addMixIn(EntryBatch.class, EntryBatchMixIn.class)
+        .addModule(new BinaryValues())
+        .disable(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES)
+        .enable(MapperFeature.SORT_PROPERTIES_ALPHABETICALLY)
+        .build();
+  }
+
+  /** Like {@link #mapper}, for records of which exactly the components are stored. */
+  public static ObjectMapper recordMapper() {
+    var mapper =
+        mapper()
+            .registerModule(new JavaTimeModule())
+            .registerModule(new ValueModule())
+            .setVisibility(PropertyAccessor.IS_GETTER, Visibility.NONE);
+    mapper.configOverride(List.class).setSetterInfo(JsonSetter.Value.forContentNulls(Nulls.FAIL));
+    return mapper;
+  }
+
+  /** Writes a record. The bytes do not name its type, so the reader must know it. */
+  public static byte[] write(Object value) {
+    try {
+      return RECORDS.writeValueAsBytes(value);
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+
+  /**
+   * @throws IllegalArgumentException if the bytes are no value of this type
+   */
+  public static <T> T read(Bytes bytes, Class<T> type) {
+    return read(RECORDS.readerFor(type), bytes);
+  }
+
+  /**
+   * @throws IllegalArgumentException if the bytes are no value of the reader's type
+   */
+  public static <T> T read(ObjectReader reader, Bytes bytes) {
+    try {
+      T value = reader.readValue(bytes.array(), bytes.offset(), bytes.size());
+      if (value == null) {
+        throw new IOException("The content is null.");
+      }
+      return value;
+    } catch (IOException e) {
+      throw new IllegalArgumentException(PrintableText.line("Malformed record: " + e), e);
+    }
+  }
+
+  abstract static class LongValueMixIn {
+    @JsonCreator(mode = JsonCreator.Mode.DELEGATING)
+    LongValueMixIn(long value) {}
+
+    @JsonValue
+    abstract long value();
+  }
+
+  abstract static class StringValueMixIn {
+    @JsonCreator(mode = JsonCreator.Mode.DELEGATING)
+    StringValueMixIn(String value) {}
+
+    @JsonValue
+    abstract String value();
+  }
+
+  @JsonIgnoreProperties({"entries", "empty"})
+  abstract static class EntryBatchMixIn {
+    @JsonCreator(mode = JsonCreator.Mode.DELEGATING)
+    static EntryBatch unpack(Bytes packed) {
+      throw new UnsupportedOperationException("a mix-in is never called");
+    }
+
+    @JsonValue
+    abstract Bytes packed();
+  }
+
+  /**
+   * Writes {@code Bytes} and configurations as CBOR byte strings. Configurations have the same
+   * binary format as in log entries.
+   */
+  static final class BinaryValues extends SimpleModule {
+    BinaryValues() {
+      registerAsByteString(Bytes.class, Function.identity(), Function.identity());
+      registerAsByteString(
+          Configuration.class, ConfigurationFormat::encode, ConfigurationFormat::decode);
+    }
+
+    private <T> void registerAsByteString(
+        Class<T> type, Function<T, Bytes> encode, Function<Bytes, T> decode) {
+      addSerializer(
+          type,
+          new StdSerializer<>(type) {
+            @Override
+            public void serialize(T value, JsonGenerator out, SerializerProvider serializers)
+                throws IOException {
+              var encoded = encode.apply(value);
+              out.writeBinary(encoded.array(), encoded.offset(), encoded.size());
+            }
+          });
+      addDeserializer(
+          type,
+          new StdDeserializer<>(type) {
+            @Override
+            public T deserialize(JsonParser in, DeserializationContext context) throws IOException {
+              return decode.apply(Bytes.wrap(in.getBinaryValue()));
+            }
+          });
+    }
+  }
+}

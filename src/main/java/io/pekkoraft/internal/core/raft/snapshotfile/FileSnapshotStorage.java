@@ -1,0 +1,186 @@
+package io.pekkoraft.internal.core.raft.snapshotfile;
+
+import io.pekkoraft.admin.LogPosition;
+import io.pekkoraft.internal.core.common.files.DataDirectory;
+import io.pekkoraft.internal.core.common.files.DirectoryLock;
+import io.pekkoraft.internal.core.common.util.Bytes;
+import io.pekkoraft.internal.core.raft.rules.snapshot.SnapshotException;
+import io.pekkoraft.internal.core.raft.rules.snapshot.SnapshotId;
+import io.pekkoraft.internal.core.raft.rules.snapshot.SnapshotMeta;
+import io.pekkoraft.internal.core.raft.rules.snapshot.SnapshotStorage;
+import io.pekkoraft.internal.core.raft.snapshotfile.FileAccess.OperatingSystemFiles;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.ByteBuffer;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Collection;
+import java.util.List;
+import java.util.TreeSet;
+import java.util.function.Predicate;
+
+/** Stores the snapshots of one peer as files in a directory. */
+public final class FileSnapshotStorage implements SnapshotStorage {
+  private final FileAccess files;
+  private final Path directory;
+  private final long syncBytes;
+  private final WriteThrottle.Pause pause;
+  private final DirectoryLock lock;
+
+  private FileSnapshotStorage(
+      FileAccess files,
+      Path directory,
+      long syncBytes,
+      WriteThrottle.Pause pause,
+      DirectoryLock lock) {
+    this.files = files;
+    this.directory = directory;
+    this.syncBytes = syncBytes;
+    this.pause = pause;
+    this.lock = lock;
+  }
+
+  /**
+   * Opens and locks the directory, and creates it if necessary. Deletes incomplete snapshots of the
+   * peer's own state, because they cannot be resumed.
+   *
+   * @param syncBytes the number of bytes after which a file is synced
+   * @param pause how to pause after every {@code syncBytes} bytes while a snapshot of the peer's
+   *     own state is written
+   * @throws SnapshotException if another storage uses the directory, or the directory cannot be
+   *     read or written
+   */
+  public static FileSnapshotStorage open(
+      Path directory, long syncBytes, WriteThrottle.Pause pause) {
+    return open(new OperatingSystemFiles(), directory, syncBytes, pause);
+  }
+
+  static FileSnapshotStorage open(
+      FileAccess files, Path directory, long syncBytes, WriteThrottle.Pause pause) {
+    try {
+      DataDirectory.create(directory);
+      DataDirectory.makePrivate(directory);
+      var lock = DirectoryLock.take(directory).orElseThrow(() -> SnapshotErrors.inUse(directory));
+      var storage = new FileSnapshotStorage(files, directory, syncBytes, pause, lock);
+      try {
+        storage.deleteAll(SnapshotFileNames::isWriting);
+      } catch (IOException | RuntimeException e) {
+        storage.close();
+        throw e;
+      }
+      return storage;
+    } catch (IOException e) {
+      throw SnapshotErrors.unusableDirectory(directory, e);
+    }
+  }
+
+  @Override
+  public NewSnapshot write(LogPosition position, Bytes configuration) {
+    var file = directory.resolve(SnapshotFileNames.writing(position));
+    return new SnapshotFileWriter(
+        directory,
+        position,
+        configuration,
+        PartialSnapshotFile.create(files, file, configuration, syncBytes),
+        new WriteThrottle(syncBytes, pause));
+  }
+
+  @Override
+  public IncomingSnapshot receive(SnapshotMeta meta) {
+    var file = directory.resolve(SnapshotFileNames.receiving(meta.id()));
+    try {
+      deleteAll(other -> SnapshotFileNames.isReceiving(other) && !other.equals(file));
+      if (hasHeader(file, meta)) {
+        return new SnapshotFileReceiver(
+            file, meta, PartialSnapshotFile.resume(files, file, meta, syncBytes));
+      }
+    } catch (IOException e) {
+      throw SnapshotErrors.unwritable(file, e);
+    }
+    var partial = PartialSnapshotFile.create(files, file, meta.configuration(), syncBytes);
+    partial.writeHeader(meta);
+    return new SnapshotFileReceiver(file, meta, partial);
+  }
+
+  /**
+   * Whether the file exists and has the header for {@code meta}. The file name is not enough,
+   * because it contains only the position and the checksum.
+   */
+  private boolean hasHeader(Path file, SnapshotMeta meta) throws IOException {
+    if (!Files.exists(file)) {
+      return false;
+    }
+    try (var handle = files.read(file)) {
+      var expectedHeader = SnapshotFileFormat.header(meta);
+      var actualHeader = ByteBuffer.allocate(expectedHeader.remaining());
+      handle.read(actualHeader, 0);
+      return actualHeader.flip().equals(expectedHeader);
+    }
+  }
+
+  @Override
+  public OpenSnapshot read(SnapshotId id) {
+    return SnapshotFileReader.open(files, directory, id);
+  }
+
+  @Override
+  public void retain(Collection<SnapshotId> ids) {
+    var retainedIds = new TreeSet<>(ids);
+    try {
+      deleteAll(file -> SnapshotFileNames.isCommitted(file) && !retainedIds.contains(id(file)));
+      deleteAll(
+          file ->
+              SnapshotFileNames.isReceiving(file)
+                  && !retainedIds.isEmpty()
+                  && !isNewer(id(file), retainedIds.last()));
+    } catch (IOException e) {
+      throw SnapshotErrors.unusableDirectory(directory, e);
+    }
+  }
+
+  private static SnapshotId id(Path file) {
+    return SnapshotFileNames.id(file).orElseThrow();
+  }
+
+  private static boolean isNewer(SnapshotId id, SnapshotId other) {
+    return id.position().index().isAfter(other.position().index());
+  }
+
+  private List<Path> list(Predicate<Path> wanted) {
+    try (var all = Files.list(directory)) {
+      return all.filter(wanted).sorted().toList();
+    } catch (IOException e) {
+      throw SnapshotErrors.unusableDirectory(directory, e);
+    }
+  }
+
+  /**
+   * Deletes the directory of a storage that is no longer in use, if it exists.
+   *
+   * @throws UncheckedIOException if a file can't be deleted
+   */
+  public static void delete(Path directory) {
+    try {
+      DataDirectory.deleteTree(directory);
+    } catch (IOException e) {
+      throw new UncheckedIOException(
+          "Can't delete " + directory + ": " + e + ". Check the disk and the permissions.", e);
+    }
+  }
+
+  private void deleteAll(Predicate<Path> unwanted) throws IOException {
+    for (var file : list(unwanted)) {
+      files.delete(file);
+    }
+  }
+
+  @Override
+  public void close() {
+    lock.close();
+  }
+
+  @Override
+  public String toString() {
+    return "snapshots in [" + directory + "]";
+  }
+}

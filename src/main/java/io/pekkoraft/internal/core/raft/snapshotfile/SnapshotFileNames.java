@@ -1,0 +1,81 @@
+package io.pekkoraft.internal.core.raft.snapshotfile;
+
+import io.pekkoraft.LogIndex;
+import io.pekkoraft.Term;
+import io.pekkoraft.admin.LogPosition;
+import io.pekkoraft.internal.core.raft.rules.snapshot.SnapshotId;
+import java.nio.file.Path;
+import java.util.Locale;
+import java.util.Optional;
+import java.util.regex.Pattern;
+
+/**
+ * The names of snapshot files. They begin with index and term, so that a directory listing is
+ * sorted by index.
+ */
+final class SnapshotFileNames {
+  private static final String COMMITTED_SUFFIX = ".snapshot";
+  private static final String RECEIVING_SUFFIX = ".receiving";
+  private static final String WRITING_SUFFIX = ".part";
+  private static final Pattern NAME_WITH_ID =
+      Pattern.compile("(\\d{19})-(\\d{19})-([0-9a-f]{8})(\\.snapshot|\\.receiving)");
+
+  private SnapshotFileNames() {}
+
+  static String committed(SnapshotId id) {
+    return idPrefix(id) + COMMITTED_SUFFIX;
+  }
+
+  static String receiving(SnapshotId id) {
+    return idPrefix(id) + RECEIVING_SUFFIX;
+  }
+
+  static String writing(LogPosition position) {
+    return positionPrefix(position) + WRITING_SUFFIX;
+  }
+
+  private static String idPrefix(SnapshotId id) {
+    return String.format(Locale.ROOT, "%s-%08x", positionPrefix(id.position()), id.checksum());
+  }
+
+  private static String positionPrefix(LogPosition position) {
+    return String.format(
+        Locale.ROOT, "%019d-%019d", position.index().value(), position.term().value());
+  }
+
+  static boolean isCommitted(Path file) {
+    return id(file).isPresent() && name(file).endsWith(COMMITTED_SUFFIX);
+  }
+
+  static boolean isReceiving(Path file) {
+    return id(file).isPresent() && name(file).endsWith(RECEIVING_SUFFIX);
+  }
+
+  /**
+   * Whether the file is an incomplete snapshot of the peer's own state, which cannot be resumed.
+   */
+  static boolean isWriting(Path file) {
+    return name(file).endsWith(WRITING_SUFFIX);
+  }
+
+  /** The id of the snapshot; empty if the name contains none. */
+  static Optional<SnapshotId> id(Path file) {
+    var matcher = NAME_WITH_ID.matcher(name(file));
+    if (!matcher.matches()) {
+      return Optional.empty();
+    }
+    try {
+      var position =
+          new LogPosition(
+              Term.of(Long.parseLong(matcher.group(2))),
+              LogIndex.of(Long.parseLong(matcher.group(1))));
+      return Optional.of(new SnapshotId(position, Integer.parseUnsignedInt(matcher.group(3), 16)));
+    } catch (NumberFormatException tooLarge) {
+      return Optional.empty();
+    }
+  }
+
+  private static String name(Path file) {
+    return file.getFileName().toString();
+  }
+}

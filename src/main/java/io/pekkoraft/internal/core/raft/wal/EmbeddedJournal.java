@@ -1,0 +1,117 @@
+package io.pekkoraft.internal.core.raft.wal;
+
+import io.pekkoraft.internal.core.common.pekko.DirectJournal;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Consumer;
+import org.apache.pekko.persistence.AtomicWrite;
+import org.apache.pekko.persistence.PersistentRepr;
+import org.apache.pekko.persistence.journal.Tagged;
+import scala.concurrent.Future;
+import scala.jdk.javaapi.CollectionConverters;
+
+/**
+ * The journal plugin {@code pekko-raft.local-journal}. It converts between Pekko's {@link
+ * PersistentRepr} and {@link WalEvent}, and delegates reads and writes to the {@link Wal}.
+ */
+final class EmbeddedJournal extends DirectJournal {
+  /** Actors with such persistence ids check {@link WalExtension#lastLoss} themselves. */
+  private static final String REPLICATED_ID_PREFIX = "raft|";
+
+  private final WalExtension extension = WalExtension.get(context().system());
+  private final PayloadSerializer payloadSerializer = new PayloadSerializer(context().system());
+
+  @Override
+  protected CompletionStage<List<Optional<Exception>>> write(List<AtomicWrite> writes) {
+    List<LogRecord> records = new ArrayList<>();
+    List<Optional<Exception>> rejections = new ArrayList<>();
+    for (AtomicWrite write : writes) {
+      List<PersistentRepr> events = CollectionConverters.asJava(write.payload());
+      try {
+        List<LogRecord> ofWrite = new ArrayList<>();
+        for (PersistentRepr event : events) {
+          ofWrite.add(toRecord(event));
+        }
+        records.addAll(ofWrite);
+        rejections.add(Optional.empty());
+      } catch (Exception notSerializable) {
+        events.forEach(
+            event -> records.add(RecordFormat.rejected(event.persistenceId(), event.sequenceNr())));
+        rejections.add(Optional.of(notSerializable));
+      }
+    }
+    return extension.start(wal -> wal.append(records)).thenApply(written -> rejections);
+  }
+
+  @Override
+  public Future<Void> doAsyncDeleteMessagesTo(String persistenceId, long toSequenceNr) {
+    return extension.use(wal -> wal.deleteThrough(persistenceId, toSequenceNr));
+  }
+
+  @Override
+  public Future<Void> doAsyncReplayMessages(
+      String persistenceId,
+      long fromSequenceNr,
+      long toSequenceNr,
+      long max,
+      Consumer<PersistentRepr> replay) {
+    return extension.use(
+        wal ->
+            wal.replay(
+                persistenceId,
+                fromSequenceNr,
+                toSequenceNr,
+                max,
+                stored -> replay.accept(toPersistentRepr(stored))));
+  }
+
+  @Override
+  public Future<Long> doAsyncReadHighestSequenceNr(String persistenceId, long fromSequenceNr) {
+    // Every recovery begins with this call, even one that replays no events.
+    return extension.use(
+        wal -> {
+          if (wal.hasUnacceptedLoss() && !persistenceId.startsWith(REPLICATED_ID_PREFIX)) {
+            throw new WalException.Damaged(
+                "the journal has lost acknowledged writes, possibly of persistence id ["
+                    + persistenceId
+                    + "]. To continue with the remaining events, stop the node and run"
+                    + " `pekko-raft recover --data DIR --actors`",
+                null);
+          }
+          return wal.highestSequenceNr(persistenceId);
+        });
+  }
+
+  private LogRecord toRecord(PersistentRepr event) {
+    // Queries by tag are not supported, so only the payload of a tagged event is stored.
+    Object payload = event.payload() instanceof Tagged tagged ? tagged.payload() : event.payload();
+    return RecordFormat.event(
+        new WalEvent(
+            event.persistenceId(),
+            event.sequenceNr(),
+            event.timestamp(),
+            event.writerUuid(),
+            event.manifest(),
+            payloadSerializer.serialize(payload),
+            payloadSerializer.serialize(event.metadata())));
+  }
+
+  private PersistentRepr toPersistentRepr(WalEvent stored) {
+    PersistentRepr event =
+        PersistentRepr.apply(
+                payloadSerializer.deserialize(stored.event()),
+                stored.sequenceNr(),
+                stored.persistenceId(),
+                stored.adapterManifest(),
+                false,
+                null,
+                stored.writer())
+            .withTimestamp(stored.timestamp());
+    return stored
+        .metadata()
+        .map(metadata -> event.withMetadata(payloadSerializer.deserialize(metadata)))
+        .orElse(event);
+  }
+}

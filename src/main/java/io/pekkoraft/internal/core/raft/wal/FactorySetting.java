@@ -1,0 +1,78 @@
+package io.pekkoraft.internal.core.raft.wal;
+
+import io.pekkoraft.internal.core.common.settings.InternalLimits;
+import java.util.Optional;
+import org.apache.pekko.actor.ClassicActorSystemProvider;
+import org.apache.pekko.actor.ExtendedActorSystem;
+
+/** Instantiates the metrics factories that {@code pekko-raft.monitoring.metrics} selects. */
+public final class FactorySetting {
+  private static final String KEY = "pekko-raft.monitoring.metrics";
+  private static final String MICROMETER = "micrometer";
+  private static final String PROMETHEUS_REGISTRY =
+      "io.micrometer.prometheusmetrics.PrometheusMeterRegistry";
+  private static final String PEER_METRICS =
+      "io.pekkoraft.internal.ops.metrics.MicrometerRaftMetrics";
+  private static final String WAL_METRICS =
+      "io.pekkoraft.internal.ops.metrics.MicrometerWalMetrics";
+
+  private FactorySetting() {}
+
+  /** Whether the peers or the journal record their metrics with Micrometer. */
+  public static boolean usesMicrometer(ClassicActorSystemProvider system) {
+    var classic = (ExtendedActorSystem) system.classicSystem();
+    return setting(system).equals(MICROMETER)
+        || !setting(system).isEmpty()
+            && !classic.settings().config().getString("pekko-raft.http.port").equals("off")
+            && classic.dynamicAccess().classIsOnClasspath(PROMETHEUS_REGISTRY);
+  }
+
+  /**
+   * The factory of the peers' metrics; empty if they have none.
+   *
+   * @throws IllegalArgumentException if the class is not found, does not implement {@code type}, or
+   *     cannot be instantiated with a constructor without parameters
+   */
+  public static <T> Optional<T> ofPeers(ClassicActorSystemProvider system, Class<T> type) {
+    var className =
+        switch (setting(system)) {
+          case MICROMETER, "auto" -> usesMicrometer(system) ? PEER_METRICS : "";
+          default -> setting(system);
+        };
+    return create(system, className, type);
+  }
+
+  /** The factory of the WAL's metrics; empty if it has none. */
+  static Optional<WalMetrics.Factory> ofWal(ClassicActorSystemProvider system) {
+    var className =
+        InternalLimits.ofNode(system.classicSystem().settings().config())
+            .walMetricsFactory()
+            .orElse(usesMicrometer(system) ? WAL_METRICS : "");
+    return create(system, className, WalMetrics.Factory.class);
+  }
+
+  private static String setting(ClassicActorSystemProvider system) {
+    return system.classicSystem().settings().config().getString(KEY);
+  }
+
+  private static <T> Optional<T> create(
+      ClassicActorSystemProvider system, String className, Class<T> type) {
+    if (className.isEmpty()) {
+      return Optional.empty();
+    }
+    try {
+      var loader = ((ExtendedActorSystem) system.classicSystem()).dynamicAccess().classLoader();
+      return Optional.of(
+          type.cast(loader.loadClass(className).getDeclaredConstructor().newInstance()));
+    } catch (ReflectiveOperationException | ClassCastException | LinkageError e) {
+      throw new IllegalArgumentException(
+          KEY
+              + " = "
+              + setting(system)
+              + " can't be used: "
+              + (e.getCause() == null ? e : e.getCause())
+              + ". The value must be auto, empty, or micrometer with Micrometer on the class path.",
+          e);
+    }
+  }
+}

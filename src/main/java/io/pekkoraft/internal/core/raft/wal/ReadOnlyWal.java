@@ -1,0 +1,172 @@
+package io.pekkoraft.internal.core.raft.wal;
+
+import io.pekkoraft.internal.core.common.files.DirectoryLock;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.SortedSet;
+
+/**
+ * Reads the events in a journal directory that no actor system has open, without changing any file.
+ * Damaged data is reported and skipped, so that the remaining events can still be read. Only the
+ * executable jar has this class.
+ */
+public final class ReadOnlyWal implements AutoCloseable {
+  private final LogScan scan;
+  private final List<String> damages;
+
+  /** Empty if the directory has no lock file. */
+  private final Optional<DirectoryLock> lock;
+
+  private ReadOnlyWal(LogScan scan, List<String> damages, Optional<DirectoryLock> lock) {
+    this.scan = scan;
+    this.damages = damages;
+    this.lock = lock;
+  }
+
+  /**
+   * A serialized event.
+   *
+   * @param manifest the type of the event, as its serializer names it
+   */
+  public record Event(String persistenceId, long sequenceNr, String manifest, byte[] bytes) {}
+
+  /** Receives the events of a persistence id. */
+  public interface Listener {
+    /** Called for each event, in the order of the sequence numbers. */
+    void event(Event event);
+
+    /** Called for each damaged event and each range of lost events, with a description. */
+    void damage(String reason);
+  }
+
+  /**
+   * Opens a directory, and reads all its files.
+   *
+   * @throws WalException.NotOpened if the directory has no journal or is in use, or if a file
+   *     cannot be read
+   */
+  public static ReadOnlyWal open(Path directory) {
+    LogScan.requireSupportedFormat(directory);
+    if (!exists(directory)) {
+      throw new WalException.NotOpened(
+          "there is no journal in ["
+              + directory
+              + "]: it has no segments. Specify the directory that the node uses as"
+              + " pekko-raft.data-dir",
+          null);
+    }
+    Optional<DirectoryLock> lock = lock(directory);
+    List<String> damages = new ArrayList<>();
+    try {
+      return new ReadOnlyWal(LogScan.run(directory, damages::add), damages, lock);
+    } catch (WalException.NotOpened e) {
+      lock.ifPresent(DirectoryLock::close);
+      throw e;
+    } catch (IOException | RuntimeException e) {
+      lock.ifPresent(DirectoryLock::close);
+      throw new WalException.NotOpened(
+          "the journal in ["
+              + directory
+              + "] cannot be read: "
+              + e
+              + ". Check the permissions of its files and the disk",
+          e);
+    }
+  }
+
+  /**
+   * Whether the directory has a journal.
+   *
+   * @throws WalException.NotOpened if the directory cannot be read
+   */
+  public static boolean exists(Path directory) {
+    return LogScan.isJournal(directory);
+  }
+
+  private static Optional<DirectoryLock> lock(Path directory) {
+    if (Files.notExists(directory.resolve(DirectoryLock.FILE))) {
+      return Optional.empty();
+    }
+    try {
+      Optional<DirectoryLock> lock = DirectoryLock.takeExisting(directory);
+      if (lock.isEmpty()) {
+        throw new WalException.NotOpened(
+            "the directory ["
+                + directory
+                + "] is in use"
+                + DirectoryLock.holder(directory).map(" by "::concat).orElse("")
+                + ". Stop that process, or read a copy of the directory that was made while no"
+                + " process used it",
+            null);
+      }
+      return lock;
+    } catch (IOException e) {
+      throw new WalException.NotOpened(
+          "the directory ["
+              + directory
+              + "] cannot be locked, and might change while it is read: "
+              + e
+              + ". Run the command as the owner of the directory, or read a copy",
+          e);
+    }
+  }
+
+  /** Descriptions of damaged and missing files; does not include a {@link #lostEnd}. */
+  public List<String> damages() {
+    return List.copyOf(damages);
+  }
+
+  /**
+   * A description of the loss, if acknowledged writes at the end of the log are gone. The next
+   * start of the journal records the loss as a new {@link #lastLoss}; from then on this result is
+   * empty.
+   */
+  public Optional<String> lostEnd() {
+    return scan.lostEnd().map("acknowledged writes at the end of the log are lost: "::concat);
+  }
+
+  /** See {@link WalExtension#lastLoss}. */
+  public long lastLoss() {
+    return scan.manifest().lastLoss();
+  }
+
+  /** All persistence ids that have or had events. */
+  public SortedSet<String> persistenceIds() {
+    return scan.index().persistenceIds();
+  }
+
+  /** Passes all events of a persistence id to {@code listener}, except deleted ones. */
+  public void read(String persistenceId, Listener listener) {
+    try (var replay = new Replay(scan.index(), persistenceId, 1, Long.MAX_VALUE, Long.MAX_VALUE)) {
+      while (replay.hasNext()) {
+        try {
+          replay.next().map(ReadOnlyWal::toEvent).ifPresent(listener::event);
+        } catch (WalException.Missing e) {
+          listener.damage(
+              "the events " + e.fromSequenceNr() + " to " + e.toSequenceNr() + " are lost");
+        } catch (WalException.Damaged e) {
+          listener.damage(e.getMessage());
+        }
+      }
+    } catch (IOException e) {
+      listener.damage("the remaining events can't be read: " + e);
+    }
+  }
+
+  private static Event toEvent(WalEvent stored) {
+    return new Event(
+        stored.persistenceId(),
+        stored.sequenceNr(),
+        stored.event().manifest(),
+        stored.event().bytes());
+  }
+
+  @Override
+  public void close() {
+    lock.ifPresent(DirectoryLock::close);
+  }
+}

@@ -1,0 +1,227 @@
+package io.pekkoraft.internal.core.raft.wal;
+
+import io.pekkoraft.internal.core.raft.wal.LogRecord.Kind;
+import io.pekkoraft.internal.core.raft.wal.PayloadSerializer.SerializedPayload;
+import java.nio.BufferUnderflowException;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.util.Optional;
+import java.util.zip.CRC32C;
+
+/**
+ * The format of the records in the journal's log. Below, {@code kind:1} is a field of 1 byte,
+ * {@code writer:text} is a field in the format {@code text}, and {@code 0:1} is the value 0 in one
+ * byte.
+ *
+ * <pre>
+ * record      size:4  crc32c:4  kind:1  persistence id:text  sequence number:8  body
+ *             size and crc32c cover the fields after crc32c
+ * event       timestamp:8  writer:text  adapter manifest:text  serialized  metadata
+ * serialized  serializer id:4  manifest:text  length:4  bytes
+ * metadata    0:1, or 1:1  serialized
+ * text        length:2  UTF-8
+ * </pre>
+ *
+ * The body of an event record is {@code event}. Rejection markers and deletions have no body.
+ */
+final class RecordFormat {
+  /** The length of the {@code size} and {@code crc32c} fields with which every record begins. */
+  static final int PREFIX_BYTES = 2 * Integer.BYTES;
+
+  private static final int MAX_TEXT_BYTES = 0xFFFF;
+  private static final Kind[] KINDS = Kind.values();
+
+  private RecordFormat() {}
+
+  /**
+   * Encodes an event.
+   *
+   * @throws IllegalArgumentException if its persistence id, writer id or a manifest is longer than
+   *     65535 bytes, or has half of a surrogate pair
+   */
+  static LogRecord event(WalEvent event) {
+    byte[] writer = encodeText(event.writer());
+    byte[] adapterManifest = encodeText(event.adapterManifest());
+    byte[] manifest = encodeText(event.event().manifest());
+    Optional<byte[]> metadataManifest = event.metadata().map(meta -> encodeText(meta.manifest()));
+    int metadataSize =
+        metadataManifest
+            .map(text -> serializedSize(text, event.metadata().orElseThrow()))
+            .orElse(0);
+    int size =
+        Math.addExact(
+            Long.BYTES + textSize(writer) + textSize(adapterManifest) + Byte.BYTES + metadataSize,
+            serializedSize(manifest, event.event()));
+    ByteBuffer out = beginRecord(Kind.EVENT, event.persistenceId(), event.sequenceNr(), size);
+    out.putLong(event.timestamp());
+    putText(out, writer);
+    putText(out, adapterManifest);
+    putSerialized(out, manifest, event.event());
+    out.put((byte) (event.metadata().isPresent() ? 1 : 0));
+    event.metadata().ifPresent(meta -> putSerialized(out, metadataManifest.orElseThrow(), meta));
+    return finishRecord(Kind.EVENT, event.persistenceId(), event.sequenceNr(), out);
+  }
+
+  /** Encodes the marker for a rejected event. */
+  static LogRecord rejected(String persistenceId, long sequenceNr) {
+    return withoutBody(Kind.REJECTED, persistenceId, sequenceNr);
+  }
+
+  /** Encodes the deletion of all events up to {@code through} (inclusive). */
+  static LogRecord deletion(String persistenceId, long through) {
+    return withoutBody(Kind.DELETION, persistenceId, through);
+  }
+
+  private static LogRecord withoutBody(Kind kind, String persistenceId, long sequenceNr) {
+    return finishRecord(
+        kind, persistenceId, sequenceNr, beginRecord(kind, persistenceId, sequenceNr, 0));
+  }
+
+  private static ByteBuffer beginRecord(
+      Kind kind, String persistenceId, long sequenceNr, int bodySize) {
+    byte[] id = encodeText(persistenceId);
+    int size = Math.addExact(Byte.BYTES + textSize(id) + Long.BYTES, bodySize);
+    ByteBuffer out = ByteBuffer.allocate(Math.addExact(PREFIX_BYTES, size));
+    out.putInt(size).putInt(0).put((byte) kind.ordinal()); // The checksum is set at the end.
+    putText(out, id);
+    return out.putLong(sequenceNr);
+  }
+
+  private static LogRecord finishRecord(
+      Kind kind, String persistenceId, long sequenceNr, ByteBuffer record) {
+    record.flip().putInt(Integer.BYTES, checksum(record));
+    return new LogRecord(kind, persistenceId, sequenceNr, record);
+  }
+
+  /**
+   * Reads the next record from {@code in}, verifies its checksum, and advances the buffer.
+   *
+   * @throws WalException.Damaged if there is no valid record
+   */
+  static LogRecord read(ByteBuffer in) {
+    ByteBuffer record = readRecordBytes(in);
+    if (record.getInt(Integer.BYTES) != checksum(record)) {
+      throw new WalException.Damaged("a record has a wrong checksum", null);
+    }
+    return decode(record);
+  }
+
+  /**
+   * Like {@link #read}, but without verifying the record's checksum. The caller has verified the
+   * checksum of the whole batch.
+   */
+  static LogRecord readUnverified(ByteBuffer in) {
+    return decode(readRecordBytes(in));
+  }
+
+  private static ByteBuffer readRecordBytes(ByteBuffer in) {
+    if (in.remaining() < PREFIX_BYTES) {
+      throw new WalException.Damaged(
+          "a record is truncated after " + in.remaining() + " bytes", null);
+    }
+    int size = in.getInt(in.position());
+    if (size <= 0 || size > in.remaining() - PREFIX_BYTES) {
+      throw new WalException.Damaged("a record has the invalid size " + size, null);
+    }
+    ByteBuffer record = in.slice(in.position(), PREFIX_BYTES + size);
+    in.position(in.position() + record.remaining());
+    return record;
+  }
+
+  private static LogRecord decode(ByteBuffer record) {
+    ByteBuffer fields = record.slice(PREFIX_BYTES, record.limit() - PREFIX_BYTES);
+    int kind = fields.get();
+    if (kind < 0 || kind >= KINDS.length) {
+      throw new WalException.Damaged("a record has the unknown kind " + kind, null);
+    }
+    return new LogRecord(KINDS[kind], readText(fields), fields.getLong(), record);
+  }
+
+  /**
+   * Decodes a record of the kind {@link Kind#EVENT}.
+   *
+   * @throws WalException.Damaged if the body of the record is malformed
+   */
+  static WalEvent decodeEvent(LogRecord record) {
+    ByteBuffer in = record.bytes().slice();
+    in.position(PREFIX_BYTES + Byte.BYTES);
+    try {
+      // Skips the persistence id and the sequence number, which `record` already has.
+      in.position(in.position() + Short.BYTES + Short.toUnsignedInt(in.getShort(in.position())));
+      in.getLong();
+      return new WalEvent(
+          record.persistenceId(),
+          record.sequenceNr(),
+          in.getLong(),
+          readText(in),
+          readText(in),
+          readSerialized(in),
+          in.get() == 0 ? Optional.empty() : Optional.of(readSerialized(in)));
+    } catch (BufferUnderflowException | IllegalArgumentException e) {
+      throw new WalException.Damaged("the body of the event's record is malformed", e);
+    }
+  }
+
+  private static int checksum(ByteBuffer record) {
+    var crc = new CRC32C();
+    crc.update(record.slice(PREFIX_BYTES, record.limit() - PREFIX_BYTES));
+    return (int) crc.getValue();
+  }
+
+  private static int textSize(byte[] text) {
+    return Short.BYTES + text.length;
+  }
+
+  private static int serializedSize(byte[] manifest, SerializedPayload object) {
+    return Math.addExact(2 * Integer.BYTES + textSize(manifest), object.bytes().length);
+  }
+
+  private static byte[] encodeText(String text) {
+    byte[] bytes = text.getBytes(StandardCharsets.UTF_8);
+    if (bytes.length > MAX_TEXT_BYTES) {
+      throw new IllegalArgumentException(
+          "a persistence id, manifest or writer id has "
+              + bytes.length
+              + " bytes, but at most "
+              + MAX_TEXT_BYTES
+              + " can be stored: "
+              + text.substring(0, 80)
+              + "...");
+    }
+    // UTF-8 can't represent half of a surrogate pair, and getBytes replaces it by "?".
+    if (!new String(bytes, StandardCharsets.UTF_8).equals(text)) {
+      throw new IllegalArgumentException(
+          "the persistence id, manifest or writer id ["
+              + text
+              + "] has half of a surrogate pair. Use only complete Unicode characters");
+    }
+    return bytes;
+  }
+
+  private static void putText(ByteBuffer out, byte[] text) {
+    out.putShort((short) text.length).put(text);
+  }
+
+  private static void putSerialized(ByteBuffer out, byte[] manifest, SerializedPayload object) {
+    out.putInt(object.serializerId());
+    putText(out, manifest);
+    out.putInt(object.bytes().length).put(object.bytes());
+  }
+
+  private static String readText(ByteBuffer in) {
+    return new String(readBytes(in, Short.toUnsignedInt(in.getShort())), StandardCharsets.UTF_8);
+  }
+
+  private static SerializedPayload readSerialized(ByteBuffer in) {
+    return new SerializedPayload(in.getInt(), readText(in), readBytes(in, in.getInt()));
+  }
+
+  private static byte[] readBytes(ByteBuffer in, int length) {
+    if (length < 0 || length > in.remaining()) {
+      throw new BufferUnderflowException();
+    }
+    byte[] bytes = new byte[length];
+    in.get(bytes);
+    return bytes;
+  }
+}

@@ -1,0 +1,307 @@
+package io.pekkoraft.internal.core.raft.wal;
+
+import static java.util.concurrent.CompletableFuture.completedFuture;
+
+import com.typesafe.config.Config;
+import io.pekkoraft.internal.core.common.files.DataDirectory;
+import io.pekkoraft.internal.core.common.files.FileScan;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.Executor;
+import java.util.concurrent.Executors;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import org.apache.pekko.actor.AbstractExtensionId;
+import org.apache.pekko.actor.ActorSystem;
+import org.apache.pekko.actor.ClassicActorSystemProvider;
+import org.apache.pekko.actor.ExtendedActorSystem;
+import org.apache.pekko.actor.Extension;
+import org.apache.pekko.actor.typed.javadsl.Adapter;
+import org.apache.pekko.event.Logging;
+import org.apache.pekko.event.LoggingAdapter;
+import scala.concurrent.Future;
+import scala.concurrent.Promise;
+
+/**
+ * Holds the {@link Wal} of an actor system. The WAL is opened by {@link #open} or when the journal
+ * plugin starts, and is closed when all actors have stopped.
+ *
+ * <p>If the WAL cannot be opened, the plugin still starts and logs the reason, and every operation
+ * fails immediately with that reason. Without a running plugin, persistent actors would wait until
+ * their recovery times out.
+ */
+public final class WalExtension implements Extension {
+  /** The least time between two attempts to reopen a failed journal. */
+  private static final Duration REOPEN_BACKOFF = Duration.ofSeconds(1);
+
+  private static final Id ID = new Id();
+
+  /**
+   * The pause between two calls of {@link Wal#maintain}. After a crash, the loss of writes that are
+   * newer than the last call can't be detected.
+   */
+  private static final long MAINTENANCE_PAUSE_MILLIS = 200;
+
+  private final LoggingAdapter log;
+  private final ReopeningWal wal;
+  private final RuntimeException openFailure;
+  private final long lastLoss;
+
+  private WalExtension(ExtendedActorSystem system) {
+    log = Logging.getLogger(system, WalExtension.class);
+    Config config = DataDirectory.settingsOf(Adapter.toTyped(system));
+    var executors =
+        new WalExecutors(
+            system
+                .dispatchers()
+                .lookup(
+                    system
+                        .settings()
+                        .config()
+                        .getString("pekko-raft.local-journal.plugin-dispatcher")),
+            writerThread(system),
+            system.dispatchers().lookup("pekko-raft.blocking-dispatcher"));
+    ReopeningWal openedWal = null;
+    RuntimeException failureToOpen = null;
+    long loss = 0;
+    try {
+      WalSettings settings = WalSettings.of(config);
+      var metrics = metrics(system);
+      ReopeningWal reopeningWal =
+          new ReopeningWal(
+              (failed, onFailure) -> Wal.open(settings, failed, executors, metrics, onFailure),
+              executors.readers(),
+              REOPEN_BACKOFF,
+              error ->
+                  log.error(
+                      error,
+                      "The journal in [{}] is unavailable, and will be reopened automatically. If"
+                          + " this error repeats, check the disk for free space and for errors."
+                          + " Cause: {}",
+                      settings.directory(),
+                      error.getMessage()));
+      openedWal = reopeningWal;
+      loss = reopeningWal.ifOpen().orElseThrow().lastLoss();
+      metrics.freeSpace(settings.directory().toFile()::getUsableSpace);
+      metrics.queuedWrites(() -> reopeningWal.queued().writes());
+      metrics.queuedBytes(() -> reopeningWal.queued().bytes());
+      system.registerOnTermination(openedWal::close);
+      startMaintenance(system, openedWal);
+    } catch (RuntimeException e) {
+      if (openedWal != null) {
+        // The WAL is open, but a later step has failed. For example, registerOnTermination throws
+        // if the actor system has already terminated.
+        openedWal.close();
+      }
+      failureToOpen = e;
+    }
+    this.wal = openedWal;
+    this.openFailure = failureToOpen;
+    this.lastLoss = loss;
+  }
+
+  /** Uses a thread of its own, so that long replays and busy dispatchers can't delay the work. */
+  private static void startMaintenance(ExtendedActorSystem system, ReopeningWal wal) {
+    var executor =
+        Executors.newSingleThreadScheduledExecutor(
+            task -> {
+              var thread = new Thread(task, system.name() + "-pekko-raft.journal-maintenance");
+              thread.setDaemon(true);
+              return thread;
+            });
+    system.registerOnTermination(executor::shutdown);
+    executor.scheduleWithFixedDelay(
+        () -> wal.ifOpen().ifPresent(Wal::maintain),
+        MAINTENANCE_PAUSE_MILLIS,
+        MAINTENANCE_PAUSE_MILLIS,
+        TimeUnit.MILLISECONDS);
+  }
+
+  /** One thread that ends when it is idle. On a shared pool, commits could wait for snapshots. */
+  private static Executor writerThread(ExtendedActorSystem system) {
+    return new ThreadPoolExecutor(
+        0,
+        1,
+        1,
+        TimeUnit.SECONDS,
+        new LinkedBlockingQueue<>(),
+        task -> {
+          var thread = system.threadFactory().newThread(task);
+          thread.setName(system.name() + "-journal-writer");
+          return thread;
+        });
+  }
+
+  private static WalMetrics metrics(ExtendedActorSystem system) {
+    return FactorySetting.ofWal(system).map(factory -> factory.of(system)).orElse(WalMetrics.NONE);
+  }
+
+  /**
+   * Opens the WAL now instead of at its first use, for applications that should not start without
+   * it.
+   *
+   * @throws WalException.NotOpened if the directory cannot be used
+   * @throws WalException.Damaged if acknowledged writes cannot be recovered
+   * @throws IllegalArgumentException if a setting is invalid
+   */
+  public static void open(ClassicActorSystemProvider system) {
+    var extension = ID.get(system);
+    if (extension.openFailure != null) {
+      throw extension.openFailure;
+    }
+  }
+
+  /**
+   * Whether events of a persistence id were ever stored, even if they have since been deleted.
+   * Blocks while the WAL is being reopened. Throws the same exceptions as {@link #open}.
+   *
+   * @throws CompletionException if the WAL has failed and cannot be reopened
+   */
+  public static boolean hasEverStored(ClassicActorSystemProvider system, String persistenceId) {
+    open(system);
+    return ID.get(system).wal.use(wal -> completedFuture(wal.hasEverStored(persistenceId))).join();
+  }
+
+  /** Like {@link #hasEverStored}, but false if all those events are deleted. */
+  public static boolean hasEvents(ClassicActorSystemProvider system, String persistenceId) {
+    open(system);
+    return ID.get(system).wal.use(wal -> completedFuture(wal.hasEvents(persistenceId))).join();
+  }
+
+  /**
+   * Identifies the last time that the journal found acknowledged writes missing from the end of its
+   * log; 0 if that has never happened. Any persistence id may have lost its newest events then, or
+   * all of them. The value is durable, is never reset, and does not change while the actor system
+   * runs. Throws the same exceptions as {@link #open}.
+   */
+  public static long lastLoss(ClassicActorSystemProvider system) {
+    open(system);
+    return ID.get(system).lastLoss;
+  }
+
+  /**
+   * Whether the {@link #lastLoss} awaits {@link #acceptLoss}. May block like {@link
+   * #hasEverStored}.
+   */
+  public static boolean hasUnacceptedLoss(ClassicActorSystemProvider system) {
+    return lastLoss(system) != 0
+        && ID.get(system).wal.use(wal -> completedFuture(wal.hasUnacceptedLoss())).join();
+  }
+
+  /**
+   * Lets ordinary persistent actors recover from the events that the {@link #lastLoss} has left.
+   * Blocks. Throws the same exceptions as {@link #open}.
+   *
+   * @throws CompletionException if the journal can't be written
+   */
+  public static void acceptLoss(ClassicActorSystemProvider system) {
+    open(system);
+    ID.get(system).wal.use(Wal::acceptLoss).join();
+  }
+
+  /** A scan of the sealed segments, which repairs what it can; empty if the WAL is not used. */
+  public static Optional<FileScan> scrub(
+      ClassicActorSystemProvider system, Consumer<String> onRepaired) {
+    return ifUsed(system).map(wal -> wal.scrub().scan(onRepaired));
+  }
+
+  /** Moves the remaining events to new files, and deletes all older files. Blocks. */
+  public static void eraseDeleted(ClassicActorSystemProvider system) throws IOException {
+    var wal = ifUsed(system);
+    if (wal.isPresent()) {
+      wal.get().scrub().eraseDeleted();
+    }
+  }
+
+  /**
+   * Returns the space of deleted events to the file system now, instead of keeping it for later
+   * writes. It copies fewer bytes than it frees. Blocks.
+   */
+  public static void freeSpace(ClassicActorSystemProvider system) {
+    ifUsed(system).ifPresent(wal -> wal.scrub().freeSpace());
+  }
+
+  /** The persistence ids that have events. May block like {@link #hasEverStored}. */
+  public static Map<String, StoredEvents> stored(ClassicActorSystemProvider system) {
+    return ifUsed(system).map(Wal::stored).orElse(Map.of());
+  }
+
+  private static Optional<Wal> ifUsed(ClassicActorSystemProvider system) {
+    if (!system.classicSystem().hasExtension(ID)) {
+      return Optional.empty();
+    }
+    open(system);
+    return Optional.of(ID.get(system).wal.use(CompletableFuture::completedFuture).join());
+  }
+
+  /** Why the journal is unavailable; empty if it works, or if the actor system does not use it. */
+  public static Optional<String> problem(ClassicActorSystemProvider system) {
+    if (!system.classicSystem().hasExtension(ID)) {
+      return Optional.empty();
+    }
+    var extension = ID.get(system);
+    return Optional.ofNullable(extension.openFailure)
+        .or(() -> extension.wal.problem())
+        .map(Throwable::getMessage);
+  }
+
+  /** Returns the extension, and logs an error if its WAL could not be opened. */
+  static WalExtension get(ActorSystem system) {
+    var extension = ID.get(system);
+    if (extension.openFailure != null) {
+      extension.log.error(
+          extension.openFailure,
+          "The journal of actor system {} can't be opened, so all its reads and writes fail."
+              + " Correct the cause and restart the node. Cause: {}",
+          system.name(),
+          extension.openFailure.getMessage());
+    }
+    return extension;
+  }
+
+  /** Runs an operation on the WAL. Every exception becomes a failed future. */
+  <T> CompletableFuture<T> start(Function<Wal, CompletableFuture<T>> operation) {
+    try {
+      return openFailure == null ? wal.use(operation) : CompletableFuture.failedFuture(openFailure);
+    } catch (Exception e) {
+      // A serializer in Scala can throw checked exceptions that it does not declare.
+      return CompletableFuture.failedFuture(e);
+    }
+  }
+
+  /** Like {@link #start}, with a future of Scala. */
+  <T> Future<T> use(Function<Wal, CompletableFuture<T>> operation) {
+    Promise<T> promise = Promise.apply();
+    start(operation)
+        .whenComplete(
+            (value, failure) -> {
+              if (failure == null) {
+                promise.success(value);
+              } else {
+                promise.failure(causeOf(failure));
+              }
+            });
+    return promise.future();
+  }
+
+  /** Unwraps the {@link CompletionException} in which a dependent future wraps a failure. */
+  private static Throwable causeOf(Throwable failure) {
+    return failure instanceof CompletionException && failure.getCause() != null
+        ? failure.getCause()
+        : failure;
+  }
+
+  private static final class Id extends AbstractExtensionId<WalExtension> {
+    @Override
+    public WalExtension createExtension(ExtendedActorSystem system) {
+      return new WalExtension(system);
+    }
+  }
+}

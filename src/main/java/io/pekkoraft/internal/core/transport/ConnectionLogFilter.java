@@ -1,0 +1,69 @@
+package io.pekkoraft.internal.core.transport;
+
+import io.pekkoraft.internal.core.common.pekko.LibraryExtensions;
+import io.pekkoraft.internal.core.common.util.SupportedStack;
+import java.time.Duration;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.LongSupplier;
+import org.apache.pekko.actor.ActorSystem;
+import org.apache.pekko.event.EventStream;
+import org.apache.pekko.event.LogMarker;
+import org.apache.pekko.event.slf4j.Slf4jLoggingFilter;
+
+/**
+ * A logging filter that limits how often Pekko's remoting warns of failed connections. The
+ * configuration file {@code pekko-raft-node.conf} sets this class as {@code pekko.logging-filter}.
+ * Warnings of {@code log} stages in the application's streams share this limit.
+ */
+public final class ConnectionLogFilter extends Slf4jLoggingFilter {
+  /**
+   * The log source of a stream's {@code log} stage begins with this prefix. Artery logs failed
+   * connections with such a stage.
+   */
+  private static final String STREAM_LOG_PREFIX = "org.apache.pekko.stream.Log(";
+
+  private final RateLimiter rateLimiter = new RateLimiter(System::nanoTime);
+
+  /** Called by Pekko through reflection. */
+  public ConnectionLogFilter(ActorSystem.Settings settings, EventStream events) {
+    super(settings, events);
+    // Remoting loads the serializers before any extension could explain why they fail.
+    SupportedStack.require();
+    SupportedStack.requireActorProvider(settings.config());
+    // No extension can notice that all are missing.
+    LibraryExtensions.require(settings.config());
+  }
+
+  @Override
+  public boolean isWarningEnabled(Class<?> logClass, String logSource) {
+    return super.isWarningEnabled(logClass, logSource)
+        && (!logSource.startsWith(STREAM_LOG_PREFIX) || rateLimiter.allowsWarning());
+  }
+
+  @Override
+  public boolean isWarningEnabled(Class<?> logClass, String logSource, LogMarker marker) {
+    return super.isWarningEnabled(logClass, logSource, marker)
+        && (!logSource.startsWith(STREAM_LOG_PREFIX) || rateLimiter.allowsWarning());
+  }
+
+  /** Allows warnings for 200 ms, and then suppresses them for the rest of a minute. */
+  static final class RateLimiter {
+    private static final long ALLOWED_NANOS = Duration.ofMillis(200).toNanos();
+    private static final long PERIOD_NANOS = Duration.ofMinutes(1).toNanos();
+
+    private final LongSupplier nanoTime;
+    private final AtomicLong periodStartNanos;
+
+    RateLimiter(LongSupplier nanoTime) {
+      this.nanoTime = nanoTime;
+      this.periodStartNanos = new AtomicLong(nanoTime.getAsLong() - PERIOD_NANOS);
+    }
+
+    boolean allowsWarning() {
+      var now = nanoTime.getAsLong();
+      var start = periodStartNanos.get();
+      return now - start < ALLOWED_NANOS
+          || now - start >= PERIOD_NANOS && periodStartNanos.compareAndSet(start, now);
+    }
+  }
+}

@@ -1,0 +1,75 @@
+package io.pekkoraft.internal.core.transport;
+
+import com.typesafe.config.Config;
+import io.pekkoraft.internal.core.common.settings.InternalLimits;
+import io.pekkoraft.internal.core.common.util.SettingsReader;
+import java.time.Duration;
+import java.util.Collections;
+import java.util.List;
+
+/**
+ * The settings under {@code pekko-raft.node}, and the limits that follow from them.
+ *
+ * @param pingInterval the time between two pings to a node
+ * @param unreachableAfter the time without a reply after which a node counts as unreachable
+ * @param maxUnreachableAfter the upper limit to which {@code unreachableAfter} is extended while
+ *     nodes answer slowly; never less than {@code unreachableAfter}
+ * @param shutdownTimeout how long a node that is shutting down still answers earlier requests
+ * @param maxPending the maximum number of requests in flight. The limit applies separately to
+ *     requests to other nodes and to requests from other nodes
+ * @param acceptNewcomers whether nodes that no {@code PeerLocator} lists may announce their peers
+ *     and send requests
+ */
+public record NodeSettings(
+    Duration pingInterval,
+    Duration unreachableAfter,
+    Duration maxUnreachableAfter,
+    Duration shutdownTimeout,
+    int maxPending,
+    boolean acceptNewcomers) {
+  /**
+   * How long a heartbeat, or the reply to one, waits for those of other groups to the same node. It
+   * is one tick of Pekko's scheduler. Leases are shortened by up to twice this time.
+   */
+  public static final Duration HEARTBEAT_WAIT = Duration.ofMillis(10);
+
+  private static final Duration MAX_PING_INTERVAL = Duration.ofMillis(200);
+  private static final Duration MAX_EXTENSION = Duration.ofSeconds(2);
+  private static final int MAX_PENDING = 16_384;
+
+  public NodeSettings {
+    if (unreachableAfter.isNegative() || unreachableAfter.isZero()) {
+      throw invalidSetting("node.unreachable-after", unreachableAfter, "must be positive");
+    }
+  }
+
+  public static NodeSettings of(Config config) {
+    var node = config.getConfig("pekko-raft.node");
+    var unreachableAfter = node.getDuration("unreachable-after");
+    return new NodeSettings(
+        Collections.min(List.of(unreachableAfter.dividedBy(4), MAX_PING_INTERVAL)),
+        unreachableAfter,
+        Collections.max(List.of(unreachableAfter, MAX_EXTENSION)),
+        InternalLimits.ofNode(config).shutdownTimeout(),
+        MAX_PENDING,
+        node.getBoolean("accept-newcomers"));
+  }
+
+  /**
+   * @throws IllegalArgumentException when a heartbeat would wait for more than half of its interval
+   */
+  public static void requireSupportedHeartbeats(Duration heartbeatInterval) {
+    var min = HEARTBEAT_WAIT.multipliedBy(2);
+    if (heartbeatInterval.compareTo(min) < 0) {
+      throw invalidSetting(
+          "heartbeat-interval",
+          heartbeatInterval,
+          "must be at least " + SettingsReader.text(min) + " between nodes");
+    }
+  }
+
+  private static IllegalArgumentException invalidSetting(String key, Object value, String rule) {
+    return new IllegalArgumentException(
+        "pekko-raft." + key + " = " + SettingsReader.text(value) + ": it " + rule + ".");
+  }
+}

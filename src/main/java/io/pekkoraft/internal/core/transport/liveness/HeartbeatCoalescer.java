@@ -1,0 +1,168 @@
+package io.pekkoraft.internal.core.transport.liveness;
+
+import io.pekkoraft.LogIndex;
+import io.pekkoraft.PeerId;
+import io.pekkoraft.Term;
+import io.pekkoraft.internal.core.raft.protocol.PeerMessage.AppendAccepted;
+import io.pekkoraft.internal.core.raft.protocol.PeerMessage.AppendEntries;
+import io.pekkoraft.internal.core.transport.NodeMessage;
+import io.pekkoraft.internal.core.transport.NodeMessage.CoalescedMessages;
+import io.pekkoraft.internal.core.transport.NodeMessage.PeerDelivery;
+import io.pekkoraft.internal.core.transport.PeerKey;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Consumer;
+import org.apache.pekko.actor.Address;
+
+/**
+ * Combines heartbeats of many groups, and the replies to them, into one message for each
+ * destination node. Heartbeats are collected for a short time, or until the message is full.
+ * Thread-safe.
+ */
+public final class HeartbeatCoalescer {
+  /**
+   * The maximum size of a serialized heartbeat or reply in bytes, not counting the names of its
+   * group and peers.
+   */
+  private static final int MAX_BYTES_WITHOUT_NAMES = 224;
+
+  private final Sender sender;
+  private final int maxBytes;
+  private final Consumer<Runnable> scheduleFlush;
+  private final Map<Address, Batch> batches = new HashMap<>();
+
+  /** Sends a message without waiting for a reply. */
+  public interface Sender {
+    /**
+     * @param bytes the approximate size of the coalesced heartbeats in bytes; 0 for a single
+     *     heartbeat
+     */
+    void send(Address node, NodeMessage message, int bytes);
+  }
+
+  /**
+   * The sender and the receiver of a heartbeat. A later heartbeat replaces a waiting one with the
+   * same sender and receiver.
+   */
+  private record PeerPair(String group, PeerId from, PeerId to) {
+    static PeerPair of(PeerDelivery delivery) {
+      return new PeerPair(delivery.group(), delivery.sender(), delivery.to());
+    }
+  }
+
+  /** The heartbeats and replies that wait to be sent to one node. */
+  private static final class Batch {
+    private final Map<PeerPair, PeerDelivery> deliveries = new LinkedHashMap<>();
+    private int bytes;
+
+    private boolean lacksCapacityFor(PeerDelivery delivery, int maxBytes) {
+      return bytes + maxSize(delivery) > maxBytes && !deliveries.containsKey(PeerPair.of(delivery));
+    }
+
+    private void put(PeerDelivery delivery) {
+      if (deliveries.put(PeerPair.of(delivery), delivery) == null) {
+        bytes += maxSize(delivery);
+      }
+    }
+  }
+
+  /**
+   * @param maxBytes the maximum size of a coalesced message, in bytes
+   * @param scheduleFlush runs a task when the heartbeats have waited long enough
+   */
+  public HeartbeatCoalescer(Sender sender, int maxBytes, Consumer<Runnable> scheduleFlush) {
+    this.sender = sender;
+    this.maxBytes = maxBytes;
+    this.scheduleFlush = scheduleFlush;
+  }
+
+  public void add(Address node, PeerDelivery delivery) {
+    Batch previous;
+    Batch current;
+    synchronized (this) {
+      previous = batches.get(node);
+      current =
+          previous == null || previous.lacksCapacityFor(delivery, maxBytes)
+              ? new Batch()
+              : previous;
+      batches.put(node, current);
+      current.put(delivery);
+    }
+    if (previous == null) {
+      scheduleFlush.accept(() -> send(node, removeBatch(node)));
+    } else if (previous != current) {
+      send(node, previous);
+    }
+  }
+
+  private synchronized Batch removeBatch(Address node) {
+    return batches.remove(node);
+  }
+
+  /**
+   * Sends a batch. A batch of one heartbeat is sent as an ordinary message, so that the receiver
+   * replies at once.
+   */
+  private void send(Address node, Batch batch) {
+    var deliveries = List.copyOf(batch.deliveries.values());
+    if (deliveries.size() == 1) {
+      sender.send(node, deliveries.get(0), 0);
+    } else {
+      sender.send(node, new CoalescedMessages(deliveries.get(0).from(), deliveries), batch.bytes);
+    }
+  }
+
+  /**
+   * The maximum size of a serialized heartbeat or reply, in bytes. The names of the group and the
+   * peers are ASCII, one byte per character. The sender's name occurs twice.
+   */
+  public static int maxSize(PeerDelivery delivery) {
+    return MAX_BYTES_WITHOUT_NAMES
+        + delivery.group().length()
+        + 2 * delivery.sender().value().length()
+        + delivery.to().value().length();
+  }
+
+  /**
+   * The coalesced heartbeats that this node has received and its peers have not answered yet. The
+   * reply to such a heartbeat may be delayed and coalesced as well, because the leader only needs
+   * to know that the follower is alive. Thread-safe.
+   */
+  public static final class UnansweredHeartbeats {
+    /** The number of heartbeats that are remembered; replies to older ones are sent at once. */
+    static final int CAPACITY = 1 << 16;
+
+    /** The latest unanswered heartbeat of each follower. */
+    private final Map<PeerKey, Heartbeat> heartbeats = new LinkedHashMap<>();
+
+    /** The fields that identify a heartbeat and that its reply repeats. */
+    private record Heartbeat(PeerId leader, Term term, long round, LogIndex lastIndex) {}
+
+    /** Records a coalesced heartbeat before it is delivered to a peer. */
+    public synchronized void add(PeerDelivery delivery) {
+      if (delivery.message() instanceof AppendEntries heartbeat && heartbeat.entries().isEmpty()) {
+        heartbeats.put(
+            new PeerKey(delivery.group(), delivery.to()),
+            new Heartbeat(
+                delivery.sender(), heartbeat.term(), heartbeat.round(), heartbeat.lastIndex()));
+        if (heartbeats.size() > CAPACITY) {
+          heartbeats.remove(heartbeats.keySet().iterator().next());
+        }
+      }
+    }
+
+    /**
+     * Removes the heartbeat that a message answers.
+     *
+     * @return whether the message is the first reply to a coalesced heartbeat
+     */
+    public synchronized boolean removeIfAnsweredBy(PeerDelivery delivery) {
+      return delivery.message() instanceof AppendAccepted reply
+          && heartbeats.remove(
+              new PeerKey(delivery.group(), delivery.sender()),
+              new Heartbeat(delivery.to(), reply.term(), reply.round(), reply.matchIndex()));
+    }
+  }
+}

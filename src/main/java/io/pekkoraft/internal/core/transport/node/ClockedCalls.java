@@ -1,0 +1,72 @@
+package io.pekkoraft.internal.core.transport.node;
+
+import io.pekkoraft.internal.core.common.util.Ask;
+import io.pekkoraft.internal.core.common.util.Causes;
+import io.pekkoraft.internal.core.transport.request.NodeService;
+import java.nio.ByteBuffer;
+import java.time.Duration;
+import java.util.Arrays;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Consumer;
+import java.util.function.UnaryOperator;
+import org.apache.pekko.actor.Address;
+import org.apache.pekko.pattern.StatusReply;
+
+/**
+ * The calls of a service whose requests and successful replies end with the sender's {@link
+ * io.pekkoraft.internal.core.common.clock.LogicalClock}. A write that follows such a message has a
+ * higher offset than the writes before it.
+ */
+public record ClockedCalls(RaftNode node, String service) {
+  public void serve(NodeService handler) {
+    node.serve(
+        service,
+        new NodeService() {
+          @Override
+          public CompletionStage<StatusReply<byte[]>> call(byte[] content, Duration timeout) {
+            return call(content, timeout, part -> {});
+          }
+
+          @Override
+          public CompletionStage<StatusReply<byte[]>> call(
+              byte[] content, Duration timeout, Consumer<byte[]> earlierParts) {
+            return handler
+                .call(received(content), timeout, part -> earlierParts.accept(stamped(part)))
+                .thenApply(reply -> map(reply, ClockedCalls.this::stamped));
+          }
+        });
+  }
+
+  public CompletableFuture<StatusReply<byte[]>> call(Address to, byte[] content, Duration timeout) {
+    return call(to, content, timeout, part -> {});
+  }
+
+  /** See {@link RaftNode#call}. */
+  public CompletableFuture<StatusReply<byte[]>> call(
+      Address to, byte[] content, Duration timeout, Consumer<byte[]> earlierParts) {
+    var result = new CompletableFuture<StatusReply<byte[]>>();
+    node.call(to, service, stamped(content), timeout, part -> earlierParts.accept(received(part)))
+        .thenApply(reply -> map(reply, this::received))
+        .whenComplete(
+            (reply, failure) -> Ask.completing(result).accept(reply, Causes.unwrapped(failure)));
+    return result;
+  }
+
+  private static StatusReply<byte[]> map(StatusReply<byte[]> reply, UnaryOperator<byte[]> change) {
+    return reply.isSuccess() ? StatusReply.success(change.apply(reply.getValue())) : reply;
+  }
+
+  private byte[] stamped(byte[] content) {
+    return ByteBuffer.allocate(content.length + Long.BYTES)
+        .put(content)
+        .putLong(node.clock().latest())
+        .array();
+  }
+
+  private byte[] received(byte[] message) {
+    var length = message.length - Long.BYTES;
+    node.clock().observe(ByteBuffer.wrap(message).getLong(length));
+    return Arrays.copyOf(message, length);
+  }
+}

@@ -1,0 +1,267 @@
+package io.pekkoraft.internal.core.transport.node;
+
+import io.pekkoraft.internal.core.common.util.PrintableText;
+import io.pekkoraft.internal.core.transport.LocalPeers;
+import io.pekkoraft.internal.core.transport.NodeCounters.DropCounters;
+import io.pekkoraft.internal.core.transport.NodeMessage;
+import io.pekkoraft.internal.core.transport.NodeMessage.ClientRequest;
+import io.pekkoraft.internal.core.transport.NodeMessage.CoalescedMessages;
+import io.pekkoraft.internal.core.transport.NodeMessage.NodeLeaving;
+import io.pekkoraft.internal.core.transport.NodeMessage.NodeRequest;
+import io.pekkoraft.internal.core.transport.NodeMessage.PeerAnnouncement;
+import io.pekkoraft.internal.core.transport.NodeMessage.PeerDelivery;
+import io.pekkoraft.internal.core.transport.NodeMessage.Ping;
+import io.pekkoraft.internal.core.transport.NodeMessage.Pong;
+import io.pekkoraft.internal.core.transport.NodeMessage.Reply;
+import io.pekkoraft.internal.core.transport.NodeMessage.ServiceMessage;
+import io.pekkoraft.internal.core.transport.NodeMessage.ServiceRequest;
+import io.pekkoraft.internal.core.transport.PeerAddresses;
+import io.pekkoraft.internal.core.transport.liveness.HeartbeatCoalescer.UnansweredHeartbeats;
+import io.pekkoraft.internal.core.transport.liveness.NodeFailureDetector;
+import io.pekkoraft.internal.core.transport.request.InboundRequests;
+import io.pekkoraft.internal.core.transport.request.OutboundRequests;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Consumer;
+import org.apache.pekko.actor.Address;
+import org.apache.pekko.actor.AddressFromURIString;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Validates the messages from other nodes, and dispatches them to the local peers, {@link
+ * InboundRequests}, {@link OutboundRequests} or the failure detector. A message is counted and
+ * dropped if it does not come from the known address of its sender, or if its receiver does not run
+ * on this node.
+ */
+final class InboundMessageHandler {
+  private static final Logger LOG = LoggerFactory.getLogger(InboundMessageHandler.class);
+
+  private final PeerAddresses peerAddresses;
+  private final OutboundRequests outboundRequests;
+  private final NodeFailureDetector nodeFailureDetector;
+  private final UnansweredHeartbeats unansweredHeartbeats;
+  private final InboundRequests inboundRequests;
+  private final DropCounters dropCounters;
+  private final boolean acceptNewcomers;
+  private final Map<String, Consumer<byte[]>> listeners = new ConcurrentHashMap<>();
+  private volatile LocalPeers peers = LocalPeers.NONE;
+
+  /**
+   * @param acceptNewcomers whether nodes that no {@code PeerLocator} lists may announce their peers
+   *     and send requests
+   */
+  InboundMessageHandler(
+      PeerAddresses peerAddresses,
+      OutboundRequests outboundRequests,
+      InboundRequests inboundRequests,
+      NodeFailureDetector nodeFailureDetector,
+      UnansweredHeartbeats unansweredHeartbeats,
+      DropCounters dropCounters,
+      boolean acceptNewcomers) {
+    this.peerAddresses = peerAddresses;
+    this.outboundRequests = outboundRequests;
+    this.inboundRequests = inboundRequests;
+    this.nodeFailureDetector = nodeFailureDetector;
+    this.unansweredHeartbeats = unansweredHeartbeats;
+    this.dropCounters = dropCounters;
+    this.acceptNewcomers = acceptNewcomers;
+  }
+
+  void listen(String service, Consumer<byte[]> listener) {
+    listeners.put(service, listener);
+  }
+
+  void serve(LocalPeers local) {
+    peers = local;
+    inboundRequests.serve(local);
+  }
+
+  /**
+   * Handles a message. Does not throw, because an exception would close the connection, and the
+   * messages behind this one would be lost.
+   */
+  void receive(NodeMessage message) {
+    if (message instanceof CoalescedMessages coalescedMessages) {
+      coalescedMessages
+          .deliveries()
+          .forEach(delivery -> receiveOrDrop(delivery, this::deliverCoalesced));
+    } else {
+      receiveOrDrop(message, this::dispatch);
+    }
+  }
+
+  private <M extends NodeMessage> void receiveOrDrop(M message, Consumer<M> receiver) {
+    try {
+      receiver.accept(message);
+    } catch (Exception
+        | AssertionError
+        | LinkageError
+        | StackOverflowError e) { // Scala code also throws checked exceptions.
+      dropCounters.recordFailed(message.from(), e);
+    }
+  }
+
+  private void dispatch(NodeMessage message) {
+    if (message instanceof PeerAnnouncement announcement) {
+      onAnnouncement(announcement);
+      return;
+    }
+    var sender = senderOf(message);
+    if (sender.isEmpty()) {
+      dropFromUnknownSender(message);
+      return;
+    }
+    var from = sender.get();
+    if (message instanceof PeerDelivery delivery) {
+      deliver(from, delivery);
+    } else if (message instanceof NodeRequest nodeRequest) {
+      inboundRequests.onRequest(from, nodeRequest);
+    } else if (message instanceof Reply reply) {
+      onReply(from, reply);
+    } else if (message instanceof ServiceMessage told) {
+      listeners
+          .getOrDefault(told.service(), content -> dropCounters.recordUnknownReceiver())
+          .accept(told.content());
+    } else if (message instanceof Ping ping) {
+      nodeFailureDetector.onPing(from, ping);
+    } else if (message instanceof Pong pong) {
+      nodeFailureDetector.onPong(from, pong);
+    } else if (message instanceof NodeLeaving nodeLeaving) {
+      nodeFailureDetector.onLeaving(from, nodeLeaving);
+    }
+  }
+
+  /** The address of the sender; empty if it may not send this message. */
+  private Optional<Address> senderOf(NodeMessage message) {
+    var known = peerAddresses.node(message.from());
+    return known.isPresent()
+        ? known
+        : peerAddresses
+            .discoveredNode(message.from())
+            .filter(node -> concernsOwnGroup(node, message))
+            .or(() -> newcomerAddress(message));
+  }
+
+  /**
+   * Whether the node of a discovered member may send this message. Only its group vouches for it,
+   * so it gets no access to the other groups and services of this node. {@link #accepts} checks the
+   * messages between peers.
+   */
+  private boolean concernsOwnGroup(Address node, NodeMessage message) {
+    if (message instanceof ClientRequest request) {
+      return peerAddresses.runsDiscoveredMember(node, request.group());
+    }
+    return !(message instanceof ServiceRequest || message instanceof ServiceMessage)
+        || PeerDiscovery.groupOf(message)
+            .filter(group -> peerAddresses.runsDiscoveredMember(node, group))
+            .isPresent();
+  }
+
+  /**
+   * The address of a sender that no {@code PeerLocator} lists, such as a node with a client but no
+   * peers. Empty unless this node or the requested service accepts newcomers, and the message is a
+   * ping or a request.
+   */
+  private Optional<Address> newcomerAddress(NodeMessage message) {
+    return inboundRequests.acceptsNewcomer(message)
+            || acceptNewcomers && (message instanceof Ping || message instanceof NodeRequest)
+        ? Optional.of(addressOf(message))
+        : Optional.empty();
+  }
+
+  private static Address addressOf(NodeMessage message) {
+    // The address is made printable, because the exception for an invalid one is logged.
+    var from = AddressFromURIString.parse(PrintableText.line(message.from()));
+    if (!from.hasGlobalScope()) {
+      throw new IllegalArgumentException(from + " is not an address that other nodes can reach.");
+    }
+    return from;
+  }
+
+  private void dropFromUnknownSender(NodeMessage message) {
+    dropCounters.recordUnknownSender();
+    LOG.debug(
+        "Dropped a message from node {}, because this node does not know the sender under that"
+            + " address. If the sender belongs to the cluster, let the PeerLocator return its"
+            + " address, or set pekko-raft.node.accept-newcomers = on",
+        PrintableText.line(message.from()));
+  }
+
+  private void onAnnouncement(PeerAnnouncement announcement) {
+    if (!acceptNewcomers) { // Announcements are ignored; only the PeerLocator counts.
+      if (senderOf(announcement).isEmpty()) {
+        dropFromUnknownSender(announcement);
+      }
+      return;
+    }
+    var from = addressOf(announcement);
+    if (peerAddresses.recordAnnouncement(
+        announcement.group(),
+        announcement.peer(),
+        from,
+        node -> nodeFailureDetector.uidOf(node).isPresent())) {
+      LOG.info(
+          "Peer {}/{} has announced that it runs on node {}",
+          announcement.group(),
+          announcement.peer(),
+          from);
+    }
+  }
+
+  private void deliver(Address from, PeerDelivery delivery) {
+    if (accepts(from, delivery)) {
+      tell(delivery);
+    }
+  }
+
+  /**
+   * Delivers one of the coalesced messages, and records it so that the peer's reply may be
+   * coalesced too.
+   */
+  private void deliverCoalesced(PeerDelivery delivery) {
+    var from = senderOf(delivery);
+    if (from.isEmpty()) {
+      dropFromUnknownSender(delivery);
+    } else if (accepts(from.get(), delivery)) {
+      // Recorded before the delivery, because the peer may reply at once on another thread.
+      unansweredHeartbeats.add(delivery);
+      tell(delivery);
+    }
+  }
+
+  /**
+   * Whether the group of a message is known, and its sender is at its known address. Otherwise the
+   * message is counted as dropped.
+   */
+  private boolean accepts(Address from, PeerDelivery delivery) {
+    if (!peerAddresses.hasLocator(delivery.group())) {
+      dropCounters.recordUnknownReceiver();
+      return false;
+    }
+    var isFromSender =
+        delivery.sender().equals(delivery.message().from())
+            && peerAddresses
+                .of(delivery.group(), delivery.sender())
+                .filter(from::equals)
+                .isPresent();
+    if (!isFromSender) {
+      dropFromUnknownSender(delivery);
+    }
+    return isFromSender;
+  }
+
+  private void tell(PeerDelivery delivery) {
+    if (!peers.tell(delivery.group(), delivery.to(), delivery.envelope())) {
+      dropCounters.recordUnknownReceiver();
+    }
+  }
+
+  private void onReply(Address from, Reply reply) {
+    if (!outboundRequests.onReply(
+        from, reply, e -> dropCounters.recordMalformed(reply.from(), e))) {
+      dropCounters.recordLate();
+    }
+  }
+}

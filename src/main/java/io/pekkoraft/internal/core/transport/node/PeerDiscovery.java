@@ -1,0 +1,162 @@
+package io.pekkoraft.internal.core.transport.node;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.pekkoraft.PeerId;
+import io.pekkoraft.admin.GroupId;
+import io.pekkoraft.admin.RaftStatus;
+import io.pekkoraft.internal.core.common.util.Bytes;
+import io.pekkoraft.internal.core.raft.serialization.RaftCbor;
+import io.pekkoraft.internal.core.transport.LocalPeers;
+import io.pekkoraft.internal.core.transport.NodeMessage;
+import io.pekkoraft.internal.core.transport.NodeMessage.ServiceRequest;
+import io.pekkoraft.internal.core.transport.PeerAddresses;
+import io.pekkoraft.internal.core.transport.request.NodeService;
+import io.pekkoraft.protocol.ClientMessage.GetStatus;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.Queue;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.function.Supplier;
+import org.apache.pekko.actor.Address;
+import org.apache.pekko.actor.AddressFromURIString;
+import org.apache.pekko.pattern.StatusReply;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Finds the members that a group has gained since the application wrote its map of nodes. This node
+ * asks the group's other nodes in turn for the members and their addresses.
+ *
+ * <p>It also asks while it sends no requests. Otherwise an idle client that knows n1 to n3 would be
+ * lost once n4 to n6 have replaced them. A node names only members of its peer's configuration, so
+ * an announcement alone makes no address known to others.
+ */
+final class PeerDiscovery implements NodeService {
+  static final String SERVICE = "pekko-raft-members/1";
+
+  private static final Logger LOG = LoggerFactory.getLogger(PeerDiscovery.class);
+  private static final Duration INTERVAL = Duration.ofMillis(500);
+  private static final Duration TIMEOUT = Duration.ofSeconds(2);
+
+  /** Limits the traffic of a node with many groups, each of which is then asked less often. */
+  private static final int GROUPS_PER_TICK = 20;
+
+  private final RaftNode node;
+  private final PeerAddresses addresses;
+  private final Supplier<LocalPeers> localPeers;
+  private final Set<String> groups = ConcurrentHashMap.newKeySet();
+  private final Queue<Turn> rotation = new ConcurrentLinkedQueue<>();
+
+  /**
+   * @param count the number of requests so far
+   * @param due the time of the next request, in nanoseconds
+   */
+  private record Turn(String group, long count, long due) {}
+
+  /** The reply. The request is the name of the group. */
+  record Members(long groupId, boolean isFromLeader, List<Member> members) {}
+
+  record Member(String peer, String node) {}
+
+  PeerDiscovery(RaftNode node, PeerAddresses addresses, Supplier<LocalPeers> localPeers) {
+    this.node = node;
+    this.addresses = addresses;
+    this.localPeers = localPeers;
+  }
+
+  /** The group that a message asks about; empty if it is no request to this service. */
+  static Optional<String> groupOf(NodeMessage message) {
+    return message instanceof ServiceRequest request && request.service().equals(SERVICE)
+        ? Optional.of(new String(request.content(), UTF_8))
+        : Optional.empty();
+  }
+
+  void add(String group) {
+    if (groups.add(group)) {
+      rotation.add(new Turn(group, 0, node.systemClock().nanoTime()));
+    }
+  }
+
+  /** Sends the requests that are due. Called once per ping interval, by one thread at a time. */
+  void tick() {
+    for (var left = Math.min(groups.size(), GROUPS_PER_TICK); left > 0; left--) {
+      Optional.ofNullable(rotation.poll()).map(this::askIfDue).ifPresent(rotation::add);
+    }
+  }
+
+  private Turn askIfDue(Turn turn) {
+    var now = node.systemClock().nanoTime();
+    var group = turn.group();
+    var nodes = now - turn.due() < 0 ? List.<Address>of() : otherReachableNodes(group);
+    if (nodes.isEmpty()) {
+      return turn;
+    }
+    var asked = nodes.get((int) (turn.count() % nodes.size()));
+    node.call(asked, SERVICE, group.getBytes(UTF_8), TIMEOUT)
+        .thenApply(reply -> RaftCbor.read(Bytes.wrap(reply.getValue()), Members.class))
+        .thenAccept(
+            members -> record(group, asked, members)); // The next turn makes up for a failure.
+    return new Turn(group, turn.count() + 1, now + INTERVAL.toNanos());
+  }
+
+  private List<Address> otherReachableNodes(String group) {
+    return addresses.peersOf(group).stream()
+        .flatMap(peer -> addresses.of(group, peer).stream())
+        .filter(other -> !other.equals(node.address()) && node.isReachable(other))
+        .toList();
+  }
+
+  private void record(String group, Address asked, Members reply) {
+    var ownId = localPeers.get().groupIdOf(group);
+    if (!ownId.equals(GroupId.NONE) && ownId.value() != reply.groupId()) {
+      return; // Another group has the same name.
+    }
+    var members = new TreeMap<PeerId, Address>();
+    for (var member : reply.members()) {
+      members.put(PeerId.of(member.peer()), AddressFromURIString.parse(member.node()));
+    }
+    members.forEach(
+        (peer, address) -> {
+          if (addresses.recordMember(group, peer, address, node::isReachable)) {
+            LOG.info("Node {} reports that member {}/{} runs on {}", asked, group, peer, address);
+          }
+        });
+    if (reply.isFromLeader()) {
+      addresses.forgetFormerMembers(group, members.keySet(), node::isReachable);
+    }
+  }
+
+  @Override
+  public CompletionStage<StatusReply<byte[]>> call(byte[] content, Duration timeout) {
+    var group = new String(content, UTF_8);
+    return addresses.peersOf(group).stream()
+        .flatMap(
+            peer ->
+                localPeers
+                    .get()
+                    .askHere(group, peer, replyTo -> new GetStatus(replyTo.narrow()), timeout)
+                    .stream())
+        .findFirst()
+        .map(status -> status.thenApply(it -> membersOf(group, (RaftStatus) it)))
+        .orElse(CompletableFuture.completedStage(new Members(0, false, List.of())))
+        .thenApply(members -> StatusReply.success(RaftCbor.write(members)));
+  }
+
+  private Members membersOf(String group, RaftStatus status) {
+    var members =
+        status.configuration().configuration().peers().stream()
+            .flatMap(
+                peer ->
+                    addresses.of(group, peer).stream()
+                        .map(address -> new Member(peer.value(), address.toString())))
+            .toList();
+    return new Members(status.groupId().value(), status.isLeader(), members);
+  }
+}

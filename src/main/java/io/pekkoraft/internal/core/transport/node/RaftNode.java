@@ -1,0 +1,543 @@
+package io.pekkoraft.internal.core.transport.node;
+
+import io.pekkoraft.PeerId;
+import io.pekkoraft.admin.GroupId;
+import io.pekkoraft.internal.core.common.clock.LogicalClock;
+import io.pekkoraft.internal.core.common.settings.PeerSettings;
+import io.pekkoraft.internal.core.common.util.Ask;
+import io.pekkoraft.internal.core.common.util.ExtensionKey;
+import io.pekkoraft.internal.core.common.util.RaftDispatchers;
+import io.pekkoraft.internal.core.common.util.ShutdownPhases;
+import io.pekkoraft.internal.core.common.util.SystemClock;
+import io.pekkoraft.internal.core.common.util.Timers;
+import io.pekkoraft.internal.core.raft.persistence.DiskState;
+import io.pekkoraft.internal.core.raft.protocol.Envelope;
+import io.pekkoraft.internal.core.transport.LocalPeers;
+import io.pekkoraft.internal.core.transport.NodeCounters;
+import io.pekkoraft.internal.core.transport.NodeCounters.DropCounters;
+import io.pekkoraft.internal.core.transport.NodeMessage;
+import io.pekkoraft.internal.core.transport.NodeMessage.PeerDelivery;
+import io.pekkoraft.internal.core.transport.NodeSettings;
+import io.pekkoraft.internal.core.transport.NodeTransport;
+import io.pekkoraft.internal.core.transport.PeerAddresses;
+import io.pekkoraft.internal.core.transport.PeerKey;
+import io.pekkoraft.internal.core.transport.PeerLocator;
+import io.pekkoraft.internal.core.transport.liveness.HeartbeatCoalescer;
+import io.pekkoraft.internal.core.transport.liveness.HeartbeatCoalescer.UnansweredHeartbeats;
+import io.pekkoraft.internal.core.transport.liveness.NodeEvent;
+import io.pekkoraft.internal.core.transport.liveness.NodeFailureDetector;
+import io.pekkoraft.internal.core.transport.relay.RelayingTransport;
+import io.pekkoraft.internal.core.transport.request.ClientMessageFormat;
+import io.pekkoraft.internal.core.transport.request.InboundRequests;
+import io.pekkoraft.internal.core.transport.request.NodeService;
+import io.pekkoraft.internal.core.transport.request.OutboundRequests;
+import io.pekkoraft.internal.core.transport.tcp.TcpSettings;
+import io.pekkoraft.internal.core.transport.tcp.TcpTransport;
+import io.pekkoraft.protocol.ClientMessage;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Locale;
+import java.util.Optional;
+import java.util.SortedSet;
+import java.util.SplittableRandom;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import org.apache.pekko.Done;
+import org.apache.pekko.actor.Address;
+import org.apache.pekko.actor.AddressFromURIString;
+import org.apache.pekko.actor.Cancellable;
+import org.apache.pekko.actor.CoordinatedShutdown;
+import org.apache.pekko.actor.ExtendedActorSystem;
+import org.apache.pekko.actor.setup.Setup;
+import org.apache.pekko.actor.typed.ActorSystem;
+import org.apache.pekko.actor.typed.Extension;
+import org.apache.pekko.actor.typed.Scheduler;
+import org.apache.pekko.pattern.StatusReply;
+import org.apache.pekko.serialization.SerializationExtension;
+import org.jspecify.annotations.Nullable;
+import scala.concurrent.ExecutionContextExecutor;
+
+/**
+ * Connects this actor system to the other nodes that run peers. The first call of {@link #get}
+ * starts this extension. It needs Pekko's remoting: add {@code include "pekko-raft-node"} to the
+ * application's configuration to enable remoting with suitable settings. Thread-safe.
+ */
+public final class RaftNode implements Extension {
+  private static final ExtensionKey<RaftNode> ID = new ExtensionKey<>(RaftNode::new);
+
+  /**
+   * How often a node that is shutting down checks whether it has answered all requests. The first
+   * check also waits this long, so that requests which are still on their way can arrive.
+   */
+  private static final Duration SHUTDOWN_CHECK_INTERVAL = Duration.ofMillis(50);
+
+  /**
+   * How often announced peers are cleaned up. A peer is forgotten if it was not announced again
+   * during the last interval.
+   */
+  private static final Duration ANNOUNCEMENT_CLEANUP_INTERVAL = Duration.ofMinutes(10);
+
+  private final Scheduler scheduler;
+  private final ExecutionContextExecutor dispatcher;
+  private final Address address;
+  private final LogicalClock clock;
+  private final SystemClock systemClock;
+  private final NodeSettings settings;
+  private final NodeTransport directTransport;
+  private final NodeTransport nodeTransport;
+  private final HeartbeatCoalescer heartbeatCoalescer;
+  private final UnansweredHeartbeats unansweredHeartbeats = new UnansweredHeartbeats();
+  private final PeerAddresses peerAddresses = new PeerAddresses();
+  private final NodeFailureDetector nodeFailureDetector;
+  private final OutboundRequests outboundRequests;
+  private final InboundRequests inboundRequests;
+  private final DropCounters dropCounters = new DropCounters();
+  private final InboundMessageHandler inboundMessageHandler;
+  private final PeerDiscovery peerDiscovery;
+  private volatile LocalPeers localPeers = LocalPeers.NONE;
+
+  private RaftNode(ActorSystem<?> system) {
+    this.scheduler = system.scheduler();
+    this.clock = LogicalClock.get(system);
+    this.systemClock = SystemClock.of(system);
+    this.dispatcher = system.dispatchers().lookup(RaftDispatchers.PEERS);
+    this.settings = NodeSettings.of(system.settings().config());
+    var classic = (ExtendedActorSystem) system.classicSystem();
+    this.directTransport =
+        system
+            .settings()
+            .setup()
+            .get(TransportSetup.class)
+            .map(setup -> setup.factory)
+            .orElse(RaftNode::newTransport)
+            .apply(classic);
+    this.nodeTransport = new RelayingTransport(directTransport, new RelayLiveness());
+    this.address = AddressFromURIString.parse(nodeTransport.self());
+    var format = new ClientMessageFormat(SerializationExtension.get(system));
+    this.nodeFailureDetector =
+        new NodeFailureDetector(nodeTransport, peerAddresses, settings, Ask.in(system)::nanoTime);
+    this.outboundRequests =
+        new OutboundRequests(this::scheduleOnce, nodeTransport, format, settings.maxPending());
+    this.inboundRequests =
+        new InboundRequests(
+            this::scheduleOnce, nodeTransport, format, settings.maxPending(), dropCounters);
+    this.inboundMessageHandler =
+        new InboundMessageHandler(
+            peerAddresses,
+            outboundRequests,
+            inboundRequests,
+            nodeFailureDetector,
+            unansweredHeartbeats,
+            dropCounters,
+            settings.acceptNewcomers());
+    this.heartbeatCoalescer =
+        new HeartbeatCoalescer(
+            nodeTransport::send,
+            nodeTransport.maxContentBytes(),
+            flush -> scheduleOnce(NodeSettings.HEARTBEAT_WAIT, flush));
+    this.peerDiscovery = new PeerDiscovery(this, peerAddresses, () -> localPeers);
+    inboundRequests.serve(PeerDiscovery.SERVICE, peerDiscovery);
+    nodeFailureDetector.subscribe(this::onNodeEvent);
+    nodeTransport.start(new TransportListener());
+    CoordinatedShutdown.get(system)
+        .addTask(
+            // The previous phase has already transferred leadership.
+            ShutdownPhases.of(system).announceLeaving(),
+            "pekko-raft-announce-leaving",
+            this::leave);
+    scheduler.scheduleWithFixedDelay(
+        Duration.ZERO, settings.pingInterval(), this::tick, dispatcher);
+    scheduler.scheduleWithFixedDelay(
+        ANNOUNCEMENT_CLEANUP_INTERVAL,
+        ANNOUNCEMENT_CLEANUP_INTERVAL,
+        peerAddresses::forgetSilentPeers,
+        dispatcher);
+  }
+
+  private void tick() {
+    nodeFailureDetector.tick();
+    peerDiscovery.tick();
+  }
+
+  /** Replaces the connections of a node, in a simulation or a test. */
+  public static final class TransportSetup extends Setup {
+    private final Function<ExtendedActorSystem, NodeTransport> factory;
+
+    public TransportSetup(Function<ExtendedActorSystem, NodeTransport> factory) {
+      this.factory = factory;
+    }
+  }
+
+  static NodeTransport newTransport(ExtendedActorSystem system) {
+    var address = reachableAddress(system);
+    var config = system.settings().config();
+
+    if (!config.getBoolean("pekko-raft.node.enabled")) {
+      throw new IllegalArgumentException(
+          "The settings for peers on several nodes are missing. Add include"
+              + " classpath(\"pekko-raft-node\") (or \"pekko-raft\", for a Pekko Cluster)"
+              + " to the application's configuration.");
+    }
+    var tcp = TcpSettings.of(config); // Reports a missing Netty before its classes are loaded.
+    return new TcpTransport(system, address, new SplittableRandom().nextLong(), tcp);
+  }
+
+  private static Address reachableAddress(ExtendedActorSystem system) {
+    var address = system.provider().getDefaultAddress();
+    if (!address.hasGlobalScope()) {
+      throw new IllegalArgumentException(
+          "Other nodes can't reach the actor system "
+              + system.name()
+              + ". Set pekko.actor.provider to remote or cluster, for example with include"
+              + " classpath(\"pekko-raft-node\") in the configuration.");
+    }
+    return address;
+  }
+
+  /**
+   * Closes the connections of this library at once, as if the process was killed. Has no effect on
+   * Pekko's remoting. For demos and tests.
+   */
+  public void disconnect() {
+    nodeTransport.disconnect();
+  }
+
+  private final class RelayLiveness implements RelayingTransport.Liveness {
+    @Override
+    public boolean isReachable(Address node) {
+      return uidOf(node).isPresent();
+    }
+
+    @Override
+    public void recordPing(Address from) {
+      nodeFailureDetector.recordPing(from);
+    }
+
+    @Override
+    public void admitClient(String client) {
+      peerAddresses.node(client);
+    }
+  }
+
+  private final class TransportListener implements NodeTransport.Listener {
+    @Override
+    public void received(NodeMessage message) {
+      inboundMessageHandler.receive(message);
+    }
+
+    @Override
+    public void malformed(String from, Throwable cause) {
+      dropCounters.recordMalformed(from, cause);
+    }
+
+    @Override
+    public void processEnded(Address node) {
+      nodeFailureDetector.onProcessEnded(node);
+    }
+
+    @Override
+    public void notSent(Address to, NodeMessage message) {
+      if (message instanceof NodeMessage.NodeRequest nodeRequest
+          && nodeRequest.id().requesterUid() == nodeTransport.uid()) {
+        outboundRequests.onRequestNotSent(nodeRequest);
+      } else if (message instanceof NodeMessage.Reply reply && nodeFailureDetector.hasPinged(to)) {
+        inboundRequests.onReplyNotSent(to, reply);
+      }
+    }
+  }
+
+  private Cancellable scheduleOnce(Duration delay, Runnable task) {
+    return Timers.once(scheduler, delay, task, dispatcher);
+  }
+
+  /**
+   * Tells the other nodes that this node is shutting down. Completes when this node has answered
+   * their requests in flight, or after the shutdown timeout.
+   */
+  private CompletionStage<Done> leave() {
+    nodeFailureDetector.announceLeaving();
+    var done = new CompletableFuture<Done>();
+    completeWhenRequestsAnswered(done, systemClock.nanoTime());
+    return done;
+  }
+
+  private void completeWhenRequestsAnswered(CompletableFuture<Done> done, long startNanos) {
+    var timer =
+        scheduleOnce(
+            SHUTDOWN_CHECK_INTERVAL,
+            () -> {
+              if (inboundRequests.hasRequestsInFlight()
+                  && systemClock.nanoTime() - startNanos < settings.shutdownTimeout().toNanos()) {
+                completeWhenRequestsAnswered(done, startNanos);
+              } else {
+                done.complete(Done.done());
+              }
+            });
+    if (timer.isCancelled()) { // The scheduler has already stopped.
+      done.complete(Done.done());
+    }
+  }
+
+  /**
+   * Fails the requests in flight to a node that has become unreachable, and replaces the connection
+   * to it. If a node has announced its shutdown, the requests fail only after the shutdown timeout,
+   * because the node may still answer them.
+   */
+  private void onNodeEvent(NodeEvent event) {
+    var latestRequestNumber = outboundRequests.latestRequestNumber();
+    if (event instanceof NodeEvent.Unreachable unreachable) {
+      outboundRequests.failRequestsTo(unreachable.node(), latestRequestNumber);
+      // A node that already has a new uid was restarted, and its connection works.
+      if (nodeFailureDetector.uidOf(unreachable.node()).isEmpty()) {
+        nodeTransport.reconnect(unreachable.node());
+      }
+    } else if (event instanceof NodeEvent.Leaving leaving) {
+      scheduleOnce(
+          settings.shutdownTimeout(),
+          () -> outboundRequests.failRequestsTo(leaving.node(), latestRequestNumber));
+    }
+  }
+
+  /**
+   * Returns this node, and starts it at the first call.
+   *
+   * @throws IllegalArgumentException when a setting is missing or invalid
+   */
+  public static RaftNode get(ActorSystem<?> system) {
+    return ID.apply(system);
+  }
+
+  /** This node, if it was started. */
+  public static Optional<RaftNode> find(ActorSystem<?> system) {
+    return system.hasExtension(ID) ? Optional.of(get(system)) : Optional.empty();
+  }
+
+  /** The address at which other nodes reach this one. */
+  public Address address() {
+    return address;
+  }
+
+  /** The uid of this node, which changes with each start. */
+  public long uid() {
+    return nodeTransport.uid();
+  }
+
+  LogicalClock clock() {
+    return clock;
+  }
+
+  SystemClock systemClock() {
+    return systemClock;
+  }
+
+  /** Sets the receiver of messages from other nodes. */
+  public void serve(LocalPeers peers) {
+    localPeers = peers;
+    inboundMessageHandler.serve(peers);
+  }
+
+  /**
+   * Sets the locator of a group's peers. Messages of groups without a locator are neither sent nor
+   * accepted.
+   */
+  public void useLocator(String group, PeerLocator locator) {
+    peerAddresses.useLocator(group, locator);
+  }
+
+  /** Keeps looking for members of the group that its locator does not list. */
+  public void discoverMembersOf(String group) {
+    peerDiscovery.add(group);
+  }
+
+  /**
+   * Announces a peer of this node periodically to all other nodes. Nodes whose {@link PeerLocator}
+   * does not list the peer accept the announcement if their setting {@code accept-newcomers} is on.
+   */
+  public void announce(String group, PeerId peer) {
+    nodeFailureDetector.announce(group, peer);
+  }
+
+  /** Ends the announcements of a peer, so that the other nodes forget it. */
+  public void stopAnnouncing(String group, PeerId peer) {
+    nodeFailureDetector.stopAnnouncing(group, peer);
+  }
+
+  /** See {@link PeerLocator#checksQuorums}. */
+  public boolean locatorChecksQuorum(String group) {
+    return peerAddresses.checksQuorum(group);
+  }
+
+  /** Whether the peer is being added to its group or removed from it. */
+  public boolean isMoving(String group, PeerId peer) {
+    return peerAddresses.isMoving(group, peer);
+  }
+
+  /** See {@link PeerLocator#isInactive}. */
+  public boolean isInactive(String group) {
+    return peerAddresses.isInactive(group);
+  }
+
+  /** The peers of a group that its locator lists, or that this node has learned of. */
+  public SortedSet<PeerId> peersOf(String group) {
+    return peerAddresses.peersOf(group);
+  }
+
+  /** The node of a peer; empty when it is unknown. */
+  public Optional<Address> nodeOf(String group, PeerId peer) {
+    return peerAddresses.of(group, peer);
+  }
+
+  /**
+   * Sends a message to a peer on another node, without waiting for a reply. If the message answers
+   * a coalesced heartbeat, it may wait to be coalesced with the replies of other groups.
+   */
+  public void send(Address node, String group, PeerId to, Envelope envelope) {
+    var delivery = delivery(group, to, envelope);
+    if (unansweredHeartbeats.removeIfAnsweredBy(delivery)) {
+      heartbeatCoalescer.add(node, delivery);
+    } else {
+      nodeTransport.send(node, delivery, nodeTransport.sizeOf(envelope.message()));
+    }
+  }
+
+  /** Sends a heartbeat, which may wait to be coalesced with those of other groups. */
+  public void sendCoalesced(Address node, String group, PeerId to, Envelope envelope) {
+    heartbeatCoalescer.add(node, delivery(group, to, envelope));
+  }
+
+  private PeerDelivery delivery(String group, PeerId to, Envelope envelope) {
+    return new PeerDelivery(nodeTransport.self(), group, envelope.message().from(), to, envelope);
+  }
+
+  /**
+   * Sends a request to a peer on another node. If this node runs a peer of the group, a peer of
+   * another group with the same name refuses the request. Such a peer still answers {@code
+   * Explain}, so that operators can find the misconfiguration.
+   *
+   * @param request the request. Its {@code replyTo} is ignored, because the returned future gets
+   *     the reply
+   * @param timeout how long to wait for the reply; limited to one day
+   * @return the peer's reply. Fails with a {@link java.util.concurrent.TimeoutException} after
+   *     {@code timeout}. If the node can't be reached or restarts meanwhile, a {@code
+   *     ClientMessage.Request} is answered with an error {@code StatusReply}; for any other
+   *     message, the future fails at once. Callbacks on the future must not block
+   */
+  public CompletableFuture<Object> ask(
+      Address node, String group, PeerId to, ClientMessage request, Duration timeout) {
+    var isForAnyGroup = request instanceof ClientMessage.Explain;
+    var groupId = isForAnyGroup ? GroupId.NONE : localPeers.groupIdOf(group);
+    var deletedId = isForAnyGroup ? GroupId.NONE : localPeers.deletedGroupIdOf(group);
+    return outboundRequests.ask(node, new PeerKey(group, to), groupId, deletedId, request, timeout);
+  }
+
+  /** Offers a service to other nodes, under the given name. */
+  public void serve(String name, NodeService service) {
+    inboundRequests.serve(name, service);
+  }
+
+  /**
+   * Sends a request to a service of another node.
+   *
+   * <p>A request may arrive after later ones only if it has already failed with an unknown outcome
+   * and is still on its way.
+   *
+   * @return a {@link org.apache.pekko.pattern.StatusReply} with the service's reply, or with the
+   *     failure; fails like {@link #ask}
+   */
+  public CompletableFuture<StatusReply<byte[]>> call(
+      Address node, String service, byte[] content, Duration timeout) {
+    return call(node, service, content, timeout, null);
+  }
+
+  /** Like the other {@code call}, for a {@link NodeService} that may answer in parts. */
+  @SuppressWarnings("unchecked") // A service replies with this type.
+  public CompletableFuture<StatusReply<byte[]>> call(
+      Address node,
+      String service,
+      byte[] content,
+      Duration timeout,
+      @Nullable Consumer<byte[]> earlierParts) {
+    return (CompletableFuture<StatusReply<byte[]>>)
+        (CompletableFuture<?>) outboundRequests.call(node, service, content, timeout, earlierParts);
+  }
+
+  /**
+   * Sets the receiver of {@link #tell}. It runs on a thread of the transport, and must not block.
+   */
+  public void listen(String service, Consumer<byte[]> listener) {
+    inboundMessageHandler.listen(service, listener);
+  }
+
+  /** Sends a small message, which overtakes requests and replication, and may be lost. */
+  public void tell(Address node, String service, byte[] content) {
+    nodeTransport.send(
+        node, new NodeMessage.ServiceMessage(nodeTransport.self(), service, content), 0);
+  }
+
+  /** Whether the node's process with this uid has certainly ended. */
+  public boolean hasEnded(Address node, long uid) {
+    return nodeFailureDetector.hasEnded(node, uid);
+  }
+
+  /** Whether a node answers pings, or is this one. */
+  public boolean isReachable(Address node) {
+    return node.equals(address) || uidOf(node).isPresent();
+  }
+
+  /** The uid of a node; empty if the node is not reachable. */
+  public Optional<Long> uidOf(Address node) {
+    return nodeFailureDetector.uidOf(node);
+  }
+
+  /** Whether the other nodes have had too little time to answer, so their silence means nothing. */
+  public boolean hasJustStarted() {
+    return nodeFailureDetector.hasJustStarted();
+  }
+
+  /**
+   * Subscribes to changes in the reachability of other nodes.
+   *
+   * @param listener receives the events of all other nodes, on any thread
+   */
+  public void subscribe(Consumer<NodeEvent> listener) {
+    nodeFailureDetector.subscribe(listener);
+  }
+
+  /** See {@link NodeTransport#isOpenToAnyone}. */
+  public boolean isOpenToAnyone() {
+    return directTransport.isOpenToAnyone();
+  }
+
+  /** See {@link NodeTransport#certificateExpiry}. */
+  public Optional<Instant> certificateExpiry() {
+    return directTransport.certificateExpiry();
+  }
+
+  /** The numbers of messages from other nodes that were dropped or not handled. */
+  public NodeCounters counters() {
+    return dropCounters.counters();
+  }
+
+  /**
+   * Checks that a group's settings are compatible with the settings of this node.
+   *
+   * @throws IllegalArgumentException when the messages of a group with these settings would be too
+   *     large to be sent between nodes, or its heartbeats would be delayed too much
+   */
+  public void requireSupported(PeerSettings group) {
+    NodeSettings.requireSupportedHeartbeats(group.heartbeatInterval());
+    var maxBytes = nodeTransport.maxContentBytes() - DiskState.COMMAND_ALLOWANCE;
+    if (group.proposals().maxCommandBytes() > maxBytes) {
+      throw new IllegalArgumentException(
+          String.format(
+              Locale.ROOT,
+              "pekko-raft.proposals.max-command-size = %d bytes exceeds the maximum for messages"
+                  + " between nodes, %d bytes. Lower it, or raise %s.",
+              group.proposals().maxCommandBytes(),
+              maxBytes,
+              NodeTransport.MAX_FRAME_SIZE));
+    }
+  }
+}

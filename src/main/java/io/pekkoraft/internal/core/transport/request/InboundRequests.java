@@ -1,0 +1,429 @@
+package io.pekkoraft.internal.core.transport.request;
+
+import io.pekkoraft.RaftException;
+import io.pekkoraft.RaftException.CommandRefused;
+import io.pekkoraft.RaftException.NotLeader;
+import io.pekkoraft.RaftException.OutcomeUnknown;
+import io.pekkoraft.RaftException.Overloaded;
+import io.pekkoraft.RaftException.ResultLost;
+import io.pekkoraft.admin.GroupId;
+import io.pekkoraft.internal.core.common.util.Ask;
+import io.pekkoraft.internal.core.common.util.Bytes;
+import io.pekkoraft.internal.core.common.util.Causes;
+import io.pekkoraft.internal.core.common.util.SettingsReader;
+import io.pekkoraft.internal.core.transport.LocalPeers;
+import io.pekkoraft.internal.core.transport.NodeCounters.DropCounters;
+import io.pekkoraft.internal.core.transport.NodeMessage;
+import io.pekkoraft.internal.core.transport.NodeMessage.ClientRequest;
+import io.pekkoraft.internal.core.transport.NodeMessage.NodeRequest;
+import io.pekkoraft.internal.core.transport.NodeMessage.Reply;
+import io.pekkoraft.internal.core.transport.NodeMessage.RequestId;
+import io.pekkoraft.internal.core.transport.NodeMessage.ServiceRequest;
+import io.pekkoraft.internal.core.transport.NodeTransport;
+import io.pekkoraft.internal.core.transport.request.OutboundRequests.Scheduler;
+import io.pekkoraft.protocol.ClientMessage;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.BitSet;
+import java.util.Deque;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeoutException;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Consumer;
+import org.apache.pekko.actor.Address;
+import org.apache.pekko.actor.typed.ActorRef;
+import org.apache.pekko.pattern.StatusReply;
+
+/**
+ * Passes requests of other nodes to this node's peers and services, and returns the replies.
+ * Thread-safe.
+ */
+public final class InboundRequests {
+  private static final Duration RESEND_DELAY = Duration.ofMillis(50);
+
+  /**
+   * The maximum total size of the replies that wait to be sent again. A single reply may exceed it
+   * if no other reply is waiting.
+   */
+  static final int MAX_UNSENT_BYTES = 64 * 1024 * 1024;
+
+  /**
+   * The maximum number of nodes whose requests are deduplicated. The state for each node takes up
+   * to 16 KiB of memory.
+   */
+  static final int MAX_NODES = 1000;
+
+  private final Scheduler scheduler;
+  private final NodeTransport nodeTransport;
+  private final ClientMessageFormat format;
+  private final int maxRequests;
+  private final DropCounters dropCounters;
+  private final AtomicInteger inFlight = new AtomicInteger();
+
+  /** Counted apart, so that waiting subscribers neither keep commands out nor delay a shutdown. */
+  private final AtomicInteger pollsInFlight = new AtomicInteger();
+
+  private final AtomicLong unsentBytes = new AtomicLong();
+
+  /** The deduplicator of each node, the least recently used first. */
+  private final Map<Address, RequestDeduplicator> deduplicators =
+      new LinkedHashMap<>(16, 0.75f, true);
+
+  private final Map<String, NodeService> services = new ConcurrentHashMap<>();
+  private volatile LocalPeers peers = LocalPeers.NONE;
+
+  public InboundRequests(
+      Scheduler scheduler,
+      NodeTransport nodeTransport,
+      ClientMessageFormat format,
+      int maxRequests,
+      DropCounters dropCounters) {
+    this.scheduler = scheduler;
+    this.nodeTransport = nodeTransport;
+    this.format = format;
+    this.maxRequests = maxRequests;
+    this.dropCounters = dropCounters;
+  }
+
+  public void serve(LocalPeers local) {
+    peers = local;
+  }
+
+  public void serve(String name, NodeService service) {
+    services.put(name, service);
+  }
+
+  /** Whether the message is a request to a service that unknown nodes may call. */
+  public boolean acceptsNewcomer(NodeMessage message) {
+    return message instanceof ServiceRequest request
+        && Optional.ofNullable(services.get(request.service()))
+            .filter(NodeService::acceptsNewcomers)
+            .isPresent();
+  }
+
+  public boolean hasRequestsInFlight() {
+    return inFlight.get() > 0;
+  }
+
+  /** Executes a request, unless it is a duplicate or too many requests are in flight. */
+  public void onRequest(Address from, NodeRequest nodeRequest) {
+    if (!recordIfNew(from, nodeRequest)) {
+      dropCounters.recordLate();
+    } else if (counterOf(nodeRequest).get() >= maxRequests) {
+      sendReply(
+          from,
+          nodeRequest,
+          errorReply(
+              new Overloaded(
+                  nodeTransport.self()
+                      + " has "
+                      + maxRequests
+                      + " requests from other nodes in flight,"
+                      + " which is its limit. Try again later.")));
+    } else {
+      execute(from, nodeRequest);
+    }
+  }
+
+  private AtomicInteger counterOf(NodeRequest nodeRequest) {
+    return nodeRequest instanceof ClientRequest client
+            && ClientMessageFormat.isPoll(client.request())
+        ? pollsInFlight
+        : inFlight;
+  }
+
+  private void execute(Address from, NodeRequest nodeRequest) {
+    Optional<? extends CompletionStage<?>> reply;
+    try {
+      reply =
+          nodeRequest instanceof ServiceRequest serviceRequest
+              ? callService(from, serviceRequest)
+              : askPeer((ClientRequest) nodeRequest);
+    } catch (Exception | LinkageError | StackOverflowError e) {
+      if (e instanceof UnreadableRequestException) {
+        dropCounters.recordMalformed(nodeRequest.from(), e);
+      } else {
+        dropCounters.recordFailed(nodeRequest.from(), e);
+      }
+      sendReply(from, nodeRequest, errorReply(exceptionFor(e)));
+      return;
+    }
+    reply.ifPresentOrElse(
+        pendingReply -> replyWhenDone(from, nodeRequest, pendingReply),
+        () -> {
+          dropCounters.recordUnknownReceiver();
+          // An empty reply means that the peer or service does not run here.
+          sendReply(from, nodeRequest, new byte[0]);
+        });
+  }
+
+  private void replyWhenDone(Address from, NodeRequest nodeRequest, CompletionStage<?> reply) {
+    var counter = counterOf(nodeRequest);
+    counter.incrementAndGet();
+    reply.whenComplete(
+        (result, failure) -> {
+          counter.decrementAndGet();
+          if (failure == null) {
+            sendReply(from, nodeRequest, serializeReply(result));
+          } else if (!(failure instanceof TimeoutException)) {
+            sendReply(from, nodeRequest, errorReply(exceptionFor(failure)));
+          } // A timeout needs no reply, because the requester times out as well.
+        });
+  }
+
+  /**
+   * The error to reply with. A request that could not be deserialized has certainly had no effect.
+   * After any other failure the outcome is unknown.
+   */
+  private RaftException exceptionFor(Throwable cause) {
+    return cause instanceof UnreadableRequestException
+        ? new CommandRefused(CommandRefused.Reason.NOT_SERIALIZABLE, cause.getMessage())
+        : new OutcomeUnknown(
+            nodeTransport.self() + " failed to handle the request: " + Causes.unwrapped(cause));
+  }
+
+  private Optional<? extends CompletionStage<?>> askPeer(ClientRequest clientRequest) {
+    var ownId = peers.groupIdOf(clientRequest.group());
+    if (isOtherGroup(clientRequest.groupId(), ownId)) {
+      return Optional.of(CompletableFuture.completedStage(otherGroupError(clientRequest, ownId)));
+    }
+    if (!ownId.equals(GroupId.NONE) && ownId.equals(clientRequest.deletedGroupId())) {
+      return Optional.of(CompletableFuture.completedStage(deletedGroupError(clientRequest)));
+    }
+    return peers.askHere(
+        clientRequest.group(),
+        clientRequest.to(),
+        replyTo -> read(clientRequest, replyTo),
+        clientRequest.timeout());
+  }
+
+  private static boolean isOtherGroup(GroupId requested, GroupId own) {
+    return !requested.equals(GroupId.NONE) && !own.equals(GroupId.NONE) && !requested.equals(own);
+  }
+
+  /** The requester treats this error like the refusal of a follower, and asks the next peer. */
+  private StatusReply<?> otherGroupError(ClientRequest request, GroupId ownId) {
+    return StatusReply.error(
+        new NotLeader(
+            "Peer "
+                + request.to()
+                + " on "
+                + nodeTransport.self()
+                + " belongs to another group with the name "
+                + request.group()
+                + " (id "
+                + ownId
+                + " instead of "
+                + request.groupId()
+                + "). Check the node addresses and the data directories.",
+            Optional.empty()));
+  }
+
+  private StatusReply<?> deletedGroupError(ClientRequest request) {
+    return StatusReply.error(
+        new NotLeader(
+            nodeTransport.self()
+                + " still runs the group "
+                + request.group()
+                + " that was deleted on "
+                + request.from()
+                + ". Call RaftGroup.delete there as well.",
+            Optional.empty()));
+  }
+
+  private Optional<? extends CompletionStage<?>> callService(
+      Address from, ServiceRequest serviceRequest) {
+    Consumer<byte[]> parts =
+        part -> sendReply(from, serviceRequest, ClientMessageFormat.writePart(part));
+    return Optional.ofNullable(services.get(serviceRequest.service()))
+        .map(service -> call(service, serviceRequest, parts))
+        .map(reply -> withTimeout(reply, serviceRequest));
+  }
+
+  private static CompletionStage<?> call(
+      NodeService service, ServiceRequest request, Consumer<byte[]> parts) {
+    var reply = service.call(request.content(), request.timeout(), parts);
+    return service.isBulk()
+        ? reply.thenApply(it -> it.isError() ? it : StatusReply.success(Bytes.wrap(it.getValue())))
+        : reply;
+  }
+
+  /**
+   * Adds the request's timeout to a reply, so that a service that never replies does not keep the
+   * request in flight forever.
+   */
+  private CompletionStage<Object> withTimeout(CompletionStage<?> reply, ServiceRequest request) {
+    var replyWithTimeout = new CompletableFuture<Object>();
+    reply.whenComplete(Ask.completing(replyWithTimeout));
+    if (!replyWithTimeout.isDone()) {
+      var timer =
+          scheduler.scheduleOnce(
+              request.timeout(),
+              () -> replyWithTimeout.completeExceptionally(timeoutError(request)));
+      replyWithTimeout.whenComplete((result, failure) -> timer.cancel());
+    }
+    return replyWithTimeout;
+  }
+
+  private static TimeoutException timeoutError(ServiceRequest request) {
+    return new TimeoutException(
+        "The service "
+            + request.service()
+            + " has not replied within "
+            + SettingsReader.text(request.timeout())
+            + ".");
+  }
+
+  private synchronized boolean recordIfNew(Address from, NodeRequest nodeRequest) {
+    var isNew =
+        deduplicators
+            .computeIfAbsent(from, node -> new RequestDeduplicator())
+            .recordIfNew(nodeRequest.id());
+    if (deduplicators.size() > MAX_NODES) {
+      deduplicators.remove(deduplicators.keySet().iterator().next());
+    }
+    return isNew;
+  }
+
+  private static final class UnreadableRequestException extends RuntimeException {
+    private UnreadableRequestException(String message, IOException cause) {
+      super(message, cause);
+    }
+  }
+
+  private ClientMessage read(ClientRequest clientRequest, ActorRef<Object> replyTo) {
+    try {
+      return format.readRequest(clientRequest.request(), replyTo);
+    } catch (IOException e) {
+      throw new UnreadableRequestException(
+          nodeTransport.self() + " can't deserialize the request: " + e.getMessage(), e);
+    }
+  }
+
+  private byte[] serializeReply(Object reply) {
+    byte[] content;
+    try {
+      content = format.writeReply(reply);
+    } catch (RuntimeException e) {
+      return errorReply(
+          new ResultLost("The result can't be sent to another node: " + e.getMessage()));
+    }
+    return nodeTransport
+        .errorIfTooLarge(content.length)
+        .map(cause -> errorReply(new ResultLost("The result can't be sent: " + cause.getMessage())))
+        .orElse(content);
+  }
+
+  private byte[] errorReply(RaftException failure) {
+    return format.writeReply(StatusReply.error(failure));
+  }
+
+  /**
+   * Retries a reply that could not be sent, because the requester may still be waiting for it. The
+   * reply is dropped if other replies are waiting and their total size with this reply would exceed
+   * {@link #MAX_UNSENT_BYTES}.
+   */
+  public void onReplyNotSent(Address to, Reply reply) {
+    var bytes = reply.content().length;
+    var waitingBytes = unsentBytes.getAndAdd(bytes);
+    if (waitingBytes > 0 && waitingBytes + bytes > MAX_UNSENT_BYTES) {
+      unsentBytes.addAndGet(-bytes);
+      return;
+    }
+    scheduler.scheduleOnce(
+        RESEND_DELAY,
+        () -> {
+          unsentBytes.addAndGet(-bytes);
+          nodeTransport.send(to, reply, bytes);
+        });
+  }
+
+  private void sendReply(Address to, NodeRequest nodeRequest, byte[] content) {
+    nodeTransport.send(
+        to, new Reply(nodeTransport.self(), nodeRequest.id(), content), content.length);
+  }
+
+  /**
+   * Recognizes duplicates of one node's requests. A request is identified by its number and by the
+   * node's uid, which changes with each restart.
+   *
+   * <p>A request from before a restart may arrive after newer ones, and uids do not tell which
+   * start is the later one. So a sliding window of request numbers is kept for each of the last two
+   * uids. Earlier uids are retired: their requests count as duplicates, because the processes that
+   * sent them have ended.
+   */
+  static final class RequestDeduplicator {
+    static final int WINDOW = 1 << 16;
+
+    /** The maximum number of retired uids that are remembered. */
+    static final int MAX_RETIRED_UIDS = 16;
+
+    private static final int MAX_WINDOWS = 2;
+
+    /** The window of each uid, in the order in which the uids were first seen. */
+    private final Map<Long, Window> windows = new LinkedHashMap<>();
+
+    private final Deque<Long> retiredUids = new ArrayDeque<>();
+
+    /** Records a request and returns whether it has not arrived before. */
+    boolean recordIfNew(RequestId id) {
+      var uid = id.requesterUid();
+      if (!windows.containsKey(uid)) {
+        if (retiredUids.contains(uid)) {
+          return false;
+        }
+        openWindow(uid);
+      }
+      return windows.get(uid).recordIfNew(id.number());
+    }
+
+    private void openWindow(long uid) {
+      windows.put(uid, new Window());
+      if (windows.size() > MAX_WINDOWS) {
+        var oldest = windows.keySet().iterator().next();
+        windows.remove(oldest);
+        retiredUids.addLast(oldest);
+      }
+      if (retiredUids.size() > MAX_RETIRED_UIDS) {
+        retiredUids.removeFirst();
+      }
+    }
+
+    /**
+     * The request numbers that have arrived from one uid. Requests arrive nearly in order, so the
+     * last {@link #WINDOW} numbers are remembered and older ones count as duplicates.
+     */
+    private static final class Window {
+      private final BitSet recent = new BitSet(WINDOW);
+      private long highest;
+
+      boolean recordIfNew(long number) {
+        if (number <= 0 || number <= highest - WINDOW) {
+          return false;
+        }
+        if (number - highest >= WINDOW) {
+          recent.clear();
+        } else {
+          for (var skipped = highest + 1; skipped <= number; skipped++) {
+            recent.clear(slot(skipped));
+          }
+        }
+        highest = Math.max(highest, number);
+        var isNew = !recent.get(slot(number));
+        recent.set(slot(number));
+        return isNew;
+      }
+
+      private static int slot(long number) {
+        return (int) (number % WINDOW);
+      }
+    }
+  }
+}

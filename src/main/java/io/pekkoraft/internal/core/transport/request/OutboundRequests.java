@@ -1,0 +1,319 @@
+package io.pekkoraft.internal.core.transport.request;
+
+import io.pekkoraft.RaftException;
+import io.pekkoraft.RaftException.NotLeader;
+import io.pekkoraft.RaftException.OutcomeUnknown;
+import io.pekkoraft.RaftException.Overloaded;
+import io.pekkoraft.RaftException.ResultLost;
+import io.pekkoraft.admin.GroupId;
+import io.pekkoraft.internal.core.common.util.SettingsReader;
+import io.pekkoraft.internal.core.transport.NodeMessage.ClientRequest;
+import io.pekkoraft.internal.core.transport.NodeMessage.NodeRequest;
+import io.pekkoraft.internal.core.transport.NodeMessage.Reply;
+import io.pekkoraft.internal.core.transport.NodeMessage.RequestId;
+import io.pekkoraft.internal.core.transport.NodeMessage.ServiceRequest;
+import io.pekkoraft.internal.core.transport.NodeTransport;
+import io.pekkoraft.internal.core.transport.PeerKey;
+import io.pekkoraft.protocol.ClientMessage;
+import io.pekkoraft.protocol.ClientMessage.Request;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentMap;
+import java.util.concurrent.TimeoutException;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import org.apache.pekko.actor.Address;
+import org.apache.pekko.actor.Cancellable;
+import org.apache.pekko.pattern.StatusReply;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Sends requests to other nodes, and completes their futures with a reply or an error. Limits the
+ * number of requests in flight. Thread-safe.
+ */
+public final class OutboundRequests {
+  private final Scheduler scheduler;
+  private final NodeTransport nodeTransport;
+  private final ClientMessageFormat format;
+  private final int maxRequests;
+  private final AtomicLong latestRequestNumber = new AtomicLong();
+  private final ConcurrentMap<Long, SentRequest> inFlight = new ConcurrentHashMap<>();
+
+  /**
+   * A request in flight.
+   *
+   * @param expectsStatus whether the requester expects a {@link StatusReply}
+   * @param earlierParts null unless the reply may come in parts
+   */
+  private record SentRequest(
+      Address node,
+      boolean expectsStatus,
+      @Nullable Consumer<byte[]> earlierParts,
+      CompletableFuture<Object> reply) {
+    /**
+     * Passes a reply to the requester.
+     *
+     * @throws IOException when the reply does not have the type that the requester expects
+     */
+    void complete(Object received) throws IOException {
+      if (received instanceof StatusReply<?> == expectsStatus) {
+        reply.complete(received);
+      } else if (received instanceof StatusReply<?> status
+          && status.isError()
+          && status.getError() instanceof RaftException failure) {
+        fail(failure);
+      } else {
+        throw new IOException(
+            "The reply has the type "
+                + received.getClass().getSimpleName()
+                + ", but the requester expects "
+                + (expectsStatus ? "a" : "no")
+                + " StatusReply.");
+      }
+    }
+
+    /**
+     * Passes an error to the requester. Only a {@link StatusReply} can carry an error, so a request
+     * with another reply type fails with a {@link TimeoutException}, like an unanswered ask.
+     */
+    void fail(RaftException failure) {
+      if (expectsStatus) {
+        reply.complete(StatusReply.error(failure));
+      } else {
+        reply.completeExceptionally(new TimeoutException(failure.getMessage()));
+      }
+    }
+  }
+
+  public OutboundRequests(
+      Scheduler scheduler,
+      NodeTransport nodeTransport,
+      ClientMessageFormat format,
+      int maxRequests) {
+    this.scheduler = scheduler;
+    this.nodeTransport = nodeTransport;
+    this.format = format;
+    this.maxRequests = maxRequests;
+  }
+
+  /** The number of requests in flight. */
+  int size() {
+    return inFlight.size();
+  }
+
+  /**
+   * Sends a client request to a peer on another node.
+   *
+   * @param groupId see {@link ClientRequest}
+   * @param deletedGroupId see {@link ClientRequest}
+   * @return the reply or an error status; fails with a {@link TimeoutException} if no reply arrives
+   *     in time
+   */
+  public CompletableFuture<Object> ask(
+      Address node,
+      PeerKey to,
+      GroupId groupId,
+      GroupId deletedGroupId,
+      ClientMessage request,
+      Duration timeout) {
+    var expectsStatus = request instanceof Request<?>;
+    byte[] content;
+    try {
+      content = format.write(request);
+    } catch (RuntimeException e) {
+      var reply = new CompletableFuture<Object>();
+      new SentRequest(node, expectsStatus, null, reply).fail(NodeTransport.notSerializable(e));
+      return reply;
+    }
+    return ask(
+        node,
+        expectsStatus,
+        null,
+        content,
+        id ->
+            new ClientRequest(
+                nodeTransport.self(),
+                id,
+                to.group(),
+                groupId,
+                deletedGroupId,
+                to.peer(),
+                timeout.toMillis(),
+                content));
+  }
+
+  /**
+   * Sends a request to a {@link NodeService} of another node.
+   *
+   * @param earlierParts gets the parts before the last; null unless the service answers in parts
+   * @return the reply or an error status; fails with a {@link TimeoutException} if no reply arrives
+   *     in time
+   */
+  public CompletableFuture<Object> call(
+      Address node,
+      String service,
+      byte[] content,
+      Duration timeout,
+      @Nullable Consumer<byte[]> earlierParts) {
+    return ask(
+        node,
+        true,
+        earlierParts,
+        content,
+        id -> new ServiceRequest(nodeTransport.self(), id, service, timeout.toMillis(), content));
+  }
+
+  private CompletableFuture<Object> ask(
+      Address node,
+      boolean expectsStatus,
+      @Nullable Consumer<byte[]> earlierParts,
+      byte[] content,
+      Function<RequestId, NodeRequest> requestWithId) {
+    var reply = new CompletableFuture<Object>();
+    var request = new SentRequest(node, expectsStatus, earlierParts, reply);
+    var refusal = errorIfTooManyOrTooLarge(content);
+    if (refusal.isPresent()) {
+      request.fail(refusal.get());
+      return reply;
+    }
+    var number = latestRequestNumber.incrementAndGet();
+    var nodeRequest = requestWithId.apply(new RequestId(nodeTransport.uid(), number));
+    // Registered before the timer starts, so that the timeout finds the request.
+    inFlight.put(number, request);
+    var timer =
+        scheduler.scheduleOnce(
+            nodeRequest.timeout(), () -> timeOut(number, request, nodeRequest.timeout()));
+    if (timer.isCancelled()) { // The actor system is terminating.
+      timeOut(number, request, Duration.ZERO);
+      return reply;
+    }
+    reply.whenComplete(
+        (received, failure) -> { // Also runs if the requester cancels the future.
+          timer.cancel();
+          inFlight.remove(number, request);
+        });
+    nodeTransport.send(node, nodeRequest, content.length);
+    return reply;
+  }
+
+  private Optional<RaftException> errorIfTooManyOrTooLarge(byte[] content) {
+    if (inFlight.size() >= maxRequests) {
+      return Optional.of(
+          new Overloaded(
+              "This node has "
+                  + maxRequests
+                  + " requests to other nodes in flight, which is its limit. Send fewer at once."));
+    }
+    return nodeTransport.errorIfTooLarge(content.length);
+  }
+
+  /** Fails a request that was not sent. */
+  public void onRequestNotSent(NodeRequest nodeRequest) {
+    var request = inFlight.remove(nodeRequest.id().number());
+    if (request != null) {
+      request.fail(
+          nodeTransport.isConnected(request.node())
+              ? new Overloaded(
+                  "The send queue to " + request.node() + " is full. Send the request again later.")
+              : new NotLeader(
+                  "There is no connection to "
+                      + request.node()
+                      + ". If this persists, check that the node is running and reachable.",
+                  Optional.empty()));
+    }
+  }
+
+  private void timeOut(long number, SentRequest request, Duration timeout) {
+    if (inFlight.remove(number, request)) {
+      request
+          .reply()
+          .completeExceptionally(
+              new TimeoutException(
+                  "No reply from "
+                      + request.node()
+                      + " within "
+                      + SettingsReader.text(timeout)
+                      + "."));
+    }
+  }
+
+  /**
+   * Completes the request that a reply answers.
+   *
+   * @param onMalformed called when the reply to a request in flight can't be read
+   * @return whether the request was in flight
+   */
+  public boolean onReply(Address node, Reply reply, Consumer<Exception> onMalformed) {
+    if (reply.id().requesterUid() != nodeTransport.uid()) {
+      return false;
+    }
+    var number = reply.id().number();
+    var request = inFlight.get(number);
+    if (request == null || !request.node().equals(node)) {
+      return false;
+    }
+    var part = ClientMessageFormat.readPart(reply.content());
+    if (part.isPresent() && request.earlierParts() != null) {
+      request.earlierParts().accept(part.get());
+      return true;
+    }
+    if (!inFlight.remove(number, request)) {
+      return false;
+    }
+    if (reply.content().length == 0) {
+      request.fail(
+          new NotLeader(
+              "The requested peer or service does not run on " + node + ".", Optional.empty()));
+      return true;
+    }
+    try {
+      request.complete(format.readReply(reply.content()));
+    } catch (Exception e) { // The requester must get a reply in any case.
+      onMalformed.accept(e);
+      request.fail(errorForUnreadableReply(node, reply, e));
+    }
+    return true;
+  }
+
+  /**
+   * A reply with a result shows that the request was executed, even if the result can't be read.
+   * After any other unreadable reply the outcome is unknown.
+   */
+  private RaftException errorForUnreadableReply(Address node, Reply reply, Exception cause) {
+    var message = "The reply of " + node + " can't be deserialized: " + cause;
+    return format.isResult(reply.content()) ? new ResultLost(message) : new OutcomeUnknown(message);
+  }
+
+  public long latestRequestNumber() {
+    return latestRequestNumber.get();
+  }
+
+  /**
+   * Fails the requests in flight to a node that has become unreachable or has shut down.
+   *
+   * @param latestRequestNumber the number of the latest request that was sent before the node
+   *     became unreachable or announced its shutdown. Later requests are not failed, because the
+   *     node may restart and answer them
+   */
+  public void failRequestsTo(Address node, long latestRequestNumber) {
+    inFlight.forEach(
+        (number, request) -> {
+          if (number <= latestRequestNumber
+              && request.node().equals(node)
+              && inFlight.remove(number, request)) {
+            request.fail(
+                new OutcomeUnknown(
+                    node + " has not answered the request, which may still take effect."));
+          }
+        });
+  }
+
+  @FunctionalInterface
+  public interface Scheduler {
+    Cancellable scheduleOnce(Duration delay, Runnable task);
+  }
+}

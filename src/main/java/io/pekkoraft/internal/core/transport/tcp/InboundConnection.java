@@ -1,0 +1,156 @@
+package io.pekkoraft.internal.core.transport.tcp;
+
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.ByteBufUtil;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.SimpleChannelInboundHandler;
+import io.netty.handler.codec.DecoderException;
+import io.netty.util.concurrent.ScheduledFuture;
+import io.pekkoraft.internal.core.common.util.PrintableText;
+import io.pekkoraft.internal.core.transport.NodeMessage;
+import io.pekkoraft.internal.core.transport.NodeTransport.Listener;
+import java.io.IOException;
+import java.io.NotSerializableException;
+import java.net.ProtocolException;
+import java.time.Duration;
+import java.util.concurrent.TimeUnit;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Reads the frames of a TCP connection that another node has opened, and passes its messages to the
+ * listener. The first frame must be a {@link Hello}, which identifies the sender.
+ */
+final class InboundConnection extends SimpleChannelInboundHandler<ByteBuf> {
+  private static final Logger LOG = LoggerFactory.getLogger(InboundConnection.class);
+
+  /** How long a connection may stay open without a hello. */
+  private static final Duration HELLO_TIMEOUT = Duration.ofSeconds(5);
+
+  private final String self;
+  private final FrameFormat format;
+  private final Fragments fragments;
+  private final Listener listener;
+  private final ProcessEndDetector processEndDetector;
+
+  /** The address of the sending node; null until its hello has arrived. */
+  private String from;
+
+  private ScheduledFuture<?> helloTimer;
+
+  InboundConnection(
+      String self,
+      FrameFormat format,
+      Fragments fragments,
+      Listener listener,
+      ProcessEndDetector processEndDetector) {
+    this.self = self;
+    this.format = format;
+    this.fragments = fragments;
+    this.listener = listener;
+    this.processEndDetector = processEndDetector;
+  }
+
+  boolean hasReceivedHello() {
+    return from != null;
+  }
+
+  @Override
+  public void handlerAdded(ChannelHandlerContext context) {
+    helloTimer =
+        context
+            .executor()
+            .schedule((Runnable) context::close, HELLO_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
+  }
+
+  @Override
+  public void channelInactive(ChannelHandlerContext context) {
+    helloTimer.cancel(false);
+    fragments.close();
+    if (from != null) {
+      processEndDetector.inboundClosed(from);
+    }
+  }
+
+  @Override
+  protected void channelRead0(ChannelHandlerContext context, ByteBuf frame) throws IOException {
+    FrameFormat.requireIntact(frame);
+    var type = frame.readUnsignedByte();
+    if (from == null) {
+      from = readHello(type, frame);
+      helloTimer.cancel(false);
+      processEndDetector.inboundOpened(from);
+    } else if (type == Fragments.TYPE) {
+      readFragment(frame, context);
+    } else {
+      readMessage(type, frame, context);
+    }
+  }
+
+  private void readFragment(ByteBuf content, ChannelHandlerContext context) throws IOException {
+    var frame = fragments.add(content);
+    if (frame != null) {
+      try {
+        FrameFormat.requireIntact(frame);
+        readMessage(frame.readUnsignedByte(), frame, context);
+      } finally {
+        frame.release();
+      }
+    }
+  }
+
+  private void readMessage(int type, ByteBuf frame, ChannelHandlerContext context)
+      throws IOException {
+    NodeMessage message;
+    try {
+      message = format.read(type, from, frame);
+    } catch (NotSerializableException e) {
+      listener.malformed(from, e);
+      return;
+    }
+    if (!message.from().equals(from)) {
+      throw new ProtocolException(
+          "The node sent a message in the name of "
+              + PrintableText.line(message.from())
+              + ". Check which programs can connect to "
+              + context.channel().localAddress()
+              + ", or turn TLS on.");
+    }
+    listener.received(message);
+  }
+
+  private String readHello(int type, ByteBuf content) throws IOException {
+    if (type != Hello.TYPE) {
+      throw new ProtocolException(
+          "The first frame is not a hello. The sender is probably not a node of Pekko Raft.");
+    }
+    var hello = Hello.read(ByteBufUtil.getBytes(content));
+    if (!hello.to().equals(self)) {
+      throw new ProtocolException(
+          "The node tries to reach "
+              + PrintableText.line(hello.to())
+              + ", but this is "
+              + self
+              + ". Correct the address of this node in the settings of the other node, or"
+              + " correct pekko.remote.artery.canonical on this node.");
+    }
+    if (!PrintableText.isPrintable(hello.from())) { // The address will appear in log lines.
+      throw new ProtocolException(
+          "The node's address "
+              + PrintableText.line(hello.from())
+              + " has control characters. Correct pekko.remote.artery.canonical on that node.");
+    }
+    return hello.from();
+  }
+
+  @Override
+  public void exceptionCaught(ChannelHandlerContext context, Throwable failure) {
+    var sender = from == null ? String.valueOf(context.channel().remoteAddress()) : from;
+    if (failure instanceof ProtocolException || failure instanceof DecoderException) {
+      listener.malformed(sender, failure);
+    } else { // For example a reset, because the other node has stopped.
+      LOG.debug("The connection from {} failed and is closed", sender, failure);
+    }
+    context.close();
+  }
+}

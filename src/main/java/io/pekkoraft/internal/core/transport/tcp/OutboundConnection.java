@@ -1,0 +1,188 @@
+package io.pekkoraft.internal.core.transport.tcp;
+
+import io.netty.buffer.ByteBuf;
+import io.netty.channel.Channel;
+import io.netty.channel.ChannelFuture;
+import java.time.Duration;
+import java.util.function.Consumer;
+import java.util.function.LongSupplier;
+
+/**
+ * The connection over which this node sends messages to another node. Without a connection,
+ * messages are dropped instead of queued, so that they do not pile up for a node that is down.
+ * Thread-safe.
+ */
+final class OutboundConnection {
+  private static final long MIN_BACKOFF_NANOS = Duration.ofMillis(50).toNanos();
+  private static final long MAX_BACKOFF_NANOS = Duration.ofSeconds(1).toNanos();
+  private static final long WARNING_INTERVAL_NANOS = Duration.ofMinutes(1).toNanos();
+
+  private final Consumer<OutboundConnection> connector;
+  private final Consumer<String> onWarning;
+
+  private final LongSupplier nanoTime;
+
+  private volatile ChannelWriter writer;
+  private volatile long lastSentAt;
+
+  // The following fields are guarded by this. Times are nanoseconds of the nanoTime clock.
+  private boolean isConnecting;
+  private boolean isClosed;
+  private long backoffNanos = MIN_BACKOFF_NANOS;
+  private long nextConnectAt;
+  private long connectedAt;
+  private boolean hasFailed;
+  private long nextWarningAt;
+
+  /**
+   * @param connector begins to connect, and later calls {@link #connected} or {@link #failed}
+   * @param onWarning is called with the reason of the last failure, once a minute while the node
+   *     can't be reached
+   * @param nanoTime a monotonic clock, in nanoseconds
+   */
+  OutboundConnection(
+      Consumer<OutboundConnection> connector, Consumer<String> onWarning, LongSupplier nanoTime) {
+
+    this.connector = connector;
+    this.onWarning = onWarning;
+    this.nanoTime = nanoTime;
+    this.nextConnectAt = nanoTime.getAsLong();
+  }
+
+  /**
+   * Whether a message can be sent. Without a connection, this method tries to connect.
+   *
+   * @param isUrgent see {@link SendQueue}
+   */
+  boolean isReady(Lane lane, boolean isUrgent) {
+    var current = writer;
+    if (current == null) {
+      connect();
+      return false;
+    }
+    return current.admit(lane, isUrgent);
+  }
+
+  boolean isConnected() {
+    return writer != null;
+  }
+
+  /** Sends a frame after {@link #isReady} has returned true. */
+  void send(Lane lane, boolean isUrgent, ByteBuf frame) {
+    lastSentAt = nanoTime.getAsLong();
+    var current = writer;
+    if (current == null) {
+      frame.release();
+    } else {
+      current.send(lane, isUrgent, frame);
+    }
+  }
+
+  private void connect() {
+    synchronized (this) {
+      // Another thread may have completed a connection since the caller saw none.
+      if (isClosed || isConnecting || isConnected() || nanoTime.getAsLong() - nextConnectAt < 0) {
+        return;
+      }
+      isConnecting = true;
+    }
+    connector.accept(this);
+  }
+
+  /** Records that a connection was established. Its channel is used until it is closed. */
+  void connected(Channel newChannel) {
+    synchronized (this) {
+      isConnecting = false;
+      if (isClosed) {
+        newChannel.close();
+        return;
+      }
+      writer = new ChannelWriter(newChannel);
+      connectedAt = nanoTime.getAsLong();
+    }
+    newChannel.closeFuture().addListener((ChannelFuture closed) -> disconnected(newChannel));
+  }
+
+  private void disconnected(Channel closedChannel) {
+    boolean wasShortLived;
+    var wasRecentlyUsed = nanoTime.getAsLong() - lastSentAt < MAX_BACKOFF_NANOS;
+    synchronized (this) {
+      if (writer == null || writer.channel() != closedChannel) {
+        return;
+      }
+      writer = null;
+      wasShortLived = nanoTime.getAsLong() - connectedAt < MAX_BACKOFF_NANOS;
+      if (wasShortLived) {
+        backOff(); // The other node may be closing every connection immediately.
+      } else {
+        nextConnectAt = nanoTime.getAsLong();
+        backoffNanos = MIN_BACKOFF_NANOS;
+        hasFailed = false;
+      }
+    }
+    if (wasShortLived) {
+      warnIfDue("each connection is closed at once");
+    } else if (wasRecentlyUsed) {
+      // Reconnects at once: if the connection is refused, this node learns early that the other
+      // node has stopped.
+      connect();
+    }
+  }
+
+  /** Records that the node could not be reached. */
+  void failed(String reason) {
+    synchronized (this) {
+      isConnecting = false;
+      backOff();
+    }
+    warnIfDue(reason);
+  }
+
+  private void warnIfDue(String reason) {
+    synchronized (this) {
+      var now = nanoTime.getAsLong();
+      if (!hasFailed) {
+        hasFailed = true;
+        nextWarningAt = now + WARNING_INTERVAL_NANOS;
+      }
+      if (isClosed || now - nextWarningAt < 0) {
+        return;
+      }
+      nextWarningAt = now + WARNING_INTERVAL_NANOS;
+    }
+    onWarning.accept(reason);
+  }
+
+  /** Allows the next attempt to connect at once, because the node is known to be running. */
+  synchronized void skipBackoff() {
+    nextConnectAt = nanoTime.getAsLong();
+  }
+
+  private void backOff() {
+    nextConnectAt = nanoTime.getAsLong() + backoffNanos;
+    backoffNanos = Math.min(2 * backoffNanos, MAX_BACKOFF_NANOS);
+  }
+
+  /** Closes the channel, so that the next message triggers a new connection. */
+  void reset() {
+    var current = writer;
+    if (current != null) {
+      current.discardUnsent();
+      // Does not wait for the close listener, because with TLS a stuck channel takes some seconds
+      // to close.
+      disconnected(current.channel());
+      current.channel().close();
+    }
+  }
+
+  void close() {
+    synchronized (this) {
+      isClosed = true;
+    }
+    var current = writer;
+    if (current != null) {
+      disconnected(current.channel());
+      current.channel().close();
+    }
+  }
+}

@@ -1,0 +1,66 @@
+package io.pekkoraft.internal.core.transport.tcp;
+
+import java.util.HashMap;
+import java.util.Map;
+import java.util.function.Consumer;
+import org.apache.pekko.actor.Address;
+
+/**
+ * Detects that the process of another node has ended. Two conditions must hold: the node refuses
+ * connections, and all its connections to this node have closed. A firewall or a proxy could cause
+ * either condition alone. Once both hold, no message from that node is still waiting to be read.
+ * Thread-safe.
+ */
+final class ProcessEndDetector {
+  private final Consumer<Address> onEnd;
+
+  /** The number of open connections from each node. */
+  private final Map<String, Integer> inboundCounts = new HashMap<>();
+
+  /** The nodes that have refused the last connection attempt, keyed by their address as text. */
+  private final Map<String, Address> refusingNodes = new HashMap<>();
+
+  /**
+   * @param onEnd receives each node whose process has ended; may be called more than once for the
+   *     same node
+   */
+  ProcessEndDetector(Consumer<Address> onEnd) {
+    this.onEnd = onEnd;
+  }
+
+  /** Records that another node has opened a connection to this node. */
+  synchronized void inboundOpened(String from) {
+    inboundCounts.merge(from, 1, Integer::sum);
+  }
+
+  /**
+   * Records that a connection from another node has closed. All messages on it have been received.
+   */
+  void inboundClosed(String from) {
+    Address endedNode;
+    synchronized (this) {
+      inboundCounts.computeIfPresent(from, (node, count) -> count == 1 ? null : count - 1);
+      endedNode = inboundCounts.containsKey(from) ? null : refusingNodes.get(from);
+    }
+    if (endedNode != null) {
+      onEnd.accept(endedNode);
+    }
+  }
+
+  /** Records that another node has accepted a connection from this node. */
+  synchronized void outboundConnected(Address node) {
+    refusingNodes.remove(node.toString());
+  }
+
+  /** Records that another node has refused a connection from this node. */
+  void outboundRefused(Address node) {
+    boolean hasEnded;
+    synchronized (this) {
+      refusingNodes.put(node.toString(), node);
+      hasEnded = !inboundCounts.containsKey(node.toString());
+    }
+    if (hasEnded) {
+      onEnd.accept(node);
+    }
+  }
+}

@@ -1,0 +1,370 @@
+package io.pekkoraft.internal.core.transport.tcp;
+
+import io.netty.bootstrap.Bootstrap;
+import io.netty.bootstrap.ServerBootstrap;
+import io.netty.channel.Channel;
+import io.netty.channel.ChannelFuture;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.ChannelInboundHandlerAdapter;
+import io.netty.channel.ChannelInitializer;
+import io.netty.channel.ChannelOption;
+import io.netty.channel.ChannelPipeline;
+import io.netty.channel.ConnectTimeoutException;
+import io.netty.channel.EventLoopGroup;
+import io.netty.channel.group.ChannelGroup;
+import io.netty.channel.group.DefaultChannelGroup;
+import io.netty.handler.timeout.ReadTimeoutHandler;
+import io.netty.util.concurrent.GlobalEventExecutor;
+import io.pekkoraft.internal.core.common.util.Causes;
+import io.pekkoraft.internal.core.common.util.RaftDispatchers;
+import io.pekkoraft.internal.core.transport.NodeMessage;
+import io.pekkoraft.internal.core.transport.NodeMessageSerializer;
+import io.pekkoraft.internal.core.transport.NodeTransport;
+import io.pekkoraft.internal.core.transport.tls.NodeTls;
+import java.net.ConnectException;
+import java.net.InetSocketAddress;
+import java.net.SocketAddress;
+import java.time.Instant;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentMap;
+import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Consumer;
+import org.apache.pekko.actor.Address;
+import org.apache.pekko.actor.ExtendedActorSystem;
+import org.apache.pekko.actor.typed.javadsl.Adapter;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Sends messages over the library's own TCP connections, which takes less CPU time than Artery. Two
+ * nodes have two connections, one for each direction. {@link FrameFormat} describes the bytes; the
+ * first frame of a connection is a {@link Hello}.
+ */
+public final class TcpTransport implements NodeTransport {
+  private static final Logger LOG = LoggerFactory.getLogger(TcpTransport.class);
+  private static final int CONNECT_TIMEOUT_MILLIS = 1000;
+
+  /**
+   * An inbound connection is closed after this time without data. Nodes ping each other much more
+   * often, so such a connection is broken.
+   */
+  private static final int READ_TIMEOUT_SECONDS = 30;
+
+  /** An outbound connection is closed if sent data is not acknowledged within this time. */
+  private static final int TCP_USER_TIMEOUT_MILLIS = 5000;
+
+  private final String self;
+  private final long uid;
+  private final TcpSettings settings;
+  private final InetSocketAddress bindAddress;
+  private final Optional<SocketAddress> localAddress;
+  private final Optional<NodeTls> tls;
+  private final FrameFormat format;
+  private final Executor blockingExecutor;
+  private final Sockets sockets = Sockets.best();
+  private final EventLoops loops;
+
+  /**
+   * Binds the port and accepts connections. It has its own thread, because {@link #start} blocks
+   * until the port is bound and may itself run on a thread of {@link #loops}.
+   */
+  private final EventLoopGroup acceptLoop;
+
+  private final ConcurrentMap<Address, OutboundConnection> outbound = new ConcurrentHashMap<>();
+
+  /**
+   * All open channels. Once this group is closed, it also closes each channel that is added later.
+   */
+  private final ChannelGroup channels = new DefaultChannelGroup(GlobalEventExecutor.INSTANCE, true);
+
+  private final AtomicBoolean isClosed = new AtomicBoolean();
+  private final ProcessEndDetector processEndDetector =
+      new ProcessEndDetector(node -> this.listener.processEnded(node));
+  private volatile Listener listener;
+
+  /**
+   * @throws IllegalArgumentException when this node's Artery port plus the port offset is out of
+   *     range, or a certificate is invalid
+   */
+  public TcpTransport(ExtendedActorSystem system, Address self, long uid, TcpSettings settings) {
+    this.self = self.toString();
+    this.uid = uid;
+    this.settings = settings;
+    settings.port(self); // Throws if the port that other nodes would connect to is out of range.
+    this.bindAddress = settings.bindAddress(system.settings().config(), self);
+    this.localAddress = TcpSettings.localAddress(system.settings().config());
+    this.format = new FrameFormat(new NodeMessageSerializer(system));
+    this.blockingExecutor = RaftDispatchers.blocking(Adapter.toTyped(system));
+    this.tls = NodeTls.of(system, settings.arteryBindAddress(system.settings().config(), self));
+    this.loops = EventLoops.acquire(system.settings());
+    this.acceptLoop = sockets.newLoops("raft-accept-" + system.name(), 1);
+    system.registerOnTermination(this::disconnect);
+  }
+
+  @Override
+  public void start(Listener listener) {
+    this.listener = listener;
+    var bootstrap = new ServerBootstrap();
+    tls.map(SessionCheckHandler::acceptor).ifPresent(bootstrap::handler);
+    var bindFuture =
+        bootstrap
+            .group(acceptLoop, loops.group())
+            .channel(sockets.server())
+            .option(ChannelOption.SO_REUSEADDR, true)
+            .childOption(ChannelOption.TCP_NODELAY, true)
+            .childHandler(initializer(this::setUpInbound))
+            .bind(bindAddress)
+            .awaitUninterruptibly();
+    if (!bindFuture.isSuccess()) {
+      disconnect();
+      throw new IllegalStateException(
+          "Can't listen on "
+              + bindAddress.getHostString()
+              + ":"
+              + bindAddress.getPort()
+              + " for other nodes. This port is the Artery port plus"
+              + " pekko-raft.node.tcp.port-offset. If another process uses it, change the Artery"
+              + " port, or the offset on all nodes: "
+              + bindFuture.cause(),
+          bindFuture.cause());
+    }
+    channels.add(bindFuture.channel());
+    if (isOpenToAnyone()) {
+      LOG.warn(
+          "The port {} of Pekko Raft has no mutual TLS, so any process that reaches it can read and"
+              + " delete all data. Turn on mutual TLS for Artery, which this port then uses too:"
+              + " see docs/operations/security.md",
+          bindAddress);
+    }
+  }
+
+  @Override
+  public boolean isOpenToAnyone() {
+    return tls.filter(NodeTls::isMutual).isEmpty() && !bindAddress.getAddress().isLoopbackAddress();
+  }
+
+  @Override
+  public Optional<Instant> certificateExpiry() {
+    return tls.flatMap(NodeTls::expiry);
+  }
+
+  @Override
+  public void disconnect() {
+    if (!isClosed.compareAndSet(false, true)) {
+      return;
+    }
+    outbound.values().forEach(OutboundConnection::close);
+    channels.close();
+    acceptLoop.shutdownGracefully(0, 1, TimeUnit.SECONDS);
+    loops.release();
+  }
+
+  private static ChannelInitializer<Channel> initializer(Consumer<ChannelPipeline> setup) {
+    return new ChannelInitializer<>() {
+      @Override
+      protected void initChannel(Channel channel) {
+        setup.accept(channel.pipeline());
+      }
+    };
+  }
+
+  private void setUpInbound(ChannelPipeline pipeline) {
+    channels.add(pipeline.channel());
+    var connection =
+        new InboundConnection(
+            self, format, new Fragments(settings.maxFrameBytes()), listener, processEndDetector);
+    pipeline.addLast(
+        new ReadTimeoutHandler(READ_TIMEOUT_SECONDS),
+        new FrameDecoder(settings.maxFrameBytes(), connection::hasReceivedHello),
+        connection);
+    if (tls.isPresent()) {
+      SessionCheckHandler.addToAccepted(pipeline.channel())
+          .exceptionally(failure -> rejectInbound(pipeline.channel(), Causes.unwrapped(failure)));
+    }
+  }
+
+  private Void rejectInbound(Channel channel, Throwable failure) {
+    listener.malformed(String.valueOf(channel.remoteAddress()), failure);
+    channel.close();
+    return null;
+  }
+
+  // Sending.
+
+  @Override
+  public void send(Address node, NodeMessage message, int bytes) {
+    var connection = outbound.get(node);
+    if (connection == null) {
+      connection = outbound.computeIfAbsent(node, this::newConnection);
+    }
+    if (message instanceof NodeMessage.Pong) {
+      connection.skipBackoff();
+    }
+    var lane = Lane.of(message, bytes);
+    var isUrgent = bytes == 0 || lane == Lane.CONTROL;
+    if (connection.isReady(lane, isUrgent)) {
+      connection.send(lane, isUrgent, format.write(message));
+    } else {
+      listener.notSent(node, message);
+    }
+  }
+
+  /** Whether a request to the node would be sent at once. For tests. */
+  boolean isReady(Address node) {
+    var connection = outbound.get(node);
+    return connection != null && connection.isReady(Lane.REQUESTS, false);
+  }
+
+  @Override
+  public boolean isConnected(Address node) {
+    var connection = outbound.get(node);
+    return connection != null && connection.isConnected();
+  }
+
+  private OutboundConnection newConnection(Address node) {
+    var newConnection =
+        new OutboundConnection(
+            connection -> connect(node, connection),
+            reason -> warnUnreachable(node, reason),
+            System::nanoTime);
+    if (isClosed.get()) {
+      newConnection.close();
+    }
+    return newConnection;
+  }
+
+  /**
+   * Starts a connection attempt. The host name is resolved again for each attempt, because a
+   * restarted node may have a different IP address.
+   */
+  private void connect(Address node, OutboundConnection connection) {
+    CompletableFuture.runAsync(() -> resolveAndConnect(node, connection), blockingExecutor)
+        .exceptionally(
+            failure -> {
+              onConnectFailed(node, connection, Causes.unwrapped(failure));
+              return null;
+            });
+  }
+
+  private void resolveAndConnect(Address node, OutboundConnection connection) {
+    var socketAddress = new InetSocketAddress(node.host().get(), settings.port(node));
+    var handshake = tls.map(it -> it.outbound(node));
+    var bootstrap = new Bootstrap();
+    sockets.limitUnsentBytes(bootstrap);
+    sockets.setTcpUserTimeout(bootstrap, TCP_USER_TIMEOUT_MILLIS);
+    bootstrap
+        .group(loops.group())
+        .channel(sockets.client())
+        .disableResolver() // Netty's resolver would block the event loop.
+        .option(ChannelOption.TCP_NODELAY, true)
+        .option(ChannelOption.CONNECT_TIMEOUT_MILLIS, CONNECT_TIMEOUT_MILLIS)
+        .handler(initializer(this::setUpOutbound))
+        .connect(socketAddress, localAddress.orElse(null))
+        .addListener(
+            (ChannelFuture connectFuture) -> {
+              if (!connectFuture.isSuccess()) {
+                onConnectFailed(node, connection, connectFuture.cause());
+                return;
+              }
+              var channel = connectFuture.channel();
+              try {
+                handshake.ifPresentOrElse(
+                    it -> secure(node, channel, it, connection),
+                    () -> sendHello(node, channel, connection));
+              } catch (RuntimeException | LinkageError e) {
+                channel.close();
+                onConnectFailed(node, connection, e);
+              }
+            });
+  }
+
+  /** Sets up an outbound connection. It needs no decoder, because only this node sends on it. */
+  private void setUpOutbound(ChannelPipeline pipeline) {
+    channels.add(pipeline.channel());
+    pipeline.addLast(
+        new ChannelInboundHandlerAdapter() {
+          @Override
+          public void exceptionCaught(ChannelHandlerContext context, Throwable failure) {
+            LOG.debug(
+                "The connection to {} failed and is closed",
+                context.channel().remoteAddress(),
+                failure);
+            context.close();
+          }
+        });
+  }
+
+  /** Completes the TLS handshake, and then sends the hello. */
+  private void secure(
+      Address node, Channel channel, NodeTls.Handshake handshake, OutboundConnection connection) {
+    SessionCheckHandler.addTo(channel, handshake)
+        .whenComplete(
+            (done, failure) -> {
+              if (failure == null) {
+                sendHello(node, channel, connection);
+              } else {
+                channel.close();
+                onConnectFailed(node, connection, failure);
+              }
+            });
+  }
+
+  private void sendHello(Address node, Channel channel, OutboundConnection connection) {
+    var hello = new Hello(self, node.toString());
+    channel
+        .writeAndFlush(FrameFormat.write(Hello.TYPE, hello.toBytes()))
+        .addListener(
+            (ChannelFuture writeFuture) -> {
+              if (writeFuture.isSuccess()) {
+                processEndDetector.outboundConnected(node);
+                connection.connected(channel);
+              } else {
+                channel.close();
+                onConnectFailed(node, connection, writeFuture.cause());
+              }
+            });
+  }
+
+  private void onConnectFailed(Address node, OutboundConnection connection, Throwable failure) {
+    LOG.debug("Can't connect to node {}", node, failure);
+    if (failure instanceof ConnectException && !(failure instanceof ConnectTimeoutException)) {
+      processEndDetector.outboundRefused(node);
+    }
+    connection.failed(failure.toString());
+  }
+
+  private void warnUnreachable(Address node, String reason) {
+    LOG.warn(
+        "Can't reach the peers on {} at port {}: {}. This node keeps trying. If the other node is"
+            + " running, check that no firewall blocks this port (its Artery port plus the port"
+            + " offset), and that"
+            + " pekko-raft.node.tcp.port-offset and the TLS settings match on both nodes.",
+        node,
+        settings.uncheckedPort(node),
+        reason);
+  }
+
+  @Override
+  public void reconnect(Address node) {
+    Optional.ofNullable(outbound.get(node)).ifPresent(OutboundConnection::reset);
+  }
+
+  @Override
+  public String self() {
+    return self;
+  }
+
+  @Override
+  public long uid() {
+    return uid;
+  }
+
+  @Override
+  public int maxFrameBytes() {
+    return settings.maxFrameBytes();
+  }
+}

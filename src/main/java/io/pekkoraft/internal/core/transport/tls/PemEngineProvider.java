@@ -1,0 +1,110 @@
+package io.pekkoraft.internal.core.transport.tls;
+
+import java.security.cert.Certificate;
+import java.security.cert.CertificateParsingException;
+import java.security.cert.X509Certificate;
+import java.time.Instant;
+import java.util.Collections;
+import java.util.HashSet;
+import java.util.Set;
+import javax.naming.InvalidNameException;
+import javax.naming.ldap.LdapName;
+import javax.net.ssl.SSLEngine;
+import javax.net.ssl.SSLException;
+import javax.net.ssl.SSLPeerUnverifiedException;
+import javax.net.ssl.SSLSession;
+import org.apache.pekko.actor.ActorSystem;
+import org.apache.pekko.remote.artery.tcp.SSLEngineProvider;
+import scala.Option;
+
+/**
+ * Mutual TLS from the files of {@code pekko-raft.tls}. The certificates of two nodes must have a
+ * subject name in common: the name of the cluster. Addresses are not checked, because they can
+ * change.
+ */
+public final class PemEngineProvider implements SSLEngineProvider {
+  /** The type of a DNS name among the subject alternative names (RFC 5280 §4.2.1.6). */
+  private static final Integer DNS_NAME = 2;
+
+  private final TlsContexts contexts;
+
+  /** Called through reflection. */
+  public PemEngineProvider(ActorSystem system) {
+    this.contexts =
+        TlsSettings.of(system.settings().config())
+            .map(TlsContexts::of)
+            .orElseThrow(
+                () ->
+                    new IllegalArgumentException(
+                        "TLS needs files. Set certificate, private-key and authority in"
+                            + " pekko-raft.tls."));
+  }
+
+  Instant expiry() {
+    return contexts.expiry();
+  }
+
+  @Override
+  public SSLEngine createServerSSLEngine(String host, int port) {
+    return contexts.serverEngine();
+  }
+
+  @Override
+  public SSLEngine createClientSSLEngine(String host, int port) {
+    return contexts.clientEngine();
+  }
+
+  @Override
+  public Option<Throwable> verifyClientSession(String host, SSLSession session) {
+    return verifyServerSession(host, session);
+  }
+
+  @Override
+  public Option<Throwable> verifyServerSession(String host, SSLSession session) {
+    try {
+      requireSameCluster(session);
+      return Option.empty();
+    } catch (SSLException e) {
+      return Option.apply(e);
+    }
+  }
+
+  private static void requireSameCluster(SSLSession session) throws SSLException {
+    var otherNames = names(session.getPeerCertificates());
+    var ownNames = names(session.getLocalCertificates());
+    if (Collections.disjoint(otherNames, ownNames)) {
+      throw new SSLPeerUnverifiedException(
+          "The other node's certificate for "
+              + otherNames
+              + " has no subject name in common with this node's certificate for "
+              + ownNames
+              + ". Create the certificates of all nodes with the same cluster name.");
+    }
+  }
+
+  /** The common name and the alternative DNS names of the first certificate. */
+  private static Set<String> names(Certificate[] chain) throws SSLException {
+    var names = new HashSet<String>();
+    var first = (X509Certificate) chain[0];
+    try {
+      for (var part : new LdapName(first.getSubjectX500Principal().getName()).getRdns()) {
+        if (part.getType().equalsIgnoreCase("CN")) {
+          names.add(part.getValue().toString());
+        }
+      }
+      var alternatives = first.getSubjectAlternativeNames();
+      if (alternatives != null) {
+        alternatives.stream()
+            .filter(name -> name.get(0).equals(DNS_NAME))
+            .forEach(name -> names.add(name.get(1).toString()));
+      }
+    } catch (CertificateParsingException | InvalidNameException e) {
+      throw new SSLException(
+          "The names in the certificate of "
+              + first.getSubjectX500Principal()
+              + " can't be read. Replace the certificate.",
+          e);
+    }
+    return names;
+  }
+}

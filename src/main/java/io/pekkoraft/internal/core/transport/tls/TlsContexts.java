@@ -1,0 +1,69 @@
+package io.pekkoraft.internal.core.transport.tls;
+
+import java.time.Instant;
+import java.util.function.LongSupplier;
+import javax.net.ssl.SSLEngine;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Creates TLS engines from PEM files that may be replaced while the node runs. The first call after
+ * the reload interval reads the files again, so all methods may block. If the files are invalid,
+ * the previous ones stay in use. Thread-safe.
+ */
+public final class TlsContexts {
+  private static final Logger LOG = LoggerFactory.getLogger(TlsContexts.class);
+
+  private final TlsSettings settings;
+  private final LongSupplier nanoTime;
+  private TlsFiles.Loaded current;
+  private long readAtNanos;
+
+  /**
+   * @throws IllegalArgumentException when a file is invalid
+   */
+  public static TlsContexts of(TlsSettings settings) {
+    return new TlsContexts(settings, System::nanoTime);
+  }
+
+  TlsContexts(TlsSettings settings, LongSupplier nanoTime) {
+    this.settings = settings;
+    this.nanoTime = nanoTime;
+    this.current = settings.files().load();
+    this.readAtNanos = nanoTime.getAsLong();
+  }
+
+  /** An engine for one connection. It requires a client certificate. */
+  public SSLEngine serverEngine() {
+    var engine = current().context().createSSLEngine();
+    engine.setUseClientMode(false);
+    engine.setNeedClientAuth(true);
+    return engine;
+  }
+
+  SSLEngine clientEngine() {
+    var engine = current().context().createSSLEngine();
+    engine.setUseClientMode(true);
+    return engine;
+  }
+
+  /** When the certificate in use, or one of its authorities, expires. */
+  public Instant expiry() {
+    return current().expiry();
+  }
+
+  private synchronized TlsFiles.Loaded current() {
+    if (nanoTime.getAsLong() - readAtNanos >= settings.reloadInterval().toNanos()) {
+      readAtNanos = nanoTime.getAsLong();
+      try {
+        current = settings.files().load();
+      } catch (IllegalArgumentException e) {
+        LOG.warn(
+            "The TLS certificates can't be reloaded, so the previous ones stay in use. Correct the"
+                + " files that pekko-raft.tls names. Cause: {}",
+            e.getMessage());
+      }
+    }
+    return current;
+  }
+}

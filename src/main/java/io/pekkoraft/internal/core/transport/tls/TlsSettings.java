@@ -1,0 +1,68 @@
+package io.pekkoraft.internal.core.transport.tls;
+
+import com.typesafe.config.Config;
+import io.pekkoraft.internal.core.common.settings.InternalLimits;
+import io.pekkoraft.internal.core.common.util.OptionalDependency;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * The TLS settings of a node: the section {@code pekko-raft.tls} of {@code reference.conf}.
+ *
+ * @param files this node's certificate, its private key and the trusted authorities
+ * @param http whether HTTP uses TLS and requires client certificates
+ * @param betweenNodes whether nodes communicate over TLS with these files
+ * @param reloadInterval the time after which the files are read again
+ */
+public record TlsSettings(
+    TlsFiles files, boolean http, boolean betweenNodes, Duration reloadInterval) {
+
+  private static final String SECTION = "pekko-raft.tls";
+
+  /**
+   * Reads the settings. Returns empty if none of the three files is configured.
+   *
+   * @param config the configuration of the actor system
+   * @throws IllegalArgumentException when only some of the files are configured, a file can't be
+   *     read
+   * @throws IllegalStateException when the optional dependency {@code bcpkix} is not on the class
+   *     path
+   */
+  public static Optional<TlsSettings> of(Config config) {
+    var tls = config.getConfig(SECTION);
+    var keys = List.of("certificate", "private-key", "authority");
+    var missing = keys.stream().filter(key -> tls.getString(key).isBlank()).toList();
+    if (missing.size() == keys.size()) {
+      return Optional.empty();
+    }
+    if (!missing.isEmpty()) {
+      throw new IllegalArgumentException(
+          SECTION
+              + " lacks the settings "
+              + missing
+              + ". Set all of certificate, private-key and authority, or none of them.");
+    }
+    OptionalDependency.BOUNCY_CASTLE.requireFor("Certificates");
+    return Optional.of(
+        new TlsSettings(
+            new TlsFiles(
+                readableFile(tls, "certificate"),
+                readableFile(tls, "private-key"),
+                readableFile(tls, "authority")),
+            tls.getBoolean("http"),
+            tls.getBoolean("between-nodes"),
+            InternalLimits.ofNode(config).tlsReloadInterval()));
+  }
+
+  private static Path readableFile(Config tls, String key) {
+    var file = Path.of(tls.getString(key)).toAbsolutePath().normalize();
+    if (!Files.isRegularFile(file) || !Files.isReadable(file)) {
+      throw new IllegalArgumentException(
+          SECTION + "." + key + " = " + file + ": the file does not exist or can't be read.");
+    }
+    return file;
+  }
+}

@@ -1,0 +1,202 @@
+package io.pekkoraft.internal.ops.erasure;
+
+import io.pekkoraft.internal.core.common.util.Causes;
+import io.pekkoraft.internal.core.common.util.Job;
+import io.pekkoraft.internal.ops.adminapi.ErasureApi.Progress;
+import io.pekkoraft.internal.ops.adminapi.ErasureApi.State;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Collections;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Runs an {@link ErasurePass} when half of the time has passed ({@link ErasureSchedule}), or when
+ * an operator requests it ({@link ClusterErasure}).
+ *
+ * <p>For example, with the default of 7 days, a deletion on Monday at 00:00 causes a pass on
+ * Thursday at 12:00, which also erases the deletions of Tuesday and Wednesday. A step that fails is
+ * repeated. If the pass has not ended by the next Monday, the node is {@link #overdue}, which
+ * raises an alert.
+ */
+final class ErasureJob implements Job {
+  private static final Logger LOG = LoggerFactory.getLogger(Erasure.class);
+  private static final Duration MIN_PAUSE = Duration.ofMillis(100);
+  private static final Duration MAX_PAUSE = Duration.ofSeconds(5);
+  private static final int MAX_REQUESTS = 1000;
+
+  private final ErasingNode node;
+  private final ErasureSchedule schedule;
+
+  /** The latest requests by their ids, the oldest first. A restart forgets them. */
+  private final Map<String, Request> requests = new LinkedHashMap<>();
+
+  private Optional<Running> running = Optional.empty();
+
+  /** The oldest deletion that was not erased at the last step. Other threads read it. */
+  private volatile Optional<DeletionAge> oldestDeletion = Optional.empty();
+
+  /** When the last pass has begun, unless it was requested. */
+  private Optional<Instant> lastPass = Optional.empty();
+
+  /** Whether no pass has succeeded in this process. */
+  private boolean isFirstPass = true;
+
+  /** It doubles while a pass waits or fails. */
+  private Duration pause = MIN_PAUSE;
+
+  /** A sentence for the operator that says what this node does or waits for. */
+  private String activity = "It is starting.";
+
+  /** Keeps the same obstacle from being logged twice in a row. */
+  private String lastWarning = "";
+
+  private static final class Request {
+    final ProjectionWait projections;
+
+    /** The {@link ErasurePass#holdings} when the pass began that has served it. */
+    Optional<Set<String>> erased = Optional.empty();
+
+    Request(ProjectionWait projections) {
+      this.projections = projections;
+    }
+
+    boolean awaitsPass() {
+      return erased.isEmpty() && projections.isOver();
+    }
+  }
+
+  /**
+   * @param oldest the time of the oldest deletion
+   * @param serves the requests that were open when the pass began
+   */
+  private record Running(
+      ErasurePass pass,
+      Instant began,
+      Instant oldest,
+      List<Request> serves,
+      Set<String> holdings) {}
+
+  ErasureJob(ErasingNode node) {
+    this.node = node;
+    this.schedule = node.schedule();
+  }
+
+  /** Any thread may call it. */
+  Duration overdue() {
+    return oldestDeletion
+        .map(it -> schedule.overdue(it.deletedAt(), node.now()))
+        .orElse(Duration.ZERO);
+  }
+
+  Progress request(String id, ProjectionWait projections) {
+    requests.putIfAbsent(id, new Request(projections));
+    if (requests.size() > MAX_REQUESTS) {
+      requests.remove(requests.keySet().iterator().next());
+    }
+    return progress(id);
+  }
+
+  Progress progress(String id) {
+    var request = requests.get(id);
+    if (request == null) {
+      return Progress.absent("It has missed the request, or restarted.");
+    }
+    // A replica that has arrived meanwhile may come from a node that had not erased yet.
+    request.erased = request.erased.filter(it -> it.containsAll(ErasurePass.holdings(node)));
+    return request.erased.isPresent()
+        ? Progress.ERASED
+        : new Progress(State.ERASING, request.projections.obstacle().orElse(activity));
+  }
+
+  @Override
+  public Next step() {
+    try {
+      readOldestDeletion();
+      requests.values().forEach(it -> it.projections.check(node.client(), node.wake()));
+      return running.map(this::advance).orElseGet(this::beginIfDue);
+    } catch (RuntimeException e) {
+      LOG.debug("A step of an erasure has failed, and will be repeated.", e);
+      return waitBecause(Causes.reasonOf(e), schedule.checkInterval());
+    }
+  }
+
+  private void readOldestDeletion() {
+    oldestDeletion =
+        node.store()
+            .pendingErasure()
+            .map(
+                it -> DeletionAge.of(it, oldestDeletion, schedule, node.clock().now(), node.now()));
+  }
+
+  private Next beginIfDue() {
+    var now = node.now();
+    var open = openRequests();
+    if (open.isEmpty() && oldestDeletion.filter(it -> isDue(it, now)).isEmpty()) {
+      return Next.after(schedule.checkInterval());
+    }
+    var oldest = oldestDeletion.map(DeletionAge::earliestDeletedAt).orElse(now);
+    var holdings = ErasurePass.holdings(node);
+    if (!open.isEmpty()) {
+      node.scratch().onRequestedErasure(Instant.ofEpochMilli(node.clock().baselineMicros() / 1000));
+    }
+    running = Optional.of(new Running(new ErasurePass(node), now, oldest, open, holdings));
+    return Next.NOW;
+  }
+
+  private List<Request> openRequests() {
+    return requests.values().stream().filter(Request::awaitsPass).toList();
+  }
+
+  private boolean isDue(DeletionAge age, Instant now) {
+    var deletedAt = age.earliestDeletedAt();
+    return schedule.isDue(deletedAt, age.pending().hasDroppedReplica(), isFirstPass, now)
+        && lastPass.filter(it -> schedule.isTooSoon(deletedAt, it, now)).isEmpty();
+  }
+
+  private Next advance(Running current) {
+    var isRequested = !openRequests().isEmpty();
+    var patience = schedule.patience(current.oldest(), current.began(), isRequested, node.now());
+    var next = current.pass().step(patience);
+    if (next.equals(Next.END)) {
+      end(current);
+      return Next.NOW;
+    } else if (next.equals(Next.IDLE)) {
+      var longest = Collections.min(List.of(MAX_PAUSE, schedule.checkInterval()));
+      return waitBecause(current.pass().activity(), longest);
+    } else if (next.equals(Next.NOW)) {
+      pause = MIN_PAUSE;
+    }
+    return next;
+  }
+
+  private void end(Running ended) {
+    LOG.info(
+        "This node has erased its deleted data, in {} ms.",
+        Duration.between(ended.began(), node.now()).toMillis());
+    ended.serves().forEach(request -> request.erased = Optional.of(ended.holdings()));
+    running = Optional.empty();
+    oldestDeletion = Optional.empty();
+    lastPass = Optional.of(ended.began()).filter(it -> ended.serves().isEmpty());
+    isFirstPass = false;
+    pause = MIN_PAUSE;
+    lastWarning = "";
+  }
+
+  private Next waitBecause(String obstacle, Duration longest) {
+    activity = obstacle;
+    if (!overdue().isZero() && !obstacle.equals(lastWarning)) {
+      lastWarning = obstacle;
+      LOG.warn(
+          "This node is {} s late with erasing deleted data. {}", overdue().toSeconds(), obstacle);
+    }
+    var current = Collections.min(List.of(pause, longest));
+    pause = current.multipliedBy(2);
+    return Next.after(current);
+  }
+}

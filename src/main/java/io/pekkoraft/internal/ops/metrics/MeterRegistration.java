@@ -1,0 +1,173 @@
+package io.pekkoraft.internal.ops.metrics;
+
+import io.micrometer.core.instrument.MeterRegistry;
+import io.micrometer.core.instrument.Metrics;
+import io.micrometer.core.instrument.Tags;
+import io.micrometer.core.instrument.binder.jvm.JvmGcMetrics;
+import io.micrometer.core.instrument.binder.jvm.JvmMemoryMetrics;
+import io.micrometer.core.instrument.binder.jvm.JvmThreadMetrics;
+import io.micrometer.core.instrument.binder.system.FileDescriptorMetrics;
+import io.micrometer.core.instrument.binder.system.ProcessorMetrics;
+import io.micrometer.core.instrument.binder.system.UptimeMetrics;
+import io.micrometer.prometheusmetrics.PrometheusConfig;
+import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
+import io.pekkoraft.PeerId;
+import io.pekkoraft.internal.core.common.util.ExtensionKey;
+import io.pekkoraft.internal.core.common.util.OptionalDependency;
+import io.pekkoraft.internal.core.common.util.RaftDispatchers;
+import io.pekkoraft.internal.core.raft.persistence.MemoryBudget;
+import io.pekkoraft.internal.core.transport.NodeCounters;
+import io.pekkoraft.internal.core.transport.node.RaftNode;
+import io.pekkoraft.internal.store.scrub.ScrubStatus;
+import java.util.HashSet;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.DoubleSupplier;
+import java.util.function.Supplier;
+import java.util.function.ToLongFunction;
+import org.apache.pekko.actor.typed.ActorSystem;
+import org.apache.pekko.actor.typed.Extension;
+
+/**
+ * Sets up the meter registry of an actor system, registers the meters of the node, and decides
+ * which groups get meters of their own.
+ */
+final class MeterRegistration implements Extension {
+  private static final ExtensionKey<MeterRegistration> ID =
+      new ExtensionKey<>(MeterRegistration::new);
+
+  /** The parentheses are not allowed in the name of a group, so no group has this tag. */
+  private static final String OTHER_GROUPS_TAG = "(other)";
+
+  private final MeterRegistry registry;
+  private final Optional<Supplier<String>> exposition;
+  private final GroupLimit groupLimit;
+
+  /**
+   * The functions that supply the counts of dropped messages, by reason. This field keeps them from
+   * being garbage-collected, because a registry has only weak references to them.
+   */
+  private final Map<String, DoubleSupplier> droppedCounts;
+
+  /** Kept for the same reason. */
+  private final Map<RaftMeter, DoubleSupplier> scrubCounts;
+
+  private MeterRegistration(ActorSystem<?> system) {
+    var settings = MetricsSettings.of(system.settings().config());
+    groupLimit = new GroupLimit(settings.maxGroups());
+    if (settings.prometheus()) {
+      OptionalDependency.PROMETHEUS.requireFor("Metrics for Prometheus");
+      var prometheus = new Prometheus();
+      registry = prometheus.registry();
+      exposition = Optional.of(prometheus::scrape);
+      bindProcessMeters(system, registry);
+    } else {
+      registry = Metrics.globalRegistry;
+      exposition = Optional.empty();
+    }
+    droppedCounts =
+        Map.of(
+            "unknown_sender", droppedCount(system, NodeCounters::unknownSenders),
+            "unknown_receiver", droppedCount(system, NodeCounters::unknownReceivers),
+            "late", droppedCount(system, NodeCounters::late),
+            "malformed", droppedCount(system, NodeCounters::malformed),
+            "failed", droppedCount(system, NodeCounters::failed));
+    droppedCounts.forEach(
+        (reason, count) ->
+            RaftMeter.DROPPED.functionCounter(registry, Tags.of("reason", reason), count));
+    var scrub = ScrubStatus.get(system);
+    scrubCounts =
+        Map.of(
+            RaftMeter.SCRUB_SIZE,
+            scrub::bytes,
+            RaftMeter.SCRUB_PASSES,
+            scrub::passes,
+            RaftMeter.SCRUB_FINDINGS,
+            scrub::findings);
+    scrubCounts.forEach((meter, count) -> meter.functionCounter(registry, Tags.empty(), count));
+    RaftMeter.SCRUB_UNREPAIRED.gauge(
+        registry, () -> scrub.damage().size() + scrub.disputed().size());
+    RaftMeter.SCRUB_OUTVOTED.gauge(registry, () -> scrub.outvoted().size());
+    var memory = MemoryBudget.get(system);
+    RaftMeter.MEMORY.gauge(registry, memory::used);
+    RaftMeter.MEMORY_MAX.gauge(registry, memory::max);
+    system.systemActorOf(
+        MetricsCollector.create(this, settings.interval()), "raft-meters", RaftDispatchers.PEERS);
+  }
+
+  /** A separate class, so that the optional dependency is loaded only when it is used. */
+  private static final class Prometheus {
+    private final PrometheusMeterRegistry registry =
+        new PrometheusMeterRegistry(PrometheusConfig.DEFAULT);
+
+    MeterRegistry registry() {
+      return registry;
+    }
+
+    String scrape() {
+      return registry.scrape();
+    }
+  }
+
+  static MeterRegistration get(ActorSystem<?> system) {
+    return ID.apply(system);
+  }
+
+  private static DoubleSupplier droppedCount(
+      ActorSystem<?> system, ToLongFunction<NodeCounters> count) {
+    return () -> RaftNode.find(system).map(node -> count.applyAsLong(node.counters())).orElse(0L);
+  }
+
+  private static void bindProcessMeters(ActorSystem<?> system, MeterRegistry registry) {
+    new JvmMemoryMetrics().bindTo(registry);
+    new JvmThreadMetrics().bindTo(registry);
+    new ProcessorMetrics().bindTo(registry);
+    new FileDescriptorMetrics().bindTo(registry);
+    new UptimeMetrics().bindTo(registry);
+    var gcMetrics = new JvmGcMetrics();
+    gcMetrics.bindTo(registry);
+    system.getWhenTerminated().thenRun(gcMetrics::close);
+  }
+
+  MeterRegistry registry() {
+    return registry;
+  }
+
+  /** All metrics in Prometheus's format; empty if Micrometer's global registry is used instead. */
+  Optional<String> scrape() {
+    return exposition.map(Supplier::get);
+  }
+
+  /**
+   * Gives the group meters of its own unless {@code max-groups} is reached, and returns whether the
+   * group has its own meters.
+   */
+  boolean admit(String group) {
+    return groupLimit.admit(group);
+  }
+
+  Tags tags(String group, PeerId peer) {
+    return admit(group)
+        ? Tags.of("group", group, "peer", peer.value())
+        : Tags.of("group", OTHER_GROUPS_TAG, "peer", OTHER_GROUPS_TAG);
+  }
+
+  /**
+   * Gives only the first {@code maxGroups} groups meters of their own, which limits the cardinality
+   * of the tags. Later groups share the tag value {@code (other)}.
+   */
+  static final class GroupLimit {
+    private final int maxGroups;
+    private final Set<String> admittedGroups = new HashSet<>();
+
+    GroupLimit(int maxGroups) {
+      this.maxGroups = maxGroups;
+    }
+
+    synchronized boolean admit(String group) {
+      return admittedGroups.contains(group)
+          || (admittedGroups.size() < maxGroups && admittedGroups.add(group));
+    }
+  }
+}

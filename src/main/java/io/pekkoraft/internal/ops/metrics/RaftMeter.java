@@ -1,0 +1,248 @@
+package io.pekkoraft.internal.ops.metrics;
+
+import io.micrometer.core.instrument.Counter;
+import io.micrometer.core.instrument.FunctionCounter;
+import io.micrometer.core.instrument.Gauge;
+import io.micrometer.core.instrument.Meter;
+import io.micrometer.core.instrument.MeterRegistry;
+import io.micrometer.core.instrument.Tags;
+import io.micrometer.core.instrument.Timer;
+import java.time.Duration;
+import java.util.List;
+import java.util.function.DoubleSupplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The meters that the library registers with Micrometer, with their names, units and descriptions.
+ * In Prometheus, names have underscores instead of dots, counters end in {@code _total}, and timers
+ * are histograms in seconds.
+ */
+public enum RaftMeter {
+  COMMANDS("commands", "Commands and session requests that a leader has appended to its log."),
+  COMMANDS_SIZE(
+      "commands.size",
+      Unit.BYTES,
+      "Bytes of the commands and session requests that a leader has appended to its log."),
+  REFUSALS("refusals", "Commands and session requests that a leader has refused."),
+  COMMAND_LATENCY(
+      "command.latency", "Time from writing a batch of entries until the leader has applied it."),
+  APPLIED("applied", "Entries of its own term that a leader has applied."),
+  APPENDED("appended", "Entries that were appended to the log of a peer."),
+  APPENDED_SIZE(
+      "appended.size", Unit.BYTES, "Bytes of the entries that were appended to the log of a peer."),
+  WRITE("write", "Time until a write of a peer is durable, including its wait for other writes."),
+  READS("reads", "Reads that a peer has answered."),
+  NOTIFICATIONS("notifications", "Notifications that a peer has sent to subscribers."),
+  NOTIFICATION_GAPS(
+      "notification.gaps", "Times that a subscriber has asked a peer for values that it lacks."),
+  CANDIDACIES("candidacies", "Times that a peer has become a candidate."),
+  ELECTION("election", "Time from becoming a candidate to being elected."),
+  WARNINGS("warnings", "Events that may require action by an operator."),
+  SNAPSHOTS("snapshots", "Snapshots taken or installed."),
+  SNAPSHOTS_SIZE("snapshots.size", Unit.BYTES, "Bytes of the snapshots taken or installed."),
+
+  CLUSTER_GROUPS("cluster.groups", "Groups by state, as this node sees them."),
+  CLUSTER_NODES("cluster.nodes", "Nodes by state, as this node sees them."),
+  CLUSTER_EVICTIONS("cluster.evictions", "Members that the downing provider has evicted so far."),
+  MEMBER_LEASE(
+      "member.lease",
+      Unit.SECONDS,
+      "Time until this node downs itself, unless its lease is renewed."),
+  CLUSTER_MOVES("cluster.moves", "Replicas that are being moved."),
+  CLUSTER_MORE_GROUPS_NEEDED(
+      "cluster.more.groups.needed", "1 while a single replica takes more than half of a disk."),
+  CLUSTER_PROBLEMS(
+      "cluster.problems", "Problems of the cluster by severity, as this node sees them."),
+  CLUSTER_SPLIT("cluster.split", "1 while the nodes are in more than one Pekko Cluster."),
+  CLUSTER_TOLERATED_FAILURES(
+      "cluster.tolerated.failures", "Further nodes that may fail before a group loses its quorum."),
+  ARCHIVE_AGE(
+      "archive.age", Unit.SECONDS, "Age of the newest instant that the archive can restore."),
+  ARCHIVE_WARNINGS(
+      "archive.warnings",
+      "Warnings of the archive: a recent loss, uncertain times, or a late scrub or expiry."),
+  ARCHIVE_DRILL_TIME(
+      "archive.drill.time", Unit.SECONDS, "When the last restore drill ended, since 1970."),
+  ARCHIVE_DRILL_FAILED(
+      "archive.drill.failed", "1 if the last restore drill has failed, and 0 if it has passed."),
+  ERASURE_OVERDUE(
+      "erasure.overdue", Unit.SECONDS, "Time since this node should have erased deleted data."),
+  CLOCK_SKEW(
+      "clock.skew",
+      Unit.SECONDS,
+      "Time by which the clock of this node is ahead; negative if it is behind."),
+  CLOCK_UNCERTAIN("clock.uncertain", "1 while the time is uncertain on this node, else 0."),
+  CLUSTER_BACKUP_TIME(
+      "cluster.backup.time",
+      Unit.SECONDS,
+      "Time of the last complete backup, in seconds since 1970."),
+  CERTIFICATE_EXPIRY(
+      "certificate.expiry",
+      Unit.SECONDS,
+      "Time at which the first certificate of this node expires, in seconds since 1970."),
+  READER_LAG(
+      "reader.lag",
+      Unit.SECONDS,
+      "Age of the events that a query on this node works on or waits for."),
+  PROJECTION_STATE(
+      "projection.state", "1 for the state that a projection has, and 0 for the others."),
+  PROJECTION_LAG(
+      "projection.lag",
+      Unit.SECONDS,
+      "Age of the oldest event that an instance of a projection has not committed."),
+  PROJECTION_FAILURES(
+      "projection.failures", "Failures of a projection's instances since each last made progress."),
+  PROJECTION_SKIPPED(
+      "projection.skipped",
+      "Events that a projection has skipped since it was created or rebuilt."),
+  PROJECTION_MISSED_EVENTS(
+      "projection.missed.events", "1 if a projection lacks events, and that was not accepted."),
+  PROJECTION_HELD_EVENTS("projection.held.events", "Deleted events that wait for a projection."),
+  VIEW_ROWS("view.rows", "Rows of a view."),
+  VIEW_SIZE(
+      "view.size", Unit.BYTES, "Size of a view's rows and index entries, before compression."),
+  DATA_SIZE("data.size", Unit.BYTES, "Size of this node's data directory."),
+  DATA_RETAINED(
+      "data.retained",
+      Unit.BYTES,
+      "Writes that this node keeps for a copy, a backup or the archive."),
+  LEADER_CHANGES_MAX(
+      "leader.changes.max",
+      "Most new leaders that one group of this node has had in the last 15 minutes."),
+  FOLLOWER_LAG_MAX(
+      "follower.lag.max",
+      "Most entries that a follower has not acknowledged to a leader on this node."),
+  PEERS("peers", "Peers on this node in all groups, by role."),
+  LEADER("leader", "1 for a peer that leads, 0 for one that does not."),
+  TERM("term", "Current term of a peer."),
+  COMMIT_INDEX("commit.index", "Highest index that a peer knows to be committed."),
+  APPLIED_INDEX("applied.index", "Highest index that a peer has applied."),
+  LOG_ENTRIES("log.entries", "Log entries that a peer holds in memory."),
+  TIMERS("timers", "Pending timers of a peer's state machine."),
+  MACHINE_VERSION("machine.version", "Version of the state machine that is in effect at a peer."),
+  SUPPORTED_MACHINE_VERSION("machine.supported.version", "Version of a peer's own state machine."),
+  FOLLOWER_LAG("follower.lag", "Entries that a follower has not acknowledged to the leader."),
+  DAMAGED("damaged", "Peers on this node that have lost data and wait for their repair."),
+  MEMORY(
+      "memory",
+      Unit.BYTES,
+      "Memory that the peers on this node use for their logs and for writes that wait for the"
+          + " disk."),
+  MEMORY_MAX(
+      "memory.max",
+      Unit.BYTES,
+      "Maximum memory that the peers on this node may use for their logs and for writes that wait"
+          + " for the disk."),
+  DROPPED("dropped", "Messages from other nodes that were dropped or not handled, by reason."),
+
+  ENTITY_COMMANDS(
+      "entity.commands", "Time until a write that this node has sent has ended, by entity type."),
+  ENTITY_FAILURES(
+      "entity.failures", "Writes of this node that were refused, have failed or have timed out."),
+  SCRUB_SIZE("scrub.size", Unit.BYTES, "Bytes that have counted against the scrub's rate."),
+  SCRUB_PASSES("scrub.passes", "Passes of the scrub that have checked everything."),
+  SCRUB_FINDINGS(
+      "scrub.findings", "How often the scrub, a read or a start has found damaged data."),
+  SCRUB_UNREPAIRED("scrub.unrepaired", "Findings that are not repaired yet."),
+  SCRUB_OUTVOTED("scrub.outvoted", "Outvoted event stores that are kept until they are released."),
+
+  JOURNAL_SYNC("journal.sync", "Time for a write to disk, including its sync."),
+  JOURNAL_WRITES("journal.writes", "Writes that were synced."),
+  JOURNAL_SIZE("journal.size", Unit.BYTES, "Bytes that were synced."),
+  JOURNAL_FAILURES("journal.failures", "Writes that failed, for example on a full disk."),
+  JOURNAL_QUEUE("journal.queue", "Writes that wait for the disk."),
+  JOURNAL_QUEUE_SIZE(
+      "journal.queue.size", Unit.BYTES, "Bytes of the writes that wait for the disk."),
+  JOURNAL_FREE("journal.free", Unit.BYTES, "Free space on the journal's disk.");
+
+  private enum Unit {
+    NONE(null),
+    BYTES("bytes"),
+    SECONDS("seconds");
+
+    private final @Nullable String baseUnit;
+
+    Unit(@Nullable String baseUnit) {
+      this.baseUnit = baseUnit;
+    }
+  }
+
+  static final String PREFIX = "pekko.raft.";
+
+  /**
+   * The upper bounds of a timer's buckets. There are only a few buckets, because each is a time
+   * series.
+   */
+  private static final Duration[] BUCKETS =
+      List.of(0.25, 0.5, 1.0, 2.0, 4.0, 8.0, 16.0, 32.0, 64.0, 128.0, 256.0, 512.0, 1024.0, 4096.0)
+          .stream()
+          .map(millis -> Duration.ofNanos((long) (millis * 1e6)))
+          .toArray(Duration[]::new);
+
+  private final String meterName;
+  private final Unit unit;
+  private final String description;
+
+  RaftMeter(String name, String description) {
+    this(name, Unit.NONE, description);
+  }
+
+  RaftMeter(String name, Unit unit, String description) {
+    this.meterName = PREFIX + name;
+    this.unit = unit;
+    this.description = description;
+  }
+
+  /** The name of the meter in Micrometer, such as {@code pekko.raft.commands}. */
+  public String meterName() {
+    return meterName;
+  }
+
+  Counter counter(MeterRegistry registry, Tags tags) {
+    return Counter.builder(meterName)
+        .description(description)
+        .baseUnit(unit.baseUnit)
+        .tags(tags)
+        .register(registry);
+  }
+
+  void functionCounter(MeterRegistry registry, Tags tags, DoubleSupplier count) {
+    removeEarlier(registry, registry.find(meterName).tags(tags).functionCounter());
+    FunctionCounter.builder(meterName, count, DoubleSupplier::getAsDouble)
+        .description(description)
+        .baseUnit(unit.baseUnit)
+        .tags(tags)
+        .register(registry);
+  }
+
+  Timer timer(MeterRegistry registry, Tags tags) {
+    return Timer.builder(meterName)
+        .description(description)
+        .tags(tags)
+        .serviceLevelObjectives(BUCKETS)
+        .register(registry);
+  }
+
+  /**
+   * Removes the meter of an earlier actor system of this process. Micrometer would otherwise keep
+   * the earlier meter and ignore the new one.
+   */
+  private static void removeEarlier(MeterRegistry registry, @Nullable Meter earlier) {
+    if (earlier != null) {
+      registry.remove(earlier);
+    }
+  }
+
+  Gauge gauge(MeterRegistry registry, DoubleSupplier value) {
+    return gauge(registry, Tags.empty(), value);
+  }
+
+  Gauge gauge(MeterRegistry registry, Tags tags, DoubleSupplier value) {
+    removeEarlier(registry, registry.find(meterName).tags(tags).gauge());
+    return Gauge.builder(meterName, value::getAsDouble)
+        .description(description)
+        .baseUnit(unit.baseUnit)
+        .tags(tags)
+        .register(registry);
+  }
+}

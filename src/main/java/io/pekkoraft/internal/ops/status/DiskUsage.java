@@ -1,0 +1,31 @@
+package io.pekkoraft.internal.ops.status;
+
+import io.pekkoraft.internal.core.common.files.DataDirectory;
+import io.pekkoraft.internal.core.common.files.DirectorySize;
+import io.pekkoraft.internal.ops.adminapi.ClusterStatus.Disk;
+import io.pekkoraft.internal.store.replica.NodeStore;
+import io.pekkoraft.internal.store.scrub.ScrubStatus;
+import java.io.File;
+import java.util.Optional;
+import org.apache.pekko.actor.typed.ActorSystem;
+
+/** Measures the data directory of this node. */
+final class DiskUsage {
+  private DiskUsage() {}
+
+  /** Empty if there is no data directory. Blocks. */
+  static Optional<Disk> of(ActorSystem<?> system) {
+    var directory = new File(DataDirectory.of(system));
+    return directory.isDirectory()
+        ? Optional.of(
+            new Disk(
+                DirectorySize.of(directory),
+                NodeStore.ifUsed(system).map(NodeStore::retainedBytes).orElse(0L),
+                directory.getUsableSpace(),
+                directory.getTotalSpace(),
+                NodeStore.ifUsed(system).filter(NodeStore::isDiskFull).isPresent(),
+                ScrubStatus.get(system).damage(),
+                ScrubStatus.get(system).outvoted()))
+        : Optional.empty();
+  }
+}

@@ -1,0 +1,148 @@
+package io.pekkoraft.internal.ops.status;
+
+import io.pekkoraft.PeerId;
+import io.pekkoraft.admin.Configuration;
+import io.pekkoraft.admin.Explanation;
+import io.pekkoraft.admin.GroupId;
+import io.pekkoraft.admin.Problem;
+import io.pekkoraft.admin.Problem.Check;
+import io.pekkoraft.admin.Problem.Kind;
+import io.pekkoraft.admin.RaftStatus;
+import io.pekkoraft.internal.core.group.GroupPeers;
+import io.pekkoraft.internal.ops.adminapi.ClusterStatus.Group;
+import io.pekkoraft.internal.ops.adminapi.ClusterStatus.GroupState;
+import io.pekkoraft.internal.ops.adminapi.ClusterStatus.Replica;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalInt;
+import java.util.Set;
+import java.util.function.Function;
+import java.util.stream.Stream;
+
+/** Derives the state of a group from the explanations of its peers. */
+final class GroupRules {
+  private final String name;
+  private final Map<PeerId, Explanation> peers = new LinkedHashMap<>();
+  private final Map<PeerId, RaftStatus> answers = new HashMap<>();
+  private final Optional<RaftStatus> leader;
+  private final Function<PeerId, String> nodeOf;
+
+  /**
+   * @param id of the group on this node, if it has a peer there
+   * @param asked these peers count as the voters if no member answers
+   */
+  GroupRules(String name, GroupId id, List<Explanation> asked, Function<PeerId, String> nodeOf) {
+    this.name = name;
+    this.nodeOf = nodeOf;
+    asked.forEach(it -> peers.put(it.peer(), isOfOtherGroup(it, id) ? ofOtherGroup(it) : it));
+    peers.forEach((peer, it) -> it.status().ifPresent(status -> answers.put(peer, status)));
+    this.leader = GroupPeers.leaderAmong(answers.values());
+  }
+
+  private static boolean isOfOtherGroup(Explanation peer, GroupId id) {
+    var its = peer.status().map(RaftStatus::groupId).orElse(GroupId.NONE);
+    return !id.equals(GroupId.NONE) && !its.equals(GroupId.NONE) && !its.equals(id);
+  }
+
+  /** Its role, term and members say nothing about this group. */
+  private Explanation ofOtherGroup(Explanation peer) {
+    var problems =
+        new ArrayList<>(
+            List.of(Problem.of(Kind.WRONG_GROUP, "belongs to another group with this name")));
+    peer.problems().stream()
+        .filter(it -> it.kind() == Kind.GROUP_NOT_JOINED)
+        .forEach(problems::add);
+    return new Explanation(name, peer.peer(), Optional.empty(), problems);
+  }
+
+  /**
+   * @param placedReplicas the number of replicas that the placement keeps; empty for other groups
+   */
+  Group group(OptionalInt placedReplicas) {
+    var configuration =
+        leader
+            .or(
+                () ->
+                    answers.values().stream()
+                        .filter(RaftStatus::isMember)
+                        .max(Comparator.comparing(status -> status.configuration().version())))
+            .map(status -> status.configuration().configuration());
+    var voters = configuration.<Set<PeerId>>map(Configuration::voters).orElse(peers.keySet());
+    // A quiescent leader does not notice that it has lost its quorum.
+    var serving =
+        leader
+            .filter(it -> configuration.orElseThrow().isQuorum(answers.keySet()))
+            .map(RaftStatus::id);
+    var replicas =
+        voters.stream()
+            .map(
+                peer ->
+                    new Replica(
+                        peer.value(),
+                        nodeOf.apply(peer),
+                        serving.equals(Optional.of(peer)),
+                        whyUnhealthy(peer)))
+            .toList();
+    var wanted = Math.max(voters.size(), placedReplicas.orElse(0));
+    var healthy = replicas.stream().filter(replica -> replica.problem().isEmpty()).count();
+    var replication = healthy < wanted ? GroupState.UNDER_REPLICATED : GroupState.HEALTHY;
+    return new Group(
+        name,
+        serving.isPresent() ? replication : GroupState.UNAVAILABLE,
+        placedReplicas.isPresent(),
+        wanted,
+        replicas,
+        serving.map(peers::get).filter(Explanation::isProgressing).isPresent());
+  }
+
+  /** The problems of all peers, with their nodes. */
+  Stream<Problem> problems() {
+    return reported().map(this::withNode);
+  }
+
+  /** A deposed leader knows nothing of followers. */
+  private Stream<Problem> reported() {
+    return peers.values().stream()
+        .flatMap(
+            peer ->
+                peer.problems().stream().filter(it -> isOf(it, peer.peer()) || leads(peer.peer())));
+  }
+
+  private boolean leads(PeerId peer) {
+    return leader.filter(it -> it.id().equals(peer)).isPresent();
+  }
+
+  private Problem withNode(Problem problem) {
+    return problem.withNodes(List.of(nodeOf.apply(problem.peer().orElseThrow())));
+  }
+
+  private static boolean isOf(Problem problem, PeerId peer) {
+    return problem.peer().equals(Optional.of(peer));
+  }
+
+  /** A full disk takes precedence, because it decides whether the group refuses writes. */
+  private Optional<Problem> whyUnhealthy(PeerId voter) {
+    if (!peers.containsKey(voter)) {
+      var unknown = Problem.of(Kind.NO_ANSWER, "does not answer (its address is unknown)");
+      return Optional.of(withNode(unknown.ofPeer(name, voter)));
+    }
+    return reported()
+        .filter(it -> isOf(it, voter) && makesUnhealthy(it))
+        .min(Comparator.comparing(it -> it.kind() != Kind.DISK_FULL))
+        .map(this::withNode);
+  }
+
+  /** Whether a replica with this problem is no current copy of the group's data. */
+  private boolean makesUnhealthy(Problem problem) {
+    return switch (problem.kind()) {
+      case DISK_FULL, FOLLOWER_NEEDS_SNAPSHOT -> true;
+      case NO_LEADER -> leader.isPresent(); // An election makes no copy worse.
+      default -> problem.fails(Check.READY);
+    };
+  }
+}

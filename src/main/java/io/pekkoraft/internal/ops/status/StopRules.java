@@ -1,0 +1,119 @@
+package io.pekkoraft.internal.ops.status;
+
+import io.pekkoraft.admin.Problem;
+import io.pekkoraft.admin.Problem.Kind;
+import io.pekkoraft.internal.core.raft.rules.diagnosis.SameProblems;
+import io.pekkoraft.internal.ops.adminapi.ClusterStatus;
+import io.pekkoraft.internal.ops.adminapi.ClusterStatus.Group;
+import io.pekkoraft.internal.ops.adminapi.ClusterStatus.GroupState;
+import io.pekkoraft.internal.ops.adminapi.ClusterStatus.Replica;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/**
+ * A node may stop if each of its groups has a quorum of healthy replicas on other nodes, and it has
+ * no damage, with which it might not start again. While replicas differ, any of their nodes may
+ * have that damage, or the only sound data.
+ */
+public final class StopRules {
+  private StopRules() {}
+
+  /** Why a node must not stop now, as sentences; empty if it may, or is down already. */
+  public static Optional<String> whyNotStop(ClusterStatus cluster, String node) {
+    if (cluster.groups().isEmpty()
+        || cluster.groups().stream().anyMatch(group -> group.replicas().isEmpty())) {
+      return Optional.of("Node " + cluster.self() + " does not know the groups yet.");
+    }
+    var damage =
+        Stream.of(Kind.DATA_DAMAGED, Kind.REPLICAS_DIFFER)
+            .flatMap(kind -> cluster.problems(kind).stream())
+            .filter(it -> it.nodes().contains(node))
+            .findFirst();
+    var isDown = downNodes(cluster).anyMatch(node::equals);
+    if (damage.isPresent() && !isDown) {
+      return damage.map(Problem::description);
+    }
+    var needing = cluster.groups().stream().filter(group -> needs(group, node)).toList();
+    return needing.isEmpty() || isDown
+        ? Optional.empty()
+        : Optional.of("Without " + node + ", " + describe(cluster, needing));
+  }
+
+  /**
+   * Why a rollout must not continue after the start of the node that has collected the status;
+   * empty if it may. A group does not count if the node already has a healthy replica of it, or if
+   * it is complete, although too small to spare a replica.
+   */
+  static Optional<String> whyHoldRollout(ClusterStatus cluster) {
+    var waiting =
+        cluster.groups().stream()
+            .filter(group -> group.placed() && group.state() != GroupState.HEALTHY)
+            .filter(group -> healthyNodes(group).noneMatch(cluster.self()::equals))
+            .filter(
+                group ->
+                    group.replicas().isEmpty()
+                        || group.replicas().stream()
+                            .anyMatch(replica -> needs(group, replica.node())))
+            .toList();
+    if (!waiting.isEmpty()) {
+      return Optional.of("Without one more node, " + describe(cluster, waiting) + remedy(cluster));
+    }
+    // The status lists the new voters of a joint configuration, in which the old ones still count.
+    var self = Optional.of(cluster.self());
+    return cluster.moves().stream()
+        .filter(move -> move.from().equals(self))
+        .findFirst()
+        .map(move -> "A replica of " + move.group() + " is still being replaced.");
+  }
+
+  /** None while the reporting node has just started, because a silent node may be running. */
+  private static Stream<String> downNodes(ClusterStatus cluster) {
+    return cluster.problems(Kind.NODES_DOWN).stream().flatMap(problem -> problem.nodes().stream());
+  }
+
+  private static boolean needs(Group group, String node) {
+    var remaining = healthyNodes(group).filter(other -> !other.equals(node)).count();
+    return group.replicas().stream().anyMatch(replica -> replica.node().equals(node))
+        && 2 * remaining <= group.replicas().size();
+  }
+
+  private static Stream<String> healthyNodes(Group group) {
+    return group.replicas().stream()
+        .filter(replica -> replica.problem().isEmpty())
+        .map(Replica::node);
+  }
+
+  private static String describe(ClusterStatus cluster, List<Group> groups) {
+    var problems =
+        groups.stream()
+            .flatMap(group -> group.replicas().stream())
+            .flatMap(replica -> replica.problem().stream());
+    var causes =
+        SameProblems.merge(problems).stream()
+            .map(it -> " " + it.description())
+            .collect(Collectors.joining());
+    var machines =
+        cluster.problems(Kind.MACHINE_WAITING).stream()
+            .filter(it -> groups.stream().anyMatch(group -> it.groups().contains(group.name())))
+            .map(it -> " " + it.description())
+            .collect(Collectors.joining());
+    return groups.size()
+        + " of "
+        + cluster.groups().size()
+        + " groups would have no quorum."
+        + causes
+        + machines;
+  }
+
+  private static String remedy(ClusterStatus cluster) {
+    if (cluster.paused()) {
+      return " Moves are paused: run `pekko-raft ctl placement resume`.";
+    }
+    var replaced = cluster.moves().stream().flatMap(move -> move.from().stream()).toList();
+    return downNodes(cluster).allMatch(replaced::contains)
+        ? " `pekko-raft ctl placement` shows the progress."
+        : " Start the nodes that are down, or give them up with `pekko-raft ctl declare-lost`.";
+  }
+}

@@ -1,0 +1,67 @@
+package io.pekkoraft.internal.ops.status;
+
+import io.pekkoraft.internal.core.group.Traffic;
+import io.pekkoraft.internal.ops.adminapi.ClusterStatus;
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.Collection;
+import java.util.Deque;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+
+/** Turns a node's cumulative counters into the traffic of the last 10 s. Thread-safe. */
+final class TrafficWindow {
+  static final Duration SAMPLE_INTERVAL = Duration.ofSeconds(2);
+  private static final int SAMPLES = 5;
+
+  private final Deque<Sample> samples = new ArrayDeque<>();
+
+  private record Sample(long atNanos, Map<String, Traffic> counters) {}
+
+  /** The traffic of one node by type, within so many seconds. */
+  record Recent(double seconds, Map<String, Traffic> byType) {
+    private double rate(long count) {
+      return count / Math.max(1, seconds);
+    }
+  }
+
+  /** Call it at the start, and then after each {@link #SAMPLE_INTERVAL}. */
+  synchronized void sample(long nowNanos, Map<String, Traffic> counters) {
+    samples.addLast(new Sample(nowNanos, counters));
+    if (samples.size() > SAMPLES) {
+      samples.removeFirst();
+    }
+  }
+
+  synchronized Recent recent(long nowNanos, Map<String, Traffic> counters) {
+    var oldest = samples.getFirst();
+    var byType = new TreeMap<>(counters);
+    byType.replaceAll((type, now) -> now.since(oldest.counters().getOrDefault(type, Traffic.NONE)));
+    return new Recent((nowNanos - oldest.atNanos()) / 1e9, byType);
+  }
+
+  /** Adds the rates of the nodes, and merges their histograms. The result is sorted by type. */
+  static List<ClusterStatus.Traffic> sum(Collection<Recent> nodes) {
+    return nodes.stream()
+        .flatMap(node -> node.byType().keySet().stream())
+        .distinct()
+        .sorted()
+        .map(type -> sum(nodes, type))
+        .toList();
+  }
+
+  private static ClusterStatus.Traffic sum(Collection<Recent> nodes, String type) {
+    var all = Traffic.NONE;
+    var commands = 0.0;
+    var failures = 0.0;
+    for (var node : nodes) {
+      var traffic = node.byType().getOrDefault(type, Traffic.NONE);
+      all = all.plus(traffic);
+      commands += node.rate(traffic.commands());
+      failures += node.rate(traffic.failures());
+    }
+    return new ClusterStatus.Traffic(
+        type, commands, failures, all.quantile(0.5), all.quantile(0.99));
+  }
+}

@@ -1,2 +1,0 @@
-/** Keeps the nodes of one placement table in one Pekko Cluster. Replicas never wait for it. */
-package io.pekkoraft.internal.placement.cluster;

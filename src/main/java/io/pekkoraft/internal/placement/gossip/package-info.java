@@ -1,5 +1,0 @@
-/**
- * How the nodes find each other and spread the placement table, over the library's own transport
- * and without Pekko Cluster; and what a node concludes from the reports of the others.
- */
-package io.pekkoraft.internal.placement.gossip;

@@ -1,2 +1,0 @@
-/** The replicated journal: Pekko's {@code AsyncWriteJournal} on the event store. */
-package io.pekkoraft.internal.plugin.journal;

@@ -1,2 +1,0 @@
-/** The replicated snapshot store: Pekko's {@code SnapshotStore} on the event store. */
-package io.pekkoraft.internal.plugin.snapshot;

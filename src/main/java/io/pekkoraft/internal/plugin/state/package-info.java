@@ -1,2 +1,0 @@
-/** The replicated durable state store, with the queries for its changes. */
-package io.pekkoraft.internal.plugin.state;

@@ -1,0 +1,189 @@
+package io.pekkoraft.internal.projection.runtime;
+
+import io.pekkoraft.internal.core.common.util.Causes;
+import io.pekkoraft.internal.core.common.util.RaftDispatchers;
+import io.pekkoraft.internal.projection.view.LocalInstances;
+import io.pekkoraft.internal.store.client.PayloadCodec;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
+import org.apache.pekko.Done;
+import org.apache.pekko.NotUsed;
+import org.apache.pekko.actor.PoisonPill;
+import org.apache.pekko.actor.typed.SupervisorStrategy;
+import org.apache.pekko.actor.typed.javadsl.Adapter;
+import org.apache.pekko.actor.typed.javadsl.Behaviors;
+import org.apache.pekko.projection.internal.ActorHandlerInit;
+import org.apache.pekko.projection.internal.HandlerAdapter;
+import org.apache.pekko.projection.scaladsl.Handler;
+import org.apache.pekko.stream.javadsl.Flow;
+import scala.Function0;
+
+/**
+ * Calls a handler whose effects are outside of the store.
+ *
+ * <p>Those effects can't be committed together with the offset, so a crash may fall between the
+ * two. The {@link Mode} chooses the consequence. If the offset is stored after the call, the next
+ * run repeats the envelope. If it is stored before the call, the next run leaves the envelope out.
+ *
+ * @param <A> what the handler takes: an envelope, or a group of them
+ */
+public final class HandlerProcessing<E, A> extends Processing<E> {
+  /** When the offset is stored. */
+  public enum Mode {
+    AT_LEAST_ONCE,
+    AT_MOST_ONCE,
+    GROUPED
+  }
+
+  private final Mode mode;
+  private final Function<List<E>, A> argumentOf;
+
+  private final Function0<Handler<A>> factory;
+
+  public HandlerProcessing(
+      Mode mode, Function0<Handler<A>> factory, Function<List<E>, A> argumentOf) {
+    this.mode = mode;
+    this.argumentOf = argumentOf;
+    this.factory = factory;
+  }
+
+  public static <E> Processing<E> ofSingle(Mode mode, Function0<Handler<E>> factory) {
+    return new HandlerProcessing<E, E>(mode, factory, envelopes -> envelopes.get(0));
+  }
+
+  public static <A> Function0<Handler<A>> adapt(
+      Supplier<? extends org.apache.pekko.projection.javadsl.Handler<A>> factory) {
+    return () -> HandlerAdapter.apply(factory.get());
+  }
+
+  @Override
+  boolean mayRepeat() {
+    return mode != Mode.AT_MOST_ONCE;
+  }
+
+  @Override
+  Started<E> create(Run<?, E> run, boolean isStepwise) {
+    return new Calls(run, factory.apply());
+  }
+
+  private final class Calls implements Started<E> {
+    final Run<?, E> run;
+    final Handler<A> handler;
+    final Recovery<E> recovery;
+
+    Calls(Run<?, E> run, Handler<A> handler) {
+      this.run = run;
+      this.handler = handler;
+      this.recovery = new Recovery<>(run, mayRepeat());
+    }
+
+    @Override
+    public CompletionStage<Done> start() {
+      if (handler instanceof ActorHandlerInit<?> withActor) {
+        spawn(withActor);
+      }
+      return PayloadCodec.toJava(handler.start());
+    }
+
+    /** Projection 1.0.0 would do this with a method that later versions of Pekko lack. */
+    <T> void spawn(ActorHandlerInit<T> withActor) {
+      var supervised =
+          Behaviors.supervise(withActor.behavior()).onFailure(SupervisorStrategy.restart());
+      var name = LocalInstances.get(run.system).newActorName("raft-projection-handler");
+      withActor.setActor(run.system.systemActorOf(supervised, name, RaftDispatchers.PROJECTIONS));
+    }
+
+    @Override
+    public CompletionStage<Done> stop() {
+      return PayloadCodec.toJava(handler.tryStop())
+          .whenComplete(
+              (done, failure) -> {
+                if (handler instanceof ActorHandlerInit<?> withActor) {
+                  Adapter.toClassic(withActor.getActor()).tell(PoisonPill.getInstance(), null);
+                }
+              });
+    }
+
+    @Override
+    public Flow<Received<E>, Done, NotUsed> flow() {
+      var envelopes = Flow.<Received<E>>create();
+      return switch (mode) {
+        case AT_LEAST_ONCE ->
+            envelopes
+                .mapAsync(1, one -> run.awaited(process(one)).thenApply(done -> one))
+                .via(savingOffsets(run));
+        case AT_MOST_ONCE -> envelopes.mapAsync(1, one -> run.awaited(processAtMostOnce(one)));
+        case GROUPED ->
+            envelopes
+                .via(run.options.groups(run.system).<Received<E>>flow(any -> false))
+                .mapAsync(
+                    1,
+                    group -> run.awaited(processGroup(group, run.skips.isOrdered(group.get(0)))));
+      };
+    }
+
+    CompletionStage<Done> process(Received<E> one) {
+      return recovery
+          .apply(one, () -> call(List.of(one)))
+          .thenApply(
+              skip -> {
+                skip.ifPresentOrElse(it -> run.skips.add(one, it), () -> processed(List.of(one)));
+                return Done.done();
+              });
+    }
+
+    /** The offset is stored before the call, so a skip needs a second commit. */
+    CompletionStage<Done> processAtMostOnce(Received<E> one) {
+      return run.saveAfter(List.of(one))
+          .thenCompose(done -> process(one))
+          .thenCompose(
+              done ->
+                  run.skips.has(one)
+                      ? run.save(Stream.of(one.offset()))
+                      : CompletableFuture.completedStage(done));
+    }
+
+    /**
+     * Processes a group, and stores its offset. A group is not skipped as a whole: its halves are
+     * tried, down to the envelopes that fail alone.
+     *
+     * @param isSearch whether an operator wants to skip the group's first envelope. The halves are
+     *     then tried under any strategy, and the run fails if another envelope is at fault
+     */
+    CompletionStage<Done> processGroup(List<Received<E>> group, boolean isSearch) {
+      if (group.size() == 1) {
+        return process(group.get(0)).thenCompose(done -> run.saveAfter(group));
+      }
+      CompletionStage<Boolean> succeeds =
+          isSearch
+              ? run.backOnExecutor(call(group)).thenApply(Optional::isEmpty)
+              : recovery.apply(group.get(0), () -> call(group)).thenApply(Optional::isEmpty);
+      return succeeds.thenCompose(
+          isProcessed -> {
+            if (isProcessed) {
+              processed(group);
+              return run.saveAfter(group);
+            }
+            var half = group.size() / 2;
+            return processGroup(group.subList(0, half), isSearch)
+                .thenCompose(done -> processGroup(group.subList(half, group.size()), isSearch));
+          });
+    }
+
+    void processed(List<Received<E>> group) {
+      group.forEach(it -> run.tell(observer -> observer.afterProcess(run.id, it.envelope())));
+    }
+
+    CompletionStage<Optional<Throwable>> call(List<Received<E>> group) {
+      var argument = argumentOf.apply(group.stream().map(Received::envelope).toList());
+      return CompletableFuture.completedFuture(argument)
+          .thenCompose(it -> PayloadCodec.toJava(handler.process(it)))
+          .handle((done, failure) -> Optional.ofNullable(Causes.unwrapped(failure)));
+    }
+  }
+}

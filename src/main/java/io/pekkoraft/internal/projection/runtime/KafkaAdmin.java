@@ -1,0 +1,119 @@
+package io.pekkoraft.internal.projection.runtime;
+
+import io.pekkoraft.internal.core.common.util.Stages;
+import io.pekkoraft.internal.store.client.PayloadCodec;
+import java.lang.reflect.InvocationTargetException;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Future;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Asks the broker of a consumer, with Kafka's {@code Admin}. Kafka is no dependency of this
+ * library, so it uses reflection. Its methods block, and throw an {@link IllegalStateException} if
+ * the broker refuses a request or does not answer in time.
+ */
+final class KafkaAdmin {
+  private static final String TIMEOUT_MILLIS = "15000";
+
+  private final ClassLoader loader;
+  private final Class<?> api;
+  private final String group;
+  private final Object admin;
+
+  private interface Reflection<T> {
+    T run() throws ReflectiveOperationException, ExecutionException, InterruptedException;
+  }
+
+  /**
+   * @param settings the {@code ConsumerSettings} of Pekko's connector
+   */
+  KafkaAdmin(Object settings) {
+    this.loader = settings.getClass().getClassLoader();
+    this.api = ask(() -> type("clients.admin.Admin"));
+    var enriched = (scala.concurrent.Future<?>) ask(() -> get(settings, "enriched"));
+    var complete = Stages.await(PayloadCodec.toJava(enriched));
+    var properties =
+        new HashMap<Object, Object>((Map<?, ?>) ask(() -> get(complete, "getProperties")));
+    properties.put("request.timeout.ms", TIMEOUT_MILLIS);
+    properties.put("default.api.timeout.ms", TIMEOUT_MILLIS);
+    properties.remove("client.id"); // It must be unique in a JVM.
+    this.group = String.valueOf(properties.get("group.id"));
+    this.admin = ask(() -> api.getMethod("create", Map.class).invoke(null, properties));
+  }
+
+  /** It asks no broker. */
+  static @Nullable String property(Object settings, String name) {
+    return (String)
+        ask(
+            () ->
+                settings.getClass().getMethod("getProperty", String.class).invoke(settings, name));
+  }
+
+  boolean hasCommittedOffsets() {
+    return ask(
+        () -> {
+          var result = api.getMethod("listConsumerGroupOffsets", String.class).invoke(admin, group);
+          return !awaitMap(result, "partitionsToOffsetAndMetadata").isEmpty();
+        });
+  }
+
+  /** For each topic, a text that has its id from Kafka 3.1 on. A topic that is new has a new id. */
+  Map<String, String> topics() {
+    var topics = new HashMap<String, String>();
+    ask(() -> awaitMap(api.getMethod("listTopics").invoke(admin), "namesToListings"))
+        .forEach((name, listing) -> topics.put(name.toString(), listing.toString()));
+    return topics;
+  }
+
+  /** The offset that the next record of a partition gets. */
+  long endOf(String topic, int partition) {
+    return ask(
+        () -> {
+          var key =
+              type("common.TopicPartition")
+                  .getConstructor(String.class, int.class)
+                  .newInstance(topic, partition);
+          var latest = type("clients.admin.OffsetSpec").getMethod("latest").invoke(null);
+          var result = api.getMethod("listOffsets", Map.class).invoke(admin, Map.of(key, latest));
+          return (Long) get(awaitMap(result, "all").get(key), "offset");
+        });
+  }
+
+  void close() {
+    ask(() -> api.getMethod("close", Duration.class).invoke(admin, Duration.ZERO));
+  }
+
+  private Class<?> type(String name) throws ClassNotFoundException {
+    return loader.loadClass("org.apache.kafka." + name);
+  }
+
+  private static Object get(Object owner, String accessor) throws ReflectiveOperationException {
+    return owner.getClass().getMethod(accessor).invoke(owner);
+  }
+
+  private static Map<?, ?> awaitMap(Object result, String accessor)
+      throws ReflectiveOperationException, ExecutionException, InterruptedException {
+    return (Map<?, ?>) ((Future<?>) get(result, accessor)).get();
+  }
+
+  private static <T> T ask(Reflection<T> call) {
+    try {
+      return call.run();
+    } catch (InvocationTargetException | ExecutionException e) {
+      throw failure(e.getCause());
+    } catch (ReflectiveOperationException e) {
+      throw failure(e);
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      throw failure(e);
+    }
+  }
+
+  private static IllegalStateException failure(Throwable cause) {
+    return new IllegalStateException(
+        "It can't be checked whether the Kafka consumer would skip records: " + cause, cause);
+  }
+}

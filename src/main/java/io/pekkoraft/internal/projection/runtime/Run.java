@@ -1,0 +1,599 @@
+package io.pekkoraft.internal.projection.runtime;
+
+import io.pekkoraft.internal.core.common.clock.ClusterClock;
+import io.pekkoraft.internal.core.common.util.Causes;
+import io.pekkoraft.internal.core.common.util.RaftDispatchers;
+import io.pekkoraft.internal.core.common.util.Stages;
+import io.pekkoraft.internal.projection.view.Gaps;
+import io.pekkoraft.internal.projection.view.InstanceRun;
+import io.pekkoraft.internal.projection.view.InstanceRun.Interrupted;
+import io.pekkoraft.internal.projection.view.StoredProjection;
+import io.pekkoraft.internal.store.Feed;
+import io.pekkoraft.internal.store.Ownership.Share;
+import io.pekkoraft.internal.store.ProjectionRequests.Register;
+import io.pekkoraft.internal.store.ProjectionRequests.Registration;
+import io.pekkoraft.internal.store.ProjectionState;
+import io.pekkoraft.internal.store.ProjectionState.Origin;
+import io.pekkoraft.internal.store.ProjectionState.StoredOffset;
+import io.pekkoraft.internal.store.plugin.PluginStore;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.Queue;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
+import org.apache.pekko.Done;
+import org.apache.pekko.NotUsed;
+import org.apache.pekko.actor.typed.ActorSystem;
+import org.apache.pekko.japi.pf.PFBuilder;
+import org.apache.pekko.persistence.query.Offset;
+import org.apache.pekko.projection.MergeableOffset;
+import org.apache.pekko.projection.OffsetVerification;
+import org.apache.pekko.projection.ProjectionId;
+import org.apache.pekko.projection.StatusObserver;
+import org.apache.pekko.stream.AbruptStageTerminationException;
+import org.apache.pekko.stream.AbruptTerminationException;
+import org.apache.pekko.stream.ActorAttributes;
+import org.apache.pekko.stream.Attributes;
+import org.apache.pekko.stream.Graph;
+import org.apache.pekko.stream.KillSwitch;
+import org.apache.pekko.stream.KillSwitches;
+import org.apache.pekko.stream.SourceShape;
+import org.apache.pekko.stream.javadsl.Flow;
+import org.apache.pekko.stream.javadsl.Keep;
+import org.apache.pekko.stream.javadsl.Sink;
+import org.apache.pekko.stream.javadsl.Source;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import scala.concurrent.ExecutionContextExecutor;
+
+/**
+ * One run of a projection instance, from a start until it stops or fails. It is a straight
+ * sequence, and the {@link InstanceActor} decides what follows it:
+ *
+ * <ol>
+ *   <li>It registers in the store, and stores the initial offset of a new instance.
+ *   <li>It starts the handler.
+ *   <li>It opens the source at the stored offset, and streams the envelopes through the {@link
+ *       Processing}.
+ *   <li>When the stream has drained and the handler's last call has returned, it stops the handler.
+ * </ol>
+ *
+ * <p>The failure of a stream overtakes the elements that later stages hold, such as an open group.
+ * So a stage that fails only completes the stream, which then drains, and the run fails afterwards.
+ *
+ * <p>The stream and all steps run on {@link #executor}, because they call the application's code.
+ * Thread-safe.
+ */
+final class Run<O, E> {
+  private static final Logger LOG = LoggerFactory.getLogger(Run.class);
+
+  final ActorSystem<?> system;
+  final ProjectionId id;
+  final Options<E> options;
+  final KnownOffsets offsets;
+  final Intake<O, E> intake;
+  final RunSkips skips;
+
+  /** For the application's code, which may block. */
+  final ExecutionContextExecutor executor;
+
+  private final StoreProjection<O, E> projection;
+  private final EnvelopeSource<O, E> source;
+  private final Processing<E> processing;
+  private final StoredProjection stored;
+  private final ProjectionState begunIn;
+  private final Consumer<Progress.Event> events;
+  private final Gaps gaps;
+  private final KafkaCheck kafka;
+  private final RecordedSources sources;
+  private final DroppedEntries dropped;
+
+  /**
+   * A shared switch would end the streams in an order that differs in the replay of a simulation.
+   */
+  private final Queue<KillSwitch> streams = new ConcurrentLinkedQueue<>();
+
+  // Each of these happens at most once in a run.
+  private final CompletableFuture<InstanceRun> registered = new CompletableFuture<>();
+  private final CompletableFuture<Processing.Started<E>> handlerCreated = new CompletableFuture<>();
+  private final CompletableFuture<Processing.Started<E>> handlerStarted = new CompletableFuture<>();
+  private final CompletableFuture<Done> stopRequested = new CompletableFuture<>();
+  private final CompletableFuture<Throwable> firstFailure = new CompletableFuture<>();
+  private final CompletableFuture<Throwable> initialOffsetFailure = new CompletableFuture<>();
+
+  /** The stream leaves it here for the end of the run. See {@link #awaited}. */
+  private final AtomicReference<CompletionStage<?>> lastCall =
+      new AtomicReference<>(CompletableFuture.completedStage(Done.done()));
+
+  /**
+   * @param begunIn the result of a linearizable read
+   * @param events must not block
+   */
+  Run(
+      ActorSystem<?> system,
+      StoreProjection<O, E> projection,
+      StoredProjection stored,
+      ProjectionState begunIn,
+      Consumer<Progress.Event> events) {
+    this.system = system;
+    this.id = projection.projectionId();
+    this.options = projection.options;
+    this.projection = projection;
+    this.source = projection.source;
+    this.processing = projection.processing;
+    this.stored = stored;
+    this.begunIn = begunIn;
+    this.events = events;
+    this.offsets = new KnownOffsets(PluginStore.get(system), id.key(), !processing.mayRepeat());
+    this.gaps = new Gaps(stored, generation());
+    this.kafka = new KafkaCheck(offsets::latest, () -> Stages.await(gaps.recordMissed()));
+    this.sources =
+        new RecordedSources(feeds -> failingRun(admit(feeds).thenCompose(done -> register(feeds))));
+    this.dropped = new DroppedEntries(this);
+    this.skips =
+        new RunSkips(id, begunIn.skips().orderOf(id.key()), ClusterClock.get(system), events);
+    this.intake =
+        new Intake<>(
+            source,
+            skips,
+            sources,
+            feed -> failingRun(sharesOf(feed)),
+            dropped,
+            start -> gaps.record(id.key(), start));
+    this.executor = RaftDispatchers.projections(system);
+    stopRequested.thenRun(dropped::stop);
+  }
+
+  // The sequence
+
+  /** Returns at once. The result completes when the run has ended, and fails if the run has. */
+  CompletionStage<Done> start() {
+    return onExecutor(
+        () -> stream(false).to(Sink.ignore()).addAttributes(ownDispatcher()).run(system));
+  }
+
+  /**
+   * The run as a stream, which may be run once. Its value completes when the run has ended.
+   *
+   * @param isStepwise whether a test wants to see each envelope's commit
+   */
+  Source<Done, CompletionStage<Done>> stream(boolean isStepwise) {
+    var opened = onExecutor(() -> begin(isStepwise));
+    return Source.completionStageSource(opened)
+        .via(endingOnFailure())
+        .concatLazy(
+            Source.lazySource(() -> failure().map(Source::<Done>failed).orElseGet(Source::empty)))
+        .watchTermination(
+            (unused, drained) ->
+                drained
+                    .handleAsync((done, cause) -> cause, executor)
+                    .thenCompose(cause -> end(opened, cause)));
+  }
+
+  static Attributes ownDispatcher() {
+    return ActorAttributes.dispatcher(RaftDispatchers.PROJECTIONS_ID);
+  }
+
+  private CompletionStage<Source<Done, NotUsed>> begin(boolean isStepwise) {
+    tell(observer -> observer.started(id));
+    processing.check(id);
+    if (begunIn.pauseOf(Optional.of(id.key())).isPaused() || isStopping()) {
+      return CompletableFuture.completedStage(Source.<Done>never().via(untilStopped()));
+    }
+    offsets.learn(begunIn);
+    return register(List.of())
+        .thenAccept(it -> registered.complete(new InstanceRun(stored, id.key(), generation(), it)))
+        .thenComposeAsync(done -> storeInitialOffset(), executor)
+        .thenComposeAsync(done -> startHandler(isStepwise), executor)
+        .thenComposeAsync(this::openSource, executor);
+  }
+
+  private long generation() {
+    return begunIn.header().generation();
+  }
+
+  /** Only the last of the feeds is new. */
+  private CompletionStage<Done> admit(List<Feed> feeds) {
+    return gaps.admit(begunIn, id.key(), feeds.get(feeds.size() - 1), source.acceptsGap());
+  }
+
+  private CompletionStage<Registration> register(List<Feed> feeds) {
+    return stored.write(
+        new Register(
+            id.name(),
+            generation(),
+            id.key(),
+            processing.indexes(),
+            feeds,
+            processing.release(),
+            processing.tables()));
+  }
+
+  /**
+   * The slices that the store has given to a query. If it has moved any, the offset from which the
+   * source has begun is outdated, and another run must follow.
+   */
+  private CompletionStage<List<Share>> sharesOf(Feed feed) {
+    sources.add(feed);
+    return sources
+        .recorded()
+        .thenCompose(feeds -> readState())
+        .thenApply(
+            state -> {
+              if (Orders.requireRestart(begunIn, state, id.key())) {
+                throw new Interrupted();
+              }
+              return state.instanceOrNew(id.key()).sharesOf(feed);
+            });
+  }
+
+  /**
+   * An empty answer is stored too, because the former offset table may be gone at the next start.
+   */
+  private CompletionStage<?> storeInitialOffset() {
+    var isNew = begunIn.offsets().isEmpty() && begunIn.header().origin() != Origin.REBUILT;
+    if (!isNew || source.initialOffset().isEmpty()) {
+      return CompletableFuture.completedStage(Done.done());
+    }
+    var ask = source.initialOffset().get();
+    return onExecutor(ask)
+        .handleAsync(
+            (initial, failure) -> {
+              if (failure != null) {
+                return postponeIfSlicesMayMove(failure);
+              }
+              return initial.isPresent() ? saveInitial(initial.get()) : saveBeginning();
+            },
+            executor)
+        .thenCompose(stored -> stored);
+  }
+
+  /**
+   * An instance that takes over slices needs no initial offset, and the former offset table may be
+   * long gone. A handover ends the run, so the failure matters only if an envelope arrives first.
+   */
+  private CompletionStage<Done> postponeIfSlicesMayMove(Throwable failure) {
+    return stored
+        .state(Optional.empty())
+        .thenApply(
+            state -> {
+              if (state.instances().stream().allMatch(it -> it.ownership().shares().isEmpty())) {
+                throw new CompletionException(Causes.unwrapped(failure));
+              }
+              initialOffsetFailure.complete(Causes.unwrapped(failure));
+              return Done.done();
+            });
+  }
+
+  /** A view lacks the events before the offset, and its status must say so. */
+  private CompletionStage<Done> saveInitial(O offset) {
+    if (processing.indexes().isPresent() && !Offset.noOffset().equals(offset)) {
+      skips.addMove(offset);
+    }
+    return save(Stream.of(offset));
+  }
+
+  private CompletionStage<Done> saveBeginning() {
+    var beginning =
+        StoredOffset.initial(id.key(), false)
+            .next(instance().registration().run(), Optional.empty());
+    return instance()
+        .commit(List.of(beginning), List.of(), Optional.empty())
+        .thenRunAsync(() -> offsets.put(beginning), executor)
+        .thenApply(done -> Done.done());
+  }
+
+  private CompletionStage<Processing.Started<E>> startHandler(boolean isStepwise) {
+    var handler = processing.create(this, isStepwise);
+    handlerCreated.complete(handler);
+    return handler
+        .start()
+        .thenApply(done -> handlerStarted.complete(handler))
+        .thenApply(it -> handler);
+  }
+
+  private CompletionStage<Source<Done, NotUsed>> openSource(Processing.Started<E> handler) {
+    kafka.begin(source.provider());
+    return source
+        .open()
+        .apply(this::readOffset)
+        .thenApplyAsync(
+            envelopes ->
+                envelopes
+                    .addAttributes(Attributes.apply(intake))
+                    .via(untilStopped())
+                    .filter(this::isNew)
+                    .map(this::receive)
+                    .filter(this::isVerified)
+                    .via(endingOnFailure())
+                    .via(handler.flow()),
+            executor);
+  }
+
+  /** Of the run's own generation, which need not be the served one. */
+  private CompletionStage<ProjectionState> readState() {
+    return stored
+        .state(Optional.of(id.key()))
+        .thenApply(state -> state.in(generation()).orElseThrow(Interrupted::new));
+  }
+
+  private CompletionStage<Optional<O>> readOffset() {
+    return readState()
+        .thenApplyAsync(
+            state -> {
+              offsets.learnPartitions(state);
+              return offsets.latest();
+            },
+            executor);
+  }
+
+  private boolean isNew(E envelope) {
+    if (!(source.offsetOf().apply(envelope) instanceof MergeableOffset<?> partitions)) {
+      return true;
+    }
+    kafka.inspect(partitions, envelope);
+    return offsets.receive(partitions, envelope);
+  }
+
+  private Received<E> receive(E envelope) {
+    if (initialOffsetFailure.isDone()) {
+      throw new CompletionException(initialOffsetFailure.join());
+    }
+    tell(observer -> observer.beforeProcess(id, envelope));
+    return intake.receive(envelope);
+  }
+
+  /**
+   * The offsets of partitions are not verified. Kafka's source also refuses those of partitions
+   * that it keeps, whose records would then be lost. If a partition has really moved, the store
+   * lets only one of two instances commit a record.
+   */
+  @SuppressWarnings("unchecked") // The source has extracted the offset.
+  private boolean isVerified(Received<E> received) {
+    var offset = received.offset();
+    if (offset instanceof MergeableOffset) {
+      intake.accept(received);
+    } else if (source.verify().apply((O) offset)
+        instanceof OffsetVerification.VerificationFailure<?> refusal) {
+      LOG.warn("{} skips offset {}, as its source says: {}", id, offset, refusal.reason());
+      return false;
+    } else {
+      intake.accept(received); // First, or DroppedEntries could take the offset for processed.
+      offsets.receive(offset);
+    }
+    return true;
+  }
+
+  private CompletionStage<Done> end(CompletionStage<?> opened, @Nullable Throwable streamFailure) {
+    stop();
+    // Scala's futures box an Error, whose text the operator would then not see.
+    var cause =
+        failure()
+            .filter(Causes.of(streamFailure)::contains)
+            .orElse(Causes.unwrapped(streamFailure));
+    return ended(opened)
+        .thenCompose(done -> ended(lastCall.get()))
+        .thenCompose(done -> ended(dropped.saved()))
+        .thenComposeAsync(done -> stopHandler(), executor)
+        .whenCompleteAsync((done, stopFailure) -> kafka.close(), executor)
+        .handleAsync(
+            (done, stopFailure) -> {
+              if (stopFailure != null) {
+                LOG.warn("The handler of {} has failed to stop.", id, stopFailure);
+              }
+              if (cause != null && !(cause instanceof Interrupted)) {
+                tell(observer -> observer.failed(id, cause));
+              }
+              tell(observer -> observer.stopped(id));
+              if (cause != null) {
+                throw new CompletionException(cause);
+              }
+              return Done.done();
+            },
+            executor);
+  }
+
+  /** A handler that has failed to start is stopped too. */
+  private CompletionStage<Done> stopHandler() {
+    return handlerCreated.isDone()
+        ? handlerCreated.join().stop()
+        : CompletableFuture.completedStage(Done.done());
+  }
+
+  private static CompletionStage<Done> ended(CompletionStage<?> stage) {
+    return stage.handle((result, cause) -> Done.done());
+  }
+
+  // For the actor. None of these blocks.
+
+  /** Passes a newer stored state on. The result completes when the work for it is done. */
+  CompletableFuture<?> observe(ProjectionState state) {
+    return handlerStarted.isDone() && !isStopping()
+        ? failingRun(onExecutor(() -> upkeep(state))).toCompletableFuture()
+        : CompletableFuture.completedFuture(Done.done());
+  }
+
+  private CompletionStage<Done> upkeep(ProjectionState state) {
+    dropped.observe(state);
+    return handlerStarted.join().observe(state).thenApply(result -> Done.done());
+  }
+
+  /** Takes no further envelope, and stores the offset of those that are processed. */
+  void stop() {
+    stopRequested.complete(Done.done());
+    streams.forEach(KillSwitch::shutdown);
+  }
+
+  /** Completes its stream when the run stops. */
+  <T> Flow<T, T, NotUsed> untilStopped() {
+    return Flow.<T>create()
+        .viaMat(KillSwitches.single(), Keep.right())
+        .watchTermination(
+            (stream, ended) -> {
+              streams.add(stream);
+              ended.whenCompleteAsync((done, cause) -> streams.remove(stream), Runnable::run);
+              if (isStopping()) {
+                stream.shutdown();
+              }
+              return NotUsed.getInstance();
+            });
+  }
+
+  /**
+   * Whether the run's stream was killed. A handler or a source may fail with the same exceptions.
+   */
+  boolean isOwnAbruptEnd(Throwable cause) {
+    return !failure().equals(Optional.of(cause))
+        && (cause instanceof AbruptStageTerminationException
+            || cause instanceof AbruptTerminationException);
+  }
+
+  // For the processing
+
+  InstanceRun instance() {
+    return registered.getNow(null);
+  }
+
+  boolean isStopping() {
+    return stopRequested.isDone();
+  }
+
+  /**
+   * No row or offset may change before it completes, because the store may refuse the sources, and
+   * {@link DroppedEntries} may be moving the offset. Its callbacks run on the executor.
+   */
+  CompletionStage<?> sourcesRecorded() {
+    return backOnExecutor(sources.recorded().thenCompose(feeds -> dropped.saved()));
+  }
+
+  /** Stores the offset behind some envelopes. */
+  CompletionStage<Done> saveAfter(List<Received<E>> processed) {
+    var last = processed.get(processed.size() - 1);
+    return sourcesRecorded()
+        .thenCompose(recorded -> save(processed.stream().map(Received::offset)))
+        .thenApplyAsync(
+            done -> {
+              committed(processed);
+              tell(observer -> observer.offsetProgress(id, last.envelope()));
+              return done;
+            },
+            executor);
+  }
+
+  /** Stores an offset that no envelope has. If that fails, the run does. */
+  CompletionStage<Done> saveOffset(Object offset) {
+    return failingRun(
+        backOnExecutor(sources.recorded()).thenCompose(recorded -> save(Stream.of(offset))));
+  }
+
+  /** See {@link SourceTrial}. It fails if the source takes another type of offset. */
+  @SuppressWarnings("unchecked")
+  CompletionStage<Boolean> deliversNothingAfter(Object offset) {
+    return new SourceTrial<>(this, (O) offset).deliversNothing(source);
+  }
+
+  /** Stores an offset, with the skips that it passes. */
+  CompletionStage<Done> save(Stream<Object> processed) {
+    var passed = processed.toList();
+    var next = offsets.after(passed.stream(), instance().registration().run());
+    var skipped = skips.passedBy(passed);
+    return instance()
+        .commit(next, skipped, Optional.empty())
+        .thenApplyAsync(
+            committed -> {
+              next.forEach(offsets::put);
+              skips.stored(skipped);
+              return Done.done();
+            },
+            executor);
+  }
+
+  /** The offset behind these envelopes is stored. */
+  void committed(List<Received<E>> envelopes) {
+    if (!envelopes.isEmpty()) {
+      intake.committedUpTo(envelopes.get(envelopes.size() - 1));
+      report(new Progress.Committed(envelopes.size(), offsets.all()));
+    }
+  }
+
+  void report(Progress.Event event) {
+    events.accept(event);
+  }
+
+  void tell(Consumer<StatusObserver<E>> call) {
+    projection.tell(call);
+  }
+
+  /**
+   * Makes the end of the run wait for a call of the handler. The stream alone would not: if storing
+   * an offset fails, it ends while the handler is busy with a later envelope.
+   */
+  <T> CompletionStage<T> awaited(CompletionStage<T> call) {
+    lastCall.set(call);
+    return call;
+  }
+
+  /** Completes on the executor after a delay, or fails as soon as the run stops. */
+  CompletionStage<Done> pause(Duration delay) {
+    return Source.single(Done.done())
+        .initialDelay(delay)
+        .via(untilStopped())
+        .toMat(Sink.headOption(), (unused, elapsed) -> elapsed)
+        .addAttributes(ownDispatcher())
+        .run(system)
+        .thenApplyAsync(
+            elapsed -> elapsed.filter(done -> !isStopping()).orElseThrow(Interrupted::new),
+            executor);
+  }
+
+  /**
+   * For a stage that another thread may complete. If the application's code followed on that
+   * thread, it could block the store or the entities. A stage that is complete costs no switch of
+   * threads, so call this on the executor.
+   */
+  <T> CompletionStage<T> backOnExecutor(CompletionStage<T> stage) {
+    var future = stage.toCompletableFuture();
+    return future.isDone() ? future : future.whenCompleteAsync((result, cause) -> {}, executor);
+  }
+
+  private <T> CompletionStage<T> onExecutor(Supplier<CompletionStage<T>> work) {
+    return CompletableFuture.completedStage(work).thenComposeAsync(Supplier::get, executor);
+  }
+
+  /** Completes the stream in place of failing it. The run fails when the stream has drained. */
+  <T> Flow<T, T, NotUsed> endingOnFailure() {
+    return Flow.<T>create()
+        .recoverWithRetries(
+            1,
+            new PFBuilder<Throwable, Graph<SourceShape<T>, NotUsed>>()
+                .matchAny(
+                    cause -> {
+                      firstFailure.complete(Causes.unwrapped(cause));
+                      return Source.empty();
+                    })
+                .build());
+  }
+
+  /** Ends the run if work beside its stream fails. */
+  <T> CompletionStage<T> failingRun(CompletionStage<T> work) {
+    return work.whenComplete(
+        (result, cause) -> {
+          if (cause != null) {
+            firstFailure.complete(Causes.unwrapped(cause));
+            stop();
+          }
+        });
+  }
+
+  private Optional<Throwable> failure() {
+    return Optional.ofNullable(firstFailure.getNow(null));
+  }
+}

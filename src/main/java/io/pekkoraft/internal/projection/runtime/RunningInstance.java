@@ -1,0 +1,131 @@
+package io.pekkoraft.internal.projection.runtime;
+
+import io.pekkoraft.internal.core.common.util.RaftDispatchers;
+import io.pekkoraft.internal.core.common.util.Stages;
+import io.pekkoraft.internal.projection.view.OffsetInspector;
+import io.pekkoraft.internal.projection.view.OffsetMove;
+import io.pekkoraft.internal.projection.view.StoredProjection;
+import io.pekkoraft.internal.store.ProjectionRequests.Register;
+import io.pekkoraft.internal.store.ProjectionState;
+import io.pekkoraft.internal.store.plugin.PluginStore;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.stream.Stream;
+import org.apache.pekko.Done;
+import org.apache.pekko.actor.typed.ActorSystem;
+import org.apache.pekko.persistence.query.Sequence;
+import org.apache.pekko.projection.ProjectionId;
+import org.apache.pekko.projection.RunningProjection;
+import org.apache.pekko.projection.RunningProjectionManagement;
+import org.apache.pekko.projection.internal.ManagementState;
+import scala.Option;
+import scala.concurrent.ExecutionContextExecutor;
+import scala.concurrent.Future;
+import scala.jdk.javaapi.OptionConverters;
+
+/**
+ * An instance as Pekko's {@code ProjectionBehavior} and {@code ProjectionManagement} see it. The
+ * {@link InstanceActor} does the work. Management needs only the store, so it also answers while a
+ * handler blocks. Thread-safe.
+ */
+final class RunningInstance<O, E> implements RunningProjection, RunningProjectionManagement<O> {
+
+  private final ActorSystem<?> system;
+  private final StoreProjection<O, E> projection;
+  private final ProjectionId id;
+  private final Optional<String> key;
+  private final PluginStore store;
+  private final StoredProjection stored;
+  private final ExecutionContextExecutor executor;
+
+  /** One for each {@link Lane}, so that a view can be rebuilt while its old rows stay current. */
+  private final List<InstanceActor.Handle> actors;
+
+  RunningInstance(
+      ActorSystem<?> system, StoreProjection<O, E> projection, StoredProjection stored) {
+    this.system = system;
+    this.projection = projection;
+    this.id = projection.projectionId();
+    this.key = Optional.of(id.key());
+    this.store = PluginStore.get(system);
+    this.stored = stored;
+    this.executor = RaftDispatchers.clients(system);
+    this.actors =
+        Lane.of(projection.processing).stream()
+            .map(lane -> InstanceActor.spawn(system, projection, stored, lane))
+            .toList();
+  }
+
+  @Override
+  public Future<Done> stop() {
+    var stopped = Stages.all(actors.stream().map(InstanceActor.Handle::stop).toList());
+    return PluginStore.toScala(stopped.thenApply(all -> Done.done()));
+  }
+
+  @Override
+  public Future<Option<O>> getOffset() {
+    return PluginStore.toScala(
+        stored
+            .state(key)
+            .thenApplyAsync(
+                state -> OptionConverters.toScala(offsetsIn(state).<O>latest()), executor));
+  }
+
+  /** If it fails, {@code ProjectionBehavior} logs the reason, and the caller gets no answer. */
+  @Override
+  public Future<Done> setOffset(Option<O> offset) {
+    if (projection.processing.indexes().isPresent()) {
+      return PluginStore.toScala(
+          CompletableFuture.failedStage(
+              new IllegalStateException(
+                  "The offset of "
+                      + id
+                      + " is not changed, because its view would lack events or count them twice."
+                      + " Use rebuild, skip or setOffset of ProjectionAdmin, or of `pekko-raft"
+                      + " ctl`.")));
+    }
+    return PluginStore.toScala(
+        stored.state(Optional.empty()).thenComposeAsync(state -> move(state, offset), executor));
+  }
+
+  private CompletionStage<Done> move(ProjectionState state, Option<O> offset) {
+    var move = new OffsetMove(system, stored, state, id.key());
+    if (offset.isDefined() && offset.get() instanceof Sequence number && move.readsThisStore()) {
+      return move.toOffset(number.value());
+    }
+    var generation = state.header().generation();
+    return stored
+        .write(new Register(id.name(), generation, id.key(), Optional.empty(), List.of()))
+        .thenCompose(registration -> stored.state(key))
+        .thenApplyAsync(this::offsetsIn, executor)
+        .thenComposeAsync(
+            known ->
+                offset.isEmpty()
+                    ? move.commit(known.cleared(), "(cleared)")
+                    : move.commit(
+                        known.after(Stream.of(offset.get()), 0),
+                        OffsetInspector.textOf(offset.get(), /* showsData= */ true)),
+            executor);
+  }
+
+  private KnownOffsets offsetsIn(ProjectionState state) {
+    var offsets = new KnownOffsets(store, id.key(), true);
+    offsets.learn(state);
+    return offsets;
+  }
+
+  @Override
+  public Future<Option<ManagementState>> getManagementState() {
+    return PluginStore.toScala(
+        stored
+            .state(key)
+            .thenApply(state -> Option.apply(new ManagementState(state.pauseOf(key).isPaused()))));
+  }
+
+  @Override
+  public Future<Done> setPaused(boolean isPaused) {
+    return PluginStore.toScala(stored.setPaused(key, isPaused));
+  }
+}

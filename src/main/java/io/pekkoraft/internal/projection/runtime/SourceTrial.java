@@ -1,0 +1,108 @@
+package io.pekkoraft.internal.projection.runtime;
+
+import static java.util.concurrent.CompletableFuture.completedStage;
+
+import io.pekkoraft.internal.store.Feed;
+import io.pekkoraft.internal.store.FeedPage.Entry;
+import io.pekkoraft.internal.store.Ownership.Share;
+import io.pekkoraft.internal.store.plugin.query.Feeds;
+import io.pekkoraft.internal.store.plugin.query.QueryObserver;
+import io.pekkoraft.internal.store.reader.FeedQuery;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.apache.pekko.Done;
+import org.apache.pekko.persistence.query.Sequence;
+import org.apache.pekko.projection.OffsetVerification.VerificationFailure;
+import org.apache.pekko.stream.Attributes;
+import org.apache.pekko.stream.javadsl.Sink;
+import org.apache.pekko.stream.javadsl.Source;
+
+/**
+ * Proves that the source of a run has no envelope for the entries that are stored now. It opens the
+ * source a second time, and lets its live queries end like current ones. Completion passes through
+ * each stage behind the elements, so a source that completes without an envelope has dropped all.
+ */
+final class SourceTrial<O, E> implements QueryObserver {
+  /** For the source to complete after its queries. One that restarts them never does. */
+  private static final Duration GRACE = Duration.ofSeconds(5);
+
+  private final Run<O, E> run;
+  private final O start;
+  private final AtomicInteger openQueries = new AtomicInteger();
+  private final CompletableFuture<Done> queriesEnded = new CompletableFuture<>();
+
+  SourceTrial(Run<O, E> run, O start) {
+    this.run = run;
+    this.start = start;
+  }
+
+  /** It calls the application's code, so call it on the run's executor. */
+  CompletionStage<Boolean> deliversNothing(EnvelopeSource<O, E> source) {
+    var givingUp =
+        Source.completionStage(queriesEnded)
+            .flatMapConcat(done -> Source.single(false).initialDelay(GRACE));
+    return source
+        .open()
+        .apply(() -> completedStage(Optional.of(start)))
+        .thenComposeAsync(
+            envelopes ->
+                envelopes
+                    .addAttributes(Attributes.apply(this))
+                    .map(source.offsetOf()::apply)
+                    .filterNot(it -> source.verify().apply(it) instanceof VerificationFailure<?>)
+                    .map(offset -> false)
+                    // A source may also complete by itself, before its queries have read all.
+                    .concatLazy(
+                        Source.lazySingle(() -> queriesEnded.isDone() && openQueries.get() == 0))
+                    .merge(givingUp)
+                    .via(run.untilStopped())
+                    .toMat(Sink.headOption(), (unused, verdict) -> verdict)
+                    .addAttributes(Run.ownDispatcher())
+                    .run(run.system),
+            run.executor)
+        .thenApply(verdict -> verdict.orElse(false));
+  }
+
+  @Override
+  public FeedQuery follows(FeedQuery live) {
+    if (start instanceof Sequence it && live.after() != it.value()) {
+      throw new IllegalStateException("The source does not pass its offset on to its query.");
+    }
+    openQueries.incrementAndGet();
+    return new FeedQuery(live.feed(), live.numbers(), live.after(), live.seen(), false);
+  }
+
+  @Override
+  public void hasRead(List<Entry> chunk) {
+    if (chunk.isEmpty() && openQueries.decrementAndGet() == 0) {
+      queriesEnded.complete(Done.done());
+    }
+  }
+
+  @Override
+  public CompletionStage<List<Share>> sharesOf(Feed feed) {
+    return run.intake.sharesOf(feed);
+  }
+
+  /** The offset that passes a skipped entry must be stored with the record of that. */
+  @Override
+  public boolean skipsUnreadable(Entry entry, Throwable failure, boolean isListed) {
+    return run.skips.skipsUnreadable(entry, failure, isListed);
+  }
+
+  /** The run's own stream has recorded it. */
+  @Override
+  public void reads(Feed feed) {}
+
+  @Override
+  public CompletionStage<?> reachesGap(long start) {
+    return run.intake.reachesGap(start);
+  }
+
+  @Override
+  public void delivers(Feeds.Element<?> element) {}
+}

@@ -1,0 +1,217 @@
+package io.pekkoraft.internal.projection.runtime;
+
+import io.pekkoraft.internal.projection.view.StoredProjection;
+import io.pekkoraft.internal.store.plugin.PluginStore;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.function.Consumer;
+import org.apache.pekko.Done;
+import org.apache.pekko.actor.ActorPaths;
+import org.apache.pekko.actor.typed.ActorSystem;
+import org.apache.pekko.projection.HandlerRecoveryStrategy;
+import org.apache.pekko.projection.ProjectionId;
+import org.apache.pekko.projection.RunningProjection;
+import org.apache.pekko.projection.StatusObserver;
+import org.apache.pekko.projection.StrictRecoveryStrategy;
+import org.apache.pekko.projection.internal.ActorHandlerInit;
+import org.apache.pekko.projection.javadsl.AtLeastOnceFlowProjection;
+import org.apache.pekko.projection.javadsl.AtLeastOnceProjection;
+import org.apache.pekko.projection.javadsl.AtMostOnceProjection;
+import org.apache.pekko.projection.javadsl.ExactlyOnceProjection;
+import org.apache.pekko.projection.javadsl.GroupedProjection;
+import org.apache.pekko.stream.RestartSettings;
+import org.apache.pekko.stream.javadsl.Source;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import scala.Option;
+import scala.concurrent.Future;
+import scala.concurrent.duration.FiniteDuration;
+
+/**
+ * The description of a projection, which Pekko's {@code ProjectionBehavior} runs. It has the
+ * builders of all kinds and both languages; a factory's return type shows those that apply.
+ * Immutable.
+ */
+public final class StoreProjection<O, E>
+    implements ExactlyOnceProjection<O, E>,
+        AtLeastOnceProjection<O, E>,
+        AtLeastOnceFlowProjection<O, E>,
+        AtMostOnceProjection<O, E>,
+        GroupedProjection<O, E>,
+        org.apache.pekko.projection.scaladsl.ExactlyOnceProjection<O, E>,
+        org.apache.pekko.projection.scaladsl.AtLeastOnceProjection<O, E>,
+        org.apache.pekko.projection.scaladsl.AtLeastOnceFlowProjection<O, E>,
+        org.apache.pekko.projection.scaladsl.AtMostOnceProjection<O, E>,
+        org.apache.pekko.projection.scaladsl.GroupedProjection<O, E> {
+  private static final Logger LOG = LoggerFactory.getLogger(StoreProjection.class);
+
+  /** As in the offset tables of Pekko's modules. */
+  private static final int MAX_NAME_LENGTH = 255;
+
+  final EnvelopeSource<O, E> source;
+  final Processing<E> processing;
+  final Options<E> options;
+  private final ProjectionId id;
+
+  public StoreProjection(ProjectionId id, EnvelopeSource<O, E> source, Processing<E> processing) {
+    this(id, source, processing, Options.none());
+    requireValid(id);
+  }
+
+  /**
+   * This can't wait for the run like {@link Processing#check}, because Pekko's {@code
+   * ProjectionBehavior} itself fails with such a name.
+   *
+   * @throws IllegalArgumentException if no projection can have this id
+   */
+  public static void requireValid(ProjectionId id) {
+    if (id.name().length() > MAX_NAME_LENGTH || id.key().length() > MAX_NAME_LENGTH) {
+      throw new IllegalArgumentException(
+          "The name and the key of " + id + " may each have " + MAX_NAME_LENGTH + " characters.");
+    }
+    // ProjectionBehavior would fail only after it has started the instance, which then never stops.
+    if (!ActorPaths.isValidPathElement("projection-" + id.name())) {
+      throw new IllegalArgumentException(
+          "Pekko names an actor after "
+              + id
+              + ", so use only ASCII letters, digits, '.', '-' and '_' in its name.");
+    }
+  }
+
+  private StoreProjection(
+      ProjectionId id, EnvelopeSource<O, E> source, Processing<E> processing, Options<E> options) {
+    this.id = id;
+    this.source = source;
+    this.processing = processing;
+    this.options = options;
+  }
+
+  @Override
+  public RunningProjection run(ActorSystem<?> system) {
+    return run(system, storedIn(system));
+  }
+
+  /** Runs with any client of a store. */
+  public RunningProjection run(ActorSystem<?> system, StoredProjection stored) {
+    return new RunningInstance<>(system, this, stored);
+  }
+
+  private StoredProjection storedIn(ActorSystem<?> system) {
+    return StoredProjection.of(PluginStore.get(system), id.name());
+  }
+
+  /** For Projection's test kit: one run, without restarts. */
+  @Override
+  public org.apache.pekko.stream.scaladsl.Source<Done, Future<Done>> mappedSource(
+      ActorSystem<?> system) {
+    var stored = storedIn(system);
+    var run =
+        stored
+            .state(Optional.of(id.key()))
+            .thenApply(state -> new Run<>(system, this, stored, state, event -> {}).stream(true));
+    return Source.completionStageSource(run)
+        .addAttributes(Run.ownDispatcher())
+        .mapMaterializedValue(ended -> PluginStore.toScala(ended.thenCompose(it -> it)))
+        .asScala();
+  }
+
+  /** Calls the application's observer. If that throws, no envelope must repeat because of it. */
+  void tell(Consumer<StatusObserver<E>> call) {
+    try {
+      call.accept(options.observer());
+    } catch (Exception e) {
+      LOG.warn("The status observer of {} has failed.", id, e);
+    }
+  }
+
+  @Override
+  public <T> Option<ActorHandlerInit<T>> actorHandlerInit() {
+    return Option.empty(); // Each run spawns the actor of its handler.
+  }
+
+  @Override
+  public ProjectionId projectionId() {
+    return id;
+  }
+
+  @Override
+  public StatusObserver<E> statusObserver() {
+    return options.observer();
+  }
+
+  @Override
+  public StoreProjection<O, E> withStatusObserver(StatusObserver<E> observer) {
+    return with(new Options<>(observer, options.restarts(), options.recovery(), options.batch()));
+  }
+
+  @Override
+  public StoreProjection<O, E> withRecoveryStrategy(HandlerRecoveryStrategy strategy) {
+    return with(
+        new Options<>(
+            options.observer(), options.restarts(), Optional.of(strategy), options.batch()));
+  }
+
+  @Override
+  public StoreProjection<O, E> withRecoveryStrategy(StrictRecoveryStrategy strategy) {
+    return withRecoveryStrategy((HandlerRecoveryStrategy) strategy);
+  }
+
+  @Override
+  public StoreProjection<O, E> withRestartBackoff(Duration min, Duration max, double random) {
+    return withRestartBackoff(min, max, random, -1);
+  }
+
+  @Override
+  public StoreProjection<O, E> withRestartBackoff(
+      Duration min, Duration max, double random, int maxRestarts) {
+    return with(RestartSettings.create(min, max, random).withMaxRestarts(maxRestarts, min));
+  }
+
+  @Override
+  public StoreProjection<O, E> withRestartBackoff(
+      FiniteDuration min, FiniteDuration max, double random) {
+    return withRestartBackoff(min, max, random, -1);
+  }
+
+  @Override
+  public StoreProjection<O, E> withRestartBackoff(
+      FiniteDuration min, FiniteDuration max, double random, int maxRestarts) {
+    return with(RestartSettings.apply(min, max, random).withMaxRestarts(maxRestarts, min));
+  }
+
+  @Override
+  public StoreProjection<O, E> withSaveOffset(int envelopes, Duration duration) {
+    return with(new Options.Batch(envelopes, duration));
+  }
+
+  @Override
+  public StoreProjection<O, E> withSaveOffset(int envelopes, FiniteDuration duration) {
+    return with(new Options.Batch(envelopes, duration));
+  }
+
+  @Override
+  public StoreProjection<O, E> withGroup(int envelopes, Duration duration) {
+    return with(new Options.Batch(envelopes, duration));
+  }
+
+  @Override
+  public StoreProjection<O, E> withGroup(int envelopes, FiniteDuration duration) {
+    return with(new Options.Batch(envelopes, duration));
+  }
+
+  private StoreProjection<O, E> with(RestartSettings restarts) {
+    return with(
+        new Options<>(
+            options.observer(), Optional.of(restarts), options.recovery(), options.batch()));
+  }
+
+  private StoreProjection<O, E> with(Options.Batch batch) {
+    return with(
+        new Options<>(
+            options.observer(), options.restarts(), options.recovery(), Optional.of(batch)));
+  }
+
+  private StoreProjection<O, E> with(Options<E> next) {
+    return new StoreProjection<>(id, source, processing, next);
+  }
+}

@@ -1,0 +1,246 @@
+package io.pekkoraft.internal.projection.runtime;
+
+import io.pekkoraft.internal.projection.view.HandlerCall;
+import io.pekkoraft.internal.projection.view.HandlerCall.Step;
+import io.pekkoraft.internal.projection.view.ViewWriter;
+import io.pekkoraft.internal.store.ProjectionState;
+import io.pekkoraft.internal.store.ProjectionState.StoredOffset;
+import io.pekkoraft.internal.store.Skip;
+import io.pekkoraft.internal.store.ViewState.Release;
+import io.pekkoraft.internal.store.ViewState.Table;
+import io.pekkoraft.projection.View;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Function;
+import java.util.stream.Stream;
+import org.apache.pekko.Done;
+import org.apache.pekko.NotUsed;
+import org.apache.pekko.projection.ProjectionId;
+import org.apache.pekko.stream.javadsl.Flow;
+
+/**
+ * Commits the changes of a view's handler together with their offset. A transaction takes the
+ * envelopes that have arrived during the last one, so no timer delays a row, and a rebuild has
+ * large commits.
+ *
+ * <p>With separate commits, a crash between the two would either lose an envelope or apply it
+ * twice. With one, each run continues exactly behind the changes that the view has.
+ */
+public final class ViewProcessing<E> extends Processing<E> {
+  /** A larger envelope counts as several, so those that wait for a transaction take about 2 MiB. */
+  private static final int BYTES_PER_STEP = 2048;
+
+  private final View<?> view;
+  private final Function<E, Step> handler;
+
+  public ViewProcessing(View<?> view, Function<E, Step> handler) {
+    this.view = view;
+    this.handler = handler;
+  }
+
+  @Override
+  void check(ProjectionId id) {
+    if (!id.name().equals(view.name())) {
+      throw new Misconfigured(
+          "A projection must have the name of its view, because their offsets and rows belong"
+              + " together. Use ProjectionId.of(\""
+              + view
+              + "\", key) instead of "
+              + id
+              + ".");
+    } else if (view.tables().isEmpty()) {
+      throw new Misconfigured("View " + view + " has no table. Add one with withTable.");
+    }
+  }
+
+  @Override
+  boolean mayRepeat() {
+    return false;
+  }
+
+  @Override
+  Optional<List<String>> indexes() {
+    return Optional.of(ViewWriter.indexIdsOf(view));
+  }
+
+  @Override
+  Release release() {
+    return ViewWriter.releaseOf(view);
+  }
+
+  @Override
+  List<Table> tables() {
+    return ViewWriter.tablesOf(view);
+  }
+
+  @Override
+  Started<E> create(Run<?, E> run, boolean isStepwise) {
+    return new Transactions(run, isStepwise);
+  }
+
+  /** Envelopes between which no commit may end. It is one, unless an adapter has split an event. */
+  private final class Indivisible implements Step {
+    final List<Received<E>> envelopes = new ArrayList<>(1);
+
+    @Override
+    public void run(HandlerCall call) throws Exception {
+      for (var received : envelopes) {
+        handler.apply(received.envelope()).run(call);
+      }
+    }
+  }
+
+  private final class Transactions implements Started<E> {
+    final Run<?, E> run;
+    final boolean isStepwise;
+    final ViewWriter writer;
+    final Recovery<E> recovery;
+
+    /** The steps that are taken from the stream, but not committed. */
+    final List<Indivisible> steps = new ArrayList<>();
+
+    /** The batches that the stream has begun, and will hand over after these steps. */
+    final AtomicInteger waitingBatches = new AtomicInteger();
+
+    /** Collects the parts of a split event until the last one arrives. No source resumes in it. */
+    Indivisible open = new Indivisible();
+
+    Transactions(Run<?, E> run, boolean isStepwise) {
+      this.run = run;
+      this.isStepwise = isStepwise;
+      this.writer = new ViewWriter(run.system, run.instance(), view);
+      this.recovery = new Recovery<>(run, true);
+    }
+
+    @Override
+    public CompletionStage<Done> start() {
+      return writer.checkIndexes();
+    }
+
+    @Override
+    public Flow<Received<E>, Done, NotUsed> flow() {
+      return Flow.<Received<E>>create()
+          .mapConcat(this::collect)
+          .batchWeighted(
+              isStepwise ? 1 : ViewWriter.MAX_STEPS,
+              step -> 1 + step.envelopes.get(0).bytes() / BYTES_PER_STEP,
+              first -> {
+                waitingBatches.incrementAndGet();
+                return new ArrayList<>(List.of(first));
+              },
+              (batch, next) -> {
+                batch.add(next);
+                return batch;
+              })
+          .mapAsync(1, this::take);
+    }
+
+    CompletionStage<Done> take(List<Indivisible> batch) {
+      waitingBatches.decrementAndGet();
+      steps.addAll(batch);
+      return run.awaited(run.sourcesRecorded().thenCompose(done -> commitAll()));
+    }
+
+    List<Indivisible> collect(Received<E> received) {
+      var step = open;
+      step.envelopes.add(received);
+      open = received.isPlaceToResume() ? new Indivisible() : step;
+      return step == open ? List.of() : List.of(step);
+    }
+
+    /**
+     * Commits the steps, but leaves a small rest to the next batch if that is waiting. If 1 010 of
+     * 1 024 steps fit a transaction, the other 14 would take as many round trips again.
+     */
+    CompletionStage<Done> commitAll() {
+      if (steps.isEmpty() || run.isStopping()) {
+        return CompletableFuture.completedStage(Done.done());
+      }
+      var first = steps.get(0).envelopes.get(0);
+      var before = steps.size();
+      return recovery
+          .apply(first, this::commitSome)
+          .thenCompose(
+              skip -> {
+                if (skip.isEmpty()) {
+                  var isRestSmall = steps.size() < before - steps.size();
+                  return isRestSmall && waitingBatches.get() > 0
+                      ? CompletableFuture.completedStage(Done.done())
+                      : commitAll();
+                }
+                var skipped = steps.remove(0).envelopes;
+                run.skips.addEach(skipped, skip.get());
+                return run.saveAfter(skipped).thenCompose(done -> commitAll());
+              });
+    }
+
+    /** Removes the steps that it has committed. A failure belongs to the first that is left. */
+    CompletionStage<Optional<Throwable>> commitSome() {
+      return run.backOnExecutor(
+              writer.commitSome(
+                  steps,
+                  count -> offsetsAfter(steps.subList(0, count)),
+                  count -> skipsBefore(steps.subList(0, count))))
+          .thenApply(
+              result -> {
+                var committed = steps.subList(0, result.steps());
+                offsetsAfter(committed).forEach(run.offsets::put);
+                run.skips.stored(result.skips());
+                var envelopes = envelopesOf(committed).toList();
+                run.committed(envelopes);
+                for (var received : envelopes) {
+                  run.tell(observer -> observer.afterProcess(run.id, received.envelope()));
+                  run.tell(observer -> observer.offsetProgress(run.id, received.envelope()));
+                }
+                committed.clear();
+                return result.failure();
+              });
+    }
+
+    List<StoredOffset> offsetsAfter(List<Indivisible> some) {
+      return run.offsets.after(
+          envelopesOf(some).map(Received::offset), run.instance().registration().run());
+    }
+
+    List<Skip> skipsBefore(List<Indivisible> some) {
+      return run.skips.passedBy(envelopesOf(some).map(Received::offset).toList());
+    }
+
+    Stream<Received<E>> envelopesOf(List<Indivisible> some) {
+      return some.stream().flatMap(step -> step.envelopes.stream());
+    }
+
+    /** A backfill rewrites the keys of all indexes, so it must not begin before their check. */
+    @Override
+    public CompletionStage<Done> observe(ProjectionState state) {
+      if (state.view().filter(writer::needsBackfill).isEmpty()) {
+        return CompletableFuture.completedStage(Done.done());
+      }
+      return backfill(new CompletableFuture<>());
+    }
+
+    /** Goes from page to page. A chain of stages would grow with the view. */
+    CompletionStage<Done> backfill(CompletableFuture<Done> ended) {
+      writer
+          .backfillSome()
+          .thenAccept(
+              goesOn -> {
+                if (goesOn && !run.isStopping()) {
+                  backfill(ended);
+                } else {
+                  ended.complete(Done.done());
+                }
+              })
+          .exceptionally(
+              failure -> {
+                ended.completeExceptionally(failure);
+                return null;
+              });
+      return ended;
+    }
+  }
+}

@@ -1,0 +1,273 @@
+package io.pekkoraft.internal.projection.view;
+
+import static java.util.concurrent.CompletableFuture.completedStage;
+
+import io.pekkoraft.internal.core.common.util.Stages;
+import io.pekkoraft.internal.store.Feed;
+import io.pekkoraft.internal.store.Positions;
+import io.pekkoraft.internal.store.Positions.Position;
+import io.pekkoraft.internal.store.ProjectionRequests.ChangeConsent;
+import io.pekkoraft.internal.store.ProjectionRequests.FeedOffset;
+import io.pekkoraft.internal.store.ProjectionRequests.FindDeletions;
+import io.pekkoraft.internal.store.ProjectionRequests.ReadProjection;
+import io.pekkoraft.internal.store.ProjectionRequests.RecordGap;
+import io.pekkoraft.internal.store.ProjectionState;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Function;
+import org.apache.pekko.Done;
+
+/**
+ * Finds out whether one generation of a projection lacks events that were swept.
+ *
+ * <p>The store remembers up to which offset each feed has lost events. A projection that is behind
+ * that offset has a gap, which anybody can see, even while it is paused. Once it has passed the
+ * offset, nothing would show the gap. So its reader stops there until the gap is stored.
+ */
+public record Gaps(StoredProjection stored, long generation) {
+
+  /**
+   * Checks a query before the store records it as a source. It passes if the projection has begun
+   * to read that feed earlier.
+   *
+   * @param begunIn the state in which the instance's run has begun
+   * @param accepts whether the application accepts that events are missing
+   * @return fails with an {@link IllegalStateException} if the instance would begin behind a
+   *     deletion, or if a view would lack the earlier events of a source that it adds
+   */
+  public CompletionStage<Done> admit(
+      ProjectionState begunIn, String key, Feed feed, boolean accepts) {
+    return read(/* mayBeStale= */ false)
+        .thenCompose(
+            state ->
+                state
+                    .filter(it -> isBeginning(it, feed))
+                    .map(it -> admitBeginning(begunIn, it, key, feed, accepts))
+                    .orElse(completedStage(Done.done())));
+  }
+
+  private CompletionStage<Done> admitBeginning(
+      ProjectionState begunIn, ProjectionState state, String key, Feed feed, boolean accepts) {
+    var gap = state.gap();
+    return objection(begunIn, state, key, feed, gap.acceptedTo())
+        .thenCompose(
+            objection -> {
+              if (objection.isEmpty()) {
+                return completedStage(Done.done());
+              } else if (accepts) {
+                return accept();
+              } else if (!gap.hasUnusedConsent()) {
+                throw refusal(key, objection.get());
+              }
+              return objection(begunIn, state, key, feed, gap.consentTo())
+                  .thenCompose(
+                      remaining -> {
+                        if (remaining.isPresent()) {
+                          throw refusal(key, remaining.get());
+                        }
+                        return useConsent();
+                      });
+            });
+  }
+
+  private CompletionStage<Done> useConsent() {
+    return stored.write(new ChangeConsent(stored.name(), generation, ChangeConsent.Step.USE));
+  }
+
+  private static boolean isBeginning(ProjectionState state, Feed feed) {
+    return Positions.of(state).stream()
+        .noneMatch(it -> hasBegun(state, it) && it.feed().mayOverlap(feed));
+  }
+
+  /** Why a feed that begins now would lack events above {@code acceptedTo}, if it would. */
+  private CompletionStage<Optional<String>> objection(
+      ProjectionState begunIn, ProjectionState state, String key, Feed feed, long acceptedTo) {
+    var offset = Positions.numberOf(begunIn.offsetOf(key));
+    var isAdded =
+        state.view().isPresent()
+            && !state.skips().isMoved()
+            && !begunIn.instanceOrNew(key).sources().isEmpty();
+    var start = isAdded ? OptionalLong.of(0) : Positions.numberOf(state.offsetOf(key));
+    if (start.isEmpty()) { // Where a time or a foreign offset begins, only its query knows.
+      return completedStage(Optional.empty());
+    }
+    var neededAfter = Math.max(start.getAsLong(), acceptedTo);
+    var needed = List.of(new Position(feed, Optional.empty(), OptionalLong.of(neededAfter)));
+    var passedTo = isAdded ? offset.orElse(0) : 0;
+    var isPassed =
+        passedTo <= neededAfter
+            ? completedStage(false)
+            : stored
+                .client()
+                .findBacklog(needed, passedTo, /* mayBeStale= */ false, stored.timeout())
+                .thenApply(backlog -> !backlog.isEmpty());
+    return anySwept(List.of(new FeedOffset(feed, neededAfter)))
+        .thenCombine(
+            isPassed,
+            (isSwept, hasPassed) ->
+                hasPassed
+                    ? Optional.of("it adds a source that has events before its offset")
+                    : Optional.of("events of its source were deleted").filter(it -> isSwept));
+  }
+
+  /** Slices that an instance has given up have begun, also if it has processed nothing of them. */
+  private static boolean hasBegun(ProjectionState state, Position position) {
+    return position.instance().isPresent()
+        || state.instances().stream()
+            .anyMatch(it -> it.ownership().feeds().contains(position.feed()));
+  }
+
+  private IllegalStateException refusal(String key, String objection) {
+    return new IllegalStateException(
+        "Instance "
+            + key
+            + " of projection "
+            + stored.name()
+            + " does not begin, because "
+            + objection
+            + ", and the result would lack them. Run `pekko-raft ctl rebuild "
+            + stored.name()
+            + "`, with --force if events were deleted. To do without the events, wrap its source"
+            + " with RaftProjection.acceptingGap.");
+  }
+
+  /** Whether any of these feeds has lost an event above its offset. */
+  public CompletionStage<Boolean> anySwept(List<FeedOffset> starts) {
+    return lastSwept(starts, /* mayBeStale= */ false).thenApply(swept -> !swept.isEmpty());
+  }
+
+  /** Accepts that the events which were swept so far are missing. */
+  public CompletionStage<Done> accept() {
+    return stored.write(new RecordGap(stored.name(), generation, /* isAccepted= */ true));
+  }
+
+  /**
+   * Lets an instance begin without the events that were swept so far. Unlike after {@link #accept},
+   * the generation counts as complete until an instance makes use of that.
+   */
+  public CompletionStage<Done> consent() {
+    return stored.write(new ChangeConsent(stored.name(), generation, ChangeConsent.Step.GIVE));
+  }
+
+  /**
+   * Stores the gap that the reader of an instance has noticed, unless it is accepted, or lies in
+   * slices that a former instance has processed. An operator's consent makes it an accepted one.
+   *
+   * @param start where the reader has begun, which a stored time does not tell
+   */
+  public CompletionStage<Done> record(String key, long start) {
+    Function<Position, OptionalLong> ifOwn =
+        it ->
+            it.instance().equals(Optional.of(key))
+                ? OptionalLong.of(it.offset().orElse(start))
+                : OptionalLong.empty();
+    return read(/* mayBeStale= */ false)
+        .thenCompose(
+            state -> {
+              if (state.isEmpty() || state.get().gap().isMissed()) {
+                return completedStage(Done.done());
+              }
+              return isBehindSweep(state.get(), ifOwn, /* mayBeStale= */ false)
+                  .thenCompose(
+                      isNew -> {
+                        if (!isNew) {
+                          return completedStage(Done.done());
+                        }
+                        return state.get().gap().hasUnusedConsent()
+                            ? useConsent().thenCompose(done -> record(key, start))
+                            : recordMissed();
+                      });
+            });
+  }
+
+  /** Stores that it has missed events, for good. */
+  public CompletionStage<Done> recordMissed() {
+    return stored.write(new RecordGap(stored.name(), generation, /* isAccepted= */ false));
+  }
+
+  /**
+   * For the status: whether it has missed events, or will when it goes on. An instance that has not
+   * begun is refused instead, unless it accepts the gap. It wakes no quiescent group.
+   */
+  public CompletionStage<Boolean> hasMissed(ProjectionState state) {
+    return isBehindSweep(
+        state,
+        it -> hasBegun(state, it) ? it.offset() : OptionalLong.empty(),
+        /* mayBeStale= */ true);
+  }
+
+  /**
+   * For those who rely on an empty backlog, in which no swept event is: whether it lacks one that
+   * it has not accepted. The parts that no instance has begun to read count too.
+   */
+  public CompletionStage<Boolean> lacksSweptEvents(ProjectionState state) {
+    return isBehindSweep(state, it -> OptionalLong.of(it.processedTo()), /* mayBeStale= */ false);
+  }
+
+  /**
+   * The projection may go on meanwhile, and so allow a sweep above the offsets in {@code before}.
+   * So a swept event counts only if the offsets that are read after it are still behind it.
+   *
+   * @param offsetOf empty for a position that does not count
+   */
+  private CompletionStage<Boolean> isBehindSweep(
+      ProjectionState before, Function<Position, OptionalLong> offsetOf, boolean mayBeStale) {
+    if (before.gap().isMissed()) {
+      return completedStage(true);
+    }
+    return lastSwept(startsOf(before, offsetOf), mayBeStale)
+        .thenCompose(
+            swept ->
+                swept.isEmpty()
+                    ? completedStage(false)
+                    : read(mayBeStale)
+                        .thenApply(
+                            now -> now.filter(it -> lacksAny(it, offsetOf, swept)).isPresent()));
+  }
+
+  private static boolean lacksAny(
+      ProjectionState state, Function<Position, OptionalLong> offsetOf, List<FeedOffset> swept) {
+    return state.gap().isMissed()
+        || startsOf(state, offsetOf).stream()
+            .anyMatch(start -> swept.stream().anyMatch(event -> start.isBefore(event)));
+  }
+
+  private static List<FeedOffset> startsOf(
+      ProjectionState state, Function<Position, OptionalLong> offsetOf) {
+    var starts = new ArrayList<FeedOffset>();
+    for (var position : Positions.of(state)) {
+      offsetOf
+          .apply(position)
+          .ifPresent(
+              it ->
+                  starts.add(
+                      new FeedOffset(position.feed(), Math.max(it, state.gap().acceptedTo()))));
+    }
+    return starts;
+  }
+
+  /** Asks only the groups of these feeds, so that no other can hold a projection up. */
+  private CompletionStage<List<FeedOffset>> lastSwept(List<FeedOffset> starts, boolean mayBeStale) {
+    var client = stored.client();
+    var layout = client.layout();
+    return Stages.all(
+            starts.stream()
+                .map(FeedOffset::feed)
+                .flatMap(it -> layout.numbersOfSlices(it.minSlice(), it.maxSlice()).stream())
+                .distinct()
+                .map(group -> new FindDeletions(layout.firstSliceOf(group), starts, mayBeStale))
+                .map(request -> client.ask(request, stored.timeout()))
+                .toList())
+        .thenApply(byGroup -> byGroup.stream().flatMap(List::stream).toList());
+  }
+
+  /** Empty if the generation has ended. */
+  private CompletionStage<Optional<ProjectionState>> read(boolean mayBeStale) {
+    return stored
+        .read(new ReadProjection(stored.name(), Optional.empty(), mayBeStale))
+        .thenApply(state -> state.in(generation));
+  }
+}

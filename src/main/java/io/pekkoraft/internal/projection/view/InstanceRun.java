@@ -1,0 +1,70 @@
+package io.pekkoraft.internal.projection.view;
+
+import io.pekkoraft.RaftException.CommandRefused;
+import io.pekkoraft.internal.core.common.util.Causes;
+import io.pekkoraft.internal.store.ProjectionRequests.Commit;
+import io.pekkoraft.internal.store.ProjectionRequests.Outcome;
+import io.pekkoraft.internal.store.ProjectionRequests.Registration;
+import io.pekkoraft.internal.store.ProjectionRequests.Transaction;
+import io.pekkoraft.internal.store.ProjectionState.StoredOffset;
+import io.pekkoraft.internal.store.Skip;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+
+/**
+ * An instance of a projection as the store knows it, from a start until the next restart.
+ *
+ * @param generation in which it has started; it can't write in another
+ */
+public record InstanceRun(
+    StoredProjection stored, String key, long generation, Registration registration) {
+  /**
+   * Ends a run because the projection was stopped, paused, rebuilt or dropped, or because slices
+   * have moved. That is no failure.
+   */
+  public static final class Interrupted extends RuntimeException {
+    public Interrupted() {
+      super("The projection was stopped, paused, rebuilt or dropped.", null, false, false);
+    }
+  }
+
+  /** Fails if the run must end. */
+  public CompletionStage<Outcome> commit(
+      List<StoredOffset> offsets, List<Skip> skips, Optional<Transaction> transaction) {
+    return stored
+        .write(new Commit(stored.name(), generation, offsets, transaction, skips))
+        .exceptionallyCompose(InstanceRun::tooLargeAsOutcome)
+        .thenApply(
+            outcome -> {
+              if (outcome == Outcome.INTERRUPTED) {
+                throw new Interrupted();
+              } else if (outcome == Outcome.OFFSET_MOVED) {
+                throw new IllegalStateException(
+                    "Another instance has moved the offset, so this one continues from there. If"
+                        + " that repeats, check that each ProjectionId runs only once in the"
+                        + " cluster.");
+              } else if (outcome == Outcome.NEWER_ROW) {
+                throw new IllegalStateException(
+                    "A release with a higher version of the view has written a row that this"
+                        + " instance needs. The instance continues when its node has that release."
+                        + " If you have rolled back, run `pekko-raft ctl roll-back "
+                        + stored.name()
+                        + "`.");
+              } else if (outcome == Outcome.TOO_LARGE && transaction.isEmpty()) {
+                throw new IllegalArgumentException(
+                    "The offset is too large for pekko-raft.proposals.max-command-size.");
+              }
+              return outcome;
+            });
+  }
+
+  /** The size of a transaction is estimated, and a request between nodes has a limit of its own. */
+  private static CompletionStage<Outcome> tooLargeAsOutcome(Throwable failure) {
+    return Causes.unwrapped(failure) instanceof CommandRefused refused
+            && refused.reason() == CommandRefused.Reason.TOO_LARGE
+        ? CompletableFuture.completedStage(Outcome.TOO_LARGE)
+        : CompletableFuture.failedStage(failure);
+  }
+}

@@ -1,0 +1,101 @@
+package io.pekkoraft.internal.projection.view;
+
+import io.pekkoraft.internal.core.common.util.GroupLayout;
+import io.pekkoraft.internal.core.common.util.Stages;
+import io.pekkoraft.internal.projection.view.HandlerCall.Step;
+import io.pekkoraft.internal.store.EventRequest;
+import io.pekkoraft.internal.store.Payload;
+import io.pekkoraft.internal.store.ProjectionRequests.Register;
+import io.pekkoraft.internal.store.client.EventClient;
+import io.pekkoraft.internal.store.client.PayloadCodec;
+import io.pekkoraft.internal.store.plugin.ApplicationValues;
+import io.pekkoraft.internal.store.schema.InMemoryEventGroup;
+import io.pekkoraft.projection.View;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Consumer;
+import org.apache.pekko.actor.ClassicActorSystemProvider;
+import org.apache.pekko.actor.typed.javadsl.Adapter;
+
+/**
+ * A view without a store, for the test of a handler. Only Raft and the disk are missing: its
+ * requests go to the store's own rules, over a sorted map.
+ */
+public final class MemoryView<R> {
+  /** As with the default of {@code pekko-raft.proposals.max-command-size}. */
+  private static final int BATCH_BYTES = 190 << 10;
+
+  private static final String INSTANCE = "test";
+
+  private final ViewWriter writer;
+  private final ViewReads<R> reads;
+
+  private static final class Client implements EventClient {
+    private final InMemoryEventGroup group = new InMemoryEventGroup(BATCH_BYTES, () -> 0);
+
+    @Override
+    public GroupLayout layout() {
+      return new GroupLayout(1);
+    }
+
+    @Override
+    public synchronized <T> CompletionStage<T> ask(EventRequest<T> request, Duration timeout) {
+      return CompletableFuture.completedStage(request).thenApply(group::execute);
+    }
+  }
+
+  /** The plugin's own need its settings, which a unit test should not. */
+  record Values(PayloadCodec codec) implements ApplicationValues {
+    @Override
+    public CompletableFuture<Payload> encode(Object value, Consumer<Object> onReadBack) {
+      return codec.encodeAsync(value, onReadBack);
+    }
+
+    @Override
+    public CompletionStage<Object> decode(Payload payload) {
+      return codec.decodeAsync(payload);
+    }
+
+    @Override
+    public boolean hasAsyncSerializerFor(Object value) {
+      return codec.hasAsyncSerializerFor(value);
+    }
+
+    @Override
+    public <T> CompletionStage<T> forCaller(CompletionStage<T> stage) {
+      return stage.toCompletableFuture();
+    }
+  }
+
+  public MemoryView(ClassicActorSystemProvider system, View<R> view) {
+    var stored = new StoredProjection(view.name(), new Client(), Duration.ZERO);
+    var register =
+        new Register(
+            view.name(),
+            0,
+            INSTANCE,
+            Optional.of(ViewWriter.indexIdsOf(view)),
+            List.of(),
+            ViewWriter.releaseOf(view),
+            ViewWriter.tablesOf(view));
+    var run = new InstanceRun(stored, INSTANCE, 0, Stages.await(stored.write(register)));
+    var typed = Adapter.toTyped(system.classicSystem());
+    var codec = new ViewCodec(new Values(new PayloadCodec(typed)), view);
+    this.writer = new ViewWriter(typed, run, codec);
+    this.reads = new ViewReads<>(system, stored, codec, Optional.empty(), Optional.empty());
+  }
+
+  /** Commits a step, or throws what it has failed with. */
+  public synchronized void commit(Step step) {
+    var result =
+        Stages.await(writer.commitSome(List.of(step), count -> List.of(), count -> List.of()));
+    result.failure().ifPresent(cause -> Stages.await(CompletableFuture.failedFuture(cause)));
+  }
+
+  public ViewReads<R> reads() {
+    return reads;
+  }
+}

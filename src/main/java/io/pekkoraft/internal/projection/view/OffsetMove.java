@@ -1,0 +1,167 @@
+package io.pekkoraft.internal.projection.view;
+
+import io.pekkoraft.internal.core.common.clock.ClusterClock;
+import io.pekkoraft.internal.store.FeedPage.Entry;
+import io.pekkoraft.internal.store.Offsets;
+import io.pekkoraft.internal.store.Positions;
+import io.pekkoraft.internal.store.Positions.Position;
+import io.pekkoraft.internal.store.ProjectionRequests.Commit;
+import io.pekkoraft.internal.store.ProjectionRequests.Outcome;
+import io.pekkoraft.internal.store.ProjectionState;
+import io.pekkoraft.internal.store.ProjectionState.StoredOffset;
+import io.pekkoraft.internal.store.Skip;
+import io.pekkoraft.internal.store.plugin.PluginStore;
+import io.pekkoraft.internal.store.plugin.query.FeedLookup;
+import java.time.Instant;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import org.apache.pekko.Done;
+import org.apache.pekko.actor.typed.ActorSystem;
+import org.apache.pekko.persistence.query.Offset;
+import org.apache.pekko.persistence.query.TimestampOffset;
+import scala.collection.immutable.Map$;
+
+/**
+ * Sets the offset of an instance by hand, for an operator or for {@code ProjectionManagement}. The
+ * same commit puts the move on the list of skips, which makes a view incomplete.
+ *
+ * @param state the move fails if the offset has changed since it was read
+ */
+public record OffsetMove(
+    ActorSystem<?> system, StoredProjection stored, ProjectionState state, String key) {
+  /** Offsets of this store differ by at least so much; those in between belong to parts. */
+  private static final int DISTANCE = 4;
+
+  private List<Position> positions() {
+    return Positions.of(state).stream()
+        .filter(it -> it.instance().equals(Optional.of(key)))
+        .toList();
+  }
+
+  public boolean readsThisStore() {
+    return !positions().isEmpty();
+  }
+
+  /**
+   * Checks an operator's move. {@code ProjectionManagement} stops the instance by itself.
+   *
+   * @param force whether the operator accepts an incomplete view
+   */
+  public void requireAllowed(boolean force) {
+    if (!readsThisStore()) {
+      throw refusal("it reads nothing from this store. Use ProjectionManagement.updateOffset");
+    } else if (state.view().isPresent() && !force) {
+      throw refusal(
+          "its view would lack events or count them twice. Skip the one event, or rebuild the view."
+              + " To accept an incomplete view, force the move (--force)");
+    } else if (!state.pauseOf(Optional.of(key)).isPaused()) {
+      throw refusal("it may run. Pause it first");
+    }
+  }
+
+  private IllegalStateException refusal(String reason) {
+    return new IllegalStateException(
+        "The offset of instance "
+            + key
+            + " of "
+            + state.name()
+            + " is not set, because "
+            + reason
+            + ".");
+  }
+
+  private FeedLookup source() {
+    return new FeedLookup(system, positions().stream().map(Position::feed).distinct().toList());
+  }
+
+  private CompletionStage<Long> endOfStore() {
+    return PluginStore.get(system).readers().currentOffset();
+  }
+
+  /** Lets the instance continue with its first event from a time on. */
+  public CompletionStage<Done> toTime(Instant time) {
+    if (time.isAfter(Instant.ofEpochMilli(ClusterClock.get(system).read().millis()))) {
+      throw new IllegalArgumentException("The time " + time + " is in the future.");
+    }
+    var start = TimestampOffset.apply(time, Map$.MODULE$.empty());
+    return endOfStore()
+        .thenCompose(
+            end -> source().first(start).thenApply(it -> it.map(OffsetMove::before).orElse(end)))
+        .thenCompose(this::commit);
+  }
+
+  private static long before(Entry entry) {
+    return entry.offset() - (Offsets.isImported(entry.offset()) ? 1 : DISTANCE);
+  }
+
+  /** Lets the instance continue after an offset of this store. */
+  public CompletionStage<Done> toOffset(long offset) {
+    var from = positions().stream().mapToLong(Position::processedTo).min().orElseThrow();
+    if (offset < 0) {
+      throw new IllegalArgumentException(
+          "The offset must not be negative, but was " + offset + ".");
+    } else if (offset <= from) {
+      return commit(offset);
+    }
+    return source()
+        .first(Offset.sequence(from))
+        .thenAccept(next -> requirePassesAnEvent(from, offset, next))
+        .thenCompose(done -> endOfStore())
+        .thenCompose(
+            end -> {
+              if (offset > end) {
+                throw new IllegalArgumentException(
+                    "Offset " + offset + " is beyond the end of the store, which is " + end + ".");
+              }
+              return commit(offset);
+            });
+  }
+
+  /** Adding one to an offset is a common way to skip an event, and would change nothing here. */
+  private void requirePassesAnEvent(long from, long offset, Optional<Entry> next) {
+    if (next.map(it -> it.offset() > Offsets.ofWhole(offset)).orElse(offset == from + 1)) {
+      throw new IllegalArgumentException(
+          "Offset "
+              + offset
+              + " would skip no event of projection "
+              + state.name()
+              + ", because offsets have gaps. "
+              + next.map(it -> "Its next event has offset " + it.offset() + ". ").orElse("")
+              + "To skip the event on which an instance fails, use `pekko-raft ctl skip`.");
+    }
+  }
+
+  private CompletionStage<Done> commit(long offset) {
+    var before = state.offsetOf(key);
+    var value = Optional.of(Positions.payloadOf(offset));
+    return value.equals(before.value())
+        ? CompletableFuture.completedStage(Done.done())
+        : commit(List.of(before.next(0, value)), Long.toString(offset));
+  }
+
+  /**
+   * @param text of the new offset, for the list
+   */
+  public CompletionStage<Done> commit(List<StoredOffset> offsets, String text) {
+    var now = ClusterClock.get(system).read().millis();
+    var move = new Skip(key, text, Skip.Reason.MOVED, "", now);
+    var generation = state.header().generation();
+    return stored
+        .write(new Commit(state.name(), generation, offsets, Optional.empty(), List.of(move)))
+        .thenApply(
+            outcome -> {
+              if (outcome == Outcome.TOO_LARGE) {
+                throw new IllegalArgumentException(
+                    "The offset is too large for pekko-raft.proposals.max-command-size.");
+              } else if (outcome != Outcome.COMMITTED) {
+                throw new IllegalStateException(
+                    "The offset is not set, because projection "
+                        + state.name()
+                        + " has changed meanwhile. Look at its status, and try again.");
+              }
+              return Done.done();
+            });
+  }
+}

@@ -1,0 +1,282 @@
+package io.pekkoraft.internal.projection.view;
+
+import io.pekkoraft.internal.core.common.util.Bytes;
+import io.pekkoraft.internal.core.common.util.Causes;
+import io.pekkoraft.internal.core.common.util.PrintableText;
+import io.pekkoraft.internal.core.common.util.Stages;
+import io.pekkoraft.internal.core.common.values.KeyType;
+import io.pekkoraft.internal.core.common.values.ValueType;
+import io.pekkoraft.internal.store.Payload;
+import io.pekkoraft.internal.store.ProjectionRequests.RowChange;
+import io.pekkoraft.internal.store.RecordOutput;
+import io.pekkoraft.internal.store.RowKeys;
+import io.pekkoraft.internal.store.plugin.ApplicationValues;
+import io.pekkoraft.projection.ViewIndex;
+import io.pekkoraft.projection.ViewKey;
+import io.pekkoraft.projection.ViewRow;
+import io.pekkoraft.projection.ViewTable;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.concurrent.TimeoutException;
+import java.util.concurrent.atomic.AtomicReference;
+
+/**
+ * Serializes the rows of one table, and computes their stored keys and index keys. Each error names
+ * the row.
+ */
+final class RowCodec<R> {
+  /** Of a key, and of an indexed value. */
+  private static final int MAX_KEY_BYTES = 1024;
+
+  /** Of one row in one index. */
+  private static final int MAX_VALUES = 1000;
+
+  final ViewTable<R> table;
+
+  private final ApplicationValues serializer;
+  private final String view;
+  private final KeyType keyType;
+
+  RowCodec(ApplicationValues serializer, String view, ViewTable<R> table) {
+    this.serializer = serializer;
+    this.view = view;
+    this.table = table;
+    this.keyType = KeyType.parse(table.keyType());
+  }
+
+  /**
+   * The key as the store has it.
+   *
+   * @param key a {@code String} or a {@code ViewKey}
+   * @throws IllegalArgumentException if it has another type than the keys of the table
+   */
+  String storedKey(Object key) {
+    Objects.requireNonNull(key, "The key of a row must not be null");
+    if (key instanceof String text && keyType.equals(KeyType.TEXT)) {
+      return RowKeys.of(table.name(), text);
+    } else if (key instanceof ViewKey compound && keyType.has(compound.parts())) {
+      return RowKeys.of(table.name(), keyType.encode(compound.parts()));
+    }
+    var types =
+        key instanceof ViewKey compound
+            ? "a ViewKey of "
+                + compound.parts().stream().map(it -> ValueType.of(it.getClass()).get()).toList()
+            : "a " + key.getClass().getName();
+    throw new IllegalArgumentException(
+        "The keys of "
+            + this
+            + " have the parts "
+            + keyType.parts()
+            + ", but this one is "
+            + types
+            + ". Pass ViewKey.of with the types that withKey declares.");
+  }
+
+  /** Like {@link #storedKey}, for a handler, whose keys become part of a commit. */
+  String validKey(Object key) {
+    var stored = storedKey(key);
+    var bytes = keyType.equals(KeyType.TEXT) ? RecordOutput.utf8(stored).length : stored.length();
+    requireFit(stored, "a key", bytes - table.name().length() - 1, MAX_KEY_BYTES, "");
+    return stored;
+  }
+
+  ViewRow<R> rowOf(String key, Payload payload) {
+    return new ViewRow<>(keyOf(key), decode(key, payload));
+  }
+
+  private ViewKey keyOf(String stored) {
+    return new ViewKey(keyType.decode(RowKeys.keyInTable(stored)));
+  }
+
+  R decode(String key, Payload payload) {
+    try {
+      // Scala's classOf[Long] is the primitive type.
+      @SuppressWarnings("unchecked")
+      var row = (R) Stages.await(serializer.decode(payload));
+      return table.rowType().isPrimitive() ? row : table.rowType().cast(row);
+    } catch (Exception e) {
+      throw new RowFault.Unreadable(
+          nameOf(key)
+              + " can't be deserialized as "
+              + table.rowType().getName()
+              + ": "
+              + e
+              + ". Deploy a serializer or a migration that reads it, or rebuild the view.",
+          e);
+    }
+  }
+
+  /**
+   * @param maxBytes of a Raft command, which must have room for the row with its index keys
+   */
+  RowChange encode(String key, R row, int maxBytes) {
+    if (row == null) {
+      throw new RowFault.Unstorable(nameOf(key) + " must not be null. Delete it instead.");
+    }
+    Payload payload;
+    var checked = new AtomicReference<>();
+    try {
+      payload = Stages.await(serializer.encode(row, checked::set));
+    } catch (Exception e) {
+      var message = nameOf(key) + " can't be stored: " + e.getMessage();
+      throw serializer.hasAsyncSerializerFor(row)
+          ? new RowFault.SerializerFailed(message, e)
+          : new RowFault.Unstorable(message, e);
+    }
+    requireFit(
+        key,
+        "a value",
+        payload.bytes().size(),
+        maxBytes / 2,
+        " Divide it into several rows, or raise pekko-raft.proposals.max-command-size.");
+    var indexKeys = new ArrayList<Bytes>();
+    if (!table.indexes().isEmpty()) {
+      var readBack =
+          table.rowType().isInstance(checked.get())
+              ? table.rowType().cast(checked.get())
+              : decode(key, payload);
+      for (var index : table.indexes()) {
+        var values = valuesOf(index, key, readBack);
+        requireIndexedFieldsKept(index, key, row, values);
+        indexKeys.addAll(indexKeys(index, key, values));
+      }
+    }
+    var indexBytes = indexKeys.stream().mapToInt(Bytes::size).sum();
+    requireFit(key, "indexed values", indexBytes, maxBytes / 4, " Index fewer or shorter ones.");
+    return new RowChange(key, Optional.of(payload), indexKeys);
+  }
+
+  /**
+   * Computes them from the row as it is read back. A serializer may round a value, and a write must
+   * get the same keys as a later backfill or check.
+   */
+  List<Bytes> indexKeys(String key, Payload payload) {
+    var keys = new ArrayList<Bytes>();
+    if (!table.indexes().isEmpty()) {
+      var row = decode(key, payload);
+      table.indexes().forEach(it -> keys.addAll(indexKeys(it, key, valuesOf(it, key, row))));
+    }
+    return keys;
+  }
+
+  private List<List<Object>> valuesOf(ViewIndex<R, ?> index, String key, R row) {
+    try {
+      return index.valuesOf(row);
+    } catch (RuntimeException e) {
+      throw noValidValue(index, key, e);
+    }
+  }
+
+  private List<Bytes> indexKeys(ViewIndex<R, ?> index, String key, List<List<Object>> values) {
+    var combinations = 1.0;
+    for (var part : values) {
+      combinations *= Math.max(1, part.size());
+    }
+    if (combinations > MAX_VALUES) {
+      throw new RowFault.Unstorable(
+          nameOf(key)
+              + " has "
+              + (long) combinations
+              + " values for index "
+              + index
+              + "; at most "
+              + MAX_VALUES
+              + " are allowed. Give each a row of its own.");
+    }
+    var id = idOf(index);
+    List<Bytes> keys;
+    try {
+      keys = IndexKeys.ofAll(id, values);
+    } catch (RuntimeException e) {
+      throw noValidValue(index, key, e);
+    }
+    for (var indexKey : keys) {
+      var bytes = indexKey.size() - id.length() - 2; // Without the two ends.
+      requireFit(
+          key, "an indexed value", bytes, MAX_KEY_BYTES, " Index only its beginning, or a hash.");
+    }
+    return keys;
+  }
+
+  private String idOf(ViewIndex<R, ?> index) {
+    return RowKeys.indexId(table.name(), index.id());
+  }
+
+  private RuntimeException noValidValue(ViewIndex<R, ?> index, String key, RuntimeException cause) {
+    return new RowFault.Unstorable(
+        nameOf(key)
+            + ", as its serializer reads it, has no valid value for index "
+            + index
+            + ": "
+            + cause,
+        cause);
+  }
+
+  private void requireIndexedFieldsKept(
+      ViewIndex<R, ?> index, String key, R original, List<List<Object>> readBack) {
+    for (var part = 0; part < readBack.size(); part++) {
+      if (readBack.get(part).isEmpty() && !valuesOf(index, key, original).get(part).isEmpty()) {
+        throw new RowFault.Unstorable(
+            nameOf(key)
+                + " loses its value for index "
+                + index
+                + " when it is serialized. Index only fields that the serializer keeps.");
+      }
+    }
+  }
+
+  /** Fails if the application computes another key than a row has in one of these indexes. */
+  void requireSameIndexKeys(RowChange stored, List<String> completeIndexes) {
+    R row;
+    try {
+      row = decode(stored.key(), stored.value().orElseThrow());
+    } catch (RowFault.Unreadable e) {
+      if (Causes.of(e).stream().anyMatch(TimeoutException.class::isInstance)) {
+        throw e; // Each further row would wait as long for the serializer.
+      }
+      return; // Such a row fails only what needs it, so that a handler can still replace it.
+    }
+    for (var index : table.indexes()) {
+      if (completeIndexes.contains(idOf(index))
+          && !indexKeys(index, stored.key(), valuesOf(index, stored.key(), row))
+              .equals(IndexKeys.find(idOf(index), stored.indexKeys()))) {
+
+        throw new IllegalStateException(
+            "Index "
+                + index
+                + " of "
+                + this
+                + " now computes another value for a stored row, so queries would miss rows. If"
+                + " you have changed its function or migrated its field, give the index a new"
+                + " name, which fills it again. Its value must not depend on the time or the"
+                + " node.");
+      }
+    }
+  }
+
+  private void requireFit(String key, String part, int bytes, int limit, String remedy) {
+    if (bytes > limit) {
+      throw new RowFault.Unstorable(
+          nameOf(key)
+              + " has "
+              + part
+              + " of "
+              + bytes
+              + " bytes; at most "
+              + limit
+              + " are allowed."
+              + remedy);
+    }
+  }
+
+  String nameOf(String key) {
+    return "Row \"" + PrintableText.line(keyOf(key).toString()) + "\" of " + this;
+  }
+
+  @Override
+  public String toString() {
+    return (table.name().isEmpty() ? "" : table + " in ") + "view " + view;
+  }
+}

@@ -1,0 +1,142 @@
+package io.pekkoraft.internal.projection.view;
+
+import static java.util.concurrent.CompletableFuture.completedStage;
+
+import io.pekkoraft.internal.core.common.util.RaftDispatchers;
+import io.pekkoraft.internal.core.common.util.Timers;
+import io.pekkoraft.internal.store.Feed;
+import io.pekkoraft.internal.store.Positions;
+import io.pekkoraft.internal.store.Positions.Position;
+import io.pekkoraft.internal.store.ProjectionRequests.ChangeRebuild;
+import io.pekkoraft.internal.store.ProjectionRequests.ChangeRebuild.Step;
+import io.pekkoraft.internal.store.ProjectionState;
+import io.pekkoraft.internal.store.RebuildRules;
+import io.pekkoraft.internal.store.SourceBacklog;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
+import org.apache.pekko.Done;
+import org.apache.pekko.actor.typed.ActorSystem;
+
+/**
+ * Switches the readers of a view to its rebuild when that has caught up.
+ *
+ * <p>Catching up once is not enough. While the rebuild reaches event 100, the served generation may
+ * commit 101, which a reader would see and then lose. So the served generation is frozen first, and
+ * the rebuild catches up once more. That usually takes a few requests.
+ *
+ * <p>Each step is stored, so an attempt may end anywhere, and any number may run at once.
+ *
+ * @param generation that the rebuild fills
+ * @param pause waits before the next look at the backlog
+ */
+public record Switchover(
+    StoredProjection stored, long generation, Supplier<CompletionStage<Done>> pause) {
+
+  private static final Duration PAUSE = Duration.ofMillis(100);
+
+  /** A rebuild that needs more pauses is not close enough to freeze the served generation. */
+  private static final int PAUSES_BEFORE_FREEZE = 10;
+
+  /** The next attempt has a later target, so giving up early would prolong the freeze. */
+  private static final int PAUSES_WHILE_FROZEN = 300;
+
+  public static Switchover of(ActorSystem<?> system, StoredProjection stored, long generation) {
+    return new Switchover(
+        stored,
+        generation,
+        () -> {
+          var pause = new CompletableFuture<Done>();
+          var executor = RaftDispatchers.clients(system);
+          Timers.once(system.scheduler(), PAUSE, () -> pause.complete(Done.done()), executor);
+          return pause;
+        });
+  }
+
+  /**
+   * Takes the steps that are possible now.
+   *
+   * @param instance the caller's key. Until the freeze, only the one with the lowest key does the
+   *     work
+   */
+  public CompletionStage<Done> attempt(String instance) {
+    return stored
+        .state(Optional.empty())
+        .thenCompose(
+            state -> {
+              var isFrozen = state.header().isFrozen();
+              if (!isReady(state) || !isFrozen && !isFirst(instance, positionsIn(state))) {
+                return completedStage(Done.done());
+              }
+              var pauses = isFrozen ? PAUSES_WHILE_FROZEN : PAUSES_BEFORE_FREEZE;
+              var step = isFrozen ? Step.SWITCH : Step.FREEZE;
+              return catchesUp(positionsIn(state), SourceBacklog.NOW, pauses)
+                  .thenCompose(
+                      hasCaughtUp ->
+                          hasCaughtUp
+                              ? take(step, state.rebuilding().orElseThrow(), instance)
+                              : completedStage(Done.done()));
+            });
+  }
+
+  private CompletionStage<Done> take(Step step, ProjectionState rebuild, String instance) {
+    // A swept event is in no backlog, and the rebuild may not have stored its gap yet.
+    return new Gaps(stored, generation)
+        .lacksSweptEvents(rebuild)
+        .thenCompose(
+            hasMissed ->
+                hasMissed
+                    ? completedStage(Done.done())
+                    : stored
+                        .write(new ChangeRebuild(stored.name(), generation, step))
+                        .thenCompose(header -> attempt(instance)));
+  }
+
+  private boolean isReady(ProjectionState state) {
+    return state.header().ofRebuild().filter(it -> it.generation() == generation).isPresent()
+        && !state.header().pause().isPaused()
+        && RebuildRules.obstacle(state).isEmpty();
+  }
+
+  private static List<Position> positionsIn(ProjectionState state) {
+    return Positions.of(state.rebuilding().orElseThrow());
+  }
+
+  private static boolean isFirst(String instance, List<Position> positions) {
+    var keys = positions.stream().flatMap(it -> it.instance().stream());
+    return keys.min(String::compareTo).equals(Optional.of(instance));
+  }
+
+  /** The target stays that of the first look, because under load the source's end moves on. */
+  private CompletionStage<Boolean> catchesUp(List<Position> positions, long upTo, int pauses) {
+    return stored
+        .client()
+        .findBacklog(positions, upTo, /* mayBeStale= */ false, stored.timeout())
+        .thenCompose(
+            backlog -> {
+              if (backlog.isEmpty() || pauses == 0) {
+                return completedStage(backlog.isEmpty());
+              }
+              var behind = backlog.waiting().stream().map(it -> it.position().feed()).toList();
+              var target = upTo == SourceBacklog.NOW ? backlog.end() : upTo;
+              return pause
+                  .get()
+                  .thenCompose(done -> stored.state(Optional.empty()))
+                  .thenCompose(
+                      state ->
+                          isReady(state)
+                              ? catchesUp(within(behind, positionsIn(state)), target, pauses - 1)
+                              : completedStage(false));
+            });
+  }
+
+  private static List<Position> within(List<Feed> feeds, List<Position> positions) {
+    Predicate<Position> overlaps =
+        position -> feeds.stream().anyMatch(feed -> position.feed().within(feed).isPresent());
+    return positions.stream().filter(overlaps).toList();
+  }
+}

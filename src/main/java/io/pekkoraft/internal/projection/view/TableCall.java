@@ -1,0 +1,144 @@
+package io.pekkoraft.internal.projection.view;
+
+import io.pekkoraft.internal.store.ProjectionRequests.Detail;
+import io.pekkoraft.projection.ViewQuery;
+import io.pekkoraft.projection.ViewRow;
+import io.pekkoraft.projection.ViewTable;
+import java.util.Collection;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.UnaryOperator;
+
+/**
+ * What the transactions of both languages do in one call of a handler. Each read deserializes, so
+ * that a handler which modifies a row can't change the buffered one.
+ *
+ * <p>A method that returns rows ends the call if they are not loaded. One that only changes them
+ * lets the call go on, to find out what else it needs.
+ *
+ * @param <R> the type of the rows in the table for the methods that take keys
+ */
+public final class TableCall<R> {
+  private static final int ALL = Integer.MAX_VALUE;
+
+  private final HandlerCall call;
+  private final Optional<ViewTable<R>> table;
+
+  private TableCall(HandlerCall call, Optional<ViewTable<R>> table) {
+    this.call = call;
+    this.table = table;
+  }
+
+  /** For the unnamed table, whose rows must have the type {@code R}. */
+  public static <R> TableCall<R> of(HandlerCall call) {
+    return new TableCall<>(call, Optional.empty());
+  }
+
+  public <T> TableCall<T> table(ViewTable<T> other) {
+    return new TableCall<>(call, Optional.of(other));
+  }
+
+  public Optional<R> get(Object key) {
+    var codec = codec();
+    var stored = codec.validKey(key);
+    HandlerCall.requireLoaded(call.read(List.of(stored)));
+    return valueOf(codec, stored);
+  }
+
+  public <K> Map<K, R> getAll(Collection<K> keys) {
+    var codec = codec();
+    var stored = new LinkedHashMap<K, String>();
+    keys.forEach(key -> stored.put(key, codec.validKey(key)));
+    HandlerCall.requireLoaded(call.read(stored.values()));
+    var rows = new LinkedHashMap<K, R>();
+    stored.forEach((key, it) -> valueOf(codec, it).ifPresent(row -> rows.put(key, row)));
+    return rows;
+  }
+
+  public void put(Object key, R row) {
+    var codec = codec();
+    var stored = codec.validKey(key);
+    if (call.mayPut(stored)) {
+      call.put(codec, stored, row);
+    }
+  }
+
+  public void update(Object key, R initial, UnaryOperator<R> change) {
+    var codec = codec();
+    var stored = codec.validKey(key);
+    call.read(List.of(stored));
+    if (call.mayPut(stored)) {
+      call.put(codec, stored, change.apply(valueOf(codec, stored).orElse(initial)));
+    }
+  }
+
+  public void delete(Object key) {
+    call.delete(codec().validKey(key));
+  }
+
+  public <T> List<ViewRow<T>> query(ViewQuery<T, ?> query, int limit) {
+    if (limit < 1) {
+      throw new IllegalArgumentException("limit must be positive, but was " + limit + ".");
+    }
+    var codec = codecOf(query);
+    return required(find(query, Detail.VALUES, limit)).stream()
+        .map(match -> codec.rowOf(match.key(), match.value().orElseThrow()))
+        .toList();
+  }
+
+  public long count(ViewQuery<?, ?> query) {
+    codecOf(query);
+    return required(find(query, Detail.KEYS, ALL)).size();
+  }
+
+  public <T> void updateAll(ViewQuery<T, ?> query, UnaryOperator<T> change) {
+    var codec = codecOf(query);
+    for (var match : find(query, Detail.VALUES, ALL).orElse(List.of())) {
+      if (call.mayPut(match.key())) {
+        // The function may itself have changed or deleted the row.
+        call.valueOf(match)
+            .ifPresent(
+                it -> call.put(codec, match.key(), change.apply(codec.decode(match.key(), it))));
+      }
+    }
+  }
+
+  public void deleteAll(ViewQuery<?, ?> query) {
+    codecOf(query);
+    find(query, Detail.KEYS, ALL).orElse(List.of()).forEach(match -> call.delete(match.key()));
+  }
+
+  private Optional<List<Match>> find(ViewQuery<?, ?> query, Detail detail, int limit) {
+    var range = RowCursor.of(query).range();
+    if (!range.index().map(call.codec.indexIds::contains).orElse(true)) {
+      throw new IllegalArgumentException(
+          "View "
+              + call.codec.view
+              + " does not declare index "
+              + range.index().get()
+              + ", so its projection would never fill it. Add it with withIndex.");
+    }
+    return call.find(range, detail, limit);
+  }
+
+  private static List<Match> required(Optional<List<Match>> found) {
+    HandlerCall.requireLoaded(found.isPresent());
+    return found.get();
+  }
+
+  private <T> Optional<T> valueOf(RowCodec<T> codec, String key) {
+    return call.valueOf(key).map(payload -> codec.decode(key, payload));
+  }
+
+  private RowCodec<R> codec() {
+    call.requireUsable();
+    return call.codec.of(table);
+  }
+
+  private <T> RowCodec<T> codecOf(ViewQuery<T, ?> query) {
+    call.requireUsable();
+    return call.codec.of(query.parts().table());
+  }
+}

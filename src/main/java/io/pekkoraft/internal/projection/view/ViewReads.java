@@ -1,0 +1,271 @@
+package io.pekkoraft.internal.projection.view;
+
+import io.pekkoraft.RaftException.Overloaded;
+import io.pekkoraft.internal.core.common.util.Stages;
+import io.pekkoraft.internal.store.ProjectionRequests.Detail;
+import io.pekkoraft.internal.store.ProjectionRequests.ReadRows;
+import io.pekkoraft.internal.store.ProjectionRequests.Row;
+import io.pekkoraft.internal.store.ProjectionRequests.RowPage;
+import io.pekkoraft.internal.store.plugin.PluginStore;
+import io.pekkoraft.projection.View;
+import io.pekkoraft.projection.ViewQuery;
+import io.pekkoraft.projection.ViewRow;
+import io.pekkoraft.projection.ViewTable;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.BiFunction;
+import java.util.function.Function;
+import org.apache.pekko.Done;
+import org.apache.pekko.NotUsed;
+import org.apache.pekko.actor.ClassicActorSystemProvider;
+import org.apache.pekko.japi.Pair;
+import org.apache.pekko.stream.javadsl.Source;
+
+/**
+ * The reads of a view, for the readers of both languages. Thread-safe.
+ *
+ * <p>One request to the store is limited in size and time, so a large result is read in
+ * <em>parts</em>, between which the projection goes on committing. A page, a count and {@code
+ * getAll} begin again if a large change falls between their parts. A stream has already delivered
+ * its earlier parts, so it can't.
+ *
+ * <p>The store returns bytes, so the application's serializers never run on a thread that reads it.
+ *
+ * @param <R> the type of the rows in the table for the methods that take keys
+ */
+public final class ViewReads<R> {
+  /** Of a page, and of a list of keys. */
+  private static final int MAX_ROWS = 10_000;
+
+  /** A stream may want only its first rows, so its parts grow from this size. */
+  private static final int FIRST_PART_ROWS = 64;
+
+  /** It takes a thread of the store for about 50 ms. */
+  private static final int MAX_COUNT_OF_PART = 100_000;
+
+  private static final int MAX_KEYS_OF_PART = 2048;
+  private static final int MAX_ATTEMPTS = 10;
+
+  private final ClassicActorSystemProvider system;
+
+  private final StoredProjection stored;
+  private final ViewCodec codec;
+  private final Optional<ViewTable<R>> table;
+
+  /** Empty for tables in memory, which are never behind. */
+  private final Optional<ViewWaits> waits;
+
+  ViewReads(
+      ClassicActorSystemProvider system,
+      StoredProjection stored,
+      ViewCodec codec,
+      Optional<ViewTable<R>> table,
+      Optional<ViewWaits> waits) {
+    this.system = system;
+
+    this.stored = stored;
+    this.codec = codec;
+    this.table = table;
+    this.waits = waits;
+  }
+
+  public static <R> ViewReads<R> of(
+      ClassicActorSystemProvider system, View<R> view, String journalPluginId) {
+    var stored = StoredProjection.of(PluginStore.get(system), view.name());
+    var codec = new ViewCodec(PluginStore.get(system), view);
+    var waits = new ViewWaits(system, stored, journalPluginId);
+    return new ViewReads<>(system, stored, codec, Optional.empty(), Optional.of(waits));
+  }
+
+  public <T> ViewReads<T> table(ViewTable<T> other) {
+    codec.of(other);
+    return new ViewReads<>(system, stored, codec, Optional.of(other), waits);
+  }
+
+  public CompletionStage<Done> awaitEvent(String persistenceId, long sequenceNr, Duration timeout) {
+    return await(it -> it.awaitEvent(persistenceId, sequenceNr, timeout));
+  }
+
+  public CompletionStage<Done> awaitCurrent(Collection<String> sources, Duration timeout) {
+    return await(it -> it.awaitCurrent(sources, timeout));
+  }
+
+  private CompletionStage<Done> await(Function<ViewWaits, CompletionStage<Done>> wait) {
+    return waits.map(wait).orElseGet(() -> CompletableFuture.completedFuture(Done.done()));
+  }
+
+  public CompletionStage<Optional<R>> get(Object key) {
+    var rows = codec.of(table);
+    return codec
+        .values
+        .forCaller(stored.read(new ReadRows(stored.name(), List.of(rows.storedKey(key)))))
+        .thenApply(page -> checked(page, rows).rows().get(0))
+        .thenApply(row -> row.value().map(value -> rows.decode(row.key(), value)));
+  }
+
+  public <K> CompletionStage<Map<K, R>> getAll(Collection<K> keys) {
+    var rows = codec.of(table);
+    var distinct = keys.stream().distinct().toList();
+    var storedKeys = distinct.stream().map(rows::storedKey).toList();
+    if (distinct.size() > MAX_ROWS) {
+      throw new IllegalArgumentException(
+          "getAll takes at most " + MAX_ROWS + " keys, but has got " + distinct.size() + ".");
+    }
+    return whole(rows, parts -> readAll(parts, storedKeys), 1)
+        .thenApply(
+            parts -> {
+              var found = new LinkedHashMap<K, R>();
+              var key = distinct.iterator();
+              for (var row : parts.rows) {
+                var own = key.next();
+                row.value().ifPresent(value -> found.put(own, rows.decode(row.key(), value)));
+              }
+              return found;
+            });
+  }
+
+  private CompletionStage<Parts> readAll(Parts parts, List<String> keys) {
+    var read = parts.rows.size();
+    var next = keys.subList(read, Math.min(keys.size(), read + MAX_KEYS_OF_PART));
+    return next.isEmpty()
+        ? CompletableFuture.completedStage(parts)
+        : stored
+            .read(new ReadRows(stored.name(), next))
+            .thenCompose(part -> readAll(parts.add(part), keys));
+  }
+
+  /**
+   * @param result gets the rows, and the token of the next page
+   */
+  public <T, P> CompletionStage<P> page(
+      ViewQuery<T, ?> query, int limit, BiFunction<List<ViewRow<T>>, Optional<String>, P> result) {
+    if (limit < 1 || limit > MAX_ROWS) {
+      return CompletableFuture.failedFuture(
+          new IllegalArgumentException(
+              "The limit of a page must be from 1 to "
+                  + MAX_ROWS
+                  + ", but was "
+                  + limit
+                  + ". Use a stream for more rows."));
+    }
+    var rows = codec.of(query.parts().table());
+    return whole(rows, parts -> scan(parts, RowCursor.of(query), Detail.VALUES, limit), 1)
+        .thenApply(
+            parts ->
+                result.apply(
+                    parts.rows.stream().map(it -> decode(rows, it)).toList(), parts.token));
+  }
+
+  public CompletionStage<Long> count(ViewQuery<?, ?> query) {
+    var rows = codec.of(query.parts().table());
+    return whole(rows, parts -> scan(parts, RowCursor.of(query), Detail.COUNT, Long.MAX_VALUE), 1)
+        .thenApply(parts -> parts.count);
+  }
+
+  private CompletionStage<Parts> scan(Parts parts, RowCursor cursor, Detail detail, long limit) {
+    return stored
+        .scan(cursor, detail, (int) Math.min(MAX_COUNT_OF_PART, limit - parts.count))
+        .thenCompose(
+            part -> {
+              var rest = cursor.after(part);
+              if (parts.add(part).count < limit && rest.isPresent()) {
+                return scan(parts, rest.get(), detail, limit);
+              }
+              parts.token = cursor.tokenAfter(part);
+              return CompletableFuture.completedStage(parts);
+            });
+  }
+
+  /** The replies that make up one result. */
+  private final class Parts {
+    final RowCodec<?> table;
+    final List<Row> rows = new ArrayList<>();
+    long count;
+    Optional<String> token = Optional.empty();
+    OptionalLong largeChange = OptionalLong.empty();
+
+    /** Whether two of the parts have seen different large changes. */
+    boolean isTorn;
+
+    Parts(RowCodec<?> table) {
+      this.table = table;
+    }
+
+    Parts add(RowPage part) {
+      var latest = checked(part, table).source().largeChange();
+      isTorn |= latest != largeChange.orElse(latest);
+      largeChange = OptionalLong.of(latest);
+      rows.addAll(part.rows());
+      count += part.count();
+      return this;
+    }
+  }
+
+  /**
+   * Reads again if a large change lies between two parts, so that no result has only some of it.
+   */
+  private CompletionStage<Parts> whole(
+      RowCodec<?> rows, Function<Parts, CompletionStage<Parts>> read, int attempt) {
+    if (attempt > MAX_ATTEMPTS) {
+      throw new Overloaded(
+          "Large changes of " + rows + " keep interrupting this read. Read fewer rows at once.");
+    }
+    return codec
+        .values
+        .forCaller(CompletableFuture.completedStage(new Parts(rows)).thenCompose(read))
+        .thenCompose(
+            parts ->
+                parts.isTorn
+                    ? whole(rows, read, attempt + 1)
+                    : CompletableFuture.completedStage(parts));
+  }
+
+  public <T> Source<ViewRow<T>, NotUsed> stream(ViewQuery<T, ?> query) {
+    var rows = codec.of(query.parts().table());
+    return Source.single(query)
+        .flatMapConcat(
+            it ->
+                Source.unfoldAsync(
+                    Optional.of(RowCursor.of(it)),
+                    rest -> Stages.mapIfPresent(rest, cursor -> part(rows, cursor))))
+        .mapConcat(part -> part)
+        .map(row -> decode(rows, row));
+  }
+
+  private CompletionStage<Pair<Optional<RowCursor>, List<Row>>> part(
+      RowCodec<?> rows, RowCursor cursor) {
+    return stored
+        .scan(cursor, Detail.VALUES, cursor.clearedIn().isEmpty() ? FIRST_PART_ROWS : MAX_ROWS)
+        .thenApply(part -> Pair.create(cursor.after(part), checked(part, rows).rows()));
+  }
+
+  private static <T> ViewRow<T> decode(RowCodec<T> rows, Row row) {
+    return rows.rowOf(row.key(), row.value().orElseThrow());
+  }
+
+  /** A reader with a wrong name or wrong types of keys would silently find nothing. */
+  private RowPage checked(RowPage page, RowCodec<?> rows) {
+    var keyType = page.source().keyType();
+    if (keyType.isEmpty()) {
+      UnfilledTables.get(system).report(rows.toString());
+    } else if (!keyType.get().equals(rows.table.keyType())) {
+      throw new IllegalStateException(
+          "The keys of "
+              + rows
+              + " have the type "
+              + keyType.get()
+              + ", but this reader declares "
+              + rows.table.keyType()
+              + ". Use the declaration of the projection, or wait for the end of its rebuild.");
+    }
+    return page;
+  }
+}

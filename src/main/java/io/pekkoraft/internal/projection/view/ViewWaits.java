@@ -1,0 +1,79 @@
+package io.pekkoraft.internal.projection.view;
+
+import io.pekkoraft.internal.core.common.util.Namespace;
+import io.pekkoraft.internal.core.common.util.RaftDispatchers;
+import io.pekkoraft.internal.core.common.util.Timers;
+import io.pekkoraft.internal.store.plugin.PluginStore;
+import java.time.Duration;
+import java.util.Collection;
+import java.util.Objects;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Function;
+import org.apache.pekko.Done;
+import org.apache.pekko.actor.ClassicActorSystemProvider;
+import org.apache.pekko.actor.typed.ActorSystem;
+import org.apache.pekko.actor.typed.javadsl.Adapter;
+
+/**
+ * Lets the readers of a view wait until it includes a write. A write is acknowledged before the
+ * view's projection has processed it, so a read right after it could miss it. This class checks the
+ * arguments and keeps the timeout; each {@link ViewWait} decides when it has ended. Thread-safe.
+ */
+final class ViewWaits {
+  /** Pekko's scheduler refuses much longer delays. */
+  private static final Duration MAX_WAIT = Duration.ofDays(30);
+
+  private final ActorSystem<?> system;
+  private final Namespace namespace;
+  private final PluginStore store;
+  private final StoredProjection stored;
+
+  ViewWaits(ClassicActorSystemProvider system, StoredProjection stored, String journalPluginId) {
+    this.system = Adapter.toTyped(system.classicSystem());
+    this.store = PluginStore.get(system);
+    this.namespace = PluginStore.of(system, journalPluginId).namespace();
+    this.stored = stored;
+  }
+
+  CompletionStage<Done> awaitEvent(String persistenceId, long sequenceNr, Duration timeout) {
+    var id =
+        namespace.qualify(Objects.requireNonNull(persistenceId, "persistenceId must not be null"));
+    if (sequenceNr < 1) {
+      throw new IllegalArgumentException(
+          "sequenceNr must be positive, but was " + sequenceNr + ".");
+    }
+    return await(timeout, watches -> ViewWait.forEvent(stored, watches, id, sequenceNr));
+  }
+
+  CompletionStage<Done> awaitCurrent(Collection<String> sources, Duration timeout) {
+    if (sources.isEmpty()) {
+      throw new IllegalArgumentException(
+          "Name the tags or the entity types that the view reads. Otherwise the wait could end"
+              + " before an instance of its projection has started.");
+    }
+    var names = sources.stream().map(namespace::qualify).toList();
+    return await(timeout, watches -> ViewWait.forCurrent(stored, watches, names));
+  }
+
+  private CompletionStage<Done> await(
+      Duration timeout, Function<ProjectionWatches, ViewWait> begin) {
+    if (timeout.isNegative() || timeout.isZero() || timeout.compareTo(MAX_WAIT) > 0) {
+      throw new IllegalArgumentException(
+          "timeout must be positive and at most 30 days, but was " + timeout + ".");
+    }
+    var wait = begin.apply(ProjectionWatches.get(system));
+    var timer =
+        Timers.once(
+            system.scheduler(),
+            timeout,
+            () -> wait.expire(timeout),
+            RaftDispatchers.clients(system));
+    var result = store.forCaller(wait.result);
+    result.whenComplete(
+        (done, failure) -> {
+          timer.cancel();
+          wait.result.cancel(false); // In case the caller has cancelled.
+        });
+    return result;
+  }
+}

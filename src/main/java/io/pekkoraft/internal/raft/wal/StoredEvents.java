@@ -1,4 +1,0 @@
-package io.pekkoraft.internal.raft.wal;
-
-/** The sequence numbers of a persistence id's events that are on disk and not deleted. */
-public record StoredEvents(long first, long last) {}

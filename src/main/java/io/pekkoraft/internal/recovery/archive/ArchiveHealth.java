@@ -1,0 +1,93 @@
+package io.pekkoraft.internal.recovery.archive;
+
+import io.pekkoraft.admin.backup.ArchiveStatus;
+import io.pekkoraft.internal.core.common.values.ArchiveStatusValue;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * Turns what the {@link Archiver} of a node knows into the {@link ArchiveStatus} that operators see
+ * in {@code ctl status}, the console and the metrics.
+ */
+final class ArchiveHealth {
+  private ArchiveHealth() {}
+
+  /**
+   * The clocks of the node.
+   *
+   * @param now the cluster time without its jumps
+   * @param uptime the time since the node has started
+   */
+  record Times(Instant now, Duration uptime) {}
+
+  /**
+   * Does not block.
+   *
+   * @param problem why the last round or background task has failed
+   */
+  static ArchiveStatus of(
+      String location,
+      Archiver archiver,
+      Optional<String> problem,
+      ArchiveSettings settings,
+      Times times) {
+    var status = archiver.status();
+    var catalog = status.confirmed();
+    var newest = catalog.flatMap(Catalog::newest);
+    // The second measure uses the monotonic clock, so a wrong wall clock can't hide an outage.
+    var age =
+        newest
+            .map(
+                it ->
+                    Collections.max(
+                        List.of(Duration.between(it, times.now()), archiver.timeSinceProgress())))
+            .orElse(times.uptime());
+    return new ArchiveStatusValue(
+        location,
+        newest,
+        age.truncatedTo(ChronoUnit.MILLIS),
+        problem,
+        status.lastDrill(),
+        catalog
+            .map(it -> warnings(it, archiver.reportedDamage(), settings, times.now()))
+            .orElse(List.of()));
+  }
+
+  private static List<String> warnings(
+      Catalog catalog, Optional<Damage> reported, ArchiveSettings settings, Instant now) {
+    var warnings = new ArrayList<String>();
+    reported.map(Damage::reason).ifPresent(warnings::add);
+    catalog
+        .inventory()
+        .lastLoss()
+        .filter(
+            it ->
+                catalog.elapsedMillis() - it.elapsedMillis()
+                    < settings.minBaseInterval().toMillis())
+        .ifPresent(loss -> warnings.add(loss.reason()));
+    if (catalog.currentChain().isPresent() && !catalog.times().isNewestTrusted()) {
+      warnings.add(
+          "The archive's newest times are uncertain, because a clock has jumped or the nodes"
+              + " disagree. A restore without --time, or with --offset, has these writes.");
+    }
+    if (ArchiveScrub.isLate(catalog, settings)) {
+      warnings.add(
+          "A pass of the archive's scrub takes longer than a week, so damage is found later. Raise"
+              + " pekko-raft.event-store.copy-rate.");
+    }
+    var delay = Expiry.delay(catalog, settings, now);
+    if (!delay.isZero()) {
+      warnings.add(
+          "The archive's expiry is "
+              + delay.toHours()
+              + " h late, so deleted data stays longer. Only the time counts in which a node has"
+              + " run, and a base that has failed its drill replaces no older one.");
+    }
+    return warnings;
+  }
+}

@@ -1,0 +1,88 @@
+package io.pekkoraft.internal.recovery.archive;
+
+import com.typesafe.config.Config;
+import io.pekkoraft.internal.core.common.files.DataDirectory;
+import io.pekkoraft.internal.core.common.settings.InternalLimits;
+import io.pekkoraft.internal.recovery.objectstore.DirectoryStore;
+import io.pekkoraft.internal.recovery.objectstore.ObjectStore;
+import java.time.Duration;
+import java.util.Collections;
+import java.util.List;
+import java.util.Optional;
+import org.apache.pekko.actor.typed.ActorSystem;
+
+/** The section {@code pekko-raft.archive}; see reference.conf. */
+public record ArchiveSettings(
+    String location,
+    Duration interval,
+    Duration baseInterval,
+    Duration retention,
+    Duration scrubInterval,
+    Duration machineInterval) {
+  /**
+   * The disk space in which a node keeps writes while the archive is away; enough for 17 minutes at
+   * 1 MiB/s. Its replicas get equal parts. Beyond its part, a replica drops them, and the archive
+   * continues with a new base backup instead.
+   */
+  public static final long MAX_BACKLOG_BYTES = 1 << 30;
+
+  public ArchiveSettings {
+    require(
+        !location.matches("on|true|false|yes|no"),
+        "location must be a directory, s3://BUCKET/PREFIX, or off");
+    require(interval.toMillis() >= 100, "interval must be at least 100 ms");
+    require(baseInterval.compareTo(interval) >= 0, "base-interval must not be below the interval");
+    require(retention.compareTo(interval) >= 0, "retention must not be below the interval");
+
+    require(machineInterval.toMillis() >= 100, "machine-interval must be at least 100 ms");
+  }
+
+  /**
+   * The least time between two base backups that are caused by writes. Without it, a small store
+   * with many overwrites would get thousands, and each catalog lists them all.
+   */
+  Duration minBaseInterval() {
+    return Collections.min(List.of(baseInterval, Duration.ofDays(1)));
+  }
+
+  /**
+   * Empty if the archive is off.
+   *
+   * @throws IllegalArgumentException if a setting is invalid
+   * @throws IllegalStateException if the application lacks the AWS SDK
+   */
+  public static Optional<ArchiveSettings> of(ActorSystem<?> system) {
+    var config = DataDirectory.settingsOf(system);
+    var settings = read(config);
+    if (settings.location().isEmpty() || settings.location().equals("off")) {
+      return Optional.empty();
+    }
+    try (var store = ObjectStore.at(settings.location())) {
+      require(
+          !(store instanceof DirectoryStore directory
+              && directory.overlaps(config.getString("data-dir"))),
+          "location must be apart from pekko-raft.data-dir, or both are lost together");
+    }
+    return Optional.of(settings);
+  }
+
+  /**
+   * @param raft the section {@code pekko-raft}
+   */
+  static ArchiveSettings read(Config raft) {
+    var archive = raft.getConfig("archive");
+    return new ArchiveSettings(
+        archive.getString("location"),
+        archive.getDuration("interval"),
+        archive.getDuration("base-interval"),
+        archive.getDuration("retention"),
+        InternalLimits.of(raft).node().archiveScrubInterval(),
+        archive.getDuration("machine-interval"));
+  }
+
+  private static void require(boolean isValid, String rule) {
+    if (!isValid) {
+      throw new IllegalArgumentException("pekko-raft.archive." + rule + ".");
+    }
+  }
+}

@@ -1,0 +1,136 @@
+package io.pekkoraft.internal.recovery.archive;
+
+import io.pekkoraft.admin.backup.BackupException;
+import io.pekkoraft.internal.ops.adminapi.AdminJson;
+import io.pekkoraft.internal.recovery.backup.BackupDirectory;
+import io.pekkoraft.internal.recovery.backup.BackupFiles;
+import io.pekkoraft.internal.recovery.backup.BackupUpload;
+import io.pekkoraft.internal.recovery.backup.MachineCopies;
+import io.pekkoraft.internal.recovery.backup.SavedMachines;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.IntConsumer;
+import java.util.function.Predicate;
+import java.util.stream.LongStream;
+
+/**
+ * Writes and reads the snapshots of the machine groups in the archive. Segments can't hold their
+ * commands, because a restore has none of the application's classes to apply them. So the archiver
+ * stores a <em>set</em> with a snapshot of each group, in the format of a backup. A restore takes
+ * the newest set that is not after its time, or else the snapshots in its base backup.
+ *
+ * <p>The catalog does not list the sets, because a week has two thousand. They are numbered in the
+ * folder of their generation, and expire with it. The methods block, and throw a {@link
+ * BackupException}.
+ */
+record ArchivedMachines(Archive archive) {
+  /** The file with the number of the newest segment when the set was taken. It needs no clock. */
+  private static final String SEGMENT = "segment.json";
+
+  /**
+   * Uploads a set, reads it back, and returns its folder.
+   *
+   * @param latest the newest catalog after the snapshots were taken
+   * @param files see {@link MachineCopies#files}
+   */
+  String store(Catalog latest, BackupFiles files, IntConsumer throttle) {
+    var folder = latest.generation().machines(lastBegun(latest.generation()) + 1);
+    try (var upload = new BackupUpload(archive.store(), folder)) {
+      upload.putAll(files, throttle);
+      upload.put(SEGMENT, AdminJson.write(latest.end().segment()));
+      upload.finish();
+    }
+    new BackupDirectory(archive.store(), folder).verifyFiles(size -> throttle.accept((int) size));
+    return folder;
+  }
+
+  private long lastBegun(Generation generation) {
+    return NewestSegment.lastExisting(
+        number -> archive.has(generation.machines(number) + BackupDirectory.MANIFEST), 0);
+  }
+
+  /** The folders of a generation's sets, also of unfinished ones, the newest first. */
+  List<String> foldersOf(Generation generation) {
+    return LongStream.iterate(lastBegun(generation), number -> number > 0, number -> number - 1)
+        .mapToObj(generation::machines)
+        .toList();
+  }
+
+  /**
+   * The snapshots for a restore from a base backup.
+   *
+   * @param end where the restore ends. At the end of the archive, it takes the newest set, even if
+   *     that is some seconds newer than the last segment
+   * @param time of {@code end}
+   */
+  SavedMachines upTo(Catalog catalog, BaseBackup base, ArchivePosition end, Instant time) {
+    var saved = new SavedMachines();
+    var baseFiles = archive.base(base);
+    Predicate<StoredSet> precedesBase =
+        set -> set.isBefore(base.startSegment() - 1, baseFiles.info().time());
+    Predicate<StoredSet> isInTime =
+        set ->
+            end.equals(catalog.end())
+                || set.segment() <= end.segment() && !set.time().isAfter(time);
+    var generations =
+        catalog.generations().stream()
+            .filter(it -> it.firstSegment() <= end.segment())
+            .map(Catalog.GenerationStart::generation)
+            .toList();
+    var sinceBase =
+        generations.stream().filter(it -> it.number() >= base.generation().number()).toList();
+    if (!offer(sinceBase, isInTime.and(precedesBase.negate()), saved)
+        && !saved.offerUnchecked(baseFiles)) {
+      offer(generations, precedesBase, saved); // A group was unavailable during the base backup.
+    }
+    return saved;
+  }
+
+  /** Offers the suitable sets, the newest first, and returns whether no group is missing then. */
+  private boolean offer(
+      List<Generation> generations, Predicate<StoredSet> suits, SavedMachines saved) {
+    for (var index = generations.size() - 1; index >= 0; index--) {
+      for (var folder : foldersOf(generations.get(index))) {
+        var set = open(folder).filter(suits);
+        if (set.isPresent() && saved.offerIfIntact(set.get().files())) {
+          return true;
+        }
+      }
+    }
+    return false;
+  }
+
+  private record StoredSet(BackupDirectory files, long segment, Instant time) {
+    boolean isBefore(long otherSegment, Instant otherTime) {
+      return segment != otherSegment ? segment < otherSegment : time.isBefore(otherTime);
+    }
+  }
+
+  /** Empty if the set is unfinished or damaged. */
+  private Optional<StoredSet> open(String folder) {
+    var found = new ArrayList<StoredSet>();
+    Archive.damageOf(
+        () -> {
+          var files = new BackupDirectory(archive.store(), folder);
+          found.add(
+              new StoredSet(
+                  files, AdminJson.read(files.readAll(SEGMENT), Long.class), files.info().time()));
+        });
+    return found.stream().findFirst();
+  }
+
+  /** Compares the files of all complete sets of a generation with their checksums. */
+  void verify(Generation generation) {
+    for (var folder : foldersOf(generation)) {
+      if (archive.has(folder + BackupDirectory.CHECKSUMS)) {
+        new BackupDirectory(archive.store(), folder).verifyFiles(size -> {});
+      }
+    }
+  }
+
+  void delete(String folder) {
+    BackupDirectory.delete(archive.store(), folder, List.of(SEGMENT));
+  }
+}

@@ -1,0 +1,163 @@
+package io.pekkoraft.internal.recovery.archive;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.pekkoraft.PeerId;
+import io.pekkoraft.internal.ops.adminapi.AdminJson;
+import java.util.List;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.stream.LongStream;
+
+/**
+ * The objects through which a cluster and its standby agree on which of them may accept writes.
+ *
+ * <pre>
+ *   standby/announced  a standby follows this archive, or has done so
+ *   stops/N            a {@link Stop} has begun
+ *   stops/N.final      its {@link FinalSegment}
+ *   stops/N.resumed    the cluster accepts writes again, which voids that segment
+ *   promoted           a standby has taken over; its ID is that of the standby and a random part
+ *   stops/ID.revoked   that promotion was given up
+ * </pre>
+ *
+ * <p>A stopped cluster may start again just when its standby is promoted, and they must not both
+ * succeed. Some servers ignore {@code If-None-Match}, so creating one object can't decide that.
+ * Instead, each side writes its own object, and then looks for the other's, as in Dekker's
+ * algorithm. At least one of them sees the other, and gives up.
+ *
+ * <p>The methods block, and throw a {@link io.pekkoraft.admin.backup.BackupException}.
+ */
+public record ArchivedStops(Archive archive) {
+  private static final String FOLDER = "stops/";
+  private static final String FINAL = ".final";
+  private static final String RESUMED = ".resumed";
+  private static final String REVOKED = ".revoked";
+  private static final String PROMOTED = "promoted";
+  private static final String ANNOUNCED = "standby/announced";
+
+  // For a standby.
+
+  /** Asks for a final segment whenever all nodes shut down. */
+  public void announceStandby() {
+    mark(ANNOUNCED);
+  }
+
+  /** That of the newest stop; empty if it has none, or the cluster has resumed since. */
+  public Optional<FinalSegment> finalSegment() {
+    var newest = newest();
+    return read(FOLDER + newest + FINAL, FinalSegment.class).filter(it -> !hasResumed(newest));
+  }
+
+  /**
+   * Shuts the former cluster out, unless it has resumed since a final segment. It can be repeated.
+   *
+   * @param standby the id of the standby that takes over
+   * @return whether that segment is still the end and now stays so, and no other standby was first
+   */
+  public boolean promote(FinalSegment end, String standby) {
+    if (!isStillTheEnd(end)) {
+      return false;
+    }
+    var isFirst = createPromotion(standby);
+    var hasWon = isStillTheEnd(end);
+    if (isFirst && !hasWon) {
+      revokePromotion();
+    }
+    return hasWon && !isOtherPromoted(standby);
+  }
+
+  /** Lets each node of the former cluster refuse writes, as soon as it notices. */
+  public void promoteByForce(String standby) {
+    createPromotion(standby);
+  }
+
+  /** Whether a second standby of this archive has taken over. */
+  public boolean isOtherPromoted(String standby) {
+    return promotion().filter(id -> !id.startsWith(standby + ".")).isPresent();
+  }
+
+  private boolean isStillTheEnd(FinalSegment end) {
+    return finalSegment().equals(Optional.of(end));
+  }
+
+  private boolean createPromotion(String standby) {
+    var id = standby + "." + UUID.randomUUID();
+    return promotion().isEmpty() && archive.store().create(PROMOTED, id.getBytes(UTF_8));
+  }
+
+  // For the cluster.
+
+  boolean hasStandby() {
+    return archive.has(ANNOUNCED);
+  }
+
+  /** Empty if another node has begun a stop at the same moment. */
+  Optional<Stop> begin(boolean isHeld, List<PeerId> peers) {
+    var stop = new Stop(newest() + 1, UUID.randomUUID().toString(), isHeld, peers);
+    var isCreated = archive.store().create(FOLDER + stop.number(), AdminJson.write(stop));
+    return isCreated ? Optional.of(stop) : Optional.empty();
+  }
+
+  void declare(FinalSegment end) {
+    var object = FOLDER + end.stop() + FINAL;
+    if (!archive.store().create(object, AdminJson.write(end))) {
+      throw archive.damaged(object + " has other content");
+    }
+  }
+
+  /** False if the location was changed or emptied, or is not mounted. */
+  boolean has(Stop stop) {
+    return read(FOLDER + stop.number(), Stop.class).equals(Optional.of(stop));
+  }
+
+  /** The number of the newest stop; 0 if there is none. */
+  long newest() {
+    return NewestSegment.lastExisting(number -> archive.has(FOLDER + number), 0);
+  }
+
+  /** Voids the final segment of a stop, also if that is declared only later. */
+  void resume(long stop) {
+    mark(FOLDER + stop + RESUMED);
+  }
+
+  private boolean hasResumed(long stop) {
+    return archive.has(FOLDER + stop + RESUMED);
+  }
+
+  /** A node that was down may have missed a later stop, which an operator has ended. */
+  boolean hasResumedSince(long stop) {
+    return LongStream.iterate(stop, number -> archive.has(FOLDER + number), number -> number + 1)
+        .anyMatch(this::hasResumed);
+  }
+
+  /** The id of the promotion; empty if no standby has taken over. */
+  Optional<String> promotion() {
+    return archive.store().get(PROMOTED).map(id -> new String(id, UTF_8));
+  }
+
+  /** Leaves a trace, because a missing mount also lacks the object {@code promoted}. */
+  void revokePromotion() {
+    promotion().ifPresent(id -> mark(FOLDER + id + REVOKED));
+    archive.store().delete(PROMOTED);
+  }
+
+  boolean isRevoked(String promotion) {
+    return archive.has(FOLDER + promotion + REVOKED);
+  }
+
+  /** Only the existence of such an object counts. */
+  private void mark(String object) {
+    if (!archive.has(object)) {
+      archive.store().create(object, "yes".getBytes(UTF_8));
+    }
+  }
+
+  private <T> Optional<T> read(String object, Class<T> type) {
+    try {
+      return archive.store().get(object).map(json -> AdminJson.read(json, type));
+    } catch (IllegalArgumentException e) {
+      throw archive.damaged(object + " can't be read");
+    }
+  }
+}

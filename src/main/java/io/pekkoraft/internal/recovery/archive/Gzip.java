@@ -1,0 +1,49 @@
+package io.pekkoraft.internal.recovery.archive;
+
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.io.OutputStream;
+import java.io.UncheckedIOException;
+import java.util.zip.Deflater;
+import java.util.zip.GZIPOutputStream;
+
+/**
+ * Compresses the archive's objects. All writes of a cluster pass through it on one thread, and
+ * Deflate is slowest where it gains nothing: on encrypted or compressed payloads. So it first
+ * compresses a few samples of a large content. If they do not shrink, it writes the gzip format
+ * without compression, which is about 15 times as fast.
+ */
+final class Gzip extends GZIPOutputStream {
+  private static final int SAMPLES = 8;
+  private static final int SAMPLE_BYTES = 4 << 10;
+  private static final int MIN_SAMPLED_BYTES = 512 << 10;
+  private static final double MIN_GAIN = 0.05;
+
+  private Gzip(OutputStream out, int level) throws IOException {
+    super(out, 8 << 10);
+    def.setLevel(level);
+  }
+
+  static byte[] compress(byte[] content) {
+    var isWorthwhile = content.length < MIN_SAMPLED_BYTES || samplesShrink(content);
+    return compress(content, isWorthwhile ? Deflater.BEST_SPEED : Deflater.NO_COMPRESSION);
+  }
+
+  private static byte[] compress(byte[] content, int level) {
+    var bytes = new ByteArrayOutputStream();
+    try (var out = new Gzip(bytes, level)) {
+      out.write(content);
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+    return bytes.toByteArray();
+  }
+
+  private static boolean samplesShrink(byte[] content) {
+    var samples = new ByteArrayOutputStream();
+    for (var i = 0; i < SAMPLES; i++) {
+      samples.write(content, content.length / SAMPLES * i, SAMPLE_BYTES);
+    }
+    return compress(samples.toByteArray()).length < (1 - MIN_GAIN) * samples.size();
+  }
+}

@@ -1,0 +1,173 @@
+package io.pekkoraft.internal.recovery.archive;
+
+import io.pekkoraft.LogIndex;
+import io.pekkoraft.admin.backup.BackupException;
+import io.pekkoraft.internal.core.common.util.Job;
+import io.pekkoraft.internal.recovery.backup.BackupSource;
+import io.pekkoraft.internal.recovery.backup.MachineSnapshots;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.concurrent.CancellationException;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.function.IntConsumer;
+
+/**
+ * Adds a set to the {@link ArchivedMachines} when a machine group has changed, at most once per
+ * {@code archive.machine-interval}. A new generation gets one at once, and so does a new or deleted
+ * group. A failed upload is repeated in the next run. It is a job of its own, because a base backup
+ * may take hours. A run fails as long as the archive lacks a current snapshot of a group.
+ */
+final class MachineSnapshotTask implements Job {
+  private final ArchivedMachines archived;
+  private final Archiver archiver;
+  private final MachineSnapshots snapshots;
+  private final Duration interval;
+  private final Archiver.Environment environment;
+  private final Schedule schedule;
+  private final Executor threads;
+  private final IntConsumer throttle;
+
+  /** The generation that this node wrote in the last run; empty if it was not the archiver. */
+  private Optional<Generation> generation = Optional.empty();
+
+  /** The newest set in that generation. */
+  private StoredSet newest = StoredSet.NONE;
+
+  /** When the groups were last compared with that set. */
+  private long checkedAtNanos;
+
+  /** Present while the job compares the groups with that set, or stores the next one. */
+  private Optional<CompletableFuture<StoredSet>> storing = Optional.empty();
+
+  /** The results of {@link #storeNow} that need a run which has not begun yet. */
+  private final List<CompletableFuture<Optional<String>>> awaitingNextRun = new ArrayList<>();
+
+  /** Those that the current run serves. */
+  private final List<CompletableFuture<Optional<String>>> awaitingThisRun = new ArrayList<>();
+
+  /**
+   * @param problem why the set lacks a group
+   */
+  private record StoredSet(
+      Optional<String> folder,
+      SortedMap<String, Optional<LogIndex>> lastIndexes,
+      Optional<String> problem) {
+    static final StoredSet NONE =
+        new StoredSet(Optional.empty(), Collections.emptySortedMap(), Optional.empty());
+  }
+
+  /**
+   * @param threads fetch and upload the snapshots, which blocks
+   * @param throttle gets the size of each chunk there, and may pause or throw
+   */
+  MachineSnapshotTask(
+      Archive archive,
+      Archiver archiver,
+      MachineSnapshots snapshots,
+      Duration interval,
+      Archiver.Environment environment,
+      Schedule schedule,
+      Executor threads,
+      IntConsumer throttle) {
+    this.archived = new ArchivedMachines(archive);
+    this.archiver = archiver;
+    this.snapshots = snapshots;
+    this.interval = interval;
+    this.environment = environment;
+    this.schedule = schedule;
+    this.threads = threads;
+    this.throttle = throttle;
+  }
+
+  @Override
+  public Next step() {
+    try {
+      if (storing.isPresent()) {
+        return Next.withResultOf(storing.get(), this::onStored);
+      }
+      return schedule.beginIfDue() ? beginRun() : schedule.nextRun();
+    } catch (RuntimeException | LinkageError | OutOfMemoryError e) {
+      awaitingThisRun.forEach(result -> result.completeExceptionally(e));
+      return endRun(Optional.<Throwable>of(e).filter(it -> !(it instanceof CancellationException)));
+    }
+  }
+
+  private Next beginRun() {
+    awaitingThisRun.addAll(awaitingNextRun);
+    awaitingNextRun.clear();
+    var current = archiver.catalogIfWriting().map(Catalog::generation);
+    if (!current.equals(generation)) {
+      generation = current;
+      newest = StoredSet.NONE;
+    }
+    var own =
+        current.orElseThrow(() -> new CancellationException("This node is not the archiver."));
+    var groups = Set.copyOf(snapshots.groups());
+    var isLate = environment.nanoTime().getAsLong() - checkedAtNanos >= interval.toNanos();
+    if (groups.equals(newest.lastIndexes().keySet()) && !isLate && awaitingThisRun.isEmpty()) {
+      return endRunWithNewest();
+    }
+    var before = newest;
+    storing =
+        Optional.of(CompletableFuture.supplyAsync(() -> storeIfChanged(own, before), threads));
+    return Next.when(storing.get());
+  }
+
+  /** Runs on another thread, and changes no field. */
+  private StoredSet storeIfChanged(Generation own, StoredSet before) {
+    if (snapshots.lastIndexes().equals(before.lastIndexes())) {
+      return before;
+    }
+    try (var copies =
+        snapshots.copyAll(
+            BackupSource.ARCHIVE_PATIENCE, () -> archiver.catalogIfWriting().isEmpty())) {
+      var time = Instant.ofEpochMilli(environment.clock().baselineMicros() / 1000 + 1);
+      var latest = archiver.requireWriting(own);
+      var folder = archived.store(latest, copies.files(latest.format(), time), throttle);
+      return new StoredSet(Optional.of(folder), copies.lastIndexes(), copies.problem());
+    }
+  }
+
+  private Next onStored(StoredSet set) {
+    newest = set;
+    checkedAtNanos = environment.nanoTime().getAsLong();
+    return endRunWithNewest();
+  }
+
+  private Next endRunWithNewest() {
+    if (newest.problem().isPresent()) {
+      throw new BackupException(
+          BackupException.Reason.FAILED,
+          "The archive lacks a current snapshot of a machine group. " + newest.problem().get());
+    }
+    awaitingThisRun.forEach(result -> result.complete(newest.folder()));
+    return endRun(Optional.empty());
+  }
+
+  private Next endRun(Optional<Throwable> failure) {
+    awaitingThisRun.clear();
+    storing = Optional.empty();
+    return schedule.end(failure);
+  }
+
+  /**
+   * Makes sure that the newest set has all commands that were committed before this call. Call it
+   * between two steps.
+   *
+   * @return the folder of that set; empty if none was needed, because there is no machine group. It
+   *     fails if the set lacks a group, or if this node is not the archiver
+   */
+  CompletableFuture<Optional<String>> storeNow() {
+    var result = new CompletableFuture<Optional<String>>();
+    awaitingNextRun.add(result);
+    schedule.hurry();
+    return result;
+  }
+}

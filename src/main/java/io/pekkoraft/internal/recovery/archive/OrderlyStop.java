@@ -1,0 +1,430 @@
+package io.pekkoraft.internal.recovery.archive;
+
+import io.pekkoraft.PeerId;
+import io.pekkoraft.admin.backup.BackupException;
+import io.pekkoraft.internal.cluster.placement.Placement;
+import io.pekkoraft.internal.core.common.util.Ask;
+import io.pekkoraft.internal.core.common.util.Causes;
+import io.pekkoraft.internal.core.common.util.Job;
+import io.pekkoraft.internal.core.common.util.ShutdownPhases;
+import io.pekkoraft.internal.core.common.util.Stages;
+import io.pekkoraft.internal.core.common.util.SystemClock;
+import io.pekkoraft.internal.core.group.PeerRegistry;
+import io.pekkoraft.internal.core.group.WriteGate;
+import io.pekkoraft.internal.core.transport.node.RaftNode;
+import io.pekkoraft.internal.core.transport.node.TypedService;
+import io.pekkoraft.internal.core.transport.node.TypedService.Empty;
+import io.pekkoraft.internal.recovery.backup.EventGroups;
+import io.pekkoraft.internal.store.writer.EventWriters;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.Executor;
+import java.util.concurrent.TimeoutException;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.BooleanSupplier;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
+import org.apache.pekko.Done;
+import org.apache.pekko.actor.Address;
+import org.apache.pekko.actor.AddressFromURIString;
+import org.apache.pekko.actor.CoordinatedShutdown;
+import org.apache.pekko.actor.typed.ActorSystem;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Connects the orderly stop to a running node. It starts a {@link StopAttempt} for {@code ctl
+ * close} and in a coordinated shutdown, and has both sides of that attempt's requests. Thread-safe.
+ */
+public final class OrderlyStop {
+  private static final Logger LOG = LoggerFactory.getLogger(OrderlyStop.class);
+  private static final Logger AUDIT = LoggerFactory.getLogger("io.pekkoraft.audit");
+
+  /**
+   * How long a node lets its singletons stop before it takes part. Pekko's singleton may wait for
+   * the removal of another member, which in turn waits for this node.
+   */
+  private static final Duration HANDOVER_PATIENCE = Duration.ofSeconds(2);
+
+  private static final Duration SURVEY_TIMEOUT = Duration.ofSeconds(2);
+  private static final Duration TIMEOUT = Duration.ofSeconds(10);
+
+  /** The snapshots of the machine groups may be large. */
+  private static final Duration ARCHIVE_TIMEOUT = Duration.ofMinutes(10);
+
+  private final ActorSystem<?> system;
+  private final Placement placement;
+  private final EventWriters writers;
+  private final WriteGate gate;
+  private final ArchivedStops stops;
+  private final Supplier<CompletionStage<ArchiveNode.Archived>> archiveAll;
+  private final Executor threads;
+  private final Closure closure;
+  private final BooleanSupplier hasUsedArchive;
+  private final OffloadedJob closureJob;
+  private final Nodes nodes;
+
+  private volatile ClosingNodes.Progress progress = ClosingNodes.Progress.RUNNING;
+
+  /** Completes when this node's shutdown may go on. */
+  private final CompletableFuture<Done> released = new CompletableFuture<>();
+
+  /** The last attempt that an operator has started on this node. */
+  private final AtomicReference<CompletableFuture<Done>> closing =
+      new AtomicReference<>(CompletableFuture.completedFuture(Done.done()));
+
+  /**
+   * @param hasUsedArchive see {@link Closure#check}
+   * @param archiveAll see {@link ArchiveNode#archiveAll}
+   * @param threads may be blocked by the archive's location
+   */
+  OrderlyStop(
+      ActorSystem<?> system,
+      EventGroups data,
+      Closure closure,
+      ArchivedStops stops,
+      BooleanSupplier hasUsedArchive,
+      Supplier<CompletionStage<ArchiveNode.Archived>> archiveAll,
+      Executor threads) {
+    this.system = system;
+    this.placement = data.placement();
+    this.writers = data.writers();
+    this.gate = PeerRegistry.get(system).gate();
+    this.stops = stops;
+    this.archiveAll = archiveAll;
+    this.threads = threads;
+    this.closure = closure;
+    this.hasUsedArchive = hasUsedArchive;
+    this.closureJob = new OffloadedJob(threads);
+    this.nodes = new Nodes();
+    closureJob.start(system, "raft-closure", this::checkClosure);
+  }
+
+  private Job.Next checkClosure() {
+    return closure.check(stops, hasUsedArchive);
+  }
+
+  // The operator's commands.
+
+  /**
+   * Serves {@code ctl close}: completes when the archive has a final segment, or fails with a
+   * {@link BackupException}. A call during an attempt joins it.
+   */
+  public CompletionStage<Done> close() {
+    var result = new CompletableFuture<Done>();
+    var current = closing.updateAndGet(last -> last.isDone() ? result : last);
+    if (current == result) {
+      AUDIT.info("Request to close the cluster for writes.");
+      startAttempt(/* isShutdown= */ false).whenCompleteAsync(Ask.completing(result), threads);
+    }
+    return current.minimalCompletionStage();
+  }
+
+  /**
+   * Serves {@code ctl open}: completes when all nodes that answer accept writes, or fails with a
+   * {@link BackupException}.
+   *
+   * @param isForced whether to give up a promoted standby
+   */
+  public CompletionStage<Done> open(boolean isForced) {
+    AUDIT.info("Request to open the cluster for writes{}.", isForced ? " by force" : "");
+    return CompletableFuture.runAsync(() -> resume(isForced), threads)
+        .thenCompose(resumed -> nodes.announceEnd())
+        .thenApplyAsync(
+            reports -> {
+              var refusal = reports.stream().flatMap(it -> it.refusal().stream()).findFirst();
+              if (refusal.isPresent()) {
+                throw new BackupException(BackupException.Reason.REFUSED, refusal.get());
+              }
+              return Done.done();
+            },
+            threads);
+  }
+
+  /** Leaves the final segment of a promotion as it is. The nodes then say why they stay closed. */
+  private void resume(boolean isForced) {
+    var newest = stops.newest();
+    if (newest > 0 && (isForced || stops.promotion().isEmpty())) {
+      stops.resume(newest);
+    }
+    if (isForced) {
+      stops.revokePromotion();
+    }
+  }
+
+  private CompletableFuture<Done> startAttempt(boolean isShutdown) {
+    var attempt = new StopAttempt(nodes, stops, isShutdown, SystemClock.of(system)::nanoTime);
+    new OffloadedJob(threads).start(system, "raft-stop-" + UUID.randomUUID(), attempt);
+    return attempt.result();
+  }
+
+  // The shutdown of all nodes.
+
+  /**
+   * @param ready a node that has not started takes no part
+   */
+  void joinShutdown(CompletableFuture<?> ready) {
+    if (Placement.hasDataDir(system) && closure.isEnabled()) {
+      ShutdownPhases.of(system).finalSegment().ifPresent(phase -> joinShutdown(phase, ready));
+    }
+  }
+
+  private void joinShutdown(String phase, CompletableFuture<?> ready) {
+    var shutdown = CoordinatedShutdown.get(system);
+    shutdown.addTask(
+        CoordinatedShutdown.PhaseBeforeServiceUnbind(),
+        "pekko-raft-begin-stop",
+        () -> {
+          progress = ClosingNodes.Progress.STOPPING;
+          return CompletableFuture.completedStage(Done.done());
+        });
+    var hasApplicationStopped = new CompletableFuture<Done>();
+    shutdown.addTask(
+        CoordinatedShutdown.PhaseClusterExiting(),
+        "pekko-raft-limit-handover",
+        () -> {
+          SystemClock.of(system).orTimeout(hasApplicationStopped, HANDOVER_PATIENCE);
+          return CompletableFuture.completedStage(Done.done());
+        });
+    shutdown.addTask(
+        phase,
+        "pekko-raft-final-segment",
+        () -> {
+          hasApplicationStopped.complete(Done.done());
+          return released;
+        });
+    hasApplicationStopped.whenComplete(
+        (done, isLate) -> {
+          if (ready.isDone() && !ready.isCompletedExceptionally() && gate.refusal().isEmpty()) {
+            awaitFinalSegment(phase, Duration.ofNanos(shutdown.timeout(phase).toNanos() * 9 / 10));
+          } else {
+            released.complete(Done.done());
+          }
+        });
+  }
+
+  private void awaitFinalSegment(String phase, Duration limit) {
+    progress = ClosingNodes.Progress.WAITING;
+    var result = startAttempt(/* isShutdown= */ true);
+    released.runAfterEither(system.getWhenTerminated(), () -> result.complete(Done.done()));
+    SystemClock.of(system)
+        .orTimeout(result, limit)
+        .whenComplete(
+            (done, failure) -> {
+              if (Causes.unwrapped(failure) instanceof TimeoutException) {
+                LOG.warn(
+                    "This node stops, although the archive may have no final segment. To give the"
+                        + " nodes more time, raise pekko.coordinated-shutdown.phases.{}.timeout.",
+                    phase);
+              }
+              released.complete(Done.done());
+            });
+  }
+
+  /**
+   * The reply to a request for the archiver. An upload may take minutes, in which a lost reply
+   * would go unnoticed. So the node answers early, and the request is repeated under the same id.
+   */
+  private record ArchiveReply(boolean isUploading, Optional<ClosingNodes.Archived> archived) {
+    static final ArchiveReply NOT_HERE = new ArchiveReply(false, Optional.empty());
+    static final ArchiveReply UPLOADING = new ArchiveReply(true, Optional.empty());
+  }
+
+  private record Upload(String id, CompletableFuture<ArchiveReply> reply) {}
+
+  private final class Nodes implements ClosingNodes {
+    private final TypedService<Empty, Report> surveys =
+        serve(
+            "survey", Empty.class, Report.class, it -> CompletableFuture.completedStage(report()));
+    private final TypedService<Stop, Report> closes =
+        serve("close", Stop.class, Report.class, this::onClose);
+    private final TypedService<Empty, Integer[]> drains =
+        serve("drained", Empty.class, Integer[].class, it -> drainedGroups());
+    private final TypedService<String, ArchiveReply> archives =
+        serve("archive", String.class, ArchiveReply.class, this::onArchive);
+    private final TypedService<Empty, Report> ends =
+        serve("end", Empty.class, Report.class, it -> onEnd());
+
+    private volatile Optional<Upload> lastUpload = Optional.empty();
+
+    private <Q, R> TypedService<Q, R> serve(
+        String name, Class<Q> request, Class<R> reply, Function<Q, CompletionStage<R>> handler) {
+      return new TypedService<>(
+          placement.node(), "raft-stop-" + name + "/1", request, reply, handler);
+    }
+
+    // Answering.
+
+    private Optional<Address> ownAddress() {
+      return placement.node().map(RaftNode::address);
+    }
+
+    private Stream<PeerId> allPeers() {
+      return peersByGroup().values().stream().flatMap(List::stream).distinct().sorted();
+    }
+
+    private Report report() {
+      var peers = allPeers().filter(it -> placement.nodeOf(it).equals(ownAddress())).toList();
+      var now = released.isDone() ? Progress.LEAVING : progress;
+      return new Report(ownAddress().map(Address::toString), peers, now, gate.refusal());
+    }
+
+    private CompletionStage<Report> onClose(Stop stop) {
+      return CompletableFuture.runAsync(() -> closure.closeFor(stop), closureJob)
+          .thenApply(closed -> report());
+    }
+
+    private CompletionStage<Integer[]> drainedGroups() {
+      var groups =
+          placement.layout().numbers().stream()
+              .filter(group -> gate.refusal().isPresent() && writers.of(group).isLeading())
+              .map(this::groupIfDrained)
+              .toList();
+      return Stages.all(groups)
+          .thenApply(all -> all.stream().flatMap(Optional::stream).toArray(Integer[]::new));
+    }
+
+    private CompletionStage<Optional<Integer>> groupIfDrained(int group) {
+      var answer = new CompletableFuture<Boolean>();
+      writers.of(group).checkDrained(placement.layout().firstSliceOf(group), answer::complete);
+      return answer.thenApply(isDrained -> isDrained ? Optional.of(group) : Optional.empty());
+    }
+
+    private CompletionStage<ArchiveReply> onArchive(String id) {
+      var upload =
+          lastUpload
+              .filter(it -> it.id().equals(id))
+              .orElseGet(() -> new Upload(id, uploadIfArchiver().toCompletableFuture()));
+      lastUpload = Optional.of(upload);
+      return SystemClock.of(system)
+          .orTimeout(upload.reply().copy(), TIMEOUT.dividedBy(2))
+          .exceptionallyCompose(
+              failure ->
+                  upload.reply().isDone()
+                      ? upload.reply()
+                      : CompletableFuture.completedStage(ArchiveReply.UPLOADING));
+    }
+
+    private CompletionStage<ArchiveReply> uploadIfArchiver() {
+      var notHere = CompletableFuture.completedStage(ArchiveReply.NOT_HERE);
+      if (!writers.of(0).isLeading()) {
+        return notHere;
+      }
+      // The archiver knows only the machine groups in this node's table, which may lack a new one.
+      var machines = placement.machines();
+      return machines
+          .servingNow()
+          .thenCompose(
+              serving ->
+                  machines.serving().containsAll(serving)
+                      ? archiveAll.get().thenApply(this::replyWith)
+                      : notHere);
+    }
+
+    private ArchiveReply replyWith(ArchiveNode.Archived all) {
+      if (all.catalog().currentChain().isEmpty()) {
+        throw stops.archive().refused("waits for a base backup. Try again when it has one.");
+      }
+      var segment = all.catalog().segmentId();
+      return new ArchiveReply(
+          false, Optional.of(new Archived(segment.segment(), segment.object(), all.machines())));
+    }
+
+    private CompletionStage<Report> onEnd() {
+      return CompletableFuture.runAsync(OrderlyStop.this::checkClosure, closureJob)
+          .thenApply(
+              checked -> {
+                if (progress == Progress.WAITING) {
+                  released.complete(Done.done());
+                }
+                return report();
+              });
+    }
+
+    // Asking.
+
+    @Override
+    public Map<String, List<PeerId>> peersByGroup() {
+      return placement.peersByGroup();
+    }
+
+    @Override
+    public boolean isThisNode(Report report) {
+      return addressOf(report).equals(ownAddress());
+    }
+
+    @Override
+    public CompletableFuture<List<Report>> survey() {
+      return askAll(surveys, SURVEY_TIMEOUT);
+    }
+
+    @Override
+    public CompletableFuture<List<Report>> announceEnd() {
+      return askAll(ends, TIMEOUT);
+    }
+
+    private CompletableFuture<List<Report>> askAll(
+        TypedService<Empty, Report> service, Duration timeout) {
+      var addresses =
+          placement.node().isEmpty()
+              ? Stream.of(ownAddress())
+              : allPeers().map(placement::nodeOf).filter(Optional::isPresent).distinct();
+      var replies =
+          addresses.map(
+              node ->
+                  service
+                      .call(node, new Empty(), timeout)
+                      .thenApply(Stream::of)
+                      .exceptionally(silent -> Stream.empty()));
+      return Stages.all(replies.toList()).thenApply(all -> all.stream().flatMap(it -> it).toList());
+    }
+
+    @Override
+    public CompletableFuture<List<Report>> close(List<Report> some, Stop stop) {
+      return ask(some, closes, stop, TIMEOUT);
+    }
+
+    @Override
+    public CompletableFuture<Boolean> areDrained(List<Report> some) {
+      return ask(some, drains, new Empty(), TIMEOUT)
+          .thenApply(all -> all.stream().flatMap(Stream::of).toList())
+          .thenApply(drained -> drained.containsAll(placement.layout().numbers()));
+    }
+
+    @Override
+    public CompletableFuture<Optional<Archived>> archiveAll(List<Report> some) {
+      var deadline = SystemClock.of(system).nanoTime() + ARCHIVE_TIMEOUT.toNanos();
+      return awaitUpload(some, UUID.randomUUID().toString(), deadline);
+    }
+
+    private CompletableFuture<Optional<Archived>> awaitUpload(
+        List<Report> some, String id, long deadlineNanos) {
+      if (SystemClock.of(system).nanoTime() - deadlineNanos > 0) {
+        return CompletableFuture.failedFuture(new TimeoutException());
+      }
+      return ask(some, archives, id, TIMEOUT)
+          .thenCompose(
+              all ->
+                  all.stream().anyMatch(ArchiveReply::isUploading)
+                      ? awaitUpload(some, id, deadlineNanos)
+                      : CompletableFuture.completedFuture(
+                          all.stream().flatMap(it -> it.archived().stream()).findFirst()));
+    }
+
+    private <Q, R> CompletableFuture<List<R>> ask(
+        List<Report> some, TypedService<Q, R> service, Q request, Duration timeout) {
+      return Stages.all(
+          some.stream().map(it -> service.call(addressOf(it), request, timeout)).toList());
+    }
+
+    private Optional<Address> addressOf(Report report) {
+      return report.node().map(AddressFromURIString::parse);
+    }
+  }
+}

@@ -1,0 +1,248 @@
+package io.pekkoraft.internal.recovery.archive;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.pekkoraft.admin.backup.BackupException;
+import io.pekkoraft.admin.backup.BackupProgress;
+import io.pekkoraft.internal.core.common.util.Slices;
+import io.pekkoraft.internal.core.common.values.BackupProgressValue;
+import io.pekkoraft.internal.ops.adminapi.AdminJson;
+import io.pekkoraft.internal.recovery.backup.BackupDirectory;
+import io.pekkoraft.internal.recovery.backup.Increments;
+import io.pekkoraft.internal.recovery.backup.SavedMachines;
+import io.pekkoraft.internal.recovery.backup.ScratchSpace;
+import io.pekkoraft.internal.store.replica.BatchPosition;
+import io.pekkoraft.internal.store.replica.Mutations;
+import io.pekkoraft.internal.store.schema.EntityCopy;
+import java.time.Instant;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.BiConsumer;
+import java.util.function.Consumer;
+import java.util.function.LongConsumer;
+
+/**
+ * Reads the data of a restore: a base backup, and then one segment after the other up to a
+ * position. Restores, verifications, the drill and the scrub all use this class, so the checks test
+ * the code that a restore runs.
+ *
+ * <p>A segment with the right name and checksum could still come from a clone of the cluster. So
+ * each segment must continue the running hash of each group's batches. Example: the base backup
+ * ends with batch 910, and the first segment has batches 901 to 930. The hash after its batch 910
+ * must equal that of the backup, and only 911 to 930 are applied.
+ *
+ * <p>For one use, by one thread.
+ */
+public final class RollForward implements Increments {
+  private final RestorePlanner planner;
+  private final ReadAhead segments;
+  private final BaseBackup baseEntry;
+  private final BackupDirectory base;
+
+  /** Where the restore ends. An atomic write that has this offset is included as a whole. */
+  private final ArchivePosition end;
+
+  /** The compressed size of the segments to read, for the progress. */
+  private final long bytes;
+
+  private final int format;
+
+  /** The last batches to apply. Only the drill sets them. */
+  private Optional<List<BatchPosition>> limits = Optional.empty();
+
+  private State state;
+
+  /**
+   * How far the segments are applied. As JSON, it is the {@link #resumeToken}.
+   *
+   * @param segment the number of the next segment
+   * @param bytes the compressed size of the segments so far
+   * @param positions for each group, the last batch that is applied as a whole
+   */
+  private record State(long segment, long bytes, List<BatchPosition> positions) {}
+
+  RollForward(RestorePlanner planner, BaseBackup baseEntry, ArchivePosition end) {
+    this.planner = planner;
+    this.segments = new ReadAhead(planner, end.segment());
+    this.baseEntry = baseEntry;
+    this.end = end;
+    try {
+      this.base = planner.archive().base(baseEntry);
+      this.state = new State(baseEntry.startSegment(), 0, base.positions());
+      if (Catalog.clusterIdOf(state.positions()) != planner.catalog().clusterId()) {
+        throw planner.archive().damaged(baseEntry.folder() + " belongs to another cluster");
+      }
+    } catch (BackupException e) {
+      throw planner.ofBase(e, baseEntry);
+    }
+    // If the last segment is damaged, applyNext() reports that, with the last good instant.
+    var last = planner.archive().catalogIfIntact(planner.catalog().objectOf(end.segment()));
+    this.bytes = last.orElse(planner.catalog()).bytes() - baseEntry.bytesBefore();
+    this.format = last.orElse(planner.catalog()).format();
+  }
+
+  /** For a background task, which already has the catalog, and has chosen the base backup. */
+  static RollForward of(Archive archive, Catalog catalog, BaseBackup base, ArchivePosition end) {
+    return new RollForward(new RestorePlanner(archive, catalog), base, end);
+  }
+
+  /** Applies no batch after these. */
+  RollForward endingAt(List<BatchPosition> positions) {
+    limits = Optional.of(positions);
+    return this;
+  }
+
+  ArchivePosition end() {
+    return end;
+  }
+
+  long nextSegment() {
+    return state.segment();
+  }
+
+  /** Where each group is after the steps so far. */
+  List<BatchPosition> positions() {
+    return state.positions();
+  }
+
+  @Override
+  public BackupDirectory base() {
+    return base;
+  }
+
+  @Override
+  public int format() {
+    return format;
+  }
+
+  @Override
+  public Instant time() {
+    return end.millis() == 0 ? baseEntry.time() : Instant.ofEpochMilli(end.millis());
+  }
+
+  @Override
+  public SavedMachines machines() {
+    try {
+      return new ArchivedMachines(planner.archive())
+          .upTo(planner.catalog(), baseEntry, end, time());
+    } catch (BackupException e) {
+      throw planner.ofBase(e, baseEntry);
+    }
+  }
+
+  @Override
+  public long offset() {
+    return end.offset();
+  }
+
+  @Override
+  public long highestOffset() {
+    return planner.catalog().end().offset();
+  }
+
+  @Override
+  public long bytes() {
+    return bytes;
+  }
+
+  @Override
+  public String id() {
+    return baseEntry.folder() + " " + end.offset();
+  }
+
+  @Override
+  public int groups() {
+    return planner.catalog().groups().count();
+  }
+
+  /**
+   * @param progress gets the size of each read
+   */
+  void verifyBase(LongConsumer progress) {
+    readBase(backup -> backup.verifyFiles(progress));
+  }
+
+  /** Reads one entity instead of restoring all. Of the segments, it keeps only that entity. */
+  EntityCopy entity(
+      String persistenceId,
+      long maxBytes,
+      ScratchSpace scratch,
+      Consumer<BackupProgress> progress) {
+    var own = Slices.groupOf(persistenceId, groups());
+    var total = base.bytesOfGroup(own) + bytes();
+    var done = new AtomicLong();
+    LongConsumer read =
+        size ->
+            progress.accept(
+                new BackupProgressValue(done.addAndGet(size), (double) done.get() / total));
+    var entity = new EntityCopy(persistenceId, maxBytes);
+    try (var copy = scratch.open(own, base.bytesOfGroup(own))) {
+      var staged = copy.staged();
+      readBase(backup -> staged.fill(backup, own, read.andThen(size -> copy.requireUsable())));
+      staged.replicasOf(own).get(0).read(entity::addFrom);
+    }
+    while (applyNext(
+        (group, changes) -> entity.add(group == own ? changes : Mutations.NONE), read)) {}
+    return entity;
+  }
+
+  @Override
+  public void readBase(Consumer<BackupDirectory> reader) {
+    try {
+      reader.accept(base);
+    } catch (BackupException e) {
+      throw planner.ofBase(e, baseEntry);
+    }
+  }
+
+  @Override
+  public boolean applyNext(BiConsumer<Integer, Mutations> receiver, LongConsumer progress) {
+    var stored = segments.read(state.segment());
+    var segment = linked(stored.segment());
+    var isLast = state.segment() >= end.segment();
+    var boundary = isLast ? segment.boundaryAtOrAfter(end.offset()) : segment.to();
+    segment.applyThrough(boundary, /* withParts= */ isLast, receiver);
+    progress.accept(stored.size());
+    state =
+        new State(
+            state.segment() + 1, state.bytes() + stored.size(), segment.positionsAt(boundary));
+    return !isLast;
+  }
+
+  /** Reads and checks the next segment, and discards its writes. Returns false after the last. */
+  boolean verifyNext(LongConsumer progress) {
+    return applyNext((group, changes) -> {}, progress);
+  }
+
+  /**
+   * Checks that a segment continues the batches so far, and drops those that are already applied.
+   */
+  private Segment linked(Segment stored) {
+    return limits
+        .map(stored::upTo)
+        .orElse(stored)
+        .after(state.positions())
+        .orElseThrow(
+            () ->
+                planner.ofSegment(
+                    planner
+                        .archive()
+                        .damaged(
+                            planner.catalog().objectOf(state.segment())
+                                + " does not continue the writes before it"),
+                    baseEntry.generation(),
+                    state.segment()));
+  }
+
+  @Override
+  public String resumeToken() {
+    return AdminJson.tree(state).toString();
+  }
+
+  @Override
+  public void resume(String resumeToken, LongConsumer progress) {
+    state = AdminJson.read(resumeToken.getBytes(UTF_8), State.class);
+    progress.accept(state.bytes());
+  }
+}

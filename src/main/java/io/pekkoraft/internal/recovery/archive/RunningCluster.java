@@ -1,0 +1,414 @@
+package io.pekkoraft.internal.recovery.archive;
+
+import com.fasterxml.jackson.annotation.JsonProperty;
+import io.pekkoraft.PeerId;
+import io.pekkoraft.admin.RaftStatus;
+import io.pekkoraft.internal.cluster.placement.Placement;
+import io.pekkoraft.internal.core.common.util.RaftDispatchers;
+import io.pekkoraft.internal.core.common.util.Stages;
+import io.pekkoraft.internal.core.common.util.SystemClock;
+import io.pekkoraft.internal.core.transport.node.RaftNode;
+import io.pekkoraft.internal.core.transport.node.TypedService;
+import io.pekkoraft.internal.core.transport.node.TypedService.Empty;
+import io.pekkoraft.internal.recovery.backup.BackupContent;
+import io.pekkoraft.internal.recovery.backup.BackupNode;
+import io.pekkoraft.internal.recovery.backup.BackupSource;
+import io.pekkoraft.internal.recovery.backup.ConsistentCut;
+import io.pekkoraft.internal.recovery.backup.EventGroups;
+import io.pekkoraft.internal.store.EventRequest.Watch;
+import io.pekkoraft.internal.store.GroupProgress;
+import io.pekkoraft.internal.store.Offsets;
+import io.pekkoraft.internal.store.client.EventClient;
+import io.pekkoraft.internal.store.replica.Backlog;
+import io.pekkoraft.internal.store.replica.BatchPosition;
+import io.pekkoraft.internal.store.replica.Fence;
+import io.pekkoraft.internal.store.replica.NodeStore;
+import io.pekkoraft.internal.store.replica.ReplicaCommand;
+import java.time.Duration;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.TimeoutException;
+import java.util.function.Function;
+import java.util.function.IntFunction;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.apache.pekko.actor.Address;
+import org.apache.pekko.actor.typed.ActorSystem;
+
+/**
+ * The {@link ArchivedCluster} of a real node. It has both sides of the archive's requests between
+ * nodes: it asks the others for their reports, the positions of their replicas and their backlogs,
+ * and it answers the same requests from them. Thread-safe.
+ */
+final class RunningCluster implements ArchivedCluster {
+
+  private static final Duration SURVEY_TIMEOUT = Duration.ofSeconds(2);
+  private static final int MAX_IDLE_BYTES = 64 << 10;
+  private static final Duration TIMEOUT = Duration.ofSeconds(10);
+  private static final Optional<Address> THIS_NODE = Optional.empty();
+
+  private final ActorSystem<?> system;
+  private final SystemClock clock;
+  private final EventGroups data;
+  private final Placement placement;
+  private final EventClient client;
+
+  private final TypedService<Kind, Report> reports;
+  private final TypedService<Empty, Replica[]> replicas;
+  private final TypedService<BacklogRead, Backlog.Page> backlogs;
+  private final TypedService<Damage, Empty> damages;
+  private final TypedService<Empty, Boolean> baseRequests;
+
+  /** What a request for a node's report asks for. */
+  enum Kind {
+    REPORT,
+    /** Also asks the archiver for a round at once. */
+    AWAITED_REPORT,
+    /** Also passes on an operator's override of the {@link OwnershipCheck}. */
+    @JsonProperty("CONSENT")
+    OVERRIDE
+  }
+
+  /** The reply to that request; empty while the node starts. */
+  private record Report(Optional<ArchiveReport> report) {}
+
+  private record BacklogRead(BatchPosition after, int maxBytes) {}
+
+  private record OwnPeer(int group, PeerId peer) {}
+
+  /**
+   * @param isApplied whether the position includes the whole log of the peer
+   */
+  private record Replica(int group, BatchPosition position, boolean isApplied) {}
+
+  /**
+   * @param node empty for this node
+   */
+  private record ReplicaOnNode(Optional<Address> node, Replica report) {}
+
+  /** What the archive of this node does for the others. No method blocks. */
+  interface Requests {
+    /** Also does what else the request asks for. Empty while the node starts. */
+    Optional<ArchiveReport> report(Kind request);
+
+    void onDamage(Damage damage);
+
+    /** Returns whether this node has recorded the request. */
+    CompletionStage<Boolean> requestBase();
+  }
+
+  RunningCluster(ActorSystem<?> system, EventGroups data, EventClient client, Requests own) {
+    this.system = system;
+    this.clock = SystemClock.of(system);
+    this.data = data;
+    this.placement = data.placement();
+    this.client = client;
+    this.reports = serve("report", Kind.class, Report.class, kind -> new Report(own.report(kind)));
+    this.replicas =
+        new TypedService<>(
+            placement.node(),
+            "raft-archive-survey/1",
+            Empty.class,
+            Replica[].class,
+            empty -> ownReplicas());
+    this.damages =
+        serve(
+            "damage",
+            Damage.class,
+            Empty.class,
+            damage -> {
+              own.onDamage(damage);
+              return new Empty();
+            });
+    this.baseRequests =
+        new TypedService<>(
+            placement.node(),
+            "raft-archive-base/1",
+            Empty.class,
+            Boolean.class,
+            empty -> own.requestBase());
+    this.backlogs =
+        serve(
+            "backlog",
+            BacklogRead.class,
+            Backlog.Page.class,
+            read -> NodeStore.get(system).backlog(read.after(), read.maxBytes()));
+  }
+
+  private <Q, R> TypedService<Q, R> serve(
+      String name, Class<Q> request, Class<R> reply, Function<Q, R> blockingHandler) {
+    return new TypedService<>(
+        placement.node(),
+        "raft-archive-" + name + "/1",
+        request,
+        reply,
+        it ->
+            CompletableFuture.supplyAsync(
+                () -> blockingHandler.apply(it), RaftDispatchers.blocking(system)));
+  }
+
+  @Override
+  public int format() {
+    return placement.formatVersion();
+  }
+
+  @Override
+  public boolean isArchiver() {
+    return data.writers().of(0).isLeading();
+  }
+
+  private List<Integer> groups() {
+    return placement.layout().numbers();
+  }
+
+  private boolean isThisNode(Optional<Address> node) {
+    return node.equals(placement.node().map(RaftNode::address));
+  }
+
+  private Stream<OwnPeer> ownPeers() {
+    return groups().stream()
+        .flatMap(group -> placement.peers(group).stream().map(peer -> new OwnPeer(group, peer)))
+        .filter(it -> isThisNode(placement.nodeOf(it.peer())));
+  }
+
+  /** Blocks. */
+  private Optional<BatchPosition> positionOf(OwnPeer own) {
+    return NodeStore.ifUsed(system)
+        .flatMap(store -> store.position(Placement.groupName(own.group()), own.peer()));
+  }
+
+  private CompletionStage<Replica[]> ownReplicas() {
+    return Stages.all(ownPeers().map(this::replicaOf).toList())
+        .thenApply(all -> all.stream().flatMap(Optional::stream).toArray(Replica[]::new));
+  }
+
+  /** Reads the position after the status of the peer, so it has all that was applied. */
+  private CompletionStage<Optional<Replica>> replicaOf(OwnPeer own) {
+    var status = placement.group(own.group()).admin().status(own.peer()).toCompletableFuture();
+    return clock
+        .orTimeout(status, SURVEY_TIMEOUT.dividedBy(2))
+        .exceptionally(silent -> Optional.empty())
+        .thenApplyAsync(
+            peer -> {
+              var isApplied = peer.filter(RunningCluster::hasAppliedItsLog).isPresent();
+              return positionOf(own).map(at -> new Replica(own.group(), at, isApplied));
+            },
+            RaftDispatchers.blocking(system));
+  }
+
+  /**
+   * If this holds for a majority of a group, one of them has applied each committed batch, because
+   * each is in a log of any majority. Asking only the leader would not do: a new leader may not
+   * have applied the last batch yet, and a deposed one lacks the latest.
+   */
+  static boolean hasAppliedItsLog(RaftStatus peer) {
+    return (peer.role() == RaftStatus.Role.LEADER || peer.role() == RaftStatus.Role.FOLLOWER)
+        && peer.dataLoss().isEmpty()
+        && peer.lastApplied().equals(peer.lastIndex());
+  }
+
+  @Override
+  public CompletableFuture<List<ArchiveReport>> reports(boolean isUrgent) {
+    var kind = isUrgent ? Kind.AWAITED_REPORT : Kind.REPORT;
+    return answersOf(
+        otherCandidates(),
+        node -> reports.call(node, kind, SURVEY_TIMEOUT).thenApply(it -> it.report().stream()));
+  }
+
+  /** Passes an operator's override to this node and to each possible archiver. */
+  void broadcastOverride() {
+    allCandidates().forEach(node -> reports.call(node, Kind.OVERRIDE, SURVEY_TIMEOUT));
+  }
+
+  /**
+   * Tells this node and each possible archiver of damage. If the message is lost, the scrub finds
+   * the damage later.
+   */
+  CompletableFuture<?> broadcastDamage(Damage damage) {
+    return answersOf(
+        allCandidates(), node -> damages.call(node, damage, SURVEY_TIMEOUT).thenApply(Stream::of));
+  }
+
+  /** Asks nodes at once, and leaves out those that do not answer. */
+  private static <T> CompletableFuture<List<T>> answersOf(
+      Stream<Optional<Address>> nodes,
+      Function<Optional<Address>, CompletableFuture<Stream<T>>> request) {
+    var replies = nodes.map(request).map(it -> it.exceptionally(silent -> Stream.empty())).toList();
+    return Stages.all(replies).thenApply(all -> all.stream().flatMap(it -> it).toList());
+  }
+
+  /** Asks each node that may be the archiver, and tells whether one has recorded the request. */
+  CompletionStage<Boolean> requestBase() {
+    return allCandidates()
+        .map(node -> baseRequests.call(node, new Empty(), TIMEOUT).exceptionally(silent -> false))
+        .reduce((one, other) -> one.thenCombine(other, Boolean::logicalOr))
+        .orElseThrow();
+  }
+
+  private Stream<Optional<Address>> allCandidates() {
+    return Stream.concat(Stream.of(THIS_NODE), otherCandidates());
+  }
+
+  /** The other nodes that may be the archiver: those with a replica of the first group. */
+  private Stream<Optional<Address>> otherCandidates() {
+    return placement.peers(0).stream()
+        .map(placement::nodeOf)
+        .filter(node -> node.isPresent() && !isThisNode(node))
+        .distinct();
+  }
+
+  /** Whether this node needs no other to write the archive. */
+  boolean isAlone() {
+    return groups().stream()
+        .allMatch(
+            group -> data.writers().of(group).isLeading() && placement.peers(group).size() == 1);
+  }
+
+  /** How far this node's replicas are. Blocks. */
+  List<BatchPosition> ownPositions() {
+    return ownPeers().flatMap(own -> positionOf(own).stream()).toList();
+  }
+
+  /**
+   * Whether this node's backlog shows that no write lies between a catalog and some positions.
+   * Blocks.
+   */
+  boolean hasNoWrites(Catalog from, List<BatchPosition> to) {
+    return to.stream()
+        .allMatch(
+            end ->
+                from.positions().stream()
+                    .anyMatch(start -> start.group() == end.group() && hasNoWrites(start, end)));
+  }
+
+  private boolean hasNoWrites(BatchPosition from, BatchPosition to) {
+    var count = Math.max(0, to.batch() - from.batch());
+    return NodeStore.get(system).backlog(from, MAX_IDLE_BYTES).batches().stream()
+            .limit(count)
+            .filter(batch -> batch.stamps().isEmpty())
+            .count()
+        == count;
+  }
+
+  @Override
+  public CompletableFuture<List<Survey>> survey() {
+    var others =
+        groups().stream()
+            .flatMap(group -> placement.peers(group).stream())
+            .map(placement::nodeOf)
+            .filter(node -> !isThisNode(node));
+    return answersOf(Stream.concat(Stream.of(THIS_NODE), others).distinct(), this::replicasOn)
+        .thenApply(all -> all.stream().collect(Collectors.groupingBy(it -> it.report().group())))
+        .thenApply(
+            answers ->
+                groups().stream()
+                    .map(group -> surveyOf(group, answers.getOrDefault(group, List.of())))
+                    .toList());
+  }
+
+  private CompletableFuture<Stream<ReplicaOnNode>> replicasOn(Optional<Address> node) {
+    return replicas
+        .call(node, new Empty(), SURVEY_TIMEOUT)
+        .thenApply(reply -> Stream.of(reply).map(it -> new ReplicaOnNode(node, it)));
+  }
+
+  private Survey surveyOf(int group, List<ReplicaOnNode> answers) {
+    var positions = answers.stream().map(replica -> replica.report().position()).toList();
+    if (positions.stream().map(BatchPosition::group).distinct().count() != 1) {
+      throw new IllegalStateException(
+          "Group "
+              + Placement.groupName(group)
+              + " is being recovered, or none of its replicas answers. Each node needs"
+              + " pekko-raft.archive.location.");
+    }
+    return new Survey(
+        newestOf(positions),
+        2 * answers.stream().filter(replica -> replica.report().isApplied()).count()
+            > placement.peers(group).size(),
+        answers.size() >= placement.peers(group).size(),
+        answers.stream().map(replica -> backlogOn(replica.node())).toList());
+  }
+
+  /** A majority only vouches for this one; see {@link #hasAppliedItsLog}. */
+  static BatchPosition newestOf(List<BatchPosition> positions) {
+    return Collections.max(positions, Comparator.comparingLong(BatchPosition::batch));
+  }
+
+  /** The caller hashes each page, which must not take the thread of a connection. */
+  private BacklogReader backlogOn(Optional<Address> node) {
+    return (after, maxBytes) ->
+        backlogs
+            .call(node, new BacklogRead(after, maxBytes), TIMEOUT)
+            .thenApplyAsync(page -> page, RaftDispatchers.blocking(system));
+  }
+
+  @Override
+  public CompletableFuture<Long> watermark(long atLeast) {
+    return ofAll(group -> client.ask(Watch.end(firstSliceOf(group)), TIMEOUT))
+        .thenApply(
+            ends -> ends.stream().mapToLong(GroupProgress::lastOffset).reduce(atLeast, Math::max))
+        .thenCompose(highest -> whenReached(Offsets.at(Offsets.microsOf(highest))));
+  }
+
+  private int firstSliceOf(int group) {
+    return placement.layout().firstSliceOf(group);
+  }
+
+  private CompletableFuture<Long> whenReached(long target) {
+    var deadline = clock.nanoTime() + TIMEOUT.toNanos();
+    return ofAll(group -> watchUntilReached(Watch.until(firstSliceOf(group), target), deadline))
+        .thenApply(reached -> target);
+  }
+
+  private CompletionStage<GroupProgress> watchUntilReached(Watch watch, long deadline) {
+    return client
+        .ask(watch, TIMEOUT)
+        .thenCompose(
+            progress -> {
+              if (progress.watermark() >= watch.atLeast()) {
+                return CompletableFuture.completedStage(progress);
+              }
+              return clock.nanoTime() - deadline < 0
+                  ? watchUntilReached(watch, deadline)
+                  : CompletableFuture.failedStage(new TimeoutException());
+            });
+  }
+
+  @Override
+  public CompletableFuture<List<Fence>> fences() {
+    return ofAll(group -> placement.group(group).read(new ReplicaCommand.ReadFence()));
+  }
+
+  private <T> CompletableFuture<List<T>> ofAll(IntFunction<CompletionStage<T>> request) {
+    return ConsistentCut.forAll(
+        groups().size(),
+        group -> clock.orTimeout(request.apply(group).toCompletableFuture(), TIMEOUT),
+        "did not answer");
+  }
+
+  @Override
+  public void trimBacklog(List<BatchPosition> archived) {
+    if (Placement.hasDataDir(system)) {
+      NodeStore.get(system).release(archived);
+    }
+  }
+
+  @Override
+  public boolean hasPlainGroups() {
+    return BackupSource.hasPlainGroups(system);
+  }
+
+  @Override
+  public CompletableFuture<? extends BackupContent> openCut() {
+    return BackupSource.open(
+        system,
+        BackupNode.get(system),
+        Optional.of(data),
+        /* isForArchive= */ true,
+        () -> !isArchiver());
+  }
+}

@@ -1,0 +1,89 @@
+package io.pekkoraft.internal.recovery.archive;
+
+import io.pekkoraft.internal.core.common.util.Causes;
+import io.pekkoraft.internal.core.common.util.Job;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.function.LongSupplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Says when a job of the archive runs next, and why its last run has failed. A run begins one
+ * interval after the last one began. Each failure doubles that time, up to a limit, and only the
+ * first failure is logged. Other threads may call only {@link #failure}; for {@link #hurry}, they
+ * use the mailbox of the job.
+ */
+final class Schedule {
+  private static final Logger LOG = LoggerFactory.getLogger(Schedule.class);
+
+  private final String subject;
+  private final Duration interval;
+  private final int maxIntervals;
+  private final LongSupplier nanoTime;
+
+  private long beganNanos;
+  private int intervals = 1;
+  private boolean isHurried = true;
+  private volatile Optional<Throwable> failure = Optional.empty();
+
+  /**
+   * @param subject what the job uploads, in the plural, for the log
+   * @param maxIntervals the longest wait after failures, in intervals
+   */
+  Schedule(String subject, Duration interval, int maxIntervals, LongSupplier nanoTime) {
+    this.subject = subject;
+    this.interval = interval;
+    this.maxIntervals = maxIntervals;
+    this.nanoTime = nanoTime;
+  }
+
+  /** Makes the next run due at once, or at the end of the current one. */
+  void hurry() {
+    isHurried = true;
+  }
+
+  /** Returns whether a run is due, and if so counts it as begun. */
+  boolean beginIfDue() {
+    var isDue = nextRun().equals(Job.Next.NOW);
+    if (isDue) {
+      beganNanos = nanoTime.getAsLong();
+      isHurried = false;
+    }
+    return isDue;
+  }
+
+  Job.Next nextRun() {
+    var rest = beganNanos + intervals * interval.toNanos() - nanoTime.getAsLong();
+    return isHurried || rest <= 0 ? Job.Next.NOW : Job.Next.after(Duration.ofNanos(rest));
+  }
+
+  /**
+   * Ends a run, and returns when the next one is due.
+   *
+   * @param error empty after a success
+   */
+  Job.Next end(Optional<Throwable> error) {
+    if (error.filter(this::isNews).isPresent()) {
+      LOG.warn(
+          "The archive's {} are delayed; writes are not affected. {}",
+          subject,
+          Causes.reasonOf(error.get()));
+    } else if (error.isEmpty() && failure.isPresent()) {
+      LOG.info("The archive's {} continue.", subject);
+    }
+    failure = error;
+    intervals = error.isEmpty() ? 1 : Math.min(2 * intervals, maxIntervals);
+    return nextRun();
+  }
+
+  private boolean isNews(Throwable error) {
+    var isSame = failure.map(Causes::reasonOf).equals(Optional.of(Causes.reasonOf(error)));
+    return failure.isEmpty() || Archive.isRefusal(error) && !isSame;
+  }
+
+  /** Empty after a success. */
+  Optional<Throwable> failure() {
+    return failure;
+  }
+}

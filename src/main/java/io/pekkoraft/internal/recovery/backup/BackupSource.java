@@ -1,0 +1,237 @@
+package io.pekkoraft.internal.recovery.backup;
+
+import io.pekkoraft.PeerId;
+import io.pekkoraft.admin.backup.BackupInfo;
+import io.pekkoraft.internal.cluster.placement.Placement;
+import io.pekkoraft.internal.cluster.placement.plan.PlacementTable;
+import io.pekkoraft.internal.core.common.clock.ClusterClock;
+import io.pekkoraft.internal.core.common.files.DataDirectory;
+import io.pekkoraft.internal.core.common.util.Bytes;
+import io.pekkoraft.internal.core.common.util.FormatVersions;
+import io.pekkoraft.internal.core.common.util.RaftDispatchers;
+import io.pekkoraft.internal.core.common.util.SystemClock;
+import io.pekkoraft.internal.core.group.ConfirmedLeader;
+import io.pekkoraft.internal.core.group.GroupNames;
+import io.pekkoraft.internal.core.group.LocalSnapshots;
+import io.pekkoraft.internal.store.replica.BatchPosition;
+import io.pekkoraft.internal.store.rocksdb.StorageEngine;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
+import org.apache.pekko.actor.typed.ActorSystem;
+
+/**
+ * Provides the content of one backup: a snapshot of each plain group on this node and of each
+ * machine group, and the {@link EventGroupFiles}. They stay readable until {@link #close}, while
+ * the cluster goes on writing. For one reader.
+ */
+public final class BackupSource implements BackupContent {
+
+  /** For how long the archive waits for a machine group, before it goes on without it. */
+  public static final Duration ARCHIVE_PATIENCE = Duration.ofSeconds(5);
+
+  private static final int CHUNK_BYTES = 256 << 10;
+  private static final Duration SNAPSHOT_BACKOFF = Duration.ofMillis(100);
+
+  private final ActorSystem<?> system;
+  private final BackupNode node;
+  private final BooleanSupplier isCancelled;
+  private final Instant began;
+  private final List<LocalSnapshots.Taken> snapshots = new ArrayList<>();
+  private final List<BackupManifest.PlainGroup> plainGroups = new ArrayList<>();
+  private MachineCopies machines = MachineCopies.NONE;
+
+  /** Empty if the node has no event store. */
+  private Optional<EventGroupFiles> eventFiles = Optional.empty();
+
+  private final PendingFiles files = new PendingFiles();
+
+  private BackupSource(ActorSystem<?> system, BackupNode node, BooleanSupplier isCancelled) {
+    this.system = system;
+    this.node = node;
+    this.isCancelled = isCancelled;
+    this.began = ClusterClock.get(system).read().instant();
+  }
+
+  /**
+   * Takes the snapshots and the checkpoints. Does not block. Fails with the reason if no backup can
+   * be made, after it has repeated the failed step for 20 s.
+   *
+   * @param isForArchive whether a machine group that gives no snapshot is only noted as missing.
+   *     The archive must go on with the event store, and reports such a group itself
+   */
+  public static CompletableFuture<BackupSource> open(
+      ActorSystem<?> system,
+      BackupNode node,
+      Optional<EventGroups> eventGroups,
+      boolean isForArchive,
+      BooleanSupplier isCancelled) {
+    var source = new BackupSource(system, node, isCancelled);
+    return CompletableFuture.runAsync(
+            () -> source.takeSnapshots(eventGroups.isPresent()), RaftDispatchers.clients(system))
+        .thenCompose(
+            done ->
+                eventGroups
+                    .map(data -> source.takeEventStore(data, isForArchive))
+                    .orElse(CompletableFuture.completedFuture(null)))
+        .thenApply(done -> source.describe(eventGroups))
+        .whenComplete(
+            (opened, failure) -> {
+              if (failure != null) {
+                source.close();
+              }
+            });
+  }
+
+  /** Whether a backup from this node has groups that the placement does not run. */
+  public static boolean hasPlainGroups(ActorSystem<?> system) {
+    return new LocalSnapshots(system).groups().stream().anyMatch(name -> isPlain(system, name));
+  }
+
+  private static boolean isPlain(ActorSystem<?> system, String group) {
+    return !PlacementTable.isOfEventStore(group) && !GroupNames.get(system).isOfMachineGroup(group);
+  }
+
+  /** Blocks if there are plain groups. */
+  private void takeSnapshots(boolean hasEventGroups) {
+    var local = new LocalSnapshots(system);
+    var names = local.groups();
+    if (hasEventGroups) {
+      names.removeIf(name -> !isPlain(system, name));
+    } else if (names.contains(PlacementTable.GROUP) || hasEventStore()) {
+      throw new IllegalStateException("This node has an event store, but has not started it yet.");
+    } else if (names.isEmpty()) {
+      throw new IllegalStateException("This node has not started an event store or any group yet.");
+    }
+    names.forEach(name -> takeSnapshot(local, name));
+  }
+
+  private boolean hasEventStore() {
+    return Files.isDirectory(Path.of(DataDirectory.of(system), StorageEngine.DIRECTORY));
+  }
+
+  private void takeSnapshot(LocalSnapshots local, String group) {
+    var barrier = patiently(() -> ConfirmedLeader.of(system, group).lastIndex());
+    var snapshot = patiently(() -> local.take(group, barrier));
+    snapshots.add(snapshot);
+    plainGroups.add(
+        new BackupManifest.PlainGroup(
+            group,
+            snapshot.meta().position().term().value(),
+            snapshot.meta().position().index().value(),
+            snapshot.meta().length(),
+            snapshot.voters().stream().map(PeerId::value).toList(),
+            snapshot.isLocal()));
+  }
+
+  private CompletableFuture<Void> takeEventStore(EventGroups data, boolean isForArchive) {
+    var clock = SystemClock.of(system);
+    return ConsistentCut.patiently(() -> machineGroups(data), clock, isCancelled)
+        .thenAcceptAsync(
+            names -> copyMachines(data, names, isForArchive), RaftDispatchers.clients(system))
+        .thenCompose(
+            done ->
+                ConsistentCut.patiently(
+                    () -> EventGroupFiles.attempt(data, clock), clock, isCancelled))
+        .thenAccept(taken -> eventFiles = Optional.of(taken));
+  }
+
+  private static CompletableFuture<List<String>> machineGroups(EventGroups data) {
+    data.requirePlaced();
+    return data.placement().machines().servingNow().toCompletableFuture();
+  }
+
+  /** Blocks if there are machine groups. */
+  private void copyMachines(EventGroups data, List<String> names, boolean isForArchive) {
+    var patience = isForArchive ? ARCHIVE_PATIENCE : ConsistentCut.PATIENCE;
+    machines = data.machines().copy(names, patience, isCancelled);
+    if (!isForArchive && machines.problem().isPresent()) {
+      throw new IllegalStateException(machines.problem().get());
+    }
+  }
+
+  private BackupSource describe(Optional<EventGroups> eventGroups) {
+    var placement = eventGroups.map(EventGroups::placement);
+    files.add(
+        new BackupManifest(
+            placement.map(Placement::formatVersion).orElse(FormatVersions.SUPPORTED.oldest()),
+            UUID.randomUUID().toString(),
+            began.toString(),
+            savedGroups(),
+            placement.map(Placement::replicas).orElse(0),
+            placement.isPresent() && Placement.isClusterNode(system),
+            plainGroups,
+            machines.groups(),
+            machines.missing()));
+    eventFiles.ifPresent(it -> it.addTo(files));
+    for (var index = 0; index < snapshots.size(); index++) {
+      var content = snapshots.get(index).content();
+      files.addLocal(plainGroups.get(index).file(), offset -> content.read(offset, CHUNK_BYTES));
+    }
+    machines.addTo(files);
+    return this;
+  }
+
+  private <T> T patiently(Supplier<T> attempt) {
+    return patiently(attempt, ConsistentCut.PATIENCE, SNAPSHOT_BACKOFF, isCancelled);
+  }
+
+  /** Repeats a step that blocks. */
+  static <T> T patiently(
+      Supplier<T> attempt, Duration patience, Duration backoff, BooleanSupplier isCancelled) {
+    var start = System.nanoTime();
+    while (true) {
+      try {
+        return attempt.get();
+      } catch (RuntimeException e) {
+        // Unlike a sleep, a join lets the dispatcher add a thread for the replies that are awaited.
+        new CompletableFuture<>()
+            .completeOnTimeout(null, backoff.toMillis(), TimeUnit.MILLISECONDS)
+            .join();
+        if (isCancelled.getAsBoolean() || System.nanoTime() - start > patience.toNanos()) {
+          throw e;
+        }
+      }
+    }
+  }
+
+  @Override
+  public List<BatchPosition> positions() {
+    return savedGroups().stream().map(BackupManifest.EventGroup::position).toList();
+  }
+
+  private List<BackupManifest.EventGroup> savedGroups() {
+    return eventFiles.map(EventGroupFiles::groups).orElse(List.of());
+  }
+
+  @Override
+  public List<String> files() {
+    return files.files();
+  }
+
+  @Override
+  public CompletableFuture<Bytes> next(String file) {
+    return files.next(file);
+  }
+
+  @Override
+  public void stored(BackupInfo backup) {
+    node.announce(backup);
+  }
+
+  @Override
+  public void close() {
+    eventFiles.ifPresent(EventGroupFiles::close);
+    machines.close();
+    snapshots.forEach(snapshot -> snapshot.content().close());
+  }
+}

@@ -1,0 +1,154 @@
+package io.pekkoraft.internal.recovery.backup;
+
+import io.pekkoraft.admin.backup.BackupException;
+import io.pekkoraft.admin.backup.BackupInfo;
+import io.pekkoraft.admin.backup.BackupProgress;
+import io.pekkoraft.internal.core.common.files.DataDirectory;
+import io.pekkoraft.internal.core.common.util.Throttle;
+import io.pekkoraft.internal.core.common.values.BackupProgressValue;
+import io.pekkoraft.internal.recovery.backup.Frame.Kind;
+import io.pekkoraft.internal.recovery.objectstore.DirectoryStore;
+import java.io.DataInputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.file.FileAlreadyExistsException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CancellationException;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+
+/** Stores a stream of {@link Frame}s as a {@link BackupDirectory}. For one use. */
+public final class BackupWriter {
+  public static final long MIN_BYTES_PER_SECOND = 1 << 20;
+
+  private final Path directory;
+  private final Throttle throttle;
+  private final Consumer<BackupProgress> progress;
+  private final BooleanSupplier isCancelled;
+  private final List<Path> written = new ArrayList<>();
+  private long bytes;
+
+  /** The node has voided the stream so far. */
+  private static final class Restart extends RuntimeException {
+    private static final long serialVersionUID = 1L;
+  }
+
+  /**
+   * @throws IllegalArgumentException if the rate is too low
+   */
+  public BackupWriter(
+      Path directory,
+      long bytesPerSecond,
+      Consumer<BackupProgress> progress,
+      BooleanSupplier isCancelled) {
+    if (bytesPerSecond < MIN_BYTES_PER_SECOND) {
+      throw new IllegalArgumentException(
+          "The rate of a backup must be at least 1 MiB/s, but was " + bytesPerSecond + " bytes/s.");
+    }
+    this.directory = directory;
+    this.throttle = new Throttle(bytesPerSecond, System::nanoTime, LockSupport::parkNanos);
+    this.progress = progress;
+    this.isCancelled = isCancelled;
+  }
+
+  /**
+   * Blocks until the backup is durable. After any failure, its files are deleted.
+   *
+   * @param source opens the stream, once the directory is known to be usable
+   * @throws BackupException if the directory has data, or the backup fails
+   */
+  public BackupInfo write(Supplier<InputStream> source) {
+    var target = new NewDirectory(directory);
+    try {
+      DataDirectory.create(directory);
+      try (var in = new DataInputStream(source.get())) {
+        while (true) {
+          try {
+            return copy(in);
+          } catch (Restart e) {
+            discard();
+          }
+        }
+      }
+    } catch (IOException e) {
+      target.undo(written, e);
+      throw new BackupException(
+          BackupException.Reason.FAILED,
+          "The backup can't be written to ["
+              + target.path()
+              + "]: "
+              + e
+              + ". Check the free space and the permissions.",
+          e);
+    } catch (RuntimeException e) {
+      target.undo(written, e);
+      throw e;
+    }
+  }
+
+  private void discard() throws IOException {
+    for (var file : written) {
+      DataDirectory.deleteTree(file);
+    }
+    written.clear();
+
+    bytes = 0;
+  }
+
+  private BackupInfo copy(DataInputStream in) throws IOException {
+    var json = next(in, Kind.MANIFEST).content();
+    var manifest = BackupManifest.parse(json.array());
+    var store = new DirectoryStore(directory);
+    // Of two backups into one directory, the second must neither replace nor delete a file.
+    if (!store.create(BackupManifest.FILE, json.array())) {
+      throw new FileAlreadyExistsException(BackupManifest.FILE);
+    }
+    written.add(directory.resolve(BackupDirectory.CHECKSUMS));
+    written.add(directory.resolve(BackupManifest.FILE));
+    manifest.files().stream()
+        .map(file -> directory.resolve(Path.of(file).getName(0)))
+        .distinct()
+        .forEach(written::add);
+    var expectedBytes = Math.max(1, manifest.expectedBytes());
+    try (var upload = new BackupUpload(store, "")) {
+      upload.put(BackupManifest.FILE, json.array());
+      for (var file : manifest.files()) {
+        copyFile(in, upload, file, expectedBytes);
+      }
+      upload.finish();
+    }
+    progress.accept(new BackupProgressValue(bytes, 1));
+    return manifest.describe(directory, bytes);
+  }
+
+  private void copyFile(DataInputStream in, BackupUpload upload, String file, long expectedBytes) {
+    var frame = next(in, Kind.DATA, Kind.END_OF_FILE);
+    for (; frame.kind() == Kind.DATA; frame = next(in, Kind.DATA, Kind.END_OF_FILE)) {
+      upload.append(file, frame.content());
+      bytes += frame.content().size();
+      progress.accept(
+          new BackupProgressValue(bytes, Math.min(0.99, (double) bytes / expectedBytes)));
+      throttle.accept(frame.content().size());
+    }
+    upload.endFile(file);
+  }
+
+  private Frame next(DataInputStream in, Kind... expected) {
+    while (!isCancelled.getAsBoolean()) {
+      var frame = Frame.read(in);
+      if (List.of(expected).contains(frame.kind())) {
+        return frame;
+      } else if (frame.kind() == Kind.RESTART) {
+        throw new Restart();
+      } else if (frame.kind() != Kind.WAITING) {
+        throw new BackupException(
+            BackupException.Reason.FAILED, "The node has sent an unexpected " + frame.kind() + ".");
+      }
+    }
+    throw new CancellationException("The backup was cancelled.");
+  }
+}

@@ -1,0 +1,261 @@
+package io.pekkoraft.internal.recovery.backup;
+
+import io.pekkoraft.PeerId;
+import io.pekkoraft.admin.RaftStatus;
+import io.pekkoraft.internal.cluster.placement.Placement;
+import io.pekkoraft.internal.core.common.util.Bytes;
+import io.pekkoraft.internal.core.common.util.Causes;
+import io.pekkoraft.internal.core.common.util.Stages;
+import io.pekkoraft.internal.core.common.util.SystemClock;
+import io.pekkoraft.internal.store.replica.BatchPosition;
+import io.pekkoraft.internal.store.replica.Fence;
+import io.pekkoraft.internal.store.replica.Mutations;
+import io.pekkoraft.internal.store.replica.PinnedHandle;
+import io.pekkoraft.internal.store.replica.ReplicaCommand;
+import io.pekkoraft.internal.store.transfer.ReadHandleService;
+import io.pekkoraft.internal.store.transfer.ReadHandleService.RemoteHandle;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
+import java.util.function.IntFunction;
+import java.util.function.Supplier;
+import java.util.stream.IntStream;
+
+/**
+ * The last batch of each event group at one instant, and read handles of the groups at these
+ * batches. A backup needs only the batches; an export and the restore drill read the handles. The
+ * node of each group's leader holds its handle.
+ *
+ * <p>Handles that are taken one after the other would not do. If an order is written to group 0
+ * just after its handle, and the payment to group 1 just before its handle, the backup has a
+ * payment without an order.
+ *
+ * <p>So the cut collects twice (Afek et al., "Atomic Snapshots of Shared Memory", 1993). First it
+ * pauses each writer and takes a handle, say at batches 900 and 450. When all handles exist, it
+ * reads each group's last batch linearizably. If these are still 900 and 450, both groups were in
+ * these states between the two passes. Otherwise the attempt fails. The pause only makes success
+ * likely, so no clock, leader change or lost message can make a wrong cut pass.
+ *
+ * <p>For one reader.
+ */
+public final class ConsistentCut implements GroupHandles {
+
+  /** For how long attempts are repeated, for example during an election. */
+  static final Duration PATIENCE = Duration.ofSeconds(20);
+
+  /** Lets the writers work off the requests that a failed attempt has held up. */
+  private static final Duration BACKOFF = Duration.ofSeconds(1);
+
+  private static final Duration LOCATE_TIMEOUT = Duration.ofSeconds(10);
+
+  private final List<RemoteHandle> handles;
+  private final List<Fence> fences;
+  private final SystemClock clock;
+
+  /**
+   * When the read handles were last renewed. Their nodes close them unless that happens regularly.
+   */
+  private long renewedNanos;
+
+  private ConsistentCut(List<RemoteHandle> handles, List<Fence> fences, SystemClock clock) {
+    this.handles = handles;
+    this.fences = fences;
+    this.clock = clock;
+    renew();
+  }
+
+  /** Does not block. Fails with an {@link IllegalStateException} if no attempt succeeds in 20 s. */
+  public static CompletableFuture<ConsistentCut> take(EventGroups data, SystemClock clock) {
+    return patiently(
+        () -> leaders(data, clock).thenCompose(leaders -> attempt(data, leaders, clock)),
+        clock,
+        () -> false);
+  }
+
+  /** Repeats an attempt for {@link #PATIENCE}, and asks {@code isCancelled} after each failure. */
+  static <T> CompletableFuture<T> patiently(
+      Supplier<CompletableFuture<T>> attempt, SystemClock clock, BooleanSupplier isCancelled) {
+    var deadline = clock.nanoTime() + PATIENCE.toNanos();
+    return repeat(
+        attempt, clock, () -> isCancelled.getAsBoolean() || clock.nanoTime() - deadline > 0);
+  }
+
+  private static <T> CompletableFuture<T> repeat(
+      Supplier<CompletableFuture<T>> attempt, SystemClock clock, BooleanSupplier givesUp) {
+    return CompletableFuture.completedFuture(attempt)
+        .thenCompose(Supplier::get)
+        .exceptionallyCompose(
+            failure ->
+                clock
+                    .orTimeout(new CompletableFuture<T>(), BACKOFF)
+                    .exceptionallyCompose(
+                        backoffEnded ->
+                            givesUp.getAsBoolean()
+                                ? CompletableFuture.failedFuture(failure)
+                                : repeat(attempt, clock, givesUp)));
+  }
+
+  /** The leader of each group. No writer should pause unless all groups have one. */
+  static CompletableFuture<List<PeerId>> leaders(EventGroups data, SystemClock clock) {
+    data.requirePlaced();
+    return forAll(
+        data.layout().count(),
+        group -> clock.orTimeout(locate(data, group), LOCATE_TIMEOUT),
+        "has no leader");
+  }
+
+  static CompletableFuture<ConsistentCut> attempt(
+      EventGroups data, List<PeerId> leaders, SystemClock clock) {
+    var handles =
+        IntStream.range(0, leaders.size())
+            .mapToObj(
+                group -> {
+                  var leader = leaders.get(group);
+                  return data.handles().open(group, leader, data.placement().nodeOf(leader));
+                })
+            .toList();
+    var limit = ReadHandleService.MAX_PAUSE;
+    return collectTwice(
+            leaders.size(),
+            group -> clock.orTimeout(handles.get(group).thenApply(RemoteHandle::lastBatch), limit),
+            group -> clock.orTimeout(readFence(data, group).copy(), limit))
+        .thenCompose(
+            fences -> Stages.all(handles).thenApply(all -> new ConsistentCut(all, fences, clock)))
+        .whenComplete(
+            (cut, failure) -> {
+              if (failure != null) {
+                // A read handle that opens only after the attempt has failed is closed then.
+                handles.forEach(handle -> handle.thenAccept(RemoteHandle::close));
+              }
+            });
+  }
+
+  /**
+   * Fails with an {@link IllegalStateException} unless the read handles show one instant.
+   *
+   * @param hold takes the handle of a group, and returns its last batch
+   * @param read returns the present fence of a group
+   */
+  static CompletableFuture<List<Fence>> collectTwice(
+      int groups,
+      IntFunction<CompletionStage<Long>> hold,
+      IntFunction<CompletionStage<Fence>> read) {
+    return forAll(groups, hold, "did not pause")
+        .thenCompose(
+            handles ->
+                forAll(groups, read, "did not answer")
+                    .thenApply(latest -> requireUnchanged(handles, latest)));
+  }
+
+  private static List<Fence> requireUnchanged(List<Long> handles, List<Fence> latest) {
+    for (var group = 0; group < handles.size(); group++) {
+      if (latest.get(group).lastBatch() != handles.get(group)) {
+        throw new IllegalStateException(
+            "Group " + Placement.groupName(group) + " has changed while it should pause.");
+      }
+    }
+    return latest;
+  }
+
+  private static CompletableFuture<Fence> readFence(EventGroups data, int group) {
+    return data.placement().group(group).read(new ReplicaCommand.ReadFence()).toCompletableFuture();
+  }
+
+  /**
+   * The read waits for a leader, and wakes a quiescent group. The first peer that claims to lead is
+   * taken, because a silent one would delay the cut. If it is deposed, the second pass shows that.
+   */
+  private static CompletableFuture<PeerId> locate(EventGroups data, int group) {
+    return readFence(data, group)
+        .thenCompose(
+            fence -> {
+              var leader = new CompletableFuture<PeerId>();
+              var admin = data.placement().group(group).admin();
+              Consumer<RaftStatus> found = status -> leader.complete(status.id());
+              Stages.all(
+                      admin.peers().stream()
+                          .map(admin::status)
+                          .map(
+                              reply ->
+                                  reply.thenAccept(
+                                      it -> it.filter(RaftStatus::isLeader).ifPresent(found)))
+                          .toList())
+                  .thenRun(
+                      () ->
+                          leader.completeExceptionally(new IllegalStateException("no peer leads")));
+              return leader;
+            });
+  }
+
+  /**
+   * Asks all groups at once, and returns their answers in their order. If one fails, the result
+   * fails with an {@link IllegalStateException} that names the group and the {@code problem}.
+   */
+  public static <T> CompletableFuture<List<T>> forAll(
+      int groups, IntFunction<? extends CompletionStage<T>> request, String problem) {
+    return Stages.all(
+        IntStream.range(0, groups)
+            .mapToObj(
+                group ->
+                    request
+                        .apply(group)
+                        .exceptionally(
+                            failure -> {
+                              throw failureOf(group, problem, failure);
+                            }))
+            .toList());
+  }
+
+  static IllegalStateException failureOf(int group, String problem, Throwable cause) {
+    return new IllegalStateException(
+        "Group "
+            + Placement.groupName(group)
+            + " "
+            + problem
+            + " ("
+            + Causes.reasonOf(cause)
+            + ").",
+        cause);
+  }
+
+  @Override
+  public List<BatchPosition> positions() {
+    return IntStream.range(0, handles.size())
+        .mapToObj(group -> BatchPosition.of(handles.get(group).groupId(), fences.get(group)))
+        .toList();
+  }
+
+  @Override
+  public void readPages(int group, Consumer<Mutations> pages) {
+    var page = page(group, Bytes.EMPTY);
+    for (; page.puts().size() > 0; page = page(group, page.nextKey())) {
+      pages.accept(page.puts());
+    }
+  }
+
+  private PinnedHandle.Page page(int group, Bytes from) {
+    return handle(group).page(from, PinnedHandle.PAGE_BYTES, /* isCompared= */ false);
+  }
+
+  /** The read handle of a group. Get it anew for each page. */
+  public RemoteHandle handle(int group) {
+    // Keeps the read handles of the groups whose turn comes later.
+    if (clock.nanoTime() - renewedNanos > ReadHandleService.LEASE.toNanos() / 6) {
+      renew();
+    }
+    return handles.get(group);
+  }
+
+  private void renew() {
+    renewedNanos = clock.nanoTime();
+    handles.forEach(RemoteHandle::renew);
+  }
+
+  @Override
+  public void close() {
+    handles.forEach(RemoteHandle::close);
+  }
+}

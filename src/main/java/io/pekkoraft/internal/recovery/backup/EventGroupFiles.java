@@ -1,0 +1,198 @@
+package io.pekkoraft.internal.recovery.backup;
+
+import io.pekkoraft.PeerId;
+import io.pekkoraft.internal.core.common.util.Bytes;
+import io.pekkoraft.internal.core.common.util.SystemClock;
+import io.pekkoraft.internal.core.raft.rules.snapshot.Checksum;
+import io.pekkoraft.internal.store.replica.Backlog;
+import io.pekkoraft.internal.store.replica.BatchPosition;
+import io.pekkoraft.internal.store.replica.Mutations;
+import io.pekkoraft.internal.store.rocksdb.StoredFile;
+import io.pekkoraft.internal.store.transfer.CheckpointService;
+import io.pekkoraft.internal.store.transfer.CheckpointService.RemoteCheckpoint;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import java.util.stream.IntStream;
+
+/**
+ * The event groups of a backup, as the nodes of their leaders hold them: for each a checkpoint, and
+ * the batches from there to a {@link ConsistentCut}.
+ *
+ * <p>A checkpoint flushes the replica and links all its files, which is too slow for the pause of
+ * the writers that a cut needs. So the checkpoints come first, say at batches 890 and 447, and the
+ * cut then finds 900 and 450. A checkpoint retains the batches after it, so the backup adds those
+ * 10 and 3 batches, and a restore applies them. No method blocks. For one reader.
+ */
+final class EventGroupFiles implements AutoCloseable {
+
+  private static final int PAGE_BYTES = 512 << 10;
+
+  private final List<RemoteCheckpoint> checkpoints;
+  private final List<BatchPosition> cut;
+  private final SystemClock clock;
+
+  /** When the checkpoints were last renewed. Their nodes delete them unless that goes on. */
+  private long renewedNanos;
+
+  private EventGroupFiles(
+      List<RemoteCheckpoint> checkpoints, List<BatchPosition> cut, SystemClock clock) {
+    this.checkpoints = checkpoints;
+    this.cut = cut;
+    this.clock = clock;
+    renew();
+  }
+
+  /** Fails with an {@link IllegalStateException} that has the reason. */
+  static CompletableFuture<EventGroupFiles> attempt(EventGroups data, SystemClock clock) {
+    return ConsistentCut.leaders(data, clock).thenCompose(leaders -> attempt(data, leaders, clock));
+  }
+
+  private static CompletableFuture<EventGroupFiles> attempt(
+      EventGroups data, List<PeerId> leaders, SystemClock clock) {
+    var opening =
+        IntStream.range(0, leaders.size())
+            .mapToObj(
+                group -> {
+                  var leader = leaders.get(group);
+                  return data.checkpoints().open(group, leader, data.placement().nodeOf(leader));
+                })
+            .toList();
+    return ConsistentCut.forAll(leaders.size(), opening::get, "gives no checkpoint")
+        .thenCompose(
+            checkpoints ->
+                ConsistentCut.attempt(data, leaders, clock)
+                    .thenApply(
+                        cut -> {
+                          cut.close();
+                          return new EventGroupFiles(checkpoints, cut.positions(), clock);
+                        }))
+        .whenComplete(
+            (files, failure) -> {
+              if (failure != null) {
+                opening.forEach(checkpoint -> checkpoint.thenAccept(RemoteCheckpoint::close));
+              }
+            });
+  }
+
+  List<BackupManifest.EventGroup> groups() {
+    return IntStream.range(0, cut.size())
+        .mapToObj(it -> BackupManifest.EventGroup.of(checkpoints.get(it).manifest(), cut.get(it)))
+        .toList();
+  }
+
+  void addTo(PendingFiles files) {
+    for (var group = 0; group < cut.size(); group++) {
+      var checkpoint = checkpoints.get(group);
+      var batches =
+          new LaterBatches(
+              checkpoint.manifest().position(),
+              cut.get(group),
+              after -> checkpoint.batchesAfter(after, PAGE_BYTES));
+      files.add(BackupManifest.batchesOf(group), reading(group, batches::next));
+      for (var file : checkpoint.manifest().files()) {
+        var chunks = checkpoint.reader(file.name());
+        var reader =
+            new CheckedFile(file, chunks::next, () -> checkpoint.reportMismatch(file.name()));
+        files.add(BackupManifest.fileOf(group, file), reading(group, reader::next));
+      }
+    }
+  }
+
+  /** Each read also keeps the checkpoints of the groups whose turn comes later. */
+  private Supplier<CompletableFuture<Bytes>> reading(
+      int group, Supplier<CompletableFuture<Bytes>> next) {
+    return () -> {
+      if (clock.nanoTime() - renewedNanos > CheckpointService.LEASE.toNanos() / 6) {
+        renew();
+      }
+      return next.get()
+          .exceptionally(
+              failure -> {
+                throw ConsistentCut.failureOf(group, "can't be read", failure);
+              });
+    };
+  }
+
+  private void renew() {
+    renewedNanos = clock.nanoTime();
+    checkpoints.forEach(RemoteCheckpoint::renew);
+  }
+
+  @Override
+  public void close() {
+    checkpoints.forEach(RemoteCheckpoint::close);
+  }
+
+  /** Reads the batches between a checkpoint and the cut. */
+  static final class LaterBatches {
+
+    private final BatchPosition end;
+    private final Function<BatchPosition, CompletableFuture<Backlog.Page>> pageAfter;
+    private BatchPosition position;
+
+    LaterBatches(
+        BatchPosition checkpoint,
+        BatchPosition end,
+        Function<BatchPosition, CompletableFuture<Backlog.Page>> pageAfter) {
+      this.position = checkpoint.orStartOf(end.group());
+      this.end = end;
+      this.pageAfter = pageAfter;
+    }
+
+    CompletableFuture<Bytes> next() {
+      return position.equals(end)
+          ? CompletableFuture.completedFuture(Bytes.EMPTY)
+          : pageAfter.apply(position).thenApply(page -> take(page.batches()));
+    }
+
+    private Bytes take(List<Mutations> page) {
+      var batches = page.stream().limit(Math.max(0, end.batch() - position.batch())).toList();
+      if (batches.isEmpty()) {
+        throw new IllegalStateException("its checkpoint does not lead to batch " + end.batch());
+      }
+      position = position.after(batches);
+      return BackupManifest.encodeBatches(batches);
+    }
+  }
+
+  /**
+   * Reads a file of a checkpoint, and compares it with the checksum from when it was written. A
+   * damaged replica would otherwise become a backup with valid checksums.
+   */
+  static final class CheckedFile {
+
+    private final StoredFile file;
+    private final Supplier<CompletableFuture<Bytes>> chunks;
+    private final Supplier<CompletableFuture<?>> reportMismatch;
+    private final Checksum checksum = new Checksum();
+
+    CheckedFile(
+        StoredFile file,
+        Supplier<CompletableFuture<Bytes>> chunks,
+        Supplier<CompletableFuture<?>> reportMismatch) {
+      this.file = file;
+      this.chunks = chunks;
+      this.reportMismatch = reportMismatch;
+    }
+
+    CompletableFuture<Bytes> next() {
+      return chunks.get().thenCompose(this::checked);
+    }
+
+    private CompletableFuture<Bytes> checked(Bytes chunk) {
+      checksum.add(chunk.array(), chunk.offset(), chunk.size());
+      if (chunk.size() > 0 || checksum.value() == file.checksum()) {
+        return CompletableFuture.completedFuture(chunk);
+      }
+      // The holder then gives up a damaged replica, so that the next attempt reads another.
+      return reportMismatch
+          .get()
+          .handle(
+              (done, failure) -> {
+                throw new IllegalStateException(file.name() + " does not match its checksum");
+              });
+    }
+  }
+}

@@ -1,0 +1,33 @@
+package io.pekkoraft.internal.recovery.backup;
+
+import io.pekkoraft.internal.cluster.placement.Placement;
+import io.pekkoraft.internal.core.common.util.GroupLayout;
+import io.pekkoraft.internal.store.transfer.CheckpointService;
+import io.pekkoraft.internal.store.transfer.ReadHandleService;
+import io.pekkoraft.internal.store.writer.EventWriters;
+import io.pekkoraft.javadsl.RaftGroup;
+import java.util.List;
+
+/** The event groups, and the machine groups beside them, as a backup needs them. */
+public record EventGroups(
+    Placement placement,
+    EventWriters writers,
+    ReadHandleService handles,
+    CheckpointService checkpoints,
+    MachineSnapshots machines) {
+
+  public GroupLayout layout() {
+    return placement.layout();
+  }
+
+  /** Before it is placed, this node does not know which groups the cluster has. */
+  void requirePlaced() {
+    if (!placement.placed().toCompletableFuture().isDone()) {
+      throw new IllegalStateException("The event store on this node has not started.");
+    }
+  }
+
+  public List<RaftGroup> groups() {
+    return placement.groups();
+  }
+}

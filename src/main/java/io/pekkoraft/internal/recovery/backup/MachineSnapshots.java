@@ -1,0 +1,230 @@
+package io.pekkoraft.internal.recovery.backup;
+
+import io.pekkoraft.LogIndex;
+import io.pekkoraft.PeerId;
+import io.pekkoraft.admin.Problem;
+import io.pekkoraft.internal.cluster.placement.Placement;
+import io.pekkoraft.internal.core.common.files.DataDirectory;
+import io.pekkoraft.internal.core.common.util.Bytes;
+import io.pekkoraft.internal.core.common.util.Causes;
+import io.pekkoraft.internal.core.common.util.RaftDispatchers;
+import io.pekkoraft.internal.core.group.ConfirmedLeader;
+import io.pekkoraft.internal.core.group.LocalSnapshots;
+import io.pekkoraft.internal.core.raft.rules.snapshot.SnapshotException;
+import io.pekkoraft.internal.core.raft.rules.snapshot.SnapshotMeta;
+import io.pekkoraft.internal.core.transport.node.TypedService;
+import java.io.EOFException;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.ByteBuffer;
+import java.nio.channels.Channels;
+import java.nio.channels.FileChannel;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.concurrent.CancellationException;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.BooleanSupplier;
+import org.apache.pekko.actor.typed.ActorSystem;
+
+/**
+ * Fetches snapshots of the machine groups, for a backup or the archive. This node need not have a
+ * replica, so it asks the node of the leader.
+ *
+ * <p>The snapshot is copied to a temporary file at once. A backup may need hours before it reads
+ * that file, and the leader would have replaced its own by then. So the leader keeps nothing open,
+ * and its failure no longer fails the backup. Thread-safe.
+ */
+public final class MachineSnapshots {
+  private static final int CHUNK_BYTES = 256 << 10;
+  private static final Duration TAKE_TIMEOUT = Duration.ofMinutes(10);
+  private static final Duration READ_TIMEOUT = Duration.ofSeconds(20);
+  private static final Duration BACKOFF = Duration.ofMillis(100);
+
+  private final ActorSystem<?> system;
+  private final Placement placement;
+  private final LocalSnapshots local;
+  private final TypedService<Take, SnapshotMeta> takes;
+  private final TypedService<Read, Chunk> reads;
+
+  /** Asks for a snapshot that includes the entry at {@code barrier}. */
+  record Take(String group, LogIndex barrier) {}
+
+  record Read(String group, PeerId peer, SnapshotMeta snapshot, long offset) {}
+
+  record Chunk(Bytes content) {}
+
+  /** The copy of a snapshot's content. Closing it deletes the file. */
+  record Copy(BackupManifest.MachineGroup group, FileChannel file) implements AutoCloseable {
+    /** The bytes from an offset on; empty at the end. */
+    Bytes read(long offset) {
+      var buffer = ByteBuffer.allocate((int) Math.min(CHUNK_BYTES, group.bytes() - offset));
+      try {
+        while (buffer.hasRemaining()) {
+          if (file.read(buffer, offset + buffer.position()) < 0) {
+            throw new EOFException("The copy of " + group.name() + " is incomplete.");
+          }
+        }
+      } catch (IOException e) {
+        throw new UncheckedIOException(e);
+      }
+      return Bytes.wrap(buffer.array());
+    }
+
+    @Override
+    public void close() {
+      try {
+        file.close();
+      } catch (IOException ignored) {
+        // The file is not needed any more.
+      }
+    }
+  }
+
+  /** Begins to answer the other nodes. */
+  public MachineSnapshots(ActorSystem<?> system, Placement placement) {
+    this.system = system;
+    this.placement = placement;
+    this.local = new LocalSnapshots(system);
+    var mayBlock = RaftDispatchers.clients(system);
+    this.takes =
+        new TypedService<>(
+            placement.node(),
+            "raft-machine-snapshot/1",
+            Take.class,
+            SnapshotMeta.class,
+            take -> CompletableFuture.supplyAsync(() -> answer(take), mayBlock));
+    this.reads =
+        new TypedService<>(
+            placement.node(),
+            "raft-machine-chunk/1",
+            Read.class,
+            Chunk.class,
+            read -> CompletableFuture.supplyAsync(() -> answer(read), mayBlock));
+  }
+
+  private SnapshotMeta answer(Take take) {
+    var taken = local.take(take.group(), take.barrier());
+    taken.content().close();
+    return taken.meta();
+  }
+
+  private Chunk answer(Read read) {
+    return new Chunk(
+        local.read(read.group(), read.peer(), read.snapshot().id(), read.offset(), CHUNK_BYTES));
+  }
+
+  /** The groups that have data, as far as this node knows. */
+  public List<String> groups() {
+    return placement.machines().serving();
+  }
+
+  /** The last index of each of the {@link #groups}; empty for one without a leader. Blocks. */
+  public SortedMap<String, Optional<LogIndex>> lastIndexes() {
+    var indexes = new TreeMap<String, Optional<LogIndex>>();
+    for (var group : groups()) {
+      try {
+        indexes.put(group, Optional.of(ConfirmedLeader.of(system, group).lastIndex()));
+      } catch (SnapshotException noLeader) {
+        indexes.put(group, Optional.empty());
+      }
+    }
+    return indexes;
+  }
+
+  /**
+   * Copies a snapshot of each group, with all commands that were committed before this call.
+   * Blocks.
+   *
+   * @param patience for how long a failed step is repeated, before its group counts as missing
+   */
+  public MachineCopies copyAll(Duration patience, BooleanSupplier isCancelled) {
+    var groups = placement.machines().servingNow().toCompletableFuture().join();
+    return copy(groups, patience, isCancelled);
+  }
+
+  /** Like {@link #copyAll}, for the groups that the caller has asked the placement for. */
+  MachineCopies copy(List<String> groups, Duration patience, BooleanSupplier isCancelled) {
+    var copies = new ArrayList<Copy>();
+    var missing = new TreeMap<String, String>();
+    for (var group : groups) {
+      try {
+        copies.add(
+            BackupSource.patiently(() -> copy(group, isCancelled), patience, BACKOFF, isCancelled));
+      } catch (RuntimeException e) {
+        missing.put(group, whyMissing(group, e));
+      }
+    }
+    return new MachineCopies(copies, missing);
+  }
+
+  private String whyMissing(String group, RuntimeException failure) {
+    return placement.machines().problems().stream()
+        .filter(problem -> problem.groups().contains(group))
+        .map(Problem::description)
+        .findFirst()
+        .orElse("The machine group " + group + " gives no snapshot: " + Causes.reasonOf(failure));
+  }
+
+  private Copy copy(String group, BooleanSupplier isCancelled) {
+    var leader = ConfirmedLeader.of(system, group);
+    var node = placement.nodeOf(leader.id());
+    // A busy leader needs a moment to apply the entries that it had appended.
+    var meta =
+        BackupSource.patiently(
+            () -> takes.call(node, new Take(group, leader.lastIndex()), TAKE_TIMEOUT).join(),
+            Duration.ofSeconds(1),
+            BACKOFF,
+            isCancelled);
+    var position = meta.position();
+    var copy =
+        new Copy(
+            new BackupManifest.MachineGroup(
+                group, position.term().value(), position.index().value(), meta.length()),
+            temporaryFile());
+    try {
+      var out = Channels.newOutputStream(copy.file());
+      for (var offset = 0L; offset < meta.length(); offset += CHUNK_BYTES) {
+        if (isCancelled.getAsBoolean()) {
+          throw new CancellationException("The backup was cancelled.");
+        }
+        var chunk =
+            reads
+                .call(node, new Read(group, leader.id(), meta, offset), READ_TIMEOUT)
+                .join()
+                .content();
+        out.write(chunk.array(), chunk.offset(), chunk.size());
+      }
+      return copy;
+    } catch (IOException | RuntimeException e) {
+      copy.close();
+      throw new SnapshotException(Causes.reasonOf(e), e);
+    }
+  }
+
+  /**
+   * Only its owner can read the file. On Unix, it has no name, so a crash leaves nothing behind.
+   */
+  private FileChannel temporaryFile() {
+    var directory =
+        Placement.hasDataDir(system)
+            ? DataDirectory.of(system)
+            : System.getProperty("java.io.tmpdir");
+    try {
+      return FileChannel.open(
+          Files.createTempFile(Path.of(directory), "machine-", ".tmp"),
+          StandardOpenOption.READ,
+          StandardOpenOption.WRITE,
+          StandardOpenOption.DELETE_ON_CLOSE);
+    } catch (IOException e) {
+      throw new UncheckedIOException(
+          "No temporary file can be written in [" + directory + "]: " + e, e);
+    }
+  }
+}

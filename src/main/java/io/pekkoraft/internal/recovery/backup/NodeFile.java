@@ -1,0 +1,39 @@
+package io.pekkoraft.internal.recovery.backup;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.pekkoraft.internal.core.common.files.ChecksummedFile;
+import io.pekkoraft.internal.ops.adminapi.AdminJson;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.Optional;
+
+/** A value that a node keeps as JSON in its data directory. The methods block. */
+public record NodeFile<T>(ChecksummedFile file, Class<T> type) {
+  public static <T> NodeFile<T> in(String dataDirectory, String name, Class<T> type) {
+    return new NodeFile<>(new ChecksummedFile(Path.of(dataDirectory, name)), type);
+  }
+
+  /** Empty if the file does not exist. */
+  public Optional<T> read() throws IOException {
+    try {
+      return file.read().map(text -> AdminJson.read(text.getBytes(UTF_8), type));
+    } catch (IllegalArgumentException e) {
+      throw new IOException(e.getMessage(), e);
+    }
+  }
+
+  public void write(T value) throws IOException {
+    file.write(AdminJson.tree(value).toString());
+  }
+
+  /** The data directory, without symbolic links. */
+  public String realDirectory() throws IOException {
+    return file.path().toAbsolutePath().getParent().toRealPath().toString();
+  }
+
+  @Override
+  public String toString() {
+    return file.path().toString();
+  }
+}

@@ -1,0 +1,51 @@
+package io.pekkoraft.internal.recovery.backup;
+
+import io.pekkoraft.internal.core.common.util.Bytes;
+import io.pekkoraft.internal.ops.adminapi.AdminJson;
+import java.nio.charset.StandardCharsets;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.LongFunction;
+import java.util.function.Supplier;
+
+/** Collects the files of a backup from their different sources, in the order of its manifest. */
+final class PendingFiles implements BackupFiles {
+
+  private final Map<String, Supplier<CompletableFuture<Bytes>>> chunks = new LinkedHashMap<>();
+
+  void add(BackupManifest manifest) {
+    var json = AdminJson.tree(manifest).toPrettyString().getBytes(StandardCharsets.UTF_8);
+    addLocal(BackupManifest.FILE, offset -> offset == 0 ? Bytes.wrap(json) : Bytes.EMPTY);
+  }
+
+  /**
+   * @param read returns the bytes from an offset on; none at the end
+   */
+  void addLocal(String file, LongFunction<Bytes> read) {
+    var offset = new AtomicLong();
+    add(
+        file,
+        () -> {
+          var chunk = read.apply(offset.get());
+          offset.addAndGet(chunk.size());
+          return CompletableFuture.completedFuture(chunk);
+        });
+  }
+
+  void add(String file, Supplier<CompletableFuture<Bytes>> nextChunk) {
+    chunks.put(file, nextChunk);
+  }
+
+  @Override
+  public List<String> files() {
+    return List.copyOf(chunks.keySet());
+  }
+
+  @Override
+  public CompletableFuture<Bytes> next(String file) {
+    return chunks.get(file).get();
+  }
+}

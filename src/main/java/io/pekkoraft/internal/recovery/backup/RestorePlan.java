@@ -1,0 +1,90 @@
+package io.pekkoraft.internal.recovery.backup;
+
+import io.pekkoraft.PeerId;
+import io.pekkoraft.admin.Configuration;
+import io.pekkoraft.admin.backup.BackupException;
+import io.pekkoraft.admin.backup.RestoreTarget;
+import io.pekkoraft.internal.cluster.placement.plan.PlacementRules;
+import io.pekkoraft.internal.core.common.util.Slices;
+import java.util.Collections;
+import java.util.List;
+import java.util.Set;
+import java.util.TreeMap;
+
+/** Completes a {@link RestoreTarget} with the defaults of a backup, and checks that they fit. */
+public final class RestorePlan {
+
+  private static final int REPLICAS_OF_FIRST_CLUSTER = 3;
+
+  private RestorePlan() {}
+
+  /**
+   * @param nodes how many data directories the cluster gets
+   * @throws BackupException if the target does not suit the backup
+   */
+  public static NewCluster.Shape shapeOf(BackupDirectory backup, RestoreTarget target, int nodes) {
+    var manifest = backup.manifest();
+    var peers = new TreeMap<String, List<PeerId>>();
+    manifest.plainGroups().forEach(group -> peers.put(group.name(), peersOf(group, target, nodes)));
+    require(
+        !peers.isEmpty() || target.peers().isEmpty(),
+        "The backup has no plain groups, so no peers can be set.");
+    if (manifest.eventGroups() == 0) {
+      require(
+          target.replicas().isEmpty() && target.groups().isEmpty(),
+          "The backup has no event store, so no number of replicas or groups can be set.");
+      return new NewCluster.Shape(0, 0, false, peers);
+    }
+    boolean isCluster = target.cluster().orElse(nodes > 1 || manifest.cluster());
+    require(isCluster || nodes == 1, "Without a cluster, there is only one data directory.");
+
+    var maxReplicas = Math.min(nodes, PlacementRules.MAX_REPLICAS);
+    var usual = manifest.cluster() ? manifest.replicas() : REPLICAS_OF_FIRST_CLUSTER;
+    int replicas = target.replicas().orElse(Math.min(usual, maxReplicas));
+    require(
+        replicas >= 1 && replicas <= maxReplicas,
+        "The number of replicas must be from 1 to " + maxReplicas + ", but was " + replicas + ".");
+    int groups = target.groups().orElse(manifest.eventGroups());
+    require(
+        groups >= 1 && groups <= Slices.COUNT,
+        "The number of groups must be from 1 to " + Slices.COUNT + ", but was " + groups + ".");
+    return new NewCluster.Shape(groups, replicas, isCluster, peers);
+  }
+
+  /**
+   * The zone of each directory of a target; an empty text if it has none.
+   *
+   * @throws BackupException if the target has zones, but not one for each directory
+   */
+  public static List<String> zonesOf(RestoreTarget target) {
+    var nodes = target.directories().size();
+    var zones = target.zones().isEmpty() ? Collections.nCopies(nodes, "") : target.zones();
+    require(zones.size() == nodes, "Name one zone for each data directory, or none.");
+    return zones;
+  }
+
+  private static List<PeerId> peersOf(
+      BackupManifest.PlainGroup group, RestoreTarget target, int nodes) {
+    var isGiven = !target.peers().isEmpty();
+    var peers = isGiven ? target.peers() : group.voters().stream().map(PeerId::of).toList();
+    require(
+        peers.size() == nodes || nodes == 1 && (isGiven || group.local()),
+        "Group "
+            + group.name()
+            + " would have the peers "
+            + peers
+            + ", but the number of data directories is "
+            + nodes
+            + ". Name one peer for each directory (--peers).");
+    require(
+        Set.copyOf(peers).size() == peers.size() && peers.size() <= Configuration.MAX_PEERS,
+        "The peers must differ, and be at most " + Configuration.MAX_PEERS + ".");
+    return peers;
+  }
+
+  static void require(boolean condition, String problem) {
+    if (!condition) {
+      throw new BackupException(BackupException.Reason.REFUSED, problem + " Nothing was changed.");
+    }
+  }
+}

@@ -1,0 +1,121 @@
+package io.pekkoraft.internal.recovery.backup;
+
+import io.pekkoraft.admin.backup.BackupException;
+import io.pekkoraft.internal.core.common.util.Bytes;
+import io.pekkoraft.internal.ops.adminapi.AdminJson;
+import io.pekkoraft.internal.recovery.objectstore.ObjectStore;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.TreeSet;
+
+/**
+ * Names the snapshot with which each machine group and each plain group of a new cluster begins.
+ * All replicas of a group must begin with the same one, also if each node restores its own
+ * directory. The methods block, and throw a {@link BackupException}.
+ *
+ * @param missing the machine groups that existed, but have no snapshot
+ */
+public record SavedSnapshots(
+    SortedMap<String, Source> machines,
+    SortedMap<String, Source> plainGroups,
+    List<String> missing) {
+  public static final SavedSnapshots NONE =
+      new SavedSnapshots(new TreeMap<>(), new TreeMap<>(), List.of());
+
+  /** By how much the clock of the backup may have been ahead of this machine's. */
+  static final Duration CLOCK_TOLERANCE = Duration.ofSeconds(1);
+
+  /** The backup that has a snapshot: its folder in the archive, and when it began. */
+  public record Source(String folder, Instant time) {
+
+    private static Source of(BackupDirectory backup) {
+      return new Source(backup.folder(), Instant.parse(backup.manifest().time()));
+    }
+  }
+
+  /**
+   * @param backup has the plain groups
+   */
+  public static SavedSnapshots of(SavedMachines saved, BackupDirectory backup) {
+    var machines = new TreeMap<String, Source>();
+    saved.found().forEach(it -> machines.put(it.group().name(), Source.of(it.backup())));
+    var plainGroups = new TreeMap<String, Source>();
+    backup.manifest().plainGroups().forEach(it -> plainGroups.put(it.name(), Source.of(backup)));
+    return new SavedSnapshots(machines, plainGroups, saved.missing());
+  }
+
+  private Map<String, Source> all() {
+    var all = new TreeMap<>(machines);
+    all.putAll(plainGroups);
+    return all;
+  }
+
+  private Map<String, Set<String>> groupsByFolder() {
+    var groups = new TreeMap<String, Set<String>>();
+    all()
+        .forEach(
+            (group, source) ->
+                groups.computeIfAbsent(source.folder(), folder -> new TreeSet<>()).add(group));
+    return groups;
+  }
+
+  /**
+   * Throws if the wall clock is certainly wrong, or the one of the backup was.
+   *
+   * @param restored the time of the restored data, which may be later than all snapshots
+   */
+  public void requireClock(Instant now, Instant restored) {
+    var saved =
+        all().values().stream().map(Source::time).reduce(restored, (a, b) -> a.isAfter(b) ? a : b);
+    RestorePlan.require(
+        all().isEmpty() || !now.isBefore(saved.minus(CLOCK_TOLERANCE)),
+        "The clock of this machine shows "
+            + now
+            + ", which is before the time of the backup, "
+            + saved
+            + ". Restored groups take their terms and indexes from this clock, so fencing tokens"
+            + " could repeat. Correct the clock. If the time of the backup is wrong, wait for it,"
+            + " or set the clock ahead for the restore.");
+  }
+
+  /** Copies the snapshots to the same folders of another store, as backups of nothing else. */
+  public void copy(ObjectStore from, ObjectStore to) {
+    groupsByFolder()
+        .forEach((folder, groups) -> copy(new BackupDirectory(from, folder), groups, to));
+  }
+
+  private static void copy(BackupDirectory backup, Set<String> groups, ObjectStore to) {
+    var manifest = backup.manifest().withOnly(groups);
+    try (var upload = new BackupUpload(to, backup.folder())) {
+      upload.put(BackupManifest.FILE, AdminJson.write(manifest));
+      for (var file : manifest.files()) {
+        backup.readChunks(file, chunk -> upload.append(file, Bytes.wrap(chunk)));
+        upload.endFile(file);
+      }
+      upload.finish();
+    }
+  }
+
+  /** Verifies the snapshots, and returns them by the names of their groups. */
+  public Map<String, RestoredSnapshot> open(ObjectStore store) {
+    var opened = new TreeMap<String, RestoredSnapshot>();
+    groupsByFolder()
+        .forEach(
+            (folder, groups) -> {
+              var backup = new BackupDirectory(store, folder);
+              var manifest = backup.manifest().withOnly(groups);
+              manifest
+                  .plainGroups()
+                  .forEach(it -> opened.put(it.name(), RestoredSnapshot.of(backup, it)));
+              manifest
+                  .machineGroups()
+                  .forEach(it -> opened.put(it.name(), RestoredSnapshot.of(backup, it)));
+            });
+    return opened;
+  }
+}

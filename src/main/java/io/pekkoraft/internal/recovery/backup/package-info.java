@@ -1,0 +1,10 @@
+/**
+ * Full backups of a running cluster, and their restore as a new cluster. The archive uses both for
+ * its base backups. docs/internals/decisions/backup.md has the reasons for the design.
+ *
+ * <p>Read {@code BackupDirectory} first, for what is stored. To make a backup, {@code
+ * ConsistentCut} fixes one instant of all groups, {@code BackupSource} reads their checkpoints,
+ * {@code BackupStream} sends them, and {@code BackupWriter} stores them. {@code StagedGroups} turns
+ * the files into databases again, and {@code Restore} writes new data directories around them.
+ */
+package io.pekkoraft.internal.recovery.backup;

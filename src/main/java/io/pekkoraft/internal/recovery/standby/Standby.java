@@ -1,0 +1,484 @@
+package io.pekkoraft.internal.recovery.standby;
+
+import io.pekkoraft.admin.backup.BackupException;
+import io.pekkoraft.admin.backup.BackupProgress;
+import io.pekkoraft.admin.backup.RestoreTarget;
+import io.pekkoraft.internal.core.common.util.Job;
+import io.pekkoraft.internal.core.common.util.SystemClock;
+import io.pekkoraft.internal.recovery.archive.Archive;
+import io.pekkoraft.internal.recovery.archive.ArchiveCut;
+import io.pekkoraft.internal.recovery.archive.ArchiveTail;
+import io.pekkoraft.internal.recovery.archive.ArchivedState;
+import io.pekkoraft.internal.recovery.archive.ArchivedStops;
+import io.pekkoraft.internal.recovery.archive.RestorePoint;
+import io.pekkoraft.internal.recovery.backup.RestorePlan;
+import io.pekkoraft.internal.store.rocksdb.StorageEngine;
+import io.pekkoraft.internal.store.rocksdb.StoreFiles;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
+import java.util.Collections;
+import java.util.List;
+import java.util.Optional;
+import java.util.TreeSet;
+import java.util.UUID;
+import java.util.concurrent.Executor;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * One node of a standby. It agrees with the other nodes on which groups it gets, keeps them at the
+ * end of the archive, and after the {@link Promotion} turns them into a data directory.
+ *
+ * <p>It also serves a restore in which each node writes its own directory. That is a standby whose
+ * cut is fixed from the start, and which promotes itself when all nodes have reached it.
+ *
+ * <p>A step that loads a base backup takes long, so this job runs on the thread of its command. A
+ * standby reports the failures of the archive, and tries again. A step throws if the options or the
+ * directory are wrong, or if the disk fails.
+ */
+public final class Standby implements Job {
+  private static final Duration POLL_INTERVAL = Duration.ofSeconds(1);
+  private static final Duration POLL_INTERVAL_WHILE_FROZEN = Duration.ofMillis(100);
+  private static final Duration MAX_RETRY_PAUSE = Duration.ofMinutes(1);
+
+  private final Archive archive;
+  private final ArchiveTail tail;
+  private final Coordination coordination;
+  private final Options options;
+  private final Environment environment;
+  private final StandbyDirectory directory;
+  private final Reporter reporter;
+  private final Stopwatch sincePoll;
+  private final Stopwatch sinceFailure;
+
+  private Phase phase = Phase.JOINING;
+
+  // Known after the phase JOINING.
+  private Coordination.Plan plan;
+  private StandbyData.Groups groups;
+  private @Nullable StandbyReplay replay;
+
+  /** The newest cut that was found before the standby was frozen. */
+  private Optional<ArchiveCut> goal = Optional.empty();
+
+  private Optional<Coordination.Decision> decision = Optional.empty();
+  private boolean isFrozen;
+  private boolean hasAnnounced;
+
+  /** Whether the last step had nothing to do, so that the next one polls in any case. */
+  private boolean isIdle = true;
+
+  /** The minute of the cut at which it last looked for snapshots, and the version that it saw. */
+  private Instant snapshotsMinute = Instant.MIN;
+
+  private String snapshotsVersion = "";
+  private Optional<String> problem = Optional.empty();
+  private Duration retryPause = Duration.ZERO;
+
+  private enum Phase {
+    /** Waits for the plan, and for the other nodes, whose zones decide which groups it gets. */
+    JOINING,
+    FOLLOWING,
+    /** Reaches the cut of the decision, and writes the data directory. */
+    FINISHING,
+    ENDED
+  }
+
+  /**
+   * @param node the name of this node
+   * @param nodes how many nodes the cluster gets
+   * @param target the shape of that cluster; its directories and zones do not count
+   * @param end empty to follow the archive until the promotion
+   */
+  public record Options(
+      Path directory,
+      String node,
+      String zone,
+      int nodes,
+      RestoreTarget target,
+      Optional<RestorePoint> end,
+      Duration eraseWithin) {
+
+    /** The options that all nodes must share, as they are typed. */
+    private String shared() {
+      var text = new StringBuilder("--nodes " + nodes);
+      if (end.isEmpty()) {
+        text.append(" --follow");
+      } else if (end.get() instanceof RestorePoint.AtTime at) {
+        text.append(" --time " + at.time());
+      } else if (end.get() instanceof RestorePoint.AtOffset at) {
+        text.append(" --offset " + at.offset());
+      }
+      target.groups().ifPresent(count -> text.append(" --groups " + count));
+      target.replicas().ifPresent(count -> text.append(" --replicas " + count));
+      target.cluster().ifPresent(is -> text.append(is ? " --cluster" : " --no-cluster"));
+      target.peers().forEach(peer -> text.append(" --peers " + peer));
+      return text.toString();
+    }
+
+    private Coordination.Node self() {
+      return new Coordination.Node(node, zone);
+    }
+  }
+
+  /**
+   * @param compactions runs the erasures
+   * @param out gets the lines for the operator
+   * @param progress of the load of a base backup. It may throw, to cancel the step
+   */
+  public record Environment(
+      StoreFiles files,
+      SystemClock clock,
+      Executor compactions,
+      Consumer<String> out,
+      Consumer<BackupProgress> progress) {}
+
+  /**
+   * Locks the directory.
+   *
+   * @throws BackupException if it has other data, or is in use
+   */
+  public Standby(
+      Archive archive, Coordination coordination, Options options, Environment environment) {
+    this.archive = archive;
+    this.tail = new ArchiveTail(archive);
+    this.coordination = coordination;
+    this.options = options;
+    this.environment = environment;
+    this.reporter = new Reporter(coordination, options.end().isEmpty(), environment);
+    this.sincePoll = new Stopwatch(environment.clock());
+    this.sinceFailure = new Stopwatch(environment.clock());
+    this.directory = new StandbyDirectory(options.directory(), archive.store());
+  }
+
+  /** Shortens the later promotion; see {@link StandbyDirectory#rehearse}. */
+  public void rehearse() {
+    if (!directory.isFinished() && !directory.isPrepared()) {
+      directory.rehearse(now());
+    }
+  }
+
+  @Override
+  public Next step() {
+    if (phase == Phase.ENDED) {
+      return Next.END;
+    } else if (directory.isFinished()) {
+      return end("[" + directory + "] is restored already. Nothing was changed.");
+    }
+    try {
+      var next = tryToAdvance();
+      report();
+      return next;
+    } catch (StorageEngine.Damaged e) {
+      if (replay == null || directory.isPrepared()) {
+        throw e;
+      }
+      replay.discardAll();
+      var next = failed("This node's copy is damaged, and is loaded again. " + e.getMessage());
+      report();
+      return next;
+    }
+  }
+
+  private Next tryToAdvance() {
+    try {
+      return advance();
+    } catch (BackupException e) {
+      if (options.end().isPresent()) {
+        throw e;
+      }
+      return failed(e.getMessage());
+    }
+  }
+
+  private Next failed(String reason) {
+    problem = Optional.of(reason);
+    var doubled = retryPause.multipliedBy(2).plus(POLL_INTERVAL);
+    retryPause = Collections.min(List.of(doubled, MAX_RETRY_PAUSE));
+    sinceFailure.restart();
+    return idle();
+  }
+
+  private Next advance() {
+    return switch (phase) {
+      case JOINING -> join();
+      case FOLLOWING -> follow();
+      case FINISHING -> finish(decision.orElseThrow());
+      case ENDED -> Next.END;
+    };
+  }
+
+  private Next idle() {
+    isIdle = true;
+    return Next.after(isFrozen ? POLL_INTERVAL_WHILE_FROZEN : POLL_INTERVAL);
+  }
+
+  private Next busy() {
+    isIdle = false;
+    return Next.NOW;
+  }
+
+  private boolean waitsForRetry() {
+    return !sinceFailure.hasPassed(retryPause);
+  }
+
+  private void succeeded() {
+    problem = Optional.empty();
+    retryPause = Duration.ZERO;
+  }
+
+  // Joining.
+
+  private Next join() {
+    plan = coordination.plan().orElseGet(this::propose);
+    if (!plan.options().equals(options.shared())) {
+      throw coordination.inUse(
+          "has the options `" + plan.options() + "`, and not `" + options.shared() + "`");
+    }
+    directory.requireSource(plan.source());
+    decision = coordination.decision();
+    if (decision.filter(it -> !it.cluster().has(directory.id())).isPresent()) {
+      return joinWithoutData(decision.get());
+    }
+    reporter.announce(coordination.announce(options.self(), plan));
+    var nodes = coordination.nodes(plan);
+    succeeded();
+    if (nodes.size() < plan.nodes()) {
+      return idle();
+    }
+    var own =
+        decision
+            .map(it -> it.cluster().eventGroupsIn(directory.id()))
+            .orElseGet(() -> plan.shape().groupsOn(options.self().asDirectory(), nodes));
+    groups = new StandbyData.Groups(plan.shape().groups(), own);
+    var erasure =
+        new StandbyErasure(options.eraseWithin(), environment.clock(), environment.compactions());
+    replay =
+        new StandbyReplay(
+            environment.files(), directory.staged(), tail, groups, erasure, environment.clock());
+    phase = decision.isPresent() ? Phase.FINISHING : Phase.FOLLOWING;
+    return Next.NOW;
+  }
+
+  private Coordination.Plan propose() {
+    tail.refresh();
+    var shape = RestorePlan.shapeOf(tail.newestBase(), options.target(), options.nodes());
+    var end = options.end().map(tail::at);
+    var id = UUID.randomUUID().toString();
+    return coordination.propose(
+        new Coordination.Plan(id, options.shared(), tail.clusterId(), options.nodes(), shape, end));
+  }
+
+  /** Whatever this directory has, the peers of its node may have voted elsewhere. */
+  private Next joinWithoutData(Coordination.Decision decided) {
+    try {
+      refresh(); // It throws if the decision is that of an earlier standby in this location.
+    } catch (BackupException e) {
+      // The archive of the former cluster need not exist any more.
+    }
+    if (!decided.cluster().shape().isCluster()) {
+      throw coordination.inUse("was promoted in another directory");
+    }
+    closeReplay();
+    if (!directory.isPrepared()) {
+      directory.prepareWithoutData(decided.cluster());
+    }
+    directory.publish();
+    return end(
+        "The new cluster was founded without ["
+            + directory
+            + "], so it has no data. Start its node, which joins that cluster as a new one.");
+  }
+
+  // Following.
+
+  private Next follow() {
+    replay.maintain();
+    var mayReadArchive = !waitsForRetry();
+    if (isIdle || sincePoll.hasPassed(POLL_INTERVAL)) {
+      poll(mayReadArchive);
+    }
+    if (decision.isPresent()) {
+      phase = Phase.FINISHING;
+      succeeded();
+      isIdle = true;
+      return Next.NOW;
+    } else if (isFrozen || !mayReadArchive || goal.isEmpty()) {
+      return idle();
+    }
+    var isFinal = plan.end().isPresent();
+    if (!replay.hasReached(goal.get(), isFinal)) {
+      replay.advance(goal.get(), isFinal, this::onProgress);
+      succeeded();
+      return busy();
+    }
+    keepSnapshots(goal.get());
+    succeeded();
+    if (isFinal) {
+      report();
+      new Promotion(archive, coordination, environment.clock(), () -> {}).decideIfComplete();
+    }
+    return idle();
+  }
+
+  private void poll(boolean mayReadArchive) {
+    sincePoll.restart();
+    isFrozen = coordination.isFrozen();
+    if (!isFrozen && mayReadArchive) {
+      refresh();
+      announceOnce();
+      var found = plan.end().map(ArchivedState::cut).or(() -> Optional.of(tail.end()));
+      // Only a look after the search proves that the promotion will find this segment too.
+      isFrozen = !found.equals(goal) && coordination.isFrozen();
+      goal = isFrozen ? goal : found;
+    }
+    if (isFrozen || plan.end().isPresent()) {
+      decision = coordination.decision();
+    }
+  }
+
+  private void announceOnce() {
+    if (hasAnnounced || plan.end().isPresent()) {
+      return;
+    }
+    hasAnnounced = true;
+    try {
+      new ArchivedStops(archive).announceStandby();
+    } catch (BackupException e) {
+      environment
+          .out()
+          .accept(
+              "This node can't announce the standby in the archive, so a planned failover needs"
+                  + " `pekko-raft ctl close`. "
+                  + e.getMessage());
+    }
+  }
+
+  private void refresh() {
+    tail.refresh();
+    plan.requireSource(tail, coordination);
+  }
+
+  /**
+   * Copies the snapshots of the other groups, so that a promotion needs no archive. All nodes look
+   * at the same segments, the first of each minute, so they usually have the same snapshots.
+   */
+  private void keepSnapshots(ArchiveCut cut) {
+    var minute = cut.time().truncatedTo(ChronoUnit.MINUTES);
+    if (minute.equals(snapshotsMinute)) {
+      return;
+    }
+    var version = plan.end().isPresent() ? "fixed" : tail.snapshotsVersion();
+    if (!version.equals(snapshotsVersion)) {
+      directory.keep(plan.end().orElseGet(tail::newest).snapshots());
+    }
+    snapshotsMinute = minute;
+    snapshotsVersion = version;
+  }
+
+  // Finishing.
+
+  private Next finish(Coordination.Decision decided) {
+    if (!decided.cluster().has(directory.id())) {
+      return joinWithoutData(decided);
+    }
+    if (!directory.isPrepared()) {
+      var cut = decided.state().cut();
+      if (waitsForRetry()) {
+        return idle();
+      } else if (!replay.hasReached(cut, /* isFinal= */ true)) {
+        if (isIdle) {
+          refresh();
+        }
+        replay.advance(cut, /* isFinal= */ true, this::onProgress);
+        succeeded();
+        return busy();
+      }
+      directory.keep(decided.state().snapshots());
+      if (!coordination.mayFound(directory.id(), directory.token())) {
+        return joinWithoutData(decided);
+      }
+      replay.discardNext();
+      directory.prepare(decided, replay.consistent().orElseThrow());
+    }
+    replay.consistent().ifPresent(data -> directory.adopt(decided.cluster(), data));
+    closeReplay();
+    directory.publish();
+    succeeded();
+    return end(
+        (plan.end().isPresent() ? "The restore is complete." : "The standby is promoted.")
+            + " Start the node on ["
+            + directory
+            + "].");
+  }
+
+  private Next end(String line) {
+    phase = Phase.ENDED;
+    environment.out().accept(line);
+    return Next.END;
+  }
+
+  // Reporting.
+
+  private void onProgress(BackupProgress progress) {
+    environment.progress().accept(progress);
+    problem = Optional.empty();
+    report();
+  }
+
+  private void report() {
+    var data = Optional.ofNullable(replay).flatMap(StandbyReplay::consistent);
+    var now = now();
+    reporter.report(
+        new StandbyReport(
+            options.self(),
+            directory.id(),
+            state(),
+            groups == null ? new TreeSet<>() : groups.own(),
+            data.flatMap(
+                it -> directory.snapshots().map(saved -> new ArchivedState(it.cut(), saved))),
+            0,
+            isFrozen,
+            problem,
+            now),
+        () -> data.map(it -> it.offsetBound(now.plus(StandbyReport.SILENCE))).orElse(0L));
+  }
+
+  private StandbyReport.State state() {
+    if (phase == Phase.ENDED) {
+      return StandbyReport.State.PROMOTED;
+    } else if (replay == null) {
+      return StandbyReport.State.WAITING;
+    } else if (problem.isPresent()) {
+      return StandbyReport.State.STALLED;
+    }
+    return replay.isLoading() ? StandbyReport.State.LOADING : StandbyReport.State.FOLLOWING;
+  }
+
+  private Instant now() {
+    return Stopwatch.wallTime(environment.clock());
+  }
+
+  private void closeReplay() {
+    if (replay != null) {
+      replay.close();
+      replay = null;
+    }
+  }
+
+  /** Makes the data durable, so that the next run need not repeat any segment. */
+  public void flush() {
+    if (replay != null) {
+      replay.flush();
+    }
+  }
+
+  /** Without a {@link #flush} before, this is like a crash. */
+  @Override
+  public void close() {
+    closeReplay();
+    directory.close();
+  }
+}

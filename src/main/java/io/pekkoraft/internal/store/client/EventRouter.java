@@ -1,0 +1,155 @@
+package io.pekkoraft.internal.store.client;
+
+import io.pekkoraft.RaftException.OutcomeUnknown;
+import io.pekkoraft.internal.cluster.placement.Placement;
+import io.pekkoraft.internal.cluster.placement.plan.NodeIncarnation;
+import io.pekkoraft.internal.core.common.pekko.Mailboxes;
+import io.pekkoraft.internal.core.common.settings.PeerSettings;
+import io.pekkoraft.internal.core.common.util.Ask;
+import io.pekkoraft.internal.core.common.util.GroupLayout;
+import io.pekkoraft.internal.core.common.util.RaftDispatchers;
+import io.pekkoraft.internal.core.group.GroupPeers;
+import io.pekkoraft.internal.core.group.client.ClientSetup;
+import io.pekkoraft.internal.store.EventRequest;
+import io.pekkoraft.internal.store.writer.EventWriters;
+import java.time.Duration;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.SplittableRandom;
+import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.TimeoutException;
+import org.apache.pekko.actor.typed.ActorRef;
+import org.apache.pekko.actor.typed.ActorSystem;
+import org.jspecify.annotations.Nullable;
+
+/** Passes each request of this node to the {@link WriterClient} of its group. */
+public final class EventRouter implements EventClient {
+  /** A {@link WriterClient} ends each request in time, unless the actor system terminates. */
+  private static final Duration TIMEOUT_MARGIN = Duration.ofSeconds(5);
+
+  private final ActorSystem<?> system;
+  private final Ask ask;
+  private final Placement placement;
+  private final PeerSettings raft;
+  private final EventWriters writers;
+
+  /** By the numbers of the groups. */
+  private final List<ActorRef<WriterClient.Message>> clients;
+
+  /** The calls that wait for {@link Placement#clusterVerified}, in order. Guarded by this. */
+  private final Set<Call<?>> held = new LinkedHashSet<>();
+
+  private volatile boolean mayHold = true;
+  private volatile boolean isPlaced;
+  private volatile @Nullable Throwable refusal;
+
+  public EventRouter(
+      ActorSystem<?> system, Placement placement, PeerSettings raft, EventWriters writers) {
+    this.system = system;
+    this.ask = Ask.in(system);
+    this.placement = placement;
+    this.raft = raft;
+    this.writers = writers;
+    this.clients = placement.layout().numbers().stream().map(this::spawnClient).toList();
+    placement.placed().thenRun(() -> isPlaced = true);
+    placement.clusterVerified().thenRun(this::releaseHeld);
+    placement
+        .refused()
+        .thenAccept(
+            reason -> {
+              refusal = reason;
+              releaseHeld();
+            });
+  }
+
+  private ActorRef<WriterClient.Message> spawnClient(int number) {
+    var transport = new WriterLink(system, placement, number, writers);
+    return system.systemActorOf(
+        WriterClient.create(setupOf(number), transport, layout().count()),
+        Mailboxes.nameInGroup("raft-event-client", Placement.groupName(number)),
+        RaftDispatchers.PEERS);
+  }
+
+  private ClientSetup setupOf(int number) {
+    var name = Placement.groupName(number);
+    return new ClientSetup(
+        name,
+        () -> mayUseGroups() ? placement.peers(number) : List.of(),
+        raft,
+        new GroupPeers(system, name, new TreeSet<>()),
+        ask::nanoTime,
+        // Differs between nodes, and is the same in each run of a simulation.
+        new SplittableRandom(placement.incarnation().map(NodeIncarnation::uid).orElse(0L)));
+  }
+
+  /**
+   * Until the groups are placed, nothing has confirmed their configured number. The calls of that
+   * time wait in the clients instead of {@link #held}, and must also wait for the verification.
+   */
+  private boolean mayUseGroups() {
+    return isPlaced && !placement.isInUnverifiedCluster();
+  }
+
+  @Override
+  public GroupLayout layout() {
+    return placement.layout();
+  }
+
+  @Override
+  public <R> CompletionStage<R> ask(EventRequest<R> request, Duration timeout) {
+    if (refusal != null) {
+      return CompletableFuture.failedStage(refusal);
+    }
+    var result = new CompletableFuture<R>();
+    var callback =
+        ask.<R>expect(
+            timeout.plus(TIMEOUT_MARGIN),
+            Runnable::run,
+            (value, failure) ->
+                Ask.completing(result)
+                    .accept(
+                        value,
+                        failure instanceof TimeoutException
+                            ? new OutcomeUnknown(failure.getMessage())
+                            : failure));
+    var call = new Call<>(request, ask.nanoTime(), timeout, callback);
+    if (mayHold && hold(call)) {
+      result.whenComplete((value, failure) -> forget(call));
+    } else {
+      route(call);
+    }
+    return result;
+  }
+
+  private synchronized boolean hold(Call<?> call) {
+    var holds = mayHold && (!held.isEmpty() || placement.isInUnverifiedCluster());
+    if (holds) {
+      held.add(call);
+    }
+    return holds;
+  }
+
+  private synchronized void forget(Call<?> call) {
+    held.remove(call);
+  }
+
+  private synchronized void releaseHeld() {
+    while (!held.isEmpty()) {
+      var call = held.iterator().next();
+      held.remove(call);
+      route(call);
+    }
+    mayHold = false;
+  }
+
+  private void route(Call<?> call) {
+    if (refusal != null) {
+      call.complete(null, refusal);
+    } else {
+      clients.get(layout().numberOfSlice(call.request.slice())).tell(call);
+    }
+  }
+}

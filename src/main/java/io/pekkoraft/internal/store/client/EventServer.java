@@ -1,0 +1,97 @@
+package io.pekkoraft.internal.store.client;
+
+import io.pekkoraft.RaftException;
+import io.pekkoraft.internal.cluster.placement.Placement;
+import io.pekkoraft.internal.core.common.util.Causes;
+import io.pekkoraft.internal.core.common.util.RaftDispatchers;
+import io.pekkoraft.internal.core.common.util.Timers;
+import io.pekkoraft.internal.core.raft.persistence.MemoryBudget;
+import io.pekkoraft.internal.core.transport.node.ClockedCalls;
+import io.pekkoraft.internal.core.transport.request.NodeService;
+import io.pekkoraft.internal.store.writer.EventWriters;
+import io.pekkoraft.internal.store.writer.WriterRequest;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.Executor;
+import java.util.function.Consumer;
+import java.util.function.LongConsumer;
+import org.apache.pekko.actor.typed.ActorSystem;
+import org.apache.pekko.pattern.StatusReply;
+import org.apache.pekko.util.ByteString;
+
+/** Passes the lists of other nodes to the writers of this one. Thread-safe. */
+public final class EventServer implements NodeService {
+  static final String SERVICE = "raft-events/3";
+
+  private final Placement placement;
+  private final EventWriters writers;
+  private final Executor peers;
+  private final MultipartServer transfers;
+
+  private EventServer(ActorSystem<?> system, Placement placement, EventWriters writers) {
+    var dispatcher = RaftDispatchers.peers(system);
+    this.placement = placement;
+    this.writers = writers;
+    this.peers = dispatcher;
+    this.transfers =
+        new MultipartServer(
+            this::submit,
+            MemoryBudget.get(system).bytesFor(MemoryBudget.Share.TRANSFERS),
+            RaftDispatchers.blocking(system),
+            (delay, task) -> Timers.once(system.scheduler(), delay, task, dispatcher));
+  }
+
+  /** Serves once the groups are placed. Until then, their configured number may be wrong. */
+  public static void start(ActorSystem<?> system, Placement placement, EventWriters writers) {
+    placement
+        .node()
+        .map(node -> new ClockedCalls(node, SERVICE))
+        .ifPresent(
+            calls ->
+                placement
+                    .placed()
+                    .thenRun(() -> calls.serve(new EventServer(system, placement, writers))));
+  }
+
+  @Override
+  public CompletionStage<StatusReply<byte[]>> call(byte[] content, Duration timeout) {
+    return call(content, timeout, part -> {});
+  }
+
+  @Override
+  public CompletionStage<StatusReply<byte[]>> call(
+      byte[] content, Duration timeout, Consumer<byte[]> earlierParts) {
+    return transfers
+        .answer(content, earlierParts)
+        .thenApply(StatusReply::success)
+        .exceptionallyCompose(
+            failure ->
+                Causes.unwrapped(failure) instanceof RaftException refusal
+                    ? CompletableFuture.completedStage(StatusReply.error(refusal))
+                    : CompletableFuture.failedStage(failure));
+  }
+
+  private CompletionStage<ByteString> submit(
+      byte[] list, LongConsumer reservation, Consumer<byte[]> earlierParts) {
+    var entries = ListFormat.readRequests(list);
+    var group = entries.get(0).group();
+    var layout = placement.layout();
+    var reply = new ListReply(entries.size(), earlierParts, peers);
+    var requests = new ArrayList<WriterRequest>(entries.size());
+    for (var entry : entries) {
+      if (layout.numberOfSlice(entry.request().slice()) != group) {
+        throw new IllegalArgumentException("A list has a request for another group.");
+      }
+      requests.add(
+          new WriterRequest(
+              entry.sender(),
+              entry.request(),
+              reservation,
+              (result, failure) -> reply.ended(entry, result, failure)));
+    }
+    writers.of(group).submit(requests);
+    return reply.lastPart;
+  }
+}

@@ -1,0 +1,191 @@
+package io.pekkoraft.internal.store.client;
+
+import static io.pekkoraft.internal.store.client.MultipartCall.MARK;
+import static io.pekkoraft.internal.store.client.MultipartCall.PART_BYTES;
+
+import io.pekkoraft.RaftException.Overloaded;
+import io.pekkoraft.internal.core.common.util.Bytes;
+import io.pekkoraft.internal.store.RecordInput;
+import io.pekkoraft.internal.store.RecordOutput;
+import io.pekkoraft.internal.store.SizeLimit;
+import java.nio.ByteBuffer;
+import java.time.Duration;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Executor;
+import java.util.concurrent.ThreadLocalRandom;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.BiConsumer;
+import java.util.function.Consumer;
+import java.util.function.LongConsumer;
+import org.apache.pekko.util.ByteString;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Answers the {@link MultipartCall}s of other nodes, and bounds the memory of their large requests
+ * and replies. A call is admitted while any of that memory is free, so the limit is exceeded by at
+ * most one call, and small ones can't starve a large one. Thread-safe.
+ */
+final class MultipartServer {
+  /** A transfer that makes no progress for this long is dropped. */
+  static final Duration PATIENCE = Duration.ofSeconds(5);
+
+  private final Handler handler;
+  private final long maxBytes;
+  private final Executor executor;
+  private final BiConsumer<Duration, Runnable> timer;
+  private final AtomicLong usedBytes = new AtomicLong();
+
+  /** The transfers that wait for their callers. */
+  private final Map<Long, Transfer> waiting = new ConcurrentHashMap<>();
+
+  /** Random, so that an id from before a restart is unknown. */
+  private final AtomicLong lastId = new AtomicLong(ThreadLocalRandom.current().nextLong());
+
+  interface Handler {
+    /**
+     * @param reserve gets the size of a value before it is read, and may throw {@link Overloaded}
+     * @param earlierParts sends a small part of the reply, before the result
+     */
+    CompletionStage<ByteString> handle(
+        byte[] request, LongConsumer reserve, Consumer<byte[]> earlierParts);
+  }
+
+  /**
+   * @param executor allocates and handles large requests
+   */
+  MultipartServer(
+      Handler handler, long maxBytes, Executor executor, BiConsumer<Duration, Runnable> timer) {
+    this.handler = handler;
+    this.maxBytes = maxBytes;
+    this.executor = executor;
+    this.timer = timer;
+  }
+
+  CompletionStage<byte[]> answer(byte[] message, Consumer<byte[]> earlierParts) {
+    var in = new RecordInput(message);
+    if (in.number() != MARK) {
+      return new Transfer().execute(message, earlierParts);
+    }
+    var kind = in.number();
+    if (kind == MultipartCall.BEGIN) {
+      var size = in.integer();
+      return CompletableFuture.supplyAsync(() -> new Transfer().begin(size), executor);
+    }
+    var transfer = waiting.get(in.number());
+    if (transfer == null) {
+      return CompletableFuture.failedStage(expired());
+    }
+    return kind == MultipartCall.PUT ? transfer.put(in.bytes(), earlierParts) : transfer.nextPart();
+  }
+
+  /** Only reads have large replies, so the request has had no effect. */
+  private static Overloaded expired() {
+    return new Overloaded("The transfer of a large value has stalled. Send the request again.");
+  }
+
+  private final class Transfer {
+    private long id;
+    private long reservedBytes;
+    private @Nullable ByteBuffer request;
+    private ByteString reply = ByteString.emptyByteString();
+    private boolean hasProgressed;
+    private boolean isClosed;
+
+    synchronized void reserve(long bytes) {
+      if (bytes <= PART_BYTES || isClosed) {
+        return;
+      }
+      // A call that was admitted may go on. If it were refused halfway, two could starve each
+      // other.
+      var limit = reservedBytes > 0 ? Long.MAX_VALUE : maxBytes;
+      if (usedBytes.getAndUpdate(used -> used < limit ? used + bytes : used) >= limit) {
+        throw new Overloaded(
+            "Other large values fill the leader's share of pekko-raft.memory-budget. Try again"
+                + " later.");
+      }
+      reservedBytes += bytes;
+    }
+
+    synchronized byte[] begin(int size) {
+      SizeLimit.REQUEST.require(size);
+      reserve(size);
+      awaitCaller();
+      request = ByteBuffer.allocate(size);
+      return new RecordOutput().number(id).toArray();
+    }
+
+    synchronized CompletionStage<byte[]> put(Bytes part, Consumer<byte[]> earlierParts) {
+      if (request == null) {
+        return CompletableFuture.failedStage(expired());
+      }
+      hasProgressed = true;
+      part.copyTo(request);
+      if (request.hasRemaining()) {
+        return CompletableFuture.completedStage(new byte[0]);
+      }
+      var whole = CompletableFuture.completedStage(request.array());
+      request = null;
+      waiting.remove(id); // The handler may take long, and keeps the reservation until it ends.
+      return whole.thenComposeAsync(bytes -> execute(bytes, earlierParts), executor);
+    }
+
+    CompletionStage<byte[]> execute(byte[] whole, Consumer<byte[]> earlierParts) {
+      return CompletableFuture.completedStage(whole)
+          .thenCompose(bytes -> handler.handle(bytes, this::reserve, earlierParts))
+          .whenComplete(
+              (result, failure) -> {
+                if (failure != null || result.size() <= PART_BYTES) {
+                  close();
+                }
+              })
+          .thenApply(
+              result -> result.size() <= PART_BYTES ? result.toArrayUnsafe() : announce(result));
+    }
+
+    private synchronized byte[] announce(ByteString result) {
+      reply = result;
+      awaitCaller();
+      return new RecordOutput().number(MARK).number(id).number(result.size()).toArray();
+    }
+
+    synchronized CompletionStage<byte[]> nextPart() {
+      if (reply.isEmpty()) {
+        return CompletableFuture.failedStage(expired());
+      }
+      hasProgressed = true;
+      var part = reply.take(PART_BYTES).toArrayUnsafe();
+      reply = reply.drop(PART_BYTES);
+      if (reply.isEmpty()) {
+        close();
+      }
+      return CompletableFuture.completedStage(part);
+    }
+
+    private void awaitCaller() {
+      id = lastId.incrementAndGet();
+      waiting.put(id, this);
+      timer.accept(PATIENCE, this::checkProgress);
+    }
+
+    private synchronized void checkProgress() {
+      if (hasProgressed) {
+        hasProgressed = false;
+        timer.accept(PATIENCE, this::checkProgress);
+      } else if (waiting.containsKey(id)) {
+        close();
+      }
+    }
+
+    private synchronized void close() {
+      waiting.remove(id, this);
+      usedBytes.addAndGet(-reservedBytes);
+      reservedBytes = 0;
+      request = null;
+      reply = ByteString.emptyByteString();
+      isClosed = true;
+    }
+  }
+}

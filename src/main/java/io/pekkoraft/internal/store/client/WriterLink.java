@@ -1,0 +1,112 @@
+package io.pekkoraft.internal.store.client;
+
+import io.pekkoraft.PeerId;
+import io.pekkoraft.RaftException.OutcomeUnknown;
+import io.pekkoraft.internal.cluster.placement.Placement;
+import io.pekkoraft.internal.cluster.placement.plan.NodeIncarnation;
+import io.pekkoraft.internal.core.common.util.Ask;
+import io.pekkoraft.internal.core.common.util.RaftDispatchers;
+import io.pekkoraft.internal.core.transport.node.ClockedCalls;
+import io.pekkoraft.internal.core.transport.node.RaftNode;
+import io.pekkoraft.internal.store.EventRequest;
+import io.pekkoraft.internal.store.Sender;
+import io.pekkoraft.internal.store.Workload;
+import io.pekkoraft.internal.store.writer.EventWriters;
+import io.pekkoraft.internal.store.writer.WriterRequest;
+import java.util.ArrayList;
+import java.util.Optional;
+import java.util.concurrent.Executor;
+import org.apache.pekko.actor.Address;
+import org.apache.pekko.actor.typed.ActorSystem;
+import org.apache.pekko.pattern.StatusReply;
+
+/** Takes a list to the writer of this node, or to the {@link EventServer} of another. */
+final class WriterLink implements EventTransport {
+  private final Ask ask;
+  private final Placement placement;
+  private final int group;
+  private final EventWriters writers;
+  private final long uid;
+
+  /** Empty without a cluster. */
+  private final Optional<RaftNode> node;
+
+  /** Encodes and decodes large values, which would delay the peers on the event loops. */
+  private final Executor executor;
+
+  WriterLink(ActorSystem<?> system, Placement placement, int group, EventWriters writers) {
+    this.ask = Ask.in(system);
+    this.placement = placement;
+    this.group = group;
+    this.writers = writers;
+    this.uid = placement.incarnation().map(NodeIncarnation::uid).orElse(Sender.LOCAL.uid());
+    this.node = placement.node();
+    this.executor = RaftDispatchers.blocking(system);
+  }
+
+  @Override
+  public boolean send(PeerId to, ListAttempt list) {
+    var address = placement.nodeOf(to);
+    if (address.equals(node.map(RaftNode::address))) {
+      submit(list);
+    } else if (address.flatMap(node.orElseThrow()::uidOf).isEmpty()) {
+      return false;
+    } else if (list.request(0).workload() == Workload.LARGE_WRITE) {
+      executor.execute(() -> call(address.get(), list));
+    } else {
+      call(address.get(), list);
+    }
+    return true;
+  }
+
+  private void submit(ListAttempt list) {
+    var requests = new ArrayList<WriterRequest>(list.size());
+    for (var i = 0; i < list.size(); i++) {
+      var position = i;
+      var request = list.request(position);
+      requests.add(
+          new WriterRequest(
+              senderOf(request),
+              request,
+              (result, failure) -> list.answer(position, result, failure)));
+    }
+    list.end()
+        .whenComplete(
+            ask.expect(
+                list.timeout(),
+                Runnable::run,
+                (end, timeout) -> Optional.ofNullable(timeout).ifPresent(list::failRest)));
+    writers.of(group).submit(requests);
+  }
+
+  private void call(Address address, ListAttempt list) {
+    var content = ListFormat.writeRequests(group, list, this::senderOf);
+    if (list.hasEnded()) {
+      return; // None of its requests can be sent.
+    }
+    var calls = new ClockedCalls(node.orElseThrow(), EventServer.SERVICE);
+    new MultipartCall(
+            message ->
+                calls
+                    .call(address, message, list.timeout(), part -> ListFormat.readPart(part, list))
+                    .thenApply(StatusReply::getValue),
+            executor)
+        .send(content)
+        .whenComplete(
+            (lastPart, failure) -> {
+              if (failure != null) {
+                list.failRest(failure);
+                return;
+              }
+              ListFormat.readPart(lastPart, list);
+              if (!list.hasEnded()) {
+                list.failRest(
+                    new OutcomeUnknown("A part of the reply of " + address + " was lost."));
+              }
+            });
+  }
+
+  private Sender senderOf(EventRequest<?> request) {
+    return Sender.of(request, uid, placement.evictions());
+  }
+}

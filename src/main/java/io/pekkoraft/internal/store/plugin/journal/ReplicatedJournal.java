@@ -1,0 +1,173 @@
+package io.pekkoraft.internal.store.plugin.journal;
+
+import com.typesafe.config.Config;
+import io.pekkoraft.internal.core.common.pekko.DirectJournal;
+import io.pekkoraft.internal.core.common.util.CallOrder;
+import io.pekkoraft.internal.store.EventPage;
+import io.pekkoraft.internal.store.EventRecord;
+import io.pekkoraft.internal.store.EventRequest.DeleteEvents;
+import io.pekkoraft.internal.store.EventRequest.Describe;
+import io.pekkoraft.internal.store.EventRequest.Replay;
+import io.pekkoraft.internal.store.IdSummary;
+import io.pekkoraft.internal.store.SequenceConflict;
+import io.pekkoraft.internal.store.plugin.PluginStore;
+import io.pekkoraft.internal.store.plugin.SequenceGaps;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+import org.apache.pekko.actor.ActorRef;
+import org.apache.pekko.persistence.AtomicWrite;
+import org.apache.pekko.persistence.PersistentRepr;
+import scala.concurrent.Future;
+
+/** The journal plugin {@code pekko-raft.persistence.journal}. */
+final class ReplicatedJournal extends DirectJournal {
+  private final PluginStore store;
+  private final SequenceGaps gaps;
+
+  /** A restarted actor asks for its highest sequence number while its last write is under way. */
+  private final CallOrder order;
+
+  ReplicatedJournal(Config section, String path) {
+    this.store = PluginStore.of(context().system(), section, path);
+    this.gaps = store.gaps();
+    this.order = new CallOrder(store.executor());
+  }
+
+  private String idOf(AtomicWrite write) {
+    return store.namespace().qualify(write.persistenceId());
+  }
+
+  /** The actor counts on after a rejection, and its next write must not look like a loss. */
+  @Override
+  protected void onRejected(AtomicWrite rejected) {
+    var id = idOf(rejected);
+    var writer = rejected.payload().head().writerUuid();
+    gaps.update(
+        id,
+        writer,
+        gaps.storedAt(id, writer, rejected.lowestSequenceNr() - 1),
+        rejected.highestSequenceNr());
+  }
+
+  @Override
+  protected CompletionStage<List<Optional<Exception>>> write(List<AtomicWrite> writes) {
+    var id = idOf(writes.get(0));
+    return order.run(id, new JournalWrite(store, id, writes)::start);
+  }
+
+  /** The bound is lowered to the highest number, so that a delayed attempt spares later events. */
+  @Override
+  public Future<Void> doAsyncDeleteMessagesTo(String localId, long toSequenceNr) {
+    var persistenceId = store.namespace().qualify(localId);
+    var repairedAt = store.repairs().of(sender(), persistenceId);
+    return PluginStore.toScala(
+        change(
+            persistenceId,
+            () ->
+                highest(persistenceId)
+                    .thenCompose(
+                        highest -> {
+                          if (toSequenceNr < Long.MAX_VALUE) {
+                            // The snapshot that replaces these events may be lost too.
+                            SequenceConflict.requireReached(
+                                persistenceId,
+                                highest,
+                                gaps.requiredAt(persistenceId, toSequenceNr));
+                          }
+                          return store.ask(
+                              new DeleteEvents(
+                                  persistenceId, Math.min(toSequenceNr, highest), repairedAt));
+                        })
+                    .thenAccept(done -> {})));
+  }
+
+  /** The snapshot store does not wait for these calls, so its events may lack their effect. */
+  private <R> CompletionStage<R> change(String id, Supplier<CompletionStage<R>> call) {
+    return order.run(
+        id, () -> call.get().whenComplete((result, failure) -> store.prefetch().discard(id)));
+  }
+
+  /** Pekko passes the number of the snapshot from which the actor recovers. */
+  @Override
+  public Future<Long> doAsyncReadHighestSequenceNr(String localId, long fromSequenceNr) {
+    var persistenceId = store.namespace().qualify(localId);
+    // The call may run later, when the journal handles the message of another actor.
+    var actor = sender();
+    return PluginStore.toScala(
+        order.run(
+            persistenceId,
+            () ->
+                highestFor(actor, persistenceId)
+                    .thenApply(
+                        highest -> {
+                          gaps.update(persistenceId, highest, fromSequenceNr);
+                          return highest;
+                        })));
+  }
+
+  private CompletionStage<Long> highestFor(ActorRef actor, String persistenceId) {
+    var prefetched = store.prefetch().takeHighest(persistenceId, actor);
+    return prefetched
+        .map(CompletableFuture::completedStage)
+        .orElseGet(() -> highest(persistenceId));
+  }
+
+  private CompletionStage<EventPage> page(Replay range) {
+    var prefetched = store.prefetch().takePage(range);
+    return prefetched.map(CompletableFuture::completedStage).orElseGet(() -> store.ask(range));
+  }
+
+  private CompletionStage<Long> highest(String persistenceId) {
+    return store.ask(new Describe(persistenceId)).thenApply(IdSummary::highestSequenceNr);
+  }
+
+  @Override
+  public Future<Void> doAsyncReplayMessages(
+      String persistenceId,
+      long fromSequenceNr,
+      long toSequenceNr,
+      long max,
+      Consumer<PersistentRepr> replay) {
+    var pages =
+        new PagedReplay(
+            this::page, store.executor(), events -> deliver(persistenceId, events, replay));
+    return PluginStore.toScala(
+        pages.run(
+            new Replay(
+                store.namespace().qualify(persistenceId), fromSequenceNr, toSequenceNr, max)));
+  }
+
+  /** Deserializes the events at once, and delivers them in order, up to the first failure. */
+  private CompletionStage<Void> deliver(
+      String localId, List<EventRecord> events, Consumer<PersistentRepr> replay) {
+    CompletionStage<Void> delivered = CompletableFuture.completedFuture(null);
+    for (var event : events) {
+      delivered =
+          delivered.thenAcceptBoth(toRepr(localId, event), (done, repr) -> replay.accept(repr));
+    }
+    return delivered;
+  }
+
+  private CompletionStage<PersistentRepr> toRepr(String localId, EventRecord event) {
+    return store
+        .decode(event.payload())
+        .thenApply(
+            value ->
+                PersistentRepr.apply(
+                        value,
+                        event.sequenceNr(),
+                        localId,
+                        event.adapterManifest(),
+                        /* deleted= */ false,
+                        /* sender= */ null,
+                        event.writer())
+                    .withTimestamp(event.timestamp()))
+        .thenCombine(
+            store.decodeIfPresent(event.metadata()),
+            (repr, metadata) -> metadata.map(repr::withMetadata).orElse(repr));
+  }
+}

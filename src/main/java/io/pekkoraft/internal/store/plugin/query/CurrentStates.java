@@ -1,0 +1,106 @@
+package io.pekkoraft.internal.store.plugin.query;
+
+import io.pekkoraft.internal.core.common.util.Namespace;
+import io.pekkoraft.internal.store.EventRequest.Fetch;
+import io.pekkoraft.internal.store.EventRequest.LoadState;
+import io.pekkoraft.internal.store.Feed;
+import io.pekkoraft.internal.store.FeedPage;
+import io.pekkoraft.internal.store.FeedPage.Entry;
+import io.pekkoraft.internal.store.StateRecord;
+import io.pekkoraft.internal.store.client.EventClient;
+import io.pekkoraft.internal.store.reader.FeedQuery;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentHashMap;
+import org.apache.pekko.NotUsed;
+import org.apache.pekko.japi.Pair;
+import org.apache.pekko.stream.javadsl.Source;
+
+/**
+ * Completes one run of a current query for durable states. A state has only one entry, so a change
+ * during the query moves it beyond the query's end. To follow it there would never end under steady
+ * writes. Instead, the missed ids are listed at the end, without waiting for the consumer, and each
+ * is loaded once.
+ */
+final class CurrentStates {
+  private final EventClient client;
+  private final Duration timeout;
+  private final Feed feed;
+  private final Set<String> delivered = ConcurrentHashMap.newKeySet();
+
+  /**
+   * The missed states have this offset, so that a query which continues from them skips nothing.
+   */
+  private volatile long position;
+
+  private volatile long readTo;
+
+  CurrentStates(EventClient client, Duration timeout, FeedQuery query) {
+    this.client = client;
+    this.timeout = timeout;
+    this.feed = query.feed();
+    this.position = query.seen();
+    this.readTo = query.after();
+  }
+
+  Source<Entry, NotUsed> completing(Source<Entry, NotUsed> ordered) {
+    return ordered.map(this::remember).concatLazy(Source.lazySource(this::missed));
+  }
+
+  private Entry remember(Entry entry) {
+    delivered.add(entry.persistenceId());
+    position = entry.offset();
+    readTo = entry.offset();
+    return entry;
+  }
+
+  private Source<Entry, NotUsed> missed() {
+    return changed()
+        // A state in its first revision was created after the query began, and so was not missed.
+        .filter(entry -> entry.number() > 1 && delivered.add(entry.persistenceId()))
+        .map(Entry::persistenceId)
+        // Lists all ids before the first load, so that a slow consumer does not prolong the list.
+        .grouped(Integer.MAX_VALUE)
+        .mapConcat(ids -> ids)
+        .mapAsync(1, this::load)
+        .mapConcat(found -> found);
+  }
+
+  private Source<Entry, NotUsed> changed() {
+    var layout = client.layout();
+    return Source.from(layout.numbersOfSlices(feed.minSlice(), feed.maxSlice()))
+        .flatMapConcat(
+            group ->
+                Source.unfoldAsync(
+                    Optional.of(new Fetch(layout.firstSliceOf(group), feed, readTo)),
+                    this::nextPage))
+        .mapConcat(FeedPage::entries);
+  }
+
+  private CompletionStage<Optional<Pair<Optional<Fetch>, FeedPage>>> nextPage(
+      Optional<Fetch> next) {
+    return next.isEmpty()
+        ? CompletableFuture.completedFuture(Optional.empty())
+        : client
+            .ask(next.get(), timeout)
+            .thenApply(page -> Optional.of(Pair.create(next.get().next(page), page)));
+  }
+
+  private CompletionStage<List<Entry>> load(String id) {
+    return client
+        .ask(new LoadState(id), timeout)
+        .thenApply(
+            found ->
+                found.filter(this::isInFeed).map(state -> Entry.of(position, id, state)).stream()
+                    .toList());
+  }
+
+  private boolean isInFeed(StateRecord state) {
+    return feed.kind() != Feed.Kind.STATES_BY_TAG
+        || state.tag().equals(Namespace.local(feed.name()));
+  }
+}

@@ -1,0 +1,196 @@
+package io.pekkoraft.internal.store.plugin.query;
+
+import io.pekkoraft.internal.core.common.clock.ClusterClock;
+import io.pekkoraft.internal.store.Feed;
+import io.pekkoraft.internal.store.FeedPage.Entry;
+import io.pekkoraft.internal.store.SequenceConflict;
+import io.pekkoraft.internal.store.SequenceRange;
+import io.pekkoraft.internal.store.client.EventClient;
+import io.pekkoraft.internal.store.reader.FeedQuery;
+import io.pekkoraft.internal.store.reader.FeedReader;
+import io.pekkoraft.internal.store.reader.Readers;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import org.apache.pekko.NotUsed;
+import org.apache.pekko.japi.Pair;
+import org.apache.pekko.persistence.query.Offset;
+import org.apache.pekko.persistence.query.Sequence;
+import org.apache.pekko.persistence.query.TimestampOffset;
+import org.apache.pekko.stream.Attributes;
+import org.apache.pekko.stream.javadsl.Source;
+
+/**
+ * The stored entries of a feed as a stream. Each run has a {@link FeedReader}.
+ *
+ * @param timeout for each request
+ * @param isListed see {@link Readers#open(FeedQuery, boolean)}
+ * @param hasHeld whether it has the deleted events that are held back, even outside a projection
+ */
+record FeedEntries(
+    Readers readers,
+    EventClient client,
+    ClusterClock clock,
+    Duration timeout,
+    boolean isListed,
+    boolean hasHeld) {
+  FeedEntries(Readers readers, EventClient client, ClusterClock clock, Duration timeout) {
+    this(readers, client, clock, timeout, true, false);
+  }
+
+  FeedEntries unlisted() {
+    return new FeedEntries(readers, client, clock, timeout, false, hasHeld);
+  }
+
+  /** For an operator, who must not pass an event that a projection would still get. */
+  FeedEntries asForProjection() {
+    return new FeedEntries(readers, client, clock, timeout, false, true);
+  }
+
+  /** Begins after a {@link Sequence}, or at a {@link TimestampOffset}. */
+  Source<Entry, NotUsed> from(Feed feed, Offset start, boolean isLive) {
+    if (start instanceof TimestampOffset time) {
+      return Source.lazyCompletionStage(
+              () -> TimeStart.find(feed, time.timestamp(), clock.now(), client, timeout))
+          .flatMapConcat(
+              found -> {
+                var query = new FeedQuery(feed, SequenceRange.ALL, found.after(), 0, isLive);
+                return withChangedStates(query, fromTime(query, found));
+              });
+    } else if (start instanceof Sequence || Offset.noOffset().equals(start)) {
+      var query = FeedQuery.resuming(feed, numberOf(start), isLive);
+      return withChangedStates(query, observed(query, query.after()));
+    }
+    return Source.failed(refusal(feed, start + " comes from another read journal"));
+  }
+
+  /** 0 unless the offset is a {@link Sequence}. */
+  static long numberOf(Offset offset) {
+    return offset instanceof Sequence sequence ? Math.max(0, sequence.value()) : 0;
+  }
+
+  private Source<Entry, NotUsed> fromTime(FeedQuery query, TimeStart start) {
+    var feed = query.feed();
+    return offsetBefore(feed, start)
+        .flatMapConcat(
+            after ->
+                observed(
+                    new FeedQuery(feed, SequenceRange.ALL, after, 0, query.isLive()),
+                    start.after()))
+        .filter(start::includes)
+        .dropWhile(start::isTooEarly);
+  }
+
+  /**
+   * The one offset after which a query from a time must read. Imported offsets tell no time, so it
+   * reads all these entries, unless the feed has another entry before the time: they are older than
+   * that one, if the clock of an exporting store was not ahead.
+   */
+  Source<Long, NotUsed> offsetBefore(Feed feed, TimeStart start) {
+    var rest = start.mayPrecedeExport() ? 0 : start.after();
+    return of(FeedQuery.resuming(feed, start.importedTo(), false))
+        .take(1)
+        .fold(0L, (unused, first) -> first.offset() <= start.after() ? rest : 0L);
+  }
+
+  private Source<Entry, NotUsed> withChangedStates(
+      FeedQuery query, Source<Entry, NotUsed> ordered) {
+    return query.feed().isOfStates() && !query.isLive()
+        ? Source.single(query)
+            .flatMapConcat(run -> new CurrentStates(client, timeout, run).completing(ordered))
+        : ordered;
+  }
+
+  Source<Entry, NotUsed> of(FeedQuery query) {
+    return opening(attributes -> unobservedChunks(query));
+  }
+
+  /**
+   * Like {@link #of}. As the source of a projection, it also has the deleted events that are held
+   * back.
+   *
+   * @param start the caller drops the entries up to this offset
+   */
+  private Source<Entry, NotUsed> observed(FeedQuery query, long start) {
+    return opening(
+        attributes ->
+            attributes
+                .getAttribute(QueryObserver.class)
+                .map(observer -> observedChunks(query, start, observer))
+                .orElseGet(() -> unobservedChunks(query)));
+  }
+
+  private Source<List<Entry>, NotUsed> unobservedChunks(FeedQuery query) {
+    var reader =
+        hasHeld
+            ? readers.openForProjection(
+                query, isListed, () -> CompletableFuture.completedStage(query))
+            : readers.open(query, isListed);
+    return chunks(reader, chunk -> {});
+  }
+
+  private Source<List<Entry>, NotUsed> observedChunks(
+      FeedQuery query, long start, QueryObserver observer) {
+    var followed = query.isLive() ? observer.follows(query) : query;
+    var reader = readers.openForProjection(followed, isListed, () -> observer.reachesGap(start));
+    return chunks(reader, query.isLive() ? observer::hasRead : chunk -> {});
+  }
+
+  /** The reader is opened when the stream runs, because a source may run many times or never. */
+  private static Source<Entry, NotUsed> opening(
+      Function<Attributes, Source<List<Entry>, NotUsed>> open) {
+    return Source.<List<Entry>, NotUsed>fromMaterializer(
+            (materializer, attributes) -> open.apply(attributes))
+        .mapMaterializedValue(unused -> NotUsed.getInstance())
+        .mapConcat(chunk -> chunk);
+  }
+
+  private static Source<List<Entry>, NotUsed> chunks(
+      FeedReader reader, Consumer<List<Entry>> onRead) {
+    return Source.unfoldAsync(reader, it -> nextChunk(it, onRead))
+        .watchTermination(
+            (unused, ended) -> {
+              // Without an executor, a stage of Pekko would use the JDK's default one.
+              ended.whenCompleteAsync((done, failure) -> reader.close(), Runnable::run);
+              return unused;
+            });
+  }
+
+  private static CompletionStage<Optional<Pair<FeedReader, List<Entry>>>> nextChunk(
+      FeedReader reader, Consumer<List<Entry>> onRead) {
+    var next = new CompletableFuture<Optional<Pair<FeedReader, List<Entry>>>>();
+    reader
+        .next()
+        .whenComplete(
+            (chunk, failure) -> {
+              if (failure instanceof SequenceConflict) {
+                next.completeExceptionally(
+                    refusal(
+                        reader.query().feed(),
+                        failure.getMessage()
+                            + ". It comes from another cluster, is newer than the backup from which"
+                            + " this one was restored, or was lost with a quorum"));
+              } else if (failure != null) {
+                next.completeExceptionally(failure);
+              } else {
+                onRead.accept(chunk);
+                next.complete(
+                    chunk.isEmpty() ? Optional.empty() : Optional.of(Pair.create(reader, chunk)));
+              }
+            });
+    return next;
+  }
+
+  private static IllegalArgumentException refusal(Feed feed, String reason) {
+    return new IllegalArgumentException(
+        "The query for \""
+            + feed.name()
+            + "\" can't continue: "
+            + reason
+            + ". Clear the offset and what was built from it, and read from the beginning.");
+  }
+}

@@ -1,0 +1,67 @@
+package io.pekkoraft.internal.store.plugin.query;
+
+import io.pekkoraft.internal.core.common.util.Stages;
+import io.pekkoraft.internal.store.EventRequest.Fetch;
+import io.pekkoraft.internal.store.Feed;
+import io.pekkoraft.internal.store.FeedPage;
+import io.pekkoraft.internal.store.FeedPage.Entry;
+import io.pekkoraft.internal.store.Offsets;
+import io.pekkoraft.internal.store.SequenceRange;
+import io.pekkoraft.internal.store.plugin.PluginStore;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import org.apache.pekko.actor.ClassicActorSystemProvider;
+import org.apache.pekko.persistence.query.Offset;
+import org.apache.pekko.stream.javadsl.Sink;
+
+/** Finds single entries of some feeds for an operator. It deserializes nothing. */
+public record FeedLookup(ClassicActorSystemProvider system, List<Feed> feeds) {
+  /** The entry with which a query from an offset or a time begins. */
+  public CompletionStage<Optional<Entry>> first(Offset start) {
+    var entries = Feeds.of(PluginStore.get(system)).entries().asForProjection();
+    return earliest(
+        feeds.stream()
+            .map(feed -> entries.from(feed, start, false).runWith(Sink.headOption(), system))
+            .toList());
+  }
+
+  /** The entry with an offset; empty if it is deleted, or a state that was written again. */
+  public CompletionStage<Optional<Entry>> at(long offset) {
+    var layout = PluginStore.get(system).client().layout();
+    var found = new ArrayList<CompletionStage<Optional<Entry>>>();
+    for (var feed : feeds) {
+      for (var group : layout.numbersOfSlices(feed.minSlice(), feed.maxSlice())) {
+        if (Offsets.isImported(offset) || group == layout.numberOfSlice(Offsets.sliceOf(offset))) {
+          var slice = layout.firstSliceOf(group);
+          var request =
+              new Fetch(slice, feed, SequenceRange.ALL, 0, offset - 1, offset, FeedPage.MAX_BYTES);
+          found.add(fetch(request));
+        }
+      }
+    }
+    return earliest(found);
+  }
+
+  private CompletionStage<Optional<Entry>> fetch(Fetch request) {
+    var store = PluginStore.get(system);
+    return store
+        .client()
+        .ask(request, store.timeout())
+        .thenCompose(
+            page ->
+                page.entries().isEmpty() && page.nextBytes() > 0
+                    ? fetch(request.next(page).orElseThrow())
+                    : CompletableFuture.completedStage(page.entries().stream().findFirst()));
+  }
+
+  private static CompletionStage<Optional<Entry>> earliest(
+      List<CompletionStage<Optional<Entry>>> found) {
+    return Stages.all(found)
+        .thenApply(
+            all -> all.stream().flatMap(Optional::stream).min(Comparator.comparing(Entry::offset)));
+  }
+}

@@ -1,0 +1,258 @@
+package io.pekkoraft.internal.store.plugin.repair;
+
+import static java.util.concurrent.CompletableFuture.completedStage;
+
+import io.pekkoraft.RaftException.Overloaded;
+import io.pekkoraft.internal.core.common.util.Causes;
+import io.pekkoraft.internal.core.common.util.Namespace;
+import io.pekkoraft.internal.core.common.util.PrintableText;
+import io.pekkoraft.internal.core.common.util.Stages;
+import io.pekkoraft.internal.core.common.util.SystemClock;
+import io.pekkoraft.internal.store.EventRequest.DeleteEntity;
+import io.pekkoraft.internal.store.EventRequest.DeleteEvents;
+import io.pekkoraft.internal.store.EventRequest.DeleteSnapshots;
+import io.pekkoraft.internal.store.EventRequest.DeleteState;
+import io.pekkoraft.internal.store.EventRequest.IdRequest;
+import io.pekkoraft.internal.store.EventRequest.Inspect;
+import io.pekkoraft.internal.store.EventRequest.ResetNumbers;
+import io.pekkoraft.internal.store.Inventory;
+import io.pekkoraft.internal.store.SequenceConflict;
+import io.pekkoraft.internal.store.SnapshotCriteria;
+import io.pekkoraft.internal.store.StateRecord;
+import io.pekkoraft.internal.store.client.EventClient;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
+import java.util.stream.IntStream;
+import org.apache.pekko.Done;
+import org.apache.pekko.persistence.SnapshotMetadata;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Changes the stored entities of a namespace without their actors, and writes each change to the
+ * audit log. It takes local persistence ids, and checks no consequences. Each deletion names what
+ * it has seen, so that a delayed copy of it can't delete later data. Thread-safe; callbacks must
+ * not block.
+ *
+ * @param timeout for each request
+ */
+public record EntityChanges(EventClient client, Duration timeout, Namespace namespace) {
+  private static final Logger AUDIT = LoggerFactory.getLogger("io.pekkoraft.audit");
+  private static final Duration POLL_INTERVAL = Duration.ofMillis(100);
+  private static final int DELETE_ATTEMPTS = 10;
+  private static final int MAX_TIMEOUTS_PER_WAIT = 10;
+  private static final CompletionStage<Done> NOTHING = completedStage(Done.done());
+
+  <R> CompletionStage<R> ask(IdRequest<R> request) {
+    return client.ask(request, timeout);
+  }
+
+  /**
+   * Blocks. Requests do not end if the actor system terminates, so the JDK limits the wait.
+   *
+   * @throws IllegalStateException if another writer has come first
+   */
+  <R> R await(CompletionStage<R> requests) {
+    try {
+      return Stages.await(
+          SystemClock.JDK.orTimeout(
+              requests.toCompletableFuture(), timeout.multipliedBy(MAX_TIMEOUTS_PER_WAIT)));
+    } catch (SequenceConflict e) {
+      throw new IllegalStateException(e.getMessage(), e);
+    }
+  }
+
+  /** The change is logged before it takes effect, so that a crash can't hide it. */
+  <R> CompletionStage<R> write(String action, IdRequest<R> request) {
+    var id = PrintableText.line(request.persistenceId());
+    AUDIT.info("Change of {}: {}.", id, action);
+    return ask(request)
+        .whenComplete(
+            (result, failure) -> {
+              if (failure != null) {
+                AUDIT.info(
+                    "Change of {} has failed: {}",
+                    id,
+                    PrintableText.line(Causes.reasonOf(failure)));
+              }
+            });
+  }
+
+  CompletionStage<Inventory> inspect(String id) {
+    return ask(new Inspect(namespace.qualify(id)));
+  }
+
+  /** Deletes whatever the entity has now, and returns whether it existed. */
+  public CompletionStage<Boolean> deleteEntity(String id, boolean keepsState) {
+    return deleteEntity(id, keepsState, 1);
+  }
+
+  private CompletionStage<Boolean> deleteEntity(String id, boolean keepsState, int attempt) {
+    if (attempt > DELETE_ATTEMPTS) {
+      throw new Overloaded(id + " keeps changing. Stop its commands, and delete it again.");
+    }
+    return inspect(id)
+        .thenCompose(
+            entity ->
+                !entity.summary().exists()
+                    ? completedStage(attempt > 1)
+                    : tryToDelete(entity, Optional.empty(), keepsState)
+                        .thenCompose(
+                            isDone ->
+                                isDone
+                                    ? completedStage(true)
+                                    : deleteEntity(id, keepsState, attempt + 1)));
+  }
+
+  /** Returns false if the entity was written meanwhile. */
+  CompletionStage<Boolean> tryToDelete(
+      Inventory entity, Optional<String> version, boolean keepsState) {
+    var request =
+        new DeleteEntity(entity.id(), entity.highest(), version, keepsState, entity.repairedAt());
+    return tryToWrite(
+        keepsState ? "delete all events and snapshots" : "delete the entity", request);
+  }
+
+  /** Returns false if another writer has come first. */
+  CompletionStage<Boolean> tryToWrite(String action, IdRequest<?> request) {
+    return write(action, request)
+        .thenApply(result -> true)
+        .exceptionallyCompose(
+            failure ->
+                Causes.unwrapped(failure) instanceof SequenceConflict
+                    ? completedStage(false)
+                    : CompletableFuture.failedStage(failure));
+  }
+
+  public CompletionStage<Done> deleteEventsTo(String id, long max) {
+    return inspect(id)
+        .thenCompose(
+            entity -> {
+              var to = Math.min(max, entity.highest());
+              return write(
+                  "delete the events up to " + to,
+                  new DeleteEvents(entity.id(), to, entity.repairedAt()));
+            });
+  }
+
+  public CompletionStage<Done> deleteSnapshots(String id) {
+    return inspect(id).thenCompose(entity -> deleteSnapshots(entity, Long.MAX_VALUE));
+  }
+
+  private CompletionStage<Done> deleteSnapshots(Inventory entity, long max) {
+    return entity
+        .newestSnapshot(max)
+        .map(
+            to ->
+                write(
+                    "delete the snapshots up to " + to,
+                    new DeleteSnapshots(
+                        entity.id(), SnapshotCriteria.upTo(to), entity.repairedAt())))
+        .orElse(NOTHING);
+  }
+
+  public CompletionStage<Done> deleteEventsBeforeSnapshot(String id) {
+    return inspect(id)
+        .thenCompose(
+            it ->
+                it.newestSnapshot(Long.MAX_VALUE)
+                    .map(to -> deleteEventsTo(id, to))
+                    .orElse(NOTHING));
+  }
+
+  /** Keeps the newest snapshots while either bound asks for it, and returns the oldest of them. */
+  public CompletionStage<Optional<SnapshotMetadata>> deleteOldSnapshots(
+      String id, int toKeep, long keepAfterMillis) {
+    return inspect(id)
+        .thenCompose(
+            entity -> {
+              var all = entity.snapshots();
+              var oldestKept =
+                  IntStream.range(0, all.size())
+                      .takeWhile(i -> i < toKeep || all.get(i).timestamp() > keepAfterMillis)
+                      .mapToObj(all::get)
+                      .reduce((newer, older) -> older);
+              return Stages.mapIfPresent(
+                  oldestKept,
+                  it ->
+                      deleteSnapshots(entity, it.sequenceNr() - 1)
+                          .thenApply(
+                              done -> new SnapshotMetadata(id, it.sequenceNr(), it.timestamp())));
+            });
+  }
+
+  public CompletionStage<Done> deleteState(String id) {
+    return inspect(id)
+        .thenCompose(
+            entity -> {
+              var request =
+                  new DeleteState(
+                      entity.id(),
+                      entity.summary().revision() + 1,
+                      StateRecord.ADMIN_WRITE_ID,
+                      entity.repairedAt());
+              return entity.hasState() ? write("delete the durable state", request) : NOTHING;
+            });
+  }
+
+  /**
+   * Resets the chosen numbers, whose data must be deleted. It first waits for the projections that
+   * have yet to process that data, and fails with an {@link IllegalStateException} after the
+   * timeout.
+   */
+  public CompletionStage<Done> reset(String id, boolean sequenceNr, boolean revision) {
+    if (!sequenceNr && !revision) {
+      return NOTHING;
+    }
+    return inspect(id)
+        .thenApply(
+            it ->
+                new ResetNumbers(
+                    it.id(),
+                    sequenceNr ? it.highest() : 0,
+                    revision ? it.summary().revision() : 0,
+                    it.repairedAt()))
+        .thenCompose(
+            request ->
+                awaitProjections(id, timeout.dividedBy(POLL_INTERVAL))
+                    .thenCompose(done -> write("reset its numbers", request)));
+  }
+
+  private CompletionStage<Done> awaitProjections(String id, long polls) {
+    return client
+        .sweep(namespace.qualify(id), /* expiredTo= */ 0, timeout)
+        .thenCompose(
+            swept -> {
+              if (swept.isComplete()) {
+                return NOTHING;
+              } else if (swept.holders().isEmpty()) {
+                return awaitProjections(id, polls);
+              } else if (polls <= 0) {
+                throw new IllegalStateException(
+                    id
+                        + " is deleted, but its numbers are not reset, because these projections"
+                        + " have yet to process its data: "
+                        + String.join(", ", swept.holders())
+                        + ". Try again when they have caught up.");
+              }
+              return new CompletableFuture<Done>()
+                  .completeOnTimeout(Done.done(), POLL_INTERVAL.toMillis(), TimeUnit.MILLISECONDS)
+                  .thenCompose(done -> awaitProjections(id, polls - 1));
+            });
+  }
+
+  /** Changes one id after the other, up to the first failure. */
+  public static CompletionStage<Done> inTurn(
+      List<String> ids, Function<String, CompletionStage<Done>> change) {
+    var last = NOTHING;
+    for (var id : List.copyOf(ids)) {
+      last = last.thenCompose(done -> change.apply(id));
+    }
+    return last;
+  }
+}

@@ -1,0 +1,178 @@
+package io.pekkoraft.internal.store.plugin.snapshot;
+
+import com.typesafe.config.Config;
+import io.pekkoraft.internal.core.common.settings.TestPlugins;
+import io.pekkoraft.internal.core.common.util.CallOrder;
+import io.pekkoraft.internal.core.common.util.Stages;
+import io.pekkoraft.internal.store.EventRequest.DeleteSnapshots;
+import io.pekkoraft.internal.store.EventRequest.LoadSnapshot;
+import io.pekkoraft.internal.store.EventRequest.Recover;
+import io.pekkoraft.internal.store.EventRequest.SaveSnapshot;
+import io.pekkoraft.internal.store.SnapshotCriteria;
+import io.pekkoraft.internal.store.SnapshotRecord;
+import io.pekkoraft.internal.store.plugin.PluginStore;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Supplier;
+import org.apache.pekko.Done;
+import org.apache.pekko.japi.pf.ReceiveBuilder;
+import org.apache.pekko.persistence.SaveSnapshotFailure;
+import org.apache.pekko.persistence.SelectedSnapshot;
+import org.apache.pekko.persistence.SnapshotMetadata;
+import org.apache.pekko.persistence.SnapshotSelectionCriteria;
+import org.apache.pekko.persistence.snapshot.japi.SnapshotStore;
+import org.jspecify.annotations.Nullable;
+import scala.PartialFunction;
+import scala.concurrent.Future;
+import scala.jdk.javaapi.OptionConverters;
+import scala.runtime.BoxedUnit;
+
+/** The snapshot store plugin {@code pekko-raft.persistence.snapshot-store}. */
+class ReplicatedSnapshotStore extends SnapshotStore {
+  private final PluginStore store;
+
+  /** A load must see the saves and deletions of its id that began before it. */
+  private final CallOrder order;
+
+  /**
+   * A test may replace only the journal. As without a snapshot store, its actors then find no
+   * snapshot and can save none.
+   */
+  private final boolean hasNoStore = TestPlugins.areUsedBy(context().system());
+
+  /** Of the save that has just failed, until Pekko asks to clean up after it. */
+  private @Nullable SnapshotMetadata failedSave;
+
+  ReplicatedSnapshotStore(Config section, String path) {
+    this.store = PluginStore.of(context().system(), section, path);
+    this.order = new CallOrder(store.executor());
+  }
+
+  /** Each recovery begins with a message, but Pekko itself answers one that wants no snapshot. */
+  @Override
+  public void aroundReceive(PartialFunction<Object, BoxedUnit> receive, Object message) {
+    store.prefetch().discardOf(sender());
+    super.aroundReceive(receive, message);
+  }
+
+  @Override
+  public PartialFunction<Object, BoxedUnit> receivePluginInternal() {
+    return ReceiveBuilder.create()
+        .match(SaveSnapshotFailure.class, failure -> failedSave = failure.metadata())
+        .build()
+        .onMessage();
+  }
+
+  @Override
+  public Future<Optional<SelectedSnapshot>> doLoadAsync(
+      String localId, SnapshotSelectionCriteria criteria) {
+    if (hasNoStore) {
+      return Future.successful(Optional.empty());
+    }
+    var persistenceId = store.namespace().qualify(localId);
+    var request = new Recover(persistenceId, bounded(criteria, criteria.maxSequenceNr()));
+    var actor = sender();
+    // Before the request, so that a write which ends during it discards the page.
+    var prefetch = store.prefetch().begin(persistenceId, actor);
+    return PluginStore.toScala(
+        order
+            .run(persistenceId, () -> store.ask(request))
+            .thenComposeAsync(
+                loaded -> {
+                  prefetch.accept(loaded);
+                  store.repairs().update(actor, persistenceId, loaded.repairedAt());
+                  return Stages.mapIfPresent(loaded.snapshot(), found -> selected(localId, found));
+                },
+                store.executor()));
+  }
+
+  @Override
+  public Future<Void> doSaveAsync(SnapshotMetadata metadata, Object state) {
+    var id = store.namespace().qualify(metadata.persistenceId());
+    // A snapshot must not be ahead of events that the store has lost: it would hide the loss.
+    var required = store.gaps().requiredAt(id, metadata.sequenceNr());
+    var repairedAt = store.repairs().of(sender(), id);
+    // The serializer does not wait for earlier calls, because a classic actor may change its state.
+    var snapshot =
+        CompletableFuture.completedFuture(metadata)
+            .thenComposeAsync(of -> toRecord(of, state), store.serializers());
+    return write(
+        id,
+        () ->
+            snapshot.thenCompose(
+                record -> store.ask(new SaveSnapshot(id, record, required, repairedAt))));
+  }
+
+  private CompletionStage<SnapshotRecord> toRecord(SnapshotMetadata of, Object state) {
+    return store
+        .encode(state)
+        .thenCombine(
+            Stages.mapIfPresent(OptionConverters.toJava(of.metadata()), store::encode),
+            (payload, metadata) ->
+                new SnapshotRecord(of.sequenceNr(), of.timestamp(), payload, metadata));
+  }
+
+  /**
+   * A sequence number has one snapshot, so the timestamp is not needed.
+   *
+   * <p>Pekko also calls this method after each failed save. A save is atomic, so that call could
+   * only delete a good snapshot, which may be all that is left of deleted events.
+   */
+  @Override
+  public Future<Void> doDeleteAsync(SnapshotMetadata metadata) {
+    if (metadata == failedSave) {
+      failedSave = null;
+      return Future.successful(null);
+    }
+    var criteria =
+        new SnapshotCriteria(metadata.sequenceNr(), metadata.sequenceNr(), 0, Long.MAX_VALUE);
+    var id = store.namespace().qualify(metadata.persistenceId());
+    var request = new DeleteSnapshots(id, criteria, store.repairs().of(sender(), id));
+    return write(id, () -> store.ask(request));
+  }
+
+  @Override
+  public Future<Void> doDeleteAsync(String localId, SnapshotSelectionCriteria criteria) {
+    var persistenceId = store.namespace().qualify(localId);
+    var repairedAt = store.repairs().of(sender(), persistenceId);
+    return write(
+        persistenceId,
+        () ->
+            upperBound(persistenceId, criteria)
+                .thenApply(
+                    max -> new DeleteSnapshots(persistenceId, bounded(criteria, max), repairedAt))
+                .thenCompose(store::ask));
+  }
+
+  /** An open range ends at the newest snapshot, so that a delayed attempt spares later ones. */
+  private CompletionStage<Long> upperBound(
+      String persistenceId, SnapshotSelectionCriteria criteria) {
+    return criteria.maxSequenceNr() < Long.MAX_VALUE
+        ? CompletableFuture.completedStage(criteria.maxSequenceNr())
+        : store
+            .ask(new LoadSnapshot(persistenceId, SnapshotCriteria.ALL))
+            .thenApply(newest -> newest.map(SnapshotRecord::sequenceNr).orElse(-1L));
+  }
+
+  private Future<Void> write(String persistenceId, Supplier<CompletionStage<Done>> call) {
+    return PluginStore.toScala(order.run(persistenceId, call).thenAccept(done -> {}));
+  }
+
+  private static SnapshotCriteria bounded(SnapshotSelectionCriteria criteria, long maxSequenceNr) {
+    return new SnapshotCriteria(
+        criteria.minSequenceNr(), maxSequenceNr, criteria.minTimestamp(), criteria.maxTimestamp());
+  }
+
+  private CompletionStage<SelectedSnapshot> selected(String localId, SnapshotRecord snapshot) {
+    return Stages.mapIfPresent(snapshot.metadata(), store::decode)
+        .thenApply(
+            metadata ->
+                new SnapshotMetadata(
+                    localId,
+                    snapshot.sequenceNr(),
+                    snapshot.timestamp(),
+                    OptionConverters.toScala(metadata)))
+        .thenCombine(store.decode(snapshot.payload()), SelectedSnapshot::new);
+  }
+}

@@ -1,0 +1,63 @@
+package io.pekkoraft.internal.store.reader;
+
+import io.pekkoraft.internal.core.common.util.MessageBatcher;
+import io.pekkoraft.internal.core.common.util.MessageBatcher.Batch;
+import io.pekkoraft.internal.core.common.util.RaftDispatchers;
+import io.pekkoraft.internal.core.common.util.Timers;
+import java.time.Duration;
+import java.util.function.LongSupplier;
+import org.apache.pekko.actor.DeadLetterSuppression;
+import org.apache.pekko.actor.typed.ActorSystem;
+import org.apache.pekko.actor.typed.Behavior;
+import org.apache.pekko.actor.typed.javadsl.Behaviors;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Runs tasks in an actor on the peers' dispatcher. Tasks must not block. */
+public final class ActorHost implements ReaderHost {
+  private static final Logger LOG = LoggerFactory.getLogger(ActorHost.class);
+
+  private final ActorSystem<?> system;
+  private final LongSupplier wallClock;
+  private final MessageBatcher<Runnable> tasks;
+
+  /**
+   * @param wallClock returns milliseconds since 1970
+   */
+  public ActorHost(ActorSystem<?> system, String actorName, LongSupplier wallClock) {
+    this.system = system;
+    this.wallClock = wallClock;
+    var actor =
+        system.systemActorOf(
+            Behaviors.receiveMessage(ActorHost::run), actorName, RaftDispatchers.PEERS);
+    this.tasks = new MessageBatcher<>(batch -> actor.tell(new Tasks(batch)));
+  }
+
+  private record Tasks(Batch<Runnable> batch) implements DeadLetterSuppression {}
+
+  private static Behavior<Tasks> run(Tasks message) {
+    for (var task : message.batch().take()) {
+      try {
+        task.run();
+      } catch (RuntimeException e) {
+        LOG.error("A task of the event store has failed. Please report this error.", e);
+      }
+    }
+    return Behaviors.same();
+  }
+
+  @Override
+  public void execute(Runnable task) {
+    tasks.tell(task);
+  }
+
+  @Override
+  public void schedule(Duration delay, Runnable task) {
+    Timers.once(system.scheduler(), delay, () -> execute(task), RaftDispatchers.peers(system));
+  }
+
+  @Override
+  public long currentTimeMillis() {
+    return wallClock.getAsLong();
+  }
+}

@@ -1,0 +1,255 @@
+package io.pekkoraft.internal.store.reader;
+
+import io.pekkoraft.internal.store.EventRequest.Fetch;
+import io.pekkoraft.internal.store.EventRequest.Watch;
+import io.pekkoraft.internal.store.FeedPage;
+import io.pekkoraft.internal.store.FeedPage.Entry;
+import io.pekkoraft.internal.store.SequenceRange;
+import io.pekkoraft.internal.store.schema.Topic;
+import java.util.Deque;
+import java.util.LinkedList;
+
+/**
+ * The position of a reader in one group, and the entries that it has read ahead.
+ *
+ * <pre>
+ *   delivered │ buffer │ to be fetched │ no entries │ unknown
+ *  ───────────┴────────┴───────────────┴────────────┴─────────▶ offset
+ *                   readTo         changedTo    watermark
+ * </pre>
+ *
+ * <p>The cursor fetches only until {@code readTo} has reached {@code changedTo}. Otherwise it is
+ * complete up to the watermark, which moves without a request of this cursor.
+ */
+final class Cursor {
+  /** Pages double from this size, so a reader that stalls early has fetched little. */
+  private static final int FIRST_PAGE_BYTES = 8 << 10;
+
+  final FeedReader reader;
+  final GroupWatch group;
+
+  private final Readers readers;
+  private final Deque<Entry> buffer = new LinkedList<>(); // It shrinks when it is cleared.
+
+  /**
+   * The entries up to this offset are delivered or in the buffer. It falls only when the buffer is
+   * dropped.
+   */
+  private long readTo;
+
+  /** The feed has no entry between this offset and the group's watermark. */
+  private long changedTo;
+
+  /** Each fetch names it, so that the group can tell if its history no longer has this offset. */
+  private long lastDelivered;
+
+  /** The sequence numbers that a feed of one id has still to deliver. */
+  private SequenceRange numbers;
+
+  private int pageBytes = FIRST_PAGE_BYTES;
+  private int lastPageEntries;
+
+  /** The size of the entry after {@link #readTo} if it did not fit or was dropped; otherwise 0. */
+  private int nextBytes;
+
+  /** From queueing a fetch until its answer. With one at a time, the pages arrive in order. */
+  private boolean isFetching;
+
+  /** Whether that fetch still waits in its {@link FetchQueue}. */
+  private boolean isQueued;
+
+  /** Reading ahead again would only displace the pages of another reader. */
+  private boolean wasDropped;
+
+  /** Whether a page may have events whose deletion was acknowledged before the query began. */
+  private boolean mayReadStale;
+
+  Cursor(Readers readers, FeedReader reader, FeedQuery rest, GroupWatch group) {
+    this.readers = readers;
+    this.reader = reader;
+    this.group = group;
+    this.readTo = rest.after();
+    this.numbers = rest.numbers();
+    this.changedTo = group.lastOffset();
+    this.mayReadStale = !reader.isForProjection(); // A projection gets deleted events anyway.
+  }
+
+  int topic() {
+    return Topic.of(reader.query().feed()).hash();
+  }
+
+  /**
+   * Records a write that may concern the feed. Call it before the group's watermark moves: the
+   * cursor skips to the old watermark here, and with the new one it would skip that write.
+   */
+  void changedUpTo(long offset) {
+    readTo = completeTo();
+    changedTo = Math.max(changedTo, offset);
+  }
+
+  /**
+   * Has each fetch reach an offset that was read linearizably. A deposed writer lacks it, and can't
+   * answer. An idle one may not know for long that it is deposed.
+   */
+  void requireWritesUpTo(long lastOffset) {
+    changedUpTo(lastOffset);
+    mayReadStale = false;
+  }
+
+  private long fetchableTo() {
+    return Math.min(changedTo, reader.end());
+  }
+
+  private boolean isBehind() {
+    return readTo < fetchableTo();
+  }
+
+  private long completeTo() {
+    return readTo < changedTo ? readTo : Math.max(readTo, group.watermark());
+  }
+
+  /** The group will deliver no further entry up to this offset. */
+  long bound() {
+    return hasEntry() ? buffer.getFirst().offset() - 1 : completeTo();
+  }
+
+  /** An upper bound of the committed entries that are still to be delivered; 0 if there is none. */
+  long pendingTo() {
+    return hasEntry() || isBehind() ? fetchableTo() : 0;
+  }
+
+  boolean hasEntry() {
+    return !buffer.isEmpty();
+  }
+
+  int bytesOfEntry() {
+    return buffer.getFirst().bytes();
+  }
+
+  Entry take() {
+    var entry = buffer.remove();
+    readers.budget.add(-entry.bytes());
+    lastDelivered = entry.offset();
+    numbers = numbers.after(entry.number());
+    return entry;
+  }
+
+  /** Keeps the offset of the next entry, so that the merge knows when it is due. */
+  void dropBuffer() {
+    pageBytes = FIRST_PAGE_BYTES;
+    if (hasEntry()) {
+      readTo = bound();
+      wasDropped = true;
+      nextBytes = bytesOfEntry();
+      buffer.forEach(entry -> readers.budget.add(-entry.bytes()));
+      buffer.clear();
+    }
+  }
+
+  /**
+   * @param isNext whether no other cursor has a lower bound. A large or dropped entry is not read
+   *     ahead
+   */
+  void refill(boolean isNext) {
+    var isLarge = nextBytes > FeedPage.MAX_BYTES;
+    if (!isFetching && isLow() && isBehind() && (isNext || !isLarge && !wasDropped)) {
+      wasDropped = false;
+      isFetching = true;
+      isQueued = true;
+      (isLarge ? readers.largeFetches : group.fetches).add(this);
+    }
+  }
+
+  /** Fetches while the consumer works, unless the page would displace those of other readers. */
+  void readAhead() {
+    if (readers.budget.isAmple()) {
+      refill(/* isNext= */ false);
+    }
+  }
+
+  /** If only empty cursors fetched, the merge would wait for a round trip to each group in turn. */
+  private boolean isLow() {
+    return !hasEntry() || buffer.size() < lastPageEntries && readers.budget.isAmple();
+  }
+
+  /** Whether it is empty, and its fetch waits for those of other readers. */
+  boolean awaitsTurn() {
+    return isQueued && !hasEntry();
+  }
+
+  void fetch(Runnable onDone) {
+    isQueued = false;
+    if (!mayReadStale) {
+      fetchPage(onDone);
+      return;
+    }
+    readers.ask(
+        Watch.end(group.slice),
+        (progress, failure) -> {
+          if (failure == null) {
+            requireWritesUpTo(progress.lastOffset());
+            fetchPage(onDone);
+          } else {
+            isFetching = false;
+            failed(failure);
+            onDone.run();
+          }
+        });
+  }
+
+  private void fetchPage(Runnable onDone) {
+    var bytes = Math.min(pageBytes, readers.budget.maxPageBytes());
+    pageBytes = 2 * bytes;
+    var request =
+        new Fetch(
+            group.slice,
+            reader.query().feed(),
+            // A feed of one id is read by its numbers, and not by its offsets.
+            hasEntry() ? numbers.after(buffer.getLast().number()) : numbers,
+            lastDelivered,
+            readTo,
+            fetchableTo(),
+            Math.max(bytes, nextBytes),
+            reader.isForProjection());
+    readers.ask(
+        request,
+        (page, failure) -> {
+          isFetching = false;
+          if (failure == null && readTo < request.after()) {
+            reader.advance(); // The entries before this page were dropped meanwhile.
+          } else if (failure == null) {
+            received(page);
+          } else {
+            failed(failure);
+          }
+          onDone.run();
+        });
+  }
+
+  private void failed(Throwable failure) {
+    if (FeedReader.isOutage(failure)) {
+      group.failed(failure);
+    } else {
+      reader.failed(failure);
+    }
+  }
+
+  private void received(FeedPage page) {
+    if (!reader.hasEnded()) {
+      buffer.addAll(page.entries());
+      page.entries().forEach(entry -> readers.budget.add(entry.bytes()));
+      lastPageEntries = page.entries().size();
+      readTo = page.readTo();
+      nextBytes = page.nextBytes();
+      if (page.hasGap()) {
+        reader.reportGap();
+      }
+      reader.advance();
+    }
+  }
+
+  void close() {
+    group.unsubscribe(this);
+    readers.largeFetches.remove(this);
+  }
+}

@@ -1,0 +1,90 @@
+package io.pekkoraft.internal.store.replica;
+
+import io.pekkoraft.internal.core.common.util.Bytes;
+import io.pekkoraft.internal.core.raft.rules.log.LogEntry;
+import io.pekkoraft.internal.core.raft.serialization.ManifestSerializer;
+import io.pekkoraft.internal.core.raft.serialization.PekkoCommandCodec;
+import io.pekkoraft.internal.store.replica.ReplicaCommand.Batch;
+import io.pekkoraft.internal.store.replica.ReplicaCommand.Claim;
+import io.pekkoraft.internal.store.replica.ReplicaCommand.ReadFence;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.util.Map;
+import java.util.Optional;
+import org.apache.pekko.actor.ExtendedActorSystem;
+
+/** Serializes the commands of the event store and their result. */
+public final class ReplicaSerializer extends ManifestSerializer {
+  /** The identifier in {@code reference.conf}. */
+  public static final int IDENTIFIER = 47004;
+
+  private static final String CLAIM = "claim/1";
+  private static final String BATCH = "batch/1";
+  private static final String READ_FENCE = "read-fence/1";
+  private static final String FENCE = "fence/1";
+  private static final int BATCH_HEADER = 2 * Long.BYTES;
+
+  public ReplicaSerializer(ExtendedActorSystem system) {
+    super(
+        system,
+        Map.of(
+            Claim.class,
+            CLAIM,
+            Batch.class,
+            BATCH,
+            ReadFence.class,
+            READ_FENCE,
+            Fence.class,
+            FENCE));
+  }
+
+  @Override
+  protected byte[] write(Object object) {
+    if (object instanceof Batch batch) {
+      var buffer = ByteBuffer.allocate(BATCH_HEADER + batch.mutations().size());
+      batch.mutations().bytes().copyTo(buffer.putLong(batch.epoch()).putLong(batch.number()));
+      return buffer.array();
+    }
+    return object instanceof Fence fence ? fence.encode() : new byte[0];
+  }
+
+  @Override
+  protected Object read(byte[] bytes, String manifest) throws IOException {
+    return decode(bytes, manifest);
+  }
+
+  /** Reads a command or a fence without an actor system. */
+  public static Object decode(byte[] bytes, String manifest) throws IOException {
+    var buffer = ByteBuffer.wrap(bytes);
+    return switch (manifest) {
+      case CLAIM -> new Claim();
+      case READ_FENCE -> new ReadFence();
+      case FENCE -> Fence.decode(buffer);
+      case BATCH ->
+          new Batch(
+              buffer.getLong(),
+              buffer.getLong(),
+              new Mutations(new Bytes(bytes, BATCH_HEADER, buffer.remaining()))
+                  .requireWellFormed());
+      default -> throw new IOException("unknown manifest");
+    };
+  }
+
+  /** The batch that a writer has proposed in a log entry; empty for any other entry. */
+  public static Optional<Batch> batchIn(LogEntry entry) {
+    var payload = entry.payload();
+    if (entry.kind() != LogEntry.Kind.COMMAND
+        || payload.size() < Integer.BYTES
+        || payload.buffer().getInt() != IDENTIFIER) {
+      return Optional.empty();
+    }
+    var parts = PekkoCommandCodec.Parts.of(payload);
+    try {
+      return decode(parts.bytes(), parts.manifest()) instanceof Batch batch
+          ? Optional.of(batch)
+          : Optional.empty();
+    } catch (IOException e) {
+      throw new IllegalArgumentException("malformed " + parts.manifest() + ": " + e, e);
+    }
+  }
+}

@@ -1,0 +1,99 @@
+package io.pekkoraft.internal.store.replica;
+
+import io.pekkoraft.CommandHandler;
+import io.pekkoraft.Effect;
+import io.pekkoraft.PeerId;
+import io.pekkoraft.QueryHandler;
+import io.pekkoraft.SnapshotFormat;
+import io.pekkoraft.admin.GroupId;
+import io.pekkoraft.internal.core.common.settings.PeerSettings;
+import io.pekkoraft.internal.core.group.MovableStateMachine;
+import io.pekkoraft.internal.core.raft.persistence.DiskState;
+import io.pekkoraft.internal.store.replica.ReplicaCommand.Batch;
+import io.pekkoraft.internal.store.replica.ReplicaCommand.Claim;
+import io.pekkoraft.internal.store.replica.ReplicaCommand.ReadFence;
+import java.util.Optional;
+import org.apache.pekko.actor.typed.ActorSystem;
+import org.apache.pekko.serialization.Serialization;
+
+/**
+ * The state machine of a group whose data is in the event store. Its state object is only the
+ * {@link Fence}. Applying a batch queues it for the disk, and does no I/O.
+ */
+public final class ReplicaStateMachine extends MovableStateMachine<Fence> {
+  /** More than the bytes that a serialized batch has besides its mutations. */
+  private static final int MAX_HEADER_BYTES = 1024;
+
+  private ReplicaBinding data;
+
+  /** The largest {@link Mutations#size} of a batch. */
+  public static int maxBatchBytes(PeerSettings settings) {
+    var limits = settings.proposals();
+    return (int)
+            Math.min(
+                limits.maxCommandBytes() + DiskState.COMMAND_ALLOWANCE, limits.maxPendingBytes())
+        - MAX_HEADER_BYTES;
+  }
+
+  @Override
+  public void attach(ActorSystem<?> system, String group, PeerId peer) {
+    attach(NodeStore.get(system), group, peer);
+  }
+
+  /** Attaches this state machine to a store that need not be that of an actor system. */
+  public DiskState attach(NodeStore store, String group, PeerId peer) {
+    data = store.replica(group, peer).attach();
+    return data;
+  }
+
+  @Override
+  public Optional<DiskState> diskState() {
+    return Optional.of(data);
+  }
+
+  @Override
+  public void erase(ActorSystem<?> system, String group, PeerId peer) {
+    NodeStore.ifUsed(system).ifPresent(store -> store.erase(group, peer));
+  }
+
+  @Override
+  public Fence reassignTo(GroupId group) {
+    return data.replica().reassign(group, data.hasMissedData()).inNewGroup();
+  }
+
+  @Override
+  public Fence emptyState() {
+    return Fence.INITIAL;
+  }
+
+  @Override
+  public CommandHandler<Fence> commandHandler() {
+    return newCommandHandlerBuilder()
+        .onCommand(Batch.class, this::onBatch)
+        .onCommand(Claim.class, (fence, claim) -> become(fence.claimed()))
+        .build();
+  }
+
+  private Effect<Fence, Fence> onBatch(Fence fence, Batch batch) {
+    if (!fence.accepts(batch)) {
+      return Effect().reply(fence);
+    }
+    var next = fence.after(batch);
+    data.enqueue(next, batch.mutations());
+    return become(next);
+  }
+
+  private Effect<Fence, Fence> become(Fence next) {
+    return Effect().persist(next).thenReply(next);
+  }
+
+  @Override
+  public QueryHandler<Fence> queryHandler() {
+    return newQueryHandlerBuilder().onQuery(ReadFence.class, (fence, query) -> fence).build();
+  }
+
+  @Override
+  public SnapshotFormat<Fence> snapshotFormat(Serialization serialization) {
+    return new FenceFormat(() -> data);
+  }
+}

@@ -1,0 +1,48 @@
+package io.pekkoraft.internal.store.replica;
+
+import io.pekkoraft.internal.core.common.util.Causes;
+import io.pekkoraft.internal.core.raft.persistence.DiskState;
+import io.pekkoraft.internal.store.rocksdb.StorageEngine;
+import java.util.function.Supplier;
+
+/** The event store of this node cannot serve a request. Another replica may be able to. */
+public final class StoreException extends DiskState.Unavailable {
+  private static final long serialVersionUID = 1L;
+
+  public StoreException(String message) {
+    super(message, null);
+  }
+
+  StoreException(String message, Throwable cause) {
+    super(message, cause);
+  }
+
+  static StoreException of(Throwable e) {
+    if (e instanceof StoreException known) {
+      return known;
+    }
+    return new StoreException(
+        e instanceof StorageEngine.Failure ? e.getMessage() : "The event store failed: " + e, e);
+  }
+
+  /** Runs an operation, and throws a failure of the disk as an exception of this class. */
+  static <T> T translating(Supplier<T> operation) {
+    try {
+      return operation.get();
+    } catch (StorageEngine.Failure e) {
+      throw of(e);
+    }
+  }
+
+  static void translating(Runnable operation) {
+    try {
+      operation.run();
+    } catch (StorageEngine.Failure e) {
+      throw of(e);
+    }
+  }
+
+  public boolean isDamage() {
+    return Causes.of(this).stream().anyMatch(StorageEngine.Damaged.class::isInstance);
+  }
+}

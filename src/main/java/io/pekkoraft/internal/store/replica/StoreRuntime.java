@@ -1,0 +1,178 @@
+package io.pekkoraft.internal.store.replica;
+
+import io.pekkoraft.internal.core.common.files.DataDirectory;
+import io.pekkoraft.internal.core.common.files.FormatMarker;
+import io.pekkoraft.internal.core.common.settings.PeerSettings;
+import io.pekkoraft.internal.core.common.settings.TestPlugins;
+import io.pekkoraft.internal.core.common.util.OptionalDependency;
+import io.pekkoraft.internal.core.common.util.SystemClock;
+import io.pekkoraft.internal.core.raft.persistence.MemoryBudget;
+import io.pekkoraft.internal.store.Workload;
+import io.pekkoraft.internal.store.rocksdb.LocalFiles;
+import io.pekkoraft.internal.store.rocksdb.StorageEngine;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.concurrent.Executor;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.ScheduledThreadPoolExecutor;
+import java.util.concurrent.ThreadFactory;
+import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
+import org.apache.pekko.actor.typed.ActorSystem;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Runs the event store of an actor system on RocksDB, with real threads and the system's clock. */
+public final class StoreRuntime {
+  private static final Logger LOG = LoggerFactory.getLogger(NodeStore.class);
+  private static final String MIN_FREE_SPACE = "pekko-raft.event-store.min-free-space";
+  private static final long MIB = 1 << 20;
+  private static final long CHECK_INTERVAL_MILLIS = 250;
+
+  /**
+   * How long applied batches gather for one write. No reply waits for it: the journal has made them
+   * durable, and a reader that needs them writes them itself.
+   */
+  private static final long LINGER_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
+
+  private final ActorSystem<?> system;
+  private final boolean isTemporary;
+  private final Path directory;
+  private final List<ExecutorService> pools = new ArrayList<>();
+  private volatile long spareBytes = Long.MAX_VALUE;
+
+  private StoreRuntime(ActorSystem<?> system) {
+    this.system = system;
+    // The store must not outlive a journal whose content ends with the actor system.
+    this.isTemporary =
+        TestPlugins.JOURNALS_IN_MEMORY.contains(
+            PeerSettings.create(system).wal().journalPluginId());
+    var dataDirectory = isTemporary ? DataDirectory.temporaryOf(system) : DataDirectory.of(system);
+    this.directory = Path.of(dataDirectory, StorageEngine.DIRECTORY).toAbsolutePath();
+  }
+
+  /** The setting {@code min-free-space}, for a disk of this size. */
+  public static long minFreeBytes(ActorSystem<?> system, long totalBytes) {
+    var config = system.settings().config();
+    return config.getString(MIN_FREE_SPACE).equals("auto")
+        ? Math.min(2048 * MIB, totalBytes / 4)
+        : config.getMemorySize(MIN_FREE_SPACE).toBytes();
+  }
+
+  static NodeStore start(ActorSystem<?> system) {
+    OptionalDependency.ROCKSDB.requireFor("The replicas of the event store");
+    return new StoreRuntime(system).start();
+  }
+
+  private NodeStore start() {
+    FormatMarker.check(directory.getParent());
+    var budget = Math.max(16 * MIB, MemoryBudget.get(system).max());
+    var memory = NativeMemory.ofThisProcess();
+    var nativeBytes = memory.bytesFor(budget, MemoryBudget.isAuto(system.settings().config()));
+    memory.warning(nativeBytes).ifPresent(LOG::warn);
+    var readers = Workload.each(this::readerPool);
+    var store =
+        new NodeStore(
+            new LocalFiles(nativeBytes),
+            directory,
+            new NodeStore.Environment(
+                lingeringWriter(),
+                readers::get,
+                Math.min(budget / 32, 4 * MIB),
+                () -> spareBytes,
+                SystemClock.of(system)),
+            isTemporary);
+    if (!isTemporary) {
+      measureSpace();
+      repeat("space", this::measureSpace);
+    }
+    repeat("reclaimer", store::reclaimSpace);
+    system
+        .classicSystem()
+        .registerOnTermination(
+            (Runnable)
+                () -> {
+                  store.close();
+                  pools.forEach(ExecutorService::shutdown);
+                });
+    return store;
+  }
+
+  private Executor readerPool(Workload workload) {
+    var size = workload.readerThreads(Runtime.getRuntime().availableProcessors());
+    return pool("reader-" + workload.name().toLowerCase(Locale.ROOT), size);
+  }
+
+  private Executor pool(String name, int size) {
+    // After the shutdown, a task runs on its caller's thread, and fails because the store is
+    // closed.
+    var pool =
+        new ThreadPoolExecutor(
+            size,
+            size,
+            0,
+            TimeUnit.SECONDS,
+            new LinkedBlockingQueue<>(),
+            threads(name),
+            (task, stopped) -> task.run());
+    pools.add(pool);
+    return pool;
+  }
+
+  private Executor lingeringWriter() {
+    var writer = new ScheduledThreadPoolExecutor(1, threads("writer"), (task, stopped) -> {});
+    pools.add(writer);
+    return write -> writer.schedule(write, LINGER_NANOS, TimeUnit.NANOSECONDS);
+  }
+
+  private void repeat(String name, Runnable task) {
+    var timer = Executors.newSingleThreadScheduledExecutor(threads(name));
+    timer.scheduleWithFixedDelay(task, 0, CHECK_INTERVAL_MILLIS, TimeUnit.MILLISECONDS);
+    pools.add(timer);
+  }
+
+  private ThreadFactory threads(String name) {
+    return task -> {
+      var thread = new Thread(task, system.name() + "-pekko-raft.event-store-" + name);
+      thread.setDaemon(true);
+      return thread;
+    };
+  }
+
+  /** For one thread at a time. */
+  private void measureSpace() {
+    // A new node has no directory yet.
+    var volume = directory.toFile();
+    while (!volume.exists() && volume.getParentFile() != null) {
+      volume = volume.getParentFile();
+    }
+    var total = volume.getTotalSpace();
+    if (total == 0) {
+      return; // The file system does not tell.
+    }
+    var free = volume.getUsableSpace();
+    var reserve = minFreeBytes(system, total);
+    var wasFull = spareBytes < 0;
+    // The margin keeps the state from changing with each file that is written or deleted.
+    spareBytes = free - reserve - (wasFull ? reserve / 16 : 0);
+    if (spareBytes < 0 && !wasFull) {
+      LOG.error(
+          "The disk of [{}] is nearly full: {} MiB are free, and {} is {} MiB. Its replicas fall"
+              + " behind, and groups without a quorum that has room refuse writes. Enlarge the"
+              + " disk.",
+          directory,
+          free / MIB,
+          MIN_FREE_SPACE,
+          reserve / MIB);
+    } else if (spareBytes >= 0 && wasFull) {
+      LOG.info(
+          "The disk of [{}] has {} MiB free, so this node accepts writes again.",
+          directory,
+          free / MIB);
+    }
+  }
+}

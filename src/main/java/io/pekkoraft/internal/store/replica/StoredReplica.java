@@ -1,0 +1,142 @@
+package io.pekkoraft.internal.store.replica;
+
+import static io.pekkoraft.internal.store.rocksdb.StorageEngine.KeySpace.DATA;
+import static io.pekkoraft.internal.store.rocksdb.StorageEngine.KeySpace.RECORD;
+
+import io.pekkoraft.admin.GroupId;
+import io.pekkoraft.internal.core.common.util.SystemClock;
+import io.pekkoraft.internal.store.rocksdb.StorageEngine;
+import io.pekkoraft.internal.store.rocksdb.StoreFiles;
+import java.nio.ByteBuffer;
+import java.nio.file.Path;
+import java.time.Instant;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+
+/**
+ * The record of a replica. It lies in the replica's database, and is written atomically with the
+ * data, so it also travels with a {@link Checkpoint}.
+ *
+ * @param fence the fence after the last stored batch
+ * @param isCopy whether the data came from another replica, and no comparison has confirmed it yet
+ * @param erasureMark the time of the oldest deletion whose data may still be in the files
+ * @param lastScrub when all data was last compared with the other replicas
+ */
+public record StoredReplica(
+    GroupId group,
+    Fence fence,
+    boolean isCopy,
+    Optional<Instant> erasureMark,
+    Optional<Instant> lastScrub) {
+  /** A replica without a batch. */
+  static final StoredReplica NONE =
+      new StoredReplica(GroupId.NONE, Fence.INITIAL, false, Optional.empty(), Optional.empty());
+
+  private static final byte[] KEY = {};
+  private static final byte VERSION = 3;
+  private static final long NO_TIME = Long.MIN_VALUE;
+
+  /** Empty for a new database. */
+  static Optional<StoredReplica> in(StorageEngine.Handle handle) {
+    return handle.get(RECORD, KEY).map(StoredReplica::decode);
+  }
+
+  /** The record of a database. */
+  static StoredReplica of(StorageEngine engine) {
+    try (var handle = engine.handle()) {
+      var record = in(handle);
+      if (record.isEmpty() && handle.ceiling(DATA, new byte[0]).isPresent()) {
+        throw engine.markDamaged("it has data, but no record of its replica");
+      }
+      return record.orElse(NONE);
+    }
+  }
+
+  /**
+   * Checks all files of the live databases of a stopped node, and changes none.
+   *
+   * @param store the directory {@code state}
+   * @return the records of the replicas with data, by {@code group/peer}
+   */
+  public static Map<String, StoredReplica> verifyAll(StoreFiles files, Path store) {
+    var records = new TreeMap<String, StoredReplica>();
+    for (var id : ReplicaDirectory.list(files, store, Map::entry)) {
+      var directory =
+          new ReplicaDirectory(files, store, id.getKey(), id.getValue(), SystemClock.JDK);
+      // A kill can leave a new database without its first files.
+      var live = directory.live().map(directory::generation).filter(it -> hasData(files, it));
+      if (live.isPresent()) {
+        try (var engine = files.openReadOnly(live.get())) {
+          engine.verify();
+          records.put(id.getKey() + "/" + id.getValue(), of(engine));
+        }
+      }
+    }
+    records.values().removeIf(record -> record.lastBatch() == 0);
+    return records;
+  }
+
+  private static boolean hasData(StoreFiles files, Path database) {
+    return files.list(database).stream().anyMatch(name -> name.matches("CURRENT|.*[.]sst"));
+  }
+
+  void addTo(StorageEngine.Changes changes) {
+    changes.put(RECORD, KEY, encode());
+  }
+
+  public long lastBatch() {
+    return fence.lastBatch();
+  }
+
+  public BatchPosition position() {
+    return BatchPosition.of(group.value(), fence);
+  }
+
+  StoredReplica at(GroupId newGroup, Fence newFence) {
+    return new StoredReplica(newGroup, newFence, isCopy, erasureMark, lastScrub);
+  }
+
+  StoredReplica withCopy(boolean newIsCopy) {
+    return new StoredReplica(group, fence, newIsCopy, erasureMark, lastScrub);
+  }
+
+  StoredReplica withErasureMark(Optional<Instant> mark) {
+    return new StoredReplica(group, fence, isCopy, mark, lastScrub);
+  }
+
+  StoredReplica scrubbedAt(Instant time) {
+    return new StoredReplica(group, fence, /* isCopy= */ false, erasureMark, Optional.of(time));
+  }
+
+  byte[] encode() {
+    var rest = fence.encode();
+    return ByteBuffer.allocate(2 + 3 * Long.BYTES + rest.length)
+        .put(VERSION)
+        .put((byte) (isCopy ? 1 : 0))
+        .putLong(group.value())
+        .putLong(erasureMark.map(Instant::toEpochMilli).orElse(NO_TIME))
+        .putLong(lastScrub.map(Instant::toEpochMilli).orElse(NO_TIME))
+        .put(rest)
+        .array();
+  }
+
+  static StoredReplica decode(byte[] bytes) {
+    var buffer = ByteBuffer.wrap(bytes);
+    if (buffer.get() != VERSION) {
+      throw new IllegalArgumentException(
+          "The record of a replica has the unknown version "
+              + bytes[0]
+              + ". Run the release that has written this directory.");
+    }
+    var isCopy = buffer.get() != 0;
+    var group = GroupId.of(buffer.getLong());
+    var erasureMark = timeOf(buffer.getLong());
+    var lastScrub = timeOf(buffer.getLong());
+    return new StoredReplica(group, Fence.decode(buffer), isCopy, erasureMark, lastScrub);
+  }
+
+  private static Optional<Instant> timeOf(long millis) {
+    return millis == NO_TIME ? Optional.empty() : Optional.of(Instant.ofEpochMilli(millis));
+  }
+}

@@ -1,0 +1,520 @@
+package io.pekkoraft.internal.store.rocksdb;
+
+import io.pekkoraft.internal.store.rocksdb.EmptyRanges.Age;
+import io.pekkoraft.internal.store.rocksdb.EmptyRanges.Span;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.file.Path;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.locks.ReadWriteLock;
+import java.util.concurrent.locks.ReentrantReadWriteLock;
+import java.util.function.BiConsumer;
+import java.util.function.BiPredicate;
+import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import org.rocksdb.IngestExternalFileOptions;
+import org.rocksdb.LiveFileMetaData;
+import org.rocksdb.Range;
+import org.rocksdb.ReadOptions;
+import org.rocksdb.RocksDB;
+import org.rocksdb.RocksDBException;
+import org.rocksdb.SizeApproximationFlag;
+import org.rocksdb.Slice;
+import org.rocksdb.Snapshot;
+import org.rocksdb.TableProperties;
+import org.rocksdb.WriteBatch;
+
+/**
+ * A database on RocksDB. A key begins with the byte of its key space. All keys are in one column
+ * family, because without a write-ahead log only that keeps writes atomic in a crash.
+ *
+ * <p>Lock order: {@link #usage}, then the monitor of a table or of the {@link RocksFiles}. The
+ * visitor of a scan runs under the read lock, so it must not wait for a lock that is held during
+ * other calls of the engine.
+ */
+final class RocksEngine implements StorageEngine {
+  private static final byte[] FIRST = new byte[0];
+  private static final Comparator<String> BY_NUMBER =
+      Comparator.comparingInt(String::length).thenComparing(Comparator.naturalOrder());
+
+  private final LocalFiles disk;
+  private final Path directory;
+  private final RocksOptions options;
+  private final RocksDB db;
+  private final RocksFiles files;
+
+  /** Each call holds the read lock, because a call after {@link #close} would crash the JVM. */
+  private final ReadWriteLock usage = new ReentrantReadWriteLock();
+
+  /** The read handles that are open. */
+  private final Set<RocksHandle> handles = ConcurrentHashMap.newKeySet();
+
+  /** Of {@link KeySpace#DATA}. */
+  private final EmptyRanges emptyRanges = new EmptyRanges();
+
+  private final Set<RocksTable> tables = ConcurrentHashMap.newKeySet();
+  private final AtomicLong lastTable = new AtomicLong();
+  private final AtomicBoolean isClosing = new AtomicBoolean();
+  private boolean closed;
+
+  RocksEngine(LocalFiles disk, Path directory, boolean isWritable) {
+    this.disk = disk;
+    this.directory = directory;
+    this.files = new RocksFiles(directory, isWritable);
+    this.options = disk.newOptions(isWritable);
+    try {
+      // Before RocksDB opens: with a damaged MANIFEST it would delete tables that are sound.
+      files.checkBeforeOpening();
+      this.db =
+          isWritable
+              ? RocksDB.open(options.database, directory.toString())
+              : RocksDB.openReadOnly(options.database, directory.toString());
+    } catch (IOException | RocksDBException | Failure e) {
+      options.close();
+      throw files.failure(e);
+    }
+  }
+
+  private interface Call<T> {
+    T run() throws RocksDBException;
+  }
+
+  private interface Action {
+    void run() throws RocksDBException;
+  }
+
+  /** Every use of the database passes here, so that none follows its closing or known damage. */
+  private <T> T call(Call<T> call) {
+    usage.readLock().lock();
+    try {
+      if (closed) {
+        throw new Failure("The event store in [" + directory + "] is closed.", null);
+      }
+      files.requireSound();
+      return call.run();
+    } catch (RocksDBException e) {
+      throw files.failure(e);
+    } finally {
+      usage.readLock().unlock();
+    }
+  }
+
+  private void run(Action action) {
+    call(
+        () -> {
+          action.run();
+          return null;
+        });
+  }
+
+  private static byte[] key(KeySpace space, byte[] key) {
+    var stored = new byte[1 + key.length];
+    stored[0] = (byte) space.ordinal();
+    System.arraycopy(key, 0, stored, 1, key.length);
+    return stored;
+  }
+
+  /** The smallest key after those of a key space. */
+  private static byte[] end(KeySpace space) {
+    return new byte[] {(byte) (space.ordinal() + 1)};
+  }
+
+  @Override
+  public void write(Consumer<Changes> content) {
+    var hasEmptyRanges = emptyRanges.beginWrite();
+    try (var batch = new WriteBatch()) {
+      content.accept(
+          new Changes() {
+            @Override
+            public void put(KeySpace space, byte[] key, byte[] value) {
+              if (hasEmptyRanges && space == KeySpace.DATA) {
+                emptyRanges.put(key);
+              }
+              run(() -> batch.put(key(space, key), value));
+            }
+
+            @Override
+            public void delete(KeySpace space, byte[] key) {
+              run(() -> batch.delete(key(space, key)));
+            }
+
+            @Override
+            public void deleteBefore(KeySpace space, byte[] end) {
+              run(() -> batch.deleteRange(key(space, FIRST), key(space, end)));
+            }
+          });
+      run(() -> options.adaptShare(db));
+      run(() -> db.write(options.write, batch));
+    } finally {
+      emptyRanges.endWrite();
+    }
+  }
+
+  private void ingest(TableFile file, IngestExternalFileOptions how) throws RocksDBException {
+    emptyRanges.beginWrite();
+    try {
+      emptyRanges.clear();
+      file.ingestInto(db, how);
+    } finally {
+      emptyRanges.endWrite();
+    }
+  }
+
+  @Override
+  public Table newTable() {
+    return call(RocksTable::new);
+  }
+
+  @Override
+  public Handle handle() {
+    return call(RocksHandle::new);
+  }
+
+  @Override
+  public void flush() {
+    run(() -> db.flush(options.flush));
+  }
+
+  @Override
+  public List<StoredFile> checkpoint(Path target) {
+    return call(
+        () -> {
+          db.disableFileDeletions();
+          try {
+            return files.linkInto(target, liveFiles(), disk);
+          } finally {
+            db.enableFileDeletions();
+          }
+        });
+  }
+
+  @Override
+  public long estimateSize(KeySpace space) {
+    try (var from = new Slice(key(space, FIRST));
+        var to = new Slice(end(space))) {
+      return call(
+          () ->
+              db.getApproximateSizes(
+                      List.of(new Range(from, to)),
+                      SizeApproximationFlag.INCLUDE_FILES,
+                      SizeApproximationFlag.INCLUDE_MEMTABLES)[0]);
+    }
+  }
+
+  @Override
+  public void compact(KeySpace space) {
+    // Nothing newer ever reaches the released batches in the last level, which a read handle has
+    // kept.
+    var how = space == KeySpace.BATCHES ? options.rewrite : options.compact;
+    run(() -> db.compactRange(db.getDefaultColumnFamily(), key(space, FIRST), end(space), how));
+  }
+
+  @Override
+  public BooleanSupplier whenHandlesEnd() {
+    var older = List.copyOf(handles);
+    return () -> Collections.disjoint(handles, older);
+  }
+
+  /**
+   * The order matters. A compaction works on files, so the deletions are flushed first. RocksDB
+   * deletes a replaced table only after the scans and compactions that began before.
+   */
+  @Override
+  public BooleanSupplier rewrite() {
+    flush();
+    run(() -> db.compactRange(db.getDefaultColumnFamily(), null, null, options.rewrite));
+    var obsolete = new HashSet<>(files.tablesAndManifests());
+    run(this::startNewManifest);
+    return () -> {
+      call(this::deleteObsoleteFiles).tables().forEach(table -> obsolete.remove(table.name()));
+      return Collections.disjoint(files.tablesAndManifests(), obsolete);
+    };
+  }
+
+  /** The MANIFEST has the first and the last key of each table that has existed since its start. */
+  private void startNewManifest() throws RocksDBException {
+    try {
+      db.setDBOptions(RocksOptions.shortestManifest());
+      db.delete(options.write, FIRST); // A flush needs a change, and no key space has this key.
+      db.flush(options.flush);
+    } finally {
+      db.setDBOptions(RocksOptions.usualManifest());
+    }
+  }
+
+  /**
+   * If a lookup was the last user of a replaced table, RocksDB deletes it only with the next flush
+   * or compaction, which an idle node never has. Enabling the deletions makes it look at once.
+   *
+   * @return the files that stay
+   */
+  private RocksFiles.Live deleteObsoleteFiles() throws RocksDBException {
+    db.disableFileDeletions();
+    db.enableFileDeletions();
+    return liveFiles();
+  }
+
+  @Override
+  public List<StoredFile> tables() {
+    return call(this::liveFiles).tables();
+  }
+
+  @Override
+  public void verify(StoredFile table) {
+    files.verify(table, () -> call(this::liveFiles));
+  }
+
+  @Override
+  public void verifyManifest() {
+    files.verifyManifest(() -> call(this::liveFiles));
+  }
+
+  @Override
+  public Size size() {
+    // RocksDB can add them up too, but then blocks all new read handles until it has read each
+    // table.
+    var tables = call(() -> db.getPropertiesOfAllTables()).values();
+    return new Size(
+        call(() -> db.getLongProperty("rocksdb.live-sst-files-size")),
+        tables.stream().mapToLong(it -> it.getRawKeySize() + it.getRawValueSize()).sum(),
+        tables.stream().mapToLong(TableProperties::getNumEntries).sum());
+  }
+
+  /**
+   * One call of RocksDB names the files, and another has their checksums. A compaction may end
+   * between the two, and then both are repeated.
+   */
+  private RocksFiles.Live liveFiles() throws RocksDBException {
+    while (true) {
+      var live = db.getLiveFiles(false);
+      var names = live.files.stream().map(name -> name.substring(1)).collect(Collectors.toSet());
+      var tables =
+          db.getLiveFilesMetaData().stream()
+              .map(RocksEngine::storedFile)
+              .filter(table -> names.contains(table.name()))
+              .sorted(Comparator.comparing(StoredFile::name, BY_NUMBER))
+              .toList();
+      if (tables.size() == names.stream().filter(name -> name.endsWith(".sst")).count()) {
+        var manifest = names.stream().filter(name -> name.startsWith("MANIFEST")).findFirst();
+        return new RocksFiles.Live(manifest.orElseThrow(), live.manifestFileSize, tables);
+      }
+    }
+  }
+
+  private static StoredFile storedFile(LiveFileMetaData table) {
+    return new StoredFile(
+        table.fileName().substring(1),
+        table.size(),
+        ByteBuffer.wrap(table.fileChecksum()).getInt());
+  }
+
+  @Override
+  public Damaged markDamaged(String reason) {
+    return call(() -> files.damaged(reason));
+  }
+
+  @Override
+  public void close() {
+    if (isClosing.getAndSet(true)) {
+      return;
+    }
+    // A running compaction holds the read lock, and could delay the closing for long.
+    options.compact.setCanceled(true);
+    options.rewrite.setCanceled(true);
+    usage.writeLock().lock();
+    try {
+      closed = true;
+      // A read handle refers to the database, and the database to its options.
+      handles.forEach(RocksHandle::close);
+      tables.forEach(RocksTable::closeQuietly);
+      db.close();
+      options.close();
+    } finally {
+      usage.writeLock().unlock();
+    }
+  }
+
+  /** Takes its monitor after the read lock, so that the store can close it. */
+  private final class RocksTable implements Table {
+    private final TableFile file = new TableFile(directory, lastTable.incrementAndGet(), options);
+
+    private RocksTable() {
+      tables.add(this);
+    }
+
+    private void ifOpen(Action action) {
+      run(
+          () -> {
+            synchronized (this) {
+              if (tables.contains(this)) {
+                action.run();
+              }
+            }
+          });
+    }
+
+    @Override
+    public void add(Consumer<BiConsumer<byte[], byte[]>> content) {
+      ifOpen(() -> content.accept(this::put));
+    }
+
+    private void put(byte[] key, byte[] value) {
+      try {
+        file.put(key(KeySpace.DATA, key), value);
+      } catch (RocksDBException e) {
+        throw files.failure(e);
+      }
+    }
+
+    @Override
+    public void copyTo(StorageEngine target) {
+      var other = (RocksEngine) target;
+      ifOpen(() -> file.finishAndVerify(options));
+      other.run(() -> ifOpen(() -> other.ingest(file, other.options.copy)));
+    }
+
+    @Override
+    public void ingest() {
+      ifOpen(() -> RocksEngine.this.ingest(file, options.move));
+      close();
+    }
+
+    @Override
+    public synchronized void close() {
+      try {
+        if (tables.contains(this)) {
+          file.delete();
+        }
+      } catch (IOException e) {
+        throw files.failure(e);
+      } finally {
+        tables.remove(this);
+      }
+    }
+
+    private void closeQuietly() {
+      try {
+        close();
+      } catch (Failure e) {
+        // The next start deletes the file, or fails.
+      }
+    }
+  }
+
+  /** Its native objects are freed once: by its user, or before the store closes. */
+  private final class RocksHandle implements Handle {
+    private final long writesBefore = emptyRanges.writesEnded();
+    private final Snapshot snapshot = db.getSnapshot();
+    private final Age age = new Age(writesBefore, emptyRanges.writesBegun());
+    private final ReadOptions read = new ReadOptions().setSnapshot(snapshot);
+
+    RocksHandle() {
+      handles.add(this);
+    }
+
+    private void requireOpen() {
+      if (!handles.contains(this)) {
+        throw new IllegalStateException("A read handle must not be used after it is closed.");
+      }
+    }
+
+    @Override
+    public Optional<byte[]> get(KeySpace space, byte[] key) {
+      return call(
+          () -> {
+            requireOpen();
+            return Optional.ofNullable(db.get(read, key(space, key)));
+          });
+    }
+
+    @Override
+    public List<Optional<byte[]>> multiGet(KeySpace space, List<byte[]> keys) {
+      return call(
+          () -> {
+            requireOpen();
+            var found = db.multiGetAsList(read, keys.stream().map(it -> key(space, it)).toList());
+            // RocksJava also returns null for a key that it can't read. A single lookup throws.
+            return IntStream.range(0, keys.size())
+                .mapToObj(i -> Optional.ofNullable(found.get(i)).or(() -> get(space, keys.get(i))))
+                .toList();
+          });
+    }
+
+    @Override
+    public void scan(
+        KeySpace space, byte[] from, Optional<byte[]> to, BiPredicate<byte[], byte[]> visitor) {
+      // A scan to the end of a key space reads each block once, so it does not fill the cache.
+      var end = to.isPresent() ? key(space, to.get()) : end(space);
+      scan(new RocksScan(key(space, from), end, to.isPresent(), RocksScan.NO_LIMIT), visitor);
+    }
+
+    @Override
+    public void scanBackward(
+        KeySpace space, byte[] from, byte[] to, BiPredicate<byte[], byte[]> visitor) {
+      scan(
+          new RocksScan(key(space, from), key(space, to), true, RocksScan.NO_LIMIT).backward(),
+          visitor);
+    }
+
+    @Override
+    public void scanChanging(
+        KeySpace space,
+        byte[] from,
+        byte[] to,
+        boolean isBackward,
+        BiPredicate<byte[], byte[]> visitor) {
+      if (space != KeySpace.DATA) {
+        Handle.super.scanChanging(space, from, to, isBackward, visitor);
+        return;
+      }
+      JumpingScan.Pass pass =
+          (span, maxSkipped, each) ->
+              scan(
+                  new RocksScan(
+                      key(space, span.from()), key(space, span.to()), true, maxSkipped, isBackward),
+                  each);
+      new JumpingScan(emptyRanges, age, pass, visitor).run(new Span(from, to, isBackward));
+    }
+
+    @Override
+    public boolean tryScan(
+        KeySpace space,
+        byte[] from,
+        byte[] to,
+        int maxSkipped,
+        BiPredicate<byte[], byte[]> visitor) {
+      return scan(new RocksScan(key(space, from), key(space, to), true, maxSkipped), visitor);
+    }
+
+    private boolean scan(RocksScan scan, BiPredicate<byte[], byte[]> visitor) {
+      return call(
+          () -> {
+            requireOpen();
+            return scan.run(db, read, visitor);
+          });
+    }
+
+    @Override
+    public void close() {
+      usage.readLock().lock();
+      try {
+        if (handles.remove(this)) {
+          read.close();
+          db.releaseSnapshot(snapshot);
+        }
+      } finally {
+        usage.readLock().unlock();
+      }
+    }
+  }
+}

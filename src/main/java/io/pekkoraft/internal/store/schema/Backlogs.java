@@ -1,0 +1,116 @@
+package io.pekkoraft.internal.store.schema;
+
+import io.pekkoraft.internal.core.common.util.Namespace;
+import io.pekkoraft.internal.core.common.util.Slices;
+import io.pekkoraft.internal.store.Feed;
+import io.pekkoraft.internal.store.Positions.Position;
+import io.pekkoraft.internal.store.ProjectionRequests.EventPlace;
+import io.pekkoraft.internal.store.ProjectionRequests.FindBacklog;
+import io.pekkoraft.internal.store.ProjectionRequests.LocateEvent;
+import io.pekkoraft.internal.store.RecordInput;
+import io.pekkoraft.internal.store.SourceBacklog;
+import io.pekkoraft.internal.store.SourceBacklog.Waiting;
+import io.pekkoraft.internal.store.replica.ReadHandle;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.stream.Stream;
+
+/**
+ * Finds what lies behind the positions of a projection in one group. It reads the keys as they are,
+ * so a deleted event counts until it is swept: a projection may still get it.
+ */
+final class Backlogs {
+  /** How many entries of other slices one search passes. */
+  static final int MAX_ENTRIES = 16_384;
+
+  /** Bounds a search among deleted keys: see {@link IndexScan}. */
+  private static final int MAX_STEPS = 192;
+
+  private final ReadHandle handle;
+  private final Feed feed;
+  private int entries;
+  private OptionalLong timestamp = OptionalLong.empty();
+
+  private Backlogs(ReadHandle handle, Feed feed) {
+    this.handle = handle;
+    this.feed = feed;
+  }
+
+  static SourceBacklog find(FindBacklog request, ReadHandle handle) {
+    var end = WriterHandover.lastOffset(handle);
+    var waiting =
+        request.positions().stream()
+            .flatMap(
+                position -> {
+                  var to = Math.min(end, SourceBacklog.targetOf(position, request.upTo()));
+                  return oldestBehind(position, to, handle).stream();
+                });
+    return new SourceBacklog(end, waiting.toList());
+  }
+
+  private static Optional<Waiting> oldestBehind(Position position, long to, ReadHandle handle) {
+    var feed = position.feed();
+    var index =
+        switch (feed.kind()) {
+          case EVENTS_BY_TYPE, ALL_EVENTS -> Index.EVENTS_BY_TYPE;
+          case EVENTS_BY_TAG -> Index.EVENTS_BY_TAG;
+          case STATES_BY_TYPE -> Index.STATES_BY_TYPE;
+          case STATES_BY_TAG -> Index.STATES_BY_TAG;
+          case IDS -> Index.IDS;
+          case EVENTS_BY_ID -> throw new IllegalArgumentException(feed + " has no offsets.");
+        };
+    var names =
+        feed.kind() == Feed.Kind.ALL_EVENTS
+            ? IndexNames.of(handle, index).stream().filter(Namespace.of(feed.name())::contains)
+            : Stream.of(feed.name());
+    return names
+        .map(name -> new IndexScan(handle, index, name, position.processedTo()))
+        .flatMap(scan -> new Backlogs(handle, feed).firstTimestamp(scan, to).stream().boxed())
+        .min(Comparator.naturalOrder())
+        .map(timestamp -> new Waiting(position, timestamp));
+  }
+
+  /** Empty only if the feed certainly has no entry; 0 if the search gives up. */
+  private OptionalLong firstTimestamp(IndexScan scan, long to) {
+    for (var step = 0; step < MAX_STEPS; step++) {
+      if (scan.step(to, (key, value) -> visit(new RecordInput(value)))) {
+        return timestamp;
+      }
+    }
+    return OptionalLong.of(0);
+  }
+
+  private boolean visit(RecordInput entry) {
+    var id = entry.text();
+    if (feed.contains(Slices.sliceOf(id))) {
+      timestamp = OptionalLong.of(timestampOf(new Keys(id), entry.number()).orElse(0L));
+    } else if (++entries == MAX_ENTRIES) {
+      timestamp = OptionalLong.of(0);
+    }
+    return timestamp.isEmpty();
+  }
+
+  private Optional<Long> timestampOf(Keys keys, long number) {
+    return feed.isOfStates()
+        ? handle.get(keys.state()).map(value -> States.Stored.decode(value).timestamp())
+        : handle
+            .get(keys.event(number))
+            .map(value -> Events.Stored.decode(value).event().timestamp());
+  }
+
+  static EventPlace locate(LocateEvent request, ReadHandle handle) {
+    var highest = Head.require(handle, request.persistenceId()).highest();
+    var key = new Keys(request.persistenceId()).event(request.sequenceNr());
+    return handle
+        .get(key)
+        .map(Events.Stored::decode)
+        .map(
+            it ->
+                new EventPlace(
+                    highest, it.offset(), Optional.of(List.copyOf(it.event().sortedTags()))))
+        .orElseGet(
+            () -> new EventPlace(highest, WriterHandover.lastOffset(handle), Optional.empty()));
+  }
+}

@@ -1,0 +1,344 @@
+package io.pekkoraft.internal.store.schema;
+
+import io.pekkoraft.internal.core.common.util.Invariant;
+import io.pekkoraft.internal.core.common.util.Slices;
+import io.pekkoraft.internal.store.DeletionMark;
+import io.pekkoraft.internal.store.EventRequest.DeleteEntity;
+import io.pekkoraft.internal.store.EventRequest.DeleteSnapshots;
+import io.pekkoraft.internal.store.EventRequest.Prune;
+import io.pekkoraft.internal.store.EventRequest.ResetNumbers;
+import io.pekkoraft.internal.store.Feed;
+import io.pekkoraft.internal.store.Holds;
+import io.pekkoraft.internal.store.Offsets;
+import io.pekkoraft.internal.store.SequenceConflict;
+import io.pekkoraft.internal.store.SnapshotCriteria;
+import io.pekkoraft.internal.store.SweepRequests.Swept;
+import io.pekkoraft.internal.store.replica.EarlierDeletion;
+import io.pekkoraft.internal.store.replica.Mutations;
+import io.pekkoraft.internal.store.replica.ReadHandle;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.TreeSet;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
+import org.apache.pekko.Done;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Deletes events or a whole entity. The new {@link Head} hides the data at once. The same batch
+ * removes as many keys as fit. If keys are left, it sets a sweep mark, and this writer or a later
+ * one sweeps them batch by batch, between the other requests of the id.
+ *
+ * <p>The sweep stops at the first event that a projection still needs ({@link Holds}). The id then
+ * gets {@link HeldEvents} instead of a sweep mark, and the writer comes back to it later.
+ *
+ * <p>Keys are deleted one by one: each event has index keys elsewhere, and range deletions slow
+ * down RocksDB's reads.
+ */
+final class Deletion {
+  private final String id;
+  private final Keys keys;
+  private final Head before;
+  private final ReadHandle handle;
+  private final Garbage garbage = new Garbage();
+  private final DeletionMarks deleted;
+  private final boolean isMarked;
+
+  private final HeldEvents held;
+  private final Supplier<Holds> readHolds;
+
+  /** Becomes the new head while the deletion is decided. */
+  private Head head;
+
+  /** Null until it is needed. */
+  private @Nullable Holds holds;
+
+  /** The first event that the sweep has left for projections. */
+  private Optional<Events.Stored> kept = Optional.empty();
+
+  private Mutations raisedMarks = Mutations.NONE;
+
+  Deletion(String persistenceId, Head head, ReadHandle handle, Supplier<Holds> readHolds) {
+    this.id = persistenceId;
+    this.keys = new Keys(persistenceId);
+    this.before = head;
+    this.head = head;
+    this.handle = handle;
+    this.readHolds = readHolds;
+    this.deleted = new DeletionMarks(persistenceId);
+    this.isMarked = handle.get(keys.sweepMark()).isPresent();
+    this.held = head.hasUnswept() ? HeldEvents.read(keys, handle) : HeldEvents.NONE;
+  }
+
+  private Holds holds() {
+    if (holds == null) {
+      holds = readHolds.get();
+    }
+    return holds;
+  }
+
+  Decision<Done> ofEvents(long toSequenceNr) {
+    head = head.withEventsDeletedTo(toSequenceNr);
+    return head.equals(before) ? change -> Done.done() : sweep();
+  }
+
+  Decision<?> prune(Prune request) {
+    var snapshots = request.snapshots();
+    if (RepairFence.isOutdated(request, handle)) {
+      // Only a repetition passes, whose first attempt has raised the fence.
+      requireUnchanged(snapshots.isPresent() && !Snapshots.hasAny(keys, snapshots.get(), handle));
+      return change -> Done.done();
+    }
+    requireUnchanged(head.deletedTo() < request.firstKeptEvent());
+    request
+        .keptSnapshot()
+        .ifPresent(it -> requireUnchanged(handle.get(keys.snapshot(it)).isPresent()));
+    return snapshots.isPresent()
+        ? ofSnapshots(snapshots.get(), request.keptSnapshot())
+        : ofEvents(request.firstKeptEvent() - 1);
+  }
+
+  /** Only the loss of the newest snapshot changes a recovery, and so outdates a running actor. */
+  private Decision<?> ofSnapshots(SnapshotCriteria criteria, Optional<Long> kept) {
+    var deletion = Snapshots.delete(new DeleteSnapshots(id, criteria), handle);
+    if (kept.filter(it -> it > criteria.maxSequenceNr()).isPresent()) {
+      return deletion;
+    }
+    requireUnchanged(Snapshots.newestSequenceNr(keys, handle) <= criteria.maxSequenceNr());
+    return asRepair(deletion);
+  }
+
+  /** Raises the fence in the last batch, since it would refuse the request's further batches. */
+  private Decision<Done> asRepair(Decision<Done> deletion) {
+    return change -> {
+      deletion.applyTo(change);
+      if (change.followUp() != MutationBuilder.FollowUp.REPEAT) {
+        RepairFence.raise(keys, change);
+      }
+      return Done.done();
+    };
+  }
+
+  /** Continues earlier deletions. It writes nothing if all that is left must stay. */
+  Decision<Swept> resume() {
+    collect();
+    var holders = new TreeSet<>(readersOfTombstone());
+    kept.ifPresent(it -> holders.addAll(holds().holdersOf(it.offset(), feedsOf(it))));
+    var isComplete = !garbage.hasMore() && kept.isEmpty() && holders.isEmpty();
+    return change -> {
+      if (isMarked || !garbage.isEmpty() || !head.equals(before)) {
+        write(change);
+      }
+      return new Swept(isComplete, List.copyOf(holders));
+    };
+  }
+
+  /** The projections that have yet to learn that the durable state was deleted. */
+  private List<String> readersOfTombstone() {
+    return States.find(id, head, handle)
+        .filter(state -> state.blob().isEmpty() && state.offset() > holds().expiredTo())
+        .map(state -> holds().holdersOf(state.offset(), feed -> state.isIn(feed, id)))
+        .orElse(List.of());
+  }
+
+  private Decision<Done> sweep() {
+    collect();
+    return change -> {
+      write(change);
+      return Done.done();
+    };
+  }
+
+  /** Leaves a tombstone, whose number makes an actor with the old state fail at its next write. */
+  Decision<Long> ofEntity(DeleteEntity request) {
+    if (request.expectedVersion().isEmpty()) {
+      head.requireHighest(id, request.expectedSequenceNr());
+    } else if (head.exists()) {
+      requireUnchanged(
+          request.expectedVersion().get().equals(new Inspection(id, head, handle).version()));
+    }
+    var keepsState = request.keepsState() && head.revision() > 0;
+    if (!head.exists() || keepsState && head.highest() == head.erasedAt() && !hasSnapshots()) {
+      return change -> head.highest();
+    }
+    RepairFence.requireCurrent(request, handle);
+    var state = States.find(id, head, handle).filter(it -> !keepsState);
+    erase(state);
+    return change -> {
+      if (keepsState) {
+        head = head.existing();
+      } else if (head.revision() > 0) {
+        // The same for a durable state. Its readers also learn of the deletion by the tombstone.
+        head = head.withRevision(head.revision() + 1);
+        States.put(States.tombstone(id, head.revision(), States.ADMIN_WRITE_ID), state, change);
+      }
+      write(change);
+      if (!request.keepsState() && request.repairedAt() != DeleteEntity.UNFENCED) {
+        // The tombstone alone would accept the snapshot of an actor that counts ahead of it.
+        RepairFence.raise(keys, change);
+      }
+      return head.highest();
+    };
+  }
+
+  /** A number that is 0 already was reset by an earlier attempt. */
+  Decision<Done> reset(ResetNumbers request) {
+    // The head hides the keys that are left, so they go first.
+    if (isMarked || request.sequenceNr() > 0 && !held.steps().isEmpty()) {
+      var sweep = sweep();
+      if (kept.isPresent() && request.sequenceNr() > 0) {
+        throw new SequenceConflict(
+            id + " has deleted events that a projection may still need. Try again later.");
+      }
+      return change -> {
+        sweep.applyTo(change);
+        change.followWith(MutationBuilder.FollowUp.REPEAT);
+        return Done.done();
+      };
+    }
+    if (request.sequenceNr() > 0 && head.highest() > 0) {
+      requireUnchanged(
+          head.highest() == request.sequenceNr() && head.deletedTo() == head.highest());
+      garbage.offer(idEntry(), 0, List.of());
+      head = head.withoutSequenceNrs();
+    }
+    if (request.revision() > 0 && head.revision() > 0) {
+      var state = States.find(id, head, handle);
+      requireUnchanged(
+          head.revision() == request.revision() && state.flatMap(States.Stored::blob).isEmpty());
+      garbage.offer(keys.state(), 0, dependentKeys(state));
+      head = head.withRevision(0);
+    }
+    if (head.highest() == 0 && head.revision() == 0 && !hasSnapshots()) {
+      head = Head.NONE;
+    }
+    if (head.equals(before)) {
+      return change -> Done.done();
+    }
+    RepairFence.requireCurrent(request, handle);
+    return asRepair(sweep());
+  }
+
+  private void requireUnchanged(boolean isUnchanged) {
+    if (!isUnchanged) {
+      throw new SequenceConflict(id + " was written meanwhile. Stop its actor, and try again.");
+    }
+  }
+
+  private boolean hasSnapshots() {
+    return !Snapshots.list(keys, head, 1, handle).isEmpty();
+  }
+
+  private byte[] idEntry() {
+    return Keys.indexEntry(Index.IDS, Index.name(id, ""), head.firstOffset());
+  }
+
+  private List<byte[]> dependentKeys(Optional<States.Stored> state) {
+    return state.map(stored -> stored.dependentKeys(id)).orElse(List.of());
+  }
+
+  Decision<Boolean> purge() {
+    erase(States.find(id, head, handle));
+    // The head goes last, because it hides the keys that are left.
+    head = garbage.hasMore() ? head.withRevision(0) : Head.NONE;
+    return change -> {
+      change.delete(keys.state());
+      writeKeys(change);
+      return !garbage.hasMore();
+    };
+  }
+
+  /** The caller replaces or deletes the state's own key. */
+  private void erase(Optional<States.Stored> state) {
+    // First, because only the first record is certain to be accepted, and no later sweep would find
+    // these keys.
+    garbage.offer(idEntry(), 0, dependentKeys(state));
+    head = head.erased(Snapshots.newestSequenceNr(keys, handle));
+    collect();
+  }
+
+  private void collect() {
+    if (head.hasUnswept()) {
+      // Not from the first event: the store would have to pass all keys that are already deleted.
+      // If the batch fills up, collectEvent lowers sweptTo again.
+      var from = keys.event(head.sweptTo() + 1);
+      head = head.withSweptTo(head.deletedTo());
+      handle.scan(from, Keys.after(keys.event(head.deletedTo())), this::collectEvent);
+      raisedMarks = deleted.raise(handle);
+    }
+    Snapshots.collect(keys, SnapshotCriteria.upTo(head.erasedAt() - 1), handle, garbage);
+  }
+
+  private boolean collectEvent(byte[] key, byte[] value) {
+    var event = Events.Stored.decode(value);
+    // An event that no earlier deletion names is deleted now, and so after all others.
+    var deletion = held.deletionOf(event.event().sequenceNr(), Long.MAX_VALUE);
+    if (!event.event().isPlaceholder() && holds().keeps(deletion, event.offset(), feedsOf(event))) {
+      kept = Optional.of(event);
+    }
+    var accepted = kept.isEmpty() && offer(key, value.length, event);
+    if (!accepted) {
+      head = head.withSweptTo(Keys.numberOf(key) - 1);
+    }
+    return accepted;
+  }
+
+  private boolean offer(byte[] key, int valueSize, Events.Stored event) {
+    var topics = deleted.topicsOf(event.event());
+    if (event.event().isPlaceholder()) {
+      deleted.add(List.of(Topic.ANY_TAG), DeletionMark.UNKNOWN_OFFSET); // Their tags are unknown.
+    }
+    garbage.reserve(deleted.bytesFor(topics));
+    var accepted = garbage.offer(key, valueSize, event.dependentKeys(id));
+    if (accepted) {
+      deleted.add(topics, event.offset());
+    }
+    return accepted;
+  }
+
+  private Predicate<Feed> feedsOf(Events.Stored event) {
+    return HeldEvents.feedsOf(id, event.event());
+  }
+
+  private void write(MutationBuilder change) {
+    writeKeys(change);
+    change.addAll(raisedMarks);
+    if (garbage.hasMore()) {
+      change.followWith(MutationBuilder.FollowUp.SWEEP);
+    }
+  }
+
+  private void writeKeys(MutationBuilder change) {
+    garbage.deleteIn(change);
+    Invariant.check(
+        head.sweptTo() <= Math.max(before.sweptTo(), head.deletedTo()),
+        "a sweep to event %d must not pass the deleted events, which end at %d",
+        head.sweptTo(),
+        head.deletedTo());
+    change.putHead(keys, head);
+    writeHeldEvents(change);
+    if (garbage.hasMore()) {
+      change.put(keys.sweepMark(), new byte[0]);
+    } else if (isMarked) { // Each page of a feed would pass a needless deletion.
+      change.delete(keys.sweepMark());
+    }
+  }
+
+  private void writeHeldEvents(MutationBuilder change) {
+    var next = head.hasUnswept() ? held.after(head.sweptTo()) : HeldEvents.NONE;
+    if (head.hasUnswept() && head.deletedTo() > before.deletedTo()) {
+      next = next.with(new HeldEvents.Step(head.deletedTo(), change.nextOffset()));
+    }
+    if (!next.equals(held) && next.steps().isEmpty()) {
+      change.delete(keys.holdMark());
+    } else if (!next.equals(held)) {
+      change.put(keys.holdMark(), next.encode());
+    }
+    if (!held.steps().isEmpty() && head.sweptTo() != before.sweptTo()) {
+      var micros =
+          Offsets.microsOf(change.lastOffset()) - Offsets.microsOf(held.steps().get(0).deletion());
+      change.delete(EarlierDeletion.key(Slices.sliceOf(id), Duration.ofMillis(micros / 1000)));
+    }
+  }
+}

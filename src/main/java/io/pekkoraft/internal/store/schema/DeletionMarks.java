@@ -1,0 +1,167 @@
+package io.pekkoraft.internal.store.schema;
+
+import static io.pekkoraft.internal.store.schema.Topic.ANY_TAG;
+
+import io.pekkoraft.internal.core.common.util.Slices;
+import io.pekkoraft.internal.store.DeletionMark;
+import io.pekkoraft.internal.store.EventRecord;
+import io.pekkoraft.internal.store.Feed;
+import io.pekkoraft.internal.store.Feed.Kind;
+import io.pekkoraft.internal.store.ProjectionRequests.FeedOffset;
+import io.pekkoraft.internal.store.ProjectionRequests.FindDeletions;
+import io.pekkoraft.internal.store.RecordInput;
+import io.pekkoraft.internal.store.RecordOutput;
+import io.pekkoraft.internal.store.replica.Mutations;
+import io.pekkoraft.internal.store.replica.ReadHandle;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+
+/**
+ * Remembers up to which offset a feed has lost events, because a projection that is behind that
+ * offset has a <em>gap</em>. A mark has only a slice and the hash of a {@link Topic}, since a tag
+ * may name a person.
+ *
+ * <p>Each mark has two keys. Readers use the one that is ordered by offset, so that one seek checks
+ * a page. The other one lets the next sweep of the slice replace it. Two ids of a slice may be
+ * swept at the same time; then a key of the first kind is left over, and is still true.
+ */
+final class DeletionMarks {
+  /** About what a mark adds to a batch. */
+  private static final int BYTES_PER_MARK = 80;
+
+  /** The tags of an event with more would not fit its batch, and count as any tag. */
+  private static final int MAX_TAGS = 256;
+
+  private final String id;
+  private final int slice;
+
+  /** The highest offset for each topic. */
+  private final Map<Integer, Long> offsets = new TreeMap<>();
+
+  DeletionMarks(String persistenceId) {
+    this.id = persistenceId;
+    this.slice = Slices.sliceOf(persistenceId);
+  }
+
+  List<Integer> topicsOf(EventRecord event) {
+    var topics = new ArrayList<Integer>();
+    topics.add(new Topic(Kind.EVENTS_BY_TYPE, Index.typeOf(id)).hash());
+    topics.add(allEventsOf(id));
+    if (event.tags().size() > MAX_TAGS) {
+      topics.add(ANY_TAG);
+    } else {
+      event
+          .tags()
+          .forEach(tag -> topics.add(new Topic(Kind.EVENTS_BY_TAG, Index.name(id, tag)).hash()));
+    }
+    return topics;
+  }
+
+  /** How much these topics would add to the batch. */
+  int bytesFor(List<Integer> topics) {
+    var bytes = 0;
+    for (var topic : topics) {
+      bytes += offsets.containsKey(topic) ? 0 : BYTES_PER_MARK;
+    }
+    return bytes;
+  }
+
+  void add(List<Integer> topics, long offset) {
+    topics.forEach(topic -> offsets.merge(topic, offset, Math::max));
+  }
+
+  List<DeletionMark> marks() {
+    return offsets.entrySet().stream()
+        .map(it -> new DeletionMark(slice, it.getKey(), it.getValue()))
+        .toList();
+  }
+
+  /** The changes that raise the stored marks. */
+  Mutations raise(ReadHandle handle) {
+    var changes = Mutations.builder();
+    for (var mark : marks()) {
+      var stored = storedOffset(slice, mark.topic(), handle);
+      if (stored < mark.offset()) {
+        if (stored > 0) {
+          changes.delete(Keys.sweptEvent(mark.topic(), stored, slice));
+        }
+        put(mark, changes);
+      }
+    }
+    return changes.build();
+  }
+
+  static void put(DeletionMark mark, Mutations.Builder changes) {
+    var offset = new RecordOutput().number(mark.offset()).toArray();
+    changes.put(Keys.deletionMark(mark.slice(), mark.topic()), offset);
+    changes.put(Keys.sweptEvent(mark.topic(), mark.offset(), mark.slice()), new byte[0]);
+  }
+
+  /** 0 if there is no mark. */
+  static long storedOffset(int slice, int topic, ReadHandle handle) {
+    return handle.get(Keys.deletionMark(slice, topic)).map(DeletionMarks::offsetIn).orElse(0L);
+  }
+
+  private static long offsetIn(byte[] value) {
+    return value.length == 0 ? DeletionMark.UNKNOWN_OFFSET : new RecordInput(value).number();
+  }
+
+  /** For a key of {@link Keys#deletionMark}. */
+  static DeletionMark ofSlice(byte[] key, byte[] value) {
+    var topic = ByteBuffer.wrap(key).getInt(key.length - Integer.BYTES);
+    return new DeletionMark(Keys.sliceOf(key), topic, offsetIn(value));
+  }
+
+  /** For a key of {@link Keys#sweptEvent}. */
+  static DeletionMark ofTopic(byte[] key) {
+    var fields = ByteBuffer.wrap(key).position(1);
+    return new DeletionMark(Keys.sliceOf(key), fields.getInt(), fields.getLong());
+  }
+
+  /** Whether an event of a feed with an offset above {@code after} was swept. In doubt, it was. */
+  static boolean hasGap(Feed feed, long after, ReadHandle handle) {
+    var found = new ArrayList<byte[]>();
+    for (var topic : topicsOf(feed)) {
+      handle.scan(
+          Keys.sweptEvent(topic, after, Slices.COUNT),
+          Keys.sweptEvent(topic, Long.MAX_VALUE, Slices.COUNT),
+          (key, value) -> !(feed.contains(Keys.sliceOf(key)) && found.add(key)));
+    }
+    return !found.isEmpty();
+  }
+
+  static List<FeedOffset> find(FindDeletions request, ReadHandle handle) {
+    var found = new ArrayList<FeedOffset>();
+    for (var start : request.starts()) {
+      var feed = start.feed();
+      for (var topic : topicsOf(feed)) {
+        handle.scanBackward(
+            Keys.sweptEvent(topic, start.offset(), Slices.COUNT),
+            Keys.sweptEvent(topic, Long.MAX_VALUE, Slices.COUNT),
+            (key, value) -> {
+              var mark = ofTopic(key);
+              var ofSlice = new Feed(feed.kind(), feed.name(), mark.slice(), mark.slice());
+              return !(feed.contains(mark.slice())
+                  && found.add(new FeedOffset(ofSlice, mark.offset())));
+            });
+      }
+    }
+    return found;
+  }
+
+  private static List<Integer> topicsOf(Feed feed) {
+    return switch (feed.kind()) {
+      case EVENTS_BY_TAG -> List.of(Topic.of(feed).hash(), ANY_TAG);
+      case EVENTS_BY_TYPE -> List.of(Topic.of(feed).hash());
+      case ALL_EVENTS, IDS, EVENTS_BY_ID -> List.of(allEventsOf(feed.name()));
+      case STATES_BY_TYPE, STATES_BY_TAG -> List.of(); // These never have a history.
+    };
+  }
+
+  private static int allEventsOf(String qualifiedName) {
+    return new Topic(Kind.ALL_EVENTS, Index.name(qualifiedName, "")).hash();
+  }
+}

@@ -1,0 +1,81 @@
+package io.pekkoraft.internal.store.schema;
+
+import io.pekkoraft.internal.store.EventRequest.Fetch;
+import io.pekkoraft.internal.store.EventRequest.FindTime;
+import io.pekkoraft.internal.store.EventRequest.ListIds;
+import io.pekkoraft.internal.store.EventRequest.ListNamespaces;
+import io.pekkoraft.internal.store.FeedPage;
+import io.pekkoraft.internal.store.IdSummary;
+import io.pekkoraft.internal.store.ProjectionRequests.EventPlace;
+import io.pekkoraft.internal.store.ProjectionRequests.FeedOffset;
+import io.pekkoraft.internal.store.ProjectionRequests.FindBacklog;
+import io.pekkoraft.internal.store.ProjectionRequests.FindDeletions;
+import io.pekkoraft.internal.store.ProjectionRequests.ListProjections;
+import io.pekkoraft.internal.store.ProjectionRequests.LocateEvent;
+import io.pekkoraft.internal.store.ProjectionState;
+import io.pekkoraft.internal.store.RequestHandler;
+import io.pekkoraft.internal.store.SourceBacklog;
+import io.pekkoraft.internal.store.TimeRanges;
+import io.pekkoraft.internal.store.replica.ReadHandle;
+import java.util.ArrayList;
+import java.util.List;
+
+/** Answers the reads that concern a whole group. */
+record GroupReads(ReadHandle handle) implements RequestHandler.OfGroupRead {
+  @Override
+  public List<IdSummary> listIds(ListIds request) {
+    var ids = new ArrayList<IdSummary>();
+    for (var slice = request.slice();
+        slice <= request.lastSlice() && ids.size() < request.limit();
+        slice++) {
+      var from = Keys.heads(slice, request.prefix());
+      var to = Keys.endOf(from);
+      if (slice == request.slice() && !request.after().isEmpty()) {
+        from = Keys.after(Keys.heads(slice, request.after()));
+      }
+      handle.scan(
+          from,
+          to,
+          (key, value) -> {
+            ids.add(Head.decode(value).summary(Keys.idOf(key)));
+            return ids.size() < request.limit();
+          });
+    }
+    return ids;
+  }
+
+  @Override
+  public List<String> listNamespaces(ListNamespaces request) {
+    return NamespaceScan.read(request, handle);
+  }
+
+  @Override
+  public TimeRanges findTime(FindTime request) {
+    return TimeSearch.read(request, handle);
+  }
+
+  @Override
+  public FeedPage fetch(Fetch request) {
+    return FeedScan.read(request, handle);
+  }
+
+  @Override
+  public List<ProjectionState> listProjections(ListProjections request) {
+    return ProjectionRules.list(handle);
+  }
+
+  @Override
+  public SourceBacklog findBacklog(FindBacklog request) {
+    return Backlogs.find(request, handle);
+  }
+
+  @Override
+  public EventPlace locateEvent(LocateEvent request) {
+    return Backlogs.locate(request, handle);
+  }
+
+  @Override
+  public List<FeedOffset> findDeletions(FindDeletions request) {
+    return DeletionMarks.find(request, handle);
+  }
+}

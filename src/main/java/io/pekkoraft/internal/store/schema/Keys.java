@@ -1,0 +1,271 @@
+package io.pekkoraft.internal.store.schema;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.pekkoraft.RaftException.CommandRefused;
+import io.pekkoraft.internal.core.common.util.Slices;
+import io.pekkoraft.internal.store.Offsets;
+import io.pekkoraft.internal.store.RecordOutput;
+import io.pekkoraft.internal.store.SizeLimit;
+import io.pekkoraft.internal.store.replica.EarlierDeletion;
+import java.nio.ByteBuffer;
+import java.util.Arrays;
+import java.util.List;
+import java.util.stream.IntStream;
+import java.util.zip.CRC32C;
+
+/**
+ * The keys of a group. Numbers are big-endian, so that they sort by value. A name that is followed
+ * by a number is preceded by its length.
+ *
+ * <pre>
+ * h slice id              the {@link Head}
+ * e slice id sequenceNr   an event
+ * s slice id ~sequenceNr  a snapshot; the newest comes first
+ * d slice id              the durable state
+ * p slice blob index      a piece of a {@link Blob}
+ * g slice id              the id has deleted keys that are still to be swept
+ * k slice id              the id has deleted events with keys: see {@link HeldEvents}
+ * j slice name            the header of a projection
+ * w slice name ...        its other keys: see {@link ProjectionKeys}
+ * x slice topic           the offset of the last swept event: see {@link DeletionMarks}
+ * X topic offset slice    the same, in the order in which a projection looks for it
+ * a slice age             never stored: see {@link EarlierDeletion}
+ * i slice                 the last offset of an imported export: see {@link Imports}
+ * i slice set offset      a gap of that export, which ends at the offset
+ * y slice id              a payload of the id was replaced: see {@link Replacement}
+ * o slice checksum        the last repair of an id: see {@link RepairFence}
+ * z slice offset          the offsets of events that were put back: see {@link Undeletion}
+ * index name offset       persistence id and sequence number: see {@link Index}
+ * l ~offset slice         the gap after the offset, from that slice on: see {@link OffsetGaps}
+ * r slice offset          an offset that was refused
+ * t                       the open {@link TimeMark}
+ * t offset                a closed one
+ * c                       the ceiling: no writer has promised a watermark above it and n
+ * f                       the {@link FencedNodes}
+ * m group key             a key of a group before the last regrouping: see {@link Opening}
+ * n                       the last offset that the group has assigned
+ * u slice id              the id has an unfinished change: see {@link Staging}
+ * v                       the newest format version in which keys and values were written
+ * </pre>
+ *
+ * <p>{@link Regrouping} must know each kind of key.
+ */
+final class Keys {
+  static final int MAX_NAME_BYTES = SizeLimit.MAX_NAME_BYTES;
+  static final byte[] CEILING = {'c'};
+  static final byte[] DELETION_MARKS = {'x'};
+  static final byte[] SWEPT_EVENTS = {'X'};
+  static final byte[] HOLD_MARKS = {'k'};
+  static final byte[] HEADS = {'h'};
+  static final byte[] REFUSED_OFFSETS = {'r'};
+  static final byte[] FENCED_NODES = {'f'};
+  static final byte[] LAST_OFFSET = {'n'};
+  static final byte[] OPEN_TIME_MARK = {'t'};
+  static final byte[] SET_ASIDE = {'m'};
+  static final byte[] STAGING_MARKS = {'u'};
+  static final byte[] FORMAT_VERSION = {'v'};
+  static final byte[] SWEEP_MARKS = {'g'};
+  static final byte[] UNDELETION_MARKS = {'z'};
+  private static final int ID_START = 3;
+
+  private final int slice;
+  private final byte[] id;
+
+  /** The keys of one persistence id. */
+  Keys(String persistenceId) {
+    this.slice = Slices.sliceOf(persistenceId);
+    this.id = name(persistenceId);
+  }
+
+  byte[] head() {
+    return key('h', slice, id);
+  }
+
+  byte[] state() {
+    return key('d', slice, id);
+  }
+
+  byte[] sweepMark() {
+    return key('g', slice, id);
+  }
+
+  byte[] holdMark() {
+    return key('k', slice, id);
+  }
+
+  byte[] replacementMark() {
+    return key('y', slice, id);
+  }
+
+  /** Has only a checksum of the id, since a reset must also erase the id. */
+  byte[] repairMark() {
+    var checksum = new CRC32C();
+    checksum.update(id);
+    return begin('o', slice, Integer.BYTES).putInt((int) checksum.getValue()).array();
+  }
+
+  byte[] undeletionMark(long lastOffset) {
+    return begin('z', slice, Long.BYTES).putLong(lastOffset).array();
+  }
+
+  byte[] stagingMark() {
+    return key('u', slice, id);
+  }
+
+  byte[] event(long sequenceNr) {
+    return numbered('e', sequenceNr);
+  }
+
+  byte[] snapshot(long sequenceNr) {
+    return numbered('s', ~sequenceNr);
+  }
+
+  /** Whether a key has data of this id. A piece names only its slice. */
+  boolean mayOwn(byte[] key) {
+    if (key.length <= ID_START || sliceOf(key) != slice) {
+      return false;
+    }
+    return switch (key[0]) {
+      case 'h', 'd', 'y' -> Arrays.equals(key, key((char) key[0], slice, id));
+      case 'e', 's' -> Arrays.equals(key, numbered((char) key[0], numberOf(key)));
+      default -> key[0] == 'p';
+    };
+  }
+
+  /** Each key that the id {@linkplain #mayOwn may own} begins with one of these. */
+  List<byte[]> ownedPrefixes() {
+    return "hdyesp".chars().mapToObj(kind -> key((char) kind, slice, new byte[0])).toList();
+  }
+
+  /**
+   * Without the length, the keys of an id could lie between those of another that is its prefix.
+   */
+  private byte[] numbered(char kind, long number) {
+    return begin(kind, slice, Short.BYTES + id.length + Long.BYTES)
+        .putShort((short) id.length)
+        .put(id)
+        .putLong(number)
+        .array();
+  }
+
+  /** The common beginning of the heads in a slice whose ids begin with {@code prefix}. */
+  static byte[] heads(int slice, String prefix) {
+    return key('h', slice, name(prefix));
+  }
+
+  static List<byte[]> pieces(int slice, long blob, int count) {
+    return IntStream.range(0, count)
+        .mapToObj(
+            index ->
+                begin('p', slice, Long.BYTES + Integer.BYTES).putLong(blob).putInt(index).array())
+        .toList();
+  }
+
+  static byte[] indexEntry(Index index, String name, long offset) {
+    var bytes = name(name);
+    return begin(index.kind(), bytes.length, bytes.length + Long.BYTES)
+        .put(bytes)
+        .putLong(offset)
+        .array();
+  }
+
+  static byte[] timeMark(long first) {
+    return ByteBuffer.allocate(1 + Long.BYTES).put(OPEN_TIME_MARK).putLong(first).array();
+  }
+
+  static byte[] offsetGap(long after, int firstSlice) {
+    return ByteBuffer.allocate(1 + Long.BYTES + Short.BYTES)
+        .put((byte) 'l')
+        .putLong(~after)
+        .putShort((short) firstSlice)
+        .array();
+  }
+
+  static byte[] deletionMark(int slice, int topic) {
+    return begin('x', slice, Integer.BYTES).putInt(topic).array();
+  }
+
+  static byte[] sweptEvent(int topic, long offset, int slice) {
+    return ByteBuffer.allocate(1 + Integer.BYTES + Long.BYTES + Short.BYTES)
+        .put(SWEPT_EVENTS)
+        .putInt(topic)
+        .putLong(offset)
+        .putShort((short) slice)
+        .array();
+  }
+
+  static byte[] lastImportedOffset(int slice) {
+    return begin('i', slice, 0).array();
+  }
+
+  static byte[] importedGap(int slice, int gapSet, long to) {
+    return begin('i', slice, Integer.BYTES + Long.BYTES).putInt(gapSet).putLong(to).array();
+  }
+
+  static byte[] refusedOffset(long offset) {
+    return begin('r', Offsets.sliceOf(offset), Long.BYTES).putLong(offset).array();
+  }
+
+  /** The persistence id in the key of a head or a mark. */
+  static String idOf(byte[] key) {
+    return new String(key, ID_START, key.length - ID_START, UTF_8);
+  }
+
+  /** The number at the end of the key of an event or an index entry. */
+  static long numberOf(byte[] key) {
+    return ByteBuffer.wrap(key).getLong(key.length - Long.BYTES);
+  }
+
+  /** The name in the key of an index entry. */
+  static String nameOf(byte[] key) {
+    return new String(key, ID_START, key.length - ID_START - Long.BYTES, UTF_8);
+  }
+
+  /** The slice in a key that has one. */
+  static int sliceOf(byte[] key) {
+    return ByteBuffer.wrap(key).getShort(key[0] == SWEPT_EVENTS[0] ? key.length - Short.BYTES : 1);
+  }
+
+  static long sequenceNrOfSnapshot(byte[] key) {
+    return ~numberOf(key);
+  }
+
+  /** The lowest key above {@code key}. */
+  static byte[] after(byte[] key) {
+    return Arrays.copyOf(key, key.length + 1);
+  }
+
+  /**
+   * A key above all that continue {@code prefix} with text or a slice; neither begins with 0xff.
+   */
+  static byte[] endOf(byte[] prefix) {
+    var end = after(prefix);
+    end[prefix.length] = (byte) 0xff;
+    return end;
+  }
+
+  private static byte[] key(char kind, int slice, byte[] id) {
+    return begin(kind, slice, id.length).put(id).array();
+  }
+
+  static ByteBuffer begin(char kind, int sliceOrLength, int furtherBytes) {
+    return ByteBuffer.allocate(ID_START + furtherBytes)
+        .put((byte) kind)
+        .putShort((short) sliceOrLength);
+  }
+
+  static byte[] name(String name) {
+    var bytes = RecordOutput.utf8(name);
+    if (bytes.length > MAX_NAME_BYTES) {
+      throw new CommandRefused(
+          CommandRefused.Reason.TOO_LARGE,
+          "A persistence id or tag has "
+              + bytes.length
+              + " bytes; at most "
+              + MAX_NAME_BYTES
+              + " are allowed.");
+    }
+    return bytes;
+  }
+}

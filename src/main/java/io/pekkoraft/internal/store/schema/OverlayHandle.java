@@ -1,0 +1,78 @@
+package io.pekkoraft.internal.store.schema;
+
+import io.pekkoraft.internal.store.replica.Mutations;
+import io.pekkoraft.internal.store.replica.ReadHandle;
+import java.util.Arrays;
+import java.util.NavigableMap;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.function.BiPredicate;
+
+/** Shows stored data with changes that exist only in memory. Not thread-safe. */
+final class OverlayHandle implements ReadHandle {
+  private final ReadHandle stored;
+
+  /** An empty value hides its key. */
+  private final NavigableMap<byte[], Optional<byte[]>> changes =
+      new TreeMap<>(Arrays::compareUnsigned);
+
+  OverlayHandle(ReadHandle stored) {
+    this.stored = stored;
+  }
+
+  void write(Mutations batch) {
+    batch.forEach(
+        (key, value) -> changes.put(key, Optional.of(value)),
+        key -> changes.put(key, Optional.empty()));
+  }
+
+  @Override
+  public long lastBatch() {
+    return stored.lastBatch();
+  }
+
+  @Override
+  public Optional<byte[]> get(byte[] key) {
+    return changes.containsKey(key) ? changes.get(key) : stored.get(key);
+  }
+
+  @Override
+  public void scan(byte[] from, byte[] to, BiPredicate<byte[], byte[]> visitor) {
+    var merge = new Merge(new TreeMap<>(changes.subMap(from, true, to, false)), visitor);
+    stored.scan(from, to, merge::visit);
+    merge.visitChangesTo(to);
+  }
+
+  @Override
+  public void scanBackward(byte[] from, byte[] to, BiPredicate<byte[], byte[]> visitor) {
+    var rest = new TreeMap<>(changes.subMap(from, true, to, false)).descendingMap();
+    var merge = new Merge(rest, visitor);
+    stored.scanBackward(from, to, merge::visit);
+    merge.visitChangesTo(from);
+  }
+
+  /** Passes the changes to a visitor in their place among the stored keys. */
+  private final class Merge {
+    private final NavigableMap<byte[], Optional<byte[]>> rest;
+    private final BiPredicate<byte[], byte[]> visitor;
+    private boolean goesOn = true;
+
+    Merge(NavigableMap<byte[], Optional<byte[]>> rest, BiPredicate<byte[], byte[]> visitor) {
+      this.rest = rest;
+      this.visitor = visitor;
+    }
+
+    boolean visit(byte[] key, byte[] value) {
+      visitChangesTo(key);
+      goesOn = goesOn && (changes.containsKey(key) || visitor.test(key, value));
+      return goesOn;
+    }
+
+    void visitChangesTo(byte[] last) {
+      while (goesOn && rest.floorKey(last) != null) {
+        var change = rest.pollFirstEntry();
+        goesOn = change.getValue().map(value -> visitor.test(change.getKey(), value)).orElse(true);
+      }
+    }
+  }
+}

@@ -1,0 +1,87 @@
+package io.pekkoraft.internal.store.schema;
+
+import io.pekkoraft.internal.store.EventRequest.Append;
+import io.pekkoraft.internal.store.EventRequest.SaveSnapshot;
+import io.pekkoraft.internal.store.EventRequest.SaveState;
+import io.pekkoraft.internal.store.EventRequest.Undelete;
+import io.pekkoraft.internal.store.RecordInput;
+import io.pekkoraft.internal.store.RecordOutput;
+import io.pekkoraft.internal.store.SequenceConflict;
+import io.pekkoraft.internal.store.SnapshotRecord;
+import io.pekkoraft.internal.store.StateRecord;
+import io.pekkoraft.internal.store.TimeRanges.Range;
+import io.pekkoraft.internal.store.replica.ReadHandle;
+import java.util.ArrayList;
+import java.util.List;
+import org.apache.pekko.Done;
+
+/**
+ * Writes the former data of a deleted entity behind its tombstone. The events have old timestamps
+ * at new offsets, so a mark tells a search by time where they are.
+ */
+final class Undeletion {
+  private Undeletion() {}
+
+  static List<Range> offsets(ReadHandle handle) {
+    var ranges = new ArrayList<Range>();
+    handle.scan(
+        Keys.UNDELETION_MARKS,
+        Keys.endOf(Keys.UNDELETION_MARKS),
+        (key, floor) -> ranges.add(new Range(new RecordInput(floor).number(), Keys.numberOf(key))));
+    return ranges;
+  }
+
+  static Decision<Done> decide(Undelete request, Head head, ReadHandle handle) {
+    var id = request.persistenceId();
+    if (head.exists()) {
+      throw new SequenceConflict(id + " exists. To replace it, delete it first.");
+    }
+    head.requireHighest(id, request.expectedSequenceNr());
+    // No number is used twice, so an actor from before the deletion still fails at its next write.
+    var shift = head.highest();
+    var history = request.history();
+    var begun = head.continuedAt(shift + history.deletedTo(), shift + history.erasedAt());
+    var state =
+        request
+            .state()
+            .map(
+                it ->
+                    new StateRecord(
+                        head.revision() + 1,
+                        it.timestamp(),
+                        States.ADMIN_WRITE_ID,
+                        it.payload(),
+                        it.tag()));
+    var withState = state.map(it -> begun.withRevision(it.revision())).orElse(begun);
+    var snapshot =
+        request
+            .snapshot()
+            .map(
+                it ->
+                    new SnapshotRecord(
+                        shift + it.sequenceNr(), it.timestamp(), it.payload(), it.metadata()));
+    var events =
+        history.events().stream().map(it -> it.withSequenceNr(shift + it.sequenceNr())).toList();
+    // Each part writes a head, and the last one wins. So each begins with the head that the part
+    // before it leaves.
+    var parts = new ArrayList<Decision<Done>>();
+    state.ifPresent(it -> parts.add(States.save(new SaveState(id, it), begun, handle)));
+    snapshot.ifPresent(
+        it -> parts.add(Snapshots.save(new SaveSnapshot(id, it), withState, handle)));
+    if (!events.isEmpty()) {
+      parts.add(
+          Events.appendLarge(
+              new Append(id, Append.ANY, events),
+              snapshot.isPresent() ? withState.withSnapshot() : withState));
+    }
+    return change -> {
+      change.putHead(new Keys(id), begun);
+      var floor = change.lastOffset();
+      parts.forEach(part -> part.applyTo(change));
+      change.put(
+          new Keys(id).undeletionMark(change.lastOffset()),
+          new RecordOutput().number(floor).toArray());
+      return Done.done();
+    };
+  }
+}

@@ -1,0 +1,168 @@
+package io.pekkoraft.internal.store.scrub;
+
+import io.pekkoraft.PeerId;
+import io.pekkoraft.admin.RaftStatus;
+import io.pekkoraft.internal.cluster.placement.Placement;
+import io.pekkoraft.internal.core.common.util.Job;
+import io.pekkoraft.internal.core.common.util.Stages;
+import io.pekkoraft.internal.core.group.GroupPeers;
+import io.pekkoraft.internal.core.transport.node.RaftNode;
+import io.pekkoraft.internal.store.replica.NodeStore;
+import io.pekkoraft.internal.store.replica.Quarantine;
+import io.pekkoraft.internal.store.replica.Quarantine.Entry;
+import io.pekkoraft.internal.store.replica.StoreException;
+import io.pekkoraft.internal.store.rocksdb.StorageEngine;
+import java.time.Duration;
+import java.util.Collections;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Function;
+import java.util.stream.Collectors;
+import org.apache.pekko.actor.typed.ActorSystem;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Reports the databases in the {@link Quarantine}, and deletes each when its group can't need it
+ * any more, unless it is outvoted and not released.
+ */
+final class QuarantineWatch implements Job {
+  private static final Logger LOG = LoggerFactory.getLogger(Scrub.class);
+  private static final Duration INTERVAL = Duration.ofMillis(500);
+  private static final Duration TIMEOUT = Duration.ofSeconds(2);
+
+  /** How a group is doing without the database in the quarantine. */
+  enum Recovery {
+    /** That database may be needed to repair the group. */
+    AT_RISK,
+
+    /** A quorum is sound, but this node's replica is not refilled yet. */
+    QUORUM,
+
+    /** Only a finished copy proves that its source is readable, so this is awaited if it fits. */
+    REFILLED
+  }
+
+  private record Finding(Entry entry, Recovery recovery) {}
+
+  private final NodeStore store;
+  private final ScrubStatus status;
+  private final Function<String, CompletionStage<Recovery>> recoveryOfGroup;
+
+  /** The names of the entries whose replicas this node has got again. */
+  private final Set<String> refilled = new TreeSet<>();
+
+  private Optional<CompletableFuture<List<Finding>>> asking = Optional.empty();
+
+  /** The status of the node depends on this job, so only failures in a row slow it down. */
+  private Duration pause = INTERVAL;
+
+  QuarantineWatch(
+      NodeStore store,
+      ScrubStatus status,
+      Function<String, CompletionStage<Recovery>> recoveryOfGroup) {
+    this.store = store;
+    this.status = status;
+    this.recoveryOfGroup = recoveryOfGroup;
+  }
+
+  static QuarantineWatch of(
+      ActorSystem<?> system, NodeStore store, Placement placement, ScrubStatus status) {
+    return new QuarantineWatch(
+        store,
+        status,
+        group ->
+            placement.placed().toCompletableFuture().isDone()
+                ? askPeers(system, group)
+                : CompletableFuture.completedStage(Recovery.AT_RISK));
+  }
+
+  @Override
+  public Next step() {
+    try {
+      var findings = asking.orElseGet(this::reportAndAsk);
+      asking = Optional.of(findings).filter(it -> !it.isDone());
+      if (asking.isPresent()) {
+        return Next.when(findings);
+      }
+      findings.join().forEach(this::deleteIfUnneeded);
+      pause = INTERVAL;
+    } catch (StoreException | StorageEngine.Failure e) {
+      LOG.warn("The files of a damaged replica could not be read or deleted: {}", e.toString());
+      pause = Collections.min(List.of(pause.multipliedBy(2), Scrub.SOON));
+    }
+    return Next.after(pause);
+  }
+
+  private CompletableFuture<List<Finding>> reportAndAsk() {
+    var entries = store.quarantine().entries();
+    refilled.retainAll(entries.stream().map(Entry::name).toList());
+    status.setOutvoted(entries.stream().filter(Entry::isOutvoted).map(Entry::name).toList());
+    var stopped = store.replicas().stream().flatMap(replica -> replica.problem().stream());
+    var refilling =
+        entries.stream().filter(it -> !refilled.contains(it.name())).map(Entry::problem);
+    status.update("engine", stopped.findFirst().or(refilling::findFirst));
+    return Stages.all(
+        entries.stream()
+            .filter(it -> !it.isOutvoted() || !refilled.contains(it.name()))
+            .map(it -> recoveryOfGroup.apply(it.group()).thenApply(found -> new Finding(it, found)))
+            .toList());
+  }
+
+  private void deleteIfUnneeded(Finding found) {
+    if (found.recovery() == Recovery.REFILLED) {
+      refilled.add(found.entry().name());
+    }
+    var isUnneeded =
+        found.recovery() == Recovery.REFILLED
+            || found.recovery() == Recovery.QUORUM && store.quarantine().isShortOfSpace();
+    if (isUnneeded && !found.entry().isOutvoted()) {
+      store.quarantine().delete(found.entry().name());
+    }
+  }
+
+  private static CompletionStage<Recovery> askPeers(ActorSystem<?> system, String group) {
+    var peers = new GroupPeers(system, group, PeerId.setOf());
+    var node = RaftNode.find(system);
+    var own =
+        peers.all().stream()
+            .filter(
+                peer ->
+                    node.flatMap(it -> it.nodeOf(group, peer)).equals(node.map(RaftNode::address)))
+            .toList();
+    return Stages.all(peers.all().stream().map(peer -> peers.status(peer, TIMEOUT)).toList())
+        .thenApply(replies -> recovery(replies.stream().flatMap(Optional::stream).toList(), own));
+  }
+
+  /**
+   * @param own the peers of the group on this node
+   */
+  private static Recovery recovery(List<RaftStatus> answers, List<PeerId> own) {
+    var sound =
+        answers.stream()
+            .filter(QuarantineWatch::isSound)
+            .map(RaftStatus::id)
+            .collect(Collectors.toSet());
+    var hasQuorum =
+        sound.size() > 1
+            && GroupPeers.leaderAmong(answers)
+                .filter(leader -> leader.configuration().configuration().isQuorum(sound))
+                .isPresent();
+    if (!hasQuorum) {
+      return Recovery.AT_RISK;
+    }
+    return sound.containsAll(own) ? Recovery.REFILLED : Recovery.QUORUM;
+  }
+
+  private static boolean isSound(RaftStatus peer) {
+    return peer.isVoter()
+        && peer.leader().isPresent()
+        && peer.dataLoss().isEmpty()
+        && !peer.incarnationMismatch()
+        && peer.hasCaughtUp();
+  }
+}

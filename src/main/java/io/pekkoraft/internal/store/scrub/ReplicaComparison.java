@@ -1,0 +1,176 @@
+package io.pekkoraft.internal.store.scrub;
+
+import com.fasterxml.jackson.annotation.JsonProperty;
+import io.pekkoraft.PeerId;
+import io.pekkoraft.internal.cluster.placement.Placement;
+import io.pekkoraft.internal.core.common.util.Bytes;
+import io.pekkoraft.internal.core.common.util.GroupLayout;
+import io.pekkoraft.internal.core.common.util.RaftDispatchers;
+import io.pekkoraft.internal.core.common.util.SystemClock;
+import io.pekkoraft.internal.core.group.PeerRegistry;
+import io.pekkoraft.internal.core.transport.node.RaftNode;
+import io.pekkoraft.internal.core.transport.node.TypedService;
+import io.pekkoraft.internal.store.replica.HeldHandles;
+import io.pekkoraft.internal.store.replica.NodeStore;
+import io.pekkoraft.internal.store.replica.PinnedHandle;
+import io.pekkoraft.internal.store.replica.PinnedHandle.Digest;
+import io.pekkoraft.internal.store.replica.Replica;
+import java.time.Duration;
+import java.util.Collection;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.Executor;
+import java.util.function.Function;
+import org.apache.pekko.actor.typed.ActorSystem;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Compares spans of this node's replicas with those on other nodes ({@link SpanComparison}), and
+ * answers the comparisons of those nodes. A node judges only its own replicas, so no request
+ * changes another node. Thread-safe; no method waits.
+ */
+final class ReplicaComparison {
+  static final int SPAN_BYTES = 512 << 10;
+
+  private static final Duration TIMEOUT = Duration.ofSeconds(5);
+  private static final Duration HANDLE_LIFETIME = TIMEOUT.multipliedBy(2);
+
+  private final ActorSystem<?> system;
+  private final Placement placement;
+  private final RaftNode node;
+  private final NodeStore store;
+  private final Executor readers;
+  private final HeldHandles<PinnedHandle> handles;
+  private final TypedService<Pin, Pinned> pinService;
+  private final TypedService<Read, Digest> digestService;
+
+  record Pin(String group, PeerId peer) {}
+
+  record Pinned(@JsonProperty("view") long handle, long groupId, long lastBatch, boolean isCopy) {}
+
+  /** Asks for the digest of a span, and closes the read handle. */
+  record Read(@JsonProperty("view") long handle, long batch, Bytes from, int maxBytes) {
+    static Read nothingOf(Pinned pin) {
+      return new Read(pin.handle(), pin.lastBatch(), Bytes.EMPTY, 0);
+    }
+  }
+
+  /**
+   * @param cost what the throttle charges for the span
+   * @param nextKey where the next span begins; empty after the last
+   */
+  record Span(Verdict verdict, int cost, Optional<Bytes> nextKey) {
+    static final Span UNKNOWN = new Span(Verdict.UNKNOWN, 0, Optional.empty());
+  }
+
+  ReplicaComparison(ActorSystem<?> system, NodeStore store, Placement placement, RaftNode node) {
+    this.system = system;
+    this.placement = placement;
+    this.node = node;
+    this.store = store;
+    this.readers = RaftDispatchers.blocking(system);
+    this.handles = new HeldHandles<>(HANDLE_LIFETIME, PinnedHandle::close, clock(), readers);
+    var own = Optional.of(node);
+    this.pinService =
+        new TypedService<>(own, "raft-scrub-pin/1", Pin.class, Pinned.class, this::onPin);
+    this.digestService =
+        new TypedService<>(own, "raft-scrub-digest/1", Read.class, Digest.class, this::onRead);
+  }
+
+  SystemClock clock() {
+    return SystemClock.of(system);
+  }
+
+  TypedService<Pin, Pinned> pinService() {
+    return pinService;
+  }
+
+  TypedService<Read, Digest> digestService() {
+    return digestService;
+  }
+
+  List<PeerId> peersOf(Replica replica) {
+    return GroupLayout.numberIn(replica.group(), Placement.GROUP_PREFIX)
+        .map(placement::peers)
+        .orElse(List.of());
+  }
+
+  /** False for a replica that has been moved away, and is about to be deleted. */
+  boolean isMember(Replica replica) {
+    return peersOf(replica).contains(replica.peer());
+  }
+
+  /** Compares about {@code maxBytes} from a key on, and stops a replica that is outvoted. */
+  CompletableFuture<Span> compare(Replica replica, Bytes from, int maxBytes) {
+    var peers = peersOf(replica);
+    if (!peers.contains(replica.peer())) {
+      return CompletableFuture.completedFuture(Span.UNKNOWN);
+    }
+    var others = peers.stream().filter(peer -> !peer.equals(replica.peer())).toList();
+    return CompletableFuture.supplyAsync(replica::pinAndRecord, readers)
+        .thenCompose(
+            handle ->
+                CompletableFuture.completedFuture(
+                        new SpanComparison(this, replica.group(), handle, others, from, maxBytes))
+                    .thenCompose(SpanComparison::run)
+                    .whenCompleteAsync((span, failure) -> end(replica, handle, span), readers));
+  }
+
+  private void end(Replica replica, PinnedHandle handle, @Nullable Span span) {
+    handle.close();
+    if (span != null && span.verdict() == Verdict.OUTVOTED) {
+      replica.markDamaged(
+          handle.generation(),
+          "its data differs from that of the majority after batch " + handle.lastBatch(),
+          /* isOutvoted= */ true);
+    }
+  }
+
+  /** Leaves unreachable nodes out, so that a dead one does not delay each span. */
+  <Q, R> Map<PeerId, CompletableFuture<R>> ask(
+      Collection<PeerId> peers, TypedService<Q, R> service, Function<PeerId, Q> request) {
+    var calls = new TreeMap<PeerId, CompletableFuture<R>>();
+    for (var peer : peers) {
+      placement
+          .nodeOf(peer)
+          .filter(address -> node.uidOf(address).isPresent())
+          .map(address -> service.call(Optional.of(address), request.apply(peer), TIMEOUT))
+          .ifPresent(call -> calls.put(peer, call));
+    }
+    return calls;
+  }
+
+  /** Fails if the replica does not reach the batch soon. */
+  CompletableFuture<Digest> digest(PinnedHandle handle, long batch, Bytes from, int maxBytes) {
+    return clock()
+        .orTimeout(handle.whenStored(batch), TIMEOUT)
+        .thenApplyAsync(stored -> handle.digest(batch, from, maxBytes), readers);
+  }
+
+  // The requests of other nodes.
+
+  private CompletionStage<Pinned> onPin(Pin request) {
+    // The store still has the read handle of a peer that has stopped, but it would reach no later
+    // batch.
+    if (PeerRegistry.get(system).find(request.group(), request.peer()).isEmpty()) {
+      throw new IllegalStateException("The peer does not run on this node.");
+    }
+    return CompletableFuture.supplyAsync(
+        () -> {
+          var handle = store.pinAndRecord(request.group(), request.peer());
+          return new Pinned(
+              handles.hold(handle), handle.group().value(), handle.lastBatch(), handle.isCopy());
+        },
+        readers);
+  }
+
+  private CompletionStage<Digest> onRead(Read request) {
+    return digest(
+            handles.use(request.handle()), request.batch(), request.from(), request.maxBytes())
+        .whenCompleteAsync((digest, failure) -> handles.release(request.handle()), readers);
+  }
+}

@@ -1,0 +1,246 @@
+package io.pekkoraft.internal.store.scrub;
+
+import io.pekkoraft.internal.core.common.util.Job;
+import io.pekkoraft.internal.core.common.util.Throttle;
+import io.pekkoraft.internal.store.replica.StoreException;
+import io.pekkoraft.internal.store.rocksdb.StorageEngine;
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.Collections;
+import java.util.Deque;
+import java.util.EnumMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.LongSupplier;
+import org.apache.pekko.Done;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Runs the checks of the {@link Scrub} when they are due, and at its rate. Each {@link Task} is
+ * either at rest or running. The running ones take turns, so a pass of many hours delays no other.
+ */
+final class ScrubJob implements Job {
+  private static final Logger LOG = LoggerFactory.getLogger(Scrub.class);
+
+  /** A restart repeats at most the work of this time. */
+  private static final Duration SAVE_INTERVAL = Duration.ofMinutes(1);
+
+  private static final Duration WAL_RECHECK = Duration.ofSeconds(30);
+
+  private enum Task {
+    /** The checks of the current pass that have no result yet. */
+    PASS,
+
+    /**
+     * Compares the replicas that were just copied from another node. Such a replica has the faults
+     * of its source, so it has no vote until then, and should not wait for the next pass.
+     */
+    COPIES,
+
+    /** Reads a damaged WAL again, which repairs it once its peers have taken snapshots. */
+    DAMAGED_WAL
+  }
+
+  private record Running(Task task, CheckSequence checks) {}
+
+  private final NodeChecks checks;
+  private final ScrubStatus status;
+  private final LongSupplier nanoTime;
+  private final Throttle throttle;
+
+  /** Empty if passes are off. */
+  private final Optional<ScrubSchedule> schedule;
+
+  /** The time between two runs of a task, and before its first. */
+  private final Duration rest;
+
+  private final Duration savePeriod;
+
+  /** The tasks at rest, each with the time of its next run. */
+  private final Map<Task, Long> resting = new EnumMap<>(Task.class);
+
+  private final Deque<Running> running = new ArrayDeque<>();
+  private final Deque<CheckSequence> requested = new ArrayDeque<>();
+
+  /** The pass of the last process, for a node that has turned passes off. */
+  private final ScrubPosition.Pass saved;
+
+  private long nextSaveNanos;
+  private long throttledUntilNanos;
+
+  /** Whether this process has gone on with the pass that a restart has interrupted. */
+  private boolean hasResumed;
+
+  /** Reads the position. Blocks. */
+  ScrubJob(Scrub.Settings settings, NodeChecks checks, LongSupplier nanoTime) {
+    this.checks = checks;
+    this.status = checks.status();
+    this.nanoTime = nanoTime;
+    this.throttle = new Throttle(settings.rate(), nanoTime);
+    this.saved = checks.position().load();
+    this.schedule = settings.interval().map(interval -> new ScrubSchedule(settings, saved));
+    var interval = settings.interval().orElse(Scrub.SOON);
+    this.rest = Collections.min(List.of(interval, Scrub.SOON));
+    this.savePeriod = Collections.min(List.of(interval, SAVE_INTERVAL));
+    this.throttledUntilNanos = nanoTime.getAsLong();
+    this.nextSaveNanos = after(savePeriod);
+    List.of(Task.values()).forEach(this::rest);
+  }
+
+  private long after(Duration time) {
+    return nanoTime.getAsLong() + time.toNanos();
+  }
+
+  private long nanosUntil(long time) {
+    return time - nanoTime.getAsLong();
+  }
+
+  private void rest(Task task) {
+    resting.put(task, after(task == Task.DAMAGED_WAL ? WAL_RECHECK : rest));
+  }
+
+  /** See {@link Scrub#runPass}. */
+  CompletableFuture<Boolean> requestPass() {
+    var pass = new CheckSequence(checks.names(), checks::begin, name -> {});
+    requested.add(pass);
+    return pass.result().whenComplete((hasEnded, failure) -> countPass(hasEnded));
+  }
+
+  private void countPass(boolean hasEnded) {
+    if (hasEnded) {
+      status.passEnded();
+    }
+  }
+
+  Done savePosition() {
+    checks.position().save(schedule.map(ScrubSchedule::pass).orElse(saved));
+    return Done.done();
+  }
+
+  @Override
+  public Next step() {
+    if (nanosUntil(nextSaveNanos) <= 0) {
+      nextSaveNanos = after(savePeriod);
+      schedule.ifPresent(this::keepTime);
+    }
+    if (!requested.isEmpty()) {
+      return stepRequested();
+    }
+    for (var task : List.copyOf(resting.keySet())) {
+      if (nanosUntil(resting.get(task)) <= 0) {
+        begin(task);
+      }
+    }
+    if (!running.isEmpty() && nanosUntil(throttledUntilNanos) <= 0) {
+      return stepRunning();
+    }
+    var nanos =
+        resting.values().stream()
+            .mapToLong(this::nanosUntil)
+            .reduce(nanosUntil(nextSaveNanos), Math::min);
+    return Next.after(
+        Duration.ofNanos(
+            running.isEmpty() ? nanos : Math.min(nanos, nanosUntil(throttledUntilNanos))));
+  }
+
+  private Next stepRequested() {
+    var next = requested.element().step(status::read);
+    if (next.equals(Next.END)) {
+      requested.remove();
+      return Next.NOW;
+    }
+    return next;
+  }
+
+  private Next stepRunning() {
+    var next = running.element().checks().step(this::onRead);
+    if (next.equals(Next.END)) {
+      rest(running.remove().task());
+      return Next.NOW;
+    }
+    if (next.equals(Next.NOW)) {
+      running.add(running.remove());
+    }
+    return next;
+  }
+
+  private void onRead(int bytes) {
+    status.read(bytes);
+    throttledUntilNanos = after(throttle.pauseAfter(bytes));
+  }
+
+  private void begin(Task task) {
+    rest(task);
+    try {
+      var sequence =
+          switch (task) {
+            case PASS -> schedule.map(this::openChecks);
+            case COPIES -> schedule.map(this::copies);
+            case DAMAGED_WAL ->
+                status
+                    .walDamage()
+                    .map(
+                        it ->
+                            new CheckSequence(List.of(ScrubStatus.WAL), checks::begin, name -> {}));
+          };
+      if (sequence.isPresent()) {
+        resting.remove(task);
+        running.add(new Running(task, sequence.get()));
+      }
+    } catch (StoreException e) {
+      LOG.info("The scrub could not list the replicas, and will try again: {}", e.toString());
+    }
+  }
+
+  private CheckSequence openChecks(ScrubSchedule passes) {
+    var isInterrupted = !hasResumed && !passes.pass().open().isEmpty();
+    hasResumed = true;
+    if (isInterrupted || passes.beginIfDue(checks.names())) {
+      adjustRate(passes);
+    }
+    checks.forgetFormerReplicas();
+    return new CheckSequence(
+        passes.pass().open(),
+        checks::begin,
+        name -> {
+          passes.ended(name);
+          countPass(passes.pass().open().isEmpty());
+        });
+  }
+
+  private CheckSequence copies(ScrubSchedule passes) {
+    return new CheckSequence(
+        checks.comparisons(),
+        name -> {
+          var check = checks.beginIfCopy(name);
+          check.ifPresent(it -> adjustRate(passes)); // The pass may have begun with an empty store.
+          return check;
+        },
+        name -> {});
+  }
+
+  private void adjustRate(ScrubSchedule passes) {
+    try {
+      throttle.setRate(passes.plan(checks.bytesOfPass()));
+    } catch (StoreException e) {
+      LOG.info("The scrub could not measure the store, and keeps its rate: {}", e.toString());
+    }
+  }
+
+  private void keepTime(ScrubSchedule passes) {
+    passes.elapse(savePeriod);
+    var late = passes.adviceIfLate();
+    if (status.late().isEmpty()) {
+      late.ifPresent(it -> LOG.warn("The scrub does not end within its interval. {}", it));
+    }
+    status.setLate(late);
+    try {
+      savePosition();
+    } catch (StoreException | StorageEngine.Failure e) {
+      LOG.debug("The scrub could not save its position, because the disk has failed.", e);
+    }
+  }
+}

@@ -1,0 +1,120 @@
+package io.pekkoraft.internal.store.writer;
+
+import io.pekkoraft.PeerId;
+import io.pekkoraft.admin.RaftEvent.RoleChanged;
+import io.pekkoraft.admin.RaftStatus;
+import io.pekkoraft.internal.cluster.placement.plan.Eviction;
+import io.pekkoraft.internal.cluster.placement.plan.PlacementTable;
+import io.pekkoraft.internal.core.common.clock.ClusterClock;
+import io.pekkoraft.internal.core.common.clock.LogicalClock;
+import io.pekkoraft.internal.core.common.pekko.Mailboxes;
+import io.pekkoraft.internal.core.common.settings.PeerSettings;
+import io.pekkoraft.internal.core.common.util.GroupLayout;
+import io.pekkoraft.internal.core.common.util.RaftDispatchers;
+import io.pekkoraft.internal.core.raft.persistence.MemoryBudget;
+import io.pekkoraft.internal.store.replica.ReplicaStateMachine;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.function.IntSupplier;
+import java.util.function.Supplier;
+import org.apache.pekko.actor.typed.ActorSystem;
+import org.apache.pekko.actor.typed.Behavior;
+import org.apache.pekko.actor.typed.javadsl.Adapter;
+import org.apache.pekko.actor.typed.javadsl.Behaviors;
+
+/**
+ * The writers of a node, each connected to the local peer that leads its group. A writer starts at
+ * its first use. Thread-safe.
+ */
+public final class EventWriters {
+
+  private final ActorSystem<?> system;
+  private final WriterSetup setup;
+
+  /** Replaced as a whole, so that a request takes no lock. */
+  private volatile Map<Integer, EventWriter> writers = Map.of();
+
+  private EventWriters(ActorSystem<?> system, WriterSetup setup) {
+    this.system = system;
+    this.setup = setup;
+  }
+
+  /**
+   * Call it once for an actor system, before the peers start: a peer reports its election only
+   * once.
+   *
+   * @param groups how many there are
+   * @param groupPrefix the name of a group is this prefix followed by its number
+   * @param cores of this machine; a simulation passes a constant
+   */
+  public static EventWriters start(
+      ActorSystem<?> system,
+      int groups,
+      String groupPrefix,
+      PeerSettings raft,
+      ClusterClock time,
+      int cores,
+      IntSupplier activeFormat,
+      Supplier<List<Eviction>> evictions,
+      SweepSetup sweeps) {
+    var timeout = raft.client().timeout();
+    var memory = MemoryBudget.get(system);
+    var budget =
+        new QueueBudget(
+            memory.bytesFor(MemoryBudget.Share.REQUESTS),
+            memory.bytesFor(MemoryBudget.Share.LARGE_WRITES));
+    var started =
+        new EventWriters(
+            system,
+            new WriterSetup(
+                new HybridClock(LogicalClock.get(system), time),
+                groups,
+                cores,
+                budget,
+                memory.bytesFor(MemoryBudget.Share.HEADS),
+                ReplicaStateMachine.maxBatchBytes(raft),
+                timeout,
+                activeFormat,
+                evictions,
+                sweeps));
+    var leaders = new LinkedHashMap<String, PeerId>(); // A test may run several peers of a group.
+    Behavior<RoleChanged> listener =
+        Behaviors.receiveMessage(
+            change -> {
+              var number = GroupLayout.numberIn(change.group(), groupPrefix);
+              if (number.isPresent() && change.role() == RaftStatus.Role.LEADER) {
+                leaders.put(change.group(), change.peer());
+                started
+                    .of(number.get())
+                    .leadershipGained(
+                        new PeerReplica(system, change.group(), change.peer(), timeout));
+              } else if (leaders.remove(change.group(), change.peer())) {
+                started.of(number.orElseThrow()).leadershipLost();
+              }
+              return Behaviors.same();
+            });
+    var actor = system.systemActorOf(listener, "raft-writers", RaftDispatchers.PEERS);
+    // Unlike the typed event stream, the classic one has subscribed when the call returns.
+    system.classicSystem().eventStream().subscribe(Adapter.toClassic(actor), RoleChanged.class);
+    return started;
+  }
+
+  /** The writer of the group with a number. */
+  public EventWriter of(int number) {
+    var writer = writers.get(number);
+    return writer != null ? writer : spawn(number);
+  }
+
+  private synchronized EventWriter spawn(int number) {
+    if (!writers.containsKey(number)) {
+      var name = Mailboxes.nameInGroup("raft-writer", PlacementTable.groupName(number));
+      var actor = system.systemActorOf(WriterActor.create(setup), name, RaftDispatchers.PEERS);
+      var next = new TreeMap<>(writers);
+      next.put(number, new EventWriter(actor));
+      writers = next;
+    }
+    return writers.get(number);
+  }
+}

@@ -1,0 +1,100 @@
+package io.pekkoraft.internal.store.writer;
+
+import io.pekkoraft.internal.store.EventRequest.IdRequest;
+import io.pekkoraft.internal.store.EventRequest.Watch;
+import io.pekkoraft.internal.store.EventRequest.WriterRead;
+import io.pekkoraft.internal.store.GroupProgress;
+import io.pekkoraft.internal.store.RequestHandler;
+import io.pekkoraft.internal.store.SweepRequests.Held;
+import io.pekkoraft.internal.store.SweepRequests.ReadHeld;
+import io.pekkoraft.internal.store.schema.Decision;
+import io.pekkoraft.internal.store.schema.Head;
+import io.pekkoraft.internal.store.schema.RequestRules;
+import io.pekkoraft.internal.store.writer.WriterMessage.StoreRead;
+import java.util.Optional;
+import java.util.function.BiConsumer;
+import java.util.function.Consumer;
+
+/**
+ * Applies the {@link RequestRules} to the requests of a {@link WriterSession}, without blocking its
+ * actor. Most appends need only the {@link Head} of their persistence id, which holds its sequence
+ * numbers. If that is cached, the request is decided at once. Otherwise a reader thread decides it
+ * on the stored data, and the decision returns as a message.
+ */
+final class RequestDecider implements RequestHandler.OfWriterRead {
+  private final HeadCache heads;
+  private final StoreReads reads;
+  private final Watches watches;
+  private final Sweeper sweeper;
+  private final BiConsumer<WriterRequest, Decision<?>> onDecided;
+
+  /**
+   * @param onDecided is called in the actor, once for each request that is not drained
+   */
+  RequestDecider(
+      HeadCache heads,
+      StoreReads reads,
+      Watches watches,
+      Sweeper sweeper,
+      BiConsumer<WriterRequest, Decision<?>> onDecided) {
+    this.heads = heads;
+    this.reads = reads;
+    this.watches = watches;
+    this.sweeper = sweeper;
+    this.onDecided = onDecided;
+  }
+
+  void decide(WriterRequest job) {
+    decideFromMemory(job)
+        .ifPresentOrElse(decision -> onDecided.accept(job, decision), () -> reads.add(job));
+  }
+
+  private Optional<Decision<?>> decideFromMemory(WriterRequest job) {
+    if (job.request instanceof WriterRead<?> read) {
+      return Optional.of(change -> read.answerBy(this));
+    }
+    return job.request instanceof IdRequest<?> request
+        ? heads
+            .get(request.persistenceId())
+            .flatMap(head -> RequestRules.decideFromHead(request, head))
+        : Optional.empty();
+  }
+
+  @Override
+  public GroupProgress watch(Watch request) {
+    return watches.progress(request);
+  }
+
+  @Override
+  public Held readHeld(ReadHeld request) {
+    return sweeper.answer(request);
+  }
+
+  /**
+   * Passes the waiting requests to the reader threads. A batch reaches the storage engine some time
+   * after its commit, so they are told which batch they must see.
+   */
+  void startReads(long lastCommittedBatch) {
+    reads.start(lastCommittedBatch);
+  }
+
+  void onStoreRead(StoreRead read) {
+    reads.finish(
+        read,
+        (job, decided) -> {
+          cacheHead(job, decided.head());
+          onDecided.accept(job, decided.decision());
+        });
+  }
+
+  /** Caches the head that a request has read or written, if any. It must be committed. */
+  void cacheHead(WriterRequest job, Optional<Head> head) {
+    head.ifPresent(present -> heads.put(job.persistenceId(), present));
+  }
+
+  /** Frees the cache, and hands back the undecided requests. */
+  void drain(Consumer<WriterRequest> action) {
+    heads.clear();
+    reads.drain(action);
+  }
+}

@@ -1,0 +1,81 @@
+package io.pekkoraft.internal.store.writer;
+
+import io.pekkoraft.internal.store.Workload;
+import io.pekkoraft.internal.store.schema.RequestRules;
+import io.pekkoraft.internal.store.schema.RequestRules.Decided;
+import io.pekkoraft.internal.store.writer.WriterMessage.ReadFailed;
+import io.pekkoraft.internal.store.writer.WriterMessage.StoreRead;
+import java.util.List;
+import java.util.Map;
+import java.util.function.BiConsumer;
+import java.util.function.Consumer;
+
+/**
+ * Decides requests on the threads that read the store, with a queue for each {@link Workload}. A
+ * decision stays valid while it travels back, because {@link JobQueue} lets no other request of its
+ * id begin meanwhile.
+ */
+final class StoreReads {
+  private static final int MAX_JOBS_PER_READ = 32;
+
+  private final LocalReplica replica;
+  private final WriterMailbox mailbox;
+  private final WriterSession session;
+  private final boolean isOnlyGroup;
+  private final Map<Workload, Stage<WriterRequest>> stages;
+
+  StoreReads(
+      int cores, int groups, LocalReplica replica, WriterMailbox mailbox, WriterSession session) {
+    this.replica = replica;
+    this.mailbox = mailbox;
+    this.session = session;
+    this.isOnlyGroup = groups == 1;
+    this.stages =
+        Workload.each(
+            workload ->
+                new Stage<>(Math.max(Stage.MIN_IN_FLIGHT, workload.readerThreads(cores) / groups)));
+  }
+
+  void add(WriterRequest job) {
+    stages.get(job.workload).waiting.add(job);
+  }
+
+  void start(long minBatch) {
+    Consumer<List<WriterRequest>> read = jobs -> read(minBatch, jobs);
+    stages.values().forEach(stage -> stage.start(MAX_JOBS_PER_READ, read));
+  }
+
+  private void read(long minBatch, List<WriterRequest> jobs) {
+    replica.read(
+        jobs.get(0).workload,
+        minBatch,
+        handle ->
+            RequestRules.decideSome(
+                jobs.stream().map(job -> job.request).toList(),
+                handle,
+                isOnlyGroup,
+                index -> jobs.get(index).reservation),
+        mailbox.<List<Decided>>pipe(
+            decided -> new StoreRead(session, jobs, decided),
+            cause -> new ReadFailed(session, cause)));
+  }
+
+  /**
+   * Passes on the decisions of a read, unless it was drained. Its other requests are read again.
+   */
+  void finish(StoreRead read, BiConsumer<WriterRequest, Decided> onDecided) {
+    var jobs = read.requests();
+    var decided = read.decided();
+    var stage = stages.get(jobs.get(0).workload);
+    if (stage.finish(jobs)) {
+      stage.waiting.addAll(jobs.subList(decided.size(), jobs.size()));
+      for (var i = 0; i < decided.size(); i++) {
+        onDecided.accept(jobs.get(i), decided.get(i));
+      }
+    }
+  }
+
+  void drain(Consumer<WriterRequest> action) {
+    stages.values().forEach(stage -> stage.drain(action));
+  }
+}

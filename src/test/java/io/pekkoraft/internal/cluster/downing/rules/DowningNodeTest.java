@@ -1,0 +1,148 @@
+package io.pekkoraft.internal.cluster.downing.rules;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.pekkoraft.internal.cluster.downing.rules.LeaseMessage.Grant;
+import io.pekkoraft.internal.cluster.downing.rules.LeaseMessage.Renewal;
+import io.pekkoraft.internal.cluster.downing.rules.MemberState.Status;
+import io.pekkoraft.internal.cluster.placement.cluster.DowningSettings;
+import io.pekkoraft.internal.cluster.placement.plan.Eviction.Reason;
+import io.pekkoraft.internal.cluster.placement.plan.NodeIncarnation;
+import io.pekkoraft.internal.cluster.placement.plan.PlacementTable;
+import io.pekkoraft.internal.cluster.placement.plan.SamplePlacement;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.concurrent.CompletionStage;
+import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Test;
+
+/** One node, which is the only voter, and knows that the process of a member has ended. */
+class DowningNodeTest implements Environment {
+  private static final NodeIncarnation SELF = new NodeIncarnation("n1", 1);
+  private static final NodeIncarnation OTHER = new NodeIncarnation("n2", 2);
+  private static final NodeIncarnation ENDED = new NodeIncarnation("n3", 3);
+  private static final Duration SECOND = Duration.ofSeconds(1);
+  private static final DowningSettings SETTINGS =
+      new DowningSettings(Duration.ofSeconds(5), SECOND, false, 0.05);
+
+  private final List<NodeIncarnation> downed = new ArrayList<>();
+  private List<MemberState> members;
+  private Map<NodeIncarnation, Boolean> overrides = Map.of();
+  private long now;
+  private final DowningNode node = new DowningNode(SELF, SETTINGS, this, () -> now);
+
+  @Test
+  @DisplayName("a member that is down is not downed again, because a restart reuses its address")
+  void alreadyDown() {
+    members = List.of(member(SELF, Status.UP), member(ENDED, Status.DOWN));
+
+    runFor(SECOND);
+
+    assertThat(downed).isEmpty();
+    assertThat(overrides).containsEntry(ENDED, false);
+  }
+
+  @Test
+  @DisplayName("a joining node downs a member only if the others have not done so within a lease")
+  void joining() {
+    members =
+        List.of(member(OTHER, Status.UP), member(ENDED, Status.UP), member(SELF, Status.JOINING));
+
+    runFor(SECOND);
+    assertThat(downed).isEmpty();
+
+    runFor(SETTINGS.lease());
+    assertThat(downed).containsExactly(ENDED);
+  }
+
+  @Test
+  @DisplayName("a joining node does not wait if no other member is up")
+  void joiningAlone() {
+    members = List.of(member(ENDED, Status.UP), member(SELF, Status.JOINING));
+
+    runFor(SECOND);
+
+    assertThat(downed).containsExactly(ENDED);
+  }
+
+  private static MemberState member(NodeIncarnation node, Status status) {
+    return new MemberState(node, status, true, true);
+  }
+
+  private void runFor(Duration time) {
+    for (var end = now + time.toNanos();
+        now < end;
+        now += DowningSettings.TICK_INTERVAL.toNanos()) {
+      node.tick();
+    }
+  }
+
+  @Override
+  public List<MemberState> members() {
+    return members;
+  }
+
+  @Override
+  public void down(NodeIncarnation member) {
+    downed.add(member);
+  }
+
+  @Override
+  public void downSelf(String reason) {
+    throw new AssertionError(reason);
+  }
+
+  @Override
+  public void overrideDetector(Map<NodeIncarnation, Boolean> availability) {
+    overrides = availability;
+  }
+
+  @Override
+  public Optional<PlacementTable> table() {
+    return Optional.of(
+        SamplePlacement.tableWithDataDirs(3)
+            .withGroup(PlacementTable.GROUP, new TreeSet<>(Set.of(1)))
+            .withEviction(ENDED, Reason.PROCESS_ENDED, 0)
+            .withVersion(1));
+  }
+
+  @Override
+  public Optional<Integer> ownDataDir() {
+    return Optional.of(1);
+  }
+
+  @Override
+  public Map<Integer, Long> presentDataDirs() {
+    return Map.of(1, SELF.uid());
+  }
+
+  @Override
+  public CompletionStage<?> evict(long number, NodeIncarnation member, Reason reason) {
+    throw new AssertionError(member + " must stay.");
+  }
+
+  @Override
+  public long processUid() {
+    return SELF.uid();
+  }
+
+  @Override
+  public ProcessState processOf(NodeIncarnation member, long processUid) {
+    return ProcessState.UNKNOWN;
+  }
+
+  @Override
+  public void send(int voter, Renewal renewal) {
+    node.receive(renewal);
+  }
+
+  @Override
+  public void send(NodeIncarnation member, Grant grant) {
+    node.receive(grant);
+  }
+}

@@ -1,0 +1,167 @@
+package io.pekkoraft.internal.core.raft.peer;
+
+import static io.pekkoraft.internal.core.raft.role.GivenPeer.given;
+import static io.pekkoraft.internal.core.raft.role.SampleGroup.P2;
+import static io.pekkoraft.internal.core.raft.role.SampleGroup.append;
+import static io.pekkoraft.internal.core.raft.role.SampleGroup.at;
+import static io.pekkoraft.internal.core.raft.role.SampleGroup.entry;
+import static io.pekkoraft.internal.core.raft.role.SampleGroup.index;
+import static io.pekkoraft.internal.core.raft.role.SampleGroup.term;
+import static io.pekkoraft.internal.core.raft.role.SampleGroup.withLease;
+import static io.pekkoraft.internal.core.raft.role.SnapshotDsl.snapshot;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.pekkoraft.LogIndex;
+import io.pekkoraft.RaftException.Overloaded;
+import io.pekkoraft.internal.core.common.util.Bytes;
+import io.pekkoraft.internal.core.raft.persistence.MemoryBudget;
+import io.pekkoraft.internal.core.raft.persistence.SnapshotWriter.Take;
+import io.pekkoraft.internal.core.raft.protocol.PeerMessage.AppendAccepted;
+import io.pekkoraft.internal.core.raft.protocol.PeerMessage.AppendRejected;
+import io.pekkoraft.internal.core.raft.protocol.SnapshotProgress.State;
+import io.pekkoraft.internal.core.raft.protocol.SnapshotProgress.Taken;
+import io.pekkoraft.internal.core.raft.role.PeerUnderTest;
+import io.pekkoraft.internal.core.raft.rules.apply.RuntimeState;
+import java.time.Duration;
+import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Test;
+
+/** A peer that shares a memory budget with the other peers of its node. */
+class SharedMemoryTest {
+  private static final int KIB = 1024;
+  private static final String LARGE_COMMAND = "x".repeat(100 * KIB);
+
+  /** This many large entries would need twice the budget. */
+  private static final int TOO_MANY_ENTRIES = 40;
+
+  private final MemoryBudget budget = new MemoryBudget(2000 * KIB);
+  private final MemoryBudget.Account otherPeers = budget.open(() -> {});
+
+  /** Sends the peer one large entry, and commits it. */
+  private static void receivesLargeEntry(PeerUnderTest peer, long index) {
+    peer.receives(
+        append(
+            1, P2, at(term(index == 1 ? 0 : 1), index(index - 1)), index, entry(1, LARGE_COMMAND)));
+  }
+
+  /**
+   * Lets the other peers use 1200 KiB, and sends large entries until the peer rejects one. The peer
+   * can't free memory meanwhile, because the test does not finish the peer's snapshot.
+   */
+  private void fillsMemory(PeerUnderTest peer) {
+    otherPeers.setUsedBytes(1200 * KIB);
+    otherPeers.finishedFreeing();
+    var last = 0L;
+    while (last < TOO_MANY_ENTRIES && peer.lastIndex() == last) {
+      receivesLargeEntry(peer, ++last);
+    }
+  }
+
+  @Test
+  @DisplayName(
+      "when memory is scarce, the peer with the largest log takes a snapshot and discards all"
+          + " entries that the snapshot includes")
+  void largestLog() {
+    var peer = given().inTerm(1).withMemoryBudget(budget).follower();
+    receivesLargeEntry(peer, 1);
+    receivesLargeEntry(peer, 2);
+    assertThat(peer.drainSnapshotWrites(Take.class)).isEmpty();
+
+    otherPeers.setUsedBytes(900 * KIB);
+    otherPeers.finishedFreeing();
+    receivesLargeEntry(peer, 3);
+    assertThat(peer.drainSnapshotWrites(Take.class)).hasSize(1);
+    peer.receives(new Taken(snapshot(at(term(1), index(3)), "state")));
+    assertThat(peer.status().firstIndex()).isEqualTo(LogIndex.of(4));
+    assertThat(budget.used()).isLessThan(1000 * KIB);
+  }
+
+  @Test
+  @DisplayName("a leader refuses commands while the shared memory is used up")
+  void leaderRefuses() {
+    var peer = given().inTerm(1).withMemoryBudget(budget).leader();
+    otherPeers.setUsedBytes(2000 * KIB);
+    var refused = peer.receivesProposal("a").receiveMessage();
+    assertThat(refused.getError())
+        .isInstanceOf(Overloaded.class)
+        .hasMessageContaining("pekko-raft.memory-budget");
+
+    otherPeers.setUsedBytes(0);
+    assertThat(peer.receivesProposal("b").hasMessages()).isFalse();
+    assertThat(peer.lastIndex()).isEqualTo(2);
+  }
+
+  @Test
+  @DisplayName(
+      "a follower whose snapshot is slow may exceed the budget, but rejects entries once 150% of"
+          + " the budget is used")
+  void followerRejectsEntries() {
+    var peer = given().inTerm(1).withMemoryBudget(budget).follower();
+    fillsMemory(peer);
+    assertThat(peer.drainSnapshotWrites(Take.class)).hasSize(1);
+    var last = peer.lastIndex();
+    assertThat(budget.isFull()).isTrue();
+    assertThat(last).isBetween(9L, 20L);
+    peer.clearOutput();
+
+    receivesLargeEntry(peer, last + 1);
+    assertThat(peer.lastIndex()).isEqualTo(last);
+    assertThat(peer.sentTo(P2, AppendAccepted.class)).isEmpty();
+    // A rejection for lack of memory names index 0, so that the leader sees no conflict.
+    assertThat(peer.sentTo(P2, AppendRejected.class))
+        .extracting(AppendRejected::previous)
+        .containsExactly(LogIndex.ZERO);
+
+    peer.receives(new Taken(snapshot(at(term(1), index(1)), "state")));
+    otherPeers.setUsedBytes(0);
+    receivesLargeEntry(peer, last + 1);
+    assertThat(peer.lastIndex()).isEqualTo(last + 1);
+  }
+
+  @Test
+  @DisplayName("a follower that can't apply entries leaves memory for the other groups")
+  void followerThatCannotApply() {
+    var peer = given().inTerm(1).withMemoryBudget(budget).follower();
+    peer.receives(append(1, P2, at(term(0), index(0)), 1, entry(1, "unreadable")));
+    for (var index = 2; index < TOO_MANY_ENTRIES; index++) {
+      receivesLargeEntry(peer, index);
+    }
+    assertThat(peer.lastIndex()).isGreaterThan(5);
+    assertThat(budget.isFull()).isFalse();
+  }
+
+  @Test
+  @DisplayName("a peer that can't use its snapshot holds no memory after it has failed")
+  void failsToStart() {
+    var unusable = new State("state", Bytes.EMPTY, RuntimeState.INITIAL);
+    var givenPeer =
+        given()
+            .inTerm(1)
+            .withSnapshot(snapshot(at(term(1), index(1)), "state"), unusable, at(term(1), index(1)))
+            .withEntries(entry(1, LARGE_COMMAND))
+            .withMemoryBudget(budget);
+    assertThatThrownBy(givenPeer::follower).hasMessageContaining("session table");
+    assertThat(budget.used()).isZero();
+  }
+
+  @Test
+  @DisplayName(
+      "a follower that rejects entries for lack of memory replies only when its lease promise is"
+          + " durable")
+  void rejectionWaitsForThePromise() {
+    var peer = given().inTerm(1).withMemoryBudget(budget).follower();
+    fillsMemory(peer);
+    var last = peer.lastIndex();
+    peer.diskStalls();
+    peer.clearOutput();
+
+    peer.receives(
+        withLease(
+            Duration.ofMillis(100), append(1, P2, at(term(1), index(last)), last, entry(1, "a"))));
+    assertThat(peer.lastIndex()).isEqualTo(last);
+    peer.sendsNothing();
+    peer.diskRecovers();
+    assertThat(peer.sentTo(P2, AppendRejected.class)).hasSize(1);
+  }
+}

@@ -1,0 +1,126 @@
+package io.pekkoraft.internal.core.raft.persistence;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.pekkoraft.LogIndex;
+import io.pekkoraft.SnapshotFormat;
+import io.pekkoraft.Term;
+import io.pekkoraft.admin.LogPosition;
+import io.pekkoraft.internal.core.common.util.Bytes;
+import io.pekkoraft.internal.core.raft.rules.apply.Applier.CapturedState;
+import io.pekkoraft.internal.core.raft.rules.apply.RuntimeState;
+import io.pekkoraft.internal.core.raft.rules.session.SessionTable;
+import io.pekkoraft.internal.core.raft.rules.time.Timer;
+import io.pekkoraft.internal.core.raft.rules.time.TimerTable;
+import java.io.ByteArrayInputStream;
+import java.io.ByteArrayOutputStream;
+import java.io.DataInputStream;
+import java.io.DataOutputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
+import java.util.Arrays;
+import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Test;
+
+class SnapshotContentTest {
+  private static final int VERSION_OFFSET = 0;
+
+  /** The offset of the highest byte of the session table's size. */
+  private static final int SESSIONS_SIZE_OFFSET = 1;
+
+  private static final Bytes SESSIONS = Bytes.wrap(new byte[] {7, 8, 9});
+  private static final Timer TIMER =
+      new Timer("t", LogIndex.of(4), 300, Bytes.wrap(new byte[] {1}));
+  private static final RuntimeState RUNTIME =
+      RuntimeState.INITIAL.withTimers(TimerTable.EMPTY.with(TIMER)).withVersion(2);
+
+  private static final SnapshotFormat<Object> FORMAT =
+      new SnapshotFormat<>() {
+        @Override
+        public void write(Object state, OutputStream out) throws IOException {
+          new DataOutputStream(out).writeUTF((String) state);
+        }
+
+        @Override
+        public Object read(InputStream in) throws IOException {
+          return new DataInputStream(in).readUTF();
+        }
+      };
+
+  private static byte[] validContent() throws IOException {
+    var out = new ByteArrayOutputStream();
+    SnapshotContent.write(
+        new CapturedState(
+            new LogPosition(Term.of(1), LogIndex.of(5)), "the state", SESSIONS, RUNTIME),
+        FORMAT,
+        out);
+    return out.toByteArray();
+  }
+
+  @Test
+  @DisplayName("sessions and state can be read back")
+  void roundTrip() throws IOException {
+    var state = SnapshotContent.read(FORMAT, 2, new ByteArrayInputStream(validContent()));
+    assertThat(state.machineState()).isEqualTo("the state");
+    assertThat(state.sessions()).isEqualTo(SESSIONS);
+    assertThat(state.runtime().timers()).containsExactly(TIMER);
+    assertThat(state.runtime().version()).isEqualTo(2);
+  }
+
+  @Test
+  @DisplayName("truncated content is an error, wherever it ends")
+  void rejectsTruncatedContent() throws IOException {
+    var whole = validContent();
+    for (var length = 0; length < whole.length; length++) {
+      var truncated = new ByteArrayInputStream(Arrays.copyOf(whole, length));
+      assertThatThrownBy(
+              () -> SnapshotContent.read(FORMAT, 2, truncated), "the first %d bytes", length)
+          .isInstanceOf(IOException.class);
+    }
+  }
+
+  @Test
+  @DisplayName("the error for an unknown format version names that version")
+  void unknownVersion() throws IOException {
+    var newer = validContent();
+    newer[VERSION_OFFSET] = 3;
+    assertThatThrownBy(() -> SnapshotContent.read(FORMAT, 2, new ByteArrayInputStream(newer)))
+        .isInstanceOf(IOException.class)
+        .hasMessageContaining("version 3");
+  }
+
+  @Test
+  @DisplayName("a negative or too large size of the session table is an error")
+  void invalidSize() throws IOException {
+    for (var highestByte : new byte[] {(byte) 0x7f, (byte) 0xff}) {
+      var invalid = validContent();
+      invalid[SESSIONS_SIZE_OFFSET] = highestByte;
+      assertThatThrownBy(() -> SnapshotContent.read(FORMAT, 2, new ByteArrayInputStream(invalid)))
+          .isInstanceOf(IOException.class);
+    }
+  }
+
+  @Test
+  @DisplayName("a peer does not read the state of a newer state machine")
+  void newerMachine() {
+    assertThatThrownBy(
+            () -> SnapshotContent.read(FORMAT, 1, new ByteArrayInputStream(validContent())))
+        .hasMessageContainingAll("uses version 2", "has only version 1");
+  }
+
+  @Test
+  @DisplayName("the copy for a restored group keeps state, timers and version, but no session")
+  void restoredCopy() throws IOException {
+    var copy = new ByteArrayOutputStream();
+    SnapshotContent.copyAsRestored(new ByteArrayInputStream(validContent()), LogIndex.of(99), copy);
+
+    var state = SnapshotContent.read(FORMAT, 2, new ByteArrayInputStream(copy.toByteArray()));
+    assertThat(state.machineState()).isEqualTo("the state");
+    assertThat(state.runtime().timers()).containsExactly(TIMER);
+    assertThat(state.runtime().version()).isEqualTo(2);
+    assertThat(state.runtime().restoredAt()).isEqualTo(LogIndex.of(99));
+    assertThat(SessionTable.decode(state.sessions()).size()).isZero();
+  }
+}

@@ -1,0 +1,17 @@
+package io.pekkoraft.internal.core.raft.snapshotfile;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import org.junit.jupiter.api.extension.AnnotatedElementContext;
+import org.junit.jupiter.api.extension.ExtensionContext;
+import org.junit.jupiter.api.io.TempDirFactory;
+
+/** Creates temporary directories in {@code target}, because {@code /tmp} may be in memory. */
+final class TempDirInTarget implements TempDirFactory {
+  @Override
+  public Path createTempDirectory(AnnotatedElementContext element, ExtensionContext context)
+      throws IOException {
+    return Files.createTempDirectory(Files.createDirectories(Path.of("target")), "large");
+  }
+}

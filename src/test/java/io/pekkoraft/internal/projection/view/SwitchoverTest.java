@@ -1,0 +1,132 @@
+package io.pekkoraft.internal.projection.view;
+
+import static java.util.concurrent.CompletableFuture.completedStage;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.pekkoraft.internal.core.common.util.GroupLayout;
+import io.pekkoraft.internal.store.EventRequest;
+import io.pekkoraft.internal.store.Feed;
+import io.pekkoraft.internal.store.Positions;
+import io.pekkoraft.internal.store.ProjectionRequests.ChangeRebuild;
+import io.pekkoraft.internal.store.ProjectionRequests.Commit;
+import io.pekkoraft.internal.store.ProjectionRequests.ReadProjection;
+import io.pekkoraft.internal.store.ProjectionRequests.Register;
+import io.pekkoraft.internal.store.ProjectionState;
+import io.pekkoraft.internal.store.TestEvents;
+import io.pekkoraft.internal.store.client.EventClient;
+import io.pekkoraft.internal.store.schema.InMemoryEventGroup;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import org.apache.pekko.Done;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Test;
+
+/** The test plays the instance of both generations. Each event has the tags "a" and "b". */
+class SwitchoverTest {
+  private static final String NAME = "v";
+  private static final Feed TAG = new Feed(Feed.Kind.EVENTS_BY_TAG, "a");
+
+  private final InMemoryEventGroup group = new InMemoryEventGroup(128 << 10, () -> 1_000_000);
+  private final EventClient client =
+      new EventClient() {
+        @Override
+        public GroupLayout layout() {
+          return new GroupLayout(1);
+        }
+
+        @Override
+        public <R> CompletionStage<R> ask(EventRequest<R> request, Duration timeout) {
+          return completedStage(group.execute(request));
+        }
+      };
+  private CompletableFuture<Done> pause = new CompletableFuture<>();
+  private long events;
+
+  @BeforeEach
+  void beginRebuild() {
+    register(0, TAG);
+    group.execute(new ChangeRebuild(NAME, 1, ChangeRebuild.Step.BEGIN));
+    register(1, TAG);
+  }
+
+  private void register(long generation, Feed feed) {
+    group.execute(
+        new Register(NAME, generation, feed.name(), Optional.of(List.of()), List.of(feed)));
+  }
+
+  private ProjectionState state() {
+    return group.execute(new ReadProjection(NAME, Optional.empty(), false));
+  }
+
+  /** Returns the offset of the event. */
+  private long append() {
+    events++;
+    group.execute(TestEvents.append("A|1", events, events));
+    var entries = TestEvents.entries(group, TAG);
+    return entries.get(entries.size() - 1).offset();
+  }
+
+  private void process(long generation, long offset) {
+    var before = state().in(generation).orElseThrow().offsetOf("a");
+    var next = before.next(1, Optional.of(Positions.payloadOf(offset)));
+    group.execute(new Commit(NAME, generation, List.of(next), Optional.empty()));
+  }
+
+  private CompletableFuture<Done> attempt() {
+    var stored = new StoredProjection(NAME, client, Duration.ZERO);
+    return new Switchover(stored, 1, () -> pause).attempt("a").toCompletableFuture();
+  }
+
+  private void endPause() {
+    var ended = pause;
+    pause = new CompletableFuture<>();
+    ended.complete(Done.done());
+  }
+
+  @Test
+  @DisplayName("the readers switch only when the rebuild has all that the old rows have had")
+  void oldRowsAhead() {
+    var first = append();
+    var attempt = attempt();
+    var second = append();
+    process(0, second);
+
+    process(1, first);
+    endPause();
+    assertThat(state().header().isFrozen()).isTrue();
+
+    while (!attempt.isDone()) {
+      endPause();
+    }
+    assertThat(state().header().generation()).isZero();
+
+    process(1, second);
+    assertThat(attempt()).isCompleted();
+    assertThat(state().header().generation()).isEqualTo(1);
+  }
+
+  @Test
+  @DisplayName("a rebuild that is behind leaves the old rows running")
+  void behind() {
+    append();
+    pause.complete(Done.done());
+
+    assertThat(attempt()).isCompleted();
+    assertThat(state().header().isFrozen()).isFalse();
+    assertThat(state().header().generation()).isZero();
+  }
+
+  @Test
+  @DisplayName("a rebuild that has caught up with one of two tags does not end")
+  void missingInstance() {
+    register(0, new Feed(Feed.Kind.EVENTS_BY_TAG, "b"));
+    process(1, append());
+
+    assertThat(attempt()).isCompleted();
+    assertThat(state().header().generation()).isZero();
+  }
+}

@@ -1,0 +1,368 @@
+package io.pekkoraft.internal.projection.view;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.pekkoraft.internal.core.common.util.GroupLayout;
+import io.pekkoraft.internal.core.common.util.Slices;
+import io.pekkoraft.internal.store.EventRecord;
+import io.pekkoraft.internal.store.EventRequest;
+import io.pekkoraft.internal.store.EventRequest.Append;
+import io.pekkoraft.internal.store.EventRequest.DeleteEvents;
+import io.pekkoraft.internal.store.EventRequest.Sweep;
+import io.pekkoraft.internal.store.Feed;
+import io.pekkoraft.internal.store.Feed.Kind;
+import io.pekkoraft.internal.store.Holds;
+import io.pekkoraft.internal.store.Positions;
+import io.pekkoraft.internal.store.ProjectionRequests.ChangeRebuild;
+import io.pekkoraft.internal.store.ProjectionRequests.ChangeRebuild.Step;
+import io.pekkoraft.internal.store.ProjectionRequests.Commit;
+import io.pekkoraft.internal.store.ProjectionRequests.LocateEvent;
+import io.pekkoraft.internal.store.ProjectionRequests.ReadProjection;
+import io.pekkoraft.internal.store.ProjectionRequests.RecordGap;
+import io.pekkoraft.internal.store.ProjectionRequests.Register;
+import io.pekkoraft.internal.store.ProjectionState;
+import io.pekkoraft.internal.store.Skip;
+import io.pekkoraft.internal.store.TestEvents;
+import io.pekkoraft.internal.store.client.EventClient;
+import io.pekkoraft.internal.store.writer.ScriptedStore;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.NoSuchElementException;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.TimeoutException;
+import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Test;
+
+/** A reader waits for a view whose instances the test plays, on the writers of four groups. */
+class ViewWaitTest implements EventClient {
+  private static final String VIEW = "v";
+  private static final String ORDER = "Order|1";
+
+  private final ScriptedStore store = new ScriptedStore(4);
+  private final List<Runnable> replies = new ArrayList<>();
+  private final StoredProjection stored = new StoredProjection(VIEW, this, Duration.ZERO);
+  private final ProjectionWatches watches = new ProjectionWatches();
+
+  /** In which the instances start and commit. */
+  private long generation;
+
+  @Override
+  public GroupLayout layout() {
+    return store.layout();
+  }
+
+  /** The replies arrive in {@link #settle}, outside of the writers. */
+  @Override
+  public <R> CompletionStage<R> ask(EventRequest<R> request, Duration timeout) {
+    var reply = new CompletableFuture<R>();
+    store.ask(request, timeout).thenAccept(result -> replies.add(() -> reply.complete(result)));
+    return reply;
+  }
+
+  private void settle() {
+    while (!replies.isEmpty()) {
+      replies.remove(0).run();
+    }
+  }
+
+  private <R> R execute(EventRequest<R> request) {
+    var result = store.ask(request, Duration.ZERO).join();
+    settle();
+    return result;
+  }
+
+  /** Returns the offset of the event. */
+  private long write(String id, long number, String... tags) {
+    var payload = TestEvents.event(number, "w", 1).payload();
+    var event = new EventRecord(number, number, "w", payload, "", Optional.empty(), Set.of(tags));
+    execute(new Append(id, Append.ANY, List.of(event)));
+    return execute(new LocateEvent(id, number)).offset();
+  }
+
+  private void start(String key, Feed... feeds) {
+    execute(new Register(VIEW, generation, key, Optional.of(List.of()), List.of(feeds)));
+  }
+
+  private void startTag(String tag) {
+    start(tag, new Feed(Kind.EVENTS_BY_TAG, tag));
+  }
+
+  private void commit(String key, long offset, Skip... skips) {
+    var next = state().offsetOf(key).next(1, Optional.of(Positions.payloadOf(offset)));
+    execute(new Commit(VIEW, generation, List.of(next), Optional.empty(), List.of(skips)));
+  }
+
+  private ProjectionState state() {
+    return execute(new ReadProjection(VIEW, Optional.empty(), false)).in(generation).orElseThrow();
+  }
+
+  private void deleteAndSweep(String id, long toNumber) {
+    execute(new DeleteEvents(id, toNumber));
+    execute(new Sweep(id, Optional.of(Holds.EXPIRED)));
+  }
+
+  private ViewWait awaitEvent(String id, long number) {
+    var wait = ViewWait.forEvent(stored, watches, id, number);
+    settle();
+    return wait;
+  }
+
+  private ViewWait awaitCurrent(String... sources) {
+    var wait = ViewWait.forCurrent(stored, watches, List.of(sources));
+    settle();
+    return wait;
+  }
+
+  private static Throwable failureOf(ViewWait wait) {
+    wait.expire(Duration.ofSeconds(3));
+    return wait.result.handle((done, failure) -> failure).join();
+  }
+
+  private static void assertTimesOut(ViewWait wait, String... texts) {
+    assertThat(failureOf(wait)).isInstanceOf(TimeoutException.class).hasMessageContainingAll(texts);
+  }
+
+  @Test
+  @DisplayName("a wait ends with the commit of its event, and writes nothing")
+  void event() {
+    startTag("a");
+    var first = write(ORDER, 1, "a");
+    var second = write(ORDER, 2, "a");
+    write(ORDER, 3, "a");
+    var batches = store.batches();
+    var wait = awaitEvent(ORDER, 2);
+    assertThat(store.batches()).isEqualTo(batches);
+
+    commit("a", first);
+    assertThat(wait.result).isNotDone();
+    assertTimesOut(
+        awaitEvent(ORDER, 2), "View v", "event 2 of Order|1", "3000 ms", "at offset " + first);
+
+    commit("a", second);
+    assertThat(wait.result).isCompleted();
+  }
+
+  @Test
+  @DisplayName("a waiting read costs three requests, and further readers share the long poll")
+  void requests() {
+    startTag("a");
+    var offset = write(ORDER, 1, "a");
+    var before = store.requests();
+    var one = awaitEvent(ORDER, 1);
+    assertThat(store.requests() - before).isEqualTo(3);
+    var other = awaitEvent(ORDER, 1);
+    assertThat(store.requests() - before).isEqualTo(5);
+
+    commit("a", offset);
+
+    assertThat(store.requests() - before).as("only those of the commit").isEqualTo(7);
+    assertThat(List.of(one, other)).allSatisfy(it -> assertThat(it.result).isCompleted());
+  }
+
+  @Test
+  @DisplayName("a wait outlasts the start of the instance that reads its event")
+  void lateInstance() {
+    var offset = write(ORDER, 1, "b");
+    var waits = List.of(awaitEvent(ORDER, 1), awaitCurrent("a", "b"));
+    assertTimesOut(awaitEvent(ORDER, 1), "its tags [b]", "reads nothing");
+
+    startTag("a");
+    assertTimesOut(awaitCurrent("a", "b"), "No instance has begun to read \"b\"", "reads [a]");
+    startTag("b");
+    assertThat(waits).allSatisfy(it -> assertThat(it.result).isNotDone());
+
+    commit("b", offset);
+    assertThat(waits).allSatisfy(it -> assertThat(it.result).isCompleted());
+  }
+
+  @Test
+  @DisplayName("a wait includes the earlier events of its entity under another tag, and no others")
+  void earlierEvents() {
+    startTag("a");
+    startTag("b");
+    var earlier = write(ORDER, 1, "a");
+    write("Order|2", 1, "a");
+    commit("b", write(ORDER, 2, "b"));
+    var wait = awaitEvent(ORDER, 2);
+    assertThat(wait.result).isNotDone();
+
+    commit("a", earlier);
+    assertThat(wait.result).isCompleted();
+  }
+
+  @Test
+  @DisplayName("a wait for all covers each group, and no write after the call")
+  void current() {
+    startTag("a");
+    startTag("idle");
+    var offsets = new ArrayList<Long>();
+    for (var id = 0; id < 8; id++) {
+      offsets.add(write("Order|" + "x".repeat(id), 1, "a"));
+    }
+    var wait = awaitCurrent("a");
+    write(ORDER, 1, "a");
+
+    for (var offset : offsets) {
+      assertThat(wait.result).isNotDone();
+      commit("a", offset);
+    }
+    assertThat(wait.result).isCompleted();
+  }
+
+  @Test
+  @DisplayName("slices that no instance reads keep their readers waiting")
+  void uncoveredSlices() {
+    var slice = Slices.sliceOf(ORDER);
+    start("low", new Feed(Kind.EVENTS_BY_TYPE, "Order", 0, slice - 1));
+    write(ORDER, 1);
+
+    assertTimesOut(awaitEvent(ORDER, 1), "No instance reads slices " + slice);
+    assertTimesOut(awaitCurrent("Order"), "No instance reads slices " + slice + " to 1023");
+  }
+
+  @Test
+  @DisplayName("the same tag in another namespace is another source")
+  void namespaces() {
+    startTag("@tenant:a");
+    write(ORDER, 1, "a");
+    commit("@tenant:a", write("@tenant:" + ORDER, 1, "a"));
+
+    assertThat(awaitEvent("@tenant:" + ORDER, 1).result).isCompleted();
+    assertTimesOut(awaitEvent(ORDER, 1), "reads [@tenant:a]");
+    assertTimesOut(awaitCurrent("a"), "reads [@tenant:a]");
+  }
+
+  @Test
+  @DisplayName("the wait for a skipped event fails, and those for other events do not")
+  void skipped() {
+    startTag("a");
+    var offset = write(ORDER, 1, "a");
+    var wait = awaitEvent(ORDER, 1);
+
+    commit("a", offset, new Skip("a", "" + offset, Skip.Reason.STRATEGY, "Error", 1));
+
+    assertThat(failureOf(wait))
+        .isInstanceOf(IllegalStateException.class)
+        .hasMessageContaining("skipped");
+    commit("a", write(ORDER, 2, "a"));
+    assertThat(awaitEvent(ORDER, 2).result).isCompleted();
+    assertThat(awaitCurrent("a").result).isCompleted();
+  }
+
+  @Test
+  @DisplayName("after a view has missed events, only the waits for events that are stored succeed")
+  void gap() {
+    start("a", new Feed(Kind.EVENTS_BY_TYPE, "Order"));
+    commit("a", write(ORDER, 2));
+    assertThat(awaitEvent(ORDER, 1).result).as("an event that is gone").isCompleted();
+
+    execute(new RecordGap(VIEW, 0, /* isAccepted= */ false));
+
+    assertThat(failureOf(awaitEvent(ORDER, 1))).hasMessageContaining("missed");
+    assertThat(failureOf(awaitCurrent("Order"))).hasMessageContaining("missed");
+    assertThat(awaitEvent(ORDER, 2).result).isCompleted();
+  }
+
+  @Test
+  @DisplayName("a wait fails if its event is swept meanwhile, and the view passes the gap")
+  void sweptDuringWait() {
+    startTag("a");
+    write(ORDER, 1, "a");
+    var second = write(ORDER, 2, "a");
+    var waits = List.of(awaitEvent(ORDER, 1), awaitEvent(ORDER, 2));
+
+    deleteAndSweep(ORDER, 1);
+    execute(new RecordGap(VIEW, 0, /* isAccepted= */ false));
+    commit("a", second);
+
+    assertThat(failureOf(waits.get(0))).hasMessageContaining("missed");
+    assertThat(waits.get(1).result).isCompleted();
+  }
+
+  @Test
+  @DisplayName("the instance of one tag does not stand for a swept event, whose tags are unknown")
+  void sweptUnderAnotherTag() {
+    startTag("a");
+    write(ORDER, 1, "b");
+    deleteAndSweep(ORDER, 1);
+
+    assertThat(failureOf(awaitEvent(ORDER, 1)))
+        .isInstanceOf(IllegalStateException.class)
+        .hasMessageContaining("awaitCurrent");
+  }
+
+  @Test
+  @DisplayName("an event that was swept in slices that no instance has read is not included")
+  void sweptInUncoveredSlices() {
+    start("low", new Feed(Kind.EVENTS_BY_TYPE, "Order", 0, Slices.sliceOf(ORDER) - 1));
+    write(ORDER, 1);
+    deleteAndSweep(ORDER, 1);
+
+    assertThat(failureOf(awaitEvent(ORDER, 1))).hasMessageContaining("missed");
+    assertThat(failureOf(awaitCurrent("Order"))).hasMessageContaining("missed");
+  }
+
+  @Test
+  @DisplayName(
+      "a wait follows the switch to a rebuild, and relies on nothing that the old rows had")
+  void acrossSwitch() {
+    startTag("a");
+    startTag("b");
+    var first = write(ORDER, 1, "a");
+    commit("a", first);
+    var second = write(ORDER, 2, "b");
+    var waits = List.of(awaitEvent(ORDER, 2), awaitCurrent("a", "b"));
+
+    generation = 1;
+    execute(new ChangeRebuild(VIEW, generation, Step.BEGIN));
+    startTag("a");
+    startTag("b");
+    commit("b", second);
+    execute(new ChangeRebuild(VIEW, generation, Step.FREEZE));
+    execute(new ChangeRebuild(VIEW, generation, Step.SWITCH));
+    assertThat(waits).allSatisfy(it -> assertThat(it.result).isNotDone());
+
+    commit("a", first);
+    assertThat(waits).allSatisfy(it -> assertThat(it.result).isCompleted());
+  }
+
+  @Test
+  @DisplayName("an instance can't add a tag whose events it has passed, and would seem to include")
+  void addedTag() {
+    startTag("a");
+    write(ORDER, 1, "early");
+    commit("a", write(ORDER, 2, "a"));
+    write(ORDER, 3, "late");
+
+    assertThat(admit("a", "a")).isCompleted();
+    assertThat(admit("a", "late")).isCompleted();
+    assertThat(admit("other", "early")).isCompleted();
+    assertThat(admit("a", "early").handle((done, failure) -> failure).join())
+        .hasMessageContainingAll("events before its offset", "rebuild");
+  }
+
+  private CompletableFuture<?> admit(String key, String tag) {
+    var feed = new Feed(Kind.EVENTS_BY_TAG, tag);
+    var admitted = new Gaps(stored, generation).admit(state(), key, feed, /* accepts= */ false);
+    settle();
+    return admitted.toCompletableFuture();
+  }
+
+  @Test
+  @DisplayName("an event that was never stored, and a source outside of the store, are refused")
+  void refusals() {
+    write(ORDER, 1, "a");
+    assertThat(failureOf(awaitEvent(ORDER, 2))).isInstanceOf(NoSuchElementException.class);
+
+    start("other");
+    commit("other", 1);
+    commit("other", 2);
+    assertThat(failureOf(awaitEvent(ORDER, 1)))
+        .isInstanceOf(IllegalStateException.class)
+        .hasMessageContaining("no query of this event store");
+  }
+}

@@ -1,0 +1,329 @@
+package io.pekkoraft.internal.recovery.archive;
+
+import static io.pekkoraft.Futures.await;
+import static io.pekkoraft.Futures.awaitUntil;
+import static io.pekkoraft.Futures.awaitValue;
+import static java.nio.file.StandardCopyOption.ATOMIC_MOVE;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import ch.qos.logback.classic.Logger;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.core.read.ListAppender;
+import io.pekkoraft.FullTier;
+import io.pekkoraft.Notebook;
+import io.pekkoraft.PersistenceSystems;
+import io.pekkoraft.Slow;
+import io.pekkoraft.admin.backup.ArchiveStatus;
+import io.pekkoraft.admin.backup.BackupProgress;
+import io.pekkoraft.admin.backup.RestoreTarget;
+import io.pekkoraft.internal.cluster.placement.PlacementStatus;
+import io.pekkoraft.internal.core.common.clock.LogicalClock;
+import io.pekkoraft.internal.core.common.util.EpochMicros;
+import io.pekkoraft.internal.node.Node;
+import io.pekkoraft.internal.ops.adminapi.ClusterStatus;
+import io.pekkoraft.internal.ops.operator.PlacementAdmin;
+import io.pekkoraft.internal.ops.status.ClusterMonitor;
+import io.pekkoraft.internal.store.BitFlips;
+import io.pekkoraft.internal.store.Offsets;
+import io.pekkoraft.internal.store.replica.StoreDamage;
+import io.pekkoraft.internal.store.schema.WriterHandover;
+import io.pekkoraft.store.javadsl.Backups;
+import io.pekkoraft.store.javadsl.RaftStore;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.concurrent.CancellationException;
+import java.util.function.Consumer;
+import java.util.stream.Stream;
+import org.apache.pekko.actor.CoordinatedShutdown;
+import org.apache.pekko.actor.typed.ActorSystem;
+import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.slf4j.LoggerFactory;
+
+/** Real nodes with a directory as their archive. The package of the archive tests its rules. */
+@Slow
+class ArchiveInDirectoryTest {
+  private static final String ID = "Note|1";
+  private static final String ONE_GROUP = "pekko-raft.event-store.groups = 1\n";
+
+  /** No round comes by itself. */
+  private static final String RARE_ROUNDS =
+      """
+      pekko-raft.archive.interval = 1h
+      pekko.coordinated-shutdown.phases {
+        cluster-exiting-done.timeout = 90s
+        cluster-shutdown.timeout = 90s
+        before-actor-system-terminate.timeout = 90s
+      }
+      """;
+
+  @TempDir Path directory;
+  @AutoClose private PersistenceSystems systems;
+  private Path archive;
+
+  @BeforeEach
+  void prepare() {
+    systems = new PersistenceSystems(directory);
+    archive = directory.resolve("mount/shop");
+  }
+
+  private String archiving() {
+    return "pekko-raft { client.timeout = 60s, archive { interval = 100ms, location = \"%s\" } }\n"
+        .formatted(archive);
+  }
+
+  private static ArchiveStatus status(ActorSystem<?> node) {
+    return RaftStore.get(node).backups().archive().orElseThrow();
+  }
+
+  /** Returns an instant after all writes so far, when it can be restored. */
+  private static Instant awaitArchived(ActorSystem<?> node) throws Exception {
+    var now = Instant.now();
+    awaitValue(() -> status(node), it -> it.newest().filter(now::isBefore).isPresent());
+    return status(node).newest().orElseThrow();
+  }
+
+  private static void awaitProblem(ActorSystem<?> node, String problem) throws Exception {
+    awaitValue(
+        () -> status(node),
+        it -> it.newest().isEmpty() && it.problem().orElse("").contains(problem));
+  }
+
+  private String restored(Optional<Instant> time) throws Exception {
+    var name = UUID.randomUUID().toString();
+    var target = RestoreTarget.of(List.of(directory.resolve(name))).withCluster(false);
+    Backups.restoreArchive(archive.toString(), time, target, progress -> {});
+    return await(Notebook.write(systems.start(name, "pekko-raft.client.timeout = 60s"), ID));
+  }
+
+  @Test
+  @DisplayName("a node that starts without its share creates nothing, and catches up on its return")
+  void missingMount() throws Exception {
+    var first = systems.start("data", archiving());
+    await(Notebook.write(first, ID, "a"));
+    awaitArchived(first);
+    PersistenceSystems.stop(first);
+    Files.move(archive.getParent(), directory.resolve("share"));
+
+    var node = systems.start("data", archiving());
+    await(Notebook.write(node, ID, "b"));
+    awaitProblem(node, "has vanished");
+    assertThatThrownBy(() -> await(RaftStore.get(node).backups().requestBase()))
+        .hasMessageContainingAll("has not confirmed", "has vanished");
+    assertThat(archive.getParent()).doesNotExist();
+
+    Files.move(directory.resolve("share"), archive.getParent());
+    assertThat(restored(Optional.of(awaitArchived(node)))).isEqualTo("ab");
+    assertThat(status(node).warnings()).isEmpty();
+  }
+
+  @Test
+  @DisplayName("a restore that was killed while it gave the replicas their ids begins again")
+  void killedAtIds() throws Exception {
+    var first = systems.start("data", archiving() + ONE_GROUP);
+    await(Notebook.write(first, ID, "a"));
+    awaitArchived(first);
+    await(Notebook.write(first, ID, "b"));
+    awaitArchived(first);
+    PersistenceSystems.stop(first);
+    var target = RestoreTarget.of(List.of(directory.resolve("new")));
+    var state = directory.resolve("new/unfinished-restore/state");
+    Consumer<BackupProgress> endWhenFilled =
+        progress -> {
+          if (Files.exists(state.resolve("events-0"))) {
+            throw new CancellationException();
+          }
+        };
+    assertThatThrownBy(
+            () ->
+                Backups.restoreArchive(archive.toString(), Optional.empty(), target, endWhenFilled))
+        .hasMessageContaining("Repeat it to resume");
+    var adopted = Files.createDirectory(state.resolve("events-0.former"));
+    Files.move(state.resolve("events-0"), adopted.resolve("1"));
+
+    Backups.restoreArchive(archive.toString(), Optional.empty(), target, progress -> {});
+
+    assertThat(directory.resolve("new/state/events-0.former")).doesNotExist();
+    assertThat(await(Notebook.write(systems.start("new", ONE_GROUP), ID, "c"))).isEqualTo("abc");
+  }
+
+  @Test
+  @DisplayName("a data directory under another path writes the archive only after an override")
+  void moved() throws Exception {
+    var first = systems.start("data", archiving());
+    await(Notebook.write(first, ID, "a"));
+    awaitArchived(first);
+    PersistenceSystems.stop(first);
+    Files.move(directory.resolve("data"), directory.resolve("moved"));
+
+    var node = systems.start("moved", archiving());
+    await(Notebook.write(node, ID, "b"));
+    awaitProblem(node, "other node names or paths");
+
+    assertThat(await(RaftStore.get(node).backups().claimArchive()).newest()).isPresent();
+    awaitArchived(node);
+    assertThat(restored(Optional.empty())).isEqualTo("ab");
+  }
+
+  @Test
+  @DisplayName(
+      "when no node remembers the archive's end, the backlog proves it without an override")
+  void forgottenEnd() throws Exception {
+    var first = systems.start("data", archiving());
+    await(Notebook.write(first, ID, "a"));
+    awaitArchived(first);
+    PersistenceSystems.stop(first);
+    try (var files = Files.newDirectoryStream(directory.resolve("data"), "archive-mark*")) {
+      Files.delete(files.iterator().next());
+    }
+    // A file in its place delays the ownership check until the store is ahead of the archive.
+    var share = Files.move(archive, directory.resolve("share"));
+    var obstacle = Files.createFile(directory.resolve("obstacle"));
+    Files.createSymbolicLink(archive, obstacle);
+    var node = systems.start("data", archiving());
+    await(Notebook.write(node, ID, "b"));
+    Files.move(Files.createSymbolicLink(directory.resolve("link"), share), archive, ATOMIC_MOVE);
+
+    assertThat(restored(Optional.of(awaitArchived(node)))).isEqualTo("ab");
+  }
+
+  @Test
+  @DisplayName("a restored cluster begins above the discarded offsets, even if they were ahead")
+  void discardedOffsets() throws Exception {
+    var node = systems.start("data", archiving());
+    await(Notebook.write(node, ID, "a"));
+    var time = awaitArchived(node);
+    awaitArchived(node);
+    var ahead = Offsets.at(EpochMicros.of(time.plus(Duration.ofDays(1))));
+    LogicalClock.get(node).observe(ahead);
+    await(Notebook.write(node, ID, "lost"));
+    awaitArchived(node);
+
+    var target = RestoreTarget.of(List.of(directory.resolve("new")));
+    Backups.restoreArchive(archive.toString(), Optional.of(time), target, progress -> {});
+
+    assertThat(StoreDamage.readAll(directory.resolve("new"), WriterHandover::read))
+        .allMatch(it -> it.ceiling() > ahead);
+  }
+
+  @Test
+  @DisplayName("an orderly stop uploads the last writes")
+  void orderlyStop() throws Exception {
+    var node = systems.start("data", archiving() + RARE_ROUNDS);
+    await(Notebook.write(node, ID, "a", "b"));
+    PersistenceSystems.stop(node);
+
+    assertThat(restored(Optional.empty())).isEqualTo("ab");
+  }
+
+  @Test
+  @FullTier
+  @DisplayName("an orderly stop of all nodes at once uploads the last writes")
+  void orderlyStopOfCluster() throws Exception {
+    var nodes =
+        Stream.of("n1", "n2", "n3")
+            .map(name -> systems.startNode(name, "store", archiving() + RARE_ROUNDS))
+            .toList();
+    for (var node : nodes) {
+      await(Notebook.write(node, ID, "a"));
+    }
+
+    nodes.forEach(
+        node -> CoordinatedShutdown.get(node).runAll(CoordinatedShutdown.unknownReason()));
+    for (var node : nodes) {
+      await(node.getWhenTerminated());
+    }
+
+    assertThat(restored(Optional.empty())).isEqualTo("aaa");
+  }
+
+  @Test
+  @FullTier
+  @DisplayName("each node can ask for a base")
+  void baseRequests() throws Exception {
+    var nodes =
+        Stream.of("n1", "n2", "n3")
+            .map(name -> systems.startNode(name, "store", archiving()))
+            .toList();
+    await(Notebook.write(nodes.get(0), ID, "a"));
+    awaitArchived(nodes.get(0));
+
+    for (var each : nodes) {
+      var backups = RaftStore.get(each).backups();
+      awaitUntil(() -> await(backups.requestBase().handle((status, failure) -> failure == null)));
+    }
+    assertThat(restored(Optional.empty())).isEqualTo("a");
+  }
+
+  @Test
+  @DisplayName(
+      "a stop does not wait for an archive that is away for longer than its phase, and warns")
+  void stopWithoutArchive() throws Exception {
+    Files.writeString(archive.getParent(), "no directory");
+    var node =
+        systems.start(
+            "data",
+            archiving()
+                + "pekko.coordinated-shutdown.phases { cluster-exiting-done.timeout = 200ms,"
+                + " cluster-shutdown.timeout = 200ms,"
+                + " before-actor-system-terminate.timeout = 200ms }");
+    await(Notebook.write(node, ID, "a"));
+    awaitProblem(node, "can't be accessed");
+    var log = new ListAppender<ILoggingEvent>();
+    var logger = (Logger) LoggerFactory.getLogger(ArchiveNode.class);
+    log.start();
+    logger.addAppender(log);
+    try {
+      PersistenceSystems.stop(node);
+
+      awaitUntil(() -> List.copyOf(log.list).toString().contains("may lack its last writes"));
+    } finally {
+      logger.detachAppender(log);
+    }
+  }
+
+  @Test
+  @FullTier
+  @DisplayName(
+      "damage that a job's verification finds is a warning on all nodes and starts a base; the job"
+          + " then leaves without a problem")
+  void verifiedByJob() throws Exception {
+    systems = new PersistenceSystems(directory, 1); // With more groups, the job would get replicas.
+    var nodes =
+        Stream.of("n1", "n2", "n3")
+            .map(name -> systems.startNode(name, "store", archiving()))
+            .toList();
+    await(Notebook.write(nodes.get(0), ID, "a"));
+    var job = systems.startNode("job", "store", archiving());
+    var drill = awaitValue(() -> status(job).lastDrill(), Optional::isPresent);
+    var first = Archive.at(archive.toString()).planner().catalog().inventory().bases().get(0);
+    BitFlips.flipMiddle(archive.resolve(first.folder() + "manifest.json"));
+
+    var reads = Node.get(job).archive().orElseThrow().reads();
+    awaitUntil(
+        () -> await(reads.ranges(/* verifies= */ true).handle((ranges, damage) -> damage != null)));
+    assertThat(status(job).warnings()).anyMatch(it -> it.contains(first.folder()));
+    for (var node : nodes) {
+      awaitValue(() -> status(node).warnings().toString(), it -> it.contains(first.folder()));
+    }
+    awaitValue(() -> status(job).lastDrill(), it -> !it.equals(drill));
+    assertThat(Archive.at(archive.toString()).planner().verify(progress -> {})).hasSize(1);
+
+    awaitUntil(() -> await(PlacementAdmin.of(nodes.get(0)).status()).dataDirs().size() == 4);
+    await(CoordinatedShutdown.get(job).runAll(CoordinatedShutdown.unknownReason()));
+    awaitValue(
+        () -> await(ClusterMonitor.get(nodes.get(0)).status()),
+        it ->
+            it.nodes().stream().anyMatch(node -> node.state() == PlacementStatus.State.DOWN)
+                && it.condition() == ClusterStatus.Condition.HEALTHY);
+  }
+}

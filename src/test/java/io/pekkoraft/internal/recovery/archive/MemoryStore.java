@@ -1,0 +1,152 @@
+package io.pekkoraft.internal.recovery.archive;
+
+import io.pekkoraft.internal.core.common.util.Bytes;
+import io.pekkoraft.internal.recovery.objectstore.ObjectStore;
+import java.io.ByteArrayInputStream;
+import java.io.ByteArrayOutputStream;
+import java.io.InputStream;
+import java.util.Arrays;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.function.Consumer;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
+import java.util.regex.Pattern;
+
+/** An object store with the habits of real servers, and a hook before and after each access. */
+public final class MemoryStore implements ObjectStore {
+  /** Replace it to let a mount vanish or return. */
+  public SortedMap<String, byte[]> objects = new TreeMap<>();
+
+  Runnable hook = () -> {};
+
+  /** Gets each name of a listing, in their order, and says whether the server reports it. */
+  Predicate<String> isListed = name -> true;
+
+  /** Whether listings keep the names that are deleted from now on. */
+  boolean listsDeleted;
+
+  /** Gets each upload, and may apply it later, and fail. */
+  Consumer<Runnable> upload = Runnable::run;
+
+  /** Above 0, other threads read too, so nothing may write meanwhile. */
+  int readAhead;
+
+  long uploadedBytes;
+  long downloadedBytes;
+
+  private final SortedMap<String, Long> stale = new TreeMap<>();
+
+  @Override
+  public Upload upload(String name) {
+    var bytes = new ByteArrayOutputStream();
+    return new Upload() {
+      @Override
+      public void append(Bytes piece) {
+        bytes.write(piece.array(), piece.offset(), piece.size());
+      }
+
+      @Override
+      public void complete() {
+        store(name, bytes);
+      }
+
+      @Override
+      public void close() {}
+    };
+  }
+
+  private void store(String name, ByteArrayOutputStream bytes) {
+    uploadedBytes += bytes.size();
+    write(
+        () -> {
+          var former = objects.put(name, bytes.toByteArray());
+          if (former != null && !Arrays.equals(former, bytes.toByteArray())) {
+            throw new AssertionError("The object " + name + " was replaced.");
+          }
+        });
+  }
+
+  /** Ignores the condition, so a late upload replaces the generation marker of another node. */
+  @Override
+  public boolean create(String name, byte[] content) {
+    if (size(name).isEmpty()) {
+      write(() -> objects.put(name, content));
+    }
+    return get(name).filter(stored -> Arrays.equals(stored, content)).isPresent();
+  }
+
+  private void write(Runnable change) {
+    access(
+        () -> {
+          upload.accept(change);
+          return true;
+        });
+  }
+
+  @Override
+  public OptionalLong size(String name) {
+    var content = access(() -> objects.get(name));
+    return content == null ? OptionalLong.empty() : OptionalLong.of(content.length);
+  }
+
+  @Override
+  public Optional<InputStream> open(String name) {
+    var content = Optional.ofNullable(access(() -> objects.get(name)));
+    content.ifPresent(it -> downloadedBytes += it.length);
+    return content.map(ByteArrayInputStream::new);
+  }
+
+  @Override
+  public int readAhead() {
+    return readAhead;
+  }
+
+  @Override
+  public SortedMap<String, Long> list(String folder) {
+    return access(
+        () -> {
+          var sizes = new TreeMap<>(stale.subMap(folder, folder + "~"));
+          objects
+              .subMap(folder, folder + "~")
+              .forEach((name, content) -> sizes.put(name, (long) content.length));
+          sizes.keySet().removeIf(isListed.negate());
+          return sizes;
+        });
+  }
+
+  @Override
+  public void delete(String name) {
+    var former = access(() -> objects.remove(name));
+    if (former != null && listsDeleted) {
+      stale.put(name, (long) former.length);
+    }
+  }
+
+  private <T> T access(Supplier<T> operation) {
+    hook.run();
+    var result = operation.get();
+    hook.run();
+    return result;
+  }
+
+  /** In the order of the numbers in their names. */
+  public List<String> named(String part) {
+    var number = Pattern.compile("(?<=-)\\d+");
+    return objects.keySet().stream()
+        .filter(name -> name.contains(part))
+        .sorted(
+            Comparator.comparing(
+                name -> number.matcher(name).replaceAll(it -> "%9s".formatted(it.group()))))
+        .toList();
+  }
+
+  @Override
+  public String toString() {
+    return "memory";
+  }
+}

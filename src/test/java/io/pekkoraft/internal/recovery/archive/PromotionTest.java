@@ -1,0 +1,382 @@
+package io.pekkoraft.internal.recovery.archive;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.pekkoraft.Slow;
+import io.pekkoraft.internal.core.common.files.DataDirectory;
+import io.pekkoraft.internal.recovery.backup.ModelBackup;
+import io.pekkoraft.internal.recovery.objectstore.DirectoryStore;
+import io.pekkoraft.internal.store.replica.StoreException;
+import io.pekkoraft.internal.store.rocksdb.StorageEngine;
+import io.pekkoraft.internal.store.schema.WriterHandover;
+import io.pekkoraft.testkit.SimulatedFiles;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.SplittableRandom;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Consumer;
+import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Test;
+
+/** When a standby is promoted, at which cut, and which directories found the new cluster. */
+@Slow
+class PromotionTest extends StandbyFixture {
+
+  @Test
+  @DisplayName("after an orderly stop, all nodes end with all writes, and the same last offsets")
+  void orderlyStop() {
+    start(3);
+    var content = writeSegment();
+    var stop = stopCluster();
+    cluster.step(Duration.ofSeconds(1));
+    nodes.get(0).work();
+
+    var decision = promote(/* isForced= */ false);
+
+    assertThat(decision.losses()).isEmpty();
+    assertThat(stops().promotion()).isPresent();
+    for (var node : nodes) {
+      node.assertHas(content);
+      assertThat(node.loads()).isOne();
+      assertThat(node.read(handle -> WriterHandover.read(handle).ceiling()))
+          .isEqualTo(nodes.get(0).read(handle -> WriterHandover.read(handle).ceiling()))
+          .allMatch(ceiling -> ceiling >= catalog().end().offset());
+    }
+    assertThat(states()).containsOnly("promoted");
+    stops().resume(stop);
+    assertThat(promote(/* isForced= */ false)).isEqualTo(decision);
+  }
+
+  @Test
+  @DisplayName("without a final segment, or after the cluster has resumed, nothing is changed")
+  void needsFinalSegment() {
+    start(1);
+    assertRefused(/* isForced= */ false, "no final segment");
+    stops().resume(stopCluster());
+    assertRefused(/* isForced= */ false, "no final segment");
+    var stop = stopCluster();
+    during("createPromotion", () -> stops().resume(stop));
+    assertRefused(/* isForced= */ false, "has just started again");
+    assertThat(stops().promotion()).isEmpty();
+    var content = writeSegment();
+    work();
+
+    assertThat(promote(/* isForced= */ true).losses()).hasSize(1);
+
+    assertThat(stops().promotion()).isPresent();
+    nodes.get(0).assertHas(content);
+  }
+
+  @Test
+  @DisplayName("of two standbys, only one is promoted, also if they try at the same time")
+  void twoStandbys() {
+    start(1);
+    stopCluster();
+    var last = stops().finalSegment().orElseThrow();
+
+    during("createPromotion", () -> assertThat(stops().promote(last, "other")).isTrue());
+    assertRefused(/* isForced= */ false, "another standby has won");
+    assertRefused(/* isForced= */ false, "Another standby was promoted");
+
+    assertThat(stops().promote(last, "other")).isTrue();
+    assertThat(promote(/* isForced= */ true).losses()).hasSize(1);
+  }
+
+  @Test
+  @DisplayName("a standby announces itself in the archive, and also follows if it may not")
+  void announcement() {
+    store.upload =
+        upload -> {
+          throw store.failure("", new IOException("access denied"));
+        };
+    var node = start(1);
+    assertThat(node.lines).anyMatch(line -> line.contains("ctl close"));
+    assertThat(states()).containsExactly("following");
+    assertThat(stops().hasStandby()).isFalse();
+
+    store.upload = Runnable::run;
+    node.stop();
+    node.start();
+    work();
+
+    assertThat(stops().hasStandby()).isTrue();
+  }
+
+  @Test
+  @DisplayName("a read-only archive suffices only if the former cluster can't resume by itself")
+  void readOnlyArchive() {
+    start(1);
+    Consumer<Runnable> denied =
+        upload -> {
+          throw store.failure("", new IOException("access denied"));
+        };
+    stopCluster();
+    store.upload = denied;
+    assertRefused(/* isForced= */ false, "can't be shut out");
+
+    store.upload = Runnable::run;
+    stopCluster(/* isHeld= */ true, Optional.empty());
+    store.upload = denied;
+    assertThat(tryToPromote(/* isForced= */ false).isFormerShutOut()).isFalse();
+  }
+
+  @Test
+  @DisplayName("most nodes of each group must follow, and a silent one joins without data")
+  void needsMostNodes() {
+    start(3);
+    nodes.get(1).stop();
+    nodes.get(2).stop();
+    workAfterMinute();
+    stopCluster();
+    assertRefused(/* isForced= */ false, "are not following");
+    assertThat(stops().promotion()).isEmpty();
+
+    nodes.get(1).start();
+    work();
+    assertThat(promote(/* isForced= */ false).cluster().directories()).hasSize(2);
+
+    nodes.get(2).start();
+    work();
+    nodes.get(2).assertJoinsWithoutData();
+  }
+
+  private String storeMachines() {
+    var files = ModelBackup.ofMachines(cluster.now(), List.of("locks"), List.of());
+    new ArchivedMachines(cluster.archive).store(catalog(), files, size -> {});
+    var sets = store.named("locks.snapshot");
+    return sets.get(sets.size() - 1).replace("locks.snapshot", "");
+  }
+
+  @Test
+  @DisplayName("only a forced promotion takes an older snapshot in place of a damaged final one")
+  void damagedFinalSnapshot() {
+    start(1);
+    var older = storeMachines();
+    var last = storeMachines();
+    stopCluster(/* isHeld= */ false, Optional.of(last));
+    store.objects.get(last + "locks.snapshot")[0] ^= 1;
+
+    assertRefused(/* isForced= */ false, "lacks the snapshot of [locks]");
+
+    var snapshots = tryToPromote(/* isForced= */ true).state().snapshots();
+    assertThat(snapshots.machines().get("locks").folder()).isEqualTo(older);
+  }
+
+  @Test
+  @DisplayName("a segment that a node finds during a promotion does not take it beyond the cut")
+  void segmentDuringPromotion() {
+    var node = start(1);
+    var content = writeSegment();
+    work();
+    // Between the node's look at the standby, and its search of the archive.
+    var isDecided = new AtomicBoolean();
+    var decision = directory.resolve("coordination/standby/promotion");
+    var delayed = directory.resolve("delayed");
+    during(
+        "refresh",
+        () -> {
+          tryToPromote(/* isForced= */ true);
+          isDecided.set(decision.toFile().renameTo(delayed.toFile()));
+          writeSegment();
+        });
+    work();
+    work();
+    assertThat(isDecided).isTrue();
+    assertThat(standby().problems(Optional.empty()))
+        .singleElement()
+        .asString()
+        .contains("not ended");
+
+    assertThat(delayed.toFile().renameTo(decision.toFile())).isTrue();
+    work();
+
+    node.assertHas(content);
+    assertThat(node.loads()).isOne();
+  }
+
+  @Test
+  @DisplayName("a node that is beyond the cut loads a base backup again")
+  void beyondTheCut() {
+    var node = start(2);
+    cluster.pass(Duration.ofSeconds(1));
+    var content = content();
+    write();
+    var known = Set.copyOf(store.objects.keySet());
+    cluster.archiver().rounds();
+    node.work();
+    store.objects.keySet().retainAll(known);
+
+    promote(/* isForced= */ true);
+
+    nodes.forEach(it -> it.assertHas(content));
+    assertThat(node.loads()).isEqualTo(2);
+  }
+
+  @Test
+  @DisplayName("without the archive, the nodes with the newest state found the cluster")
+  void lostArchive() {
+    start(3);
+    var content = writeSegment();
+    nodes.get(1).work(); // Its last report does not show that yet.
+    loseArchive();
+    assertRefused(/* isForced= */ false, "the region is down");
+
+    var decision = promote(/* isForced= */ true);
+
+    assertThat(decision.isFormerShutOut()).isFalse();
+    nodes.get(0).assertJoinsWithoutData();
+    nodes.get(1).assertHas(content);
+    nodes.get(2).assertJoinsWithoutData();
+  }
+
+  @Test
+  @DisplayName("each node loads only its groups, and each group gets one replica in each zone")
+  void zones() {
+    start(6);
+
+    for (var zone : List.of("a", "b", "c")) {
+      var ofZone = standby().nodes().stream().filter(node -> node.zone().equals(zone));
+      assertThat(ofZone.flatMap(node -> node.groups().stream())).containsExactlyInAnyOrder(0, 1, 2);
+    }
+    var content = writeSegment();
+    tryToPromote(/* isForced= */ true);
+    var own = standby().nodes().get(0).groups();
+    nodes.get(0).work();
+    assertThat(own).hasSizeBetween(1, 2);
+    nodes.get(0).assertHas(own.stream().map(content::get).toList());
+  }
+
+  @Test
+  @DisplayName("an emptied disk loads again before the promotion, and founds no peer after it")
+  void emptiedDisk() throws IOException {
+    var node = start(2);
+    node.loseDisk();
+    node.start();
+    work();
+    promote(/* isForced= */ true);
+    node.assertHas(content());
+
+    node.loseDisk();
+    loseArchive();
+    node.start();
+    work();
+
+    node.assertJoinsWithoutData();
+  }
+
+  @Test
+  @DisplayName("a volume snapshot from before the promotion does not found its peers again")
+  void volumeSnapshot() throws IOException {
+    var node = start(2);
+    var note = node.path().resolve("unfinished-restore/standby");
+    var saved = Files.readAllBytes(note);
+    promote(/* isForced= */ true);
+
+    node.loseDisk();
+    Files.createDirectories(note.getParent());
+    Files.write(note, saved);
+    var snapshots =
+        note.resolveSibling(
+            new String(saved, UTF_8).replaceAll("(?s).*(snapshots-[^\"]+).*", "$1"));
+    Files.createDirectories(snapshots);
+    node.start();
+    work();
+
+    node.assertJoinsWithoutData();
+  }
+
+  @Test
+  @DisplayName("a node whose disk fails at any step of its end finishes when it is started again")
+  void interruptedEnd() {
+    var untilFailure = new AtomicInteger(Integer.MAX_VALUE);
+    var node = new Node("n1", "", 1);
+    node.files =
+        new SimulatedFiles(
+            new SplittableRandom(1), () -> untilFailure.decrementAndGet() < 0, () -> false);
+    nodes.add(node);
+    node.start();
+    work();
+    var content = writeSegment();
+    tryToPromote(/* isForced= */ true);
+
+    var failures = 0;
+    for (; !node.hasEnded; failures++) {
+      untilFailure.set(failures);
+      try {
+        work();
+      } catch (StorageEngine.Failure | StoreException e) {
+        untilFailure.set(Integer.MAX_VALUE);
+        assertThat(node.path().resolve("unfinished-restore")).exists();
+        node.losePower();
+        node.start();
+      }
+    }
+
+    untilFailure.set(Integer.MAX_VALUE);
+    assertThat(failures).isGreaterThan(5);
+    node.assertHas(content);
+  }
+
+  @Test
+  @DisplayName("a finished directory is left alone, and any other data is refused")
+  void directoriesWithData() throws IOException {
+    var node = start(1);
+    assertThatThrownBy(new Node("n1", "", 1)::start).hasMessageContaining("in use");
+    promote(/* isForced= */ true);
+    loseArchive();
+    DataDirectory.deleteTree(directory.resolve("coordination"));
+
+    node.start();
+    work();
+    assertThat(node.lines.get(node.lines.size() - 1)).contains("Nothing was changed");
+
+    archive = new Archive(new DirectoryStore(directory.resolve("another")));
+    assertThatThrownBy(node::start).hasMessageContaining("has data");
+    assertThat(node.path().resolve("unfinished-restore")).doesNotExist();
+  }
+
+  private void assertCannotJoin(Node node, String reason) {
+    node.start();
+    assertThatThrownBy(node::work).hasMessageContaining(reason);
+    node.close();
+  }
+
+  @Test
+  @DisplayName("a node with other options, without a place, or with another archive is refused")
+  void foreignNodes() throws IOException {
+    start(1).stop();
+
+    assertCannotJoin(new Node("n2", "", 2), "`--nodes 1 --follow`, and not `--nodes 2 --follow`");
+    assertCannotJoin(new Node("n2", "", 1), "no place for n2");
+    var other = new ModelCluster(200, new MemoryStore(), 1);
+    other.catchUp();
+    archive = other.archive;
+    assertCannotJoin(nodes.get(0), "another cluster");
+
+    DataDirectory.deleteTree(directory.resolve("coordination"));
+    assertCannotJoin(nodes.get(0), "has the data of another cluster");
+  }
+
+  @Test
+  @DisplayName("nodes that do not follow end by themselves at the same time, and shut nothing out")
+  void pointInTime() {
+    var content = writeSegment();
+    end = Optional.of(RestorePoint.at(cluster.catchUp()));
+    cluster.pass(Duration.ofSeconds(2));
+    writeSegment();
+
+    start(2);
+    work();
+    work();
+
+    nodes.forEach(node -> node.assertHas(content));
+    assertThat(stops().promotion()).isEmpty();
+  }
+}

@@ -1,0 +1,132 @@
+package io.pekkoraft.internal.recovery.archive;
+
+import io.pekkoraft.internal.store.replica.BatchPosition;
+import io.pekkoraft.internal.store.replica.ReadHandle;
+import java.io.IOException;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.BooleanSupplier;
+import org.apache.pekko.actor.setup.Setup;
+
+/**
+ * The location to which simulated nodes write their archive, with its faults. The nodes must have
+ * no machine group, because its snapshots are fetched by a call that blocks.
+ */
+public final class SimulatedArchive {
+  /** So small that a round after an outage needs several pages and segments. */
+  private static final int SEGMENT_BYTES = 16 << 10;
+
+  private final MemoryStore store = new MemoryStore();
+
+  /** The same objects without faults, also while the mount is away. */
+  private final MemoryStore intact = new MemoryStore();
+
+  /** The record of each data directory, by its id. */
+  private final Map<String, LastSeenSegment.Saved> records = new HashMap<>();
+
+  private final Map<String, AtomicReference<Closure.Mark>> marks = new HashMap<>();
+
+  private final List<Runnable> lateUploads = new ArrayList<>();
+
+  /**
+   * The result of a restore.
+   *
+   * @param offset it should have the writes up to this one
+   * @param lastBatches for each group, the last batch that it has as a whole
+   */
+  public record Restored(long offset, List<Long> lastBatches, List<? extends ReadHandle> groups) {}
+
+  public SimulatedArchive() {
+    intact.objects = store.objects;
+  }
+
+  /** For the actor system of a node. */
+  public Setup setupFor(String node, String dataDirId) {
+    return new ArchiveNode.Simulated(
+        store,
+        () ->
+            new LastSeenSegment(
+                store.absoluteLocation(),
+                new LastSeenSegment.Identity(List.of(node), "/data"),
+                Optional.ofNullable(records.get(dataDirId)),
+                saved -> records.put(dataDirId, saved)),
+        marks.computeIfAbsent(dataDirId, id -> new AtomicReference<>(Closure.Mark.NONE)),
+        SEGMENT_BYTES);
+  }
+
+  // Faults. Each lasts until heal().
+
+  /** Asked before and after each access, so a request that fails may have had its effect. */
+  public void failWhen(BooleanSupplier fails) {
+    store.hook =
+        () -> {
+          if (fails.getAsBoolean()) {
+            throw store.failure("", new IOException("away"));
+          }
+        };
+  }
+
+  /** The chosen uploads time out, and reach the server at the end of the fault. */
+  public void delayUploadsWhen(BooleanSupplier isDelayed) {
+    store.upload =
+        upload -> {
+          if (isDelayed.getAsBoolean()) {
+            lateUploads.add(upload);
+            throw store.failure("", new IOException("timed out"));
+          }
+          upload.run();
+        };
+  }
+
+  /** The nodes see an empty directory, and what they write there is lost. */
+  public void unmount() {
+    store.objects = new TreeMap<>();
+  }
+
+  public void spoilListings() {
+    store.isListed = name -> name.hashCode() % 2 == 0;
+    store.listsDeleted = true;
+  }
+
+  public void heal() {
+    store.objects = intact.objects;
+    store.hook = () -> {};
+    store.upload = Runnable::run;
+    store.isListed = name -> true;
+    lateUploads.forEach(Runnable::run);
+    lateUploads.clear();
+  }
+
+  // What a restore finds.
+
+  public Archive archive() {
+    return new Archive(intact);
+  }
+
+  public Restored restore(Instant time) {
+    var steps = archive().planner().to(RestorePoint.at(time));
+    var groups = ModelCluster.restore(steps);
+    var lastBatches = steps.positions().stream().map(BatchPosition::batch).toList();
+    return new Restored(steps.offset(), lastBatches, groups);
+  }
+
+  /**
+   * The offset up to which a promotion without force would have the writes; empty if it is refused.
+   */
+  public Optional<Long> finalOffset() {
+    return new ArchivedStops(archive())
+        .finalSegment()
+        .map(end -> archive().catalog(end.object()).end().offset());
+  }
+
+  /** The names of the objects that contain a text. */
+  public List<String> named(String part) {
+    return intact.named(part);
+  }
+}

@@ -1,0 +1,336 @@
+package io.pekkoraft.internal.recovery.archive;
+
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.pekkoraft.Slow;
+import io.pekkoraft.internal.store.EventRequest;
+import io.pekkoraft.internal.store.Feed;
+import io.pekkoraft.internal.store.TestEvents;
+import io.pekkoraft.internal.store.replica.Mutations;
+import io.pekkoraft.internal.store.schema.WriterHandover;
+import io.pekkoraft.testkit.SimulatedFiles;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.SplittableRandom;
+import java.util.TreeMap;
+import java.util.function.Predicate;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Test;
+
+/** How a standby keeps up with an archive that has faults, on a disk that has faults. */
+@Slow
+class StandbyTest extends StandbyFixture {
+
+  /** The archive lacks the writes, and has no base backup after them yet. */
+  private void causeGap() {
+    writeToAllGroups();
+    cluster.dropBacklog();
+    for (var round = 0; round < UploadPlanner.MISSING_BATCH_ROUNDS + 2; round++) {
+      cluster.pass(Duration.ofSeconds(1));
+      cluster.archiver().rounds();
+    }
+  }
+
+  private void assertPromotesTo(List<Mutations> content) {
+    promote(/* isForced= */ true);
+    nodes.forEach(node -> node.assertHas(content));
+  }
+
+  @Test
+  @DisplayName("the status shows the lag, also of an archive that stands still, and a silent node")
+  void lag() {
+    start(2);
+    workAfterMinute();
+    var limit = Optional.of(Duration.ofSeconds(30));
+    assertThat(standby().problems(limit)).isEmpty();
+
+    nodes.get(1).stop();
+    cluster.pass(MINUTE);
+    work();
+
+    assertThat(standby().problems(limit))
+        .containsExactly("Node n1 is 71 s behind.", "Node n2 is silent.");
+  }
+
+  @Test
+  @DisplayName("a standby outlives its base backup, and segments that are lost after it has them")
+  void outlivesItsChain() {
+    var node = start(1);
+    var firstBase = store.named("checksums").get(0);
+    for (var hour = 0; hour < 6; hour++) {
+      writeToAllGroups();
+      cluster.runFor(Duration.ofMinutes(65));
+      work();
+    }
+    writeSegment();
+    var applied = lastSegmentWithWrite();
+    var content = writeSegment();
+    work();
+    store.objects.remove(applied);
+
+    assertThat(store.objects).doesNotContainKey(firstBase);
+    assertPromotesTo(content);
+    assertThat(node.loads()).isOne();
+  }
+
+  @Test
+  @DisplayName("a node whose next segments have expired begins again with a newer base backup")
+  void expiry() {
+    var node = start(1);
+    node.stop();
+    writeToAllGroups();
+    cluster.runFor(Duration.ofHours(6));
+    var content = writeSegment();
+
+    node.start();
+    work();
+
+    assertPromotesTo(content);
+  }
+
+  @Test
+  @DisplayName("after a gap, a node says that it is stalled, and goes on with the next base backup")
+  void gap() {
+    start(1);
+    causeGap();
+    work();
+    assertThat(standby().problems(Optional.empty()))
+        .singleElement()
+        .asString()
+        .contains("stalled", "request-base");
+
+    cluster.catchUp();
+    var content = writeSegment();
+    workAfterMinute();
+
+    assertThat(states()).containsExactly("following");
+    assertPromotesTo(content);
+  }
+
+  @Test
+  @DisplayName("while a node loads a base backup after a gap, its former data can be promoted")
+  void formerDataStays() {
+    var node = start(1);
+    var before = content();
+    causeGap();
+    cluster.catchUp();
+    IntStream.range(0, 100)
+        .takeWhile(it -> !states().contains("loading"))
+        .forEach(it -> node.step());
+    node.step();
+    assertThat(states()).containsExactly("loading");
+
+    loseArchive();
+
+    assertPromotesTo(before);
+  }
+
+  @Test
+  @DisplayName("a segment that arrives late is waited for, and causes no new load")
+  void lateSegment() {
+    var node = start(1);
+    writeSegment();
+    var name = lastSegmentWithWrite();
+    var content = writeSegment();
+    var late = store.objects.remove(name);
+    node.stop();
+    node.start();
+    work();
+    assertThat(states()).containsExactly("stalled");
+
+    store.objects.put(name, late);
+    cluster.pass(MINUTE);
+    work();
+
+    assertPromotesTo(content);
+    assertThat(node.loads()).isOne();
+  }
+
+  @Test
+  @DisplayName("a node that has applied a deposed archiver's last segment reads that number again")
+  void deposedArchiver() {
+    var node = start(1);
+    write();
+    store.upload =
+        upload -> {
+          var before = new TreeMap<>(store.objects);
+          upload.run();
+          node.work();
+          store.objects = before;
+          throw store.failure("", new IOException("only the standby has seen the upload"));
+        };
+    cluster.pass(Duration.ofSeconds(1));
+    cluster.archiver().rounds();
+    store.upload = Runnable::run;
+    writeToAllGroups();
+    cluster.restartAfter(Duration.ZERO);
+    cluster.catchUp();
+    var content = writeSegment();
+
+    work();
+
+    assertPromotesTo(content);
+    assertThat(node.loads()).isOne();
+  }
+
+  @Test
+  @DisplayName("a base backup with a flipped bit is not used, and the one before it is")
+  void damagedBase() {
+    writeToAllGroups();
+    cluster.runFor(Duration.ofMinutes(65));
+    var content = writeSegment();
+    var tables = store.named(".sst");
+    store.objects.get(tables.get(tables.size() - 1))[5] ^= 1;
+
+    start(1);
+    assertThat(standby().nodes().get(0).problem().orElseThrow()).contains("checksum");
+    cluster.pass(MINUTE);
+    work();
+
+    assertPromotesTo(content);
+  }
+
+  @Test
+  @DisplayName("a node whose own files are damaged loads the data again")
+  void damagedDisk() {
+    var node = start(1);
+    node.stop();
+    node.files.allFiles().keySet().stream()
+        .filter(file -> file.getFileName().toString().startsWith("MANIFEST"))
+        .forEach(file -> node.files.flipBit(file, 3));
+    var content = writeSegment();
+
+    node.start();
+    work();
+    workAfterMinute();
+
+    assertPromotesTo(content);
+  }
+
+  @Test
+  @DisplayName("a node resumes after power cuts at any step, also with another number of groups")
+  void powerCuts() {
+    shape = target -> target.withGroups(2);
+    var random = new SplittableRandom(1);
+    var node = new Node("n1", "", 1);
+    node.files = new SimulatedFiles(random, () -> false, () -> false);
+    nodes.add(node);
+    for (var round = 0; round < 40; round++) {
+      writeSegment();
+      node.start();
+      for (var steps = random.nextInt(12); steps > 0; steps--) {
+        cluster.pass(Duration.ofSeconds(random.nextInt(20)));
+        node.step();
+      }
+      node.losePower();
+    }
+    var order = ModelCluster.orderOf(cluster.data());
+    node.start();
+    work();
+
+    promote(/* isForced= */ true);
+
+    var feed = new Feed(Feed.Kind.EVENTS_BY_TAG, "a");
+    var entries = node.read(handle -> TestEvents.entries(handle, feed));
+    assertThat(entries).hasSize(2);
+    assertThat(entries.stream().flatMap(List::stream)).containsExactlyInAnyOrderElementsOf(order);
+    assertThat(node.read(WriterHandover::read))
+        .allMatch(it -> it.ceiling() >= order.get(order.size() - 1).offset());
+  }
+
+  @Test
+  @DisplayName("after a kill, the data is not promoted until the lost segments are applied again")
+  void inexactAfterKill() {
+    var node = start(1);
+    var content = writeSegment();
+    work();
+    node.losePower();
+    loseArchive();
+    node.start();
+    work();
+
+    assertRefused(/* isForced= */ true, "no state has a replica of each group");
+
+    store.hook = () -> {};
+    cluster.pass(MINUTE);
+    work();
+    node.stop();
+    loseArchive();
+    node.start();
+    work();
+    assertPromotesTo(content);
+  }
+
+  /** Returns a test of whether a file of the node has the payload of the entity {@link #ID}. */
+  private Predicate<Node> writeSecret() {
+    var event = TestEvents.event(1, "w", 64).withTimestamp(0);
+    cluster.run(new EventRequest.Append(ID, EventRequest.Append.ANY, List.of(event)));
+    var secret = new String(TestEvents.payload(64).bytes().toArray(), ISO_8859_1);
+    return node ->
+        node.files.allFiles().values().stream()
+            .anyMatch(file -> new String(file, ISO_8859_1).contains(secret));
+  }
+
+  @Test
+  @DisplayName("a deleted payload leaves the files of a standby before the deadline")
+  void erasure() {
+    eraseWithin = Duration.ofMinutes(20);
+    var node = start(1);
+    var hasSecret = writeSecret();
+    workAfterMinute();
+    workAfterMinute();
+    cluster.run(new EventRequest.DeleteEvents(ID, 1));
+    workAfterMinute();
+    assertThat(node).matches(hasSecret);
+
+    IntStream.range(0, 12).forEach(minute -> workAfterMinute());
+
+    assertThat(node).matches(hasSecret.negate());
+    assertThat(states()).containsExactly("following");
+  }
+
+  @Test
+  @DisplayName("data before a gap, which misses later deletions, is discarded at the deadline")
+  void erasureAfterGap() {
+    eraseWithin = Duration.ofMinutes(20);
+    var node = start(1);
+    var hasSecret = writeSecret();
+    workAfterMinute();
+    workAfterMinute();
+    causeGap();
+    work();
+    assertThat(node).matches(hasSecret);
+
+    cluster.pass(eraseWithin);
+    work();
+
+    assertThat(node).matches(hasSecret.negate());
+  }
+
+  @Test
+  @DisplayName("so is data before a lost segment, which may have had a deletion")
+  void erasureBeforeLostSegment() {
+    eraseWithin = Duration.ofMinutes(20);
+    var node = start(1);
+    var hasSecret = writeSecret();
+    workAfterMinute();
+    workAfterMinute();
+    node.stop();
+    writeSegment();
+    var lost = lastSegmentWithWrite();
+    writeSegment();
+    store.objects.remove(lost);
+    node.start();
+    work();
+    assertThat(node).matches(hasSecret);
+
+    cluster.pass(eraseWithin);
+    work();
+
+    assertThat(node).matches(hasSecret.negate());
+  }
+}

@@ -1,0 +1,276 @@
+package io.pekkoraft.internal.recovery.backup;
+
+import static io.pekkoraft.Futures.await;
+import static io.pekkoraft.Futures.awaitUntil;
+import static io.pekkoraft.Futures.awaitValue;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import com.typesafe.config.Config;
+import com.typesafe.config.ConfigFactory;
+import com.typesafe.config.ConfigValueFactory;
+import io.pekkoraft.LogIndex;
+import io.pekkoraft.PeerId;
+import io.pekkoraft.RaftException.SubscriptionFailed;
+import io.pekkoraft.Slow;
+import io.pekkoraft.Tickets;
+import io.pekkoraft.Tickets.Count;
+import io.pekkoraft.Tickets.Draw;
+import io.pekkoraft.Tickets.DrawLater;
+import io.pekkoraft.Tickets.Ticket;
+import io.pekkoraft.admin.backup.ArchiveStatus;
+import io.pekkoraft.admin.backup.RestoreTarget;
+import io.pekkoraft.cluster.javadsl.ClusterRaft;
+import io.pekkoraft.internal.core.common.util.FormatVersions;
+import io.pekkoraft.internal.core.common.util.Stages;
+import io.pekkoraft.internal.ops.adminapi.AdminJson;
+import io.pekkoraft.internal.recovery.objectstore.DirectoryStore;
+import io.pekkoraft.javadsl.RaftGroup;
+import io.pekkoraft.store.javadsl.Backups;
+import io.pekkoraft.store.javadsl.RaftStore;
+import io.pekkoraft.tool.cli.Shell;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
+import org.apache.pekko.stream.javadsl.Sink;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Backups and archives of machine groups and plain groups, in one JVM. */
+@Slow
+class MachineGroupRestoreTest {
+  @TempDir private Path directory;
+  private ActorTestKit kit;
+
+  private Config withData(String data, String settings) {
+    return ConfigFactory.parseString(settings)
+        .withValue(
+            "pekko-raft.data-dir",
+            ConfigValueFactory.fromAnyRef(directory.resolve(data).toString()))
+        .withFallback(ConfigFactory.parseResources("long-timeouts.conf"));
+  }
+
+  private void start(String data, String settings) {
+    stop();
+    kit =
+        ActorTestKit.create(
+            withData(data, settings).withFallback(ConfigFactory.load("pekko-raft-persistence")));
+  }
+
+  private void startWithoutStore(String data) {
+    stop();
+    kit = ActorTestKit.create(withData(data, "").withFallback(ConfigFactory.load()));
+  }
+
+  @AfterEach
+  void stop() {
+    if (kit != null) {
+      kit.shutdownTestKit();
+    }
+  }
+
+  private RaftGroup init(String name) {
+    return ClusterRaft.get(kit.system()).init(name, Tickets::new);
+  }
+
+  private RaftGroup spawnPlain() {
+    return RaftGroup.spawn(kit.system(), "plain", PeerId.setOf("p1"), Tickets::new);
+  }
+
+  private Backups backups() {
+    return RaftStore.get(kit.system()).backups();
+  }
+
+  private RestoreTarget target(String data) {
+    return RestoreTarget.of(List.of(directory.resolve(data)));
+  }
+
+  private static List<Ticket> drawFrom(List<RaftGroup> groups) throws Exception {
+    return await(Stages.all(groups.stream().map(group -> group.propose(new Draw())).toList()));
+  }
+
+  @Test
+  @DisplayName("each restore outranks all groups before it, and their subscribers get an error")
+  void tokensRise() throws Exception {
+    var backup = directory.resolve("backup");
+    start("former", "");
+    var before = List.of(init("machine"), spawnPlain());
+    drawFrom(before);
+    await(backups().create(backup));
+    var former = drawFrom(List.of(before.get(0), before.get(1), init("newer-than-backup")));
+
+    for (var data : List.of("first", "second")) {
+      Backups.restore(backup, target(data));
+      start(data, "");
+      var groups = List.of(init("machine"), spawnPlain(), init("newer-than-backup"));
+      var tickets = drawFrom(groups);
+
+      assertThat(tickets).extracting(Ticket::count).containsExactly(2L, 2L, 1L);
+      for (var i = 0; i < groups.size(); i++) {
+        tickets.get(i).assertSupersedes(former.get(i));
+        var resumed =
+            groups
+                .get(i)
+                .subscribe(Ticket.class, LogIndex.of(former.get(i).index()))
+                .runWith(Sink.head(), kit.system());
+        assertThatThrownBy(() -> await(resumed))
+            .cause()
+            .isInstanceOfSatisfying(
+                SubscriptionFailed.class,
+                failure ->
+                    assertThat(failure.reason()).isEqualTo(SubscriptionFailed.Reason.OTHER_GROUP));
+      }
+      former = drawFrom(groups);
+    }
+  }
+
+  @Test
+  @DisplayName(
+      "a backup has the timers, and is refused with advice while a group lacks its machine")
+  void timersAndMissingMachine() throws Exception {
+    var backup = directory.resolve("backup");
+    start("former", "");
+    await(init("machine").propose(new DrawLater(2_000)));
+    await(backups().create(backup));
+    Backups.restore(backup, target("restored"));
+
+    start("restored", "");
+    assertThatThrownBy(() -> await(backups().create(directory.resolve("refused"))))
+        .hasMessageContaining("waits for ClusterRaft.init");
+    var group = init("machine");
+    awaitValue(() -> await(group.read(new Count())), count -> count == 1);
+  }
+
+  @Test
+  @DisplayName(
+      "a plain group that continues from an old copy of one peer outranks the former group")
+  void plainGroupAfterLostQuorum() throws Exception {
+    var draws = new ArrayList<Ticket>();
+    for (var data : List.of("former", "survivor")) {
+      startWithoutStore(data);
+      var group = spawnPlain();
+      await(group.propose(new Draw()));
+      await(group.admin().takeSnapshot(PeerId.of("p1"), Duration.ofMinutes(1)));
+      // The former group is far ahead. Each log needs several steps to be applied.
+      draws.add(
+          drawFrom(Collections.nCopies(data.equals("former") ? 900 : 600, group)).stream()
+              .max(Comparator.comparing(Ticket::index))
+              .orElseThrow());
+    }
+    stop();
+
+    Shell.run("recover", "--new-group", "--yes", "--data", directory.resolve("survivor").toString())
+        .exits(0);
+
+    for (var count : List.of(602, 603)) {
+      startWithoutStore("survivor");
+      var ticket = await(spawnPlain().propose(new Draw()));
+      assertThat(ticket.count()).isEqualTo((long) count);
+      ticket.assertSupersedes(draws.get(0));
+    }
+  }
+
+  @Test
+  @DisplayName("a restore is refused while the clock is before the backup, and writes nothing")
+  void clockBehindBackup() throws Exception {
+    var manifest =
+        new BackupManifest(
+            FormatVersions.SUPPORTED.newest(),
+            "id",
+            Instant.now().plus(Duration.ofDays(1)).toString(),
+            List.of(),
+            0,
+            false,
+            List.of(new BackupManifest.PlainGroup("plain", 1, 1, 0, List.of("p1"), true)),
+            List.of(),
+            List.of());
+    var backup = Files.createDirectory(directory.resolve("backup"));
+    var upload = new BackupUpload(new DirectoryStore(backup), "");
+    upload.put(BackupManifest.FILE, AdminJson.write(manifest));
+    upload.put("plain.snapshot", new byte[0]);
+    upload.finish();
+
+    assertThatThrownBy(() -> Backups.restore(backup, target("restored")))
+        .hasMessageContainingAll("clock of this machine", "fencing tokens");
+    assertThat(directory.resolve("restored")).doesNotExist();
+  }
+
+  private void awaitSetWith(Ticket ticket) throws Exception {
+    awaitUntil(
+        () -> {
+          try (var files = Files.walk(directory.resolve("archive"))) {
+            return files
+                .filter(
+                    file ->
+                        file.endsWith(BackupDirectory.CHECKSUMS)
+                            && file.toString().contains("machines-"))
+                .flatMap(
+                    file ->
+                        BackupDirectory.open(file.getParent()).manifest().machineGroups().stream())
+                .anyMatch(group -> group.index() >= ticket.index());
+          } catch (NoSuchFileException | UncheckedIOException notYetWrittenOrRenamed) {
+            return false;
+          }
+        });
+  }
+
+  /** Waits until the archive can restore the present, and returns that instant. */
+  private Instant awaitRestorable() throws Exception {
+    var now = Instant.now().plusMillis(2);
+    return awaitValue(
+        () -> backups().archive().flatMap(ArchiveStatus::newest).orElse(Instant.MIN),
+        now::isBefore);
+  }
+
+  @Test
+  @DisplayName(
+      "the archive restores the last snapshot before the time, and reports a group that it lacks")
+  void archive() throws Exception {
+    var archive = directory.resolve("archive").toString();
+    start("former", "");
+    await(init("retired").propose(new Draw()));
+    start(
+        "former",
+        "pekko-raft.archive { location = \""
+            + archive
+            + "\", interval = 100ms, machine-interval = 100ms }");
+    var group = init("machine");
+    awaitSetWith(await(group.propose(new Draw())));
+    var afterFirst = awaitRestorable();
+    var last = await(group.propose(new Draw()));
+    awaitSetWith(last);
+    awaitValue(
+        () -> backups().archive().orElseThrow().problem().orElse(""),
+        it -> it.contains("delete-group retired"));
+    stop();
+    Backups.verifyArchive(archive, progress -> {});
+
+    var result =
+        Backups.restoreArchive(archive, Optional.of(afterFirst), target("earlier"), progress -> {});
+    assertThat(result.machineGroups().get("machine")).isBeforeOrEqualTo(afterFirst);
+    assertThat(result.missingMachineGroups()).containsExactly("retired");
+    start("earlier", "");
+    var ticket = await(init("machine").propose(new Draw()));
+    assertThat(ticket.count()).isEqualTo(2);
+    ticket.assertSupersedes(last);
+
+    assertThat(
+            Shell.run("backup", "restore", archive, directory.resolve("newest").toString())
+                .exits(0)
+                .out())
+        .contains("The machine group machine is as of", "retired is NOT restored");
+    start("newest", "");
+    assertThat(await(init("machine").read(new Count()))).isEqualTo(2);
+  }
+}

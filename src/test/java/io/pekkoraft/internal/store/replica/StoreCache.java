@@ -1,0 +1,14 @@
+package io.pekkoraft.internal.store.replica;
+
+import io.pekkoraft.internal.store.rocksdb.LocalFiles;
+import org.apache.pekko.actor.typed.ActorSystem;
+
+/** Looks into RocksDB's cache on a running node, so that a test can tell its growth from a leak. */
+public final class StoreCache {
+  private StoreCache() {}
+
+  /** Includes the write buffers, which are charged to the cache. The store must stay open. */
+  public static long usedBytes(ActorSystem<?> system) {
+    return ((LocalFiles) NodeStore.get(system).files()).usedMemory();
+  }
+}

@@ -1,0 +1,109 @@
+package io.pekkoraft.internal.store.writer;
+
+import io.pekkoraft.RaftException.NotLeader;
+import io.pekkoraft.internal.core.common.clock.ClusterClock;
+import io.pekkoraft.internal.core.common.util.GroupLayout;
+import io.pekkoraft.internal.core.common.util.Slices;
+import io.pekkoraft.internal.node.Node;
+import io.pekkoraft.internal.store.EventRequest;
+import io.pekkoraft.internal.store.EventRequest.Fetch;
+import io.pekkoraft.internal.store.FeedPage;
+import io.pekkoraft.internal.store.client.EventClient;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
+import java.util.stream.Stream;
+
+/**
+ * The production writers of some groups in memory, on one node. Each commits at once. Thread-safe.
+ */
+public final class ScriptedStore implements EventClient {
+  private final List<ScriptedGroup> groups;
+  private final List<Runnable> unanswered = new ArrayList<>();
+  private long clock;
+  private int unavailableGroup = -1;
+  private int requests;
+  private long fetchedBytes;
+  private Consumer<EventRequest<?>> beforeRequest = request -> {};
+
+  public ScriptedStore() {
+    this(16);
+  }
+
+  public ScriptedStore(int groupCount) {
+    groups = Stream.generate(ScriptedGroup::new).limit(groupCount).toList();
+    groups.forEach(group -> group.elect(group.new Node(), 0));
+  }
+
+  @Override
+  public GroupLayout layout() {
+    return new GroupLayout(groups.size());
+  }
+
+  @Override
+  public synchronized <R> CompletableFuture<R> ask(EventRequest<R> request, Duration timeout) {
+    beforeRequest.accept(request);
+    requests++;
+    var number = Slices.groupOfSlice(request.slice(), groups.size());
+    if (number == unavailableGroup) {
+      var reply = new CompletableFuture<R>();
+      unanswered.add(() -> reply.completeExceptionally(new NotLeader(Optional.empty())));
+      return reply;
+    }
+    var group = groups.get(number);
+    group.leader.clock.observe(clock);
+    var reply = group.leader.submit(request);
+    group.settle();
+    clock = group.leader.clock.now();
+    if (request instanceof Fetch && !reply.isCompletedExceptionally()) {
+      ((FeedPage) reply.join()).entries().forEach(entry -> fetchedBytes += entry.bytes());
+    }
+    return reply;
+  }
+
+  public ClusterClock clock() {
+    return groups.get(0).leader.clock.time();
+  }
+
+  public void write(EventRequest<?> request) {
+    ask(request, Duration.ZERO).join();
+  }
+
+  public synchronized void pass(Duration time) {
+    groups.forEach(group -> group.host.pass(time));
+  }
+
+  public synchronized void beforeEachRequest(Consumer<EventRequest<?>> action) {
+    beforeRequest = action;
+  }
+
+  public synchronized void loseQuorum(int group) {
+    unavailableGroup = group;
+  }
+
+  /** The requests of the outage fail. */
+  public synchronized void regainQuorum() {
+    unavailableGroup = -1;
+    unanswered.forEach(Runnable::run);
+  }
+
+  public synchronized int requests() {
+    return requests;
+  }
+
+  public synchronized int batches() {
+    return groups.stream().mapToInt(group -> group.log.size()).sum();
+  }
+
+  public synchronized long fetchedBytes() {
+    return fetchedBytes;
+  }
+
+  /** The next request comes from a node that has seen none of the earlier ones. */
+  public synchronized void forgetClock() {
+    clock = 0;
+  }
+}
