@@ -18,8 +18,8 @@ final class Includes {
     return config.hasPath("pekko.actor.mailbox.raft-first-seed");
   }
 
-  /** Whether a value is that of {@code pekko-raft.conf}, and not repeated by the application. */
+  /** Whether a value is that of {@code pekko-raft-cluster.conf}, and not the application's own. */
   static boolean isFromClusterInclude(Config config, String key) {
-    return "pekko-raft.conf".equals(config.getValue(key).origin().resource());
+    return "pekko-raft-cluster.conf".equals(config.getValue(key).origin().resource());
   }
 }
