@@ -109,7 +109,6 @@ public record Problem(
     /** The peer receives messages of another group, and ignores them. */
     OTHER_GROUP_DETECTED(Severity.WARNING),
     PREPARING_TO_STOP(Severity.NOTICE),
-    QUIESCENT(Severity.NOTICE),
 
     // Of a leader.
 

@@ -59,12 +59,6 @@ public interface RaftStatus {
   boolean incarnationMismatch();
 
   /**
-   * Whether the group is idle, so that its leader sends heartbeats only every {@code
-   * pekko-raft.quiescence.heartbeat-interval}.
-   */
-  boolean quiescent();
-
-  /**
    * The index that the peer must have applied to count as caught up. It is the first commit index
    * that a leader announces after the peer starts. It is raised when the peer falls behind by more
    * than 10 000 entries, and while it waits for its leader's snapshot.

@@ -35,7 +35,7 @@ public final class Chaos {
   private static final int REQUESTS_PER_CLIENT_CRASH = 100;
 
   /**
-   * The clients pause after this many requests on average, so that the group can become quiescent.
+   * The clients pause after this many requests on average, so that faults also hit an idle group.
    */
   private static final int REQUESTS_PER_PAUSE = 30;
 
@@ -165,7 +165,7 @@ public final class Chaos {
 
   /**
    * Random settings for {@link Simulation#settings}, often with limits so low that a run reaches
-   * them. Some seeds enable quiescence; with {@code -Dsim.quiescence=true}, all do.
+   * them.
    */
   public static String settings(long seed) {
     return RandomSettings.of(new SplittableRandom(seed));
@@ -218,6 +218,9 @@ public final class Chaos {
   }
 
   private void run(Duration duration) {
+    if (random.nextBoolean()) {
+      cluster.startFailureDetectors();
+    }
     var end = cluster.time().plus(duration);
     sendRequests(end);
     while (cluster.time().compareTo(end) < 0) {
@@ -238,10 +241,7 @@ public final class Chaos {
   }
 
   private void sendRequests(Duration end) {
-    var pause =
-        cluster.canQuiesce() && random.nextInt(REQUESTS_PER_PAUSE) == 0
-            ? logUniform(100, 3000)
-            : Duration.ZERO;
+    var pause = random.nextInt(REQUESTS_PER_PAUSE) == 0 ? logUniform(100, 3000) : Duration.ZERO;
     cluster.later(
         pause.plusNanos(1 + random.nextLong(2 * requestInterval.toNanos())),
         () -> {

@@ -187,6 +187,16 @@ public final class Cluster {
     shared.record(id, "has lost its snapshots");
   }
 
+  /**
+   * Starts a failure detector on each node, as between real nodes. Followers can then notice that
+   * their leader's process has stopped, and start an election before their election timeout
+   * expires. Until this method is called, only timeouts start elections. {@link Chaos} calls it in
+   * half of its runs.
+   */
+  public void startFailureDetectors() {
+    processes.startFailureDetectors();
+  }
+
   /** Pauses the process, as with SIGSTOP, and continues it after {@code duration}. */
   public void pause(PeerId id, Duration duration) {
     processes.pause(network.requirePeer(id), duration);
@@ -718,11 +728,6 @@ public final class Cluster {
   /** The initial settings of all peers. */
   PeerSettings settings() {
     return shared.settings();
-  }
-
-  /** Whether the group becomes quiescent when it is idle. */
-  boolean canQuiesce() {
-    return settings().quiescence().isOn();
   }
 
   Oracles oracles() {

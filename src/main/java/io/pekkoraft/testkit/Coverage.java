@@ -23,9 +23,7 @@ public final class Coverage {
     /** The outcome of a request. */
     REQUEST,
     /** A client with a session sends a request, sends it again, or receives an error. */
-    SESSION,
-    /** A peer becomes quiescent or wakes up. */
-    QUIESCENCE
+    SESSION
   }
 
   void count(Kind kind, String event) {

@@ -15,8 +15,6 @@ import io.pekkoraft.internal.core.raft.persistence.PeerEvent;
 import io.pekkoraft.internal.core.raft.protocol.PeerMessage;
 import io.pekkoraft.internal.core.raft.protocol.PeerMessage.AppendEntries;
 import io.pekkoraft.internal.core.raft.protocol.PeerMessage.InstallSnapshotReply;
-import io.pekkoraft.internal.core.raft.protocol.PeerMessage.QuiesceAck;
-import io.pekkoraft.internal.core.raft.protocol.PeerMessage.Wake;
 import io.pekkoraft.internal.core.raft.rules.log.LogEntry;
 import io.pekkoraft.internal.core.raft.rules.snapshot.SnapshotAck.Decision;
 import io.pekkoraft.internal.core.raft.rules.time.TimerEntry;
@@ -174,9 +172,6 @@ final class Oracles {
 
   void reported(RaftStatus status) {
     var before = lastStatuses.put(status.id(), status);
-    if (status.quiescent()) {
-      coverage.count(Coverage.Kind.QUIESCENCE, "quiescent as " + status.role());
-    }
     violations.require(
         before == null
             || status.role() == RaftStatus.Role.RECOVERING
@@ -257,12 +252,8 @@ final class Oracles {
           && disks.of(from).isCompacted(append.previous().index().next())) {
         coverage.count(Coverage.Kind.SNAPSHOT, "entries sent from the journal");
       }
-    } else if (message instanceof QuiesceAck) {
-      coverage.count(Coverage.Kind.QUIESCENCE, "agreed");
     } else if (message instanceof PeerMessage.RepairRequest) {
       countRequest();
-    } else if (message instanceof Wake) {
-      coverage.count(Coverage.Kind.QUIESCENCE, "woken");
     } else if (message instanceof InstallSnapshotReply reply
         && reply.ack().decision() == Decision.INSTALLED) {
       coverage.count(Coverage.Kind.SNAPSHOT, "sent");

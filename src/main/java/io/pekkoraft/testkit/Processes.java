@@ -16,7 +16,6 @@ import io.pekkoraft.internal.core.raft.RaftMetrics;
 import io.pekkoraft.internal.core.raft.peer.PeerSetup.PeerEnvironment;
 import io.pekkoraft.internal.core.raft.persistence.MemoryBudget;
 import io.pekkoraft.internal.core.raft.persistence.PeerEvent;
-import io.pekkoraft.internal.core.raft.protocol.PeerFailureDetector;
 import io.pekkoraft.internal.core.raft.rules.membership.PeerIdentity;
 import io.pekkoraft.protocol.RaftMessage;
 import java.time.Duration;
@@ -177,9 +176,7 @@ final class Processes {
             node.disk()::snapshots,
             event -> published(node, observedStateMachine, event),
             RaftMetrics.NONE,
-            settings.quiescence().isOn()
-                ? simulatedFailureDetector.of(node)
-                : PeerFailureDetector.UNKNOWN,
+            simulatedFailureDetector.of(node),
             MemoryBudget.unlimited(),
             /* whyClosed= */ Optional::empty,
             Optional.empty());
@@ -364,5 +361,9 @@ final class Processes {
 
   private void record(Node node, String what) {
     trace.record(world.now(), node, what);
+  }
+
+  void startFailureDetectors() {
+    simulatedFailureDetector.start();
   }
 }

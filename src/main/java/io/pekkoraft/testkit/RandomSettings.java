@@ -16,13 +16,12 @@ final class RandomSettings {
         + (random.nextBoolean() ? "reads.lease = on\n" : "")
         + (random.nextInt(3) > 0 ? snapshots(random) : "")
         + (random.nextBoolean() ? sessions(random) : "")
-        + "monitoring.state-check.interval = %d ms\n".formatted(oneOf(random, 20, 500, 60000))
-        + (random.nextBoolean() || Boolean.getBoolean("sim.quiescence") ? quiescence(random) : "");
+        + "monitoring.state-check.interval = %d ms\n".formatted(oneOf(random, 20, 500, 60000));
   }
 
   /**
-   * Random timeouts, lease and quiescence settings for one peer. The result may differ from the
-   * other peers' {@code settings}, to simulate a rolling restart with new settings.
+   * Random timeouts and lease settings for one peer. The result may differ from the other peers'
+   * {@code settings}, to simulate a rolling restart with new settings.
    */
   static String differentFrom(PeerSettings settings, RandomGenerator random) {
     var heartbeatNanos = settings.heartbeatInterval().toNanos();
@@ -32,20 +31,12 @@ final class RandomSettings {
     heartbeat-interval = %d ns
     election-timeout { min = %d ns, max = %d ns }
     reads.lease = %s
-    quiescence { after = %s, heartbeat-interval = %d ns }
     """
         .formatted(
             heartbeatNanos / (1 + random.nextInt(2)),
             minElectionNanos,
             2 * minElectionNanos,
-            random.nextBoolean() ? "on" : "off",
-            random.nextBoolean() ? "off" : "10 ms",
-            10 * minElectionNanos);
-  }
-
-  private static String quiescence(RandomGenerator random) {
-    return "quiescence { after = %d ms, heartbeat-interval = %d ms }\n"
-        .formatted(oneOf(random, 1, 10, 100), oneOf(random, 400, 3000, 30000));
+            random.nextBoolean() ? "on" : "off");
   }
 
   private static String sessions(RandomGenerator random) {

@@ -17,6 +17,7 @@ final class SimulatedFailureDetector {
   private final World world;
   private final Network network;
   private final Map<PeerId, NodeDetector> detectors = new TreeMap<>();
+  private boolean isStarted;
 
   SimulatedFailureDetector(World world, Network network) {
     this.world = world;
@@ -26,8 +27,18 @@ final class SimulatedFailureDetector {
   PeerFailureDetector of(Node node) {
     var detector = new NodeDetector(node);
     detectors.put(node.peer(), detector);
-    sendPings(detector);
+    if (isStarted) {
+      sendPings(detector);
+    }
     return detector;
+  }
+
+  /** Starts the pings. Without them, no detector knows another node, so none reports a failure. */
+  void start() {
+    if (!isStarted) {
+      isStarted = true;
+      detectors.values().forEach(this::sendPings);
+    }
   }
 
   private void sendPings(NodeDetector detector) {

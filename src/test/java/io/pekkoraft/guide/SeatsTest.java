@@ -46,7 +46,6 @@ class SeatsTest {
   @DisplayName("a reservation expires although its leader has crashed")
   void inSimulator() {
     Simulation.of(Seats::new)
-        .settings("quiescence.after = 1s")
         .linearizable()
         .run(
             cluster -> {

@@ -21,7 +21,6 @@ import io.pekkoraft.SumMachine.Add;
 import io.pekkoraft.SumMachine.Get;
 import io.pekkoraft.SumMachine.Unhandled;
 import io.pekkoraft.TestSettings;
-import io.pekkoraft.admin.RaftStatus;
 import io.pekkoraft.internal.core.raft.protocol.PeerMessage.AppendAccepted;
 import io.pekkoraft.internal.core.transport.NodeMessage.ClientRequest;
 import io.pekkoraft.internal.core.transport.NodeMessage.CoalescedMessages;
@@ -201,14 +200,14 @@ class RaftGroupOverNodesTest {
   }
 
   @Test
-  @DisplayName("a quiescent group replaces a leader whose node stops, and that node can return")
+  @DisplayName("a group replaces a leader whose node stops, and that node can return")
   void stoppedNode() throws Exception {
-    var groups = startGroup("pekko-raft.quiescence.after = 300ms");
+    var groups = startGroup("");
     var admin = groups.get(0).admin();
     await(groups.get(0).propose(new Add(1)));
     awaitValue(
         () -> await(admin.status()).values(),
-        all -> all.stream().filter(RaftStatus::quiescent).count() == 3);
+        all -> all.stream().filter(it -> it.leader().isPresent()).count() == 3);
     var leader = await(admin.leader()).orElseThrow().id();
     var other = groups.get(leader.equals(P1) ? 1 : 0);
 

@@ -188,8 +188,8 @@ final class ElectionMutants {
                 Story.CHAOS,
                 edit(
                     "internal/core/raft/role/Leader.java",
-                    "quiescence.scheduleHeartbeat(); replicator.append(LogEntry.noOp(term));",
-                    "quiescence.scheduleHeartbeat();"))
+                    "scheduleHeartbeat(); replicator.append(LogEntry.noOp(term));",
+                    "scheduleHeartbeat();"))
             .withFirstSeed(5));
   }
 }

@@ -58,7 +58,6 @@ final class Mutants {
             FoundingMutants.all(),
             NotificationMutants.all(),
             RepairMutants.all(),
-            QuiescenceMutants.all(),
             ReleaseMutants.all(),
             SliceMutants.all(),
             LedgerMutants.all(),

@@ -112,17 +112,14 @@ final class RepairStories {
             });
   }
 
-  /** A follower of a quiescent group loses entries, with or without knowing it. */
-  static void quiescentGroup(long seed) {
+  /** A follower of an idle group loses entries, with or without knowing it. */
+  static void idleGroup(long seed) {
     simulation(3, seed)
-        .settings(QuiescenceStories.QUIESCENCE)
         .run(
             cluster -> {
               cluster.replicate(new Mark("before"), 3);
               var damaged = cluster.others(cluster.awaitLeader()).get(0);
-              cluster.await(
-                  "the group is quiescent",
-                  () -> cluster.status(damaged).orElseThrow().quiescent());
+              runForMillis(cluster, 500);
 
               if (seed % 2 == 0) {
                 cluster.restoreOldCopy(damaged, 1);
@@ -134,7 +131,7 @@ final class RepairStories {
 
               require(
                   isIntact(cluster, damaged) && cluster.appliedBy(new Mark("before")) == 3,
-                  "a quiescent group repairs a peer within 2 s");
+                  "an idle group repairs a peer within 2 s");
             });
   }
 

@@ -65,7 +65,7 @@ enum Story implements LongFunction<String> {
   TIMER_RULES(1, new UnitTests("core.raft.rules.apply.TimerApplierTest")),
   VIEW_WAITS(1, new UnitTests("projection.view.ViewWaitTest")),
   BACKLOGS(1, new UnitTests("store.schema.BacklogsTest")),
-  QUIESCENT_TIMER(5, TimerStories::quiescentGroup),
+  TIMER_IN_IDLE_GROUP(5, TimerStories::idleGroup),
   JUMPING_WALL_CLOCKS(5, TimerStories::jumpingWallClocks),
   FREQUENT_ELECTIONS(5, TimerStories::frequentElections),
   FREQUENT_RESTARTS(5, TimerStories::frequentRestarts),
@@ -226,25 +226,10 @@ enum Story implements LongFunction<String> {
   LOST_END(10, RepairStories::lostEnd),
   FORGOTTEN_TERM(10, RepairStories::forgottenTerm),
   CRASH_DURING_REPAIR(10, RepairStories::crashDuringRepair),
-  REPAIR_WHILE_IDLE(10, RepairStories::quiescentGroup),
+  REPAIR_WHILE_IDLE(10, RepairStories::idleGroup),
   ONLY_LOG_WITHOUT_STATE(10, RepairStories::onlyLogWithoutState),
   LOST_SNAPSHOT_OF_NEW_PEER(10, RepairStories::lostSnapshotOfNewPeer),
-  LOST_SNAPSHOTS(10, RepairStories::lostSnapshots),
-  QUIESCENT_IDLE(10, QuiescenceStories::idle),
-  QUIESCENT_CRASHED_LEADER(10, QuiescenceStories::crashedLeader),
-  QUIESCENT_RESTARTED_LEADER(10, QuiescenceStories::restartedLeader),
-  QUIESCENT_RESTARTED_FOLLOWER(20, QuiescenceStories::restartedFollower),
-  QUIESCENT_COMMAND_TO_FOLLOWER(20, QuiescenceStories::commandToFollower),
-  QUIESCENT_ONE_WAY_LINK(40, QuiescenceStories::oneWayLink),
-  QUIESCENT_CUT_LINK(20, QuiescenceStories::cutLink),
-  QUIESCENT_REPLACED_LEADER(20, QuiescenceStories::replacedLeader),
-  QUIESCENT_LEARNER(10, QuiescenceStories::learner),
-  QUIESCENT_REMOVED_PEER(10, QuiescenceStories::removedPeer),
-  QUIESCENT_MEMBERSHIP_CHANGE(10, QuiescenceStories::membershipChange),
-  QUIESCENT_LOST_DISK(10, QuiescenceStories::lostDisk),
-  QUIESCENT_RETURNED_LEADERSHIP(10, QuiescenceStories::returnedLeadership),
-  QUIESCENT_SLOW_REPLIES(10, QuiescenceStories::slowReplies),
-  QUIESCENT_LOST_MESSAGE(20, QuiescenceStories::lostMessage);
+  LOST_SNAPSHOTS(10, RepairStories::lostSnapshots);
 
   private final int seeds;
   private final LongConsumer story;

@@ -53,9 +53,9 @@ final class TimerMutants {
                 "TimerTable::with",
                 "(timers, timer) -> timers")),
         mutant(
-            "a leader does not wake for a timer",
+            "a leader does not schedule the check for its next timer",
             ONCE,
-            Story.QUIESCENT_TIMER,
+            Story.TIMER_IN_IDLE_GROUP,
             edit(
                 "internal/core/raft/leader/LeaderTimers.java",
                 "if (millis < checkAtMillis) {",

@@ -11,7 +11,7 @@ enum Fault {
   NEW_ADDRESS,
   /** Two hosts stop, and each returns at the address of the other. */
   SWAPPED_ADDRESS,
-  /** The host stops, and returns with other timeouts, leases and quiescence than the others. */
+  /** The host stops, and returns with other timeouts and leases than the others. */
   CHANGED_SETTINGS,
   /** Like SIGSTOP. */
   PAUSE,

@@ -12,8 +12,6 @@ import org.apache.pekko.actor.Address;
 final class Faults {
   private static final List<String> SETTINGS =
       List.of(
-          "quiescence.after = off",
-          "quiescence.after = 2s",
           "reads.lease = on",
           "election-timeout { min = 400ms, max = 800ms }",
           "snapshots.max-entries = 10");

@@ -3,6 +3,7 @@ package io.pekkoraft.testkit;
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
 import com.typesafe.config.ConfigValueFactory;
+import io.pekkoraft.LogIndex;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.admin.RaftEvent;
 import io.pekkoraft.admin.RaftStatus;
@@ -367,11 +368,10 @@ final class Host {
     process.execute(() -> node.groups().forEach(group -> group.admin().transferLeadership()));
   }
 
-  /** Whether the leaders of all event groups are quiescent. */
-  CompletableFuture<Boolean> areGroupsQuiescent() {
+  /** The last index in the log of each event group's leader. */
+  CompletableFuture<List<LogIndex>> lastIndexes() {
     return request(() -> Stages.all(node.groups().stream().map(it -> it.admin().leader()).toList()))
-        .thenApply(
-            all -> all.stream().allMatch(it -> it.filter(RaftStatus::quiescent).isPresent()));
+        .thenApply(all -> all.stream().map(it -> it.orElseThrow().lastIndex()).toList());
   }
 
   /** Reads this host's own replica of a group. */

@@ -207,7 +207,7 @@ class KnownFailuresTest {
   }
 
   @Test
-  @DisplayName("quiescent followers that learn that their leader is down use staggered elections")
+  @DisplayName("followers that learn that their leader is down use staggered elections")
   void staggeredElection() {
     var failureDetectionTime = Duration.ofMillis(250);
     // In a staggered election, the second peer becomes a candidate after three quarters of the
@@ -215,13 +215,11 @@ class KnownFailuresTest {
     var secondCandidateDelay = Duration.ofMillis(1500);
     overSeeds(
         5,
-        "election-timeout { min = 2s, max = 4s }, quiescence.after = 100ms",
+        "election-timeout { min = 2s, max = 4s }",
         cluster -> {
+          cluster.startFailureDetectors();
           cluster.replicate(put(1), 5);
           var leader = cluster.awaitLeader();
-          cluster.await(
-              "all peers are quiescent",
-              () -> allRunningPeersMatch(cluster, RaftStatus::quiescent));
           cluster.runFor(Duration.ofSeconds(2)); // All leases must have expired.
           var term = cluster.newestTerm();
           var before = cluster.time();

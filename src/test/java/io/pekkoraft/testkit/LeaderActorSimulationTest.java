@@ -33,12 +33,6 @@ class LeaderActorSimulationTest {
   }
 
   @Test
-  @DisplayName("the actor also stops when a quiescent leader is cut off")
-  void lostQuorumWhileQuiescent() {
-    overSeeds(LeaderActorStories::lostQuorumWhileQuiescent);
-  }
-
-  @Test
   @DisplayName("the actor does not run while its leader can't apply a command")
   void cannotApply() {
     overSeeds(LeaderActorStories::cannotApply);

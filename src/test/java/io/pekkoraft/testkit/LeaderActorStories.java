@@ -49,11 +49,6 @@ public final class LeaderActorStories {
     cutOff(simulation(seed), Duration.ofMillis(360));
   }
 
-  /** A quiescent leader first has to learn from the failure detector, after up to 250 ms. */
-  public static void lostQuorumWhileQuiescent(long seed) {
-    cutOff(simulation(seed).settings("quiescence.after = 100ms"), Duration.ofMillis(660));
-  }
-
   private static void cutOff(Simulation simulation, Duration limit) {
     simulation.run(
         cluster -> {
@@ -61,7 +56,6 @@ public final class LeaderActorStories {
           var old = jobs.awaitOneOnLeader();
           var oldTerm = jobs.running().get(old);
           cluster.runFor(Duration.ofSeconds(2));
-          assertThat(cluster.status(old).orElseThrow().quiescent()).isEqualTo(cluster.canQuiesce());
 
           cluster.isolate(old);
 

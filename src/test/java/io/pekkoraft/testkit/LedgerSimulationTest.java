@@ -35,7 +35,7 @@ class LedgerSimulationTest {
 
   @Test
   @FullTier
-  @DisplayName("idle instances, deletions that wait, and the status wake no quiescent group")
+  @DisplayName("idle instances, deletions that wait, and the status append nothing to the logs")
   void idle() {
     LedgerStories.idle(2);
   }

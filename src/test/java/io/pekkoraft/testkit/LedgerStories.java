@@ -75,21 +75,22 @@ public final class LedgerStories {
             load.hosts.runFor(Duration.ofMillis(100));
           }
           load.hosts.runFor(A_WHILE);
-          requireQuiescence(load, Duration.ofSeconds(8));
+          requireNoWrites(load, Duration.ofSeconds(8));
           load.deployment.resume(PublisherOracle.NAME);
           load.hosts.runFor(A_WHILE.multipliedBy(2));
-          requireQuiescence(load, Duration.ofSeconds(12));
+          requireNoWrites(load, Duration.ofSeconds(12));
         });
   }
 
-  /** It looks more often than a group that is woken could become quiescent again. */
-  private static void requireQuiescence(LedgerLoad load, Duration duration) {
+  private static void requireNoWrites(LedgerLoad load, Duration duration) {
     var interval = Duration.ofMillis(200);
+    var before = load.hosts.host(1).lastIndexes();
     for (var i = 0; i < duration.dividedBy(interval); i++) {
       load.deployment.send(ProjectionAdmin::list);
-      var isQuiescent = load.hosts.host(1).areGroupsQuiescent();
+      var now = load.hosts.host(1).lastIndexes();
       load.hosts.runFor(interval);
-      assertThat(isQuiescent).as("quiescent at %s", load.hosts.time()).isCompletedWithValue(true);
+      assertThat(before).isCompleted();
+      assertThat(now).as("the logs at %s", load.hosts.time()).isCompletedWithValue(before.join());
     }
   }
 

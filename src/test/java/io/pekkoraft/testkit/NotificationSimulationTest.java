@@ -77,9 +77,9 @@ class NotificationSimulationTest {
   }
 
   @Test
-  @DisplayName("a group with subscribers stays quiescent")
-  void quiescentGroup() {
-    overSeeds(NotificationStories::quiescentGroup);
+  @DisplayName("subscribers of an idle group do not fail, and get its next values at once")
+  void idleGroup() {
+    overSeeds(NotificationStories::idleGroup);
   }
 
   @Test

@@ -10,7 +10,6 @@ import io.pekkoraft.PublishingMachine.Posted;
 import io.pekkoraft.RaftException.SubscriptionFailed;
 import io.pekkoraft.RaftException.SubscriptionFailed.Reason;
 import io.pekkoraft.admin.LogPosition;
-import io.pekkoraft.admin.RaftStatus;
 import io.pekkoraft.protocol.ClientMessage.TakeSnapshot;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -253,10 +252,9 @@ public final class NotificationStories {
             });
   }
 
-  /** Subscribers neither wake an idle group nor fail in it, and get its next values at once. */
-  public static void quiescentGroup(long seed) {
+  /** Subscribers do not fail in an idle group, and get its next values at once. */
+  public static void idleGroup(long seed) {
     simulation(seed)
-        .settings("quiescence.after = 100ms")
         .run(
             cluster -> {
               var subscriber = openSubscriber(cluster);
@@ -264,12 +262,9 @@ public final class NotificationStories {
               var leader = cluster.awaitLeader();
               atFollower.disconnect(leader);
               cluster.runFor(Duration.ofSeconds(1));
-              var messages = cluster.network().messages();
 
               cluster.runFor(Duration.ofMinutes(1));
 
-              assertThat(cluster.status(leader).map(RaftStatus::quiescent)).contains(true);
-              assertThat(cluster.network().messages() - messages).isLessThan(20);
               post(cluster, "a");
               awaitTexts(cluster, subscriber, Duration.ofMillis(10), "a");
               awaitTexts(cluster, atFollower, "a");

@@ -20,9 +20,9 @@ class TimerSimulationTest {
   }
 
   @Test
-  @DisplayName("a quiescent group wakes for a timer, and stamps rarely until then")
-  void quiescentGroup() {
-    overSeeds(TimerStories::quiescentGroup);
+  @DisplayName("an idle group fires a timer, and stamps rarely until then")
+  void idleGroup() {
+    overSeeds(TimerStories::idleGroup);
   }
 
   @Test

@@ -41,15 +41,14 @@ public final class TimerStories {
     cluster.await("the timer fires", latest.minus(cluster.time()), () -> rings(cluster) == 1);
   }
 
-  public static void quiescentGroup(long seed) {
+  public static void idleGroup(long seed) {
     run(
         seed,
-        "quiescence { after = 100ms, heartbeat-interval = 10m }",
+        "heartbeat-interval = 1s, election-timeout { min = 3s, max = 6s }",
         cluster -> {
           var due = start(cluster, Duration.ofHours(1));
           var leader = cluster.awaitLeader();
           cluster.runFor(due.minus(cluster.time()).minusMillis(1));
-          assertThat(cluster.status(leader).orElseThrow().quiescent()).isTrue();
           assertThat(cluster.status(leader).orElseThrow().lastIndex().value())
               .as("a stamp in each minute, and more near the end")
               .isBetween(60L, 120L);

@@ -62,7 +62,7 @@ public final class VersionStories {
     run(
         seed,
         1,
-        "quiescence.after = 100ms",
+        "",
         story -> {
           var cluster = story.cluster;
           var learner = PeerId.of("p4");

@@ -89,7 +89,7 @@ public final class Node implements Extension {
     var environment = NodeEnvironment.of(system);
 
     // 1. The checks that need no open file.
-    var raft = PeerSettings.forEventGroups(DataDirectory.settingsOf(system));
+    var raft = PeerSettings.create(DataDirectory.settingsOf(system));
     var settings = StoreSettings.of(system);
     var scrubSettings = Scrub.Settings.of(system);
     var archiveSettings = ArchiveSettings.of(system);

@@ -94,7 +94,6 @@ record GroupStateJson(
         .put("first", status.firstIndex().value())
         .put("last", status.lastIndex().value())
         .put("incarnationMismatch", status.incarnationMismatch())
-        .put("quiescent", status.quiescent())
         .put("learner", status.isLearner())
         .put("member", status.isMember());
   }

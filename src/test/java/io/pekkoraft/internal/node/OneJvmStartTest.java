@@ -1,12 +1,10 @@
 package io.pekkoraft.internal.node;
 
 import static io.pekkoraft.Futures.await;
-import static io.pekkoraft.Futures.awaitUntil;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.typesafe.config.ConfigFactory;
-import io.pekkoraft.admin.RaftStatus;
 import io.pekkoraft.admin.health.Health;
 import io.pekkoraft.internal.cluster.placement.LocalPlacement;
 import io.pekkoraft.internal.cluster.placement.driver.PlacementGroup;
@@ -56,8 +54,8 @@ class OneJvmStartTest {
   }
 
   @Test
-  @DisplayName("a store has one event group beside the placement group, both quiescent at rest")
-  void quiescentGroups() throws Exception {
+  @DisplayName("a store has one event group beside the placement group")
+  void oneEventGroup() throws Exception {
     await(
         start("pekko-raft { event-store.groups = 1, election-timeout { min = 1s, max = 2s } }")
             .ready());
@@ -66,10 +64,6 @@ class OneJvmStartTest {
     assertThat(await(Explanations.ofLocalPeers(kit.system(), TIMEOUT)))
         .as("one peer of the event group and one of the placement group")
         .hasSize(2);
-    awaitUntil(
-        () ->
-            await(Explanations.ofLocalPeers(kit.system(), TIMEOUT)).stream()
-                .allMatch(peer -> peer.status().filter(RaftStatus::quiescent).isPresent()));
   }
 
   @Test

@@ -13,7 +13,6 @@ import io.opentelemetry.context.Context;
 import io.opentelemetry.context.ContextKey;
 import io.pekkoraft.PersistenceSystems;
 import io.pekkoraft.Slow;
-import io.pekkoraft.admin.RaftStatus;
 import io.pekkoraft.internal.cluster.placement.LocalPlacement;
 import io.pekkoraft.internal.core.common.util.Slices;
 import io.pekkoraft.internal.ops.adminapi.ReaderLag;
@@ -76,7 +75,6 @@ class ReadJournalTest {
               namespace = b
               skip-unreadable = ["@b:Cart|1#1"]
             }
-            pekko-raft.quiescence.after = 3s
             """
                 + LocalPlacement.TEST_REPLICAS
                 + " = 3");
@@ -114,7 +112,6 @@ class ReadJournalTest {
 
     await(write(system, id, "a"));
     assertThat(next(bySlices)).as("typed adapters are not applied").isEqualTo("A");
-    awaitUntil(() -> await(group.leader()).filter(RaftStatus::quiescent).isPresent());
     var leader = transferLeadership(group);
     await(write(system, id, "b"));
     assertThat(next(bySlices)).isEqualTo("B");

@@ -1,7 +1,6 @@
 package io.pekkoraft.tool.cli;
 
 import static io.pekkoraft.Futures.await;
-import static io.pekkoraft.Futures.awaitUntil;
 import static io.pekkoraft.Futures.awaitValue;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -221,7 +220,7 @@ class ProjectionCommandsTest {
   }
 
   @Test
-  @DisplayName("a paused instance has the lag of its next event, and the status wakes no group")
+  @DisplayName("a paused instance has the lag of its next event")
   void pauseAndResume() throws Exception {
     runView("paused");
     awaitInstance("paused", it -> it.lagMillis().equals(Optional.of(0L)));
@@ -236,13 +235,6 @@ class ProjectionCommandsTest {
     var event = await(EntityReader.of(worker).events("Account|bob", number, 1)).get(0);
     long lag = awaitInstance("paused", it -> it.lagMillis().orElse(0L) > 0).lagMillis().get();
     assertThat(Instant.now().minusMillis(lag)).isAfter(event.timestamp().minusSeconds(1));
-    for (var group : RaftStore.get(nodes.system("store")).groups()) {
-      awaitUntil(
-          () -> {
-            await(admin.list());
-            return await(group.admin().leader()).filter(it -> it.quiescent()).isPresent();
-          });
-    }
 
     ctl("resume", "paused", "--instance", "all").exits(ExitCode.OK);
     awaitText("/raft/projections", "\"offset\":\"" + event.offset() + "\"");

@@ -4,14 +4,12 @@ import static io.pekkoraft.Futures.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.typesafe.config.ConfigFactory;
-import io.pekkoraft.Futures;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.Slow;
 import io.pekkoraft.SumMachine;
 import io.pekkoraft.SumMachine.Add;
 import io.pekkoraft.admin.RaftStatus;
 import io.pekkoraft.javadsl.RaftGroup;
-import io.pekkoraft.javadsl.RaftSettings;
 import java.time.Duration;
 import java.util.Optional;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
@@ -53,28 +51,6 @@ class FaultInjectionTest {
           var status = await(group.admin().status(oldLeader)).orElseThrow();
           return assertThat(status.leader()).isPresent().isNotEqualTo(Optional.of(oldLeader));
         });
-  }
-
-  @Test
-  @DisplayName(
-      "quiescent followers notice that their leader is isolated, as they would on other nodes")
-  void quiescentLeaderIsReplaced() throws Exception {
-    var settings =
-        RaftSettings.create(kit.system(), ConfigFactory.parseString("quiescence.after = 250ms"));
-    var group =
-        RaftGroup.spawn(
-            kit.system(), "idle", PeerId.setOf("p1", "p2", "p3"), SumMachine::new, settings);
-    for (var peer : group.admin().peers()) {
-      Futures.awaitUntil(
-          () -> await(group.admin().status(peer)).filter(RaftStatus::quiescent).isPresent());
-    }
-    var oldLeader = leaderOf(group);
-
-    FaultInjection.get(kit.system()).isolate("idle", oldLeader.orElseThrow());
-
-    kit.createTestProbe()
-        .awaitAssert(
-            TIMEOUT, () -> assertThat(leaderOf(group)).isPresent().isNotEqualTo(oldLeader));
   }
 
   private static Optional<PeerId> leaderOf(RaftGroup group) throws Exception {

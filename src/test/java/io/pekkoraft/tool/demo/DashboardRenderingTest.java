@@ -107,7 +107,7 @@ class DashboardRenderingTest {
   private static String peer(String id, String role, String leader, String extraFields) {
     return """
     {"id":"%s","isolated":false,"role":"%s","term":7,"leader":"%s","votedFor":"%s","commit":9,\
-    "applied":9,"first":1,"last":9,"incarnationMismatch":false,"quiescent":false,"learner":false,\
+    "applied":9,"first":1,"last":9,"incarnationMismatch":false,"learner":false,\
     "member":true%s}\
     """
         .formatted(id, role, leader, leader, extraFields);

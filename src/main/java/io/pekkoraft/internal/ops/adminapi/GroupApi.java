@@ -86,7 +86,6 @@ public interface GroupApi {
       LogIndex firstIndex,
       LogIndex lastIndex,
       boolean incarnationMismatch,
-      boolean quiescent,
       @JsonInclude(NON_ABSENT) Optional<String> dataLoss,
       GroupMembers configuration,
       @JsonInclude(NON_ABSENT) Optional<SortedMap<PeerId, RaftStatus.FollowerStatus>> peers) {
@@ -107,7 +106,6 @@ public interface GroupApi {
           status.firstIndex(),
           status.lastIndex(),
           status.incarnationMismatch(),
-          status.quiescent(),
           status.dataLoss().map(redaction),
           GroupMembers.of(status.configuration()),
           status.isLeader() ? Optional.of(status.followers()) : Optional.empty());

@@ -242,7 +242,7 @@ public final class ClusterDiagnosis {
   }
 
   private void checkPeers() {
-    var own = ofPeers.stream().filter(it -> it.kind() != Kind.QUIESCENT && !isCausedByNode(it));
+    var own = ofPeers.stream().filter(it -> !isCausedByNode(it));
     problems.addAll(SameProblems.merge(own.sorted(Comparator.comparing(Problem::severity))));
   }
 

@@ -194,7 +194,6 @@ class AdminHttpTest {
             "firstIndex",
             "lastIndex",
             "configuration",
-            "quiescent",
             "incarnationMismatch",
             "peers");
     var id = leader.get("id").textValue();

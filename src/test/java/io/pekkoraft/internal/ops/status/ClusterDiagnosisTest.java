@@ -70,7 +70,7 @@ class ClusterDiagnosisTest {
   @Test
   @DisplayName("three healthy replicas tolerate one failure, and two tolerate none")
   void missingReplica() {
-    var complete = status(LEADER, follower("p2"), follower("p3").withQuiescent(true));
+    var complete = status(LEADER, follower("p2"), follower("p3"));
     var incomplete = status(LEADER, follower("p2"));
 
     assertProblems(complete);
@@ -153,7 +153,7 @@ class ClusterDiagnosisTest {
   }
 
   @Test
-  @DisplayName("a group is unavailable without a leader, and with a quiescent leader that is alone")
+  @DisplayName("a group is unavailable without a leader, and with a leader that is alone")
   void unavailable() {
     assertThat(List.of(group(), group(follower("p2"), follower("p3")), group(LEADER)))
         .allMatch(group -> group.state() == GroupState.UNAVAILABLE)

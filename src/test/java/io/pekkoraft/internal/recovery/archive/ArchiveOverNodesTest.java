@@ -13,7 +13,6 @@ import io.pekkoraft.Notebook;
 import io.pekkoraft.PersistenceSystems;
 import io.pekkoraft.S3Server;
 import io.pekkoraft.Transfers;
-import io.pekkoraft.admin.RaftStatus;
 import io.pekkoraft.admin.backup.ArchiveStatus;
 import io.pekkoraft.admin.backup.RestoreTarget;
 import io.pekkoraft.admin.management.RaftManagement;
@@ -193,22 +192,11 @@ class ArchiveOverNodesTest {
 
   @Test
   @Order(3)
-  @DisplayName("in an idle cluster the instant advances while all groups are quiescent")
+  @DisplayName("in an idle cluster the instant advances ")
   void idle() throws Exception {
-    awaitUntil(
-        () -> {
-          var isQuiescent = true;
-          for (var round = 0; round < 3; round++) {
-            awaitArchived();
-            for (var group : Node.get(nodes.get(0)).groups()) {
-              isQuiescent &=
-                  await(group.admin().status(group.admin().peers().first()))
-                      .filter(RaftStatus::quiescent)
-                      .isPresent();
-            }
-          }
-          return isQuiescent;
-        });
+    for (var round = 0; round < 3; round++) {
+      awaitArchived();
+    }
     awaitUntil(() -> status(nodes.get(0)).lastDrill().isPresent());
     assertThat(ctl("status").out())
         .contains("Archive: restorable to", "s3://archives/notes", "\nLast restore drill: passed");

@@ -87,7 +87,7 @@ class StoreSimulationTest {
       "a full follower stops no write, gets neither entries nor leadership, and catches up when it"
           + " has room")
   void fullFollower() {
-    for (var log : List.of("quiescence.after = 500ms", StoreStories.SHORT_LOG)) {
+    for (var log : List.of("", StoreStories.SHORT_LOG)) {
       StoreStories.run(
           1,
           log,
@@ -139,7 +139,7 @@ class StoreSimulationTest {
   void fullQuorum() {
     StoreStories.run(
         1,
-        "quiescence.after = 500ms",
+        "",
         (cluster, story) -> {
           var leader = cluster.awaitLeader();
           var full = cluster.others(leader).get(0);

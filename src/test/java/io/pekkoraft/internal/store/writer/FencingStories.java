@@ -277,14 +277,13 @@ public final class FencingStories {
     SimulatedStore.simulation()
         .seed(seed)
         .peers(seed % 4 == 0 ? 5 : 3)
-        .settings(
-            "quiescence.after = 250ms, snapshots { min-entries = 5, max-entries = 20, keep-size = 0"
-                + " }")
+        .settings("snapshots { min-entries = 5, max-entries = 20, keep-size = 0 }")
         .run(cluster -> counts.add(new FencingStories(cluster).run()));
     return counts.get(0);
   }
 
   private Counts run() {
+    cluster.startFailureDetectors();
     cluster.network().varyLatency(upTo(30).plusMillis(1));
     var end = cluster.time().plus(LENGTH);
     while (cluster.time().compareTo(end) < 0) {

@@ -1,6 +1,5 @@
 package io.pekkoraft.internal.cluster.placement.driver;
 
-import com.typesafe.config.ConfigFactory;
 import io.pekkoraft.admin.RaftStatus;
 import io.pekkoraft.admin.VersionedConfiguration;
 import io.pekkoraft.internal.cluster.placement.plan.PlacementTable;
@@ -39,17 +38,10 @@ public final class GroupClients {
     this.system = system;
     this.locator = locator;
     this.eventGroupSettings = eventGroupSettings;
-    this.placementSettings =
-        PeerSettings.create(
-            ConfigFactory.parseString("quiescence.after = off")
-                .withFallback(DataDirectory.settingsOf(system)));
+    this.placementSettings = PeerSettings.create(DataDirectory.settingsOf(system));
   }
 
-  /**
-   * The settings of a group's peers and clients. The placement group never becomes quiescent: the
-   * driver runs with that group's leader, so if the leader stopped, no request would wake the
-   * group.
-   */
+  /** The settings of a group's peers and clients. */
   public PeerSettings settingsOf(String group) {
     if (group.equals(PlacementTable.GROUP)) {
       return placementSettings;

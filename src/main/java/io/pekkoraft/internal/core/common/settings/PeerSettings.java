@@ -5,7 +5,6 @@ import static io.pekkoraft.internal.core.common.util.SettingsReader.read;
 
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigUtil;
-import com.typesafe.config.ConfigValueFactory;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.internal.core.common.files.DataDirectory;
 import io.pekkoraft.internal.core.common.util.SettingsReader;
@@ -30,7 +29,6 @@ import org.apache.pekko.actor.typed.ActorSystem;
  * @param wal the journal plugin for the term, the vote and the log
  * @param client timeouts of {@code RaftGroup} and {@code RaftClient}
  * @param leadership which peer should lead, and when a leader transfers leadership
- * @param quiescence when an idle group becomes quiescent
  * @param config the section {@code pekko-raft} that these values were read from
  */
 public record PeerSettings(
@@ -44,7 +42,6 @@ public record PeerSettings(
     Wal wal,
     Client client,
     Leadership leadership,
-    Quiescence quiescence,
     InternalLimits limits,
     Config config) {
 
@@ -64,12 +61,6 @@ public record PeerSettings(
               + MIN_HEARTBEATS
               + " of election-timeout.min, "
               + SettingsReader.text(electionTimeout.min()));
-    }
-    if (quiescence.isOn() && quiescence.heartbeatInterval().compareTo(electionTimeout.max()) < 0) {
-      throw outOfRange(
-          "quiescence.heartbeat-interval",
-          quiescence.heartbeatInterval(),
-          "must be at least election-timeout.max, " + SettingsReader.text(electionTimeout.max()));
     }
   }
 
@@ -123,20 +114,8 @@ public record PeerSettings(
             priorities(config.getConfig("leadership.priorities")),
             durationOrOff(config, "leadership.return-leadership-after"),
             config.getDuration("leadership.disk-timeout")),
-        read(Quiescence.class, withAutoQuiescence(config, "off"), "quiescence"),
         limits,
         config);
-  }
-
-  /** Reads the settings for the groups of the event store, which become quiescent by default. */
-  public static PeerSettings forEventGroups(Config config) {
-    return create(withAutoQuiescence(config, "250ms"));
-  }
-
-  private static Config withAutoQuiescence(Config config, String after) {
-    return config.getString("quiescence.after").equals("auto")
-        ? config.withValue("quiescence.after", ConfigValueFactory.fromAnyRef(after))
-        : config;
   }
 
   private static LeaderPriorities priorities(Config config) {
@@ -277,24 +256,6 @@ public record PeerSettings(
       returnLeadershipAfter.ifPresent(
           after -> requirePositive("leadership.return-leadership-after", after));
       requirePositive("leadership.disk-timeout", diskTimeout);
-    }
-  }
-
-  /**
-   * When an idle group becomes quiescent.
-   *
-   * @param after how long the group must have been idle; empty for never
-   * @param heartbeatInterval how often the leader of a quiescent group sends a heartbeat; at least
-   *     the longest election timeout
-   */
-  public record Quiescence(Optional<Duration> after, Duration heartbeatInterval) {
-    public Quiescence {
-      after.ifPresent(idle -> requirePositive("quiescence.after", idle));
-      requirePositive("quiescence.heartbeat-interval", heartbeatInterval);
-    }
-
-    public boolean isOn() {
-      return after.isPresent();
     }
   }
 

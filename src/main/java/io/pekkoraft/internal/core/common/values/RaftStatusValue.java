@@ -27,7 +27,6 @@ public record RaftStatusValue(
     SortedMap<PeerId, FollowerStatus> followers,
     VersionedConfiguration configuration,
     boolean incarnationMismatch,
-    boolean quiescent,
     LogIndex catchUpTarget,
     GroupId groupId,
     Optional<String> groupProblem,
@@ -60,7 +59,6 @@ public record RaftStatusValue(
         LogIndex.ZERO,
         Collections.emptySortedMap(),
         VersionedConfiguration.initial(Configuration.NONE),
-        false,
         false,
         LogIndex.ZERO,
         GroupId.NONE,
@@ -118,10 +116,6 @@ public record RaftStatusValue(
 
   public RaftStatusValue withIncarnationMismatch(boolean incarnationMismatch) {
     return with(this, "incarnationMismatch", incarnationMismatch);
-  }
-
-  public RaftStatusValue withQuiescent(boolean quiescent) {
-    return with(this, "quiescent", quiescent);
   }
 
   public RaftStatusValue withCatchUpTarget(LogIndex catchUpTarget) {

@@ -3,7 +3,6 @@ package io.pekkoraft.internal.core.raft.leader;
 import io.pekkoraft.LogIndex;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.admin.RaftStatus.FollowerStatus;
-import io.pekkoraft.admin.RaftStatus.FollowerStatus.State;
 import io.pekkoraft.internal.core.raft.peer.LeaderContact;
 import io.pekkoraft.internal.core.raft.peer.PeerContext;
 import io.pekkoraft.internal.core.raft.peer.PeerState;
@@ -47,9 +46,6 @@ public final class Followers {
    */
   private final SortedMap<PeerId, Long> startedInRound = new TreeMap<>();
 
-  /** When the group last woke up or this peer became leader. Earlier silence does not count. */
-  private long awakeSince;
-
   /** How long each other voter had been silent at the last heartbeat tick. */
   private SortedMap<PeerId, Duration> lastSilence = Collections.emptySortedMap();
 
@@ -63,7 +59,6 @@ public final class Followers {
         .configuration()
         .peersExcept(state.id())
         .forEach(id -> add(id, state.log().lastIndex().next()));
-    countSilenceFromNow();
   }
 
   private void add(PeerId follower, LogIndex next) {
@@ -99,16 +94,6 @@ public final class Followers {
   /** The index through which a follower's log is known to equal the leader's. */
   public LogIndex match(PeerId follower) {
     return contains(follower) ? progress.get(follower).match() : LogIndex.ZERO;
-  }
-
-  /** Whether all followers have the whole log and have answered recently. */
-  public boolean areAllUpToDate() {
-    var last = state.log().lastIndex();
-    return recentlyHeard().containsAll(progress.keySet())
-        && progress.values().stream()
-            .map(Progress::status)
-            .allMatch(
-                status -> status.state() == State.REPLICATE && status.matchIndex().equals(last));
   }
 
   /** Sends only heartbeats to these followers, and resumes replication to all others. */
@@ -188,11 +173,6 @@ public final class Followers {
     return now;
   }
 
-  /** Call it when the group wakes up: quiescent followers had no reason to answer. */
-  void countSilenceFromNow() {
-    awakeSince = leaderContact.clock().now();
-  }
-
   /** Counts a follower as silent, because another incarnation of it sent a message. */
   public void countAsSilent(PeerId follower) {
     var before = recentlyHeardSince() - 1;
@@ -217,24 +197,14 @@ public final class Followers {
     return recentlyHeard;
   }
 
-  /**
-   * Whether the group woke up within an election timeout, and a follower has not answered since.
-   */
-  boolean isFirstReplyPending() {
-    return lastHeardAt.values().stream().anyMatch(at -> at - awakeSince < 0)
-        && awakeSince - recentlyHeardSince() >= 0;
-  }
-
-  /** How long each follower has been silent while the group was awake. */
+  /** How long each follower has been silent . */
   public SortedMap<PeerId, Duration> silence() {
     var now = silenceJudgedAt();
     var silence = new TreeMap<PeerId, Duration>();
-    lastHeardAt.forEach(
-        (follower, at) -> silence.put(follower, Duration.ofNanos(now - Math.max(at, awakeSince))));
+    lastHeardAt.forEach((follower, at) -> silence.put(follower, Duration.ofNanos(now - at)));
     return silence;
   }
 
-  /** Unlike {@link #silence}, this counts the time in which the group was quiescent. */
   boolean isSilentLongerThan(PeerId follower, Duration limit) {
     return silenceJudgedAt() - lastHeardAt.get(follower) > limit.toNanos();
   }

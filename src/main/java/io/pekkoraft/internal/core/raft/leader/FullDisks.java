@@ -68,7 +68,7 @@ public final class FullDisks {
   }
 
   /** Whether no peer is known to have a full disk. */
-  public boolean isEmpty() {
+  private boolean isEmpty() {
     return remainingHeartbeats.isEmpty() && !context.isDiskFull();
   }
 

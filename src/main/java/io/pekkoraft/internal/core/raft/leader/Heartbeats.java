@@ -7,7 +7,6 @@ import io.pekkoraft.internal.core.raft.peer.Outbox;
 import io.pekkoraft.internal.core.raft.peer.PeerContext;
 import io.pekkoraft.internal.core.raft.peer.PeerState;
 import io.pekkoraft.internal.core.raft.protocol.PeerMessage.AppendEntries;
-import io.pekkoraft.internal.core.raft.protocol.PeerMessage.Quiesce;
 import io.pekkoraft.internal.core.raft.rules.log.EntryBatch;
 import io.pekkoraft.internal.core.raft.rules.replication.HeartbeatRounds;
 import io.pekkoraft.internal.core.raft.rules.replication.Progress;
@@ -18,7 +17,7 @@ import java.util.Set;
 /**
  * Begins a leader's rounds. A round sends a message to the followers at once, with entries if there
  * are any. It keeps them from starting an election (§5.2), and their replies prove that this peer
- * still leads (thesis §6.2, §6.4). {@link LeaderQuiescence} has the timer.
+ * still leads (thesis §6.2, §6.4).
  */
 public final class Heartbeats {
   private final PeerContext context;
@@ -56,7 +55,7 @@ public final class Heartbeats {
   /**
    * Sends a regular heartbeat, which may wait briefly to be combined with those of other groups.
    */
-  void sendOnSchedule() {
+  public void sendOnSchedule() {
     quorumFirst.intervalEnded(
         state.log().lastIndex().value() - lastIndexAtRegularHeartbeat.value());
     lastIndexAtRegularHeartbeat = state.log().lastIndex();
@@ -108,27 +107,18 @@ public final class Heartbeats {
     rounds.updateConfirmed(state.configuration()); // The leader alone may be a quorum.
   }
 
-  /**
-   * Asks all followers to become quiescent. The request replaces a heartbeat.
-   *
-   * @return the round of the request
-   */
-  long requestQuiescence() {
-    lastHeartbeatAtNanos = context.nanoTime();
-    rounds.begin(lastHeartbeatAtNanos);
-    var request =
-        new Quiesce(
-            state.id(), state.term(), state.log().last(), rounds.last(), replicator.leaseNanos());
-    followers.all().keySet().forEach(follower -> outbox.sendNow(follower, request));
-    rounds.updateConfirmed(state.configuration());
-    return rounds.last();
+  /** Sends heartbeats on time even if the timer's message waits in a full mailbox. */
+  public void sendIfDue() {
+    if (isDue()) {
+      sendNow();
+    }
   }
 
   /**
    * Whether a heartbeat must not wait for the timer. The timer is always a little late, and a
    * second heartbeat just before it would cost each deferred follower another write.
    */
-  boolean isDue() {
+  private boolean isDue() {
     var interval = context.settings().heartbeatInterval().toNanos();
     return context.nanoTime() - lastHeartbeatAtNanos
         >= interval + (quorumFirst.isActive() ? interval / 2 : 0);

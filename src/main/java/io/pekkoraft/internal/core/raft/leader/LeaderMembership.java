@@ -52,13 +52,9 @@ public final class LeaderMembership {
   private final Followers followers;
   private final Heartbeats heartbeats;
   private final LeadershipTransfer transfer;
-  private final LeaderQuiescence quiescence;
   private final LeaderVersion version;
 
   private Optional<ChangeMembership> currentChange = Optional.empty();
-
-  /** A request that waits until the leader knows which followers are available. */
-  private Optional<ChangeMembership> deferred = Optional.empty();
 
   private final SortedMap<PeerId, CatchUpMonitor> catchingUp = new TreeMap<>();
 
@@ -83,7 +79,6 @@ public final class LeaderMembership {
       Replicator replicator,
       Heartbeats heartbeats,
       LeadershipTransfer transfer,
-      LeaderQuiescence quiescence,
       LeaderVersion version) {
     this.context = context;
     this.state = state;
@@ -93,11 +88,10 @@ public final class LeaderMembership {
     this.followers = replicator.followers();
     this.heartbeats = heartbeats;
     this.transfer = transfer;
-    this.quiescence = quiescence;
     this.version = version;
     knownIncarnations.put(state.id(), state.incarnation());
     // The previous leader may not have notified these peers. A replica that was moved away is
-    // deleted by its node, so it would not answer, and its notices would keep the group awake.
+    // deleted by its node, so it would not answer.
     state.membership().removedPeers().stream()
         .filter(removed -> !removed.equals(state.id()) && !context.isMoving(removed))
         .forEach(this::notifyRemovedPeer);
@@ -106,22 +100,6 @@ public final class LeaderMembership {
   // Starting a change.
 
   public void request(ChangeMembership request) {
-    if (quiescence.isAvailabilityUnknown() && deferred.isEmpty()) {
-      deferred = Optional.of(request);
-    } else {
-      start(request);
-    }
-  }
-
-  private void startDeferred() {
-    if (deferred.isPresent() && !quiescence.isAvailabilityUnknown()) {
-      var request = deferred.get();
-      deferred = Optional.empty();
-      start(request);
-    }
-  }
-
-  private void start(ChangeMembership request) {
     try {
       requireNoChangeOrTransfer();
       // Checked before any peer has to catch up.
@@ -148,12 +126,11 @@ public final class LeaderMembership {
           ChangeRefused.Reason.IN_PROGRESS,
           state.id() + " is transferring leadership. Try again shortly.");
     }
-    var other = currentChange.or(() -> deferred);
-    if (other.isPresent()) {
+    if (currentChange.isPresent()) {
       throw new ChangeRefused(
           ChangeRefused.Reason.IN_PROGRESS,
           "Another membership change is under way: "
-              + other.get().change()
+              + currentChange.get().change()
               + ". Try again when that change has ended.");
     }
   }
@@ -208,7 +185,6 @@ public final class LeaderMembership {
   // New voters catch up.
 
   public void checkCatchUp() {
-    startDeferred();
     if (!catchingUp.isEmpty()) {
       appendIfCaughtUp();
     }
@@ -317,14 +293,6 @@ public final class LeaderMembership {
   private void completeRequest(StatusReply<VersionedConfiguration> reply) {
     currentChange.ifPresent(request -> request.replyTo().tell(reply));
     currentChange = Optional.empty();
-  }
-
-  public boolean isIdle() {
-    return isFinalConfigurationCommitted()
-        && currentChange.isEmpty()
-        && deferred.isEmpty()
-        && catchingUp.isEmpty()
-        && removedPeers.isEmpty();
   }
 
   /** Whether the leader is no longer a voter and the configuration without it is committed. */
@@ -446,12 +414,6 @@ public final class LeaderMembership {
 
   /** Fails the waiting requests, because this peer no longer leads. */
   public void abandon() {
-    deferred.ifPresent(
-        request ->
-            request
-                .replyTo()
-                .tell(StatusReply.error(new RaftException.NotLeader(Optional.empty()))));
-    deferred = Optional.empty();
     if (catchingUp.isEmpty()) {
       completeRequest(
           StatusReply.error(

@@ -84,10 +84,6 @@ public final class LeaderReads {
   }
 
   /** Whether no read waits for its reply. */
-  public boolean isEmpty() {
-    return reads.size() == 0;
-  }
-
   private boolean isFull() {
     return reads.size() >= context.settings().limits().maxPendingReads();
   }

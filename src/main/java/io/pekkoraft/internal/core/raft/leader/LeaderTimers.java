@@ -13,8 +13,8 @@ import java.time.Duration;
 import org.slf4j.event.Level;
 
 /**
- * Appends an entry for each timer of the state machine that is due. One actor timer wakes the
- * leader for the earliest of them, also while the group is quiescent.
+ * Appends an entry for each timer of the state machine that is due. One actor timer expires when
+ * the earliest of them is due.
  *
  * <p>A peer that restarts knows only the time up to the last stamp in its log. So while a timer is
  * pending, an idle leader appends a stamp after a tenth of the time that this timer still had to
@@ -34,7 +34,6 @@ public final class LeaderTimers {
   private final Replicator replicator;
   private final LeaderCommands commands;
   private final LeadershipTransfer transfer;
-  private final LeaderQuiescence quiescence;
 
   /**
    * The last entry that may fire a timer. The leader appends no further one until it has applied
@@ -51,15 +50,13 @@ public final class LeaderTimers {
       Applier<?> applier,
       Replicator replicator,
       LeaderCommands commands,
-      LeadershipTransfer transfer,
-      LeaderQuiescence quiescence) {
+      LeadershipTransfer transfer) {
     this.context = context;
     this.state = state;
     this.applier = applier;
     this.replicator = replicator;
     this.commands = commands;
     this.transfer = transfer;
-    this.quiescence = quiescence;
     this.awaited = replicator.firstOwnIndex();
   }
 
@@ -82,11 +79,9 @@ public final class LeaderTimers {
     } else if (transfer.isUnderWay() || !commands.hasCapacityInLog()) {
       checkAt(now + context.settings().heartbeatInterval().toMillis(), now);
     } else if (now < dueAt) {
-      quiescence.wake();
       replicator.append(LogEntry.clock(state.term()));
       checkAt(Math.min(dueAt, nextStampAt(dueAt)), now);
     } else {
-      quiescence.wake();
       awaited = fire(timers, now);
     }
   }

@@ -77,10 +77,6 @@ public final class Successors {
                     leaderContact.clock().now()));
   }
 
-  public boolean willReturnLeadership() {
-    return settings.returnLeadershipAfter().isPresent() && preferred().isPresent();
-  }
-
   private Optional<PeerId> preferred() {
     return settings.priorities().preferredTo(state.id(), state.configuration().voters());
   }

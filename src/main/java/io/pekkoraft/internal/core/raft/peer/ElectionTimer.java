@@ -59,13 +59,6 @@ public final class ElectionTimer {
   private boolean recheckingMailbox;
 
   /**
-   * Whether {@link #restartQuiescent} has started the timer with the long timeout of a quiescent
-   * follower. The next restart then has to reschedule the underlying timer, which would otherwise
-   * fire too late.
-   */
-  private boolean quiescent;
-
-  /**
    * @param timeout supplies the range from which each timeout is drawn
    * @param rank supplies the number of voters with a higher leader priority than this peer
    */
@@ -94,7 +87,7 @@ public final class ElectionTimer {
     var range = timeout.get();
     var wait = range.draw(random).plus(range.priorityDelay(rank.getAsInt()));
     setDeadline(wait);
-    if (!running || quiescent || isTimeManual || deadline - timerDueAt < 0) {
+    if (!running || isTimeManual || deadline - timerDueAt < 0) {
       start(wait);
     }
   }
@@ -148,7 +141,6 @@ public final class ElectionTimer {
   private void start(Duration wait) {
     schedule(wait);
     running = true;
-    quiescent = false;
   }
 
   private void schedule(Duration delay) {
@@ -161,19 +153,9 @@ public final class ElectionTimer {
     timerDueAt = clock.now() + delay.toNanos();
   }
 
-  /** Restarts the timer with the long timeout of a quiescent follower. */
-  public void restartQuiescent(Duration wait) {
-    setDeadline(wait);
-    start(wait);
-    quiescent = true;
-  }
-
-  /**
-   * Starts an election timeout, unless one is running. A timeout that {@link #restartQuiescent} has
-   * started is replaced.
-   */
+  /** Starts an election timeout, unless one is running. */
   public void startUnlessRunning() {
-    if (!running || quiescent) {
+    if (!running) {
       restart();
     }
   }
@@ -189,7 +171,6 @@ public final class ElectionTimer {
   public void cancel() {
     timers.cancel(TIMEOUT);
     running = false;
-    quiescent = false;
   }
 
   /**

@@ -66,7 +66,7 @@ public final class LeaderContact {
   }
 
   /** Restarts the measurement of the leader's silence, without recording a delay. */
-  public void resetSilence() {
+  private void resetSilence() {
     heardAt = clock.now();
   }
 
@@ -94,14 +94,6 @@ public final class LeaderContact {
         || silence.compareTo(electionTimeout().max()) <= 0) {
       recordDelay(silence.toNanos());
     }
-  }
-
-  /**
-   * Records that the leader is quiescent, so that the time without heartbeats does not extend the
-   * election timeout.
-   */
-  public void leaderQuiescent() {
-    lastSender = null;
   }
 
   /**

@@ -22,7 +22,7 @@ import org.apache.pekko.pattern.StatusReply;
 /**
  * Serves a peer's {@link NotificationBuffer} to subscribers, in any role. A poll that finds no new
  * values waits for them (long polling). The peer knows nothing else of a subscriber, so one that
- * does not poll costs nothing. A poll does not wake a quiescent group.
+ * does not poll costs nothing.
  */
 public final class NotificationPolls {
   private static final SelfMessage EXPIRE = new SelfMessage.ExpirePolls();

@@ -6,15 +6,15 @@ import java.util.OptionalLong;
 import org.apache.pekko.actor.typed.ActorRef;
 
 /**
- * Tells a peer whether the other peers of its group are running, so that a quiescent group notices
- * a failure without heartbeats. Its information may be late or wrong; no safety guarantee of Raft
- * depends on it.
+ * Tells a peer whether the other peers of its group are running, so that followers can start an
+ * election as soon as their leader's process stops, without waiting for an election timeout. Its
+ * information may be late or wrong; no safety guarantee of Raft depends on it.
  *
  * <p>Each peer has its own instance, which only that peer calls. The methods never block and never
  * throw.
  */
 public interface PeerFailureDetector {
-  /** A detector that never knows a peer to be running, so groups never become quiescent. */
+  /** A detector that never knows a peer to be running, so only timeouts start elections. */
   PeerFailureDetector UNKNOWN =
       new PeerFailureDetector() {
         @Override

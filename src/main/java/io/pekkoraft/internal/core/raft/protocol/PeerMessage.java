@@ -212,29 +212,10 @@ public sealed interface PeerMessage extends RaftMessage {
   }
 
   /**
-   * The leader of an idle group asks a follower to become quiescent.
-   *
-   * @param last the last position in the leader's log; the whole log is committed
-   * @param round the leader's heartbeat round; the reply contains it
-   * @param leaseNanos the duration of the leader's lease in nanoseconds; 0 if leases are off
-   */
-  record Quiesce(PeerId from, Term term, LogPosition last, long round, long leaseNanos)
-      implements FromLeader {}
-
-  /**
-   * The reply to {@link Quiesce}: the sender has the leader's complete log and agrees to become
-   * quiescent.
-   */
-  record QuiesceAck(PeerId from, Term term, long round, Incarnation incarnation) implements Reply {}
-
-  /**
    * The leader reports that all peers have the log through this index, so that the receiver need
    * not retain these entries for them after a snapshot.
    */
   record ReleaseLog(PeerId from, Term term, LogIndex through) implements FromMember {}
-
-  /** Ends the quiescence of the receiver. */
-  record Wake(PeerId from, Term term) implements FromMember {}
 
   /**
    * Tells the leader the digest of the sender's state after the entry at {@code index}, so that the

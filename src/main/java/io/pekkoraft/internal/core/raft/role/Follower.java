@@ -13,7 +13,6 @@ import io.pekkoraft.internal.core.raft.protocol.PeerMessage.EntryMissing;
 import io.pekkoraft.internal.core.raft.protocol.PeerMessage.FromLeader;
 import io.pekkoraft.internal.core.raft.protocol.PeerMessage.InstallSnapshot;
 import io.pekkoraft.internal.core.raft.protocol.PeerMessage.PreVote;
-import io.pekkoraft.internal.core.raft.protocol.PeerMessage.Quiesce;
 import io.pekkoraft.internal.core.raft.protocol.PeerMessage.ReadIndexReply;
 import io.pekkoraft.internal.core.raft.protocol.PeerMessage.ReleaseLog;
 import io.pekkoraft.internal.core.raft.protocol.PeerMessage.RepairReply;
@@ -23,9 +22,9 @@ import io.pekkoraft.internal.core.raft.protocol.SelfMessage.PeerDown;
 import io.pekkoraft.internal.core.raft.protocol.SnapshotProgress;
 import io.pekkoraft.internal.core.raft.rules.election.StaggeredElection;
 import io.pekkoraft.protocol.ClientMessage.ReadRequest;
-import io.pekkoraft.protocol.ClientMessage.Request;
 import io.pekkoraft.protocol.RaftMessage;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.TreeSet;
 import org.apache.pekko.actor.typed.javadsl.Receive;
 
@@ -41,8 +40,13 @@ final class Follower extends Role {
   private final AppendReplies replies;
   private final FollowerReads reads;
   private final SnapshotInstaller installer;
-  private final FollowerQuiescence quiescence;
   private final FollowerRepair repair;
+
+  /**
+   * The uid of the leader's node, once the failure detector knows it. A different uid means that
+   * the node was restarted, so that its peer no longer leads.
+   */
+  private OptionalLong leaderUid = OptionalLong.empty();
 
   private int blockedElections;
 
@@ -56,9 +60,6 @@ final class Follower extends Role {
         new FollowerReads(context, state, peer.outbox(), peer.applier(), peer.readReplies());
     this.installer = new SnapshotInstaller(context, state, peer.outbox(), peer.snapshots());
     this.repair = new FollowerRepair(state, peer.outbox(), context::nextNumber);
-    this.quiescence =
-        new FollowerQuiescence(
-            context, state, peer.outbox(), peer.leaderContact(), peer.electionTimer());
   }
 
   @Override
@@ -71,7 +72,6 @@ final class Follower extends Role {
             .onMessage(SnapshotProgress.ReceiveResult.class, stay(this::onSnapshotReceiveResult))
             .onMessage(ReleaseLog.class, stay(this::onReleaseLog))
             .onMessage(ReadIndexReply.class, stay(reply -> reads.onReadIndexReply(reply, leader)))
-            .onMessage(Quiesce.class, stay(this::onQuiesce))
             // Get lost data back from the leader.
             .onMessage(EntryMissing.class, stay(repair::onEntryMissing))
             .onMessage(RepairReply.class, stay(repair::onRepairReply))
@@ -83,7 +83,6 @@ final class Follower extends Role {
 
   @Override
   void leave() {
-    quiescence.end();
     context.failureDetector().unwatchAll();
     abandonRequests();
   }
@@ -148,10 +147,7 @@ final class Follower extends Role {
   /** What follows from any {@code AppendEntries} of the leader, whether it is accepted or not. */
   private void heardFromLeader(AppendEntries request) {
     peer.leasePromise().give(request.leaseNanos());
-    if (!quiescence.predatesQuiesceRequest(request.round())) {
-      quiescence.end();
-      recognizeLeader(request);
-    }
+    recognizeLeader(request);
     peer.applyLoop().recordLeaderCommit(request.commitIndex());
     // These messages to the leader may be lost. The leader's heartbeats serve as their retry timer.
     reads.repeatRequest(request.from());
@@ -167,7 +163,7 @@ final class Follower extends Role {
     var from = message.from();
     peer.leaderContact().heard(from);
     peer.electionTimer().restart();
-    quiescence.heard(from);
+    watchLeader(from);
     if (leader.isEmpty()) {
       leader = Optional.of(from);
       become.publishRole();
@@ -176,19 +172,24 @@ final class Follower extends Role {
     }
   }
 
+  /** Asks the failure detector to report when the leader's process stops. */
+  private void watchLeader(PeerId from) {
+    if (leaderUid.isEmpty()) {
+      var detector = context.failureDetector();
+      leaderUid = detector.uid(from);
+      leaderUid.ifPresent(uid -> detector.watch(from, uid, context.actor().getSelf().narrow()));
+    }
+  }
+
   // Elections (§5.2).
 
   /**
-   * Becomes a pre-candidate; a quiescent follower first wakes its leader instead. A peer that must
-   * not become a candidate, such as a learner, stays a follower. Such a peer forgets its leader,
-   * which may be down, so that clients are no longer redirected to that leader.
+   * Becomes a pre-candidate. A peer that must not become a candidate, such as a learner, stays a
+   * follower. Such a peer forgets its leader, which may be down, so that clients are no longer
+   * redirected to that leader.
    */
   @Override
   Role onElectionTimeout() {
-    if (quiescence.isQuiescent()) {
-      quiescence.wakeLeader();
-      return this;
-    }
     if (leader.filter(peer.leaderContact()::hasMissedHeartbeatsInJump).isPresent()) {
       peer.electionTimer().restart();
       return this;
@@ -196,7 +197,6 @@ final class Follower extends Role {
     if (peer.mayCampaign()) {
       return super.onElectionTimeout();
     }
-    quiescence.wakeOtherVoters();
     if (leader.isPresent()) {
       return become.toFollowerWithoutLeader();
     }
@@ -212,8 +212,7 @@ final class Follower extends Role {
 
   @Override
   boolean mayHaveActiveLeader() {
-    return quiescence.assumesLeaderIsAlive()
-        || leader.isPresent() && peer.leaderContact().isRecent()
+    return leader.isPresent() && peer.leaderContact().isRecent()
         || leader.filter(peer.leaderContact()::hasMissedHeartbeatsInJump).isPresent()
         || super.mayHaveActiveLeader();
   }
@@ -230,16 +229,17 @@ final class Follower extends Role {
   /**
    * Handles the failure detector's report that the leader is down. If the leader has certainly
    * stopped, the follower starts a staggered election as soon as its lease promise allows. If the
-   * leader may only be slow or disconnected, only a quiescent follower reacts; other followers rely
-   * on their election timer.
+   * leader may only be slow or disconnected, the follower relies on its election timer.
    */
   private Role onPeerDown(PeerDown report) {
-    if (!quiescence.isAboutLeader(report)) {
+    if (!leader.equals(Optional.of(report.peer()))
+        || !leaderUid.equals(OptionalLong.of(report.uid()))) {
       return this;
     }
     // The report may have been deferred until the end of a lease promise (see below), and the
     // leader's node may have answered again meanwhile.
-    var hasEnded = report.hasEnded() && !quiescence.hasSameUid();
+    var hasEnded =
+        report.hasEnded() && !context.failureDetector().uid(report.peer()).equals(leaderUid);
     if (hasEnded && !peer.leasePromise().isValid()) {
       var nextRole = become.toFollowerWithoutLeader();
       peer.electionTimer()
@@ -250,12 +250,6 @@ final class Follower extends Role {
     if (hasEnded) {
       var wait = Timers.atLeastANanosecond(peer.leasePromise().remaining());
       context.timers().startSingleTimer(report, report, wait);
-    }
-    if (quiescence.isQuiescent()) {
-      quiescence.wakeLeader();
-      if (!peer.leaderContact().isRecent() && !peer.leasePromise().isValid()) {
-        peer.electionTimer().restartStaggered(placeAmongCandidates(report.peer()));
-      }
     }
     return this;
   }
@@ -271,7 +265,6 @@ final class Follower extends Role {
 
   /** {@link SnapshotInstaller} has the rules of Figure 13. */
   private void onInstallSnapshot(InstallSnapshot request) {
-    quiescence.end();
     recognizeLeader(request);
     peer.applyLoop().recordLeaderCommit(request.chunk().meta().position().index());
     if (!repair.awaitsBarrier()) {
@@ -317,41 +310,6 @@ final class Follower extends Role {
     return this;
   }
 
-  // Quiescence.
-
-  private void onQuiesce(Quiesce request) {
-    peer.leasePromise().give(request.leaseNanos());
-    if (!quiescence.predatesQuiesceRequest(request.round())) {
-      recognizeLeader(request);
-      peer.applyLoop().recordLeaderCommit(request.last().index());
-      if (state.log().contains(request.last())) {
-        commitThrough(request.last().index());
-      }
-      quiescence.onQuiesce(
-          request,
-          reads.isWaiting() || installer.receiving().isPresent() || state.dataLoss().exists());
-    }
-  }
-
-  @Override
-  boolean isQuiescent() {
-    return quiescence.isQuiescent();
-  }
-
-  @Override
-  void onLeaderlessPeer(PeerId from) {
-    if (isMember(from)) {
-      quiescence.onLeaderlessPeer(from);
-    }
-  }
-
-  /** Wakes the leader, which the client will ask next. */
-  @Override
-  void refuse(Request<?> request) {
-    quiescence.wakeLeader();
-    super.refuse(request);
-  }
-
   // Reads.
 
   @Override
@@ -366,7 +324,6 @@ final class Follower extends Role {
     } else if (reads.isFull()) {
       peer.readReplies().refuseAsOverloaded(request);
     } else {
-      quiescence.wakeLeader();
       reads.add(request);
     }
   }

@@ -51,10 +51,6 @@ final class FollowerReads {
   }
 
   /** Whether reads wait for a read index or for its entries. */
-  boolean isWaiting() {
-    return reads.size() > 0;
-  }
-
   void add(ReadRequest<?> read) {
     reads.add(read);
     context.requestFlush();
@@ -69,15 +65,13 @@ final class FollowerReads {
 
   /**
    * Asks for a read index now and then, although no read waits. The peer then knows the age of its
-   * state when it loses its leader. A group that may become quiescent does so only while it gets
-   * writes, because the request would keep it awake. The event store has no stale reads.
+   * state when it loses its leader. The event store has no stale reads.
    */
   void refresh(AppendEntries message) {
     var interval = context.settings().limits().readIndexRefresh();
     if (!reads.isRoundInProgress()
         && !interval.isZero()
         && context.diskState().isEmpty()
-        && !(context.settings().quiescence().isOn() && message.entries().isEmpty())
         && !replies.freshness().wasConfirmedWithin(interval, context.nanoTime())) {
       beginRound(message.from());
     }

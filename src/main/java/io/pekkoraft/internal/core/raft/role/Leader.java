@@ -13,7 +13,6 @@ import io.pekkoraft.internal.core.raft.leader.FullDisks;
 import io.pekkoraft.internal.core.raft.leader.Heartbeats;
 import io.pekkoraft.internal.core.raft.leader.LeaderCommands;
 import io.pekkoraft.internal.core.raft.leader.LeaderMembership;
-import io.pekkoraft.internal.core.raft.leader.LeaderQuiescence;
 import io.pekkoraft.internal.core.raft.leader.LeaderReadiness;
 import io.pekkoraft.internal.core.raft.leader.LeaderReads;
 import io.pekkoraft.internal.core.raft.leader.LeaderRepairs;
@@ -30,7 +29,6 @@ import io.pekkoraft.internal.core.raft.protocol.PeerMessage.DiscoverGroup;
 import io.pekkoraft.internal.core.raft.protocol.PeerMessage.DiskNearlyFull;
 import io.pekkoraft.internal.core.raft.protocol.PeerMessage.FromLeader;
 import io.pekkoraft.internal.core.raft.protocol.PeerMessage.InstallSnapshotReply;
-import io.pekkoraft.internal.core.raft.protocol.PeerMessage.QuiesceAck;
 import io.pekkoraft.internal.core.raft.protocol.PeerMessage.ReadIndexRequest;
 import io.pekkoraft.internal.core.raft.protocol.PeerMessage.RepairRequest;
 import io.pekkoraft.internal.core.raft.protocol.PeerMessage.Reply;
@@ -40,7 +38,6 @@ import io.pekkoraft.internal.core.raft.protocol.SelfMessage.CheckTimers;
 import io.pekkoraft.internal.core.raft.protocol.SelfMessage.GetLeadership;
 import io.pekkoraft.internal.core.raft.protocol.SelfMessage.HeartbeatTick;
 import io.pekkoraft.internal.core.raft.protocol.SelfMessage.JournalRead;
-import io.pekkoraft.internal.core.raft.protocol.SelfMessage.PeerDown;
 import io.pekkoraft.internal.core.raft.protocol.SnapshotProgress;
 import io.pekkoraft.internal.core.raft.rules.apply.Applier.Outcome;
 import io.pekkoraft.internal.core.raft.rules.apply.StateDigestComparison;
@@ -61,10 +58,7 @@ import java.util.Collection;
 import java.util.List;
 import java.util.Optional;
 import java.util.SortedMap;
-import java.util.function.Consumer;
-import org.apache.pekko.actor.typed.Behavior;
 import org.apache.pekko.actor.typed.javadsl.Receive;
-import org.apache.pekko.japi.function.Function;
 import org.apache.pekko.pattern.StatusReply;
 
 /**
@@ -73,6 +67,8 @@ import org.apache.pekko.pattern.StatusReply;
  * routes messages to the parts in the package {@code leader}.
  */
 final class Leader extends Role {
+  private static final HeartbeatTick HEARTBEAT = new HeartbeatTick();
+
   private final Term term;
   private final Replicator replicator;
   private final Followers followers;
@@ -85,7 +81,6 @@ final class Leader extends Role {
   private final Successors successors;
   private final LeadershipTransfer transfer;
   private final LeaderMembership membership;
-  private final LeaderQuiescence quiescence;
   private final LeaderRepairs repairs;
   private final StateDigestComparison digests;
   private final FullDisks fullDisks;
@@ -126,13 +121,9 @@ final class Leader extends Role {
             peer.transferReply(),
             replicator,
             successors);
-    this.quiescence = new LeaderQuiescence(context, contact, followers, heartbeats);
     this.membership =
-        new LeaderMembership(
-            context, state, contact, replicator, heartbeats, transfer, quiescence, version);
-    this.timers =
-        new LeaderTimers(
-            context, state, peer.applier(), replicator, commands, transfer, quiescence);
+        new LeaderMembership(context, state, contact, replicator, heartbeats, transfer, version);
+    this.timers = new LeaderTimers(context, state, peer.applier(), replicator, commands, transfer);
     this.repairs = new LeaderRepairs(state, outbox, peer.snapshots(), replicator);
     this.digests = new StateDigestComparison(state.id());
     this.readiness =
@@ -146,8 +137,8 @@ final class Leader extends Role {
     return withCommonRules(
         newReceiveBuilder()
             // Append the commands of clients.
-            .onMessage(Propose.class, awake(this::onPropose))
-            .onMessage(SessionRequest.class, awake(this::onSessionRequest))
+            .onMessage(Propose.class, stay(this::onPropose))
+            .onMessage(SessionRequest.class, stay(this::onSessionRequest))
             .onMessage(CheckTimers.class, stay(check -> timers.onCheckTimers()))
             // Replicate them, and commit what a quorum has stored.
             .onMessage(AppendAccepted.class, this::onAppendAccepted)
@@ -157,37 +148,26 @@ final class Leader extends Role {
             .onMessage(SnapshotProgress.ReadResult.class, stay(snapshots::onReadResult))
             // Keep in touch with the followers.
             .onMessage(HeartbeatTick.class, tick -> onHeartbeatTick())
-            .onMessage(ReadIndexRequest.class, awake(reads::onReadIndexRequest))
-            .onMessage(QuiesceAck.class, stay(quiescence::onQuiesceAck))
+            .onMessage(ReadIndexRequest.class, stay(reads::onReadIndexRequest))
             .onMessage(StateDigestReply.class, stay(this::reportDigest))
-            .onMessage(DiskNearlyFull.class, awake(fullDisks::onDiskNearlyFull))
-            .onMessage(PeerDown.class, stay(down -> quiescence.onFollowerDown()))
+            .onMessage(DiskNearlyFull.class, stay(fullDisks::onDiskNearlyFull))
             .onMessage(FromLeader.class, this::onOtherLeader)
             // Repair followers that have lost data.
-            .onMessage(RepairRequest.class, awake(this::onRepairRequest))
-            .onMessage(SnapshotRequest.class, awake(this::onSnapshotRequest))
+            .onMessage(RepairRequest.class, stay(this::onRepairRequest))
+            .onMessage(SnapshotRequest.class, stay(this::onSnapshotRequest))
             // Administer the group.
-            .onMessage(ChangeMembership.class, awake(membership::request))
-            .onMessage(TransferLeadership.class, awake(transfer::request))
-            .onMessage(SkipEntry.class, awake(commands::skip))
+            .onMessage(ChangeMembership.class, stay(membership::request))
+            .onMessage(TransferLeadership.class, stay(transfer::request))
+            .onMessage(SkipEntry.class, stay(commands::skip))
             .onMessage(GetLeadership.class, stay(readiness::onRequest))
             .onMessage(GetMembers.class, stay(this::onGetMembers)));
-  }
-
-  /** Like {@link #stay}, for a request that a quiescent leader can't answer without its group. */
-  private <M> Function<M, Behavior<RaftMessage>> awake(Consumer<M> handler) {
-    return request -> {
-      quiescence.wake();
-      handler.accept(request);
-      return this;
-    };
   }
 
   // 1. The leader sends AppendEntries when it is elected, and repeats it while it is idle (§5.2).
 
   /** Appends a no-op, whose commit also commits the entries of earlier leaders (§8). */
   Role begin() {
-    quiescence.scheduleHeartbeat();
+    scheduleHeartbeat();
     replicator.append(LogEntry.noOp(term));
     raiseVersionIfDue();
     replicator.endBatch();
@@ -200,11 +180,7 @@ final class Leader extends Role {
    */
   private Role onHeartbeatTick() {
     commands.refusalReporter().publishDue();
-    if (quiescence.isQuiescent()) {
-      quiescence.checkAgreement();
-      return this;
-    }
-    quiescence.scheduleHeartbeat();
+    scheduleHeartbeat();
     followers.adaptElectionTimeout();
     var timeout = peer.leaderContact().electionTimeout();
     var silence = followers.quorumSilentFor();
@@ -223,14 +199,25 @@ final class Leader extends Role {
     transfer.start(successors.preferredIfDue(), Cause.PREFERRED_LEADER);
     beginStateCheckIfDue();
     raiseVersionIfDue();
-    quiescence.tick(isIdle()); // Sends the heartbeats, or the request for quiescence.
+    heartbeats.sendOnSchedule();
     return this;
+  }
+
+  /**
+   * Schedules the next tick. The timer is not periodic: ticks would accumulate in the mailbox of a
+   * busy leader, and each of them would count as a heartbeat interval in which the followers could
+   * have answered.
+   */
+  private void scheduleHeartbeat() {
+    var interval = context.settings().heartbeatInterval();
+    context.timers().startSingleTimer(HEARTBEAT, HEARTBEAT, interval);
+    peer.leaderContact().clock().timerSet(interval);
   }
 
   // 2. It appends a client's command, and replies when it has applied the entry (§5.3).
 
   private void onPropose(Propose<?> request) {
-    quiescence.heartbeatIfDue();
+    heartbeats.sendIfDue();
     if (version.awaitsFounders()) {
       refuse(request);
     } else {
@@ -239,7 +226,7 @@ final class Leader extends Role {
   }
 
   private void onSessionRequest(SessionRequest<?> request) {
-    quiescence.heartbeatIfDue();
+    heartbeats.sendIfDue();
     if (version.awaitsFounders()) {
       refuse(request);
     } else {
@@ -331,13 +318,7 @@ final class Leader extends Role {
 
   private void raiseVersionIfDue() {
     if (!transfer.isUnderWay()) {
-      version
-          .raiseIfAllHaveIt()
-          .ifPresent(
-              entry -> {
-                quiescence.wake();
-                replicator.append(entry);
-              });
+      version.raiseIfAllHaveIt().ifPresent(replicator::append);
     }
   }
 
@@ -345,15 +326,13 @@ final class Leader extends Role {
 
   @Override
   void onRead(ReadRequest<?> request) {
-    quiescence.recordUse();
     if (reads.needsHeartbeatCheck(request.consistency())) {
-      quiescence.heartbeatIfDue();
+      heartbeats.sendIfDue();
     }
     if (reads.isFreshEnough(request.consistency(), transfer.successorMayTakeOver())) {
       peer.readReplies().answer(request);
       return;
     }
-    quiescence.wake();
     if (peer.applyRetry().failedEntry().isPresent()) {
       request.replyTo().tell(StatusReply.error(commands.cannotApplyError()));
     } else {
@@ -376,7 +355,6 @@ final class Leader extends Role {
 
   @Override
   Role onPrepareToStop(PrepareToStop request) {
-    quiescence.wake();
     peer.prepareToStop();
     transfer.prepareToStop(request);
     return this;
@@ -396,7 +374,6 @@ final class Leader extends Role {
    */
   @Override
   void onDiskStalled() {
-    quiescence.wake();
     transfer.start(successors.best(voter -> true), Cause.DISK_STALLED);
   }
 
@@ -417,7 +394,7 @@ final class Leader extends Role {
   void leave() {
     commands.refusalReporter().publishAll();
     readiness.end();
-    quiescence.leave();
+    context.timers().cancel(HEARTBEAT);
     timers.leave();
     fullDisks.leave();
     replicator.catchUp().leave();
@@ -519,35 +496,6 @@ final class Leader extends Role {
               divergence.follower(),
               divergence.equalAt(),
               divergence.differentAt()));
-    }
-  }
-
-  // Quiescence.
-
-  private boolean isIdle() {
-    var last = state.log().lastIndex();
-    return state.log().committed().equals(last)
-        && peer.applier().lastApplied().equals(last)
-        && peer.persistence().durableIndex().equals(last)
-        && last.isAtLeast(replicator.firstOwnIndex())
-        && commands.pendingCount() == 0
-        && reads.isEmpty()
-        && !transfer.isUnderWay()
-        && !successors.willReturnLeadership()
-        && membership.isIdle()
-        && fullDisks.isEmpty()
-        && followers.areAllUpToDate();
-  }
-
-  @Override
-  boolean isQuiescent() {
-    return quiescence.isQuiescent();
-  }
-
-  @Override
-  void onLeaderlessPeer(PeerId from) {
-    if (isMember(from)) {
-      quiescence.wake();
     }
   }
 

@@ -38,7 +38,6 @@ record PeerInspector(Peer peer, PeerState state, RoleTransitions transitions, Ro
         Collections.unmodifiableSortedMap(role.followers()),
         state.membership().latest(),
         state.hasIncarnationMismatch(),
-        role.isQuiescent(),
         catchUpTarget(),
         state.groupId(),
         peer.otherGroupDetector().problem(),

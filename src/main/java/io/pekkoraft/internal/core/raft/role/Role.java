@@ -20,7 +20,6 @@ import io.pekkoraft.internal.core.raft.protocol.PeerMessage.Reply;
 import io.pekkoraft.internal.core.raft.protocol.PeerMessage.RequestVote;
 import io.pekkoraft.internal.core.raft.protocol.PeerMessage.StateDigestReply;
 import io.pekkoraft.internal.core.raft.protocol.PeerMessage.TimeoutNow;
-import io.pekkoraft.internal.core.raft.protocol.PeerMessage.Wake;
 import io.pekkoraft.internal.core.raft.protocol.ReadBatch;
 import io.pekkoraft.internal.core.raft.protocol.SelfMessage;
 import io.pekkoraft.internal.core.raft.protocol.SelfMessage.CheckDisk;
@@ -118,7 +117,6 @@ public abstract class Role extends AbstractBehavior<RaftMessage> {
         // Other peers.
         .onMessage(PreVote.class, this::onPreVote)
         .onMessage(RequestVote.class, this::onRequestVote)
-        .onMessage(Wake.class, stay(wake -> onLeaderlessPeer(wake.from())))
         .onMessage(IncarnationMismatch.class, this::onIncarnationMismatch)
         .onMessage(DiscoverGroup.class, stay(this::onDiscoverGroup))
         // Timers and child actors.
@@ -293,7 +291,6 @@ public abstract class Role extends AbstractBehavior<RaftMessage> {
   }
 
   Role onPreVote(PreVote request) {
-    onLeaderlessPeer(request.from());
     voteHandler.answer(request, mayHaveActiveLeader() || peer.leaderContact().hasJustVoted());
     return this;
   }
@@ -321,15 +318,6 @@ public abstract class Role extends AbstractBehavior<RaftMessage> {
   /** Waits for the result of the election in which this peer has voted for another peer. */
   Role awaitElection() {
     return become.toFollowerOf(Optional.empty());
-  }
-
-  // Quiescence.
-
-  /** Called when {@code from} seems to have no contact with a leader. A quiescent peer wakes up. */
-  void onLeaderlessPeer(PeerId from) {}
-
-  boolean isQuiescent() {
-    return false;
   }
 
   // Client requests.

@@ -10,11 +10,9 @@ import io.pekkoraft.internal.core.raft.protocol.PeerMessage.FromMember;
 import io.pekkoraft.internal.core.raft.protocol.PeerMessage.IncarnationMismatch;
 import io.pekkoraft.internal.core.raft.protocol.PeerMessage.PreVote;
 import io.pekkoraft.internal.core.raft.protocol.PeerMessage.PreVoteReply;
-import io.pekkoraft.internal.core.raft.protocol.PeerMessage.Quiesce;
 import io.pekkoraft.internal.core.raft.protocol.PeerMessage.Reply;
 import io.pekkoraft.internal.core.raft.protocol.PeerMessage.RequestVote;
 import io.pekkoraft.internal.core.raft.protocol.PeerMessage.VoteReply;
-import io.pekkoraft.internal.core.raft.protocol.PeerMessage.Wake;
 import io.pekkoraft.protocol.RaftMessage;
 import org.apache.pekko.actor.typed.Behavior;
 import org.slf4j.event.Level;
@@ -41,11 +39,8 @@ final class TermCheck {
     if (!accepts(role, message)) {
       return role;
     }
-    if (message instanceof RequestVote request) {
-      role.onLeaderlessPeer(request.from());
-      if (role.isDisruptive(request)) {
-        return role;
-      }
+    if (message instanceof RequestVote request && role.isDisruptive(request)) {
+      return role;
     }
     return isIndependentOfTerm(message) ? role.handle(message) : handleByTerm(role, message);
   }
@@ -80,9 +75,9 @@ final class TermCheck {
     return role;
   }
 
-  /** A peer that has missed an election can still grant a pre-vote, and wake its group. */
+  /** A peer that has missed an election can still grant a pre-vote. */
   private static boolean countsFromOlderTerm(PeerMessage message) {
-    return message instanceof PreVoteReply || message instanceof Wake;
+    return message instanceof PreVoteReply;
   }
 
   /** Tells a leader or candidate of an older term the current term. */
@@ -96,8 +91,6 @@ final class TermCheck {
     } else if (message instanceof RequestVote) {
       peer.outbox()
           .sendNow(from, new VoteReply(state.id(), state.term(), false, state.incarnation()));
-    } else if (message instanceof Quiesce) {
-      peer.outbox().sendNow(from, new Wake(state.id(), state.term()));
     }
   }
 

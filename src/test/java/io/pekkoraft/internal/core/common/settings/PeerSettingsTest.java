@@ -4,13 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.typesafe.config.ConfigFactory;
-import java.time.Duration;
-import java.util.Optional;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 class PeerSettingsTest {
@@ -81,19 +78,5 @@ class PeerSettingsTest {
     assertThatThrownBy(() -> settingsWith("heartbeat-interval = 1s"))
         .isInstanceOf(IllegalArgumentException.class)
         .hasMessageStartingWith("pekko-raft.heartbeat-interval = 1000ms: ");
-  }
-
-  @ParameterizedTest
-  @DisplayName("only the default of quiescence differs between plain groups and event groups")
-  @CsvSource({"'', , PT0.25S", "quiescence.after = off, , ", "quiescence.after = 3s, PT3S, PT3S"})
-  void quiescence(String setting, Duration ofPlainGroup, Duration ofEventGroup) {
-    var config =
-        ConfigFactory.parseString(setting)
-            .withFallback(ConfigFactory.load().getConfig("pekko-raft"));
-
-    assertThat(PeerSettings.create(config).quiescence().after())
-        .isEqualTo(Optional.ofNullable(ofPlainGroup));
-    assertThat(PeerSettings.forEventGroups(config).quiescence().after())
-        .isEqualTo(Optional.ofNullable(ofEventGroup));
   }
 }

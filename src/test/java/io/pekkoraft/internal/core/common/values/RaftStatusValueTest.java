@@ -43,7 +43,6 @@ class RaftStatusValueTest {
                 .withFollowers(followers)
                 .withConfiguration(configuration)
                 .withIncarnationMismatch(true)
-                .withQuiescent(false)
                 .withCatchUpTarget(LogIndex.of(6))
                 .withGroupId(GroupId.of(7))
                 .withGroupProblem(Optional.of("has a problem"))
@@ -68,7 +67,6 @@ class RaftStatusValueTest {
                 followers,
                 configuration,
                 true,
-                false,
                 LogIndex.of(6),
                 GroupId.of(7),
                 Optional.of("has a problem"),
@@ -80,7 +78,6 @@ class RaftStatusValueTest {
                 0.5,
                 0,
                 1,
-                1))
-        .satisfies(status -> assertThat(status.withQuiescent(true).quiescent()).isTrue());
+                1));
   }
 }

@@ -25,7 +25,7 @@ import org.junit.jupiter.api.Test;
 
 /** The problems that a peer reports. */
 class ExplanationTest {
-  private static List<String> problemsOf(PeerUnderTest peer) {
+  static List<String> problemsOf(PeerUnderTest peer) {
     var inbox = TestInbox.<Explanation>create();
     peer.receives(new Explain(inbox.getRef()));
     return inbox.receiveMessage().problems().stream()

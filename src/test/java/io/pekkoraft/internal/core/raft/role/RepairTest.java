@@ -31,7 +31,6 @@ import io.pekkoraft.internal.core.raft.protocol.PeerMessage.AppendRejected;
 import io.pekkoraft.internal.core.raft.protocol.PeerMessage.EntryMissing;
 import io.pekkoraft.internal.core.raft.protocol.PeerMessage.PreVote;
 import io.pekkoraft.internal.core.raft.protocol.PeerMessage.PreVoteReply;
-import io.pekkoraft.internal.core.raft.protocol.PeerMessage.Quiesce;
 import io.pekkoraft.internal.core.raft.protocol.PeerMessage.RepairReply;
 import io.pekkoraft.internal.core.raft.protocol.PeerMessage.RepairRequest;
 import io.pekkoraft.internal.core.raft.protocol.PeerMessage.SnapshotRequest;
@@ -96,7 +95,7 @@ class RepairTest {
     var number = requestsRepair(peer);
 
     peer.receives(new RepairReply(P2, term(1), number - 1, index(1)));
-    peer.receives(append(1, P2, FIRST, entry(1, "x")), new Quiesce(P2, term(1), FIRST, 9, 0));
+    peer.receives(append(1, P2, FIRST, entry(1, "x")), append(1, P2, FIRST));
 
     assertThat(peer.sent(PeerMessage.Reply.class)).hasOnlyElementsOfType(RepairRequest.class);
     assertThat(peer.lastIndex()).isEqualTo(1);

@@ -33,8 +33,6 @@ import io.pekkoraft.internal.core.raft.persistence.SnapshotWriter.Open;
 import io.pekkoraft.internal.core.raft.persistence.SnapshotWriter.Retain;
 import io.pekkoraft.internal.core.raft.protocol.PeerMessage.InstallSnapshot;
 import io.pekkoraft.internal.core.raft.protocol.PeerMessage.InstallSnapshotReply;
-import io.pekkoraft.internal.core.raft.protocol.PeerMessage.Quiesce;
-import io.pekkoraft.internal.core.raft.protocol.PeerMessage.QuiesceAck;
 import io.pekkoraft.internal.core.raft.protocol.PeerMessage.ReadIndexReply;
 import io.pekkoraft.internal.core.raft.protocol.PeerMessage.ReadIndexRequest;
 import io.pekkoraft.internal.core.raft.protocol.SnapshotProgress.Appended;
@@ -220,14 +218,14 @@ class SnapshotInstallerTest {
 
     @Test
     @DisplayName(
-        "a follower can quiesce during a snapshot transfer if the snapshot's entries have arrived"
-            + " through the log")
+        "a follower reports no snapshot transfer once the entries have arrived through the log")
     void entriesArriveThroughTheLog() {
-      var follower = given().inTerm(2).withSettings("quiescence.after = 1s").follower();
+      var follower = given().inTerm(2).follower();
       var all = entries(2, 2, 2, 2, 2).toArray(LogEntry[]::new);
-      follower.receives(probe(META), append(2, P2, at(term(0), index(0)), 5, all));
-      follower.receives(new Quiesce(P2, Term.of(2), at(term(2), index(5)), 1, 0));
-      assertThat(follower.sentTo(P2, QuiesceAck.class)).hasSize(1);
+      follower.receives(probe(META));
+      assertThat(ExplanationTest.problemsOf(follower)).anyMatch(it -> it.contains("snapshot"));
+      follower.receives(append(2, P2, at(term(0), index(0)), 5, all));
+      assertThat(ExplanationTest.problemsOf(follower)).noneMatch(it -> it.contains("snapshot"));
     }
 
     @Test

@@ -186,7 +186,7 @@ class ClientMessageFormatTest {
             .withLastIndex(LogIndex.of(6))
             .withFollowers(followers)
             .withConfiguration(MEMBERS)
-            .withQuiescent(true)
+            .withIncarnationMismatch(true)
             .withGroupId(GroupId.of(300));
     var problems = List.of(Problem.of(Problem.Kind.DISK_FULL, "is full").withAdvice("Enlarge it."));
     for (var reply : List.of(status, new Explanation("kv", P1, Optional.of(status), problems))) {

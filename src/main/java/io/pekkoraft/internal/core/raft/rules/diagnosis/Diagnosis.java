@@ -141,9 +141,6 @@ public final class Diagnosis {
     if (unapplied > settings.limits().lagThreshold()) {
       add(Kind.APPLY_BACKLOG, "has " + unapplied + " entries that are committed, but not applied");
     }
-    if (status.quiescent()) {
-      add(Kind.QUIESCENT, "is quiescent because its group is idle");
-    }
     if (facts.preparingToStop()) {
       add(Kind.PREPARING_TO_STOP, "is about to be stopped");
     }
@@ -185,10 +182,7 @@ public final class Diagnosis {
               + " to "
               + configuration().voters());
     }
-    // A quiescent leader expects no replies.
-    if (!status.quiescent()) {
-      checkSilence(leader.silentFor());
-    }
+    checkSilence(leader.silentFor());
     status.followers().forEach(this::checkFollower);
   }
 
