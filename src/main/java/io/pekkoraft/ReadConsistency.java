@@ -1,7 +1,6 @@
 package io.pekkoraft;
 
 import io.pekkoraft.internal.core.common.util.SettingsReader;
-import io.pekkoraft.javadsl.RaftClient;
 import java.time.Duration;
 import java.util.Objects;
 
@@ -73,10 +72,9 @@ public sealed interface ReadConsistency {
   }
 
   /**
-   * Sees at least everything that the same {@link RaftClient} has written or read before
-   * (read-your-writes and monotonic reads). Any peer can answer. Only a {@link RaftClient} supports
-   * this consistency. A peer or a {@link io.pekkoraft.javadsl.RaftGroup} treats it as {@link
-   * #follower()}.
+   * Sees at least everything that the same {@code RaftClient} has written or read before
+   * (read-your-writes and monotonic reads). Any peer can answer. Only a {@code RaftClient} supports
+   * this consistency. A peer or a {@code RaftGroup} treats it as {@link #follower()}.
    */
   record Session() implements ReadConsistency {}
 

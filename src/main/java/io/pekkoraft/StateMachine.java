@@ -1,6 +1,5 @@
 package io.pekkoraft;
 
-import io.pekkoraft.javadsl.RaftAdmin;
 import org.apache.pekko.serialization.Serialization;
 
 /**
@@ -36,8 +35,8 @@ import org.apache.pekko.serialization.Serialization;
  * RaftException.CommandFailed} and the state does not change. An I/O error (also as the cause of
  * another exception) or any other error, such as an {@code OutOfMemoryError}, does not count as the
  * command's result, because other peers may be able to apply the command. The peer then retries the
- * command, and applies no further entries until an attempt succeeds, or until all peers {@linkplain
- * RaftAdmin#skipEntry skip} the command. If the state is changed in place, an I/O error restarts
+ * command, and applies no further entries until an attempt succeeds, or until all peers skip the
+ * command with {@code RaftAdmin.skipEntry}. If the state is changed in place, an I/O error restarts
  * the peer, which rebuilds the state from its snapshot and its log.
  *
  * <p>A result must have the same serialized size on every peer, because the size of the cached

@@ -697,6 +697,38 @@ class ArchitectureTest {
     assertThat(Layer.allows("io.pekkoraft." + user, "io.pekkoraft." + used)).isFalse();
   }
 
+  /**
+   * Class files do not show an import or a link that only Javadoc uses, so this test reads the
+   * sources. Such a link would prevent a layer from compiling without the layers above it.
+   */
+  @Test
+  @DisplayName("no import or Javadoc link names a type of a higher layer")
+  void importsAndLinks() throws IOException {
+    var root = Path.of("src/main/java");
+    var upwards = new ArrayList<String>();
+    try (var files = Files.walk(root)) {
+      for (var file : files.filter(it -> it.toString().endsWith(".java")).toList()) {
+        var user = root.relativize(file).toString().replace(".java", "").replaceAll("[/\\\\]", ".");
+        importedOrLinked(Files.readString(file))
+            .filter(used -> !Layer.allows(user, used))
+            .forEach(used -> upwards.add(user + " names " + used));
+      }
+    }
+
+    assertThat(upwards).isEmpty();
+    assertThat(importedOrLinked("import io.pekkoraft.a.A; /** {@link\n * io.pekkoraft.b.B#c} */"))
+        .containsExactly("io.pekkoraft.a.A", "io.pekkoraft.b.B");
+  }
+
+  private static Stream<String> importedOrLinked(String source) {
+    return Pattern.compile(
+            "(?:import(?: static)?|@link(?:plain)?|@see|@throws)[\\s*]+"
+                + "(io[.]pekkoraft[.](?:[a-z]+[.])*[A-Z]\\w*)")
+        .matcher(source)
+        .results()
+        .map(name -> name.group(1));
+  }
+
   /** ArchUnit does not see on which object a block synchronizes, so this reads the sources. */
   @Test
   @DisplayName("no monitor is shared: a class synchronizes only on itself, or on a private lock")

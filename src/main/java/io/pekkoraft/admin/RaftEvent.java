@@ -3,7 +3,6 @@ package io.pekkoraft.admin;
 import io.pekkoraft.LogIndex;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.Term;
-import io.pekkoraft.javadsl.RaftAdmin;
 import java.time.Duration;
 import java.util.Locale;
 import java.util.Optional;
@@ -548,7 +547,7 @@ public sealed interface RaftEvent {
 
   /**
    * The peer cannot apply a committed entry, and applies no later entries. The peer tries again
-   * after each backoff. The entry can be {@linkplain RaftAdmin#skipEntry skipped}.
+   * after each backoff. The entry can be skipped with {@code RaftAdmin.skipEntry}.
    */
   record ApplyFailed(String group, PeerId peer, LogIndex index, String reason)
       implements RaftEvent {

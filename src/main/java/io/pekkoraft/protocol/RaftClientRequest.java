@@ -11,11 +11,10 @@ import org.apache.pekko.annotation.ApiMayChange;
 import org.apache.pekko.pattern.StatusReply;
 
 /**
- * A request to the actor of a {@link io.pekkoraft.javadsl.RaftClient}. {@link Propose} and {@link
- * Read} get exactly one reply. If there is no result within {@code pekko-raft.client.timeout}, the
- * reply is an error and arrives shortly after that time. An error is a {@link RaftException}, whose
- * type says whether the request took effect, or an {@link IllegalStateException} if the client is
- * closed.
+ * A request to the actor of a {@code RaftClient}. {@link Propose} and {@link Read} get exactly one
+ * reply. If there is no result within {@code pekko-raft.client.timeout}, the reply is an error and
+ * arrives shortly after that time. An error is a {@link RaftException}, whose type says whether the
+ * request took effect, or an {@link IllegalStateException} if the client is closed.
  */
 @ApiMayChange
 public sealed interface RaftClientRequest {
