@@ -543,26 +543,13 @@
       </build>
     </profile>
     <profile>
-      <!-- mvn -Prelease package adds the jars with the sources and the Javadoc, and the bill of materials. verify signs them. -->
+      <!-- mvn -Prelease package adds the jar with the Javadoc, and the bill of materials. verify signs them. -->
       <id>release</id>
       <properties>
         <cyclonedx.skip>false</cyclonedx.skip>
       </properties>
       <build>
         <plugins>
-          <plugin>
-            <groupId>org.apache.maven.plugins</groupId>
-            <artifactId>maven-source-plugin</artifactId>
-            <version>3.3.1</version>
-            <executions>
-              <execution>
-                <goals><goal>jar-no-fork</goal></goals>
-                <configuration>
-                  <excludes>${library.excludes}</excludes>
-                </configuration>
-              </execution>
-            </executions>
-          </plugin>
           <plugin>
             <groupId>org.apache.maven.plugins</groupId>
             <artifactId>maven-javadoc-plugin</artifactId>
@@ -1037,6 +1024,20 @@
                   <excludes>${library.excludes}</excludes>
                 </filter>
               </filters>
+            </configuration>
+          </execution>
+        </executions>
+      </plugin>
+      <plugin>
+        <!-- One jar with the sources of the library and of its test kit, from which IDEs show the Javadoc. -->
+        <groupId>org.apache.maven.plugins</groupId>
+        <artifactId>maven-source-plugin</artifactId>
+        <version>3.3.1</version>
+        <executions>
+          <execution>
+            <goals><goal>jar-no-fork</goal></goals>
+            <configuration>
+              <excludes>${library.excludes}</excludes>
             </configuration>
           </execution>
         </executions>

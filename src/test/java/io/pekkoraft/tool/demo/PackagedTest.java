@@ -190,6 +190,16 @@ class PackagedTest {
   }
 
   @Test
+  @DisplayName("the build attaches the sources of the library and of the test kit, for IDEs")
+  void sources() throws IOException {
+    try (var jar = new JarFile(artifact("-sources"))) {
+      assertThat(jar.stream().map(JarEntry::getName))
+          .contains("io/pekkoraft/javadsl/RaftGroup.java", "io/pekkoraft/testkit/Simulation.java")
+          .noneMatch(name -> name.startsWith("io/pekkoraft/tool"));
+    }
+  }
+
+  @Test
   @DisplayName("neither the library's artifact nor the executable jar has the test kit")
   void testKitIsSeparate() throws IOException {
     for (var file : List.of(library(), JAR.toFile())) {
