@@ -117,6 +117,7 @@ nav:
       - For applications:
           - Dependencies: docs/guide/dependencies.md
           - Configuration: docs/guide/configuration.md
+          - Pekko's settings and internals: docs/guide/pekko-internals.md
           - Journal guarantees and limits: docs/guide/journal.md
           - Persistence Query: docs/guide/queries.md
           - Consistency and errors: docs/guide/consistency-and-errors.md

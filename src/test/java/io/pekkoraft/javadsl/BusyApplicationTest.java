@@ -40,6 +40,7 @@ class BusyApplicationTest {
         ActorTestKit.create(
             ConfigFactory.parseString(
                     """
+                    include classpath("pekko-raft-peers")
                     pekko.actor {
                       default-dispatcher {
                         executor = thread-pool-executor

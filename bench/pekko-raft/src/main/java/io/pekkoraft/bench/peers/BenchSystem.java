@@ -63,7 +63,8 @@ final class BenchSystem {
   static BenchSystem startAlone(PeerOptions options) {
     return start(
         ConfigFactory.parseMap(Map.of("pekko-raft.data-dir", options.directory().toString()))
-            .withFallback(benchmarkConfig(options)));
+            .withFallback(benchmarkConfig(options))
+            .withFallback(ConfigFactory.parseResources("pekko-raft-peers.conf")));
   }
 
   private static BenchSystem start(Config config) {
