@@ -5,7 +5,6 @@ import static java.util.Objects.requireNonNull;
 import java.time.Instant;
 import java.util.Locale;
 import java.util.Objects;
-import org.apache.pekko.annotation.InternalApi;
 
 /**
  * What the log says about a command: its position, its time, and the version of the state machine
@@ -34,13 +33,6 @@ public final class CommandContext {
    */
   public static CommandContext of(LogIndex index, Term term) {
     return new CommandContext(index, term, Instant.EPOCH, 1, LogIndex.ZERO);
-  }
-
-  /** Creates the context of a committed command. */
-  @InternalApi
-  public static CommandContext of(
-      LogIndex index, Term term, long epochMillis, int version, LogIndex restoredAt) {
-    return new CommandContext(index, term, Instant.ofEpochMilli(epochMillis), version, restoredAt);
   }
 
   /**
@@ -81,17 +73,17 @@ public final class CommandContext {
     return restoredAt;
   }
 
-  /** A copy with this {@link #timestamp()}, for a test. */
+  /** A copy with this {@link #timestamp()}. */
   public CommandContext withTimestamp(Instant timestamp) {
     return new CommandContext(index, term, timestamp, version, restoredAt);
   }
 
-  /** A copy with this {@link #version()}, for a test. */
+  /** A copy with this {@link #version()}. */
   public CommandContext withVersion(int version) {
     return new CommandContext(index, term, timestamp, version, restoredAt);
   }
 
-  /** A copy with this {@link #restoredAt()}, for a test. */
+  /** A copy with this {@link #restoredAt()}. */
   public CommandContext withRestoredAt(LogIndex restoredAt) {
     return new CommandContext(index, term, timestamp, version, restoredAt);
   }

@@ -9,7 +9,6 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
 import org.apache.pekko.annotation.ApiMayChange;
-import org.apache.pekko.annotation.InternalApi;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -58,12 +57,6 @@ public final class Effect<Result, State> {
   /** The values that the command publishes, in their order. */
   public List<Object> published() {
     return Link.toList(changes.published);
-  }
-
-  /** The same effect with another new state, for a state machine that wraps another one. */
-  @InternalApi
-  public <Outer> Effect<Result, Outer> withState(Outer state) {
-    return new Effect<>(new Builder<>(state, changes.timers, changes.published), result);
   }
 
   @Override

@@ -320,6 +320,19 @@ class ArchitectureTest {
     assertThat(unmarked.map(JavaMember::getFullName)).isEmpty();
   }
 
+  @Test
+  @DisplayName("no public class offers an internal factory, or any other internal static method")
+  void noInternalFactories() {
+    var internal =
+        publicTypes().stream()
+            .flatMap(type -> type.getMethods().stream())
+            .filter(ArchitectureTest::isApi)
+            .filter(method -> method.getModifiers().contains(JavaModifier.STATIC))
+            .filter(annotatedWith(InternalApi.class));
+
+    assertThat(internal.map(JavaMember::getFullName)).isEmpty();
+  }
+
   static final ArchRule PUBLIC_PACKAGES_DECLARE_NULLNESS =
       classes()
           .that()
@@ -554,14 +567,16 @@ class ArchitectureTest {
           .should()
           .dependOnClassesThat(INTERNAL_TO_PEKKO);
 
+  private static final DescribedPredicate<JavaClass> INTERNAL_TO_PEKKO_PROJECTION =
+      nameMatching("org[.]apache[.]pekko[.]projection[.](internal[.]|Running|.*Internal).*")
+          .forSubtype();
+
   static final ArchRule ONLY_ONE_PACKAGE_USES_INTERNAL_CLASSES_OF_PEKKO_PROJECTION =
       noClasses()
           .that()
           .resideOutsideOfPackage("io.pekkoraft.internal.projection.runtime")
           .should()
-          .dependOnClassesThat(
-              nameMatching(
-                  "org[.]apache[.]pekko[.]projection[.](internal[.]|Running|.*Internal).*"));
+          .dependOnClassesThat(INTERNAL_TO_PEKKO_PROJECTION);
 
   static final ArchRule A_PEER_IS_DETERMINISTIC =
       noClasses()
@@ -781,5 +796,20 @@ class ArchitectureTest {
             // The source does not name these. Methods of the types above return them.
             "Cell",
             "InternalActorRef");
+  }
+
+  @Test
+  @DisplayName("one page names each internal type of Pekko and Pekko Projection that is in use")
+  void internalTypesAreDocumented() throws IOException {
+    var page = Files.readString(GuestTest.PAGE);
+    var undocumented =
+        MAIN_CLASSES.that(not(resideInAPackage("io.pekkoraft.tool.."))).stream()
+            .flatMap(type -> type.getDirectDependenciesFromSelf().stream())
+            .map(use -> use.getTargetClass().getBaseComponentType())
+            .filter(INTERNAL_TO_PEKKO.or(INTERNAL_TO_PEKKO_PROJECTION))
+            .map(type -> type.getName().replaceAll(".*[.]|[$].*", ""))
+            .filter(name -> !page.contains("`" + name + "`"));
+
+    assertThat(undocumented.distinct()).isEmpty();
   }
 }

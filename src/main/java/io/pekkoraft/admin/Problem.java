@@ -233,8 +233,10 @@ public record Problem(
     return of(Kind.NOT_READY, sentence);
   }
 
-  /** A problem that concerns nothing yet, and has no advice. */
-  @InternalApi
+  /**
+   * Creates a problem that names no node, group or peer, and has no advice. A test can use it to
+   * check how the application reacts to a kind of problem.
+   */
   public static Problem of(Kind kind, String text) {
     return new Problem(kind, List.of(), List.of(), Optional.empty(), text, Optional.empty());
   }

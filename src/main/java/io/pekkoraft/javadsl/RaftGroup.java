@@ -52,7 +52,6 @@ import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.actor.typed.Behavior;
 import org.apache.pekko.annotation.ApiMayChange;
-import org.apache.pekko.annotation.InternalApi;
 import org.apache.pekko.pattern.StatusReply;
 import org.apache.pekko.stream.javadsl.Source;
 
@@ -364,10 +363,10 @@ public final class RaftGroup {
 
   /**
    * Provides access to a group whose peers are found by the {@code PeerLocator} that this node uses
-   * for the group. The set of peers may change at any time.
+   * for the group. The set of peers may change at any time. The library's other packages call this
+   * method through {@code InternalGroups}.
    */
-  @InternalApi
-  public static RaftGroup located(ActorSystem<?> system, String name, RaftSettings settings) {
+  private static RaftGroup located(ActorSystem<?> system, String name, RaftSettings settings) {
     requireNonNull(system, "system must not be null");
     requireNonNull(name, "name must not be null");
     requireNonNull(settings, "settings must not be null");
@@ -376,12 +375,12 @@ public final class RaftGroup {
   }
 
   /**
-   * Provides the application's access to a machine group, whose members the placement chooses.
+   * Provides the application's access to a machine group, whose members the placement chooses. The
+   * library's other packages call this method through {@code InternalGroups}.
    *
    * @param whyClosed why the group must get no requests now; called for each request
    */
-  @InternalApi
-  public static RaftGroup placed(
+  private static RaftGroup placed(
       ActorSystem<?> system,
       String name,
       RaftSettings settings,

@@ -2,7 +2,6 @@ package io.pekkoraft.protocol;
 
 import java.util.Objects;
 import org.apache.pekko.annotation.ApiMayChange;
-import org.apache.pekko.annotation.InternalApi;
 
 /**
  * Identifies a command within a session (thesis §6.3). It is written to the log with the command.
@@ -34,8 +33,7 @@ public record SerialNumber(SessionId session, long sequence, long lowestUnanswer
    *
    * @throws IllegalArgumentException if {@code sequence} is not from 1 to 2^63 - 2
    */
-  @InternalApi
-  public static void requireValidSequence(long sequence) {
+  static void requireValidSequence(long sequence) {
     if (sequence < 1 || sequence == Long.MAX_VALUE) {
       throw new IllegalArgumentException(
           "A sequence number must be from 1 to 2^63 - 2, but was " + sequence + ".");

@@ -10,6 +10,7 @@ import io.pekkoraft.QueryHandler;
 import io.pekkoraft.RaftException.CommandFailed;
 import io.pekkoraft.SnapshotFormat;
 import io.pekkoraft.StateMachine;
+import io.pekkoraft.TimerChange;
 import io.pekkoraft.internal.core.common.digest.DifferentStateException;
 import io.pekkoraft.internal.core.common.util.ApplicationCode;
 import io.pekkoraft.internal.core.common.util.ApplicationCode.ApplicationFailure;
@@ -130,7 +131,7 @@ final class ObservedStateMachine<S> extends StateMachine<ObservedStateMachine.Ob
       }
       if (isRefused(context, command, observed.state(), effect)) {
         reportApplied(context, command, Optional.empty(), observed);
-        return effect.withState(observed);
+        return withState(effect, observed);
       }
       current =
           new ObservedState<>(
@@ -139,8 +140,23 @@ final class ObservedStateMachine<S> extends StateMachine<ObservedStateMachine.Ob
       reportApplied(context, command, Optional.of(effect), current);
       requireSerializable(command, effect.result());
       reportPublished(context.index(), command, effect.published());
-      return effect.withState(current);
+      return withState(effect, current);
     };
+  }
+
+  /** Returns an effect with the timers, published values and result of the wrapped machine's. */
+  private Effect<?, ObservedState<S>> withState(Effect<?, S> effect, ObservedState<S> state) {
+    var builder = Effect().persist(state);
+    for (var change : effect.timers()) {
+      builder =
+          change instanceof TimerChange.Start start
+              ? builder.thenStartTimer(start.name(), start.delay(), start.command())
+              : builder.thenCancelTimer(change.name());
+    }
+    for (var value : effect.published()) {
+      builder = builder.thenPublish(value);
+    }
+    return builder.thenReply(effect.result());
   }
 
   private void reportPublished(LogIndex index, Command<?> command, List<Object> values) {

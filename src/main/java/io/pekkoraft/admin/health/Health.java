@@ -7,27 +7,21 @@ import io.pekkoraft.admin.Problem.Kind;
 import io.pekkoraft.admin.RaftStatus;
 import io.pekkoraft.internal.core.common.util.ExtensionKey;
 import io.pekkoraft.internal.core.group.Explanations;
-import io.pekkoraft.internal.core.group.PeerRegistry;
 import io.pekkoraft.internal.core.raft.wal.WalExtension;
 import io.pekkoraft.internal.core.transport.node.RaftNode;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.SortedMap;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentSkipListMap;
-import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
-import org.apache.pekko.actor.ClassicActorSystemProvider;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.actor.typed.Extension;
 import org.apache.pekko.actor.typed.ExtensionId;
-import org.apache.pekko.actor.typed.javadsl.Adapter;
 import org.apache.pekko.annotation.ApiMayChange;
-import org.apache.pekko.annotation.InternalApi;
 
 /**
  * The health checks of a node. Each check waits at most 900 ms for the replies of the peers.
@@ -62,19 +56,6 @@ public class Health implements Extension {
   /** Returns the health checks of the given actor system. */
   public static Health get(ActorSystem<?> system) {
     return ID.apply(system);
-  }
-
-  /**
-   * Runs a check for Pekko Management. The check passes if the application does not use this
-   * library, because Pekko Management runs the check even if the library is only on the class path.
-   */
-  @InternalApi
-  public static CompletionStage<Boolean> check(
-      ClassicActorSystemProvider provider, Function<Health, CompletionStage<HealthReport>> check) {
-    var system = Adapter.toTyped(provider.classicSystem());
-    return PeerRegistry.isUsed(system) || system.hasExtension(ID)
-        ? check.apply(get(system)).thenApply(HealthReport::isHealthy)
-        : CompletableFuture.completedStage(true);
   }
 
   /**

@@ -8,6 +8,7 @@ import com.typesafe.config.ConfigFactory;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.Term;
 import io.pekkoraft.admin.RaftEvent;
+import io.pekkoraft.internal.cluster.placement.driver.InternalGroups;
 import io.pekkoraft.internal.core.common.settings.PeerSettings;
 import io.pekkoraft.javadsl.RaftGroup;
 import io.pekkoraft.javadsl.RaftSettings;
@@ -45,7 +46,7 @@ class GroupObserverTest {
   private Dashboard.Setup setup() {
     var raft = PeerSettings.create(system);
     return new Dashboard.Setup(
-        RaftGroup.located(system, "kv", RaftSettings.create(system)),
+        InternalGroups.located(system, "kv", RaftSettings.create(system)),
         false,
         raft,
         DashboardSettings.DEFAULT);

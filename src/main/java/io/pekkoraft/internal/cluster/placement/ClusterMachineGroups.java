@@ -3,6 +3,7 @@ package io.pekkoraft.internal.cluster.placement;
 import io.pekkoraft.StateMachine;
 import io.pekkoraft.admin.Problem;
 import io.pekkoraft.internal.cluster.placement.driver.GroupClients;
+import io.pekkoraft.internal.cluster.placement.driver.InternalGroups;
 import io.pekkoraft.internal.cluster.placement.driver.PlacementGroup;
 import io.pekkoraft.internal.cluster.placement.gossip.NodeReport;
 import io.pekkoraft.internal.cluster.placement.node.KnownPlacement;
@@ -63,7 +64,7 @@ final class ClusterMachineGroups implements MachineGroups {
     }
     groups.of(name); // Tells the transport where the peers of this group are.
     known.machines().add(name, checked);
-    return RaftGroup.placed(system, name, settings, () -> whyClosed(name));
+    return InternalGroups.placed(system, name, settings, () -> whyClosed(name));
   }
 
   private Optional<String> whyClosed(String name) {

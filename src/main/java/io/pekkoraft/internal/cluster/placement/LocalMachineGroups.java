@@ -4,6 +4,7 @@ import io.pekkoraft.PeerId;
 import io.pekkoraft.StateMachine;
 import io.pekkoraft.admin.Configuration;
 import io.pekkoraft.admin.Problem;
+import io.pekkoraft.internal.cluster.placement.driver.InternalGroups;
 import io.pekkoraft.internal.cluster.placement.driver.PlacementGroup;
 import io.pekkoraft.internal.cluster.placement.node.InitializedMachines;
 import io.pekkoraft.internal.cluster.placement.node.InitializedMachines.Machine;
@@ -96,7 +97,7 @@ final class LocalMachineGroups implements MachineGroups {
             .handle((done, failure) -> Optional.ofNullable(failure).map(it -> failed(name, it)))
             .toCompletableFuture();
     var starting = Optional.of("The machine group " + name + " waits for the store to start.");
-    return RaftGroup.placed(
+    return InternalGroups.placed(
         system,
         name,
         settings,

@@ -5,6 +5,7 @@ import io.pekkoraft.admin.LogPosition;
 import io.pekkoraft.admin.MembershipChange;
 import io.pekkoraft.admin.RaftStatus;
 import io.pekkoraft.admin.VersionedConfiguration;
+import io.pekkoraft.internal.cluster.placement.driver.InternalGroups;
 import io.pekkoraft.internal.core.common.util.Stages;
 import io.pekkoraft.internal.ops.adminapi.GroupApi.ChangeMembers;
 import io.pekkoraft.internal.ops.adminapi.GroupApi.GroupExplanation;
@@ -89,7 +90,7 @@ public final class RaftRoutes extends AdminDirectives {
     var monitor = ClusterMonitor.get(system);
     var admins = new ConcurrentHashMap<String, RaftAdmin>();
     Function<String, RaftAdmin> create =
-        name -> RaftGroup.located(system, name, RaftSettings.create(system)).admin();
+        name -> InternalGroups.located(system, name, RaftSettings.create(system)).admin();
     return new RaftRoutes(
             monitor::groupNames,
             name -> admins.computeIfAbsent(name, create),

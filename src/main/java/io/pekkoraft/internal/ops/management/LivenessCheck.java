@@ -16,6 +16,6 @@ public final class LivenessCheck implements Supplier<CompletionStage<Boolean>> {
 
   @Override
   public CompletionStage<Boolean> get() {
-    return Health.check(system, Health::alive);
+    return HealthChecks.run(system, Health::alive);
   }
 }

@@ -16,6 +16,6 @@ public final class ReadinessCheck implements Supplier<CompletionStage<Boolean>> 
 
   @Override
   public CompletionStage<Boolean> get() {
-    return Health.check(system, Health::ready);
+    return HealthChecks.run(system, Health::ready);
   }
 }

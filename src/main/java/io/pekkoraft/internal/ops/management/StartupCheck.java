@@ -18,6 +18,6 @@ public final class StartupCheck implements Supplier<CompletionStage<Boolean>> {
 
   @Override
   public CompletionStage<Boolean> get() {
-    return Health.check(system, Health::started);
+    return HealthChecks.run(system, Health::started);
   }
 }

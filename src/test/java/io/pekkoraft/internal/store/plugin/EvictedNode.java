@@ -5,11 +5,11 @@ import static io.pekkoraft.Futures.awaitUntil;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.pekkoraft.internal.cluster.placement.driver.InternalGroups;
 import io.pekkoraft.internal.cluster.placement.driver.PlacementGroup;
 import io.pekkoraft.internal.cluster.placement.plan.Eviction;
 import io.pekkoraft.internal.cluster.placement.plan.PlacementTable;
 import io.pekkoraft.internal.node.Node;
-import io.pekkoraft.javadsl.RaftGroup;
 import io.pekkoraft.javadsl.RaftSettings;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -117,7 +117,8 @@ public final class EvictedNode {
 
   private static void evict(ActorSystem<?> evicted, ActorSystem<?> successor) throws Exception {
     var incarnation = Node.get(evicted).placement().incarnation().orElseThrow();
-    var group = RaftGroup.located(successor, PlacementTable.GROUP, RaftSettings.create(successor));
+    var group =
+        InternalGroups.located(successor, PlacementTable.GROUP, RaftSettings.create(successor));
     var table =
         await(
             new PlacementGroup(group)

@@ -60,14 +60,14 @@ public final class GroupClients {
     if (!PlacementTable.isOfEventStore(group)
         && !GroupNames.get(system).takeForMachineGroup(group)) {
       // The placement must not mistake this node's plain group for the machine group.
-      return RaftGroup.placed(
+      return InternalGroups.placed(
           system,
           group,
           clientSettings,
           () -> Optional.of("A plain group has the name " + group + " on this node."));
     }
     PeerRegistry.get(system).useLocator(group, locator);
-    return RaftGroup.located(system, group, clientSettings);
+    return InternalGroups.located(system, group, clientSettings);
   }
 
   /**

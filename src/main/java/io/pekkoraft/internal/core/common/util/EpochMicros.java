@@ -13,6 +13,11 @@ public final class EpochMicros {
     return of(Instant.now());
   }
 
+  /** Converts a time from the log, for deterministic code, which must not use {@code java.time}. */
+  public static Instant instantOfMillis(long epochMillis) {
+    return Instant.ofEpochMilli(epochMillis);
+  }
+
   /** Rounds down, and saturates. */
   public static long of(Instant time) {
     var seconds = Math.max(-MAX_SECONDS, Math.min(time.getEpochSecond(), MAX_SECONDS));

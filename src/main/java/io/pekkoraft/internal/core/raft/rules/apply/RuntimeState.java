@@ -3,6 +3,7 @@ package io.pekkoraft.internal.core.raft.rules.apply;
 import io.pekkoraft.CommandContext;
 import io.pekkoraft.LogIndex;
 import io.pekkoraft.Term;
+import io.pekkoraft.internal.core.common.util.EpochMicros;
 import io.pekkoraft.internal.core.raft.rules.log.Stamp;
 import io.pekkoraft.internal.core.raft.rules.time.TimerTable;
 
@@ -54,6 +55,9 @@ public record RuntimeState(
   }
 
   CommandContext contextOf(LogIndex index, Term term) {
-    return CommandContext.of(index, term, stamp.wallMillis(), version, restoredAt);
+    return CommandContext.of(index, term)
+        .withTimestamp(EpochMicros.instantOfMillis(stamp.wallMillis()))
+        .withVersion(version)
+        .withRestoredAt(restoredAt);
   }
 }

@@ -42,7 +42,7 @@ public sealed interface SessionEntry {
   record KeepAlive(SessionId session, long lowestUnanswered) implements SessionEntry {
     public KeepAlive {
       Objects.requireNonNull(session, "session must not be null");
-      SerialNumber.requireValidSequence(lowestUnanswered);
+      new SerialNumber(session, lowestUnanswered, lowestUnanswered); // Checks the range.
     }
   }
 
