@@ -26,7 +26,7 @@ record Hello(String from, String to, FormatVersions formats) {
   /**
    * Names the layout of this frame and of the messages after it. A later release may append fields.
    */
-  private static final String PROTOCOL = "pekko-raft/4";
+  private static final String PROTOCOL = "pekko-raft/5";
 
   Hello(String from, String to) {
     this(from, to, FormatVersions.SUPPORTED);

@@ -32,7 +32,7 @@ class FrameVersionsTest {
   @DisplayName("a hello is accepted only if the two nodes share a format version")
   void hello() throws Exception {
     var hello = new Hello("a", "b", new FormatVersions(2, 99));
-    assertThat(Hello.read(GoldenFile.matching("frame/hello/4", hello.toBytes()))).isEqualTo(hello);
+    assertThat(Hello.read(GoldenFile.matching("frame/hello/5", hello.toBytes()))).isEqualTo(hello);
 
     for (var other : List.of(new FormatVersions(1, 1), new FormatVersions(98, 99))) {
       assertThatThrownBy(() -> Hello.read(new Hello("a", "b", other).toBytes()))
@@ -60,8 +60,8 @@ class FrameVersionsTest {
   }
 
   @ParameterizedTest
-  @ValueSource(ints = {2, 3})
-  @DisplayName("nodes of the versions 0.1.0 and 0.2.0 are refused")
+  @ValueSource(ints = {2, 3, 4})
+  @DisplayName("nodes of the versions 0.1.0, 0.2.0 and 0.3.0 are refused")
   void formerProtocols(int protocol) {
     var hello = GoldenFile.of("frame/hello/" + protocol, new byte[0]);
     assertThatThrownBy(() -> Hello.read(hello))
