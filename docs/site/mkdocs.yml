@@ -161,7 +161,6 @@ nav:
           - Replication: docs/internals/decisions/replication.md
           - Reads: docs/internals/decisions/reads.md
           - Membership: docs/internals/decisions/membership.md
-          - Quiescence: docs/internals/decisions/quiescence.md
           - Storage: docs/internals/decisions/storage.md
           - Snapshots: docs/internals/decisions/snapshots.md
           - Repair: docs/internals/decisions/repair.md

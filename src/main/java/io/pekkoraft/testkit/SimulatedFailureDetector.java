@@ -64,7 +64,6 @@ final class SimulatedFailureDetector {
     private final Node node;
     private final Map<PeerId, Ping> lastPings = new TreeMap<>();
     private final Map<PeerId, Long> watchedUids = new TreeMap<>();
-    private final Map<PeerId, PeerDown> reported = new TreeMap<>();
     private ActorRef<? super PeerDown> watcher;
 
     private NodeDetector(Node node) {
@@ -82,13 +81,10 @@ final class SimulatedFailureDetector {
     private void notifyWatcher() {
       for (var peer : List.copyOf(watchedUids.keySet())) {
         var uid = watchedUids.get(peer);
-        var down = new PeerDown(peer, uid, hasEnded(peer, uid));
-        if (down.hasEnded()) {
+        if (hasEnded(peer, uid)) {
           lastPings.computeIfPresent(peer, (key, last) -> last.uid() == uid ? null : last);
-        }
-        var isDown = down.hasEnded() || !uid(peer).equals(OptionalLong.of(uid));
-        if (isDown && !down.equals(reported.put(peer, down))) {
-          world.runAs(node, () -> watcher.tell(down));
+          watchedUids.remove(peer);
+          world.runAs(node, () -> watcher.tell(new PeerDown(peer, uid, true)));
         }
       }
     }
@@ -116,7 +112,6 @@ final class SimulatedFailureDetector {
     @Override
     public void watch(PeerId peer, long uid, ActorRef<? super PeerDown> self) {
       watchedUids.put(peer, uid);
-      reported.remove(peer);
       watcher = self;
       notifyWatcher();
     }
@@ -124,7 +119,6 @@ final class SimulatedFailureDetector {
     @Override
     public void unwatchAll() {
       watchedUids.clear();
-      reported.clear();
     }
   }
 }

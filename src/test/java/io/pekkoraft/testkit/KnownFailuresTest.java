@@ -6,12 +6,10 @@ import io.pekkoraft.PeerId;
 import io.pekkoraft.ReadConsistency;
 import io.pekkoraft.Seeds;
 import io.pekkoraft.Slow;
-import io.pekkoraft.admin.RaftStatus;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Consumer;
-import java.util.function.Predicate;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -223,16 +221,14 @@ class KnownFailuresTest {
           cluster.runFor(Duration.ofSeconds(2)); // All leases must have expired.
           var term = cluster.newestTerm();
           var before = cluster.time();
+          cluster.restart(
+              leader); // The pings of a new process prove that the former one has stopped.
+          cluster.runFor(Duration.ofMillis(60));
           cluster.crash(leader);
           cluster.await("another peer leads", () -> cluster.leader().isPresent());
           assertThat(cluster.time().minus(before))
               .isLessThan(failureDetectionTime.plus(secondCandidateDelay));
           assertThat(cluster.newestTerm()).isEqualTo(term.next());
         });
-  }
-
-  private static boolean allRunningPeersMatch(Cluster cluster, Predicate<RaftStatus> condition) {
-    return cluster.running().stream()
-        .allMatch(id -> cluster.status(id).filter(condition).isPresent());
   }
 }

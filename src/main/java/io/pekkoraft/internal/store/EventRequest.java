@@ -49,7 +49,10 @@ public sealed interface EventRequest<R> {
     return false;
   }
 
-  /** Whether a deposed writer may answer. Such a request does not wake a quiescent group. */
+  /**
+   * Whether a deposed writer may answer. The writer answers such a request without first confirming
+   * its leadership with a quorum.
+   */
   default boolean mayBeStale() {
     return false;
   }
@@ -709,7 +712,7 @@ public sealed interface EventRequest<R> {
 
   /**
    * Reads a page of a feed: the entries with offsets above {@code after}, up to {@code to}. It is
-   * linearizable only if the group ends before {@code to}; otherwise it does not wake the group.
+   * linearizable only if the group ends before {@code to}; otherwise it needs no quorum.
    *
    * @param slice any slice of the group
    * @param numbers only for {@link Feed.Kind#EVENTS_BY_ID}
@@ -773,7 +776,7 @@ public sealed interface EventRequest<R> {
    */
   record Watch(int slice, long after, long atLeast, boolean waits)
       implements WriterRead<GroupProgress> {
-    /** Waits for a write above {@code after}, and does not wake the group. */
+    /** Waits for a write above {@code after}. The wait needs no quorum. */
     public static final long NEXT_WRITE = -1;
 
     public static Watch end(int slice) {

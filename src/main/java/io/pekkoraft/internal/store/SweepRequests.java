@@ -23,7 +23,7 @@ public final class SweepRequests {
    *
    * @param slice any slice of the group
    * @param awaitedTo the caller waits for the deletions up to this offset, so the writer looks at
-   *     them now. With 0, the request wakes no group
+   *     them now. With 0, the reply may be stale and needs no quorum
    * @param isForced whether these deletions no longer wait for projections
    */
   public record ReadHeld(int slice, long awaitedTo, boolean isForced) implements WriterRead<Held> {

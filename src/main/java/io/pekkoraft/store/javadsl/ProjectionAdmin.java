@@ -66,7 +66,7 @@ public final class ProjectionAdmin {
   }
 
   /**
-   * The status of all projections. It wakes no quiescent group, and does not fail: the result names
+   * The status of all projections. The call needs no quorum, and does not fail: the result names
    * the groups and nodes that have not answered within 2 s.
    */
   public CompletionStage<ProjectionStatus.Listing> list() {

@@ -3,7 +3,6 @@ package io.pekkoraft.tool.dashboard;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.internal.core.common.util.ExtensionKey;
 import io.pekkoraft.internal.core.group.MessageListeners;
-import io.pekkoraft.internal.core.group.PeerRegistry;
 import io.pekkoraft.internal.core.transport.PeerKey;
 import java.util.Set;
 import java.util.SortedSet;
@@ -34,8 +33,6 @@ public final class FaultInjection implements Extension, MessageListeners.Listene
   public synchronized void isolate(String group, PeerId peer) {
     isolated.add(new PeerKey(group, peer));
     MessageListeners.get(system).add(this);
-    // Quiescent peers miss no heartbeat; they rely on the failure detector.
-    PeerRegistry.get(system).deathWatch().checkWatchesOf(new PeerKey(group, peer));
   }
 
   public synchronized void heal(String group, PeerId peer) {

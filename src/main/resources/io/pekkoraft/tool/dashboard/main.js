@@ -43,8 +43,7 @@ function headline() {
   const change = members?.outgoing.length ? ' A membership change is in progress.' : '';
   const silent = frame.peers.filter((peer) => !peer.role).map((peer) => peer.id);
   if (frame.leader) {
-    const quiescent = frame.peers.some((peer) => peer.id === frame.leader && peer.quiescent);
-    text($('subline'), `${size}.${silent.length ? ` No reply from ${silent.join(', ')}.` : ''}${change}${quiescent ? ' Quiescent: the group is idle and sends no heartbeats.' : ''}`);
+    text($('subline'), `${size}.${silent.length ? ` No reply from ${silent.join(', ')}.` : ''}${change}`);
   } else {
     const seconds = Math.max(0, Math.round((frame.at - leaderlessSince) / 1000));
     text($('subline'), `For ${seconds} s. Nothing can be written until a quorum of the voters has elected a leader.`);

@@ -145,9 +145,7 @@ function facts(peer) {
     parts.push(follower.state === 'SNAPSHOT' ? 'receiving a snapshot' : 'probed by the leader');
   }
   parts.push(`applied ${number(peer.applied)}`);
-  if (peer.quiescent) {
-    parts.push('quiescent');
-  } else if (peer.electionTimer) {
+   else if (peer.electionTimer) {
     parts.push(`timeout ${peer.electionTimer.totalMillis} ms`);
   }
   return parts.join(' \u00b7 ');

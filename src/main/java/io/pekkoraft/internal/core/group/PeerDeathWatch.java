@@ -12,12 +12,10 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentMap;
 import org.apache.pekko.actor.typed.ActorRef;
-import org.apache.pekko.actor.typed.ActorSystem;
 
-/** Notifies actors when a peer, or its node, is down. */
+/** Notifies actors when a peer, or the process of its node, has certainly stopped. */
 public final class PeerDeathWatch {
   private final ConcurrentMap<PeerKey, Set<Watch>> watches = new ConcurrentHashMap<>();
-  private final ActorSystem<?> system;
   private final PeerRegistry registry;
 
   /**
@@ -29,8 +27,7 @@ public final class PeerDeathWatch {
   private record Watch(
       PeerKey peer, long uid, boolean isLocal, ActorRef<? super PeerDown> watcher) {}
 
-  PeerDeathWatch(ActorSystem<?> system, PeerRegistry registry) {
-    this.system = system;
+  PeerDeathWatch(PeerRegistry registry) {
     this.registry = registry;
   }
 
@@ -64,8 +61,8 @@ public final class PeerDeathWatch {
     watches.keySet().forEach(this::checkWatchesOf);
   }
 
-  /** Checks the watches of one peer after it has started or stopped, or was isolated. */
-  public void checkWatchesOf(PeerKey peer) {
+  /** Checks the watches of one peer after it has started or stopped. */
+  void checkWatchesOf(PeerKey peer) {
     watches.getOrDefault(peer, Set.of()).forEach(this::check);
   }
 
@@ -73,18 +70,16 @@ public final class PeerDeathWatch {
     downNotification(watch).ifPresent(watch.watcher()::tell);
   }
 
-  /** The notification for a watch; empty while the watched peer still runs with the watched uid. */
+  /**
+   * The notification for a watch; empty while the watched peer may still run with the watched uid.
+   */
   private Optional<PeerDown> downNotification(Watch watch) {
     var peerKey = watch.peer();
     var uid = watch.uid();
-    if (!registry.uidOf(peerKey).equals(OptionalLong.of(uid))) {
-      return Optional.of(
-          new PeerDown(
-              peerKey.peer(), uid, watch.isLocal() || registry.hasNodeEnded(peerKey, uid)));
-    }
-    return watch.isLocal() && MessageListeners.get(system).isIsolated(peerKey)
-        ? Optional.of(new PeerDown(peerKey.peer(), uid, false))
-        : Optional.empty();
+    var hasStopped =
+        !registry.uidOf(peerKey).equals(OptionalLong.of(uid))
+            && (watch.isLocal() || registry.hasNodeEnded(peerKey, uid));
+    return hasStopped ? Optional.of(new PeerDown(peerKey.peer(), uid, true)) : Optional.empty();
   }
 
   private final class GroupFailureDetector implements PeerFailureDetector {

@@ -104,7 +104,7 @@ public final class PeerRegistry implements Extension, LocalPeers {
   private PeerRegistry(ActorSystem<?> system) {
     this.system = system;
     this.ask = Ask.in(system);
-    this.peerDeathWatch = new PeerDeathWatch(system, this);
+    this.peerDeathWatch = new PeerDeathWatch(this);
 
     system.getWhenTerminated().thenRun(this::onTermination);
     UndeliveredRequests.start(system);
@@ -450,7 +450,7 @@ public final class PeerRegistry implements Extension, LocalPeers {
     return new RegistryNetwork(group, new PeerKey(group, self), deletedGroup);
   }
 
-  public PeerDeathWatch deathWatch() {
+  PeerDeathWatch deathWatch() {
     return peerDeathWatch;
   }
 

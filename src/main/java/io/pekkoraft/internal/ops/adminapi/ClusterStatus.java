@@ -165,7 +165,10 @@ public record ClusterStatus(
           && replicas.stream().anyMatch(Replica::hasFullDisk);
     }
 
-    /** Whether it commits writes. A quiescent leader does not notice full disks. */
+    /**
+     * Whether the group can commit writes: its leader makes progress, and a quorum has free disk
+     * space.
+     */
     public boolean isProgressing() {
       return leaderProgressing && !refusesWrites();
     }

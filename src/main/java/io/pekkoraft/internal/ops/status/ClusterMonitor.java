@@ -86,8 +86,8 @@ public final class ClusterMonitor implements Extension {
   }
 
   /**
-   * Asks all peers and nodes. It needs no quorum and wakes no quiescent group. A peer or node that
-   * does not answer within 2 s counts as down. Calls within one second share their result.
+   * Asks all peers and nodes. It needs no quorum. A peer or node that does not answer within 2 s
+   * counts as down. Calls within one second share their result.
    */
   public CompletionStage<ClusterStatus> status() {
     return status.get();

@@ -19,7 +19,7 @@ import java.util.concurrent.CompletionStage;
 
 /**
  * Tells what deletions mean for projections, for one status: which events wait for them, and which
- * they lack. It wakes no quiescent group.
+ * they lack. Its reads may be stale, so that the status does not wait for a quorum.
  *
  * @param holders of the groups that have answered
  */

@@ -73,7 +73,7 @@ final class GroupRules {
                         .max(Comparator.comparing(status -> status.configuration().version())))
             .map(status -> status.configuration().configuration());
     var voters = configuration.<Set<PeerId>>map(Configuration::voters).orElse(peers.keySet());
-    // A quiescent leader does not notice that it has lost its quorum.
+    // A leader that has lost its quorum steps down only after an election timeout.
     var serving =
         leader
             .filter(it -> configuration.orElseThrow().isQuorum(answers.keySet()))

@@ -34,7 +34,8 @@ import org.apache.pekko.actor.typed.ActorSystem;
 
 /**
  * Collects the status of projections, on any node. The groups know their offsets and pauses, and
- * only the nodes know which instances run or fail. It wakes no quiescent group. Thread-safe.
+ * only the nodes know which instances run or fail. Monitoring polls the list of projections, so
+ * that list uses stale reads, which need no round of messages to a quorum. Thread-safe.
  */
 public final class ProjectionMonitor {
   private static final Duration TIMEOUT = Duration.ofSeconds(2);

@@ -98,7 +98,10 @@ final class DroppedEntries {
     actor.tell(new EntryRead(offset));
   }
 
-  /** Gets the stored state regularly. It wakes no quiescent group without a new write. */
+  /**
+   * Receives the stored state after each poll. Without a new write, this causes only stale reads,
+   * which need no quorum.
+   */
   void observe(ProjectionState state) {
     actor.tell(new Observed(state));
   }

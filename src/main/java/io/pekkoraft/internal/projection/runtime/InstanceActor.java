@@ -60,7 +60,10 @@ import org.slf4j.LoggerFactory;
 final class InstanceActor<O, E> {
   private static final Logger LOG = LoggerFactory.getLogger(InstanceActor.class);
 
-  /** How often it looks for orders. The request wakes no group. */
+  /**
+   * How often an instance checks whether it was paused or rebuilt. The read may be stale, so that
+   * idle instances cause no messages between the group's peers.
+   */
   private static final Duration POLL_INTERVAL = Duration.ofSeconds(1);
 
   private sealed interface Message {}

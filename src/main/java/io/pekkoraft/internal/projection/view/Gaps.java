@@ -190,7 +190,8 @@ public record Gaps(StoredProjection stored, long generation) {
 
   /**
    * For the status: whether it has missed events, or will when it goes on. An instance that has not
-   * begun is refused instead, unless it accepts the gap. It wakes no quiescent group.
+   * begun is refused instead, unless it accepts the gap. The reads may be stale, so that the status
+   * does not wait for a quorum.
    */
   public CompletionStage<Boolean> hasMissed(ProjectionState state) {
     return isBehindSweep(

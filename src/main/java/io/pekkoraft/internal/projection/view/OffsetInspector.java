@@ -32,7 +32,7 @@ public final class OffsetInspector {
   private final boolean mayBeStale;
 
   /**
-   * @param mayBeStale whether a deposed leader may answer, so that no quiescent group is woken
+   * @param mayBeStale whether a deposed leader may answer, so that the reads need no quorum
    */
   public OffsetInspector(
       ActorSystem<?> system, EventClient client, Duration timeout, boolean mayBeStale) {

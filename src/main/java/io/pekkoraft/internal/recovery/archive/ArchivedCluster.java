@@ -31,7 +31,10 @@ interface ArchivedCluster {
    */
   CompletableFuture<List<ArchiveReport>> reports(boolean isUrgent);
 
-  /** Asks each replica how far it is. That bypasses Raft, so it wakes no quiescent group. */
+  /**
+   * Asks each replica how far it is. The requests bypass Raft, so they need no leader and append
+   * nothing to the log.
+   */
   CompletableFuture<List<Survey>> survey();
 
   /**

@@ -17,7 +17,7 @@ import org.slf4j.LoggerFactory;
  * <ol>
  *   <li>The groups have committed new batches. The segment has them.
  *   <li>The groups are idle. The segment is empty, and only extends the restorable range to the
- *       present. No quiescent group wakes up for it.
+ *       present. The groups write nothing for it.
  *   <li>The archive is new, or no node has the next batches any more. An empty segment skips to the
  *       present, and the next base backup includes the skipped writes. Unless the archive is new,
  *       the catalog records a gap.

@@ -165,8 +165,8 @@ public final class ConsistentCut implements GroupHandles {
   }
 
   /**
-   * The read waits for a leader, and wakes a quiescent group. The first peer that claims to lead is
-   * taken, because a silent one would delay the cut. If it is deposed, the second pass shows that.
+   * The read waits for a leader. The first peer that claims to lead is taken, because a silent one
+   * would delay the cut. If it is deposed, the second pass shows that.
    */
   private static CompletableFuture<PeerId> locate(EventGroups data, int group) {
     return readFence(data, group)

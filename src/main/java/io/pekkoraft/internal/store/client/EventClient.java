@@ -49,7 +49,7 @@ public interface EventClient {
    * Asks the groups for committed entries behind the positions of a projection. It writes nothing.
    *
    * @param upTo the last offset that counts, or {@link SourceBacklog#NOW}
-   * @param mayBeStale whether a deposed leader may answer, so that no group is woken
+   * @param mayBeStale whether a deposed leader may answer, so that the reads need no quorum
    */
   default CompletionStage<SourceBacklog> findBacklog(
       List<Position> positions, long upTo, boolean mayBeStale, Duration timeout) {

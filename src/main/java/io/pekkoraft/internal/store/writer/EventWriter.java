@@ -66,7 +66,7 @@ public final class EventWriter {
                 Sender.LOCAL, end, (read, failure) -> callback.accept(failure == null))));
   }
 
-  /** Whether a local peer takes itself for the leader. Does not wake the group. */
+  /** Whether a local peer takes itself for the leader. */
   public boolean isLeading() {
     var leader = leading;
     return leader != null && leader.isRunning();

@@ -120,7 +120,10 @@ final class Sweeper {
     mailbox.schedule(duration, new SweepDue(this));
   }
 
-  /** Only a new deletion needs a linearizable read, which wakes the quiescent groups. */
+  /**
+   * Only a new deletion needs a linearizable read of the projections. Other rounds use stale reads,
+   * which save each group a round of messages to its followers.
+   */
   void beginRound() {
     if (!session.hasEnded()) {
       phase = Phase.IN_ROUND;

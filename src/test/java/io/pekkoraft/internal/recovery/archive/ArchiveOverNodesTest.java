@@ -192,7 +192,7 @@ class ArchiveOverNodesTest {
 
   @Test
   @Order(3)
-  @DisplayName("in an idle cluster the instant advances ")
+  @DisplayName("in an idle cluster the instant advances")
   void idle() throws Exception {
     for (var round = 0; round < 3; round++) {
       awaitArchived();

@@ -52,18 +52,18 @@ class ArchiveRulesTest extends ArchiveFixture {
 
   @Test
   @DisplayName(
-      "while nothing is written, the instant advances, the backlog empties, and no group wakes"
-          + " unless its end is in doubt")
+      "while nothing is written, the instant advances, the backlog empties, and no group needs a"
+          + " quorum unless its end is in doubt")
   void idle() {
     writeAndArchive();
     var now = Offsets.at(EpochMicros.of(cluster.now()));
     cluster.archiver().watermark(now).join(); // A reader's ceilings.
     cluster.archiver().rounds();
-    var wakings = cluster.wakings;
+    var quorumRequests = cluster.quorumRequests;
 
     assertThat(cluster.catchUp()).isEqualTo(cluster.now());
     assertThat(eventsAt(cluster.now())).isOne();
-    assertThat(cluster.wakings).isEqualTo(wakings);
+    assertThat(cluster.quorumRequests).isEqualTo(quorumRequests);
     assertThat(cluster.trimmedTo())
         .isEqualTo(cluster.groups().stream().map(it -> (long) it.log().size()).toList());
     assertThatThrownBy(() -> eventsAt(cluster.now().plusMillis(1)))
@@ -71,7 +71,7 @@ class ArchiveRulesTest extends ArchiveFixture {
 
     cluster.isConfirmed = false;
     cluster.catchUp();
-    assertThat(cluster.wakings).isGreaterThan(wakings);
+    assertThat(cluster.quorumRequests).isGreaterThan(quorumRequests);
   }
 
   @Test

@@ -92,7 +92,7 @@ final class ModelCluster {
 
   boolean isConfirmed = true;
   boolean doAllAnswer = true;
-  int wakings;
+  int quorumRequests;
 
   /** Changes each page of the next cuts, as damage in the store or a fault in the code would. */
   UnaryOperator<Mutations> pages = UnaryOperator.identity();
@@ -396,7 +396,7 @@ final class ModelCluster {
 
     @Override
     public CompletableFuture<Long> watermark(long atLeast) {
-      wakings++;
+      quorumRequests++;
       long highest =
           each(it -> it.run(Watch.end(0)).lastOffset()).stream().reduce(atLeast, Math::max);
       var target = Offsets.at(Offsets.microsOf(highest));
@@ -408,7 +408,7 @@ final class ModelCluster {
 
     @Override
     public CompletableFuture<List<Fence>> fences() {
-      wakings++;
+      quorumRequests++;
       beforeFences.run();
       return completedFuture(
           each(it -> new Fence(0, it.end().batch(), it.end().digest(), List.of())));
@@ -439,7 +439,7 @@ final class ModelCluster {
     }
 
     private Handles handles() {
-      wakings++;
+      quorumRequests++;
       beforeFences.run();
       return new Handles(each(Group::end), each(it -> pages.apply(keysOf(it.logged.data(), ""))));
     }

@@ -86,7 +86,9 @@ class SweeperTest {
     assertThat(held().holders())
         .extracting(Holder::projection, Holder::events)
         .containsExactly(tuple("v", 450L));
-    assertThat(surveys).as("only a new deletion wakes groups").startsWith(false, true, true);
+    assertThat(surveys)
+        .as("only a new deletion needs linearizable reads")
+        .startsWith(false, true, true);
 
     node.run(TestRows.processedTo("v", end()));
     pass(STEP.multipliedBy(2));

@@ -37,8 +37,7 @@ import org.apache.pekko.actor.typed.javadsl.Behaviors;
  * groups have a leader, and the heap and processor time that the idle groups use. Then it stops one
  * peer of every group at once, and prints the time until all groups have a leader again.
  *
- * <p>Arguments: the number of groups, {@code pekko-raft.quiescence.after} ({@code off} disables
- * quiescence), and the duration of the measurement in seconds.
+ * <p>Arguments: the number of groups, and the duration of the measurement in seconds.
  */
 public final class IdleGroupsBenchmark {
   private static final Duration TIMEOUT = Duration.ofMinutes(3);
@@ -55,8 +54,7 @@ public final class IdleGroupsBenchmark {
 
   public static void main(String[] args) throws Exception {
     var groups = args.length > 0 ? Integer.parseInt(args[0]) : 1000;
-    var quiescentAfter = args.length > 1 ? args[1] : "2s";
-    var duration = Duration.ofSeconds(args.length > 2 ? Long.parseLong(args[2]) : 20);
+    var duration = Duration.ofSeconds(args.length > 1 ? Long.parseLong(args[1]) : 20);
     var directory = Files.createTempDirectory(Path.of("target"), "idle");
     var system =
         ActorSystem.create(
@@ -65,9 +63,7 @@ public final class IdleGroupsBenchmark {
             ConfigFactory.parseMap(
                     Map.of(
                         "pekko-raft.data-dir",
-                        directory.toString(),
-                        "pekko-raft.quiescence.after",
-                        quiescentAfter))
+                        directory.toString()))
                 .withFallback(ConfigFactory.load("bench.conf")));
     try {
       new IdleGroupsBenchmark().run(system, groups, duration);

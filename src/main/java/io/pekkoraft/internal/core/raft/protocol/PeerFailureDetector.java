@@ -23,9 +23,7 @@ public interface PeerFailureDetector {
         }
 
         @Override
-        public void watch(PeerId peer, long uid, ActorRef<? super PeerDown> self) {
-          self.tell(new PeerDown(peer, uid, false));
-        }
+        public void watch(PeerId peer, long uid, ActorRef<? super PeerDown> self) {}
 
         @Override
         public void unwatchAll() {}
@@ -38,9 +36,10 @@ public interface PeerFailureDetector {
   OptionalLong uid(PeerId peer);
 
   /**
-   * Sends a {@link PeerDown} to {@code self} when {@code peer} no longer runs with this uid. If
-   * that is already the case, the message is sent immediately. Previous watches remain active. The
-   * message may be sent more than once, and may be sent even though the peer is still running.
+   * Sends a {@link PeerDown} to {@code self} when {@code peer} has stopped running with this uid. A
+   * peer that is only slow or unreachable is not reported. If the peer has already stopped, the
+   * message is sent immediately. Previous watches remain active. The message may be sent more than
+   * once, and may be sent even though the peer is still running.
    */
   void watch(PeerId peer, long uid, ActorRef<? super PeerDown> self);
 

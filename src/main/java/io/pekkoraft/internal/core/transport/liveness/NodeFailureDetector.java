@@ -24,8 +24,9 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Pings the other nodes, and notifies its listeners when a node becomes reachable or unreachable.
- * It is the only judge of that: requests, quiescent groups, the placement's gossip and the status
- * all ask it. Along with the pings, it sends the announcements of this node's peers. Thread-safe.
+ * It is the only judge of that: requests, followers that watch their leader, the placement's gossip
+ * and the status all ask it. Along with the pings, it sends the announcements of this node's peers.
+ * Thread-safe.
  */
 public final class NodeFailureDetector {
   private static final Logger LOG = LoggerFactory.getLogger(NodeFailureDetector.class);
@@ -218,8 +219,7 @@ public final class NodeFailureDetector {
       LOG.warn(
           "The failure detector's listener {} threw an exception while handling the event {}. If"
               + " the node in this event is unreachable, requests to it may wait until they time"
-              + " out, and quiescent groups"
-              + " may not detect its failure. Report this as a bug, with the stack trace.",
+              + " out, and elections may start later. Report this as a bug, with the stack trace.",
           listener.getClass().getName(),
           event,
           e);

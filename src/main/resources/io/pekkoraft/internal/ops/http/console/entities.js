@@ -24,7 +24,7 @@ export function offerEntities({ eventStore, access, condition }) {
   $('lookup').hidden = !access.payloads;
   if (!access.payloads) {
     text($('lookup-note'), 'This server shows entities only with an admin token. Set pekko-raft.http.admin-token on the node.');
-  } else if (eventStore && condition !== listedAt) { // A listing wakes all groups, so it is not repeated regularly.
+  } else if (eventStore && condition !== listedAt) { // A listing reads from all groups, so it is not repeated regularly.
     listedAt = condition;
     listNamespaces();
   }

@@ -28,14 +28,14 @@ import org.apache.pekko.actor.typed.eventstream.EventStream;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
 
 /**
- * Measures the cost of idle groups that are awake (not quiescent). They run on three nodes, which
+ * Measures the cost of the heartbeats of idle groups. They run on three nodes, which
  * are actor systems in one JVM. Each node has a journal, and the nodes are connected over the
  * loopback interface.
  *
  * <p>Arguments: the number of groups, the duration in seconds, and {@code
  * pekko-raft.heartbeat-interval} in milliseconds.
  */
-public final class AwakeGroupsBenchmark {
+public final class HeartbeatsBenchmark {
   private static final Duration TIMEOUT = Duration.ofMinutes(3);
   private static final int FIRST_PORT = 31_201;
 
@@ -45,7 +45,7 @@ public final class AwakeGroupsBenchmark {
   private final LongAdder elections = new LongAdder();
   private final LongAdder messages = new LongAdder();
 
-  private AwakeGroupsBenchmark() {}
+  private HeartbeatsBenchmark() {}
 
   private final class MessageCounter implements MessageListeners.Listener {
     @Override
@@ -61,7 +61,7 @@ public final class AwakeGroupsBenchmark {
     var groups = args.length > 0 ? Integer.parseInt(args[0]) : 1000;
     var duration = Duration.ofSeconds(args.length > 1 ? Long.parseLong(args[1]) : 20);
     var intervalMillis = args.length > 2 ? Integer.parseInt(args[2].replace("ms", "")) : 50;
-    var benchmark = new AwakeGroupsBenchmark();
+    var benchmark = new HeartbeatsBenchmark();
     try {
       for (var id : PeerId.setOf("p1", "p2", "p3")) {
         benchmark.startNode(id, intervalMillis);
@@ -77,11 +77,11 @@ public final class AwakeGroupsBenchmark {
 
   private void startNode(PeerId id, int intervalMillis) throws Exception {
     var port = FIRST_PORT + systems.size();
-    var directory = Files.createTempDirectory(Path.of("target"), "awake");
+    var directory = Files.createTempDirectory(Path.of("target"), "heartbeats");
     var system =
         ActorSystem.create(
             Behaviors.empty(),
-            "awake",
+            "heartbeats",
             ConfigFactory.parseString(
                     "pekko.remote.artery.canonical.hostname = 127.0.0.1\n"
                         + ("pekko.remote.artery.canonical.port = " + port + "\n")
