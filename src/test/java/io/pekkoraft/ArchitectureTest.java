@@ -91,7 +91,9 @@ class ArchitectureTest {
               "..internal.core.group.client",
               "..internal.store",
               "..internal.store.schema",
-              "..internal.store.writer")
+              "..internal.store.writer",
+              "..internal.projection.state",
+              "..internal.projection.rules")
           .and(not(resideInAPackage("..internal.core.raft.wal")));
 
   /** The optional dependencies, and the only packages of the library that may use each. */
@@ -472,7 +474,8 @@ class ArchitectureTest {
               "io.pekkoraft.internal.core.raft.wal",
               "io.pekkoraft.internal.core.common.pekko",
               "io.pekkoraft.internal.store.plugin..",
-              "io.pekkoraft.internal.projection..",
+              "io.pekkoraft.internal.projection.runtime",
+              "io.pekkoraft.internal.projection.view",
               "io.pekkoraft.internal.core.raft.persistence",
               "io.pekkoraft.persistence..")
           .and()
@@ -668,7 +671,9 @@ class ArchitectureTest {
           .areDeclaredInClassesThat()
           // Pekko prescribes these names.
           .resideOutsideOfPackages(
-              "io.pekkoraft.internal.store.plugin..", "io.pekkoraft.internal.projection..")
+              "io.pekkoraft.internal.store.plugin..",
+              "io.pekkoraft.internal.projection.runtime",
+              "io.pekkoraft.internal.projection.view")
           .and()
           .haveNameNotMatching("getInstance|getSettings|getAll")
           .and()
@@ -704,6 +709,8 @@ class ArchitectureTest {
   @CsvSource({
     "internal.core.group.A, internal.store.replica.B",
     "internal.store.A, internal.cluster.downing.B",
+    "internal.store.writer.A, internal.projection.state.B",
+    "internal.store.plugin.A, internal.projection.state.B",
     "internal.store.A, persistence.javadsl.RaftReadJournal",
     "internal.recovery.backup.A, store.javadsl.StoredEntities",
     "internal.core.raft.A, javadsl.RaftGroup"

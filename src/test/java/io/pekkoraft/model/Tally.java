@@ -3,8 +3,8 @@ package io.pekkoraft.model;
 import static io.pekkoraft.Futures.await;
 
 import io.pekkoraft.CborSerializable;
+import io.pekkoraft.internal.projection.state.ProjectionState.StoredOffset;
 import io.pekkoraft.internal.projection.view.StoredProjection;
-import io.pekkoraft.internal.store.ProjectionState.StoredOffset;
 import io.pekkoraft.internal.store.client.PayloadCodec;
 import io.pekkoraft.internal.store.plugin.PluginStore;
 import io.pekkoraft.model.Entity.Event;

@@ -30,14 +30,17 @@ final class DeletionMutants {
             WAIT,
             Story.HELD_EVENTS,
             edit(
-                "internal/store/Holds.java",
+                "internal/projection/state/ProjectionHolds.java",
                 "RebuildRules.unreadParts(projection)",
                 "List.<Feed>of()")),
         mutant(
             "a rebuild forgets the tags whose instances have not started again",
             WAIT,
             Story.HELD_EVENTS,
-            edit("internal/store/Positions.java", "!state.formerSources().isEmpty()", "false")),
+            edit(
+                "internal/projection/state/Positions.java",
+                "!state.formerSources().isEmpty()",
+                "false")),
         mutant(
             "a sweep leaves no trace for a projection that is behind",
             WAIT,

@@ -31,7 +31,10 @@ final class LedgerMutants {
                 "ledger: a deletion does not wait for a rebuild",
                 EXACT,
                 Story.LEDGERS,
-                edit(HOLDS, "projection.live()", "List.of(projection)"))
+                edit(
+                    "internal/projection/state/ProjectionHolds.java",
+                    "projection.live()",
+                    "List.of(projection)"))
             .withFirstSeed(3),
         mutant(
             "ledger: a deletion waits for ever for a paused projection",
@@ -68,7 +71,7 @@ final class LedgerMutants {
             "ledger: an older release overwrites the row of a newer one",
             "own: an older release drops nothing that a newer one has written",
             Story.SECOND_RELEASE,
-            edit("internal/store/schema/Commits.java", "highestVersion > version", "false")),
+            edit("internal/projection/rules/Commits.java", "highestVersion > version", "false")),
         mutant(
             "ledger: a wait ends while the view is behind",
             CURRENT,

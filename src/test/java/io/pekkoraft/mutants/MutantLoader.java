@@ -29,6 +29,7 @@ final class MutantLoader extends ClassLoader {
       PackageDependencies.of(
           Path.of("target/classes"),
           Path.of("target/test-classes/io/pekkoraft/internal/store"),
+          Path.of("target/test-classes/io/pekkoraft/internal/projection"),
           Path.of("target/test-classes/io/pekkoraft/internal/recovery/archive"),
           Path.of("target/test-classes/io/pekkoraft/testkit"),
           Path.of("target/test-classes/io/pekkoraft/mutants"));

@@ -10,10 +10,10 @@ final class ReleaseMutants {
   private static final String KEPT = "own: an older release drops nothing that a newer has written";
   private static final String SWITCH = "own: after a rebuild, a reader never sees less than before";
   private static final String SWEPT = "own: exactly the generations that have ended are deleted";
-  private static final String COMMITS = "internal/store/schema/Commits.java";
-  private static final String RULES = "internal/store/schema/ProjectionRules.java";
-  private static final String GENERATIONS = "internal/store/schema/Generations.java";
-  private static final String REBUILD_RULES = "internal/store/RebuildRules.java";
+  private static final String COMMITS = "internal/projection/rules/Commits.java";
+  private static final String RULES = "internal/projection/rules/ProjectionRules.java";
+  private static final String GENERATIONS = "internal/projection/rules/Generations.java";
+  private static final String REBUILD_RULES = "internal/projection/state/RebuildRules.java";
   private static final String SWITCHOVER = "internal/projection/view/Switchover.java";
 
   private ReleaseMutants() {}
@@ -90,7 +90,7 @@ final class ReleaseMutants {
             SWEPT,
             Story.GENERATIONS,
             edit(
-                "internal/store/ProjectionState.java",
+                "internal/projection/state/ProjectionState.java",
                 "Math.max(generation, rebuild.generation()) + 1",
                 "generation + 1")),
         mutant(

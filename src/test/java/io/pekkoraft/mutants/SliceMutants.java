@@ -9,8 +9,8 @@ import java.util.stream.Stream;
 final class SliceMutants {
   private static final String ONCE = "own: each slice continues where its former owner has stopped";
   private static final String PROGRESS = "own: instances do not fight over slices";
-  private static final String HANDOVER = "internal/store/SliceHandover.java";
-  private static final String POSITIONS = "internal/store/Positions.java";
+  private static final String HANDOVER = "internal/projection/state/SliceHandover.java";
+  private static final String POSITIONS = "internal/projection/state/Positions.java";
   private static final String OWN_SLICES = "internal/store/plugin/query/OwnSlices.java";
 
   private SliceMutants() {}

@@ -10,9 +10,9 @@ final class TableMutants {
   private static final String SERIAL = "own: the instances of a view take effect in a serial order";
   private static final String WHOLE = "own: a large change is seen wholly or not at all";
   private static final String NO_MISS = "own: a scan finds each key of its snapshot";
-  private static final String ROWS = "internal/store/schema/Rows.java";
-  private static final String RULES = "internal/store/schema/ProjectionRules.java";
-  private static final String CHANGE = "internal/store/schema/ViewChange.java";
+  private static final String ROWS = "internal/projection/rules/Rows.java";
+  private static final String RULES = "internal/projection/rules/ProjectionRules.java";
+  private static final String CHANGE = "internal/projection/rules/ViewChange.java";
   private static final String RANGES = "internal/store/rocksdb/EmptyRanges.java";
 
   private TableMutants() {}
@@ -24,7 +24,7 @@ final class TableMutants {
             SERIAL,
             Story.OVERLAPPING_RANGES,
             edit(
-                "internal/store/schema/Commits.java",
+                "internal/projection/rules/Commits.java",
                 "allMatch(this::isUnchanged)",
                 "allMatch(any -> true)")),
         mutant(
@@ -79,7 +79,7 @@ final class TableMutants {
             WHOLE,
             Story.LARGE_CHANGES,
             edit(
-                "internal/store/schema/GroupContent.java",
+                "internal/projection/rules/ProjectionContent.java",
                 "whole(projection.name()) .scan(",
                 "scan(")),
         mutant(

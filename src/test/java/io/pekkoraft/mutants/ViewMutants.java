@@ -10,9 +10,9 @@ final class ViewMutants {
   private static final String FOLD = "own: a view is the fold of the events up to its offsets";
   private static final String INDEX = "own: a complete index has exactly the rows of its view";
   private static final String SKIPS = "own: a projection lists what it skips, or is incomplete";
-  private static final String SKIP_RULES = "internal/store/schema/SkipRules.java";
+  private static final String SKIP_RULES = "internal/projection/rules/SkipRules.java";
   private static final String OFFSETS = "internal/projection/runtime/KnownOffsets.java";
-  private static final String COMMITS = "internal/store/schema/Commits.java";
+  private static final String COMMITS = "internal/projection/rules/Commits.java";
 
   private ViewMutants() {}
 
@@ -145,7 +145,7 @@ final class ViewMutants {
             FOLD,
             Story.MISSED_REBUILD,
             edit(
-                "internal/store/schema/ProjectionRules.java",
+                "internal/projection/rules/ProjectionRules.java",
                 "commit.generation() != header.generation()",
                 "false")),
         mutant(

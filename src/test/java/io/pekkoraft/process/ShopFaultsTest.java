@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.pekkoraft.FourEventLoops;
 import io.pekkoraft.TestMatrix;
 import io.pekkoraft.internal.core.common.util.Slices;
-import io.pekkoraft.internal.store.ProjectionRequests;
+import io.pekkoraft.internal.store.ProjectionIds;
 import io.pekkoraft.store.javadsl.RaftStore;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -209,7 +209,7 @@ class ShopFaultsTest {
 
     int leaderOfView() throws Exception {
       var groups = cluster.admin("/raft/placement").json().get("groups").asInt();
-      var slice = Slices.sliceOf(ProjectionRequests.idOf(Sales.SALES.name()));
+      var slice = Slices.sliceOf(ProjectionIds.idOf(Sales.SALES.name()));
       var leader = cluster.leaderOf(RaftStore.groupName(Slices.groupOfSlice(slice, groups)));
       cluster.report("%s leads the group of the view", leader);
       return leader.number();

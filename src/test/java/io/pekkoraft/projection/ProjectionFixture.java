@@ -5,10 +5,10 @@ import static io.pekkoraft.Futures.awaitValue;
 
 import com.typesafe.config.ConfigFactory;
 import io.pekkoraft.internal.core.common.util.Stages;
+import io.pekkoraft.internal.projection.state.ProjectionRequests.Clear;
 import io.pekkoraft.internal.projection.view.LocalInstances;
 import io.pekkoraft.internal.projection.view.LocalInstances.Report;
 import io.pekkoraft.internal.projection.view.StoredProjection;
-import io.pekkoraft.internal.store.ProjectionRequests.Clear;
 import io.pekkoraft.internal.store.plugin.PluginStore;
 import java.time.Duration;
 import java.util.ArrayList;

@@ -8,13 +8,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.pekkoraft.Slow;
 import io.pekkoraft.internal.core.common.util.GroupLayout;
+import io.pekkoraft.internal.projection.rules.ProjectionRules;
 import io.pekkoraft.internal.projection.runtime.StoreProjection;
+import io.pekkoraft.internal.projection.state.ProjectionRequests.Commit;
 import io.pekkoraft.internal.projection.view.LocalInstances;
 import io.pekkoraft.internal.projection.view.LocalInstances.Report;
 import io.pekkoraft.internal.projection.view.StoredProjection;
 import io.pekkoraft.internal.store.EventRequest;
-import io.pekkoraft.internal.store.ProjectionRequests.Commit;
-import io.pekkoraft.internal.store.client.EventClient;
+import io.pekkoraft.internal.store.TestClient;
 import io.pekkoraft.internal.store.client.PayloadCodec;
 import io.pekkoraft.internal.store.schema.InMemoryEventGroup;
 import io.pekkoraft.projection.javadsl.RaftProjection;
@@ -529,12 +530,12 @@ class RaftProjectionTest extends ProjectionFixture {
   }
 
   /** A store that can lose its last writes, as in the recovery of a lost quorum. */
-  private static final class ForgetfulStore implements EventClient {
+  private static final class ForgetfulStore implements TestClient {
     final List<EventRequest<?>> requests = new ArrayList<>();
     InMemoryEventGroup group = emptyGroup();
 
     static InMemoryEventGroup emptyGroup() {
-      return new InMemoryEventGroup(128 << 10, () -> 1_000_000);
+      return new InMemoryEventGroup(ProjectionRules.DECIDER, 128 << 10, () -> 1_000_000);
     }
 
     synchronized void loseFromFirst(Class<?> kind) {

@@ -9,14 +9,14 @@ import static org.assertj.core.api.Assertions.tuple;
 import io.pekkoraft.CborSerializable;
 import io.pekkoraft.RaftException.OutcomeUnknown;
 import io.pekkoraft.Slow;
-import io.pekkoraft.internal.ops.adminapi.SkippedEvent;
-import io.pekkoraft.internal.ops.adminapi.SkippedEvent.Reason;
-import io.pekkoraft.internal.ops.operator.ProjectionReader;
+import io.pekkoraft.internal.projection.admin.ProjectionReaders;
+import io.pekkoraft.internal.projection.admin.SkippedEvent;
+import io.pekkoraft.internal.projection.admin.SkippedEvent.Reason;
 import io.pekkoraft.internal.projection.runtime.StoreProjection;
+import io.pekkoraft.internal.projection.state.ProjectionRequests.ChangeRebuild;
 import io.pekkoraft.internal.store.EventRecord;
 import io.pekkoraft.internal.store.EventRequest.Append;
 import io.pekkoraft.internal.store.Payload;
-import io.pekkoraft.internal.store.ProjectionRequests.ChangeRebuild;
 import io.pekkoraft.internal.store.client.PayloadCodec;
 import io.pekkoraft.internal.store.plugin.PluginStore;
 import io.pekkoraft.persistence.javadsl.RaftReadJournal;
@@ -66,7 +66,7 @@ class SkipsTest extends ProjectionFixture {
   }
 
   private List<SkippedEvent> skipped() throws Exception {
-    return await(new ProjectionReader(system).skipped(name));
+    return await(ProjectionReaders.of(system).skipped(name));
   }
 
   /** Repeats the call if a slow machine has let it time out. */

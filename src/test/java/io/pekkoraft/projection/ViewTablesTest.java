@@ -7,7 +7,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.pekkoraft.CborSerializable;
 import io.pekkoraft.Slow;
 import io.pekkoraft.admin.ProjectionStatus.TableSize;
-import io.pekkoraft.internal.ops.operator.ProjectionReader;
+import io.pekkoraft.internal.projection.admin.ProjectionReaders;
 import io.pekkoraft.projection.javadsl.RaftProjection;
 import io.pekkoraft.projection.javadsl.ViewHandler;
 import io.pekkoraft.projection.javadsl.ViewReader;
@@ -114,7 +114,7 @@ class ViewTablesTest extends ProjectionFixture {
 
     awaitOffset(3L);
     assertThat(await(ViewReader.of(system, view).count(view.byKey()))).isEqualTo(501);
-    assertThat(await(new ProjectionReader(system).skipped(name))).hasSize(1);
+    assertThat(await(ProjectionReaders.of(system).skipped(name))).hasSize(1);
   }
 
   @Test

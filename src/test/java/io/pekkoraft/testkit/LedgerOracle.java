@@ -3,12 +3,13 @@ package io.pekkoraft.testkit;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.pekkoraft.internal.core.common.util.Bytes;
+import io.pekkoraft.internal.projection.rules.ProjectionRules;
+import io.pekkoraft.internal.projection.state.ProjectionRequests.ReadProjection;
+import io.pekkoraft.internal.projection.state.ProjectionRequests.ReadSkips;
+import io.pekkoraft.internal.projection.state.ProjectionState;
+import io.pekkoraft.internal.projection.state.RowKeys;
 import io.pekkoraft.internal.store.Payload;
-import io.pekkoraft.internal.store.ProjectionRequests.ReadProjection;
-import io.pekkoraft.internal.store.ProjectionRequests.ReadSkips;
-import io.pekkoraft.internal.store.ProjectionState;
 import io.pekkoraft.internal.store.RecordInput;
-import io.pekkoraft.internal.store.RowKeys;
 import io.pekkoraft.internal.store.TestEvents;
 import io.pekkoraft.internal.store.client.PayloadCodec;
 import io.pekkoraft.internal.store.replica.Mutations;
@@ -52,7 +53,7 @@ final class LedgerOracle {
 
   /** The committed keys of the projections, which say what is served and what is skipped. */
   private final InMemoryEventGroup store =
-      new InMemoryEventGroup(TestEvents.MAX_BATCH_BYTES, () -> 1);
+      new InMemoryEventGroup(ProjectionRules.DECIDER, TestEvents.MAX_BATCH_BYTES, () -> 1);
 
   private final TreeMap<Long, Generation> generations = new TreeMap<>();
   private List<Generation> live = List.of();

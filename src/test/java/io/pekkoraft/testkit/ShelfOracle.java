@@ -4,15 +4,16 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.pekkoraft.internal.core.common.util.GroupLayout;
 import io.pekkoraft.internal.core.common.values.KeyType;
-import io.pekkoraft.internal.store.ProjectionRequests;
-import io.pekkoraft.internal.store.ProjectionRequests.ReadProjection;
-import io.pekkoraft.internal.store.ProjectionState;
+import io.pekkoraft.internal.projection.rules.ProjectionContent;
+import io.pekkoraft.internal.projection.rules.ProjectionRules;
+import io.pekkoraft.internal.projection.state.ProjectionRequests.ReadProjection;
+import io.pekkoraft.internal.projection.state.ProjectionState;
+import io.pekkoraft.internal.projection.state.RowKeys;
+import io.pekkoraft.internal.store.ProjectionIds;
 import io.pekkoraft.internal.store.RecordInput;
-import io.pekkoraft.internal.store.RowKeys;
 import io.pekkoraft.internal.store.TestEvents;
 import io.pekkoraft.internal.store.client.PayloadCodec;
 import io.pekkoraft.internal.store.replica.Mutations;
-import io.pekkoraft.internal.store.schema.GroupContent;
 import io.pekkoraft.internal.store.schema.InMemoryEventGroup;
 import io.pekkoraft.projection.ViewKey;
 import io.pekkoraft.projection.ViewRow;
@@ -37,7 +38,7 @@ final class ShelfOracle {
 
   /** The committed keys of the view's group that concern it. */
   private final InMemoryEventGroup store =
-      new InMemoryEventGroup(TestEvents.MAX_BATCH_BYTES, () -> 1);
+      new InMemoryEventGroup(ProjectionRules.DECIDER, TestEvents.MAX_BATCH_BYTES, () -> 1);
 
   private final Map<String, Shelving> sent = new HashMap<>();
 
@@ -51,7 +52,7 @@ final class ShelfOracle {
   ShelfOracle(Hosts hosts, PayloadCodec codec) {
     this.codec = codec;
     this.viewGroup =
-        new GroupLayout(hosts.groups()).numberOfId(ProjectionRequests.idOf(Shelving.VIEW.name()));
+        new GroupLayout(hosts.groups()).numberOfId(ProjectionIds.idOf(Shelving.VIEW.name()));
     hosts.commitOracle().onBatch(this::follow);
   }
 
@@ -88,7 +89,7 @@ final class ShelfOracle {
         key -> Optional.of(key).filter(ShelfOracle::isOfView).ifPresent(ofView::delete));
     if (ofView.size() > 0) {
       store.write(ofView.build());
-      var content = new GroupContent(store);
+      var content = new ProjectionContent(store);
       content.projections().forEach(state -> check(state, content));
     }
   }
@@ -98,7 +99,7 @@ final class ShelfOracle {
     return key[0] == 'j' || key[0] == 'w' || key[0] == 'p';
   }
 
-  private void check(ProjectionState state, GroupContent content) {
+  private void check(ProjectionState state, ProjectionContent content) {
     for (var instance = 0; instance < ShelfLoad.INSTANCES; instance++) {
       long offset =
           state

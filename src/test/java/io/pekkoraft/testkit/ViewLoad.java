@@ -4,12 +4,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.pekkoraft.internal.cluster.placement.Placement;
 import io.pekkoraft.internal.core.common.util.GroupLayout;
+import io.pekkoraft.internal.projection.state.ProjectionRequests.Clear;
+import io.pekkoraft.internal.projection.state.ProjectionRequests.OrderSkip;
 import io.pekkoraft.internal.store.EventRecord;
 import io.pekkoraft.internal.store.EventRequest.Append;
 import io.pekkoraft.internal.store.Payload;
-import io.pekkoraft.internal.store.ProjectionRequests;
-import io.pekkoraft.internal.store.ProjectionRequests.Clear;
-import io.pekkoraft.internal.store.ProjectionRequests.OrderSkip;
+import io.pekkoraft.internal.store.ProjectionIds;
 import io.pekkoraft.internal.store.client.PayloadCodec;
 import io.pekkoraft.persistence.javadsl.RaftReadJournal;
 import io.pekkoraft.projection.View;
@@ -163,8 +163,7 @@ final class ViewLoad {
 
   /** Of the view's group. */
   Host leader() {
-    var group =
-        new GroupLayout(hosts.groups()).numberOfId(ProjectionRequests.idOf(Booking.VIEW.name()));
+    var group = new GroupLayout(hosts.groups()).numberOfId(ProjectionIds.idOf(Booking.VIEW.name()));
     return hosts.lastLeaderOf(Placement.groupName(group));
   }
 

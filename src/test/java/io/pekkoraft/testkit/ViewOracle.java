@@ -3,20 +3,22 @@ package io.pekkoraft.testkit;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.pekkoraft.internal.core.common.util.Slices;
+import io.pekkoraft.internal.projection.rules.ProjectionRules;
+import io.pekkoraft.internal.projection.state.ProjectionRequests;
+import io.pekkoraft.internal.projection.state.ProjectionRequests.Detail;
+import io.pekkoraft.internal.projection.state.ProjectionRequests.ReadProjection;
+import io.pekkoraft.internal.projection.state.ProjectionRequests.ReadSkips;
+import io.pekkoraft.internal.projection.state.ProjectionRequests.Scan;
+import io.pekkoraft.internal.projection.state.ProjectionRequests.ScanRows;
+import io.pekkoraft.internal.projection.state.ProjectionState;
+import io.pekkoraft.internal.projection.state.ProjectionState.StoredOffset;
+import io.pekkoraft.internal.projection.state.RowKeys;
+import io.pekkoraft.internal.projection.state.ViewState;
 import io.pekkoraft.internal.projection.view.RowCursor;
 import io.pekkoraft.internal.store.Offsets;
-import io.pekkoraft.internal.store.ProjectionRequests;
-import io.pekkoraft.internal.store.ProjectionRequests.Detail;
-import io.pekkoraft.internal.store.ProjectionRequests.ReadProjection;
-import io.pekkoraft.internal.store.ProjectionRequests.ReadSkips;
-import io.pekkoraft.internal.store.ProjectionRequests.Scan;
-import io.pekkoraft.internal.store.ProjectionRequests.ScanRows;
-import io.pekkoraft.internal.store.ProjectionState;
-import io.pekkoraft.internal.store.ProjectionState.StoredOffset;
+import io.pekkoraft.internal.store.ProjectionIds;
 import io.pekkoraft.internal.store.RecordInput;
-import io.pekkoraft.internal.store.RowKeys;
 import io.pekkoraft.internal.store.TestEvents;
-import io.pekkoraft.internal.store.ViewState;
 import io.pekkoraft.internal.store.client.PayloadCodec;
 import io.pekkoraft.internal.store.replica.Mutations;
 import io.pekkoraft.internal.store.replica.Mutations.Stamp;
@@ -52,7 +54,7 @@ final class ViewOracle {
 
   /** The committed keys of the projections, whichever group has them. */
   private final InMemoryEventGroup store =
-      new InMemoryEventGroup(TestEvents.MAX_BATCH_BYTES, () -> 1);
+      new InMemoryEventGroup(ProjectionRules.DECIDER, TestEvents.MAX_BATCH_BYTES, () -> 1);
 
   /** By persistence id, of which each event has its own. */
   private final Map<String, Booking> sent = new HashMap<>();
@@ -105,7 +107,7 @@ final class ViewOracle {
       return;
     }
     store.write(ofProjections.build());
-    if (Offsets.sliceOf(stamp.last()) == Slices.sliceOf(ProjectionRequests.idOf(VIEW))) {
+    if (Offsets.sliceOf(stamp.last()) == Slices.sliceOf(ProjectionIds.idOf(VIEW))) {
       viewChanged(stamp);
     } else {
       var published = read(ViewLoad.PUBLISHER.name());

@@ -22,8 +22,10 @@ import io.pekkoraft.internal.ops.erasure.ClusterErasure;
 import io.pekkoraft.internal.ops.erasure.Erasure;
 import io.pekkoraft.internal.ops.erasure.OutvotedFiles;
 import io.pekkoraft.internal.ops.status.ClusterMonitor;
-import io.pekkoraft.internal.ops.status.ProjectionMonitor;
 import io.pekkoraft.internal.ops.status.RolloutLatch;
+import io.pekkoraft.internal.projection.admin.ProjectionMonitor;
+import io.pekkoraft.internal.projection.protocol.ProjectionCalls;
+import io.pekkoraft.internal.projection.rules.ProjectionRules;
 import io.pekkoraft.internal.recovery.archive.ArchiveNode;
 import io.pekkoraft.internal.recovery.archive.ArchiveSettings;
 import io.pekkoraft.internal.recovery.archive.Closure;
@@ -146,15 +148,14 @@ public final class Node implements Extension {
             environment.cores,
             placement::formatVersion,
             placement::evictions,
+            ProjectionRules.DECIDER,
             new SweepSetup(
                 ownErasure.maxHold(),
                 ClusterClock.get(system).nanoTime(),
                 (mayBeStale, callback) ->
-                    client()
-                        .projections(mayBeStale, raft.client().timeout())
-                        .whenComplete(callback)));
-    this.client = new EventRouter(system, placement, raft, writers);
-    EventServer.start(system, placement, writers);
+                    client().holds(mayBeStale, raft.client().timeout()).whenComplete(callback)));
+    this.client = new EventRouter(system, placement, raft, writers, ProjectionCalls.PROTOCOL);
+    EventServer.start(system, placement, writers, ProjectionCalls.PROTOCOL);
     this.removalGuard = new RemovalGuard(system, placement);
     system.systemActorOf(
         LeadershipLog.create(settings.groups()), "raft-leadership-log", RaftDispatchers.PEERS);

@@ -3,34 +3,18 @@ package io.pekkoraft.internal.store;
 import com.fasterxml.jackson.annotation.JsonProperty;
 import io.pekkoraft.internal.core.common.clock.ClusterClock;
 import io.pekkoraft.internal.core.common.util.Slices;
-import io.pekkoraft.internal.store.ProjectionRequests.Backfill;
-import io.pekkoraft.internal.store.ProjectionRequests.ChangeRebuild;
-import io.pekkoraft.internal.store.ProjectionRequests.ClaimSlices;
-import io.pekkoraft.internal.store.ProjectionRequests.Clear;
-import io.pekkoraft.internal.store.ProjectionRequests.Commit;
-import io.pekkoraft.internal.store.ProjectionRequests.FindBacklog;
-import io.pekkoraft.internal.store.ProjectionRequests.FindDeletions;
-import io.pekkoraft.internal.store.ProjectionRequests.ListProjections;
-import io.pekkoraft.internal.store.ProjectionRequests.LocateEvent;
-import io.pekkoraft.internal.store.ProjectionRequests.OrderSkip;
-import io.pekkoraft.internal.store.ProjectionRequests.ReadProjection;
-import io.pekkoraft.internal.store.ProjectionRequests.ReadRows;
-import io.pekkoraft.internal.store.ProjectionRequests.ReadSkips;
-import io.pekkoraft.internal.store.ProjectionRequests.Register;
-import io.pekkoraft.internal.store.ProjectionRequests.RollBack;
-import io.pekkoraft.internal.store.ProjectionRequests.SampleRows;
-import io.pekkoraft.internal.store.ProjectionRequests.ScanRows;
-import io.pekkoraft.internal.store.ProjectionRequests.SetPaused;
-import io.pekkoraft.internal.store.ProjectionRequests.WatchProjection;
+import io.pekkoraft.internal.store.FeedRequests.FindBacklog;
+import io.pekkoraft.internal.store.FeedRequests.FindDeletions;
+import io.pekkoraft.internal.store.FeedRequests.LocateEvent;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
 import org.apache.pekko.Done;
 
 /**
- * A request to the event store. Each kind is a record, and belongs to one of five families: {@link
- * EntityRequest}, {@link ProjectionWrite}, {@link ProjectionRead}, {@link GroupRead} and {@link
- * WriterRead}. {@link RequestHandler} says how to add a kind.
+ * A request to the event store. Each kind is a record, and belongs to one of four families: {@link
+ * EntityRequest}, {@link ProjectionRequest}, {@link GroupRead} and {@link WriterRead}. {@link
+ * RequestHandler} says how to add a kind.
  *
  * @param <R> the type of the result
  */
@@ -146,34 +130,20 @@ public sealed interface EventRequest<R> {
   sealed interface ImportWrite extends Insertion
       permits ImportRequests.ImportSlice, ImportRequests.ImportHead {}
 
-  /** A change of one projection. */
-  sealed interface ProjectionWrite<R> extends IdRequest<R>
-      permits Register,
-          ClaimSlices,
-          Commit,
-          OrderSkip,
-          ProjectionRequests.RecordGap,
-          ProjectionRequests.ChangeConsent,
-          Backfill,
-          SetPaused,
-          ChangeRebuild,
-          RollBack,
-          Clear,
-          ImportRequests.ImportProjection {
-    String name();
-
-    /** The generation whose keys it changes. */
-    default long inGeneration() {
-      return ProjectionRequests.SERVED;
-    }
-
-    /** Calls the method of {@code handler} for its kind. */
-    <T> T decideBy(RequestHandler.OfProjectionWrite<T> handler);
-
+  /**
+   * A request for the stored state of projections. The layer above the store declares the kinds of
+   * this family and decides them. The writer only queues them, and commits their changes.
+   */
+  non-sealed interface ProjectionRequest<R> extends EventRequest<R> {
     @Override
     default <T> T accept(RequestHandler<T> handler) {
-      return handler.projectionWrite(this);
+      return handler.projectionRequest(this);
     }
+  }
+
+  /** A change of one projection. The writer runs the changes of a projection one at a time. */
+  non-sealed interface ProjectionWrite<R> extends ProjectionRequest<R>, IdRequest<R> {
+    String name();
 
     @Override
     default Workload workload() {
@@ -182,27 +152,13 @@ public sealed interface EventRequest<R> {
 
     @Override
     default String persistenceId() {
-      return ProjectionRequests.idOf(name());
+      return ProjectionIds.idOf(name());
     }
   }
 
   /** A read of one projection. It is no {@link IdRequest}, so it waits for no other request. */
-  sealed interface ProjectionRead<R> extends EventRequest<R>
-      permits ReadProjection, WatchProjection, ReadSkips, ReadRows, ScanRows, SampleRows {
+  interface ProjectionRead<R> extends ProjectionRequest<R> {
     String name();
-
-    /** The generation that it reads. If that has ended, it reads the served one. */
-    default long inGeneration() {
-      return ProjectionRequests.SERVED;
-    }
-
-    /** Calls the method of {@code handler} for its kind. */
-    R answerBy(RequestHandler.OfProjectionRead handler);
-
-    @Override
-    default <T> T accept(RequestHandler<T> handler) {
-      return handler.projectionRead(this);
-    }
 
     @Override
     default Workload workload() {
@@ -211,20 +167,19 @@ public sealed interface EventRequest<R> {
 
     @Override
     default int slice() {
-      return Slices.sliceOf(ProjectionRequests.idOf(name()));
+      return Slices.sliceOf(ProjectionIds.idOf(name()));
     }
+  }
+
+  /** A read that the writer may hold until the projection has changed: see {@link #waits}. */
+  interface ProjectionWatch<R> extends ProjectionRead<R> {
+    /** The read waits for a change of the projection with an offset above this one. */
+    long after();
   }
 
   /** A read of the stored data of a group, which waits for no other request. */
   sealed interface GroupRead<R> extends EventRequest<R>
-      permits ListIds,
-          ListNamespaces,
-          FindTime,
-          Fetch,
-          ListProjections,
-          FindBacklog,
-          LocateEvent,
-          FindDeletions {
+      permits ListIds, ListNamespaces, FindTime, Fetch, FindBacklog, LocateEvent, FindDeletions {
     /** Calls the method of {@code handler} for its kind. */
     R answerBy(RequestHandler.OfGroupRead handler);
 

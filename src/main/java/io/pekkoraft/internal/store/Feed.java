@@ -7,6 +7,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.OptionalLong;
 
 /**
  * What a query reads: the entries of one kind and name, within a range of slices. They are ordered
@@ -117,5 +118,43 @@ public record Feed(Kind kind, String name, int minSlice, int maxSlice) {
 
   public boolean isOfStates() {
     return kind == Kind.STATES_BY_TYPE || kind == Kind.STATES_BY_TAG;
+  }
+
+  /**
+   * How far a projection has processed a feed.
+   *
+   * @param instance the key of the instance that reads the feed; empty if none does
+   * @param offset up to which all entries are processed: 0 before the first, and empty if the
+   *     stored offset is no {@code Sequence}
+   */
+  public record Position(Feed feed, Optional<String> instance, OptionalLong offset) {
+    /** An offset that this store has not given out proves no progress. */
+    public long processedTo() {
+      return offset.orElse(0);
+    }
+  }
+
+  /**
+   * A range of slices that one instance of a projection owns.
+   *
+   * @param after all its entries up to this offset are processed, even if the offset of the
+   *     instance is lower
+   */
+  public record Share(Feed feed, long after) {
+    public Share atLeast(long offset) {
+      return new Share(feed, Math.max(after, offset));
+    }
+
+    public List<Share> within(List<Feed> feeds) {
+      return Share.ofAll(feed.without(feed.without(feeds)), after);
+    }
+
+    public List<Share> without(List<Feed> feeds) {
+      return Share.ofAll(feed.without(feeds), after);
+    }
+
+    public static List<Share> ofAll(List<Feed> feeds, long after) {
+      return feeds.stream().map(feed -> new Share(feed, after)).toList();
+    }
   }
 }

@@ -1,6 +1,5 @@
 package io.pekkoraft.internal.store;
 
-import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Predicate;
 
@@ -25,24 +24,6 @@ public record Holds(List<Hold> holds, long knownTo, long expiredTo) {
 
   /** A projection needs the entries of a feed above an offset. */
   public record Hold(String projection, Feed feed, long processedTo) {}
-
-  /** For the deletions that have happened before these states were read. */
-  public static Holds of(List<ProjectionState> projections) {
-    var holds = new ArrayList<Hold>();
-    projections.forEach(projection -> addHolds(projection, holds));
-    return new Holds(holds, Long.MAX_VALUE, 0);
-  }
-
-  private static void addHolds(ProjectionState projection, List<Hold> holds) {
-    var name = projection.name();
-    for (var generation : projection.live()) {
-      for (var position : Positions.of(generation)) {
-        holds.add(new Hold(name, position.feed(), position.processedTo()));
-      }
-    }
-    // The store learns the sources of a new generation only as its instances start.
-    RebuildRules.unreadParts(projection).forEach(feed -> holds.add(new Hold(name, feed, 0)));
-  }
 
   public Holds within(long newKnownTo, long newExpiredTo) {
     return new Holds(holds, newKnownTo, newExpiredTo);

@@ -1,9 +1,7 @@
 package io.pekkoraft.internal.store;
 
 import io.pekkoraft.internal.store.EventRequest.ImportWrite;
-import io.pekkoraft.internal.store.EventRequest.ProjectionWrite;
 import java.util.List;
-import org.apache.pekko.Done;
 
 /**
  * The requests with which a migration stores what no request of an application can. Each may be
@@ -70,22 +68,6 @@ public final class ImportRequests {
     @Override
     public <T> T decideBy(RequestHandler.OfEntity<T> handler) {
       return handler.importHead(this);
-    }
-  }
-
-  /**
-   * Creates a projection with its instances and offsets; commits then add the rows. It does nothing
-   * if the projection exists, or has another generation than {@code state}.
-   */
-  public record ImportProjection(ProjectionState state) implements ProjectionWrite<Done> {
-    @Override
-    public String name() {
-      return state.name();
-    }
-
-    @Override
-    public <T> T decideBy(RequestHandler.OfProjectionWrite<T> handler) {
-      return handler.importProjection(this);
     }
   }
 }

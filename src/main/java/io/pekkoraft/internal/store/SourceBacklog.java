@@ -1,6 +1,6 @@
 package io.pekkoraft.internal.store;
 
-import io.pekkoraft.internal.store.Positions.Position;
+import io.pekkoraft.internal.store.Feed.Position;
 import java.util.List;
 
 /**

@@ -23,7 +23,7 @@ public enum Workload {
   private static final int MAX_SMALL_BYTES = 256 << 10;
   private static final int MAX_SMALL_EVENTS = 256;
 
-  static Workload ofWrite(long bytes, int events) {
+  public static Workload ofWrite(long bytes, int events) {
     return bytes > MAX_SMALL_BYTES || events > MAX_SMALL_EVENTS ? LARGE_WRITE : WRITE;
   }
 

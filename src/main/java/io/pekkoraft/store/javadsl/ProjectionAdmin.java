@@ -7,22 +7,23 @@ import io.pekkoraft.admin.ProjectionStatus;
 import io.pekkoraft.admin.ProjectionStatus.State;
 import io.pekkoraft.internal.core.common.util.PrintableText;
 import io.pekkoraft.internal.core.common.util.RaftDispatchers;
-import io.pekkoraft.internal.ops.operator.ProjectionReader;
+import io.pekkoraft.internal.node.Node;
 import io.pekkoraft.internal.ops.status.ClusterMonitor;
-import io.pekkoraft.internal.ops.status.ProjectionMonitor;
+import io.pekkoraft.internal.projection.admin.ProjectionMonitor;
+import io.pekkoraft.internal.projection.admin.ProjectionReader;
+import io.pekkoraft.internal.projection.state.Positions;
+import io.pekkoraft.internal.projection.state.ProjectionRequests.ChangeRebuild;
+import io.pekkoraft.internal.projection.state.ProjectionRequests.ChangeRebuild.Step;
+import io.pekkoraft.internal.projection.state.ProjectionRequests.Clear;
+import io.pekkoraft.internal.projection.state.ProjectionRequests.RollBack;
+import io.pekkoraft.internal.projection.state.ProjectionState;
+import io.pekkoraft.internal.projection.state.ProjectionState.Header;
+import io.pekkoraft.internal.projection.state.RebuildRules;
+import io.pekkoraft.internal.projection.state.RowKeys;
 import io.pekkoraft.internal.projection.view.Gaps;
 import io.pekkoraft.internal.projection.view.OffsetMove;
 import io.pekkoraft.internal.store.Feed;
-import io.pekkoraft.internal.store.Positions;
-import io.pekkoraft.internal.store.ProjectionRequests.ChangeRebuild;
-import io.pekkoraft.internal.store.ProjectionRequests.ChangeRebuild.Step;
-import io.pekkoraft.internal.store.ProjectionRequests.Clear;
-import io.pekkoraft.internal.store.ProjectionRequests.FeedOffset;
-import io.pekkoraft.internal.store.ProjectionRequests.RollBack;
-import io.pekkoraft.internal.store.ProjectionState;
-import io.pekkoraft.internal.store.ProjectionState.Header;
-import io.pekkoraft.internal.store.RebuildRules;
-import io.pekkoraft.internal.store.RowKeys;
+import io.pekkoraft.internal.store.FeedRequests.FeedOffset;
 import java.time.Instant;
 import java.util.List;
 import java.util.NoSuchElementException;
@@ -60,8 +61,8 @@ public final class ProjectionAdmin {
 
   ProjectionAdmin(ActorSystem<?> system) {
     this.system = system;
-    this.reader = new ProjectionReader(system);
     this.monitor = ClusterMonitor.get(system).projections().orElseThrow();
+    this.reader = new ProjectionReader(system, Node.get(system).client(), monitor);
     this.callbacks = RaftDispatchers.clients(system);
   }
 

@@ -1,10 +1,10 @@
 package io.pekkoraft.tool.cli;
 
 import io.pekkoraft.internal.ops.adminapi.AdminJson;
-import io.pekkoraft.internal.ops.adminapi.ProjectionApi.NoFields;
-import io.pekkoraft.internal.ops.adminapi.ProjectionApi.SetOffsetRequest;
-import io.pekkoraft.internal.ops.adminapi.ProjectionApi.SkipRequest;
-import io.pekkoraft.internal.ops.adminapi.ProjectionApi.SkippedEvents;
+import io.pekkoraft.internal.projection.admin.ProjectionApi.NoFields;
+import io.pekkoraft.internal.projection.admin.ProjectionApi.SetOffsetRequest;
+import io.pekkoraft.internal.projection.admin.ProjectionApi.SkipRequest;
+import io.pekkoraft.internal.projection.admin.ProjectionApi.SkippedEvents;
 import io.pekkoraft.tool.cli.ProjectionCommands.Named;
 import java.time.Instant;
 import java.util.Optional;

@@ -7,6 +7,7 @@ import io.pekkoraft.internal.cluster.placement.plan.NodeIncarnation;
 import io.pekkoraft.internal.core.common.util.Bytes;
 import io.pekkoraft.internal.core.common.util.Causes;
 import io.pekkoraft.internal.core.common.util.Slices;
+import io.pekkoraft.internal.projection.rules.ProjectionRules;
 import io.pekkoraft.internal.store.EventRequest.Append;
 import io.pekkoraft.internal.store.EventRequest.Fetch;
 import io.pekkoraft.internal.store.EventRequest.Recover;
@@ -14,6 +15,7 @@ import io.pekkoraft.internal.store.EventRequest.Replay;
 import io.pekkoraft.internal.store.replica.ReadHandle;
 import io.pekkoraft.internal.store.schema.MutationBuilder;
 import io.pekkoraft.internal.store.schema.RequestRules;
+import io.pekkoraft.internal.store.schema.RequestRules.Decided;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -103,7 +105,7 @@ public final class TestEvents {
   public static List<FeedPage> pages(ReadHandle handle, Feed feed) {
     var pages = new ArrayList<FeedPage>();
     for (var next = Optional.of(new Fetch(0, feed, 0)); next.isPresent(); ) {
-      var decision = RequestRules.decideSome(List.of(next.get()), handle).get(0).decision();
+      var decision = decideSome(List.of(next.get()), handle).get(0).decision();
       var page = (FeedPage) decision.applyTo(new MutationBuilder(0, 0, 0, MAX_BATCH_BYTES));
       pages.add(page);
       next = next.get().next(page);
@@ -113,5 +115,17 @@ public final class TestEvents {
 
   public static List<FeedPage.Entry> entries(ReadHandle handle, Feed feed) {
     return pages(handle, feed).stream().flatMap(page -> page.entries().stream()).toList();
+  }
+
+  /** Decides a request as the writer of a store with one group does. */
+  public static Decided decide(EventRequest<?> request, ReadHandle handle) {
+    return RequestRules.decide(request, handle, ProjectionRules.DECIDER, /* isOnlyGroup= */ true);
+  }
+
+  /** Decides the first requests, as one read of such a writer does. */
+  public static List<Decided> decideSome(
+      List<? extends EventRequest<?>> requests, ReadHandle handle) {
+    return RequestRules.decideSome(
+        requests, handle, ProjectionRules.DECIDER, /* isOnlyGroup= */ true, index -> bytes -> {});
   }
 }

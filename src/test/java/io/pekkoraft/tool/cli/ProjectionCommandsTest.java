@@ -18,7 +18,7 @@ import io.pekkoraft.admin.ProjectionStatus.Instance;
 import io.pekkoraft.admin.ProjectionStatus.State;
 import io.pekkoraft.admin.management.RaftManagement;
 import io.pekkoraft.internal.ops.operator.EntityReader;
-import io.pekkoraft.internal.ops.operator.ProjectionReader;
+import io.pekkoraft.internal.projection.admin.ProjectionReaders;
 import io.pekkoraft.persistence.javadsl.RaftReadJournal;
 import io.pekkoraft.projection.View;
 import io.pekkoraft.projection.ViewKey;
@@ -427,7 +427,7 @@ class ProjectionCommandsTest {
 
     assertThat(ctl("rebuild", "history", "--yes").exits(ExitCode.FAILED).err())
         .contains("events of its source were deleted", "--force");
-    assertThat(await(new ProjectionReader(worker).row("history", "", List.of(ANN)))).isPresent();
+    assertThat(await(ProjectionReaders.of(worker).row("history", "", List.of(ANN)))).isPresent();
 
     ctl("rebuild", "history", "--yes", "--force").exits(ExitCode.OK);
     awaitRows("history", 1);

@@ -13,6 +13,7 @@ import io.pekkoraft.admin.management.RaftManagement;
 import io.pekkoraft.internal.core.common.util.Bytes;
 import io.pekkoraft.internal.core.common.util.Namespace;
 import io.pekkoraft.internal.node.Node;
+import io.pekkoraft.internal.projection.state.TestRows;
 import io.pekkoraft.internal.store.EventRecord;
 import io.pekkoraft.internal.store.EventRequest.Append;
 import io.pekkoraft.internal.store.EventRequest.DeleteState;
@@ -20,11 +21,10 @@ import io.pekkoraft.internal.store.EventRequest.IdRequest;
 import io.pekkoraft.internal.store.EventRequest.SaveSnapshot;
 import io.pekkoraft.internal.store.EventRequest.SaveState;
 import io.pekkoraft.internal.store.Payload;
-import io.pekkoraft.internal.store.ProjectionRequests;
+import io.pekkoraft.internal.store.ProjectionIds;
 import io.pekkoraft.internal.store.SnapshotRecord;
 import io.pekkoraft.internal.store.StateRecord;
 import io.pekkoraft.internal.store.TestEvents;
-import io.pekkoraft.internal.store.TestRows;
 import io.pekkoraft.internal.store.client.PayloadCodec;
 import io.pekkoraft.store.javadsl.RaftStore;
 import java.io.ByteArrayOutputStream;
@@ -60,7 +60,7 @@ class StoredDataTest {
           "Zo\u00eb",
           "@ann",
           "@b:customer-17",
-          ProjectionRequests.idOf("view"));
+          ProjectionIds.idOf("view"));
 
   private static final String SETTINGS =
       """

@@ -4,8 +4,8 @@ import static com.fasterxml.jackson.annotation.JsonInclude.Include.NON_ABSENT;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.databind.JsonNode;
-import io.pekkoraft.internal.store.plugin.repair.Cleanup;
-import io.pekkoraft.internal.store.plugin.repair.RepairOption;
+import io.pekkoraft.internal.ops.repair.Cleanup;
+import io.pekkoraft.internal.ops.repair.RepairOption;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;

@@ -1,17 +1,18 @@
 package io.pekkoraft.internal.ops.http;
 
-import io.pekkoraft.internal.ops.adminapi.ProjectionApi.Changed;
-import io.pekkoraft.internal.ops.adminapi.ProjectionApi.NoFields;
-import io.pekkoraft.internal.ops.adminapi.ProjectionApi.PauseRequest;
-import io.pekkoraft.internal.ops.adminapi.ProjectionApi.RebuildRequest;
-import io.pekkoraft.internal.ops.adminapi.ProjectionApi.RowRequest;
-import io.pekkoraft.internal.ops.adminapi.ProjectionApi.RowsRequest;
-import io.pekkoraft.internal.ops.adminapi.ProjectionApi.SetOffsetRequest;
-import io.pekkoraft.internal.ops.adminapi.ProjectionApi.SkipRequest;
-import io.pekkoraft.internal.ops.adminapi.ProjectionApi.SkippedEvents;
-import io.pekkoraft.internal.ops.operator.ProjectionReader;
+import io.pekkoraft.internal.node.Node;
 import io.pekkoraft.internal.ops.status.ClusterMonitor;
-import io.pekkoraft.internal.ops.status.ProjectionMonitor;
+import io.pekkoraft.internal.projection.admin.ProjectionApi.Changed;
+import io.pekkoraft.internal.projection.admin.ProjectionApi.NoFields;
+import io.pekkoraft.internal.projection.admin.ProjectionApi.PauseRequest;
+import io.pekkoraft.internal.projection.admin.ProjectionApi.RebuildRequest;
+import io.pekkoraft.internal.projection.admin.ProjectionApi.RowRequest;
+import io.pekkoraft.internal.projection.admin.ProjectionApi.RowsRequest;
+import io.pekkoraft.internal.projection.admin.ProjectionApi.SetOffsetRequest;
+import io.pekkoraft.internal.projection.admin.ProjectionApi.SkipRequest;
+import io.pekkoraft.internal.projection.admin.ProjectionApi.SkippedEvents;
+import io.pekkoraft.internal.projection.admin.ProjectionMonitor;
+import io.pekkoraft.internal.projection.admin.ProjectionReader;
 import io.pekkoraft.store.javadsl.ProjectionAdmin;
 import io.pekkoraft.store.javadsl.RaftStore;
 import java.nio.charset.StandardCharsets;
@@ -53,8 +54,8 @@ final class ProjectionsRoute extends AdminDirectives {
 
   ProjectionsRoute(ActorSystem<?> system) {
     this.admin = RaftStore.get(system).projections();
-    this.reader = new ProjectionReader(system);
     this.monitor = ClusterMonitor.get(system).projections().orElseThrow();
+    this.reader = new ProjectionReader(system, Node.get(system).client(), monitor);
   }
 
   Route route() {

@@ -17,7 +17,7 @@ import io.pekkoraft.internal.core.group.PeerRegistry;
 import io.pekkoraft.internal.ops.erasure.Erasure;
 import io.pekkoraft.internal.ops.metrics.Gauges.Row;
 import io.pekkoraft.internal.ops.status.ClusterMonitor;
-import io.pekkoraft.internal.ops.status.ProjectionMonitor;
+import io.pekkoraft.internal.projection.admin.ProjectionMonitor;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.EnumMap;

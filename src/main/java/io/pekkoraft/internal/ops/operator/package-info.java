@@ -1,7 +1,6 @@
 /**
  * The operations behind the admin routes that have no public Java API: the control of the
- * placement, and the reading of stored entities, skipped events and rows. {@code store.javadsl}
- * uses some of them.
+ * placement, and the reading of stored entities. {@code store.javadsl} uses some of them.
  */
 @NullMarked
 package io.pekkoraft.internal.ops.operator;

@@ -2,10 +2,10 @@ package io.pekkoraft.internal.projection.runtime;
 
 import io.pekkoraft.internal.core.common.util.Invariant;
 import io.pekkoraft.internal.core.common.util.Stages;
+import io.pekkoraft.internal.projection.state.ProjectionRequests.Commit;
+import io.pekkoraft.internal.projection.state.ProjectionState;
+import io.pekkoraft.internal.projection.state.ProjectionState.StoredOffset;
 import io.pekkoraft.internal.store.Payload;
-import io.pekkoraft.internal.store.ProjectionRequests.Commit;
-import io.pekkoraft.internal.store.ProjectionState;
-import io.pekkoraft.internal.store.ProjectionState.StoredOffset;
 import io.pekkoraft.internal.store.plugin.PluginStore;
 import java.util.ArrayList;
 import java.util.HashMap;

@@ -1,6 +1,6 @@
 package io.pekkoraft.internal.projection.runtime;
 
-import io.pekkoraft.internal.store.ProjectionState;
+import io.pekkoraft.internal.projection.state.ProjectionState;
 import java.util.List;
 
 /**

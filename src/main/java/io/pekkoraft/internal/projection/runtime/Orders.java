@@ -1,7 +1,7 @@
 package io.pekkoraft.internal.projection.runtime;
 
-import io.pekkoraft.internal.store.ProjectionState;
-import io.pekkoraft.internal.store.ProjectionState.StoredOffset;
+import io.pekkoraft.internal.projection.state.ProjectionState;
+import io.pekkoraft.internal.projection.state.ProjectionState.StoredOffset;
 import java.util.List;
 import java.util.Optional;
 

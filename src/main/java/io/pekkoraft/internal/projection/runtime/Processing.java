@@ -1,8 +1,8 @@
 package io.pekkoraft.internal.projection.runtime;
 
-import io.pekkoraft.internal.store.ProjectionState;
-import io.pekkoraft.internal.store.ViewState.Release;
-import io.pekkoraft.internal.store.ViewState.Table;
+import io.pekkoraft.internal.projection.state.ProjectionState;
+import io.pekkoraft.internal.projection.state.ViewState.Release;
+import io.pekkoraft.internal.projection.state.ViewState.Table;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;

@@ -2,11 +2,11 @@ package io.pekkoraft.internal.projection.runtime;
 
 import io.pekkoraft.internal.core.common.clock.ClusterClock;
 import io.pekkoraft.internal.core.common.util.PrintableText;
+import io.pekkoraft.internal.projection.state.ProjectionRequests;
+import io.pekkoraft.internal.projection.state.ProjectionState;
+import io.pekkoraft.internal.projection.state.ProjectionState.StoredOffset;
 import io.pekkoraft.internal.projection.view.LocalInstances.Failure;
 import io.pekkoraft.internal.projection.view.LocalInstances.Report;
-import io.pekkoraft.internal.store.ProjectionRequests;
-import io.pekkoraft.internal.store.ProjectionState;
-import io.pekkoraft.internal.store.ProjectionState.StoredOffset;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;

@@ -1,8 +1,8 @@
 package io.pekkoraft.internal.projection.runtime;
 
+import io.pekkoraft.internal.projection.state.Skip;
+import io.pekkoraft.internal.projection.state.Skip.Reason;
 import io.pekkoraft.internal.projection.view.InstanceRun.Interrupted;
-import io.pekkoraft.internal.store.Skip;
-import io.pekkoraft.internal.store.Skip.Reason;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;

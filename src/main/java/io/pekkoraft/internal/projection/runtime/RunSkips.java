@@ -1,10 +1,10 @@
 package io.pekkoraft.internal.projection.runtime;
 
 import io.pekkoraft.internal.core.common.clock.ClusterClock;
+import io.pekkoraft.internal.projection.state.Skip;
+import io.pekkoraft.internal.projection.state.Skip.Reason;
 import io.pekkoraft.internal.projection.view.OffsetInspector;
 import io.pekkoraft.internal.store.FeedPage.Entry;
-import io.pekkoraft.internal.store.Skip;
-import io.pekkoraft.internal.store.Skip.Reason;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;

@@ -2,11 +2,11 @@ package io.pekkoraft.internal.projection.runtime;
 
 import io.pekkoraft.internal.core.common.util.RaftDispatchers;
 import io.pekkoraft.internal.core.common.util.Stages;
+import io.pekkoraft.internal.projection.state.ProjectionRequests.Register;
+import io.pekkoraft.internal.projection.state.ProjectionState;
 import io.pekkoraft.internal.projection.view.OffsetInspector;
 import io.pekkoraft.internal.projection.view.OffsetMove;
 import io.pekkoraft.internal.projection.view.StoredProjection;
-import io.pekkoraft.internal.store.ProjectionRequests.Register;
-import io.pekkoraft.internal.store.ProjectionState;
 import io.pekkoraft.internal.store.plugin.PluginStore;
 import java.util.List;
 import java.util.Optional;

@@ -3,8 +3,8 @@ package io.pekkoraft.internal.projection.runtime;
 import static java.util.concurrent.CompletableFuture.completedStage;
 
 import io.pekkoraft.internal.store.Feed;
+import io.pekkoraft.internal.store.Feed.Share;
 import io.pekkoraft.internal.store.FeedPage.Entry;
-import io.pekkoraft.internal.store.Ownership.Share;
 import io.pekkoraft.internal.store.plugin.query.Feeds;
 import io.pekkoraft.internal.store.plugin.query.QueryObserver;
 import io.pekkoraft.internal.store.reader.FeedQuery;

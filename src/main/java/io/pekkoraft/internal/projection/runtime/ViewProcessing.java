@@ -1,13 +1,13 @@
 package io.pekkoraft.internal.projection.runtime;
 
+import io.pekkoraft.internal.projection.state.ProjectionState;
+import io.pekkoraft.internal.projection.state.ProjectionState.StoredOffset;
+import io.pekkoraft.internal.projection.state.Skip;
+import io.pekkoraft.internal.projection.state.ViewState.Release;
+import io.pekkoraft.internal.projection.state.ViewState.Table;
 import io.pekkoraft.internal.projection.view.HandlerCall;
 import io.pekkoraft.internal.projection.view.HandlerCall.Step;
 import io.pekkoraft.internal.projection.view.ViewWriter;
-import io.pekkoraft.internal.store.ProjectionState;
-import io.pekkoraft.internal.store.ProjectionState.StoredOffset;
-import io.pekkoraft.internal.store.Skip;
-import io.pekkoraft.internal.store.ViewState.Release;
-import io.pekkoraft.internal.store.ViewState.Table;
 import io.pekkoraft.projection.View;
 import java.util.ArrayList;
 import java.util.List;

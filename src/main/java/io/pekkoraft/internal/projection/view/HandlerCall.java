@@ -1,14 +1,14 @@
 package io.pekkoraft.internal.projection.view;
 
 import io.pekkoraft.internal.core.common.util.Stages;
+import io.pekkoraft.internal.projection.state.ProjectionRequests.Detail;
+import io.pekkoraft.internal.projection.state.ProjectionRequests.RangeRead;
+import io.pekkoraft.internal.projection.state.ProjectionRequests.RowChange;
+import io.pekkoraft.internal.projection.state.ProjectionRequests.RowRead;
+import io.pekkoraft.internal.projection.state.RowRange;
 import io.pekkoraft.internal.projection.view.LoadedRows.Misses;
 import io.pekkoraft.internal.projection.view.LoadedRows.Range;
 import io.pekkoraft.internal.store.Payload;
-import io.pekkoraft.internal.store.ProjectionRequests.Detail;
-import io.pekkoraft.internal.store.ProjectionRequests.RangeRead;
-import io.pekkoraft.internal.store.ProjectionRequests.RowChange;
-import io.pekkoraft.internal.store.ProjectionRequests.RowRead;
-import io.pekkoraft.internal.store.RowRange;
 import io.pekkoraft.internal.store.SizeLimit;
 import java.util.Collection;
 import java.util.HashSet;

@@ -2,12 +2,12 @@ package io.pekkoraft.internal.projection.view;
 
 import io.pekkoraft.RaftException.CommandRefused;
 import io.pekkoraft.internal.core.common.util.Causes;
-import io.pekkoraft.internal.store.ProjectionRequests.Commit;
-import io.pekkoraft.internal.store.ProjectionRequests.Outcome;
-import io.pekkoraft.internal.store.ProjectionRequests.Registration;
-import io.pekkoraft.internal.store.ProjectionRequests.Transaction;
-import io.pekkoraft.internal.store.ProjectionState.StoredOffset;
-import io.pekkoraft.internal.store.Skip;
+import io.pekkoraft.internal.projection.state.ProjectionRequests.Commit;
+import io.pekkoraft.internal.projection.state.ProjectionRequests.Outcome;
+import io.pekkoraft.internal.projection.state.ProjectionRequests.Registration;
+import io.pekkoraft.internal.projection.state.ProjectionRequests.Transaction;
+import io.pekkoraft.internal.projection.state.ProjectionState.StoredOffset;
+import io.pekkoraft.internal.projection.state.Skip;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;

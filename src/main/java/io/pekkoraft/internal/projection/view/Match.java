@@ -7,7 +7,7 @@ import java.util.Optional;
 /**
  * A row that the query of a handler selects.
  *
- * @param position see {@link io.pekkoraft.internal.store.RowRange}
+ * @param position see {@link io.pekkoraft.internal.projection.state.RowRange}
  * @param value may be empty if the handler has asked only for keys
  */
 record Match(Bytes position, String key, Optional<Payload> value) {}

@@ -2,10 +2,13 @@ package io.pekkoraft.internal.projection.view;
 
 import io.pekkoraft.internal.core.common.util.GroupLayout;
 import io.pekkoraft.internal.core.common.util.Stages;
+import io.pekkoraft.internal.projection.protocol.ProjectionCalls;
+import io.pekkoraft.internal.projection.rules.ProjectionRules;
+import io.pekkoraft.internal.projection.state.ProjectionRequests.Register;
 import io.pekkoraft.internal.projection.view.HandlerCall.Step;
 import io.pekkoraft.internal.store.EventRequest;
+import io.pekkoraft.internal.store.Holds;
 import io.pekkoraft.internal.store.Payload;
-import io.pekkoraft.internal.store.ProjectionRequests.Register;
 import io.pekkoraft.internal.store.client.EventClient;
 import io.pekkoraft.internal.store.client.PayloadCodec;
 import io.pekkoraft.internal.store.plugin.ApplicationValues;
@@ -34,7 +37,13 @@ public final class MemoryView<R> {
   private final ViewReads<R> reads;
 
   private static final class Client implements EventClient {
-    private final InMemoryEventGroup group = new InMemoryEventGroup(BATCH_BYTES, () -> 0);
+    private final InMemoryEventGroup group =
+        new InMemoryEventGroup(ProjectionRules.DECIDER, BATCH_BYTES, () -> 0);
+
+    @Override
+    public CompletionStage<Holds> holds(boolean mayBeStale, Duration timeout) {
+      return ProjectionCalls.PROTOCOL.holds(this, mayBeStale, timeout);
+    }
 
     @Override
     public GroupLayout layout() {

@@ -1,15 +1,15 @@
 package io.pekkoraft.internal.projection.view;
 
 import io.pekkoraft.internal.core.common.clock.ClusterClock;
+import io.pekkoraft.internal.projection.state.Positions;
+import io.pekkoraft.internal.projection.state.ProjectionRequests.Commit;
+import io.pekkoraft.internal.projection.state.ProjectionRequests.Outcome;
+import io.pekkoraft.internal.projection.state.ProjectionState;
+import io.pekkoraft.internal.projection.state.ProjectionState.StoredOffset;
+import io.pekkoraft.internal.projection.state.Skip;
+import io.pekkoraft.internal.store.Feed.Position;
 import io.pekkoraft.internal.store.FeedPage.Entry;
 import io.pekkoraft.internal.store.Offsets;
-import io.pekkoraft.internal.store.Positions;
-import io.pekkoraft.internal.store.Positions.Position;
-import io.pekkoraft.internal.store.ProjectionRequests.Commit;
-import io.pekkoraft.internal.store.ProjectionRequests.Outcome;
-import io.pekkoraft.internal.store.ProjectionState;
-import io.pekkoraft.internal.store.ProjectionState.StoredOffset;
-import io.pekkoraft.internal.store.Skip;
 import io.pekkoraft.internal.store.plugin.PluginStore;
 import io.pekkoraft.internal.store.plugin.query.FeedLookup;
 import java.time.Instant;

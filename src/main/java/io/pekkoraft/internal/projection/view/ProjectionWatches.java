@@ -2,8 +2,8 @@ package io.pekkoraft.internal.projection.view;
 
 import io.pekkoraft.internal.core.common.util.Ask;
 import io.pekkoraft.internal.core.common.util.ExtensionKey;
-import io.pekkoraft.internal.store.ProjectionRequests.WatchProjection;
-import io.pekkoraft.internal.store.ProjectionRequests.WatchedState;
+import io.pekkoraft.internal.projection.state.ProjectionRequests.WatchProjection;
+import io.pekkoraft.internal.projection.state.ProjectionRequests.WatchedState;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;

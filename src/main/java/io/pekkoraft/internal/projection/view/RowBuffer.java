@@ -1,14 +1,14 @@
 package io.pekkoraft.internal.projection.view;
 
+import io.pekkoraft.internal.projection.state.ProjectionRequests.RowChange;
+import io.pekkoraft.internal.projection.state.ProjectionRequests.RowRead;
+import io.pekkoraft.internal.projection.state.ProjectionRequests.Transaction;
+import io.pekkoraft.internal.projection.state.ViewState.Reservation;
 import io.pekkoraft.internal.projection.view.HandlerCall.Mode;
 import io.pekkoraft.internal.projection.view.HandlerCall.Step;
 import io.pekkoraft.internal.projection.view.LoadedRows.Misses;
 import io.pekkoraft.internal.projection.view.LoadedRows.Range;
-import io.pekkoraft.internal.store.ProjectionRequests.RowChange;
-import io.pekkoraft.internal.store.ProjectionRequests.RowRead;
-import io.pekkoraft.internal.store.ProjectionRequests.Transaction;
 import io.pekkoraft.internal.store.SizeLimit;
-import io.pekkoraft.internal.store.ViewState.Reservation;
 import java.util.Comparator;
 import java.util.LinkedHashSet;
 import java.util.List;

@@ -1,9 +1,9 @@
 package io.pekkoraft.internal.projection.view;
 
 import io.pekkoraft.internal.core.common.util.Bytes;
+import io.pekkoraft.internal.projection.state.ProjectionRequests.RowChange;
+import io.pekkoraft.internal.projection.state.RowRange;
 import io.pekkoraft.internal.store.Payload;
-import io.pekkoraft.internal.store.ProjectionRequests.RowChange;
-import io.pekkoraft.internal.store.RowRange;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.LinkedHashMap;

@@ -1,10 +1,10 @@
 package io.pekkoraft.internal.projection.view;
 
 import io.pekkoraft.internal.core.common.util.Bytes;
-import io.pekkoraft.internal.store.ProjectionRequests.RowPage;
+import io.pekkoraft.internal.projection.state.ProjectionRequests.RowPage;
+import io.pekkoraft.internal.projection.state.RowRange;
 import io.pekkoraft.internal.store.RecordInput;
 import io.pekkoraft.internal.store.RecordOutput;
-import io.pekkoraft.internal.store.RowRange;
 import io.pekkoraft.projection.ViewQuery;
 import java.util.Base64;
 import java.util.Optional;

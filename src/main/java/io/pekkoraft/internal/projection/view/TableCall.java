@@ -1,6 +1,6 @@
 package io.pekkoraft.internal.projection.view;
 
-import io.pekkoraft.internal.store.ProjectionRequests.Detail;
+import io.pekkoraft.internal.projection.state.ProjectionRequests.Detail;
 import io.pekkoraft.projection.ViewQuery;
 import io.pekkoraft.projection.ViewRow;
 import io.pekkoraft.projection.ViewTable;

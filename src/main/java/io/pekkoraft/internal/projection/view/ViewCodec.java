@@ -1,8 +1,8 @@
 package io.pekkoraft.internal.projection.view;
 
 import io.pekkoraft.internal.core.common.util.Bytes;
-import io.pekkoraft.internal.store.ProjectionRequests.Row;
-import io.pekkoraft.internal.store.RowKeys;
+import io.pekkoraft.internal.projection.state.ProjectionRequests.Row;
+import io.pekkoraft.internal.projection.state.RowKeys;
 import io.pekkoraft.internal.store.plugin.ApplicationValues;
 import io.pekkoraft.projection.View;
 import io.pekkoraft.projection.ViewTable;

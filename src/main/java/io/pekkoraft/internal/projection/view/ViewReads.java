@@ -2,10 +2,10 @@ package io.pekkoraft.internal.projection.view;
 
 import io.pekkoraft.RaftException.Overloaded;
 import io.pekkoraft.internal.core.common.util.Stages;
-import io.pekkoraft.internal.store.ProjectionRequests.Detail;
-import io.pekkoraft.internal.store.ProjectionRequests.ReadRows;
-import io.pekkoraft.internal.store.ProjectionRequests.Row;
-import io.pekkoraft.internal.store.ProjectionRequests.RowPage;
+import io.pekkoraft.internal.projection.state.ProjectionRequests.Detail;
+import io.pekkoraft.internal.projection.state.ProjectionRequests.ReadRows;
+import io.pekkoraft.internal.projection.state.ProjectionRequests.Row;
+import io.pekkoraft.internal.projection.state.ProjectionRequests.RowPage;
 import io.pekkoraft.internal.store.plugin.PluginStore;
 import io.pekkoraft.projection.View;
 import io.pekkoraft.projection.ViewQuery;

@@ -3,16 +3,17 @@ package io.pekkoraft.internal.recovery.export;
 import io.pekkoraft.internal.core.common.util.Namespace;
 import io.pekkoraft.internal.core.common.util.Slices;
 import io.pekkoraft.internal.core.common.values.KeyType;
+import io.pekkoraft.internal.projection.rules.ProjectionContent;
+import io.pekkoraft.internal.projection.state.Ownership;
+import io.pekkoraft.internal.projection.state.ProjectionState;
+import io.pekkoraft.internal.projection.state.RowKeys;
+import io.pekkoraft.internal.projection.state.ViewState;
 import io.pekkoraft.internal.recovery.export.Line.Selection;
 import io.pekkoraft.internal.recovery.export.Line.Value;
 import io.pekkoraft.internal.store.EventRecord;
 import io.pekkoraft.internal.store.ImportRequests.OffsetRange;
-import io.pekkoraft.internal.store.Ownership;
-import io.pekkoraft.internal.store.ProjectionState;
-import io.pekkoraft.internal.store.RowKeys;
 import io.pekkoraft.internal.store.SnapshotRecord;
 import io.pekkoraft.internal.store.StateRecord;
-import io.pekkoraft.internal.store.ViewState;
 import io.pekkoraft.internal.store.schema.GroupContent;
 import io.pekkoraft.internal.store.schema.Head;
 import java.time.Instant;
@@ -50,7 +51,10 @@ final class Lines {
     out.accept(new Line.Header(Line.FORMAT, Optional.of(time), last, next, partial, gaps));
     groups.get().forEach(group -> group.heads((id, head) -> new OfId(id).write(head, group)));
     if (partial.isEmpty()) {
-      groups.get().forEach(group -> group.projections().forEach(it -> projection(it, group)));
+      groups
+          .get()
+          .map(group -> new ProjectionContent(group.handle()))
+          .forEach(group -> group.projections().forEach(it -> projection(it, group)));
       groups
           .get()
           .forEach(
@@ -204,7 +208,7 @@ final class Lines {
     }
   }
 
-  private void projection(ProjectionState state, GroupContent group) {
+  private void projection(ProjectionState state, ProjectionContent group) {
     var name = state.name();
     var instances = state.instances().stream().map(it -> instance(it, state)).toList();
     var view = state.view().map(Lines::view);

@@ -4,11 +4,9 @@ import io.pekkoraft.internal.core.common.util.GroupLayout;
 import io.pekkoraft.internal.core.common.util.Stages;
 import io.pekkoraft.internal.store.EventRequest;
 import io.pekkoraft.internal.store.EventRequest.Sweep;
+import io.pekkoraft.internal.store.Feed.Position;
+import io.pekkoraft.internal.store.FeedRequests.FindBacklog;
 import io.pekkoraft.internal.store.Holds;
-import io.pekkoraft.internal.store.Positions.Position;
-import io.pekkoraft.internal.store.ProjectionRequests.FindBacklog;
-import io.pekkoraft.internal.store.ProjectionRequests.ListProjections;
-import io.pekkoraft.internal.store.ProjectionState;
 import io.pekkoraft.internal.store.SourceBacklog;
 import io.pekkoraft.internal.store.SweepRequests.Swept;
 import java.time.Duration;
@@ -74,11 +72,12 @@ public interface EventClient {
     return Stages.all(answers).thenApply(SourceBacklog::union);
   }
 
-  /** The projections of all groups. */
-  default CompletionStage<List<ProjectionState>> projections(boolean mayBeStale, Duration timeout) {
-    return askAllGroups(slice -> new ListProjections(slice, mayBeStale), timeout)
-        .thenApply(byGroup -> byGroup.stream().flatMap(List::stream).toList());
-  }
+  /**
+   * Reads which events the projections of all groups have yet to process.
+   *
+   * @param mayBeStale whether a deposed leader may answer
+   */
+  CompletionStage<Holds> holds(boolean mayBeStale, Duration timeout);
 
   /**
    * Sweeps the deleted events of an id that the projections have processed, and tells what is left.
@@ -86,8 +85,8 @@ public interface EventClient {
    * @param expiredTo the deletions up to this offset wait for no projection
    */
   default CompletionStage<Swept> sweep(String persistenceId, long expiredTo, Duration timeout) {
-    return projections(/* mayBeStale= */ false, timeout)
-        .thenApply(all -> Holds.of(all).within(Long.MAX_VALUE, expiredTo))
+    return holds(/* mayBeStale= */ false, timeout)
+        .thenApply(all -> all.within(Long.MAX_VALUE, expiredTo))
         .thenCompose(holds -> ask(new Sweep(persistenceId, Optional.of(holds)), timeout));
   }
 }

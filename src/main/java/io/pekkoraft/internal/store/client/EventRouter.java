@@ -11,6 +11,7 @@ import io.pekkoraft.internal.core.common.util.RaftDispatchers;
 import io.pekkoraft.internal.core.group.GroupPeers;
 import io.pekkoraft.internal.core.group.client.ClientSetup;
 import io.pekkoraft.internal.store.EventRequest;
+import io.pekkoraft.internal.store.Holds;
 import io.pekkoraft.internal.store.writer.EventWriters;
 import java.time.Duration;
 import java.util.LinkedHashSet;
@@ -35,6 +36,7 @@ public final class EventRouter implements EventClient {
   private final Placement placement;
   private final PeerSettings raft;
   private final EventWriters writers;
+  private final ProjectionProtocol projections;
 
   /** By the numbers of the groups. */
   private final List<ActorRef<WriterClient.Message>> clients;
@@ -47,12 +49,17 @@ public final class EventRouter implements EventClient {
   private volatile @Nullable Throwable refusal;
 
   public EventRouter(
-      ActorSystem<?> system, Placement placement, PeerSettings raft, EventWriters writers) {
+      ActorSystem<?> system,
+      Placement placement,
+      PeerSettings raft,
+      EventWriters writers,
+      ProjectionProtocol projections) {
     this.system = system;
     this.ask = Ask.in(system);
     this.placement = placement;
     this.raft = raft;
     this.writers = writers;
+    this.projections = projections;
     this.clients = placement.layout().numbers().stream().map(this::spawnClient).toList();
     placement.placed().thenRun(() -> isPlaced = true);
     placement.clusterVerified().thenRun(this::releaseHeld);
@@ -66,7 +73,7 @@ public final class EventRouter implements EventClient {
   }
 
   private ActorRef<WriterClient.Message> spawnClient(int number) {
-    var transport = new WriterLink(system, placement, number, writers);
+    var transport = new WriterLink(system, placement, number, writers, projections);
     return system.systemActorOf(
         WriterClient.create(setupOf(number), transport, layout().count()),
         Mailboxes.nameInGroup("raft-event-client", Placement.groupName(number)),
@@ -122,6 +129,11 @@ public final class EventRouter implements EventClient {
       route(call);
     }
     return result;
+  }
+
+  @Override
+  public CompletionStage<Holds> holds(boolean mayBeStale, Duration timeout) {
+    return projections.holds(this, mayBeStale, timeout);
   }
 
   private synchronized boolean hold(Call<?> call) {

@@ -27,13 +27,19 @@ public final class EventServer implements NodeService {
 
   private final Placement placement;
   private final EventWriters writers;
+  private final ProjectionProtocol projections;
   private final Executor peers;
   private final MultipartServer transfers;
 
-  private EventServer(ActorSystem<?> system, Placement placement, EventWriters writers) {
+  private EventServer(
+      ActorSystem<?> system,
+      Placement placement,
+      EventWriters writers,
+      ProjectionProtocol projections) {
     var dispatcher = RaftDispatchers.peers(system);
     this.placement = placement;
     this.writers = writers;
+    this.projections = projections;
     this.peers = dispatcher;
     this.transfers =
         new MultipartServer(
@@ -44,7 +50,11 @@ public final class EventServer implements NodeService {
   }
 
   /** Serves once the groups are placed. Until then, their configured number may be wrong. */
-  public static void start(ActorSystem<?> system, Placement placement, EventWriters writers) {
+  public static void start(
+      ActorSystem<?> system,
+      Placement placement,
+      EventWriters writers,
+      ProjectionProtocol projections) {
     placement
         .node()
         .map(node -> new ClockedCalls(node, SERVICE))
@@ -52,7 +62,9 @@ public final class EventServer implements NodeService {
             calls ->
                 placement
                     .placed()
-                    .thenRun(() -> calls.serve(new EventServer(system, placement, writers))));
+                    .thenRun(
+                        () ->
+                            calls.serve(new EventServer(system, placement, writers, projections))));
   }
 
   @Override
@@ -75,10 +87,11 @@ public final class EventServer implements NodeService {
 
   private CompletionStage<ByteString> submit(
       byte[] list, LongConsumer reservation, Consumer<byte[]> earlierParts) {
-    var entries = ListFormat.readRequests(list);
+    var format = projections.requestFormat();
+    var entries = ListFormat.readRequests(format, list);
     var group = entries.get(0).group();
     var layout = placement.layout();
-    var reply = new ListReply(entries.size(), earlierParts, peers);
+    var reply = new ListReply(format, entries.size(), earlierParts, peers);
     var requests = new ArrayList<WriterRequest>(entries.size());
     for (var entry : entries) {
       if (layout.numberOfSlice(entry.request().slice()) != group) {

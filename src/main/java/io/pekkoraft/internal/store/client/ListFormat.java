@@ -35,14 +35,17 @@ final class ListFormat {
 
   /** Answers the requests that can't be sent, and leaves them out. */
   static ByteString writeRequests(
-      int group, ListAttempt list, Function<EventRequest<?>, Sender> senderOf) {
+      RequestFormat format,
+      int group,
+      ListAttempt list,
+      Function<EventRequest<?>, Sender> senderOf) {
     var out = new RecordOutput().number(MARK).number(group);
     for (var position = 0; position < list.size(); position++) {
       var request = list.request(position);
       try {
         SizeLimit.check(request);
         var entry = new RecordOutput().number(position);
-        RequestFormat.writeRequest(entry, senderOf.apply(request), request);
+        format.writeRequest(entry, senderOf.apply(request), request);
         out.append(entry);
       } catch (RuntimeException refusal) {
         list.answer(position, null, refusal);
@@ -56,14 +59,14 @@ final class ListFormat {
    *
    * @throws RuntimeException if it is malformed
    */
-  static List<Entry> readRequests(byte[] list) {
+  static List<Entry> readRequests(RequestFormat format, byte[] list) {
     var in = afterMark(list);
     var group = in.integer();
     var entries = new ArrayList<Entry>();
     var areSmallWrites = true;
     do {
       var position = in.integer();
-      var received = RequestFormat.readRequest(in);
+      var received = format.readRequest(in);
       entries.add(new Entry(group, position, received.sender(), received.request()));
       areSmallWrites &= received.request().workload() == Workload.WRITE;
       if (entries.size() > (areSmallWrites ? CallQueue.MAX_LIST_CALLS : 1)) {
@@ -79,16 +82,20 @@ final class ListFormat {
   }
 
   static void writeOutcome(
-      RecordOutput part, Entry entry, @Nullable Object result, @Nullable Throwable failure) {
-    RequestFormat.writeOutcome(part.number(entry.position()), entry.request(), result, failure);
+      RequestFormat format,
+      RecordOutput part,
+      Entry entry,
+      @Nullable Object result,
+      @Nullable Throwable failure) {
+    format.writeOutcome(part.number(entry.position()), entry.request(), result, failure);
   }
 
   /** Gives the requests their outcomes. A malformed part confirms nothing from its fault on. */
-  static void readPart(byte[] part, ListAttempt list) {
+  static void readPart(RequestFormat format, byte[] part, ListAttempt list) {
     try {
       for (var in = afterMark(part); in.hasMore(); ) {
         var position = in.integer();
-        RequestFormat.readOutcome(
+        format.readOutcome(
             in,
             list.request(position),
             (result, failure) -> list.answer(position, result, failure));

@@ -14,6 +14,7 @@ import org.jspecify.annotations.Nullable;
 final class ListReply {
   final CompletableFuture<ByteString> lastPart = new CompletableFuture<>();
 
+  private final RequestFormat format;
   private final Consumer<byte[]> earlierParts;
   private final Executor afterWriter;
   private int open;
@@ -22,7 +23,9 @@ final class ListReply {
   /**
    * @param afterWriter runs a task when the writer has ended its turn
    */
-  ListReply(int requests, Consumer<byte[]> earlierParts, Executor afterWriter) {
+  ListReply(
+      RequestFormat format, int requests, Consumer<byte[]> earlierParts, Executor afterWriter) {
+    this.format = format;
     this.open = requests;
     this.earlierParts = earlierParts;
     this.afterWriter = afterWriter;
@@ -34,7 +37,7 @@ final class ListReply {
     if (isNewPart) {
       unsent = ListFormat.newPart();
     }
-    ListFormat.writeOutcome(unsent, entry, result, failure);
+    ListFormat.writeOutcome(format, unsent, entry, result, failure);
     if (--open == 0) {
       lastPart.complete(takePart());
     } else if (isNewPart) {

@@ -26,6 +26,7 @@ final class WriterLink implements EventTransport {
   private final Placement placement;
   private final int group;
   private final EventWriters writers;
+  private final ProjectionProtocol projections;
   private final long uid;
 
   /** Empty without a cluster. */
@@ -34,11 +35,17 @@ final class WriterLink implements EventTransport {
   /** Encodes and decodes large values, which would delay the peers on the event loops. */
   private final Executor executor;
 
-  WriterLink(ActorSystem<?> system, Placement placement, int group, EventWriters writers) {
+  WriterLink(
+      ActorSystem<?> system,
+      Placement placement,
+      int group,
+      EventWriters writers,
+      ProjectionProtocol projections) {
     this.ask = Ask.in(system);
     this.placement = placement;
     this.group = group;
     this.writers = writers;
+    this.projections = projections;
     this.uid = placement.incarnation().map(NodeIncarnation::uid).orElse(Sender.LOCAL.uid());
     this.node = placement.node();
     this.executor = RaftDispatchers.blocking(system);
@@ -80,7 +87,8 @@ final class WriterLink implements EventTransport {
   }
 
   private void call(Address address, ListAttempt list) {
-    var content = ListFormat.writeRequests(group, list, this::senderOf);
+    var format = projections.requestFormat();
+    var content = ListFormat.writeRequests(format, group, list, this::senderOf);
     if (list.hasEnded()) {
       return; // None of its requests can be sent.
     }
@@ -88,7 +96,11 @@ final class WriterLink implements EventTransport {
     new MultipartCall(
             message ->
                 calls
-                    .call(address, message, list.timeout(), part -> ListFormat.readPart(part, list))
+                    .call(
+                        address,
+                        message,
+                        list.timeout(),
+                        part -> ListFormat.readPart(format, part, list))
                     .thenApply(StatusReply::getValue),
             executor)
         .send(content)
@@ -98,7 +110,7 @@ final class WriterLink implements EventTransport {
                 list.failRest(failure);
                 return;
               }
-              ListFormat.readPart(lastPart, list);
+              ListFormat.readPart(format, lastPart, list);
               if (!list.hasEnded()) {
                 list.failRest(
                     new OutcomeUnknown("A part of the reply of " + address + " was lost."));

@@ -18,11 +18,11 @@ import java.util.List;
  * @param number identifies the pieces
  * @param pieces 0 for a small payload
  */
-record Blob(Payload inline, int slice, long number, int pieces) {
+public record Blob(Payload inline, int slice, long number, int pieces) {
 
-  static final int PIECE_BYTES = 32 << 10;
+  public static final int PIECE_BYTES = 32 << 10;
 
-  static final int DELETION_BYTES_PER_PIECE =
+  public static final int DELETION_BYTES_PER_PIECE =
       Mutations.OVERHEAD + Keys.pieces(0, 0, 1).get(0).length;
 
   static int piecesOf(Payload payload) {
@@ -30,12 +30,12 @@ record Blob(Payload inline, int slice, long number, int pieces) {
     return size <= PIECE_BYTES ? 0 : (size - 1) / PIECE_BYTES + 1;
   }
 
-  static Payload withoutBytes(Payload payload) {
+  public static Payload withoutBytes(Payload payload) {
     return new Payload(payload.serializerId(), payload.manifest(), Bytes.EMPTY);
   }
 
   /** Pieces of any size, which are not put together. */
-  static Blob ofPieces(int slice, long number, int pieces) {
+  public static Blob ofPieces(int slice, long number, int pieces) {
     return new Blob(new Payload(0, "", Bytes.EMPTY), slice, number, pieces);
   }
 
@@ -47,7 +47,7 @@ record Blob(Payload inline, int slice, long number, int pieces) {
     return out.payload(blob.inline).number(blob.slice).number(blob.number).number(blob.pieces);
   }
 
-  List<byte[]> pieceKeys() {
+  public List<byte[]> pieceKeys() {
     return Keys.pieces(slice, number, pieces);
   }
 

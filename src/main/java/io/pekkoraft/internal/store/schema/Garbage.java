@@ -5,7 +5,7 @@ import java.util.ArrayList;
 import java.util.List;
 
 /** The keys that one batch deletes. A record is deleted together with its index keys or pieces. */
-final class Garbage {
+public final class Garbage {
   private static final int MAX_KEY_BYTES = 32 << 10;
 
   /** Limits the time for which a deletion occupies a reader thread. */
@@ -22,7 +22,7 @@ final class Garbage {
    * Adds a record, unless the batch is full. The first record is always accepted: its keys have
    * fitted into the batch that wrote them.
    */
-  boolean offer(byte[] key, int valueSize, List<byte[]> dependentKeys) {
+  public boolean offer(byte[] key, int valueSize, List<byte[]> dependentKeys) {
     keyBytes += Mutations.OVERHEAD + key.length;
     dependentKeys.forEach(dependent -> keyBytes += Mutations.OVERHEAD + dependent.length);
     valueBytes += valueSize;
@@ -40,7 +40,7 @@ final class Garbage {
   }
 
   /** Whether a record was not accepted. */
-  boolean hasMore() {
+  public boolean hasMore() {
     return hasMore;
   }
 
@@ -48,7 +48,7 @@ final class Garbage {
     return keys.isEmpty();
   }
 
-  void deleteIn(MutationBuilder change) {
+  public void deleteIn(MutationBuilder change) {
     keys.forEach(change::delete);
   }
 }

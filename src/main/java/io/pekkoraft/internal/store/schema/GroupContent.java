@@ -1,25 +1,17 @@
 package io.pekkoraft.internal.store.schema;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
 import io.pekkoraft.internal.store.DeletionMark;
 import io.pekkoraft.internal.store.EventRecord;
 import io.pekkoraft.internal.store.ImportRequests.OffsetRange;
-import io.pekkoraft.internal.store.ProjectionRequests.RowChange;
-import io.pekkoraft.internal.store.ProjectionState;
-import io.pekkoraft.internal.store.Skip;
 import io.pekkoraft.internal.store.SnapshotCriteria;
 import io.pekkoraft.internal.store.SnapshotRecord;
 import io.pekkoraft.internal.store.StateRecord;
 import io.pekkoraft.internal.store.replica.ReadHandle;
-import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.List;
-import java.util.Optional;
 import java.util.TreeMap;
-import java.util.TreeSet;
 import java.util.function.BiConsumer;
 import java.util.function.BiPredicate;
 import java.util.function.BinaryOperator;
@@ -28,8 +20,8 @@ import java.util.function.LongConsumer;
 import java.util.function.ObjLongConsumer;
 
 /**
- * Visits all that a group has, record by record and in the order of the slices. Like any reader, it
- * leaves out the keys of unfinished changes and those that await their sweep, and it fails where
+ * Visits the entities of a group, record by record and in the order of the slices. Like any reader,
+ * it leaves out the keys of unfinished changes and those that await their sweep, and it fails where
  * data is missing.
  */
 public record GroupContent(ReadHandle handle) {
@@ -139,55 +131,6 @@ public record GroupContent(ReadHandle handle) {
 
   public void refusedOffsets(LongConsumer visitor) {
     scan(Keys.REFUSED_OFFSETS, (key, value) -> visitor.accept(Keys.numberOf(key)));
-  }
-
-  /** Includes those that were paused or given an offset before their start, and lack a header. */
-  public List<ProjectionState> projections() {
-    var headers = new TreeSet<byte[]>(Arrays::compareUnsigned);
-    scan(ProjectionKeys.HEADERS, (key, value) -> headers.add(key));
-    var name = projectionFrom(ProjectionKeys.CONTENT);
-    while (name.isPresent()) {
-      headers.add(ProjectionKeys.header(name.get()));
-      name = projectionFrom(new ProjectionKeys(name.get(), Integer.MAX_VALUE).prefix);
-    }
-    return headers.stream()
-        .map(Keys::idOf)
-        .map(it -> ProjectionRules.stateOf(it, whole(it).handle))
-        .filter(
-            it ->
-                it.header().exists()
-                    || it.header().pause().isPaused()
-                    || !it.instances().isEmpty()
-                    || !it.offsets().isEmpty())
-        .toList();
-  }
-
-  /** A large change of a view may be committed, and not yet applied. */
-  private GroupContent whole(String projection) {
-    return new GroupContent(ProjectionRules.withWholeChanges(projection, handle));
-  }
-
-  private Optional<String> projectionFrom(byte[] from) {
-    var first = new ArrayList<byte[]>();
-    handle.scan(from, Keys.endOf(ProjectionKeys.CONTENT), (key, value) -> !first.add(key));
-    return first.stream().findFirst().map(ProjectionKeys::nameOf);
-  }
-
-  public void rows(ProjectionState projection, Consumer<RowChange> visitor) {
-    var keys = new ProjectionKeys(projection.name(), projection.header().generation());
-    whole(projection.name())
-        .scan(
-            keys.row(""),
-            (key, value) -> {
-              var row = Rows.Stored.decode(value);
-              var rowKey = new String(keys.positionOf(key), UTF_8);
-              visitor.accept(new RowChange(rowKey, Optional.of(row.value()), row.indexKeys()));
-            });
-  }
-
-  public List<Skip> skips(ProjectionState projection) {
-    var keys = new ProjectionKeys(projection.name(), projection.header().generation());
-    return new SkipRules(keys, whole(projection.name()).handle).list();
   }
 
   private void scan(byte[] prefix, BiConsumer<byte[], byte[]> visitor) {

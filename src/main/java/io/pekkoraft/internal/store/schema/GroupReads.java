@@ -5,14 +5,12 @@ import io.pekkoraft.internal.store.EventRequest.FindTime;
 import io.pekkoraft.internal.store.EventRequest.ListIds;
 import io.pekkoraft.internal.store.EventRequest.ListNamespaces;
 import io.pekkoraft.internal.store.FeedPage;
+import io.pekkoraft.internal.store.FeedRequests.EventPlace;
+import io.pekkoraft.internal.store.FeedRequests.FeedOffset;
+import io.pekkoraft.internal.store.FeedRequests.FindBacklog;
+import io.pekkoraft.internal.store.FeedRequests.FindDeletions;
+import io.pekkoraft.internal.store.FeedRequests.LocateEvent;
 import io.pekkoraft.internal.store.IdSummary;
-import io.pekkoraft.internal.store.ProjectionRequests.EventPlace;
-import io.pekkoraft.internal.store.ProjectionRequests.FeedOffset;
-import io.pekkoraft.internal.store.ProjectionRequests.FindBacklog;
-import io.pekkoraft.internal.store.ProjectionRequests.FindDeletions;
-import io.pekkoraft.internal.store.ProjectionRequests.ListProjections;
-import io.pekkoraft.internal.store.ProjectionRequests.LocateEvent;
-import io.pekkoraft.internal.store.ProjectionState;
 import io.pekkoraft.internal.store.RequestHandler;
 import io.pekkoraft.internal.store.SourceBacklog;
 import io.pekkoraft.internal.store.TimeRanges;
@@ -57,11 +55,6 @@ record GroupReads(ReadHandle handle) implements RequestHandler.OfGroupRead {
   @Override
   public FeedPage fetch(Fetch request) {
     return FeedScan.read(request, handle);
-  }
-
-  @Override
-  public List<ProjectionState> listProjections(ListProjections request) {
-    return ProjectionRules.list(handle);
   }
 
   @Override

@@ -27,7 +27,7 @@ import java.util.zip.CRC32C;
  * g slice id              the id has deleted keys that are still to be swept
  * k slice id              the id has deleted events with keys: see {@link HeldEvents}
  * j slice name            the header of a projection
- * w slice name ...        its other keys: see {@link ProjectionKeys}
+ * w slice name ...        its other keys: see {@code ProjectionKeys}
  * x slice topic           the offset of the last swept event: see {@link DeletionMarks}
  * X topic offset slice    the same, in the order in which a projection looks for it
  * a slice age             never stored: see {@link EarlierDeletion}
@@ -51,7 +51,7 @@ import java.util.zip.CRC32C;
  *
  * <p>{@link Regrouping} must know each kind of key.
  */
-final class Keys {
+public final class Keys {
   static final int MAX_NAME_BYTES = SizeLimit.MAX_NAME_BYTES;
   static final byte[] CEILING = {'c'};
   static final byte[] DELETION_MARKS = {'x'};
@@ -73,7 +73,7 @@ final class Keys {
   private final byte[] id;
 
   /** The keys of one persistence id. */
-  Keys(String persistenceId) {
+  public Keys(String persistenceId) {
     this.slice = Slices.sliceOf(persistenceId);
     this.id = name(persistenceId);
   }
@@ -86,7 +86,7 @@ final class Keys {
     return key('d', slice, id);
   }
 
-  byte[] sweepMark() {
+  public byte[] sweepMark() {
     return key('g', slice, id);
   }
 
@@ -208,7 +208,7 @@ final class Keys {
   }
 
   /** The persistence id in the key of a head or a mark. */
-  static String idOf(byte[] key) {
+  public static String idOf(byte[] key) {
     return new String(key, ID_START, key.length - ID_START, UTF_8);
   }
 
@@ -223,7 +223,7 @@ final class Keys {
   }
 
   /** The slice in a key that has one. */
-  static int sliceOf(byte[] key) {
+  public static int sliceOf(byte[] key) {
     return ByteBuffer.wrap(key).getShort(key[0] == SWEPT_EVENTS[0] ? key.length - Short.BYTES : 1);
   }
 
@@ -232,14 +232,14 @@ final class Keys {
   }
 
   /** The lowest key above {@code key}. */
-  static byte[] after(byte[] key) {
+  public static byte[] after(byte[] key) {
     return Arrays.copyOf(key, key.length + 1);
   }
 
   /**
    * A key above all that continue {@code prefix} with text or a slice; neither begins with 0xff.
    */
-  static byte[] endOf(byte[] prefix) {
+  public static byte[] endOf(byte[] prefix) {
     var end = after(prefix);
     end[prefix.length] = (byte) 0xff;
     return end;
@@ -249,13 +249,13 @@ final class Keys {
     return begin(kind, slice, id.length).put(id).array();
   }
 
-  static ByteBuffer begin(char kind, int sliceOrLength, int furtherBytes) {
+  public static ByteBuffer begin(char kind, int sliceOrLength, int furtherBytes) {
     return ByteBuffer.allocate(ID_START + furtherBytes)
         .put((byte) kind)
         .putShort((short) sliceOrLength);
   }
 
-  static byte[] name(String name) {
+  public static byte[] name(String name) {
     var bytes = RecordOutput.utf8(name);
     if (bytes.length > MAX_NAME_BYTES) {
       throw new CommandRefused(

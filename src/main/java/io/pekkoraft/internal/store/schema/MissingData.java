@@ -3,7 +3,7 @@ package io.pekkoraft.internal.store.schema;
 import io.pekkoraft.RaftException.CommandRefused;
 
 /** The refusals for data that was stored and not deleted, and that a replica no longer has. */
-final class MissingData {
+public final class MissingData {
   private MissingData() {}
 
   static CommandRefused event(String id, long sequenceNr) {
@@ -14,7 +14,7 @@ final class MissingData {
     return of("Revision " + revision + " of the durable state of " + id);
   }
 
-  static CommandRefused of(String subject) {
+  public static CommandRefused of(String subject) {
     return new CommandRefused(
         CommandRefused.Reason.RECOVERY_FAILED,
         subject

@@ -107,33 +107,33 @@ public final class MutationBuilder {
     return format;
   }
 
-  void followWith(FollowUp next) {
+  public void followWith(FollowUp next) {
     followUp = next;
   }
 
   /** How many bytes of mutations the last step has room for. */
-  int room() {
+  public int room() {
     return maxBytes - atomic.size();
   }
 
-  void addAll(Mutations mutations) {
+  public void addAll(Mutations mutations) {
     atomic.addAll(mutations);
   }
 
-  long nextOffset() {
+  public long nextOffset() {
     lastOffset = Offsets.next(lastOffset, slice);
     return lastOffset;
   }
 
-  long timestampFor(long requested) {
+  public long timestampFor(long requested) {
     return requested == 0 ? now : requested;
   }
 
-  void put(byte[] key, byte[] value) {
+  public void put(byte[] key, byte[] value) {
     atomic.put(key, value);
   }
 
-  void delete(byte[] key) {
+  public void delete(byte[] key) {
     atomic.delete(key);
   }
 
@@ -146,7 +146,7 @@ public final class MutationBuilder {
     }
   }
 
-  Staging staging(Keys keys) {
+  public Staging staging(Keys keys) {
     if (staging == null) {
       staging = new Staging(keys, maxBytes);
     }

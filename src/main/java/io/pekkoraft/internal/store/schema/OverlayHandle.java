@@ -9,18 +9,18 @@ import java.util.TreeMap;
 import java.util.function.BiPredicate;
 
 /** Shows stored data with changes that exist only in memory. Not thread-safe. */
-final class OverlayHandle implements ReadHandle {
+public final class OverlayHandle implements ReadHandle {
   private final ReadHandle stored;
 
   /** An empty value hides its key. */
   private final NavigableMap<byte[], Optional<byte[]>> changes =
       new TreeMap<>(Arrays::compareUnsigned);
 
-  OverlayHandle(ReadHandle stored) {
+  public OverlayHandle(ReadHandle stored) {
     this.stored = stored;
   }
 
-  void write(Mutations batch) {
+  public void write(Mutations batch) {
     batch.forEach(
         (key, value) -> changes.put(key, Optional.of(value)),
         key -> changes.put(key, Optional.empty()));

@@ -9,12 +9,11 @@ import io.pekkoraft.internal.store.EventRequest.Describe;
 import io.pekkoraft.internal.store.EventRequest.EntityRequest;
 import io.pekkoraft.internal.store.EventRequest.GroupRead;
 import io.pekkoraft.internal.store.EventRequest.IdRequest;
-import io.pekkoraft.internal.store.EventRequest.ProjectionRead;
-import io.pekkoraft.internal.store.EventRequest.ProjectionWrite;
+import io.pekkoraft.internal.store.EventRequest.ProjectionRequest;
 import io.pekkoraft.internal.store.EventRequest.Sweep;
 import io.pekkoraft.internal.store.EventRequest.WriterRead;
 import io.pekkoraft.internal.store.Holds;
-import io.pekkoraft.internal.store.ProjectionRequests;
+import io.pekkoraft.internal.store.ProjectionIds;
 import io.pekkoraft.internal.store.RequestHandler;
 import io.pekkoraft.internal.store.SequenceConflict;
 import io.pekkoraft.internal.store.SizeLimit;
@@ -65,13 +64,7 @@ public final class RequestRules {
   /**
    * Decides the first requests, at least one. It stops early when it has read much, so that it
    * holds little memory, and its thread only briefly.
-   */
-  public static List<Decided> decideSome(
-      List<? extends EventRequest<?>> requests, ReadHandle handle) {
-    return decideSome(requests, handle, /* isOnlyGroup= */ true, index -> bytes -> {});
-  }
-
-  /**
+   *
    * @param isOnlyGroup whether the read handle has all projections, so that a deletion can sweep at
    *     once what they have processed
    * @param reservations the {@link ReadHandle#reserve} of each request
@@ -79,13 +72,14 @@ public final class RequestRules {
   public static List<Decided> decideSome(
       List<? extends EventRequest<?>> requests,
       ReadHandle handle,
+      ProjectionDecider projections,
       boolean isOnlyGroup,
       IntFunction<LongConsumer> reservations) {
     var decided = new ArrayList<Decided>();
     var metered =
         new MeteredHandle(handle, bytes -> reservations.apply(decided.size()).accept(bytes));
     while (decided.size() < requests.size() && metered.bytes < MAX_BYTES_PER_READ) {
-      decided.add(decide(requests.get(decided.size()), metered, isOnlyGroup));
+      decided.add(decide(requests.get(decided.size()), metered, projections, isOnlyGroup));
     }
     return decided;
   }
@@ -159,15 +153,15 @@ public final class RequestRules {
     }
   }
 
-  static Decided decide(EventRequest<?> request, ReadHandle handle) {
-    return decide(request, handle, /* isOnlyGroup= */ true);
-  }
-
   /** Reads what the request needs. The decision of a refused request throws the reason. */
-  static Decided decide(EventRequest<?> request, ReadHandle handle, boolean isOnlyGroup) {
+  public static Decided decide(
+      EventRequest<?> request,
+      ReadHandle handle,
+      ProjectionDecider projections,
+      boolean isOnlyGroup) {
     try {
       SizeLimit.check(request);
-      return request.accept(new Families(handle, isOnlyGroup));
+      return request.accept(new Families(handle, projections, isOnlyGroup));
 
     } catch (SequenceConflict | CommandRefused | Overloaded refusal) {
       return withoutHead(refusal(refusal));
@@ -187,15 +181,15 @@ public final class RequestRules {
   }
 
   /** Passes a request to the rules of its family. */
-  private record Families(ReadHandle handle, boolean isOnlyGroup)
+  private record Families(ReadHandle handle, ProjectionDecider projections, boolean isOnlyGroup)
       implements RequestHandler<Decided> {
     @Override
     public Decided entityRequest(EntityRequest<?> request) {
       var id = request.persistenceId();
-      var projection = ProjectionRequests.nameOf(id);
+      var projection = ProjectionIds.nameOf(id);
       if (projection.isPresent()) {
         if (request instanceof Sweep) {
-          return withoutHead(ProjectionRules.sweep(projection.get(), handle));
+          return withoutHead(projections.sweep(projection.get(), handle));
         }
         // A deletion would remove the sweep mark, and cleared rows would stay for good.
         throw new SequenceConflict(id + " is a projection, not an entity.");
@@ -208,17 +202,12 @@ public final class RequestRules {
     }
 
     private Holds holds() {
-      return isOnlyGroup ? Holds.of(ProjectionRules.list(handle)) : Holds.UNKNOWN;
+      return isOnlyGroup ? projections.holds(handle) : Holds.UNKNOWN;
     }
 
     @Override
-    public Decided projectionWrite(ProjectionWrite<?> request) {
-      return withoutHead(ProjectionRules.decide(request, handle));
-    }
-
-    @Override
-    public Decided projectionRead(ProjectionRead<?> request) {
-      return withoutHead(ProjectionRules.decide(request, handle));
+    public Decided projectionRequest(ProjectionRequest<?> request) {
+      return withoutHead(projections.decide(request, handle));
     }
 
     @Override
@@ -236,7 +225,8 @@ public final class RequestRules {
     return new Decided(decision, Optional.empty());
   }
 
-  static Decision<?> result(Object result) {
+  /** A decision that changes nothing, and returns {@code result}. */
+  public static Decision<?> result(Object result) {
     return change -> result;
   }
 }

@@ -18,7 +18,7 @@ import java.util.function.Supplier;
  * precedes them, and the last step deletes it. So the data is valid after any batch, and the next
  * writer removes what a mark still names.
  */
-final class Staging {
+public final class Staging {
   private final Keys keys;
   private final int maxStepBytes;
   private final List<Part> parts = new ArrayList<>();
@@ -70,7 +70,7 @@ final class Staging {
   }
 
   /** Stores each of these mutations as the value of one piece. */
-  void addPieces(Blob blob, List<Mutations> contents) {
+  public void addPieces(Blob blob, List<Mutations> contents) {
     blobs.add(blob);
     var pieceKeys = blob.pieceKeys().iterator();
     for (var content : contents) {

@@ -5,7 +5,7 @@ import io.pekkoraft.internal.store.EventRequest.IdRequest;
 import io.pekkoraft.internal.store.EventRequest.Undelete;
 import io.pekkoraft.internal.store.Feed;
 import io.pekkoraft.internal.store.Feed.Kind;
-import io.pekkoraft.internal.store.ProjectionRequests;
+import io.pekkoraft.internal.store.ProjectionIds;
 import java.util.TreeSet;
 import java.util.function.Consumer;
 
@@ -29,7 +29,7 @@ public record Topic(Kind kind, String name) {
   /** Visits each topic of a write once. */
   public static void forEachOf(IdRequest<?> write, Consumer<Topic> visitor) {
     var id = write.persistenceId();
-    if (ProjectionRequests.nameOf(id).isPresent()) {
+    if (ProjectionIds.nameOf(id).isPresent()) {
       return; // Rows and offsets are in no feed.
     }
     var type = Index.typeOf(id);

@@ -69,7 +69,7 @@ public record WriterHandover(
   }
 
   /** Returns the highest offset in the read handle. Later changes have higher ones. */
-  static long lastOffset(ReadHandle handle) {
+  public static long lastOffset(ReadHandle handle) {
     return numberAt(Keys.LAST_OFFSET, handle);
   }
 

@@ -13,6 +13,7 @@ import io.pekkoraft.internal.core.common.util.GroupLayout;
 import io.pekkoraft.internal.core.common.util.RaftDispatchers;
 import io.pekkoraft.internal.core.raft.persistence.MemoryBudget;
 import io.pekkoraft.internal.store.replica.ReplicaStateMachine;
+import io.pekkoraft.internal.store.schema.ProjectionDecider;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -58,6 +59,7 @@ public final class EventWriters {
       int cores,
       IntSupplier activeFormat,
       Supplier<List<Eviction>> evictions,
+      ProjectionDecider projections,
       SweepSetup sweeps) {
     var timeout = raft.client().timeout();
     var memory = MemoryBudget.get(system);
@@ -78,6 +80,7 @@ public final class EventWriters {
                 timeout,
                 activeFormat,
                 evictions,
+                projections,
                 sweeps));
     var leaders = new LinkedHashMap<String, PeerId>(); // A test may run several peers of a group.
     Behavior<RoleChanged> listener =

@@ -1,6 +1,7 @@
 package io.pekkoraft.internal.store.writer;
 
 import io.pekkoraft.internal.store.Workload;
+import io.pekkoraft.internal.store.schema.ProjectionDecider;
 import io.pekkoraft.internal.store.schema.RequestRules;
 import io.pekkoraft.internal.store.schema.RequestRules.Decided;
 import io.pekkoraft.internal.store.writer.WriterMessage.ReadFailed;
@@ -21,19 +22,24 @@ final class StoreReads {
   private final LocalReplica replica;
   private final WriterMailbox mailbox;
   private final WriterSession session;
+  private final ProjectionDecider projections;
   private final boolean isOnlyGroup;
   private final Map<Workload, Stage<WriterRequest>> stages;
 
   StoreReads(
-      int cores, int groups, LocalReplica replica, WriterMailbox mailbox, WriterSession session) {
+      WriterSetup setup, LocalReplica replica, WriterMailbox mailbox, WriterSession session) {
     this.replica = replica;
     this.mailbox = mailbox;
     this.session = session;
-    this.isOnlyGroup = groups == 1;
+    this.projections = setup.projections();
+    this.isOnlyGroup = setup.groups() == 1;
     this.stages =
         Workload.each(
             workload ->
-                new Stage<>(Math.max(Stage.MIN_IN_FLIGHT, workload.readerThreads(cores) / groups)));
+                new Stage<>(
+                    Math.max(
+                        Stage.MIN_IN_FLIGHT,
+                        workload.readerThreads(setup.cores()) / setup.groups())));
   }
 
   void add(WriterRequest job) {
@@ -53,6 +59,7 @@ final class StoreReads {
             RequestRules.decideSome(
                 jobs.stream().map(job -> job.request).toList(),
                 handle,
+                projections,
                 isOnlyGroup,
                 index -> jobs.get(index).reservation),
         mailbox.<List<Decided>>pipe(

@@ -1,6 +1,6 @@
 package io.pekkoraft.internal.store.writer;
 
-import io.pekkoraft.internal.store.ProjectionState;
+import io.pekkoraft.internal.store.Holds;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.List;
@@ -18,11 +18,9 @@ public record SweepSetup(Duration maxHold, long startNanos, Survey survey) {
   private static final Duration PAUSE_PER_KEPT_ID = Duration.ofMillis(2);
   private static final Duration GRACE = Duration.ofMinutes(5);
 
-  /** Reads the projections of all groups. */
+  /** Reads which events the projections of all groups still need. */
   public interface Survey {
-    void read(
-        boolean mayBeStale,
-        BiConsumer<@Nullable List<ProjectionState>, @Nullable Throwable> callback);
+    void read(boolean mayBeStale, BiConsumer<@Nullable Holds, @Nullable Throwable> callback);
   }
 
   /** It grows with what a round has read in vain, so that a long wait costs little. */

@@ -3,7 +3,6 @@ package io.pekkoraft.internal.store.writer;
 import io.pekkoraft.internal.store.EventRequest.Sweep;
 import io.pekkoraft.internal.store.Holds;
 import io.pekkoraft.internal.store.Offsets;
-import io.pekkoraft.internal.store.ProjectionState;
 import io.pekkoraft.internal.store.SweepRequests.Held;
 import io.pekkoraft.internal.store.SweepRequests.Holder;
 import io.pekkoraft.internal.store.SweepRequests.ReadHeld;
@@ -133,18 +132,18 @@ final class Sweeper {
           .read(
               /* mayBeStale= */ knownTo == lastDeletion,
               mailbox.pipe(
-                  states -> new ProjectionsRead(this, Optional.of(states)),
+                  holds -> new ProjectionsRead(this, Optional.of(holds)),
                   silentGroup -> new ProjectionsRead(this, Optional.empty())));
     }
   }
 
   /**
-   * @param projections empty if a group has not answered. Deletions expire all the same
+   * @param holds empty if a group has not answered. Deletions expire all the same
    */
-  void onProjectionsRead(Optional<List<ProjectionState>> projections) {
-    if (projections.isPresent()) {
+  void onProjectionsRead(Optional<Holds> holds) {
+    if (holds.isPresent()) {
       knownTo = round.beganAt;
-      round.holds = Holds.of(projections.get()).within(knownTo, expiredTo());
+      round.holds = holds.get().within(knownTo, expiredTo());
     } else {
       round.holds = Holds.UNKNOWN.within(0, expiredTo());
     }

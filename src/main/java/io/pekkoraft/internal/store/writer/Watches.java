@@ -1,10 +1,10 @@
 package io.pekkoraft.internal.store.writer;
 
 import io.pekkoraft.internal.store.EventRequest.IdRequest;
+import io.pekkoraft.internal.store.EventRequest.ProjectionWatch;
 import io.pekkoraft.internal.store.EventRequest.ProjectionWrite;
 import io.pekkoraft.internal.store.EventRequest.Watch;
 import io.pekkoraft.internal.store.GroupProgress;
-import io.pekkoraft.internal.store.ProjectionRequests.WatchProjection;
 import io.pekkoraft.internal.store.replica.Mutations;
 import io.pekkoraft.internal.store.schema.Topic;
 import java.time.Duration;
@@ -23,7 +23,7 @@ import java.util.function.ToLongFunction;
 /**
  * Holds the {@link Watch}es of the reading nodes, and remembers the topics of the latest writes for
  * them. A watch is a request that waits at the writer for the next write, or for a watermark. The
- * number of watches does not depend on the number of queries. A {@link WatchProjection} waits here
+ * number of watches does not depend on the number of queries. A {@link ProjectionWatch} waits here
  * too, for the next write of its projection, and is then read like any other request.
  */
 final class Watches {
@@ -142,7 +142,7 @@ final class Watches {
   }
 
   private boolean isDue(WriterRequest job) {
-    if (job.request instanceof WatchProjection watch) {
+    if (job.request instanceof ProjectionWatch<?> watch) {
       return lastOfProjection.getOrDefault(watch.name(), begunAt) > watch.after();
     }
     var watch = (Watch) job.request;

@@ -186,7 +186,7 @@ final class WriterActor {
         .onMessage(SweepDue.class, thenFlush(due -> due.sweeper().beginRound()))
         .onMessage(
             ProjectionsRead.class,
-            thenFlush(read -> read.sweeper().onProjectionsRead(read.projections())))
+            thenFlush(read -> read.sweeper().onProjectionsRead(read.holds())))
         .onMessage(HeldFound.class, thenFlush(found -> found.sweeper().onHeldFound(found.page())))
         .onMessage(Poll.class, thenFlush(poll -> poll(poll.session())))
         .onMessage(Polled.class, thenFlush(this::onPolled))

@@ -1,6 +1,6 @@
 package io.pekkoraft.internal.store.writer;
 
-import io.pekkoraft.internal.store.ProjectionState;
+import io.pekkoraft.internal.store.Holds;
 import io.pekkoraft.internal.store.replica.Fence;
 import io.pekkoraft.internal.store.schema.HeldEvents;
 import io.pekkoraft.internal.store.schema.RequestRules.Decided;
@@ -89,10 +89,9 @@ sealed interface WriterMessage extends DeadLetterSuppression {
   record SweepDue(Sweeper sweeper) implements WriterMessage {}
 
   /**
-   * @param projections empty if a group has not answered
+   * @param holds empty if a group has not answered
    */
-  record ProjectionsRead(Sweeper sweeper, Optional<List<ProjectionState>> projections)
-      implements WriterMessage {}
+  record ProjectionsRead(Sweeper sweeper, Optional<Holds> holds) implements WriterMessage {}
 
   record HeldFound(Sweeper sweeper, List<HeldEvents.Found> page) implements WriterMessage {}
 

@@ -12,7 +12,7 @@ import io.pekkoraft.internal.store.EventRequest.IdRequest;
 import io.pekkoraft.internal.store.EventRequest.ProjectionRead;
 import io.pekkoraft.internal.store.EventRequest.Sweep;
 import io.pekkoraft.internal.store.EventRequest.Watch;
-import io.pekkoraft.internal.store.ProjectionRequests;
+import io.pekkoraft.internal.store.ProjectionIds;
 import io.pekkoraft.internal.store.SequenceConflict;
 import io.pekkoraft.internal.store.replica.Fence;
 import io.pekkoraft.internal.store.replica.Mutations;
@@ -118,7 +118,7 @@ final class WriterSession {
     var groups = setup.groups();
     Runnable startTimer = () -> mailbox.schedule(Watches.MAX_HOLD, new WatchesDue(this));
     var heads = new HeadCache(setup.headCacheBytes() / groups);
-    var reads = new StoreReads(setup.cores(), groups, replica, mailbox, this);
+    var reads = new StoreReads(setup, replica, mailbox, this);
     this.watches =
         new Watches(startTimer, groups, jobs, watermark, pipeline::lastCommitted, reads::add);
 
@@ -231,7 +231,7 @@ final class WriterSession {
       return;
     }
     if (draft.change().followUp() == MutationBuilder.FollowUp.WAIT) {
-      jobs.repeatAfterSweep(job, ProjectionRequests.idOf(((ProjectionRead<?>) job.request).name()));
+      jobs.repeatAfterSweep(job, ProjectionIds.idOf(((ProjectionRead<?>) job.request).name()));
     } else if (steps.isEmpty()) {
       confirmations.answer(job, result);
     } else if (state == SessionState.PAUSED) {

@@ -1,6 +1,7 @@
 package io.pekkoraft.internal.store.writer;
 
 import io.pekkoraft.internal.cluster.placement.plan.Eviction;
+import io.pekkoraft.internal.store.schema.ProjectionDecider;
 import java.time.Duration;
 import java.util.List;
 import java.util.function.IntSupplier;
@@ -26,4 +27,5 @@ record WriterSetup(
     Duration doubtTimeout,
     IntSupplier activeFormat,
     Supplier<List<Eviction>> evictions,
+    ProjectionDecider projections,
     SweepSetup sweeps) {}

@@ -1,9 +1,9 @@
 package io.pekkoraft.tool.migration.file;
 
 import io.pekkoraft.internal.core.common.util.Slices;
+import io.pekkoraft.internal.projection.state.ProjectionRequests.Clear;
 import io.pekkoraft.internal.recovery.export.Line;
 import io.pekkoraft.internal.store.DeletionMark;
-import io.pekkoraft.internal.store.ProjectionRequests.Clear;
 import io.pekkoraft.tool.migration.CopyFailures;
 import io.pekkoraft.tool.migration.RaftStorage;
 import io.pekkoraft.tool.migration.Row;

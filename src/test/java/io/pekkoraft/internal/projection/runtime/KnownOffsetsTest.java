@@ -3,12 +3,12 @@ package io.pekkoraft.internal.projection.runtime;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.pekkoraft.internal.store.Positions;
-import io.pekkoraft.internal.store.ProjectionState;
-import io.pekkoraft.internal.store.ProjectionState.Header;
-import io.pekkoraft.internal.store.ProjectionState.Origin;
-import io.pekkoraft.internal.store.ProjectionState.Pause;
-import io.pekkoraft.internal.store.ProjectionState.StoredOffset;
+import io.pekkoraft.internal.projection.state.Positions;
+import io.pekkoraft.internal.projection.state.ProjectionState;
+import io.pekkoraft.internal.projection.state.ProjectionState.Header;
+import io.pekkoraft.internal.projection.state.ProjectionState.Origin;
+import io.pekkoraft.internal.projection.state.ProjectionState.Pause;
+import io.pekkoraft.internal.projection.state.ProjectionState.StoredOffset;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;

@@ -4,12 +4,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.pekkoraft.internal.core.common.util.GroupLayout;
 import io.pekkoraft.internal.core.common.util.Stages;
+import io.pekkoraft.internal.projection.rules.ProjectionRules;
+import io.pekkoraft.internal.projection.state.ProjectionRequests.Detail;
+import io.pekkoraft.internal.projection.state.ProjectionRequests.RowChange;
+import io.pekkoraft.internal.projection.state.RowRange;
+import io.pekkoraft.internal.projection.state.TestRows;
 import io.pekkoraft.internal.projection.view.LoadedRows.Misses;
 import io.pekkoraft.internal.store.EventRequest;
-import io.pekkoraft.internal.store.ProjectionRequests.Detail;
-import io.pekkoraft.internal.store.ProjectionRequests.RowChange;
-import io.pekkoraft.internal.store.RowRange;
-import io.pekkoraft.internal.store.TestRows;
+import io.pekkoraft.internal.store.TestClient;
 import io.pekkoraft.internal.store.client.EventClient;
 import io.pekkoraft.internal.store.schema.InMemoryEventGroup;
 import java.time.Duration;
@@ -28,10 +30,11 @@ class LoadedRowsTest {
   /** A match, its key, its position and its value are at least six objects on the heap. */
   private static final int MIN_HEAP_BYTES_PER_ROW = 128;
 
-  private final InMemoryEventGroup group = new InMemoryEventGroup(128 << 10, () -> 1);
+  private final InMemoryEventGroup group =
+      new InMemoryEventGroup(ProjectionRules.DECIDER, 128 << 10, () -> 1);
 
   private final EventClient client =
-      new EventClient() {
+      new TestClient() {
         @Override
         public GroupLayout layout() {
           return new GroupLayout(1);

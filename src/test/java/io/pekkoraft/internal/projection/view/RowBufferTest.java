@@ -5,11 +5,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.typesafe.config.ConfigFactory;
 import io.pekkoraft.internal.core.common.util.GroupLayout;
 import io.pekkoraft.internal.core.common.util.Stages;
+import io.pekkoraft.internal.projection.rules.ProjectionRules;
+import io.pekkoraft.internal.projection.state.ProjectionRequests.Register;
+import io.pekkoraft.internal.projection.state.ProjectionRequests.Registration;
+import io.pekkoraft.internal.projection.state.ProjectionRequests.ScanRows;
 import io.pekkoraft.internal.projection.view.HandlerCall.Step;
 import io.pekkoraft.internal.store.EventRequest;
-import io.pekkoraft.internal.store.ProjectionRequests.Register;
-import io.pekkoraft.internal.store.ProjectionRequests.Registration;
-import io.pekkoraft.internal.store.ProjectionRequests.ScanRows;
+import io.pekkoraft.internal.store.TestClient;
 import io.pekkoraft.internal.store.client.EventClient;
 import io.pekkoraft.internal.store.client.PayloadCodec;
 import io.pekkoraft.internal.store.schema.InMemoryEventGroup;
@@ -30,13 +32,14 @@ class RowBufferTest {
   private static final View<Long> VIEW = View.of("sums", Long.class);
 
   private final ActorTestKit kit = ActorTestKit.create(ConfigFactory.empty());
-  private final InMemoryEventGroup group = new InMemoryEventGroup(128 << 10, () -> 1);
+  private final InMemoryEventGroup group =
+      new InMemoryEventGroup(ProjectionRules.DECIDER, 128 << 10, () -> 1);
 
   /** Runs once, before the next scan. */
   private Runnable beforeScan = () -> {};
 
   private final EventClient client =
-      new EventClient() {
+      new TestClient() {
         @Override
         public GroupLayout layout() {
           return new GroupLayout(1);

@@ -4,14 +4,16 @@ import static java.util.concurrent.CompletableFuture.completedStage;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.pekkoraft.internal.core.common.util.GroupLayout;
+import io.pekkoraft.internal.projection.rules.ProjectionRules;
+import io.pekkoraft.internal.projection.state.Positions;
+import io.pekkoraft.internal.projection.state.ProjectionRequests.ChangeRebuild;
+import io.pekkoraft.internal.projection.state.ProjectionRequests.Commit;
+import io.pekkoraft.internal.projection.state.ProjectionRequests.ReadProjection;
+import io.pekkoraft.internal.projection.state.ProjectionRequests.Register;
+import io.pekkoraft.internal.projection.state.ProjectionState;
 import io.pekkoraft.internal.store.EventRequest;
 import io.pekkoraft.internal.store.Feed;
-import io.pekkoraft.internal.store.Positions;
-import io.pekkoraft.internal.store.ProjectionRequests.ChangeRebuild;
-import io.pekkoraft.internal.store.ProjectionRequests.Commit;
-import io.pekkoraft.internal.store.ProjectionRequests.ReadProjection;
-import io.pekkoraft.internal.store.ProjectionRequests.Register;
-import io.pekkoraft.internal.store.ProjectionState;
+import io.pekkoraft.internal.store.TestClient;
 import io.pekkoraft.internal.store.TestEvents;
 import io.pekkoraft.internal.store.client.EventClient;
 import io.pekkoraft.internal.store.schema.InMemoryEventGroup;
@@ -30,9 +32,10 @@ class SwitchoverTest {
   private static final String NAME = "v";
   private static final Feed TAG = new Feed(Feed.Kind.EVENTS_BY_TAG, "a");
 
-  private final InMemoryEventGroup group = new InMemoryEventGroup(128 << 10, () -> 1_000_000);
+  private final InMemoryEventGroup group =
+      new InMemoryEventGroup(ProjectionRules.DECIDER, 128 << 10, () -> 1_000_000);
   private final EventClient client =
-      new EventClient() {
+      new TestClient() {
         @Override
         public GroupLayout layout() {
           return new GroupLayout(1);

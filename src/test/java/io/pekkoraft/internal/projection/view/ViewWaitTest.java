@@ -4,6 +4,15 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.pekkoraft.internal.core.common.util.GroupLayout;
 import io.pekkoraft.internal.core.common.util.Slices;
+import io.pekkoraft.internal.projection.state.Positions;
+import io.pekkoraft.internal.projection.state.ProjectionRequests.ChangeRebuild;
+import io.pekkoraft.internal.projection.state.ProjectionRequests.ChangeRebuild.Step;
+import io.pekkoraft.internal.projection.state.ProjectionRequests.Commit;
+import io.pekkoraft.internal.projection.state.ProjectionRequests.ReadProjection;
+import io.pekkoraft.internal.projection.state.ProjectionRequests.RecordGap;
+import io.pekkoraft.internal.projection.state.ProjectionRequests.Register;
+import io.pekkoraft.internal.projection.state.ProjectionState;
+import io.pekkoraft.internal.projection.state.Skip;
 import io.pekkoraft.internal.store.EventRecord;
 import io.pekkoraft.internal.store.EventRequest;
 import io.pekkoraft.internal.store.EventRequest.Append;
@@ -11,19 +20,10 @@ import io.pekkoraft.internal.store.EventRequest.DeleteEvents;
 import io.pekkoraft.internal.store.EventRequest.Sweep;
 import io.pekkoraft.internal.store.Feed;
 import io.pekkoraft.internal.store.Feed.Kind;
+import io.pekkoraft.internal.store.FeedRequests.LocateEvent;
 import io.pekkoraft.internal.store.Holds;
-import io.pekkoraft.internal.store.Positions;
-import io.pekkoraft.internal.store.ProjectionRequests.ChangeRebuild;
-import io.pekkoraft.internal.store.ProjectionRequests.ChangeRebuild.Step;
-import io.pekkoraft.internal.store.ProjectionRequests.Commit;
-import io.pekkoraft.internal.store.ProjectionRequests.LocateEvent;
-import io.pekkoraft.internal.store.ProjectionRequests.ReadProjection;
-import io.pekkoraft.internal.store.ProjectionRequests.RecordGap;
-import io.pekkoraft.internal.store.ProjectionRequests.Register;
-import io.pekkoraft.internal.store.ProjectionState;
-import io.pekkoraft.internal.store.Skip;
+import io.pekkoraft.internal.store.TestClient;
 import io.pekkoraft.internal.store.TestEvents;
-import io.pekkoraft.internal.store.client.EventClient;
 import io.pekkoraft.internal.store.writer.ScriptedStore;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -38,7 +38,7 @@ import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
 /** A reader waits for a view whose instances the test plays, on the writers of four groups. */
-class ViewWaitTest implements EventClient {
+class ViewWaitTest implements TestClient {
   private static final String VIEW = "v";
   private static final String ORDER = "Order|1";
 

@@ -11,6 +11,7 @@ import io.pekkoraft.internal.core.common.util.FormatVersions;
 import io.pekkoraft.internal.core.common.util.GroupLayout;
 import io.pekkoraft.internal.core.common.util.Job;
 import io.pekkoraft.internal.core.common.util.Throttle;
+import io.pekkoraft.internal.projection.rules.ProjectionRules;
 import io.pekkoraft.internal.recovery.backup.GroupHandles;
 import io.pekkoraft.internal.recovery.backup.ModelBackup;
 import io.pekkoraft.internal.recovery.backup.ScratchSpace;
@@ -555,7 +556,10 @@ final class ModelCluster {
 
   static List<InMemoryEventGroup> restoreBase(RollForward steps) {
     var restored =
-        Stream.generate(() -> new InMemoryEventGroup(TestEvents.MAX_BATCH_BYTES, () -> 1))
+        Stream.generate(
+                () ->
+                    new InMemoryEventGroup(
+                        ProjectionRules.DECIDER, TestEvents.MAX_BATCH_BYTES, () -> 1))
             .limit(steps.groups())
             .toList();
     for (var index = 0; index < steps.groups(); index++) {

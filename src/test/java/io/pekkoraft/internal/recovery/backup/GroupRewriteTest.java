@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.pekkoraft.internal.core.common.util.Bytes;
 import io.pekkoraft.internal.core.common.util.Slices;
+import io.pekkoraft.internal.projection.rules.ProjectionRules;
 import io.pekkoraft.internal.recovery.archive.MemoryStore;
 import io.pekkoraft.internal.store.EventRequest;
 import io.pekkoraft.internal.store.EventRequest.DeleteEntity;
@@ -76,7 +77,9 @@ class GroupRewriteTest {
   }
 
   private static List<InMemoryEventGroup> groups(int count) {
-    return Stream.generate(() -> new InMemoryEventGroup(1 << 20, () -> 1)).limit(count).toList();
+    return Stream.generate(() -> new InMemoryEventGroup(ProjectionRules.DECIDER, 1 << 20, () -> 1))
+        .limit(count)
+        .toList();
   }
 
   private void execute(EventRequest<?> request) {

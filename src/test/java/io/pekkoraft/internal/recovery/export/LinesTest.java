@@ -12,6 +12,12 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.pekkoraft.internal.core.common.util.Bytes;
+import io.pekkoraft.internal.projection.rules.ProjectionRules;
+import io.pekkoraft.internal.projection.state.ProjectionRequests.Clear;
+import io.pekkoraft.internal.projection.state.ProjectionRequests.Commit;
+import io.pekkoraft.internal.projection.state.ProjectionRequests.SetPaused;
+import io.pekkoraft.internal.projection.state.ProjectionState.StoredOffset;
+import io.pekkoraft.internal.projection.state.TestRows;
 import io.pekkoraft.internal.recovery.export.Line.Selection;
 import io.pekkoraft.internal.store.EventRecord;
 import io.pekkoraft.internal.store.EventRequest;
@@ -21,11 +27,7 @@ import io.pekkoraft.internal.store.EventRequest.DeleteEvents;
 import io.pekkoraft.internal.store.EventRequest.SaveSnapshot;
 import io.pekkoraft.internal.store.EventRequest.SaveState;
 import io.pekkoraft.internal.store.EventRequest.Sweep;
-import io.pekkoraft.internal.store.ProjectionRequests.Clear;
-import io.pekkoraft.internal.store.ProjectionRequests.Commit;
-import io.pekkoraft.internal.store.ProjectionRequests.SetPaused;
-import io.pekkoraft.internal.store.ProjectionState.StoredOffset;
-import io.pekkoraft.internal.store.TestRows;
+import io.pekkoraft.internal.store.TestEvents;
 import io.pekkoraft.internal.store.replica.Mutations;
 import io.pekkoraft.internal.store.replica.PinnedHandle.Page;
 import io.pekkoraft.internal.store.replica.ReadHandle;
@@ -33,7 +35,6 @@ import io.pekkoraft.internal.store.schema.GroupContent;
 import io.pekkoraft.internal.store.schema.InMemoryEventGroup;
 import io.pekkoraft.internal.store.schema.MutationBuilder;
 import io.pekkoraft.internal.store.schema.OffsetGaps;
-import io.pekkoraft.internal.store.schema.RequestRules;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
@@ -51,7 +52,8 @@ import org.junit.jupiter.api.Test;
 class LinesTest {
   private static final Selection ALL = new Selection(empty(), empty(), empty(), empty());
 
-  private final InMemoryEventGroup group = new InMemoryEventGroup(MAX_BATCH_BYTES, () -> 1000);
+  private final InMemoryEventGroup group =
+      new InMemoryEventGroup(ProjectionRules.DECIDER, MAX_BATCH_BYTES, () -> 1000);
   private int pages;
 
   private Page page(Bytes from) {
@@ -100,7 +102,7 @@ class LinesTest {
   /** Writes only the first batch of a request. */
   private void begin(EventRequest<?> request) {
     var change = new MutationBuilder(lastOffset(), request.slice(), 1000, MAX_BATCH_BYTES);
-    RequestRules.decideSome(List.of(request), group).get(0).decision().applyTo(change);
+    TestEvents.decideSome(List.of(request), group).get(0).decision().applyTo(change);
     group.write(change.finish().get(0));
   }
 

@@ -5,9 +5,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.pekkoraft.internal.core.common.util.GroupLayout;
 import io.pekkoraft.internal.core.common.util.Namespace;
+import io.pekkoraft.internal.projection.rules.ProjectionRules;
 import io.pekkoraft.internal.store.EventRequest;
 import io.pekkoraft.internal.store.IdSummary;
 import io.pekkoraft.internal.store.ImportRequests.ImportHead;
+import io.pekkoraft.internal.store.TestClient;
 import io.pekkoraft.internal.store.TestEvents;
 import io.pekkoraft.internal.store.schema.InMemoryEventGroup;
 import java.time.Duration;
@@ -20,9 +22,9 @@ import org.junit.jupiter.api.Test;
 
 class IdListingTest {
   private final InMemoryEventGroup group =
-      new InMemoryEventGroup(TestEvents.MAX_BATCH_BYTES, () -> 42);
+      new InMemoryEventGroup(ProjectionRules.DECIDER, TestEvents.MAX_BATCH_BYTES, () -> 42);
   private final EventClient client =
-      new EventClient() {
+      new TestClient() {
         @Override
         public GroupLayout layout() {
           return new GroupLayout(2);

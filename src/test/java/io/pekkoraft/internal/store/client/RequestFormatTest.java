@@ -1,5 +1,6 @@
 package io.pekkoraft.internal.store.client;
 
+import static io.pekkoraft.internal.projection.protocol.ProjectionRequestFormat.FORMAT;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -7,6 +8,34 @@ import io.pekkoraft.GoldenFile;
 import io.pekkoraft.RaftException.CommandRefused;
 import io.pekkoraft.internal.core.common.util.Ask;
 import io.pekkoraft.internal.core.common.util.Bytes;
+import io.pekkoraft.internal.projection.rules.ProjectionRules;
+import io.pekkoraft.internal.projection.state.ProjectionRequests;
+import io.pekkoraft.internal.projection.state.ProjectionRequests.Backfill;
+import io.pekkoraft.internal.projection.state.ProjectionRequests.ChangeRebuild;
+import io.pekkoraft.internal.projection.state.ProjectionRequests.ClaimSlices;
+import io.pekkoraft.internal.projection.state.ProjectionRequests.Clear;
+import io.pekkoraft.internal.projection.state.ProjectionRequests.Commit;
+import io.pekkoraft.internal.projection.state.ProjectionRequests.Detail;
+import io.pekkoraft.internal.projection.state.ProjectionRequests.ImportProjection;
+import io.pekkoraft.internal.projection.state.ProjectionRequests.IndexedRow;
+import io.pekkoraft.internal.projection.state.ProjectionRequests.ListProjections;
+import io.pekkoraft.internal.projection.state.ProjectionRequests.OrderSkip;
+import io.pekkoraft.internal.projection.state.ProjectionRequests.RangeRead;
+import io.pekkoraft.internal.projection.state.ProjectionRequests.ReadProjection;
+import io.pekkoraft.internal.projection.state.ProjectionRequests.ReadRows;
+import io.pekkoraft.internal.projection.state.ProjectionRequests.ReadSkips;
+import io.pekkoraft.internal.projection.state.ProjectionRequests.RollBack;
+import io.pekkoraft.internal.projection.state.ProjectionRequests.RowRead;
+import io.pekkoraft.internal.projection.state.ProjectionRequests.SampleRows;
+import io.pekkoraft.internal.projection.state.ProjectionRequests.Scan;
+import io.pekkoraft.internal.projection.state.ProjectionRequests.ScanRows;
+import io.pekkoraft.internal.projection.state.ProjectionRequests.SetPaused;
+import io.pekkoraft.internal.projection.state.ProjectionRequests.Transaction;
+import io.pekkoraft.internal.projection.state.ProjectionRequests.WatchProjection;
+import io.pekkoraft.internal.projection.state.ProjectionState.StoredOffset;
+import io.pekkoraft.internal.projection.state.RowRange;
+import io.pekkoraft.internal.projection.state.TestRows;
+import io.pekkoraft.internal.projection.state.ViewState.Reservation;
 import io.pekkoraft.internal.store.DeletionMark;
 import io.pekkoraft.internal.store.EventPage;
 import io.pekkoraft.internal.store.EventRequest;
@@ -20,59 +49,33 @@ import io.pekkoraft.internal.store.EventRequest.ListIds;
 import io.pekkoraft.internal.store.EventRequest.ListNamespaces;
 import io.pekkoraft.internal.store.EventRequest.LoadSnapshot;
 import io.pekkoraft.internal.store.EventRequest.LoadState;
+import io.pekkoraft.internal.store.EventRequest.ProjectionRequest;
 import io.pekkoraft.internal.store.EventRequest.Purge;
 import io.pekkoraft.internal.store.EventRequest.Recover;
 import io.pekkoraft.internal.store.EventRequest.SaveSnapshot;
 import io.pekkoraft.internal.store.EventRequest.SaveState;
 import io.pekkoraft.internal.store.EventRequest.Watch;
 import io.pekkoraft.internal.store.Feed;
+import io.pekkoraft.internal.store.Feed.Position;
+import io.pekkoraft.internal.store.FeedRequests.EventPlace;
+import io.pekkoraft.internal.store.FeedRequests.FeedOffset;
+import io.pekkoraft.internal.store.FeedRequests.FindBacklog;
+import io.pekkoraft.internal.store.FeedRequests.FindDeletions;
+import io.pekkoraft.internal.store.FeedRequests.LocateEvent;
 import io.pekkoraft.internal.store.GroupProgress;
 import io.pekkoraft.internal.store.Holds;
 import io.pekkoraft.internal.store.ImportRequests.ImportHead;
-import io.pekkoraft.internal.store.ImportRequests.ImportProjection;
 import io.pekkoraft.internal.store.ImportRequests.ImportSlice;
 import io.pekkoraft.internal.store.ImportRequests.OffsetRange;
-import io.pekkoraft.internal.store.Positions.Position;
-import io.pekkoraft.internal.store.ProjectionRequests;
-import io.pekkoraft.internal.store.ProjectionRequests.Backfill;
-import io.pekkoraft.internal.store.ProjectionRequests.ChangeRebuild;
-import io.pekkoraft.internal.store.ProjectionRequests.ClaimSlices;
-import io.pekkoraft.internal.store.ProjectionRequests.Clear;
-import io.pekkoraft.internal.store.ProjectionRequests.Commit;
-import io.pekkoraft.internal.store.ProjectionRequests.Detail;
-import io.pekkoraft.internal.store.ProjectionRequests.EventPlace;
-import io.pekkoraft.internal.store.ProjectionRequests.FeedOffset;
-import io.pekkoraft.internal.store.ProjectionRequests.FindBacklog;
-import io.pekkoraft.internal.store.ProjectionRequests.FindDeletions;
-import io.pekkoraft.internal.store.ProjectionRequests.IndexedRow;
-import io.pekkoraft.internal.store.ProjectionRequests.ListProjections;
-import io.pekkoraft.internal.store.ProjectionRequests.LocateEvent;
-import io.pekkoraft.internal.store.ProjectionRequests.OrderSkip;
-import io.pekkoraft.internal.store.ProjectionRequests.RangeRead;
-import io.pekkoraft.internal.store.ProjectionRequests.ReadProjection;
-import io.pekkoraft.internal.store.ProjectionRequests.ReadRows;
-import io.pekkoraft.internal.store.ProjectionRequests.ReadSkips;
-import io.pekkoraft.internal.store.ProjectionRequests.RollBack;
-import io.pekkoraft.internal.store.ProjectionRequests.RowRead;
-import io.pekkoraft.internal.store.ProjectionRequests.SampleRows;
-import io.pekkoraft.internal.store.ProjectionRequests.Scan;
-import io.pekkoraft.internal.store.ProjectionRequests.ScanRows;
-import io.pekkoraft.internal.store.ProjectionRequests.SetPaused;
-import io.pekkoraft.internal.store.ProjectionRequests.Transaction;
-import io.pekkoraft.internal.store.ProjectionRequests.WatchProjection;
-import io.pekkoraft.internal.store.ProjectionState.StoredOffset;
 import io.pekkoraft.internal.store.RecordInput;
 import io.pekkoraft.internal.store.RecordOutput;
-import io.pekkoraft.internal.store.RowRange;
 import io.pekkoraft.internal.store.Sender;
 import io.pekkoraft.internal.store.SequenceRange;
 import io.pekkoraft.internal.store.SnapshotCriteria;
 import io.pekkoraft.internal.store.SourceBacklog;
 import io.pekkoraft.internal.store.SweepRequests;
 import io.pekkoraft.internal.store.TestEvents;
-import io.pekkoraft.internal.store.TestRows;
 import io.pekkoraft.internal.store.TimeRanges;
-import io.pekkoraft.internal.store.ViewState.Reservation;
 import io.pekkoraft.internal.store.schema.InMemoryEventGroup;
 import java.util.Arrays;
 import java.util.List;
@@ -87,13 +90,21 @@ class RequestFormatTest {
   private static final Sender SENDER = new Sender(-7, List.of(8L, 9L));
 
   private final InMemoryEventGroup store =
-      new InMemoryEventGroup(TestEvents.MAX_BATCH_BYTES, () -> 42);
+      new InMemoryEventGroup(ProjectionRules.DECIDER, TestEvents.MAX_BATCH_BYTES, () -> 42);
 
   @Test
   @DisplayName("each kind of request has exactly one format, so that it can leave its node")
   void isComplete() {
-    assertThat(RequestFormat.types())
-        .containsExactlyInAnyOrderElementsOf(kindsOf(EventRequest.class).distinct().toList());
+    // The store leaves the family of projections open, so its kinds are found separately.
+    var ofStore =
+        kindsOf(EventRequest.class).filter(type -> !ProjectionRequest.class.isAssignableFrom(type));
+    var ofProjections =
+        Stream.of(ProjectionRequests.class.getClasses())
+            .filter(type -> type.isRecord() && EventRequest.class.isAssignableFrom(type));
+
+    assertThat(FORMAT.types())
+        .containsExactlyInAnyOrderElementsOf(
+            Stream.concat(ofStore, ofProjections).distinct().toList());
   }
 
   private static Stream<Class<?>> kindsOf(Class<?> type) {
@@ -243,26 +254,26 @@ class RequestFormatTest {
     GoldenFile.matching(
         "request/" + new RecordInput(sent).text(),
         new RecordOutput().bytes(Bytes.wrap(sent)).bytes(Bytes.wrap(reply)).toArray());
-    assertThat(RequestFormat.readRequest(new RecordInput(sent)))
+    assertThat(FORMAT.readRequest(new RecordInput(sent)))
         .isEqualTo(new RequestFormat.Received(SENDER, request));
     assertThat(resultIn(reply, request)).isEqualTo(result);
   }
 
   private static byte[] bytesOf(EventRequest<?> request) {
     var out = new RecordOutput();
-    RequestFormat.writeRequest(out, SENDER, request);
+    FORMAT.writeRequest(out, SENDER, request);
     return out.toArray();
   }
 
   private static byte[] bytesOf(EventRequest<?> request, Object result) {
     var out = new RecordOutput();
-    RequestFormat.writeOutcome(out, request, result, null);
+    FORMAT.writeOutcome(out, request, result, null);
     return out.toArray();
   }
 
   private static Object resultIn(byte[] reply, EventRequest<?> request) {
     var result = new CompletableFuture<Object>();
-    RequestFormat.readOutcome(new RecordInput(reply), request, Ask.completing(result));
+    FORMAT.readOutcome(new RecordInput(reply), request, Ask.completing(result));
     return result.join();
   }
 
@@ -271,12 +282,11 @@ class RequestFormatTest {
   void attachments() {
     var sent = bytesOf(new SaveSnapshot("A|1", TestEvents.snapshot(1, 3)));
 
-    var received = (SaveSnapshot) RequestFormat.readRequest(new RecordInput(sent)).request();
+    var received = (SaveSnapshot) FORMAT.readRequest(new RecordInput(sent)).request();
     assertThat(received.snapshot().payload().bytes().array()).isSameAs(sent);
     for (var size = 0; size < sent.length; size++) {
       var part = new RecordInput(Arrays.copyOf(sent, size));
-      assertThatThrownBy(() -> RequestFormat.readRequest(part))
-          .isInstanceOf(RuntimeException.class);
+      assertThatThrownBy(() -> FORMAT.readRequest(part)).isInstanceOf(RuntimeException.class);
     }
   }
 

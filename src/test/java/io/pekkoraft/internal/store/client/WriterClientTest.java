@@ -1,5 +1,6 @@
 package io.pekkoraft.internal.store.client;
 
+import static io.pekkoraft.internal.projection.protocol.ProjectionRequestFormat.FORMAT;
 import static io.pekkoraft.internal.store.TestEvents.MAX_BATCH_BYTES;
 import static io.pekkoraft.internal.store.TestEvents.append;
 import static io.pekkoraft.internal.store.TestEvents.event;
@@ -25,6 +26,7 @@ import io.pekkoraft.internal.core.common.util.Ask;
 import io.pekkoraft.internal.core.common.util.Bytes;
 import io.pekkoraft.internal.core.group.client.ClientSetup;
 import io.pekkoraft.internal.core.group.client.PeerTransport;
+import io.pekkoraft.internal.projection.rules.ProjectionRules;
 import io.pekkoraft.internal.store.EventRequest;
 import io.pekkoraft.internal.store.EventRequest.Append;
 import io.pekkoraft.internal.store.EventRequest.DeleteEntity;
@@ -71,7 +73,8 @@ class WriterClientTest implements EventTransport, PeerTransport {
   private static final Duration TIMEOUT = Duration.ofSeconds(10);
 
   private final ManualHost host = new ManualHost();
-  private final InMemoryEventGroup store = new InMemoryEventGroup(MAX_BATCH_BYTES, () -> 42);
+  private final InMemoryEventGroup store =
+      new InMemoryEventGroup(ProjectionRules.DECIDER, MAX_BATCH_BYTES, () -> 42);
   private final ActorRef<WriterClient.Message> client =
       host.spawn(
           WriterClient.create(
@@ -127,10 +130,10 @@ class WriterClientTest implements EventTransport, PeerTransport {
   @Override
   public boolean send(PeerId to, ListAttempt list) {
     asked.add(to);
-    var content = ListFormat.writeRequests(0, list, request -> Sender.LOCAL).toArray();
-    var entries = ListFormat.readRequests(content);
-    var reply = new ListReply(entries.size(), parts::add, host::execute);
-    reply.lastPart.thenAccept(part -> ListFormat.readPart(part.toArray(), list));
+    var content = ListFormat.writeRequests(FORMAT, 0, list, request -> Sender.LOCAL).toArray();
+    var entries = ListFormat.readRequests(FORMAT, content);
+    var reply = new ListReply(FORMAT, entries.size(), parts::add, host::execute);
+    reply.lastPart.thenAccept(part -> ListFormat.readPart(FORMAT, part.toArray(), list));
     lists.add(new Sent(list, content, entries, reply));
     for (var entry : isHolding ? List.<ListFormat.Entry>of() : entries) {
       assertThat(entry.request()).isEqualTo(list.request(entry.position()));
@@ -344,8 +347,8 @@ class WriterClientTest implements EventTransport, PeerTransport {
     list.end(1, null);
     list.end(2, null);
     host.runTasks();
-    ListFormat.readPart(parts.get(0), list.attempt);
-    ListFormat.readPart(parts.get(0), list.attempt);
+    ListFormat.readPart(FORMAT, parts.get(0), list.attempt);
+    ListFormat.readPart(FORMAT, parts.get(0), list.attempt);
     isHolding = false;
     var later = ask(append("B|1", 1, 1));
     host.pass(Duration.ofMillis(20));
@@ -374,11 +377,13 @@ class WriterClientTest implements EventTransport, PeerTransport {
     var writes = holdWrites(2);
     var list = lists.get(0);
     assertThatThrownBy(
-            () -> ListFormat.readRequests(Arrays.copyOf(list.content, list.content.length - 1)))
+            () ->
+                ListFormat.readRequests(
+                    FORMAT, Arrays.copyOf(list.content, list.content.length - 1)))
         .isInstanceOf(RuntimeException.class);
 
     leader = Optional.empty();
-    ListFormat.readPart(ListFormat.newPart().number(2).flag(true).toArray(), list.attempt);
+    ListFormat.readPart(FORMAT, ListFormat.newPart().number(2).flag(true).toArray(), list.attempt);
     host.pass(TIMEOUT.plus(CallQueue.TOLERANCE));
     assertThat(writes).allMatch(write -> failureOf(write) instanceof OutcomeUnknown);
   }

@@ -2,12 +2,14 @@ package io.pekkoraft.internal.store.plugin;
 
 import static io.pekkoraft.Futures.await;
 import static io.pekkoraft.Notebook.write;
+import static io.pekkoraft.internal.projection.protocol.ProjectionRequestFormat.FORMAT;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.typesafe.config.ConfigFactory;
 import io.pekkoraft.PersistenceSystems;
 import io.pekkoraft.Slow;
 import io.pekkoraft.internal.core.common.util.GroupLayout;
+import io.pekkoraft.internal.projection.rules.ProjectionRules;
 import io.pekkoraft.internal.store.EventRequest;
 import io.pekkoraft.internal.store.EventRequest.Append;
 import io.pekkoraft.internal.store.EventRequest.DeleteEvents;
@@ -16,9 +18,8 @@ import io.pekkoraft.internal.store.Loaded;
 import io.pekkoraft.internal.store.RecordInput;
 import io.pekkoraft.internal.store.RecordOutput;
 import io.pekkoraft.internal.store.SnapshotCriteria;
+import io.pekkoraft.internal.store.TestClient;
 import io.pekkoraft.internal.store.TestEvents;
-import io.pekkoraft.internal.store.client.EventClient;
-import io.pekkoraft.internal.store.client.RequestFormat;
 import io.pekkoraft.internal.store.schema.InMemoryEventGroup;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -50,8 +51,9 @@ import scala.jdk.javaapi.CollectionConverters;
 /** The plugins on a store in memory, which records its requests. */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @Slow
-class RecoveryPrefetchTest implements EventClient {
-  private final InMemoryEventGroup store = new InMemoryEventGroup(1 << 20, () -> 1);
+class RecoveryPrefetchTest implements TestClient {
+  private final InMemoryEventGroup store =
+      new InMemoryEventGroup(ProjectionRules.DECIDER, 1 << 20, () -> 1);
   private final List<String> requests = new CopyOnWriteArrayList<>();
   private volatile CompletableFuture<Done> mayAppend =
       CompletableFuture.completedFuture(Done.done());
@@ -221,9 +223,9 @@ class RecoveryPrefetchTest implements EventClient {
     for (var actor : actors) {
       var request = new Recover(actor.id, SnapshotCriteria.ALL);
       var reply = new RecordOutput();
-      RequestFormat.writeOutcome(reply, request, execute(request), null);
+      FORMAT.writeOutcome(reply, request, execute(request), null);
       var fill = prefetch.begin(actor.id, actor.self);
-      RequestFormat.readOutcome(
+      FORMAT.readOutcome(
           new RecordInput(reply.toArray()),
           request,
           (loaded, failure) -> fill.accept((Loaded) loaded));

@@ -3,15 +3,16 @@ package io.pekkoraft.internal.store.schema;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.pekkoraft.internal.core.common.util.Slices;
+import io.pekkoraft.internal.projection.rules.ProjectionRules;
 import io.pekkoraft.internal.store.EventRecord;
 import io.pekkoraft.internal.store.EventRequest.Append;
 import io.pekkoraft.internal.store.EventRequest.SaveState;
 import io.pekkoraft.internal.store.Feed;
 import io.pekkoraft.internal.store.Feed.Kind;
+import io.pekkoraft.internal.store.Feed.Position;
+import io.pekkoraft.internal.store.FeedRequests.FindBacklog;
+import io.pekkoraft.internal.store.FeedRequests.LocateEvent;
 import io.pekkoraft.internal.store.Offsets;
-import io.pekkoraft.internal.store.Positions.Position;
-import io.pekkoraft.internal.store.ProjectionRequests.FindBacklog;
-import io.pekkoraft.internal.store.ProjectionRequests.LocateEvent;
 import io.pekkoraft.internal.store.SourceBacklog;
 import io.pekkoraft.internal.store.SourceBacklog.Waiting;
 import io.pekkoraft.internal.store.TestEvents;
@@ -26,7 +27,8 @@ import org.junit.jupiter.api.Test;
 class BacklogsTest {
   private static final Feed TAG = new Feed(Kind.EVENTS_BY_TAG, "a");
 
-  private final InMemoryEventGroup group = new InMemoryEventGroup(128 << 10, () -> 1_000_000);
+  private final InMemoryEventGroup group =
+      new InMemoryEventGroup(ProjectionRules.DECIDER, 128 << 10, () -> 1_000_000);
 
   /** Returns the offset of the event, whose timestamp is its number. */
   private long write(String id, long number, String... tags) {

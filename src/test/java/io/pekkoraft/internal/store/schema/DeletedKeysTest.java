@@ -3,6 +3,7 @@ package io.pekkoraft.internal.store.schema;
 import static io.pekkoraft.internal.store.rocksdb.StorageEngine.KeySpace.DATA;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.pekkoraft.internal.projection.rules.ProjectionRules;
 import io.pekkoraft.internal.store.EventRequest.Append;
 import io.pekkoraft.internal.store.EventRequest.DeleteEvents;
 import io.pekkoraft.internal.store.Feed;
@@ -73,10 +74,10 @@ class DeletedKeysTest {
   @Test
   @DisplayName("a sweep mark behind many deleted ones still hides its events")
   void behindDeletedMarks() {
-    var group = new InMemoryEventGroup(1 << 20, () -> 1);
+    var group = new InMemoryEventGroup(ProjectionRules.DECIDER, 1 << 20, () -> 1);
     group.execute(TestEvents.append("A|1", 1, 3000));
     var change = new MutationBuilder(0, 0, 1, 1 << 20);
-    RequestRules.decide(new DeleteEvents("A|1", 2999), group).decision().applyTo(change);
+    TestEvents.decide(new DeleteEvents("A|1", 2999), group).decision().applyTo(change);
     change.finish().forEach(group::write);
 
     try (var files = new LocalFiles(16 << 20);
@@ -97,7 +98,7 @@ class DeletedKeysTest {
   @Test
   @DisplayName("a feed passes deleted keys in several pages, and finds the events between them")
   void betweenDeletedKeys() {
-    var group = new InMemoryEventGroup(1 << 20, () -> 1);
+    var group = new InMemoryEventGroup(ProjectionRules.DECIDER, 1 << 20, () -> 1);
     var ids = List.of("Order|1", "Cart|1", "Cart|2", "A|1", "Order|2", "Cart|3");
     var offsets = List.of(7L, 20_000L, 20_001L, 30_000L, DELETED - 1, DELETED + 1);
     for (var i = 0; i < ids.size(); i++) {

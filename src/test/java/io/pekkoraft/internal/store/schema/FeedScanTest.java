@@ -5,6 +5,7 @@ import static io.pekkoraft.internal.store.TestEvents.state;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.pekkoraft.internal.projection.rules.ProjectionRules;
 import io.pekkoraft.internal.store.EventRequest.DeleteEvents;
 import io.pekkoraft.internal.store.EventRequest.Fetch;
 import io.pekkoraft.internal.store.EventRequest.SaveState;
@@ -21,7 +22,8 @@ import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
 class FeedScanTest {
-  private final InMemoryEventGroup store = new InMemoryEventGroup(1 << 20, () -> 1);
+  private final InMemoryEventGroup store =
+      new InMemoryEventGroup(ProjectionRules.DECIDER, 1 << 20, () -> 1);
 
   private List<List<Long>> pagesOf(Feed feed) {
     return TestEvents.pages(store, feed).stream()
@@ -37,7 +39,7 @@ class FeedScanTest {
 
     store.execute(append("A|1", 1, 40_000));
     var change = new MutationBuilder(0, 0, 1, 1 << 20);
-    RequestRules.decide(new DeleteEvents("A|1", 39_999), store).decision().applyTo(change);
+    TestEvents.decide(new DeleteEvents("A|1", 39_999), store).decision().applyTo(change);
     change.finish().forEach(store::write);
 
     assertThat(pagesOf(new Feed(Kind.EVENTS_BY_TAG, "a")))
@@ -50,7 +52,7 @@ class FeedScanTest {
     store.execute(append("A|1", 1, 1));
     var change =
         new MutationBuilder(WriterHandover.lastOffset(store), 0, 1, TestEvents.MAX_BATCH_BYTES);
-    RequestRules.decide(append("A|1", 2, 3000), store).decision().applyTo(change);
+    TestEvents.decide(append("A|1", 2, 3000), store).decision().applyTo(change);
     var batch = Mutations.builder().addAll(change.finish().get(0));
     WriterHandover.putLastOffset(batch, change.lastOffset());
     store.write(batch.build());

@@ -6,6 +6,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.pekkoraft.internal.core.common.util.Slices;
+import io.pekkoraft.internal.projection.rules.ProjectionRules;
+import io.pekkoraft.internal.projection.state.ProjectionHolds;
+import io.pekkoraft.internal.projection.state.ProjectionRequests.ChangeRebuild;
+import io.pekkoraft.internal.projection.state.ProjectionRequests.Clear;
+import io.pekkoraft.internal.projection.state.ProjectionRequests.Register;
+import io.pekkoraft.internal.projection.state.TestRows;
 import io.pekkoraft.internal.store.DeletionMark;
 import io.pekkoraft.internal.store.EventRecord;
 import io.pekkoraft.internal.store.EventRequest.Append;
@@ -22,13 +28,9 @@ import io.pekkoraft.internal.store.Feed.Kind;
 import io.pekkoraft.internal.store.FeedPage;
 import io.pekkoraft.internal.store.FeedPage.Entry;
 import io.pekkoraft.internal.store.Holds;
-import io.pekkoraft.internal.store.ProjectionRequests.ChangeRebuild;
-import io.pekkoraft.internal.store.ProjectionRequests.Clear;
-import io.pekkoraft.internal.store.ProjectionRequests.Register;
 import io.pekkoraft.internal.store.SequenceConflict;
 import io.pekkoraft.internal.store.SweepRequests.Swept;
 import io.pekkoraft.internal.store.TestEvents;
-import io.pekkoraft.internal.store.TestRows;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -43,7 +45,7 @@ class HeldEventsTest {
   private static final Feed OTHER_TAG = new Feed(Kind.EVENTS_BY_TAG, "other");
 
   private final InMemoryEventGroup group =
-      new InMemoryEventGroup(TestEvents.MAX_BATCH_BYTES, () -> 1);
+      new InMemoryEventGroup(ProjectionRules.DECIDER, TestEvents.MAX_BATCH_BYTES, () -> 1);
 
   private FeedPage pageOfProjection(Feed feed, long after) {
     return group.execute(new Fetch(0, feed, after).forProjection());
@@ -84,7 +86,7 @@ class HeldEventsTest {
     var before = WriterHandover.lastOffset(group);
 
     assertThat(keyKinds(group)).contains("eee", "k").doesNotContain("s", "g");
-    assertThat(HeldEvents.find(group, "", 9, Holds.of(ProjectionRules.list(group))))
+    assertThat(HeldEvents.find(group, "", 9, ProjectionRules.DECIDER.holds(group)))
         .containsExactly(
             new HeldEvents.Found(
                 ID, HeldEvents.read(new Keys(ID), group).deletionOf(1, 0), 3, true, List.of("v")));
@@ -157,7 +159,7 @@ class HeldEventsTest {
     var first = WriterHandover.lastOffset(group);
     group.execute(new DeleteEvents(ID, 3));
 
-    var holds = Holds.of(ProjectionRules.list(group)).within(Long.MAX_VALUE, first);
+    var holds = ProjectionRules.DECIDER.holds(group).within(Long.MAX_VALUE, first);
     group.execute(new Sweep(ID, Optional.of(holds)));
 
     assertThat(numbersForProjections()).containsExactly(2L, 3L, 4L);
@@ -180,7 +182,7 @@ class HeldEventsTest {
   @Test
   @DisplayName("projections that were read before a deletion do not release it")
   void staleProjections() {
-    var stale = Holds.of(List.of()).within(WriterHandover.lastOffset(group), 0);
+    var stale = ProjectionHolds.of(List.of()).within(WriterHandover.lastOffset(group), 0);
     viewWithEvents(2);
     group.execute(new DeleteEvents(ID, 2));
 

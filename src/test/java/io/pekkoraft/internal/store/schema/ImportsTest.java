@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.pekkoraft.internal.core.common.util.GroupLayout;
 import io.pekkoraft.internal.core.common.util.Slices;
+import io.pekkoraft.internal.projection.rules.ProjectionRules;
 import io.pekkoraft.internal.store.EventRequest.Append;
 import io.pekkoraft.internal.store.ImportRequests.ImportHead;
 import io.pekkoraft.internal.store.ImportRequests.ImportSlice;
@@ -23,7 +24,7 @@ class ImportsTest {
   private static final long LAST = Offsets.next(Offsets.at(TestEvents.START_MICROS), SLICE);
 
   private final InMemoryEventGroup store =
-      new InMemoryEventGroup(TestEvents.MAX_BATCH_BYTES, () -> 42);
+      new InMemoryEventGroup(ProjectionRules.DECIDER, TestEvents.MAX_BATCH_BYTES, () -> 42);
 
   @Test
   @DisplayName("the imported offsets are no part of the first gap, and later ones still are")

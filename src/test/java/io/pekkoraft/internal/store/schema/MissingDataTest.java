@@ -8,6 +8,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.pekkoraft.RaftException.CommandRefused;
+import io.pekkoraft.internal.projection.rules.ProjectionRules;
 import io.pekkoraft.internal.store.EventPage;
 import io.pekkoraft.internal.store.EventRequest.Append;
 import io.pekkoraft.internal.store.EventRequest.DeleteEntity;
@@ -35,7 +36,8 @@ class MissingDataTest {
   private static final Keys KEYS = new Keys(ID);
   private static final List<Long> NUMBERS = List.of(3L, 4L, 5L, 8L, 9L, 12L);
 
-  private final InMemoryEventGroup store = new InMemoryEventGroup(1 << 20, () -> 1);
+  private final InMemoryEventGroup store =
+      new InMemoryEventGroup(ProjectionRules.DECIDER, 1 << 20, () -> 1);
 
   private void appendWithGaps() {
     for (var number : NUMBERS) {

@@ -10,6 +10,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.pekkoraft.internal.core.common.util.Bytes;
 import io.pekkoraft.internal.core.common.util.GroupLayout;
 import io.pekkoraft.internal.core.common.util.Slices;
+import io.pekkoraft.internal.projection.rules.ProjectionRules;
 import io.pekkoraft.internal.store.EventRequest;
 import io.pekkoraft.internal.store.EventRequest.DeleteEntity;
 import io.pekkoraft.internal.store.EventRequest.DeleteEvents;
@@ -53,7 +54,10 @@ class RegroupingTest {
 
   private record Groups(List<InMemoryEventGroup> all) {
     Groups(int count) {
-      this(Stream.generate(() -> new InMemoryEventGroup(1 << 20, () -> 1)).limit(count).toList());
+      this(
+          Stream.generate(() -> new InMemoryEventGroup(ProjectionRules.DECIDER, 1 << 20, () -> 1))
+              .limit(count)
+              .toList());
     }
 
     <R> R execute(EventRequest<R> request) {
@@ -136,7 +140,7 @@ class RegroupingTest {
     var store = old.all().get(0);
     var write = append("A|1", 1, 3000);
     var change = new MutationBuilder(0, write.slice(), 1, TestEvents.MAX_BATCH_BYTES);
-    RequestRules.decide(write, store).decision().applyTo(change);
+    TestEvents.decide(write, store).decision().applyTo(change);
     change.finish().stream().limit(3).forEach(store::write);
     var laterOffsetOfAnotherGroup = Mutations.builder();
     WriterHandover.putLastOffset(laterOffsetOfAnotherGroup, change.lastOffset());

@@ -11,6 +11,7 @@ import static io.pekkoraft.internal.store.TestEvents.state;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.pekkoraft.internal.projection.rules.ProjectionRules;
 import io.pekkoraft.internal.store.EventPage;
 import io.pekkoraft.internal.store.EventRequest;
 import io.pekkoraft.internal.store.EventRequest.Append;
@@ -43,7 +44,8 @@ import org.junit.jupiter.params.provider.ValueSource;
 class RepairRulesTest {
   private static final String ID = "cart-1";
 
-  private final InMemoryEventGroup store = new InMemoryEventGroup(MAX_BATCH_BYTES, () -> 42);
+  private final InMemoryEventGroup store =
+      new InMemoryEventGroup(ProjectionRules.DECIDER, MAX_BATCH_BYTES, () -> 42);
 
   private static ReplaceEvent replace(long sequenceNr, int oldSize, int newSize) {
     return new ReplaceEvent(
@@ -83,7 +85,7 @@ class RepairRulesTest {
   private List<Mutations> stepsOf(EventRequest<?> request) {
     var change =
         new MutationBuilder(WriterHandover.lastOffset(store), request.slice(), 42, MAX_BATCH_BYTES);
-    RequestRules.decide(request, store).decision().applyTo(change);
+    TestEvents.decide(request, store).decision().applyTo(change);
     return change.finish();
   }
 

@@ -13,6 +13,11 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.pekkoraft.RaftException.CommandFailed;
 import io.pekkoraft.RaftException.CommandRefused;
+import io.pekkoraft.internal.projection.rules.ProjectionRules;
+import io.pekkoraft.internal.projection.state.ProjectionRequests.Backfill;
+import io.pekkoraft.internal.projection.state.ProjectionRequests.ReadProjection;
+import io.pekkoraft.internal.projection.state.TestRows;
+import io.pekkoraft.internal.projection.state.ViewState.Indexes;
 import io.pekkoraft.internal.store.EventPage;
 import io.pekkoraft.internal.store.EventRecord;
 import io.pekkoraft.internal.store.EventRequest;
@@ -30,16 +35,12 @@ import io.pekkoraft.internal.store.EventRequest.Replay;
 import io.pekkoraft.internal.store.EventRequest.SaveSnapshot;
 import io.pekkoraft.internal.store.EventRequest.SaveState;
 import io.pekkoraft.internal.store.Feed;
-import io.pekkoraft.internal.store.ProjectionRequests;
-import io.pekkoraft.internal.store.ProjectionRequests.Backfill;
-import io.pekkoraft.internal.store.ProjectionRequests.ReadProjection;
+import io.pekkoraft.internal.store.ProjectionIds;
 import io.pekkoraft.internal.store.SequenceConflict;
 import io.pekkoraft.internal.store.SizeLimit;
 import io.pekkoraft.internal.store.SnapshotCriteria;
 import io.pekkoraft.internal.store.StateRecord;
 import io.pekkoraft.internal.store.TestEvents;
-import io.pekkoraft.internal.store.TestRows;
-import io.pekkoraft.internal.store.ViewState.Indexes;
 import io.pekkoraft.internal.store.replica.Mutations;
 import java.util.ArrayList;
 import java.util.HexFormat;
@@ -54,7 +55,8 @@ import org.junit.jupiter.api.Test;
 class RequestRulesTest {
   private static final String ID = "Cart|1";
 
-  private final InMemoryEventGroup store = new InMemoryEventGroup(MAX_BATCH_BYTES, () -> 42);
+  private final InMemoryEventGroup store =
+      new InMemoryEventGroup(ProjectionRules.DECIDER, MAX_BATCH_BYTES, () -> 42);
 
   private void appendThousands() {
     for (var from = 1; from < 3000; from += 100) {
@@ -238,7 +240,7 @@ class RequestRulesTest {
     assertThat(store.execute(new LoadSnapshot(ID, new SnapshotCriteria(0, 9, 0, 101))))
         .contains(snapshot(1, 10));
     assertThat(store.execute(new LoadSnapshot(ID, SnapshotCriteria.upTo(-1)))).isEmpty();
-    assertThat(RequestRules.decideSome(List.of(recover(ID), recover(ID)), store)).hasSize(1);
+    assertThat(TestEvents.decideSome(List.of(recover(ID), recover(ID)), store)).hasSize(1);
 
     store.execute(new SaveSnapshot(ID, snapshot(2, 10)));
     assertThat(keyKinds(store)).doesNotContain("p");
@@ -290,7 +292,7 @@ class RequestRulesTest {
   void unreadable() {
     store.write(Mutations.builder().put(new Keys(ID).head(), new byte[1]).build());
 
-    assertThat(RequestRules.decideSome(List.of(recover(ID), recover("Cart|2")), store)).hasSize(2);
+    assertThat(TestEvents.decideSome(List.of(recover(ID), recover("Cart|2")), store)).hasSize(2);
     assertRefused(recover(ID), CommandFailed.class, "can't read");
   }
 
@@ -347,7 +349,7 @@ class RequestRulesTest {
   @Test
   @DisplayName("no request for an entity reaches the id of a projection")
   void reservedId() {
-    var id = ProjectionRequests.idOf("a|b");
+    var id = ProjectionIds.idOf("a|b");
     store.write(Mutations.builder().put(new Keys(id).sweepMark(), new byte[1]).build());
 
     List.<EventRequest<?>>of(

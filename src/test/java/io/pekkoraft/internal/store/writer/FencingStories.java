@@ -19,6 +19,8 @@ import io.pekkoraft.internal.core.common.util.RaftDispatchers;
 import io.pekkoraft.internal.core.group.GroupPeers;
 import io.pekkoraft.internal.core.group.client.ClientSetup;
 import io.pekkoraft.internal.core.group.client.PeerTransport;
+import io.pekkoraft.internal.projection.rules.ProjectionRules;
+import io.pekkoraft.internal.projection.state.ProjectionHolds;
 import io.pekkoraft.internal.store.EventRequest;
 import io.pekkoraft.internal.store.EventRequest.DeleteEvents;
 import io.pekkoraft.internal.store.EventRequest.DeleteSnapshots;
@@ -117,10 +119,12 @@ public final class FencingStories {
                   /* cores= */ 2,
                   FormatVersions.SUPPORTED::newest,
                   () -> known,
+                  ProjectionRules.DECIDER,
                   new SweepSetup(
                       Duration.ofDays(1),
                       0,
-                      (mayBeStale, callback) -> callback.accept(List.of(), null)))
+                      (mayBeStale, callback) ->
+                          callback.accept(ProjectionHolds.of(List.of()), null)))
               .of(0);
 
       this.member = new Incarnation(this);

@@ -8,6 +8,7 @@ import static io.pekkoraft.internal.store.TestEvents.state;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.pekkoraft.internal.node.Node;
+import io.pekkoraft.internal.projection.rules.ProjectionRules;
 import io.pekkoraft.internal.store.EventPage;
 import io.pekkoraft.internal.store.EventRequest.Append;
 import io.pekkoraft.internal.store.EventRequest.Insertion;
@@ -84,7 +85,7 @@ class InterruptedWritesTest {
   }
 
   private static boolean isInterruptedAfter(int batches, Insertion write) {
-    var model = new InMemoryEventGroup(1 << 20, () -> 1);
+    var model = new InMemoryEventGroup(ProjectionRules.DECIDER, 1 << 20, () -> 1);
     var nothing = visibleIn(model);
     model.execute(write);
     var group = new ScriptedGroup();

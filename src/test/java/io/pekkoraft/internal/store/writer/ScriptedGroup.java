@@ -11,6 +11,8 @@ import io.pekkoraft.internal.core.common.clock.ClusterClock;
 import io.pekkoraft.internal.core.common.clock.LogicalClock;
 import io.pekkoraft.internal.core.common.util.Ask;
 import io.pekkoraft.internal.core.common.util.FormatVersions;
+import io.pekkoraft.internal.projection.rules.ProjectionRules;
+import io.pekkoraft.internal.projection.state.ProjectionHolds;
 import io.pekkoraft.internal.store.EventRequest;
 import io.pekkoraft.internal.store.ManualHost;
 import io.pekkoraft.internal.store.Sender;
@@ -41,7 +43,8 @@ final class ScriptedGroup {
   static final Duration DOUBT_TIMEOUT = Duration.ofSeconds(5);
 
   final ManualHost host = new ManualHost();
-  final InMemoryEventGroup data = new InMemoryEventGroup(TestEvents.MAX_BATCH_BYTES, () -> 1);
+  final InMemoryEventGroup data =
+      new InMemoryEventGroup(ProjectionRules.DECIDER, TestEvents.MAX_BATCH_BYTES, () -> 1);
   final Deque<Proposal> uncommitted = new ArrayDeque<>();
   final List<Runnable> reads = new ArrayList<>();
   final List<Mutations> log = new ArrayList<>();
@@ -77,7 +80,8 @@ final class ScriptedGroup {
       this(Optional.empty());
     }
 
-    SweepSetup.Survey survey = (mayBeStale, callback) -> callback.accept(List.of(), null);
+    SweepSetup.Survey survey =
+        (mayBeStale, callback) -> callback.accept(ProjectionHolds.of(List.of()), null);
 
     Node(Optional<HybridClock> given) {
       LongSupplier micros = () -> 1000 * host.currentTimeMillis() + skewMicros;
@@ -99,6 +103,7 @@ final class ScriptedGroup {
                           DOUBT_TIMEOUT,
                           this::activeFormat,
                           () -> evictions,
+                          ProjectionRules.DECIDER,
                           new SweepSetup(
                               MAX_HOLD,
                               time.nanoTime(),

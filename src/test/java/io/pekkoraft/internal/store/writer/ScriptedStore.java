@@ -8,7 +8,7 @@ import io.pekkoraft.internal.node.Node;
 import io.pekkoraft.internal.store.EventRequest;
 import io.pekkoraft.internal.store.EventRequest.Fetch;
 import io.pekkoraft.internal.store.FeedPage;
-import io.pekkoraft.internal.store.client.EventClient;
+import io.pekkoraft.internal.store.TestClient;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -20,7 +20,7 @@ import java.util.stream.Stream;
 /**
  * The production writers of some groups in memory, on one node. Each commits at once. Thread-safe.
  */
-public final class ScriptedStore implements EventClient {
+public final class ScriptedStore implements TestClient {
   private final List<ScriptedGroup> groups;
   private final List<Runnable> unanswered = new ArrayList<>();
   private long clock;

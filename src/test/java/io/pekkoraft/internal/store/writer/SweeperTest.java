@@ -6,13 +6,14 @@ import static io.pekkoraft.internal.store.writer.ScriptedGroup.MAX_HOLD;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.tuple;
 
+import io.pekkoraft.internal.projection.state.ProjectionHolds;
+import io.pekkoraft.internal.projection.state.ProjectionRequests.ListProjections;
+import io.pekkoraft.internal.projection.state.TestRows;
 import io.pekkoraft.internal.store.EventRequest.DeleteEvents;
 import io.pekkoraft.internal.store.EventRequest.Watch;
-import io.pekkoraft.internal.store.ProjectionRequests.ListProjections;
 import io.pekkoraft.internal.store.SweepRequests.Held;
 import io.pekkoraft.internal.store.SweepRequests.Holder;
 import io.pekkoraft.internal.store.SweepRequests.ReadHeld;
-import io.pekkoraft.internal.store.TestRows;
 import io.pekkoraft.internal.store.replica.EarlierDeletion;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -45,7 +46,8 @@ class SweeperTest {
     next.survey =
         (mayBeStale, callback) -> {
           surveys.add(mayBeStale);
-          callback.accept(group.data.execute(new ListProjections(0, true)), null);
+          callback.accept(
+              ProjectionHolds.of(group.data.execute(new ListProjections(0, true))), null);
         };
     group.elect(next, 0);
     group.settle();

@@ -9,6 +9,7 @@ import io.pekkoraft.internal.core.common.clock.ClusterClock;
 import io.pekkoraft.internal.core.common.clock.LogicalClock;
 import io.pekkoraft.internal.core.common.clock.TestClocks;
 import io.pekkoraft.internal.core.common.util.EpochMicros;
+import io.pekkoraft.internal.projection.rules.ProjectionRules;
 import io.pekkoraft.internal.store.EventRequest.FindTime;
 import io.pekkoraft.internal.store.Offsets;
 import io.pekkoraft.internal.store.TestEvents;
@@ -86,7 +87,10 @@ class TimeTest {
     assertThat(foundSince(time, group.data(), written)).isEqualTo(expected);
 
     var halves =
-        Stream.generate(() -> new InMemoryEventGroup(TestEvents.MAX_BATCH_BYTES, () -> 1))
+        Stream.generate(
+                () ->
+                    new InMemoryEventGroup(
+                        ProjectionRules.DECIDER, TestEvents.MAX_BATCH_BYTES, () -> 1))
             .limit(2)
             .toList();
     OfflineRegrouping.copy(List.of(group.data()), halves);
@@ -203,7 +207,8 @@ class TimeTest {
   }
 
   private InMemoryEventGroup mergedWith(LoggedGroup other) {
-    var merged = new InMemoryEventGroup(TestEvents.MAX_BATCH_BYTES, () -> 1);
+    var merged =
+        new InMemoryEventGroup(ProjectionRules.DECIDER, TestEvents.MAX_BATCH_BYTES, () -> 1);
     OfflineRegrouping.copy(List.of(group.data(), other.data()), List.of(merged));
     return merged;
   }

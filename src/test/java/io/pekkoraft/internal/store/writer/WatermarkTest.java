@@ -6,11 +6,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.pekkoraft.RaftException.NotLeader;
 import io.pekkoraft.internal.node.Node;
+import io.pekkoraft.internal.projection.state.ProjectionRequests.Register;
+import io.pekkoraft.internal.projection.state.ProjectionRequests.WatchProjection;
 import io.pekkoraft.internal.store.EventRequest.Watch;
 import io.pekkoraft.internal.store.Feed;
 import io.pekkoraft.internal.store.Feed.Kind;
-import io.pekkoraft.internal.store.ProjectionRequests.Register;
-import io.pekkoraft.internal.store.ProjectionRequests.WatchProjection;
 import io.pekkoraft.internal.store.schema.Topic;
 import io.pekkoraft.internal.store.schema.WriterHandover;
 import java.time.Duration;

@@ -15,8 +15,15 @@ import io.pekkoraft.admin.management.RaftManagement;
 import io.pekkoraft.internal.core.common.util.Namespace;
 import io.pekkoraft.internal.core.common.util.Slices;
 import io.pekkoraft.internal.node.Node;
-import io.pekkoraft.internal.ops.adminapi.SkippedEvent;
-import io.pekkoraft.internal.ops.operator.ProjectionReader;
+import io.pekkoraft.internal.projection.admin.ProjectionReaders;
+import io.pekkoraft.internal.projection.admin.SkippedEvent;
+import io.pekkoraft.internal.projection.state.Positions;
+import io.pekkoraft.internal.projection.state.ProjectionRequests.Commit;
+import io.pekkoraft.internal.projection.state.ProjectionRequests.ReadProjection;
+import io.pekkoraft.internal.projection.state.ProjectionRequests.Register;
+import io.pekkoraft.internal.projection.state.ProjectionState.StoredOffset;
+import io.pekkoraft.internal.projection.state.Skip;
+import io.pekkoraft.internal.projection.state.TestRows;
 import io.pekkoraft.internal.store.EventRecord;
 import io.pekkoraft.internal.store.EventRequest;
 import io.pekkoraft.internal.store.EventRequest.Append;
@@ -29,19 +36,12 @@ import io.pekkoraft.internal.store.EventRequest.SaveSnapshot;
 import io.pekkoraft.internal.store.EventRequest.SaveState;
 import io.pekkoraft.internal.store.EventRequest.Watch;
 import io.pekkoraft.internal.store.Feed;
+import io.pekkoraft.internal.store.FeedRequests.FeedOffset;
+import io.pekkoraft.internal.store.FeedRequests.FindDeletions;
 import io.pekkoraft.internal.store.Offsets;
 import io.pekkoraft.internal.store.Payload;
-import io.pekkoraft.internal.store.Positions;
-import io.pekkoraft.internal.store.ProjectionRequests.Commit;
-import io.pekkoraft.internal.store.ProjectionRequests.FeedOffset;
-import io.pekkoraft.internal.store.ProjectionRequests.FindDeletions;
-import io.pekkoraft.internal.store.ProjectionRequests.ReadProjection;
-import io.pekkoraft.internal.store.ProjectionRequests.Register;
-import io.pekkoraft.internal.store.ProjectionState.StoredOffset;
-import io.pekkoraft.internal.store.Skip;
 import io.pekkoraft.internal.store.SnapshotCriteria;
 import io.pekkoraft.internal.store.TestEvents;
-import io.pekkoraft.internal.store.TestRows;
 import io.pekkoraft.persistence.javadsl.RaftReadJournal;
 import io.pekkoraft.projection.View;
 import io.pekkoraft.projection.ViewIndex;
@@ -312,7 +312,7 @@ class ExportSourceTest {
   @DisplayName("slices that have changed their instance keep their positions")
   void handedOverSlices() throws Exception {
     var read = new ReadProjection("sliced", Optional.empty(), false);
-    List<Positions.Position> positions;
+    List<Feed.Position> positions;
     try (var app = new App("sliced", 1)) {
       app.persist("A|1", 1, "", "t", 0);
       var offset = ((Sequence) app.tagged("t", Offset.noOffset()).get(0).offset()).value();
@@ -322,7 +322,7 @@ class ExportSourceTest {
       app.ask(new Commit("sliced", 0, List.of(stored), Optional.empty()));
       app.ask(readingSlicesUpTo(1023));
       positions = Positions.of(app.ask(read));
-      assertThat(positions).map(Positions.Position::processedTo).containsExactly(offset, 0L);
+      assertThat(positions).map(Feed.Position::processedTo).containsExactly(offset, 0L);
       app.export("sliced.jsonl");
     }
 
@@ -467,7 +467,7 @@ class ExportSourceTest {
     Shell.run(migrate("renamed-skips.jsonl", "skipped", 1, "--accept-edits")).exits(0);
 
     try (var app = new App("skipped", 1)) {
-      assertThat(await(new ProjectionReader(app.system).skipped("texts")))
+      assertThat(await(ProjectionReaders.of(app.system).skipped("texts")))
           .extracting(SkippedEvent::persistenceId)
           .containsExactly(Optional.of("Z|1"));
       assertThat(await(app.projections.status("texts")).skipped()).isEqualTo(3);

@@ -1,8 +1,8 @@
 package io.pekkoraft.internal.store.plugin.query;
 
 import io.pekkoraft.internal.core.common.util.Slices;
+import io.pekkoraft.internal.store.Feed.Share;
 import io.pekkoraft.internal.store.FeedPage.Entry;
-import io.pekkoraft.internal.store.Ownership.Share;
 import java.util.Arrays;
 import java.util.List;
 

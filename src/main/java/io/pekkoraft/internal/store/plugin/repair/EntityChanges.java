@@ -48,7 +48,7 @@ public record EntityChanges(EventClient client, Duration timeout, Namespace name
   private static final int MAX_TIMEOUTS_PER_WAIT = 10;
   private static final CompletionStage<Done> NOTHING = completedStage(Done.done());
 
-  <R> CompletionStage<R> ask(IdRequest<R> request) {
+  public <R> CompletionStage<R> ask(IdRequest<R> request) {
     return client.ask(request, timeout);
   }
 
@@ -57,7 +57,7 @@ public record EntityChanges(EventClient client, Duration timeout, Namespace name
    *
    * @throws IllegalStateException if another writer has come first
    */
-  <R> R await(CompletionStage<R> requests) {
+  public <R> R await(CompletionStage<R> requests) {
     try {
       return Stages.await(
           SystemClock.JDK.orTimeout(
@@ -68,7 +68,7 @@ public record EntityChanges(EventClient client, Duration timeout, Namespace name
   }
 
   /** The change is logged before it takes effect, so that a crash can't hide it. */
-  <R> CompletionStage<R> write(String action, IdRequest<R> request) {
+  public <R> CompletionStage<R> write(String action, IdRequest<R> request) {
     var id = PrintableText.line(request.persistenceId());
     AUDIT.info("Change of {}: {}.", id, action);
     return ask(request)
@@ -83,7 +83,7 @@ public record EntityChanges(EventClient client, Duration timeout, Namespace name
             });
   }
 
-  CompletionStage<Inventory> inspect(String id) {
+  public CompletionStage<Inventory> inspect(String id) {
     return ask(new Inspect(namespace.qualify(id)));
   }
 
@@ -110,7 +110,7 @@ public record EntityChanges(EventClient client, Duration timeout, Namespace name
   }
 
   /** Returns false if the entity was written meanwhile. */
-  CompletionStage<Boolean> tryToDelete(
+  public CompletionStage<Boolean> tryToDelete(
       Inventory entity, Optional<String> version, boolean keepsState) {
     var request =
         new DeleteEntity(entity.id(), entity.highest(), version, keepsState, entity.repairedAt());
@@ -119,7 +119,7 @@ public record EntityChanges(EventClient client, Duration timeout, Namespace name
   }
 
   /** Returns false if another writer has come first. */
-  CompletionStage<Boolean> tryToWrite(String action, IdRequest<?> request) {
+  public CompletionStage<Boolean> tryToWrite(String action, IdRequest<?> request) {
     return write(action, request)
         .thenApply(result -> true)
         .exceptionallyCompose(

@@ -1,6 +1,6 @@
 /**
- * Deletes and replaces stored data without the entities' actors. {@code EntityChanges} makes and
- * logs each change. {@code CleanupRun} and {@code EventReplacement} first let {@code Consequences}
- * find out what it means for recoveries and projections.
+ * Deletes and replaces stored data without the entities' actors, and logs each change. The public
+ * cleanup classes use this package directly. For an operator's request, {@code ops.repair} first
+ * checks the consequences.
  */
 package io.pekkoraft.internal.store.plugin.repair;

@@ -5,6 +5,7 @@ import static io.pekkoraft.internal.store.TestEvents.failureOf;
 import static io.pekkoraft.internal.store.TestEvents.replay;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.pekkoraft.internal.projection.rules.ProjectionRules;
 import io.pekkoraft.internal.store.EventRequest.DeleteEntity;
 import io.pekkoraft.internal.store.EventRequest.DeleteEvents;
 import io.pekkoraft.internal.store.schema.InMemoryEventGroup;
@@ -16,7 +17,7 @@ class PagedReplayTest {
   @Test
   @DisplayName("a replay fails if a deletion overtakes it between two pages")
   void overtaken() {
-    var store = new InMemoryEventGroup(1 << 20, () -> 1);
+    var store = new InMemoryEventGroup(ProjectionRules.DECIDER, 1 << 20, () -> 1);
     store.execute(append("A|1", 1, 3000));
     var pages =
         new PagedReplay(
@@ -32,7 +33,7 @@ class PagedReplayTest {
   @Test
   @DisplayName("a replay fails if the entity was deleted after its snapshot was loaded")
   void deletedAfterSnapshot() {
-    var store = new InMemoryEventGroup(1 << 20, () -> 1);
+    var store = new InMemoryEventGroup(ProjectionRules.DECIDER, 1 << 20, () -> 1);
     store.execute(append("A|1", 1, 3));
     store.execute(new DeleteEntity("A|1", 3));
     var pages =

@@ -16,8 +16,8 @@ import io.pekkoraft.internal.store.Feed;
 import io.pekkoraft.internal.store.Feed.Kind;
 import io.pekkoraft.internal.store.FeedPage.Entry;
 import io.pekkoraft.internal.store.Offsets;
+import io.pekkoraft.internal.store.TestClient;
 import io.pekkoraft.internal.store.TestEvents;
-import io.pekkoraft.internal.store.client.EventClient;
 import io.pekkoraft.internal.store.plugin.query.Feeds.Element;
 import io.pekkoraft.internal.store.plugin.query.Feeds.Mode;
 import io.pekkoraft.internal.store.reader.ActorHost;
@@ -146,7 +146,7 @@ class FeedsTest {
   void oneGroup(Kind kind) throws Exception {
     var group = new ScriptedStore(1);
     var client =
-        new EventClient() {
+        new TestClient() {
           @Override
           public GroupLayout layout() {
             return new GroupLayout(1);

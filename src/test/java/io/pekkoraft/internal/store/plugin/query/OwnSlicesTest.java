@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.pekkoraft.internal.core.common.util.Slices;
 import io.pekkoraft.internal.store.Feed;
+import io.pekkoraft.internal.store.Feed.Share;
 import io.pekkoraft.internal.store.FeedPage.Entry;
-import io.pekkoraft.internal.store.Ownership.Share;
 import io.pekkoraft.internal.store.TestEvents;
 import java.util.List;
 import org.junit.jupiter.api.DisplayName;

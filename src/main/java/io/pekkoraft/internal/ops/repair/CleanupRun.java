@@ -1,0 +1,327 @@
+package io.pekkoraft.internal.ops.repair;
+
+import static java.util.concurrent.CompletableFuture.completedStage;
+
+import io.pekkoraft.internal.core.common.clock.ClusterClock;
+import io.pekkoraft.internal.core.common.util.Namespace;
+import io.pekkoraft.internal.core.common.util.Stages;
+import io.pekkoraft.internal.ops.repair.Cleanup.Data;
+import io.pekkoraft.internal.ops.repair.RepairReport.Change;
+import io.pekkoraft.internal.ops.repair.RepairReport.Status;
+import io.pekkoraft.internal.store.EventRequest.Prune;
+import io.pekkoraft.internal.store.IdSummary;
+import io.pekkoraft.internal.store.Inventory;
+import io.pekkoraft.internal.store.SequenceRange;
+import io.pekkoraft.internal.store.SnapshotCriteria;
+import io.pekkoraft.internal.store.client.IdListing;
+import io.pekkoraft.internal.store.plugin.repair.EntityChanges;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Collections;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletionStage;
+import java.util.function.BiConsumer;
+import java.util.function.Function;
+import org.apache.pekko.actor.typed.ActorSystem;
+
+/**
+ * Previews and applies a {@link Cleanup}, page by page. It keeps nothing between two calls, so any
+ * node can serve the next page. The methods block.
+ *
+ * <p>The application keeps running while an operator reads a preview. So the preview gives each
+ * entity a <em>version</em>, and applying checks everything again. Example: the preview plans to
+ * delete a cart that has been idle for a year, and its customer then adds an item. The version has
+ * changed, so the cart is reported as skipped, and stays.
+ */
+public final class CleanupRun {
+  /** The maximum number of ids in one call. */
+  private static final int PAGE_SIZE = 500;
+
+  /** Even with escapes, the ids and versions of a page fit into an HTTP request. */
+  private static final int PAGE_CHARS = 5000;
+
+  private final Cleanup cleanup;
+  private final EntityChanges store;
+  private final BiConsumer<List<Inventory>, Duration> requireUnused;
+  private final ActorSystem<?> system;
+  private final ClusterClock clock;
+
+  /**
+   * @param next the argument for the next page; empty after the last
+   */
+  public record Page(RepairReport report, Optional<String> next) {}
+
+  /**
+   * @param requireUnused gets a timeout, and throws an {@link IllegalStateException} if the
+   *     application may use any of the entities
+   */
+  public CleanupRun(
+      ActorSystem<?> system,
+      Cleanup cleanup,
+      EntityChanges store,
+      BiConsumer<List<Inventory>, Duration> requireUnused) {
+    this.cleanup = cleanup;
+    this.store = store;
+    this.requireUnused = requireUnused;
+    this.system = system;
+    this.clock = ClusterClock.get(system);
+    if (deletesManyEntities() && cleanup.id().isEmpty() && cleanup.minAge().isEmpty()) {
+      throw new IllegalStateException(
+          "The empty prefix would delete all entities. Give a prefix or an age.");
+    }
+  }
+
+  /** Reads all pages of a preview. */
+  public static RepairReport previewAll(Function<Optional<String>, Page> preview) {
+    var reports = new ArrayList<RepairReport>();
+    var after = Optional.<String>empty();
+    do {
+      var page = preview.apply(after);
+      reports.add(page.report());
+      after = page.next();
+    } while (after.isPresent());
+    return RepairReport.of(reports);
+  }
+
+  /** Applies the planned changes of a preview. The result also has the refused ones. */
+  public static RepairReport applyAll(
+      RepairReport preview, Function<Map<String, String>, RepairReport> apply) {
+    var reports =
+        new ArrayList<>(List.of(new RepairReport(preview.with(Status.REFUSED), List.of())));
+    for (var left = preview.with(Status.PLANNED).iterator(); left.hasNext(); ) {
+      var versions = new LinkedHashMap<String, String>();
+      for (var chars = 0; left.hasNext() && chars < PAGE_CHARS && versions.size() < PAGE_SIZE; ) {
+        var change = left.next();
+        versions.put(change.id(), change.version());
+        chars += change.id().length() + change.version().length();
+      }
+      reports.add(apply.apply(versions));
+    }
+    return RepairReport.of(reports);
+  }
+
+  public Page preview(Optional<String> after) {
+    if (!cleanup.byPrefix()) {
+      return new Page(previewOf(List.of(cleanup.id())), Optional.empty());
+    }
+    var listing =
+        IdListing.of(
+            store.client(), store.timeout(), store.namespace(), cleanup.id(), this::isStored);
+    var step = store.await(listing.step(after, PAGE_SIZE));
+    return new Page(previewOf(step.localIds()), step.next());
+  }
+
+  private RepairReport previewOf(List<String> ids) {
+    var consequences = new Consequences(system, store);
+    var changes = inspect(ids).stream().flatMap(it -> plan(it, consequences).stream()).toList();
+    return consequences.report(changes);
+  }
+
+  /**
+   * @param versions from the preview, by persistence id
+   */
+  public RepairReport apply(Map<String, String> versions) {
+    var consequences = new Consequences(system, store);
+    var results = new ArrayList<CompletionStage<Change>>();
+    for (var entity : inspect(versions.keySet())) {
+      var id = Namespace.local(entity.id());
+      if (entity.version().equals(versions.get(id))) {
+        plan(entity, consequences).ifPresent(change -> results.add(apply(entity, change)));
+      } else {
+        results.add(
+            completedStage(new Change(id, entity.version(), Status.SKIPPED, "", List.of())));
+      }
+    }
+    return consequences.report(store.await(Stages.all(results)));
+  }
+
+  private CompletionStage<Change> apply(Inventory entity, Change change) {
+    if (change.status() == Status.REFUSED) {
+      return completedStage(change);
+    }
+    CompletionStage<Boolean> result =
+        switch (cleanup.data()) {
+          case ENTITIES -> deleteEntity(entity, change.id());
+          case EVENTS -> store.tryToWrite(change.description(), ofEvents(entity));
+          case SNAPSHOTS -> store.tryToWrite(change.description(), ofSnapshots(entity));
+        };
+    return result.thenApply(
+        isDone -> Consequences.ended(change, isDone ? Status.DONE : Status.SKIPPED));
+  }
+
+  /** The request names the snapshot that recoveries will need, which must still be there. */
+  private Prune ofEvents(Inventory entity) {
+    return new Prune(
+        entity.id(),
+        Optional.empty(),
+        entity.newestSnapshot(Long.MAX_VALUE),
+        lastEvent(entity) + 1,
+        entity.repairedAt());
+  }
+
+  private Prune ofSnapshots(Inventory entity) {
+    long to = entity.newestSnapshot(lastSnapshot()).orElseThrow();
+    var kept =
+        entity
+            .newestSnapshot(Long.MAX_VALUE)
+            .filter(newest -> newest > to)
+            .or(() -> entity.newestSnapshot(cleanup.from() - 1));
+    return new Prune(
+        entity.id(),
+        Optional.of(SnapshotCriteria.between(cleanup.from(), to)),
+        kept,
+        entity.firstEvent(),
+        entity.repairedAt());
+  }
+
+  private CompletionStage<Boolean> deleteEntity(Inventory entity, String id) {
+    return store
+        .tryToDelete(entity, Optional.of(entity.version()), /* keepsState= */ false)
+        .thenCompose(
+            isDone -> {
+              var resets = isDone && has(RepairOption.RESET_NUMBERS);
+              return store.reset(id, resets, resets).thenApply(done -> isDone);
+            });
+  }
+
+  /** A reset also concerns the tombstones of earlier deletions. */
+  private boolean isStored(IdSummary id) {
+    return id.exists()
+        || has(RepairOption.RESET_NUMBERS) && id.highestSequenceNr() + id.revision() > 0;
+  }
+
+  private List<Inventory> inspect(Collection<String> ids) {
+    var selected =
+        ids.stream()
+            .filter(
+                id -> cleanup.byPrefix() ? id.startsWith(cleanup.id()) : id.equals(cleanup.id()));
+    var entities = store.await(Stages.all(selected.map(store::inspect).toList()));
+    if (deletesManyEntities() && !has(RepairOption.IN_USE)) {
+      requireUnused.accept(entities, store.timeout());
+    }
+    return entities;
+  }
+
+  private boolean deletesManyEntities() {
+    return cleanup.byPrefix() && cleanup.data() == Data.ENTITIES && !has(RepairOption.ONLY_EMPTY);
+  }
+
+  /** After a jump of the clock, the earlier of cluster time and baseline time counts. */
+  public static boolean isYoungerThan(Duration age, Inventory entity, ClusterClock clock) {
+    var now = clock.now();
+    var millis = Math.min(now.micros(), now.baselineMicros()) / 1000 - entity.writtenAt();
+    return entity.hasData() && Duration.ofMillis(millis).compareTo(age) < 0;
+  }
+
+  /** Empty if the id is not selected, or has nothing to delete. */
+  private Optional<Change> plan(Inventory entity, Consequences consequences) {
+    if (!isStored(entity.summary())
+        || has(RepairOption.ONLY_EMPTY) && entity.hasData()
+        || cleanup.minAge().filter(age -> isYoungerThan(age, entity, clock)).isPresent()) {
+      return Optional.empty();
+    }
+    var parts = parts(entity);
+    if (parts.isEmpty()) {
+      return Optional.empty();
+    }
+    return Optional.of(
+        Consequences.change(
+            entity,
+            "delete " + String.join(", ", parts),
+            risks(entity, consequences),
+            cleanup.options()));
+  }
+
+  private List<String> parts(Inventory entity) {
+    var parts = new ArrayList<String>();
+    if (entity.firstEvent() <= lastEvent(entity)) {
+      parts.add(describe(entity.firstEvent(), lastEvent(entity)));
+    }
+    var snapshots = entity.snapshotsIn(cleanup.from(), lastSnapshot());
+    if (cleanup.data() != Data.EVENTS && !snapshots.isEmpty()) {
+      parts.add(describe(snapshots));
+    }
+    if (cleanup.data() == Data.ENTITIES) {
+      if (entity.hasState()) {
+        parts.add("the durable state");
+      }
+      parts.add(
+          has(RepairOption.RESET_NUMBERS)
+              ? "the id with its numbers"
+              : "its entry in the list of ids");
+    }
+    return parts;
+  }
+
+  static String describe(long firstEvent, long lastEvent) {
+    return firstEvent == lastEvent
+        ? "event " + firstEvent
+        : "events " + firstEvent + " to " + lastEvent;
+  }
+
+  static String describe(List<Long> snapshots) {
+    return snapshots.size() == 1
+        ? "snapshot " + snapshots.get(0)
+        : snapshots.size()
+            + " snapshots from "
+            + Collections.min(snapshots)
+            + " to "
+            + snapshots.get(0);
+  }
+
+  /** A risk refuses the change unless it is forced. A note only informs the operator. */
+  private List<String> risks(Inventory entity, Consequences consequences) {
+    var risks = new ArrayList<String>();
+    switch (cleanup.data()) {
+      case ENTITIES -> {
+        consequences.note("A running actor keeps its state until its next write, which fails.");
+        consequences.note("Rows of views stay, unless a handler or `ctl delete-row` deletes them.");
+        consequences.noteProjections(entity, SequenceRange.ALL, entity.hasState());
+        if (consequences.hasOtherSnapshotStore) {
+          consequences.note(
+              "Snapshots in the application's other store stay, and recoveries use them.");
+          if (cleanup.byPrefix() && !entity.hasData()) {
+            risks.add("It looks empty, but may have a snapshot in the application's other store.");
+          }
+        }
+      }
+      case EVENTS -> {
+        consequences.note("Snapshots and running actors still include the deleted events.");
+        var last = lastEvent(entity);
+        risks.addAll(
+            consequences.ofRecovering(entity, entity.newestSnapshot(Long.MAX_VALUE), last + 1));
+        consequences.noteProjections(entity, new SequenceRange(1, last), /* withState= */ false);
+      }
+      case SNAPSHOTS -> {
+        if (entity.newestSnapshot(lastSnapshot()).equals(entity.newestSnapshot(Long.MAX_VALUE))) {
+          consequences.note(EventReplacement.RUNNING_ACTOR);
+        }
+        risks.addAll(consequences.ofDeletingSnapshots(entity, cleanup.from(), lastSnapshot()));
+      }
+    }
+    return risks;
+  }
+
+  private long lastEvent(Inventory entity) {
+    return switch (cleanup.data()) {
+      case ENTITIES -> entity.highest();
+      case EVENTS ->
+          Math.min(
+              entity.highest(),
+              cleanup.to().or(() -> entity.newestSnapshot(Long.MAX_VALUE)).orElse(0L));
+      case SNAPSHOTS -> 0;
+    };
+  }
+
+  private long lastSnapshot() {
+    return cleanup.to().orElse(Long.MAX_VALUE);
+  }
+
+  private boolean has(RepairOption option) {
+    return cleanup.options().contains(option);
+  }
+}

@@ -1,0 +1,130 @@
+package io.pekkoraft.internal.ops.repair;
+
+import io.pekkoraft.internal.core.common.util.ApplicationCode;
+import io.pekkoraft.internal.core.common.util.ApplicationCode.ApplicationFailure;
+import io.pekkoraft.internal.core.common.util.PrintableText;
+import io.pekkoraft.internal.ops.repair.RepairReport.Status;
+import io.pekkoraft.internal.store.EventRecord;
+import io.pekkoraft.internal.store.EventRequest.ReplaceEvent;
+import io.pekkoraft.internal.store.EventRequest.Replay;
+import io.pekkoraft.internal.store.Payload;
+import io.pekkoraft.internal.store.SequenceRange;
+import io.pekkoraft.internal.store.client.PayloadCodec;
+import io.pekkoraft.internal.store.plugin.repair.EntityChanges;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import java.util.function.UnaryOperator;
+import org.apache.pekko.actor.typed.ActorSystem;
+
+/**
+ * The replacement of one event's payload.
+ *
+ * @param id the local persistence id
+ * @param offset of the event. Another namespace may have the same id, number and bytes
+ * @param expectedSha256 of the old payload
+ * @param edit gives the new payload for the stored one
+ */
+public record EventReplacement(
+    String id,
+    long sequenceNr,
+    long offset,
+    String expectedSha256,
+    UnaryOperator<Payload> edit,
+    Set<RepairOption> options) {
+  static final String RUNNING_ACTOR =
+      "A running actor keeps its old state, and its snapshots are refused. Restart it.";
+
+  /**
+   * Checks the replacement, and makes it unless it is refused or a preview. It blocks.
+   *
+   * @return has no change if the event has the new payload already
+   * @throws IllegalStateException if the event has neither payload, or does not exist
+   */
+  public RepairReport run(ActorSystem<?> system, EntityChanges store, boolean isPreview) {
+    var entity = store.await(store.inspect(id));
+    var page = store.await(store.ask(new Replay(entity.id(), sequenceNr, sequenceNr, 1)));
+    List<EventRecord> stored = page.offsets().contains(offset) ? page.events() : List.of();
+    var edited = stored.stream().findFirst().map(it -> edit.apply(it.payload()));
+    if (edited.isPresent() && edited.get().equals(stored.get(0).payload())) {
+      return new RepairReport(List.of(), List.of());
+    } else if (stored.stream().noneMatch(it -> it.payload().sha256().equals(expectedSha256))) {
+      throw new IllegalStateException(
+          id
+              + " has no event "
+              + sequenceNr
+              + " with the given offset and old payload. Check the namespace, and read the event"
+              + " again.");
+    }
+
+    var payload = edited.orElseThrow();
+    var consequences = new Consequences(system, store);
+    if (isPreview) {
+      var codec = new PayloadCodec(system);
+      consequences.note("Old: " + show(stored.get(0).payload(), codec));
+      consequences.note("New: " + show(payload, codec));
+      var value = codec.rewritten(payload);
+      if (value.isPresent() && value.equals(codec.rewritten(stored.get(0).payload()))) {
+        consequences.note(
+            "The application reads both alike. Its class may ignore the edited field.");
+      }
+    }
+    consequences.note(RUNNING_ACTOR);
+    consequences.noteProjections(
+        entity, new SequenceRange(sequenceNr, sequenceNr), /* withState= */ false);
+    var risks = new ArrayList<String>();
+    consequences
+        .whyUnreadable(payload)
+        .ifPresent(reason -> risks.add("The new payload can't be deserialized: " + reason));
+    var action = "replace the payload of event " + sequenceNr;
+    var drops = !options.contains(RepairOption.KEEP_SNAPSHOTS);
+    if (drops && consequences.hasOtherSnapshotStore) {
+      risks.add(
+          "Snapshots in the application's other store may include the event. Delete them there, and"
+              + " then choose to keep the snapshots.");
+    }
+    var snapshots = entity.snapshotsIn(sequenceNr, Long.MAX_VALUE);
+    if (!snapshots.isEmpty() && drops) {
+      action += ", delete " + CleanupRun.describe(snapshots);
+      consequences
+          .ofDeletingSnapshots(entity, sequenceNr, Long.MAX_VALUE)
+          .forEach(risk -> risks.add(risk + " Consider keeping the snapshots."));
+    } else if (!snapshots.isEmpty()) {
+      consequences.note(
+          "The old event stays part of "
+              + CleanupRun.describe(snapshots)
+              + ", and so of each recovery.");
+    }
+
+    var change = Consequences.change(entity, action, risks, options);
+    if (!isPreview && change.status() == Status.PLANNED) {
+      store.await(
+          store.write(
+              action,
+              new ReplaceEvent(
+                  entity.id(),
+                  sequenceNr,
+                  expectedSha256,
+                  payload,
+                  drops,
+                  entity.firstEvent(),
+                  entity.newestSnapshot(sequenceNr - 1),
+                  entity.repairedAt())));
+      change = Consequences.ended(change, Status.DONE);
+    }
+    return consequences.report(List.of(change));
+  }
+
+  private static String show(Payload value, PayloadCodec codec) {
+    try {
+      return ApplicationCode.call(
+          () ->
+              codec
+                  .json(value)
+                  .map(Object::toString)
+                  .orElseGet(() -> PrintableText.of(codec.decode(value))));
+    } catch (ApplicationFailure unreadable) {
+      return value.bytes().toString();
+    }
+  }
+}

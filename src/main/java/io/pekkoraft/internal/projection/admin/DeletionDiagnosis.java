@@ -1,0 +1,70 @@
+package io.pekkoraft.internal.projection.admin;
+
+import io.pekkoraft.admin.ProjectionStatus.Gap;
+import io.pekkoraft.admin.ProjectionStatus.HeldBack;
+import io.pekkoraft.internal.core.common.util.Stages;
+import io.pekkoraft.internal.projection.state.ProjectionState;
+import io.pekkoraft.internal.projection.view.Gaps;
+import io.pekkoraft.internal.projection.view.StoredProjection;
+import io.pekkoraft.internal.store.SweepRequests.Held;
+import io.pekkoraft.internal.store.SweepRequests.Holder;
+import io.pekkoraft.internal.store.SweepRequests.ReadHeld;
+import io.pekkoraft.internal.store.client.EventClient;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+
+/**
+ * Tells what deletions mean for projections, for one status: which events wait for them, and which
+ * they lack. Its reads may be stale, so that the status does not wait for a quorum.
+ *
+ * @param holders of the groups that have answered
+ */
+record DeletionDiagnosis(
+    EventClient client, Duration timeout, CompletionStage<List<Holder>> holders) {
+
+  static DeletionDiagnosis begin(EventClient client, Duration timeout) {
+    var layout = client.layout();
+    var byGroup =
+        layout.numbers().stream()
+            .map(group -> new ReadHeld(layout.firstSliceOf(group), 0, false))
+            .map(request -> client.ask(request, timeout).thenApply(Held::holders))
+            .map(reply -> reply.exceptionally(silent -> List.of()))
+            .toList();
+    var holders = Stages.all(byGroup).thenApply(all -> all.stream().flatMap(List::stream).toList());
+    return new DeletionDiagnosis(client, timeout, holders);
+  }
+
+  CompletionStage<Optional<HeldBack>> heldBackBy(String projection) {
+    return holders.thenApply(
+        all ->
+            all.stream()
+                .filter(it -> it.projection().equals(projection))
+                .reduce(Holder::plus)
+                .map(it -> new HeldBack(it.events(), Instant.ofEpochMilli(it.sinceMillis()))));
+  }
+
+  /**
+   * @param stored empty if its group does not answer
+   */
+  CompletionStage<Gap> gapOf(Optional<ProjectionState> stored) {
+    if (stored.isEmpty()) {
+      return CompletableFuture.completedStage(Gap.UNKNOWN);
+    }
+    var state = stored.get();
+    var isAccepted = state.gap().acceptedTo() > 0 || state.skips().isMoved();
+    return new Gaps(
+            new StoredProjection(state.name(), client, timeout), state.header().generation())
+        .hasMissed(state)
+        .handle(
+            (hasMissed, silent) -> {
+              if (state.skips().hasUnlisted() || silent == null && hasMissed) {
+                return Gap.MISSED;
+              }
+              return isAccepted ? Gap.ACCEPTED : silent == null ? Gap.NONE : Gap.UNKNOWN;
+            });
+  }
+}

@@ -1,0 +1,201 @@
+package io.pekkoraft.internal.projection.admin;
+
+import io.pekkoraft.admin.ProjectionStatus;
+import io.pekkoraft.admin.ProjectionStatus.Failure;
+import io.pekkoraft.admin.ProjectionStatus.Instance;
+import io.pekkoraft.admin.ProjectionStatus.Rebuild;
+import io.pekkoraft.admin.ProjectionStatus.State;
+import io.pekkoraft.admin.ProjectionStatus.TableSize;
+import io.pekkoraft.admin.ProjectionStatus.ViewSize;
+import io.pekkoraft.internal.core.common.util.Stages;
+import io.pekkoraft.internal.projection.admin.InstanceReports.OnNode;
+import io.pekkoraft.internal.projection.state.Positions;
+import io.pekkoraft.internal.projection.state.ProjectionState;
+import io.pekkoraft.internal.projection.state.ProjectionState.StoredOffset;
+import io.pekkoraft.internal.projection.state.RebuildRules;
+import io.pekkoraft.internal.projection.state.ViewState;
+import io.pekkoraft.internal.projection.view.LocalInstances.Report;
+import io.pekkoraft.internal.projection.view.OffsetInspector;
+import io.pekkoraft.internal.store.Feed;
+import io.pekkoraft.internal.store.Feed.Position;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
+
+/**
+ * Combines what the store and the nodes know of a projection.
+ *
+ * @param showsData whether the status may have texts of the application
+ */
+record ProjectionDiagnosis(
+    InstanceReports nodes,
+    OffsetInspector offsets,
+    DeletionDiagnosis deletions,
+    boolean showsData) {
+
+  /**
+   * @param stored empty if its group does not answer, or if no instance has reached the store yet
+   */
+  CompletionStage<ProjectionStatus> status(String name, Optional<ProjectionState> stored) {
+    var own = nodes.where(report -> report.name().equals(name));
+    var next = stored.flatMap(ProjectionState::rebuilding);
+    if (next.isEmpty()) {
+      var current = stored.map(it -> own.withoutReplacedRuns(it.header().generation()));
+      return status(name, stored, current.orElse(own), Optional.empty());
+    }
+    Predicate<Report> isOfRebuild = it -> it.generation() == next.get().header().generation();
+    // An instance that leaves the frozen rows alone has not stopped.
+    var served = stored.get().header().isFrozen() ? own : own.where(isOfRebuild.negate());
+    return status(name, next, own.where(isOfRebuild), Optional.empty())
+        .thenApply(progress -> new Rebuild(progress, RebuildRules.obstacle(stored.get())))
+        .thenCompose(rebuild -> status(name, stored, served, Optional.of(rebuild)));
+  }
+
+  /** The status of one generation. */
+  private CompletionStage<ProjectionStatus> status(
+      String name,
+      Optional<ProjectionState> stored,
+      InstanceReports own,
+      Optional<Rebuild> rebuild) {
+    var keys = new TreeSet<>(own.reports().map(Report::key).toList());
+    // An instance that was refused at its start has no source and no offset, and is not missed
+    // after the rollback.
+    stored.stream()
+        .flatMap(it -> it.instances().stream())
+        .filter(it -> !it.isRetired())
+        .filter(
+            it ->
+                !it.sources().isEmpty()
+                    || offsetsIn(stored)
+                        .anyMatch(
+                            offset -> offset.isOfPartition() || offset.key().equals(it.key())))
+        .forEach(it -> keys.add(it.key()));
+    long skipped = stored.map(it -> it.skips().count()).orElse(0L);
+    var partitions = new TreeMap<String, String>();
+    offsetsIn(stored)
+        .filter(StoredOffset::isOfPartition)
+        .forEach(it -> partitions.put(it.key(), offsets.text(it.value().get(), showsData)));
+    var view = stored.flatMap(ProjectionState::view).map(ProjectionDiagnosis::sizeOf);
+    // A rebuild also clears the list of the instances.
+    var withoutInstances = own.state(stored.map(it -> it.header().pause().isPaused()));
+    var instances =
+        keys.stream().map(key -> instance(key, stored, own.where(it -> it.key().equals(key))));
+    var uncovered = stored.stream().flatMap(it -> uncovered(it, own.where(any -> false)));
+    var gap = deletions.gapOf(stored).toCompletableFuture();
+    var heldBack = deletions.heldBackBy(name).toCompletableFuture();
+    return Stages.all(Stream.concat(instances, uncovered).toList())
+        .thenCombine(CompletableFuture.allOf(gap, heldBack), (all, done) -> all)
+        .thenApply(
+            all -> {
+              var rebuilding = rebuild.stream().flatMap(it -> it.progress().instances().stream());
+              var state =
+                  Stream.concat(all.stream(), rebuilding)
+                      .map(Instance::state)
+                      .max(State::compareTo);
+              return new ProjectionStatus(
+                  name,
+                  state.orElse(withoutInstances),
+                  view,
+                  all,
+                  skipped,
+                  partitions,
+                  rebuild,
+                  gap.join(),
+                  heldBack.join());
+            });
+  }
+
+  private CompletionStage<Instance> instance(
+      String key, Optional<ProjectionState> stored, InstanceReports own) {
+    var reported = own.state(stored.map(it -> it.pauseOf(Optional.of(key)).isPaused()));
+    var lacksSlices = stored.filter(it -> !it.instanceOrNew(key).missingSlices().isEmpty());
+    var state = reported == State.RUNNING && lacksSlices.isPresent() ? State.WAITING : reported;
+    var offset =
+        offsetsIn(stored)
+            .filter(it -> !it.isOfPartition() && it.key().equals(key))
+            .findAny()
+            .flatMap(StoredOffset::value);
+    var text = offset.map(it -> offsets.text(it, showsData));
+    var names = own.instances().stream().map(OnNode::node).toList();
+    var failures = own.reports().mapToInt(Report::failuresInARow).sum();
+    var lastFailure =
+        own.reports()
+            .flatMap(it -> it.lastFailure().stream())
+            .map(
+                it ->
+                    new Failure(
+                        it.at(),
+                        Optional.of(it.text()).filter(any -> showsData),
+                        it.offset().filter(any -> showsData)))
+            .max(Comparator.comparing(Failure::time));
+    var pending =
+        own.reports()
+            .flatMap(it -> it.pendingSince().stream())
+            .map(since -> offsets.ageOf(since.toEpochMilli()))
+            .max(Long::compare);
+
+    var positions =
+        stored.stream()
+            .flatMap(it -> Positions.of(it).stream())
+            .filter(it -> it.instance().equals(Optional.of(key)))
+            .toList();
+
+    // The end of another source is unknown, so only the envelopes that have arrived tell its lag.
+    var lag = offsets.lag(positions).thenApply(known -> known.or(() -> pending));
+    return lag.thenApply(it -> new Instance(key, state, names, text, it, failures, lastFailure));
+  }
+
+  /**
+   * The parts that no instance reads need the same attention as an instance that has stopped.
+   *
+   * @param none has no report, but the nodes that are silent
+   */
+  private Stream<CompletionStage<Instance>> uncovered(
+      ProjectionState stored, InstanceReports none) {
+    var state = none.state(Optional.of(stored.header().pause().isPaused()));
+    return Positions.of(stored).stream()
+        .filter(position -> position.instance().isEmpty())
+        .map(position -> uncovered(position, nameOf(position.feed(), stored), state));
+  }
+
+  /** A tag may name a person, so without the admin token it gets a number. */
+  private String nameOf(Feed feed, ProjectionState stored) {
+    if (feed.isBySlices()) {
+      return feed.name() + ":" + feed.minSlice() + "-" + feed.maxSlice();
+    }
+    return showsData ? feed.name() : "#" + (stored.formerSources().indexOf(feed) + 1);
+  }
+
+  private CompletionStage<Instance> uncovered(Position position, String name, State state) {
+    var key = "uncovered:" + name;
+    var offset = Optional.of(position.processedTo()).filter(it -> it > 0);
+    var text = offset.map(Object::toString);
+    return offsets
+        .lag(List.of(position))
+        .thenApply(lag -> new Instance(key, state, List.of(), text, lag, 0, Optional.empty()));
+  }
+
+  private static Stream<StoredOffset> offsetsIn(Optional<ProjectionState> stored) {
+    return stored.stream()
+        .flatMap(it -> it.offsets().stream())
+        .filter(it -> it.value().isPresent());
+  }
+
+  private static ViewSize sizeOf(ViewState view) {
+    var indexes = view.indexes();
+    var incomplete = indexes.declared().stream().filter(id -> !view.isComplete(id));
+    var tables =
+        view.tables().stream()
+            .map(
+                it ->
+                    new TableSize(
+                        it.name(), it.keyType(), it.rows(), it.bytes(), it.lacksEvents()));
+    return new ViewSize(view.rows(), view.bytes(), incomplete.toList(), tables.toList());
+  }
+}

@@ -1,0 +1,233 @@
+package io.pekkoraft.internal.projection.admin;
+
+import static java.util.concurrent.CompletableFuture.completedStage;
+
+import io.pekkoraft.admin.ProjectionStatus;
+import io.pekkoraft.admin.ProjectionStatus.Failure;
+import io.pekkoraft.internal.core.common.util.PrintableText;
+import io.pekkoraft.internal.core.common.util.Stages;
+import io.pekkoraft.internal.projection.state.Positions;
+import io.pekkoraft.internal.projection.state.ProjectionRequests.OrderSkip;
+import io.pekkoraft.internal.projection.state.ProjectionRequests.ReadSkips;
+import io.pekkoraft.internal.projection.state.ProjectionState;
+import io.pekkoraft.internal.projection.state.Skip;
+import io.pekkoraft.internal.projection.view.StoredProjection;
+import io.pekkoraft.internal.store.Feed.Position;
+import io.pekkoraft.internal.store.FeedPage.Entry;
+import io.pekkoraft.internal.store.Offsets;
+import io.pekkoraft.internal.store.plugin.query.FeedLookup;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletionStage;
+import org.apache.pekko.Done;
+import org.apache.pekko.actor.typed.ActorSystem;
+import org.apache.pekko.stream.javadsl.Sink;
+import org.apache.pekko.stream.javadsl.Source;
+
+/**
+ * Lists the skipped events of a projection, and lets an operator skip one.
+ *
+ * <p>Moving the offset past the event would be simple. But it would also pass the events that the
+ * instance has buffered before it, and it would skip an event that has succeeded meanwhile. So the
+ * operator only stores an order that names the event. The instance tries the event once more, and
+ * skips it if it fails.
+ */
+public record ProjectionSkips(
+    ActorSystem<?> system, ProjectionMonitor monitor, StoredProjection stored) {
+  private static final int PARALLEL_LOOKUPS = 8;
+  private static final Duration POLL_INTERVAL = Duration.ofMillis(200);
+
+  /** Oldest first. */
+  public CompletionStage<List<SkippedEvent>> list(ProjectionState state) {
+    var feeds = Positions.of(state).stream().map(Position::feed).distinct().toList();
+    var source = new FeedLookup(system, feeds);
+    var order = Comparator.comparingLong(Skip::at).thenComparing(it -> it.number().orElse(0L));
+    return Source.completionStage(skipsOf(state))
+        .mapConcat(skips -> skips.stream().sorted(order).toList())
+        .mapAsync(PARALLEL_LOOKUPS, skip -> eventOf(skip, source).thenApply(it -> shown(skip, it)))
+        .runWith(Sink.seq(), system);
+  }
+
+  private CompletionStage<List<Skip>> skipsOf(ProjectionState state) {
+    return stored.read(new ReadSkips(stored.name(), state.header().generation()));
+  }
+
+  private static CompletionStage<Optional<Entry>> eventOf(Skip skip, FeedLookup source) {
+    return skip.number()
+        .filter(offset -> offset > 0 && skip.reason() != Skip.Reason.MOVED)
+        .map(offset -> source.at(Offsets.ofWhole(offset)))
+        .orElse(completedStage(Optional.empty()));
+  }
+
+  private static SkippedEvent shown(Skip skip, Optional<Entry> event) {
+    return new SkippedEvent(
+        skip.instance(),
+        skip.offset(),
+        event.map(Entry::persistenceId),
+        event.map(Entry::number),
+        SkippedEvent.Reason.valueOf(skip.reason().name()),
+        Optional.of(skip.cause()).filter(it -> !it.isEmpty()),
+        Instant.ofEpochMilli(skip.at()));
+  }
+
+  /** Completes when the event is on the list. */
+  public CompletionStage<Done> skip(ProjectionState state, String key, String offset) {
+    return monitor
+        .status(state)
+        .thenCompose(
+            status -> {
+              var failing =
+                  state.live().stream()
+                      .filter(it -> !it.header().isFrozen())
+                      .filter(it -> isAt(it, statusOf(it, state, status), key, offset))
+                      .toList();
+              return failing.isEmpty()
+                  ? requireSkipped(state, status, key, offset)
+                  : Stages.all(failing.stream().map(it -> order(it, key, offset)).toList())
+                      .thenApply(all -> Done.done());
+            });
+  }
+
+  /** After an order, the instance has forgotten its failure, but may not have skipped yet. */
+  private static boolean isAt(
+      ProjectionState state, ProjectionStatus status, String key, String offset) {
+    return failingAt(status, key).or(() -> state.skips().orderOf(key)).equals(Optional.of(offset));
+  }
+
+  private static ProjectionStatus statusOf(
+      ProjectionState generation, ProjectionState served, ProjectionStatus status) {
+    var isServed = generation.header().generation() == served.header().generation();
+    return isServed ? status : status.rebuild().orElseThrow().progress();
+  }
+
+  private static Optional<String> failingAt(ProjectionStatus status, String key) {
+    return status.instances().stream()
+        .filter(it -> it.key().equals(key) && it.failuresInARow() > 0)
+        .findAny()
+        .flatMap(ProjectionStatus.Instance::lastFailure)
+        .flatMap(Failure::offset);
+  }
+
+  /** Repeating a command that has succeeded is no error. */
+  private CompletionStage<Done> requireSkipped(
+      ProjectionState state, ProjectionStatus status, String key, String offset) {
+    return Stages.all(state.live().stream().map(it -> isListed(it, key, offset)).toList())
+        .thenApply(
+            listed -> {
+              if (!listed.contains(true)) {
+                throw notSkipped(key, offset, failingAt(status, key), "does not fail on it");
+              }
+              return Done.done();
+            });
+  }
+
+  private CompletionStage<Boolean> isListed(ProjectionState state, String key, String offset) {
+    return skipsOf(state)
+        .thenApply(
+            skips ->
+                skips.stream()
+                    .filter(it -> it.reason() != Skip.Reason.MOVED)
+                    .anyMatch(it -> it.instance().equals(key) && it.offset().equals(offset)));
+  }
+
+  private CompletionStage<Done> order(ProjectionState state, String key, String offset) {
+    var generation = state.header().generation();
+    return Source.completionStage(
+            stored.write(new OrderSkip(stored.name(), generation, key, offset)))
+        .flatMapConcat(isStored -> Source.tick(POLL_INTERVAL, POLL_INTERVAL, Done.done()))
+        .mapAsync(1, tick -> isFollowed(generation, key, offset))
+        .filter(Boolean::booleanValue)
+        .takeWithin(stored.timeout())
+        .orElse(Source.single(false))
+        .map(
+            isFollowed -> {
+              if (!isFollowed) {
+                throw notSkipped(
+                    key,
+                    offset,
+                    Optional.empty(),
+                    "has not failed on it again within "
+                        + stored.timeout().toMillis()
+                        + " ms. It will still skip the event if it does");
+              }
+              return Done.done();
+            })
+        .runWith(Sink.head(), system);
+  }
+
+  /** Fails if the order can have no effect any more. */
+  private CompletionStage<Boolean> isFollowed(long generation, String key, String offset) {
+    // The order is read last. Otherwise the instance could skip the event and fail at the next one
+    // between the two reads, which would look as if it had passed the event without a skip.
+    return failingAt(generation, key)
+        .thenCompose(
+            at ->
+                stored
+                    .state(Optional.empty())
+                    .thenApply(
+                        served ->
+                            served
+                                .in(generation)
+                                .orElseThrow(
+                                    () ->
+                                        notSkipped(
+                                            key,
+                                            offset,
+                                            Optional.empty(),
+                                            "was rebuilt or dropped")))
+                    .thenCompose(state -> isFollowed(state, at, key, offset)));
+  }
+
+  private CompletionStage<Optional<String>> failingAt(long generation, String key) {
+    return stored
+        .state(Optional.empty())
+        .thenCompose(
+            served ->
+                monitor
+                    .status(served)
+                    .thenApply(
+                        status ->
+                            served
+                                .in(generation)
+                                .flatMap(
+                                    state -> failingAt(statusOf(state, served, status), key))));
+  }
+
+  private CompletionStage<Boolean> isFollowed(
+      ProjectionState state, Optional<String> failingAt, String key, String offset) {
+    if (state.skips().orderOf(key).equals(Optional.of(offset))) {
+      if (failingAt.isPresent() && !failingAt.get().equals(offset)) {
+        throw notSkipped(key, offset, failingAt, "has processed it");
+      }
+      return completedStage(false);
+    }
+    return isListed(state, key, offset)
+        .thenApply(
+            isListed -> {
+              if (!isListed && !state.skips().hasUnlisted()) {
+                throw notSkipped(key, offset, Optional.empty(), "has got another order");
+              }
+              return true;
+            });
+  }
+
+  private IllegalStateException notSkipped(
+      String key, String offset, Optional<String> failingAt, String reason) {
+    return new IllegalStateException(
+        "The event at offset "
+            + PrintableText.line(offset)
+            + " is not skipped, because instance "
+            + key
+            + " of projection "
+            + stored.name()
+            + " "
+            + reason
+            + failingAt.map(at -> ". It fails at offset " + PrintableText.line(at)).orElse("")
+            + ". See `pekko-raft ctl projections "
+            + stored.name()
+            + "`.");
+  }
+}

@@ -1,0 +1,202 @@
+package io.pekkoraft.internal.projection.admin;
+
+import static java.util.concurrent.CompletableFuture.completedStage;
+
+import com.fasterxml.jackson.databind.node.NullNode;
+import com.fasterxml.jackson.databind.node.TextNode;
+import io.pekkoraft.RaftException.Overloaded;
+import io.pekkoraft.internal.core.common.util.ApplicationCode;
+import io.pekkoraft.internal.core.common.util.ApplicationCode.ApplicationFailure;
+import io.pekkoraft.internal.core.common.util.PrintableText;
+import io.pekkoraft.internal.core.common.util.Stages;
+import io.pekkoraft.internal.core.common.values.KeyType;
+import io.pekkoraft.internal.core.common.values.ValueType;
+import io.pekkoraft.internal.projection.admin.ProjectionApi.Row;
+import io.pekkoraft.internal.projection.admin.ProjectionApi.RowPage;
+import io.pekkoraft.internal.projection.state.ProjectionRequests;
+import io.pekkoraft.internal.projection.state.ProjectionRequests.Commit;
+import io.pekkoraft.internal.projection.state.ProjectionRequests.Detail;
+import io.pekkoraft.internal.projection.state.ProjectionRequests.ReadRows;
+import io.pekkoraft.internal.projection.state.ProjectionRequests.RowChange;
+import io.pekkoraft.internal.projection.state.ProjectionRequests.RowRead;
+import io.pekkoraft.internal.projection.state.ProjectionRequests.Transaction;
+import io.pekkoraft.internal.projection.state.ProjectionState;
+import io.pekkoraft.internal.projection.state.RowKeys;
+import io.pekkoraft.internal.projection.state.ViewState.Reservation;
+import io.pekkoraft.internal.projection.state.ViewState.Table;
+import io.pekkoraft.internal.projection.view.RowCursor;
+import io.pekkoraft.internal.projection.view.StoredProjection;
+import io.pekkoraft.internal.store.client.PayloadCodec;
+import io.pekkoraft.projection.View;
+import io.pekkoraft.projection.ViewKey;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.NoSuchElementException;
+import java.util.Optional;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.Executor;
+import java.util.stream.Stream;
+
+/**
+ * One table of a view as an operator sees it, who has only the types that the store has recorded.
+ */
+public final class StoredTable {
+  private static final int DELETE_ATTEMPTS = 20;
+
+  private final StoredProjection stored;
+  private final ProjectionState state;
+  private final String table;
+  private final PayloadCodec codec;
+  private final Executor executor;
+
+  /**
+   * @param executor for the application's serializers
+   * @throws NoSuchElementException if the view has other tables, and not this one
+   */
+  StoredTable(
+      StoredProjection stored,
+      ProjectionState state,
+      String table,
+      PayloadCodec codec,
+      Executor executor) {
+    this.stored = stored;
+    this.state = state;
+    this.table = table;
+    this.codec = codec;
+    this.executor = executor;
+    var views = state.live().stream().flatMap(it -> it.view().stream());
+    var names = views.flatMap(it -> it.tables().stream()).map(Table::name).distinct().toList();
+    if (!names.isEmpty() && !names.contains(table)) {
+      var named = names.stream().filter(it -> !it.equals(RowKeys.UNNAMED)).toList();
+      throw new NoSuchElementException(
+          PrintableText.line(
+              "View "
+                  + state.name()
+                  + (table.isEmpty() ? " has only named tables." : " has no table " + table + ".")
+                  + (named.isEmpty() ? " Name none." : " Choose one of " + named + " (--table).")));
+    }
+  }
+
+  /** Empty if no release has declared the table in a generation. */
+  private Optional<KeyType> keyTypeIn(ProjectionState generation) {
+    return generation.view().flatMap(it -> it.table(table)).map(it -> KeyType.parse(it.keyType()));
+  }
+
+  CompletionStage<RowPage> rows(
+      List<String> within, String prefix, Optional<String> after, int limit) {
+    if (keyTypeIn(state).isEmpty()) {
+      return completedStage(new RowPage(List.of(), Optional.empty()));
+    }
+    var keyType = keyTypeIn(state).get();
+    var parts = keyType.parts().stream().map(ValueType::javaType).toArray(Class<?>[]::new);
+    var query =
+        View.of("any", Object.class)
+            .withKey(parts)
+            .byKey()
+            .within(keyType.parseFirst(within).toArray());
+    if (!prefix.isEmpty()) {
+      // A number or an instant has no beginning, so a search for one means all of it.
+      var all = Stream.concat(within.stream(), Stream.of(prefix)).toList();
+      var next = keyType.parseFirst(all).get(within.size());
+      query = next instanceof String ? query.startingWith(next) : query.equalTo(next);
+    }
+    var cursor = RowCursor.of(table, after.map(query::after).orElse(query));
+    return stored
+        .scan(cursor, Detail.VALUES, limit)
+        .thenApplyAsync(
+            page ->
+                new RowPage(
+                    page.rows().stream().map(it -> show(keyType, it)).toList(),
+                    cursor.tokenAfter(page)),
+            executor);
+  }
+
+  CompletionStage<Optional<Row>> row(List<String> key) {
+    var keyType = keyTypeIn(state);
+    return Stages.mapIfPresent(keyType, it -> read(ProjectionRequests.SERVED, storedKey(it, key)))
+        .thenApplyAsync(
+            row -> row.filter(it -> it.value().isPresent()).map(it -> show(keyType.get(), it)),
+            executor);
+  }
+
+  private String storedKey(KeyType keyType, List<String> key) {
+    return RowKeys.of(table, keyType.parseAndEncode(key));
+  }
+
+  private CompletionStage<ProjectionRequests.Row> read(long generation, String key) {
+    return stored
+        .read(new ReadRows(stored.name(), generation, List.of(key)))
+        .thenApply(page -> page.rows().get(0));
+  }
+
+  private Row show(KeyType keyType, ProjectionRequests.Row stored) {
+    var key = new ViewKey(keyType.decode(RowKeys.keyInTable(stored.key()))).toString();
+    var row = stored.value().orElseThrow();
+    try {
+      var value =
+          ApplicationCode.call(
+              () ->
+                  codec
+                      .json(row)
+                      .orElseGet(() -> TextNode.valueOf(PrintableText.of(codec.decode(row)))));
+      return new Row(key, value, Optional.empty());
+    } catch (ApplicationFailure e) {
+      return new Row(key, NullNode.getInstance(), Optional.of(e.getMessage()));
+    }
+  }
+
+  /**
+   * A rebuild may have other types of keys. The row can then be named in only one of the two
+   * generations, and the other is left to a second call.
+   */
+  public CompletionStage<Boolean> delete(List<String> key) {
+    var deletions = new ArrayList<CompletionStage<Boolean>>();
+    var refusals = new ArrayList<IllegalArgumentException>();
+    for (var generation : state.live()) {
+      try {
+        keyTypeIn(generation)
+            .map(it -> storedKey(it, key))
+            .ifPresent(it -> deletions.add(delete(generation.header().generation(), it, 1)));
+      } catch (IllegalArgumentException otherType) {
+        refusals.add(otherType);
+      }
+    }
+    if (deletions.isEmpty() && !refusals.isEmpty()) {
+      throw refusals.get(0);
+    }
+    return Stages.all(deletions).thenApply(existed -> existed.contains(true));
+  }
+
+  private CompletionStage<Boolean> delete(long generation, String key, int attempt) {
+    if (attempt > DELETE_ATTEMPTS) {
+      throw new Overloaded(
+          "The row keeps changing. Pause " + stored.name() + ", and delete it again.");
+    }
+    return read(generation, key)
+        .thenApply(row -> row.value().map(it -> deletion(stored.name(), generation, row)))
+        .thenCompose(commit -> Stages.mapIfPresent(commit, stored::write))
+        .thenCompose(
+            outcome -> {
+              if (outcome.isEmpty()) {
+                return completedStage(attempt > 1); // The reply to an earlier attempt may be lost.
+              }
+              return switch (outcome.get()) {
+                case COMMITTED -> completedStage(true);
+                case INTERRUPTED -> completedStage(false); // Its generation has ended.
+                default -> delete(generation, key, attempt + 1);
+              };
+            });
+  }
+
+  /** It names the row's revision, so that a delayed copy of it can't delete a later row. */
+  private static Commit deletion(String name, long generation, ProjectionRequests.Row row) {
+    var transaction =
+        new Transaction(
+            Optional.empty(),
+            List.of(),
+            List.of(RowRead.of(row)),
+            List.of(new RowChange(row.key(), Optional.empty(), List.of())),
+            new Reservation(0, 0, 0, 0));
+    return new Commit(name, generation, List.of(), Optional.of(transaction));
+  }
+}

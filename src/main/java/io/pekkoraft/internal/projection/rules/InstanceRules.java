@@ -1,0 +1,152 @@
+package io.pekkoraft.internal.projection.rules;
+
+import io.pekkoraft.internal.core.common.util.Namespace;
+import io.pekkoraft.internal.projection.state.ProjectionRequests.Commit;
+import io.pekkoraft.internal.projection.state.ProjectionRequests.Outcome;
+import io.pekkoraft.internal.projection.state.ProjectionRequests.Register;
+import io.pekkoraft.internal.projection.state.ProjectionState;
+import io.pekkoraft.internal.projection.state.ProjectionState.Instance;
+import io.pekkoraft.internal.projection.state.SliceHandover;
+import io.pekkoraft.internal.store.Feed;
+import io.pekkoraft.internal.store.SequenceConflict;
+import io.pekkoraft.internal.store.schema.Decision;
+import io.pekkoraft.internal.store.schema.MutationBuilder;
+import java.util.List;
+import org.apache.pekko.Done;
+
+/**
+ * Decides which instance of a projection reads what, in one generation.
+ *
+ * @param state with all instances
+ */
+record InstanceRules(ProjectionKeys keys, ProjectionState state) {
+  /** Records an instance with its sources, and gives it those of their slices that are free. */
+  Decision<Done> register(Register request) {
+    var before = state.instanceOrNew(request.key());
+    if (request.sources().isEmpty()) {
+      return change -> store(state.with(before), change);
+    }
+    requireSameNamespace(request, before);
+    // Each run reports its queries one by one, and must not give up the later ones.
+    var isKnown = before.sources().containsAll(request.sources());
+    if (!isKnown) {
+      state.instances().forEach(other -> requireNoOverlap(request, other));
+    }
+    return claim(request.key(), isKnown ? before.sources() : request.sources());
+  }
+
+  /** Repeats the claim of an instance to its recorded sources. */
+  Decision<Done> claim(String key) {
+    return state
+        .instance(key)
+        .map(instance -> claim(key, instance.sources()))
+        .orElse(change -> Done.done());
+  }
+
+  private Decision<Done> claim(String key, List<Feed> sources) {
+    return change ->
+        store(SliceHandover.claim(state, key, sources, change.timestampFor(0)), change);
+  }
+
+  /** Extends the commit with which an operator sets an offset. */
+  Decision<Outcome> settingOffsets(Commit commit, Decision<Outcome> decision) {
+    return change -> {
+      var outcome = decision.applyTo(change);
+      for (var offset : commit.offsets()) {
+        var isNew = outcome == Outcome.COMMITTED && !state.hasReached(offset);
+        if (isNew && !offset.isOfPartition()) {
+          store(SliceHandover.offsetSet(state, offset), change);
+        }
+      }
+      return outcome;
+    };
+  }
+
+  /**
+   * Two tenants under one id would share their rows, and each would skip events by the other's
+   * offset.
+   */
+  private void requireSameNamespace(Register request, Instance before) {
+    var known = before.sources().stream().map(feed -> Namespace.of(feed.name())).toList();
+    if (!known.isEmpty()
+        && request.sources().stream().noneMatch(it -> known.contains(Namespace.of(it.name())))) {
+      throw refusal(
+          request,
+          "has read the events of another namespace. Give the projections of each namespace their"
+              + " own names.");
+    }
+  }
+
+  /** Only slices of one entity type can move between instances. */
+  private void requireNoOverlap(Register request, Instance other) {
+    var isSameKey = other.key().equals(request.key());
+    var hasView = request.indexes().isPresent();
+    for (var old : other.sources()) {
+      for (var feed : request.sources()) {
+        if (!feed.mayOverlap(old) || isSameKey && feed.hasSlicesOf(old)) {
+          continue;
+        }
+        if (feed.isBySlices() && feed.kind() == old.kind()) {
+          if (feed.equals(old) && !other.isRetired()) {
+            throw sameSlices(request, other);
+          }
+        } else if (hasView) {
+          throw overlapInView(request, other);
+        } else if (feed.isBySlices() != old.isBySlices() && !request.sources().contains(old)) {
+          throw otherKindOfQuery(request, other);
+        }
+      }
+    }
+  }
+
+  /** Another number of instances gives other ranges, so these two may well have different jobs. */
+  private SequenceConflict sameSlices(Register request, Instance other) {
+    return refusal(
+        request,
+        "would read the very slices of instance "
+            + other.key()
+            + ", but a projection processes each slice only once. If it replaces that instance,"
+            + " give it the same key. If it has another job, give its projection another name.");
+  }
+
+  private SequenceConflict overlapInView(Register request, Instance other) {
+    return refusal(
+        request,
+        "may read events that instance "
+            + other.key()
+            + " has read by another query or under another key, so the view would get them twice or"
+            + " not at all. Let the instances of a view read either different tags, or slices. Give"
+            + " the projection another name, or run `pekko-raft ctl rebuild "
+            + state.name()
+            + "` when all nodes have this version.");
+  }
+
+  private SequenceConflict otherKindOfQuery(Register request, Instance other) {
+    return refusal(
+        request,
+        "would repeat or miss events that instance "
+            + other.key()
+            + " has read by another kind of query. To move between tags and slices, give the"
+            + " projection another name, and let it begin with RaftProjection.withInitialOffset.");
+  }
+
+  private SequenceConflict refusal(Register request, String reason) {
+    return new SequenceConflict(
+        "Instance " + request.key() + " of projection " + state.name() + " " + reason);
+  }
+
+  /** Writes the instances and offsets that differ. */
+  private Done store(ProjectionState next, MutationBuilder change) {
+    for (var instance : next.instances()) {
+      if (!state.instances().contains(instance)) {
+        change.put(keys.instance(instance.key()), ProjectionRecords.encode(instance));
+      }
+    }
+    for (var offset : next.offsets()) {
+      if (!state.hasReached(offset)) {
+        change.put(keys.offset(offset.key(), false), ProjectionRecords.encode(offset));
+      }
+    }
+    return Done.done();
+  }
+}

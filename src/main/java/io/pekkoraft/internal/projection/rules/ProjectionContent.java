@@ -1,0 +1,82 @@
+package io.pekkoraft.internal.projection.rules;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.pekkoraft.internal.projection.state.ProjectionRequests.RowChange;
+import io.pekkoraft.internal.projection.state.ProjectionState;
+import io.pekkoraft.internal.projection.state.Skip;
+import io.pekkoraft.internal.store.replica.ReadHandle;
+import io.pekkoraft.internal.store.schema.GroupContent;
+import io.pekkoraft.internal.store.schema.Keys;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Optional;
+import java.util.TreeSet;
+import java.util.function.BiConsumer;
+import java.util.function.Consumer;
+
+/**
+ * Visits the states, rows and skipped events of the projections that one group stores, for an
+ * export. {@link GroupContent} does the same for the entities.
+ */
+public record ProjectionContent(ReadHandle handle) {
+  /** Includes those that were paused or given an offset before their start, and lack a header. */
+  public List<ProjectionState> projections() {
+    var headers = new TreeSet<byte[]>(Arrays::compareUnsigned);
+    scan(ProjectionKeys.HEADERS, (key, value) -> headers.add(key));
+    var name = projectionFrom(ProjectionKeys.CONTENT);
+    while (name.isPresent()) {
+      headers.add(ProjectionKeys.header(name.get()));
+      name = projectionFrom(new ProjectionKeys(name.get(), Integer.MAX_VALUE).prefix);
+    }
+    return headers.stream()
+        .map(Keys::idOf)
+        .map(it -> ProjectionRules.stateOf(it, whole(it).handle))
+        .filter(
+            it ->
+                it.header().exists()
+                    || it.header().pause().isPaused()
+                    || !it.instances().isEmpty()
+                    || !it.offsets().isEmpty())
+        .toList();
+  }
+
+  /** A large change of a view may be committed, and not yet applied. */
+  private ProjectionContent whole(String projection) {
+    return new ProjectionContent(ProjectionRules.withWholeChanges(projection, handle));
+  }
+
+  private Optional<String> projectionFrom(byte[] from) {
+    var first = new ArrayList<byte[]>();
+    handle.scan(from, Keys.endOf(ProjectionKeys.CONTENT), (key, value) -> !first.add(key));
+    return first.stream().findFirst().map(ProjectionKeys::nameOf);
+  }
+
+  public void rows(ProjectionState projection, Consumer<RowChange> visitor) {
+    var keys = new ProjectionKeys(projection.name(), projection.header().generation());
+    whole(projection.name())
+        .scan(
+            keys.row(""),
+            (key, value) -> {
+              var row = Rows.Stored.decode(value);
+              var rowKey = new String(keys.positionOf(key), UTF_8);
+              visitor.accept(new RowChange(rowKey, Optional.of(row.value()), row.indexKeys()));
+            });
+  }
+
+  public List<Skip> skips(ProjectionState projection) {
+    var keys = new ProjectionKeys(projection.name(), projection.header().generation());
+    return new SkipRules(keys, whole(projection.name()).handle).list();
+  }
+
+  private void scan(byte[] prefix, BiConsumer<byte[], byte[]> visitor) {
+    handle.scan(
+        prefix,
+        Keys.endOf(prefix),
+        (key, value) -> {
+          visitor.accept(key, value);
+          return true;
+        });
+  }
+}

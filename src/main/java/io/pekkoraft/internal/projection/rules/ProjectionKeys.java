@@ -1,0 +1,121 @@
+package io.pekkoraft.internal.projection.rules;
+
+import io.pekkoraft.internal.core.common.util.Bytes;
+import io.pekkoraft.internal.core.common.util.Slices;
+import io.pekkoraft.internal.projection.state.RowKeys;
+import io.pekkoraft.internal.projection.state.Skip;
+import io.pekkoraft.internal.store.ProjectionIds;
+import io.pekkoraft.internal.store.RecordOutput;
+import io.pekkoraft.internal.store.schema.Keys;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.util.Arrays;
+
+/**
+ * The keys of one generation of a projection. All have one slice, so they lie in one group, and
+ * restores, backups and the scrub treat them like those of an entity.
+ *
+ * <pre>
+ * w slice name generation v                the numbers of the view
+ *                         f                the sources of the generation before it
+ *                         g                its gap
+ *                         n key            an instance
+ *                         o key            its offset
+ *                         p key            the offset of a partition
+ *                         r key            a row: see {@link RowKeys}
+ *                         s                the summary of its skips
+ *                         t reference      a skip
+ *                         x index-key key  an index entry, whose value is the row's key
+ * </pre>
+ */
+final class ProjectionKeys {
+  static final byte[] HEADERS = {'j'};
+  static final byte[] CONTENT = {'w'};
+
+  /** All keys of this generation begin with it, and those of earlier ones are lower. */
+  final byte[] prefix;
+
+  ProjectionKeys(String name, long generation) {
+    var bytes = Keys.name(name);
+    this.prefix =
+        Keys.begin('w', sliceOf(name), Short.BYTES + bytes.length + Integer.BYTES)
+            .putShort((short) bytes.length)
+            .put(bytes)
+            .putInt(Math.toIntExact(generation))
+            .array();
+  }
+
+  static byte[] header(String name) {
+    var bytes = Keys.name(name);
+    return Keys.begin('j', sliceOf(name), bytes.length).put(bytes).array();
+  }
+
+  /** The name in any key but a header. */
+  static String nameOf(byte[] key) {
+    var lengthAt = 1 + Short.BYTES;
+    var length = ByteBuffer.wrap(key).getShort(lengthAt);
+    return new String(key, lengthAt + Short.BYTES, length, StandardCharsets.UTF_8);
+  }
+
+  private static int sliceOf(String name) {
+    return Slices.sliceOf(ProjectionIds.idOf(name));
+  }
+
+  byte[] view() {
+    return key('v', Bytes.EMPTY, "");
+  }
+
+  byte[] formerSources() {
+    return key('f', Bytes.EMPTY, "");
+  }
+
+  byte[] gap() {
+    return key('g', Bytes.EMPTY, "");
+  }
+
+  byte[] instance(String key) {
+    return key('n', Bytes.EMPTY, key);
+  }
+
+  byte[] offset(String key, boolean isOfPartition) {
+    return key(isOfPartition ? 'p' : 'o', Bytes.EMPTY, key);
+  }
+
+  byte[] skips() {
+    return key('s', Bytes.EMPTY, "");
+  }
+
+  byte[] skipList() {
+    return key('t', Bytes.EMPTY, "");
+  }
+
+  byte[] skip(Skip skip) {
+    var reference =
+        new RecordOutput().text(skip.instance()).flag(skip.reason() == Skip.Reason.MOVED);
+    return key('t', Bytes.wrap(reference.toArray()), skip.offset());
+  }
+
+  byte[] row(String key) {
+    return key('r', Bytes.EMPTY, key);
+  }
+
+  byte[] indexEntry(Bytes indexKey, String rowKey) {
+    return key('x', indexKey, rowKey);
+  }
+
+  byte[] at(Bytes position, boolean isInIndex) {
+    return key(isInIndex ? 'x' : 'r', position, "");
+  }
+
+  /** The inverse of {@link #at}. */
+  byte[] positionOf(byte[] key) {
+    return Arrays.copyOfRange(key, prefix.length + 1, key.length);
+  }
+
+  private byte[] key(char kind, Bytes middle, String end) {
+    var text = RecordOutput.utf8(end);
+    var key = ByteBuffer.allocate(prefix.length + 1 + middle.size() + text.length);
+    middle.copyTo(key.put(prefix).put((byte) kind));
+    return key.put(text).array();
+  }
+}

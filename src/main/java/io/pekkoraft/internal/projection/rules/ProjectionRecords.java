@@ -1,0 +1,208 @@
+package io.pekkoraft.internal.projection.rules;
+
+import io.pekkoraft.internal.projection.state.Gap;
+import io.pekkoraft.internal.projection.state.Ownership;
+import io.pekkoraft.internal.projection.state.ProjectionState.Header;
+import io.pekkoraft.internal.projection.state.ProjectionState.Instance;
+import io.pekkoraft.internal.projection.state.ProjectionState.Origin;
+import io.pekkoraft.internal.projection.state.ProjectionState.Pause;
+import io.pekkoraft.internal.projection.state.ProjectionState.Rebuild;
+import io.pekkoraft.internal.projection.state.ProjectionState.StoredOffset;
+import io.pekkoraft.internal.projection.state.Skip;
+import io.pekkoraft.internal.projection.state.Skips;
+import io.pekkoraft.internal.projection.state.ViewState;
+import io.pekkoraft.internal.projection.state.ViewState.Indexes;
+import io.pekkoraft.internal.projection.state.ViewState.LargeChange;
+import io.pekkoraft.internal.projection.state.ViewState.Release;
+import io.pekkoraft.internal.projection.state.ViewState.Reservation;
+import io.pekkoraft.internal.projection.state.ViewState.Table;
+import io.pekkoraft.internal.store.Feed;
+import io.pekkoraft.internal.store.Feed.Share;
+import io.pekkoraft.internal.store.RecordInput;
+import io.pekkoraft.internal.store.RecordOutput;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+
+/** The values of a projection's keys. This is part of the format on disk. */
+final class ProjectionRecords {
+  private ProjectionRecords() {}
+
+  static byte[] encode(Header header) {
+    return write(
+            new RecordOutput().number(header.generation()).number(header.origin().ordinal()),
+            header.pause())
+        .number(header.clearedIn())
+        .number(header.rebuild().generation())
+        .number(header.rebuild().phase().ordinal())
+        .toArray();
+  }
+
+  static Header header(byte[] value) {
+    var in = new RecordInput(value);
+    var header = new Header(in.number(), Origin.values()[in.integer()], pause(in));
+    return in.hasMore()
+        ? new Header(
+            header.generation(),
+            header.origin(),
+            header.pause(),
+            in.number(),
+            new Rebuild(in.number(), Rebuild.Phase.values()[in.integer()]))
+        : header;
+  }
+
+  static byte[] encode(Instance instance) {
+    return write(new RecordOutput().text(instance.key()), instance.pause())
+        .list(instance.sources(), ProjectionRecords::write)
+        .list(instance.ownership().shares(), ProjectionRecords::write)
+        .number(instance.ownership().changedAt())
+        .number(instance.ownership().askedAt())
+        .toArray();
+  }
+
+  static Instance instance(byte[] value) {
+    var in = new RecordInput(value);
+    var instance = new Instance(in.text(), pause(in), in.list(ProjectionRecords::feed));
+    return in.hasMore() ? instance.withOwnership(ownership(in)) : instance;
+  }
+
+  static byte[] encode(StoredOffset offset) {
+    return new RecordOutput()
+        .text(offset.key())
+        .flag(offset.isOfPartition())
+        .number(offset.revision())
+        .number(offset.run())
+        .optional(offset.value(), RecordOutput::payload)
+        .toArray();
+  }
+
+  static StoredOffset offset(byte[] value) {
+    var in = new RecordInput(value);
+    return new StoredOffset(
+        in.text(), in.flag(), in.number(), in.number(), in.optional(RecordInput::payload));
+  }
+
+  static byte[] encode(Skip skip) {
+    return new RecordOutput()
+        .text(skip.instance())
+        .text(skip.offset())
+        .number(skip.reason().ordinal())
+        .text(skip.cause())
+        .number(skip.at())
+        .toArray();
+  }
+
+  static Skip skip(byte[] value) {
+    var in = new RecordInput(value);
+    return new Skip(
+        in.text(), in.text(), Skip.Reason.values()[in.integer()], in.text(), in.number());
+  }
+
+  static byte[] encode(Skips skips) {
+    return new RecordOutput()
+        .number(skips.count())
+        .number(skips.listed())
+        .number(skips.listedBytes())
+        .flag(skips.isMoved())
+        .list(skips.orders().entrySet(), (out, it) -> out.text(it.getKey()).text(it.getValue()))
+        .toArray();
+  }
+
+  static Skips skips(byte[] value) {
+    var in = new RecordInput(value);
+    return new Skips(in.number(), in.integer(), in.integer(), in.flag(), orders(in));
+  }
+
+  private static Map<String, String> orders(RecordInput in) {
+    var orders = new TreeMap<String, String>();
+    in.list(it -> Map.entry(it.text(), it.text()))
+        .forEach(order -> orders.put(order.getKey(), order.getValue()));
+    return orders;
+  }
+
+  static byte[] encodeFeeds(List<Feed> feeds) {
+    return new RecordOutput().list(feeds, ProjectionRecords::write).toArray();
+  }
+
+  static List<Feed> feeds(byte[] value) {
+    return new RecordInput(value).list(ProjectionRecords::feed);
+  }
+
+  static byte[] encode(Gap gap) {
+    var out = new RecordOutput().number(gap.acceptedTo()).flag(gap.isMissed());
+    return (gap.consentTo() == 0 ? out : out.number(gap.consentTo())).toArray();
+  }
+
+  static Gap gap(byte[] value) {
+    var in = new RecordInput(value);
+    return new Gap(in.number(), in.flag(), in.hasMore() ? in.number() : 0);
+  }
+
+  static byte[] encode(ViewState view) {
+    return new RecordOutput()
+        .list(view.tables(), ProjectionRecords::write)
+        .list(view.indexes().declared(), RecordOutput::text)
+        .list(view.indexes().complete(), RecordOutput::text)
+        .optional(view.indexes().backfillFrom(), RecordOutput::bytes)
+        .number(view.indexes().changedAt())
+        .optional(view.reservation(), ProjectionRecords::write)
+        .number(view.lastWriter())
+        .number(view.newest().version())
+        .text(view.newest().shape())
+        .number(view.largeChange().number())
+        .number(view.largeChange().pieces())
+        .toArray();
+  }
+
+  static ViewState view(byte[] value) {
+    var in = new RecordInput(value);
+    return new ViewState(
+        in.list(it -> new Table(it.text(), it.text(), it.flag(), it.number(), it.number())),
+        new Indexes(
+            in.list(RecordInput::text),
+            in.list(RecordInput::text),
+            in.optional(RecordInput::bytes),
+            in.number()),
+        in.optional(it -> new Reservation(it.number(), it.number(), it.number(), it.number())),
+        in.number(),
+        new Release(in.integer(), in.text()),
+        new LargeChange(in.number(), in.integer()));
+  }
+
+  private static void write(RecordOutput out, Table it) {
+    out.text(it.name())
+        .text(it.keyType())
+        .flag(it.lacksEvents())
+        .number(it.rows())
+        .number(it.bytes());
+  }
+
+  private static RecordOutput write(RecordOutput out, Pause pause) {
+    return out.flag(pause.isPaused()).number(pause.at());
+  }
+
+  private static void write(RecordOutput out, Feed feed) {
+    out.text(feed.kind().name()).text(feed.name()).number(feed.minSlice()).number(feed.maxSlice());
+  }
+
+  private static void write(RecordOutput out, Reservation it) {
+    out.number(it.run()).number(it.waitingSince()).number(it.madeAt()).number(it.duration());
+  }
+
+  private static void write(RecordOutput out, Share share) {
+    write(out, share.feed());
+    out.number(share.after());
+  }
+
+  private static Ownership ownership(RecordInput in) {
+    return new Ownership(in.list(it -> new Share(feed(it), it.number())), in.number(), in.number());
+  }
+
+  private static Pause pause(RecordInput in) {
+    return new Pause(in.flag(), in.number());
+  }
+
+  private static Feed feed(RecordInput in) {
+    return new Feed(Feed.Kind.valueOf(in.text()), in.text(), in.integer(), in.integer());
+  }
+}

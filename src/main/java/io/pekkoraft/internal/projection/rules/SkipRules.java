@@ -1,0 +1,61 @@
+package io.pekkoraft.internal.projection.rules;
+
+import io.pekkoraft.internal.projection.state.Skip;
+import io.pekkoraft.internal.projection.state.Skip.Reason;
+import io.pekkoraft.internal.projection.state.Skips;
+import io.pekkoraft.internal.store.replica.Mutations;
+import io.pekkoraft.internal.store.replica.ReadHandle;
+import io.pekkoraft.internal.store.schema.Decision;
+import io.pekkoraft.internal.store.schema.Keys;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+
+/** Keeps the list of the envelopes that one generation of a projection has skipped. */
+record SkipRules(ProjectionKeys keys, ReadHandle store) {
+  Skips summary() {
+    return store.get(keys.skips()).map(ProjectionRecords::skips).orElse(Skips.NONE);
+  }
+
+  List<Skip> list() {
+    var all = new ArrayList<Skip>();
+    var prefix = keys.skipList();
+    store.scan(prefix, Keys.endOf(prefix), (key, value) -> all.add(ProjectionRecords.skip(value)));
+    return all;
+  }
+
+  /** Adds the skips of a commit to the batch that has its offsets. */
+  void add(List<Skip> skips, boolean hasView, Mutations.Builder batch) {
+    if (skips.isEmpty()) {
+      return;
+    }
+    var summary = summary();
+    for (var skip : skips) {
+      if (skip.reason() == Reason.MOVED && hasView) {
+        summary = summary.moved();
+      }
+      if (skip.reason() == Reason.MOVED || skip.reason() == Reason.OPERATOR) {
+        summary = summary.withOrder(skip.instance(), Optional.empty());
+      }
+      var key = keys.skip(skip);
+      var value = ProjectionRecords.encode(skip);
+      if (store.get(key).isPresent()) {
+        continue; // An at-least-once handler has got the envelope again.
+      } else if (summary.hasRoomFor(value.length)) {
+        batch.put(key, value);
+        summary = summary.plusListed(value.length);
+      } else {
+        summary = summary.plusUnlisted(1);
+      }
+    }
+    batch.put(keys.skips(), ProjectionRecords.encode(summary));
+  }
+
+  Decision<Boolean> order(String instance, String offset) {
+    var next = summary().withOrder(instance, Optional.of(offset));
+    return change -> {
+      change.put(keys.skips(), ProjectionRecords.encode(next));
+      return true;
+    };
+  }
+}

@@ -1,0 +1,75 @@
+package io.pekkoraft.internal.projection.state;
+
+import io.pekkoraft.internal.projection.state.ProjectionRequests.Backfill;
+import io.pekkoraft.internal.projection.state.ProjectionRequests.ChangeConsent;
+import io.pekkoraft.internal.projection.state.ProjectionRequests.ChangeRebuild;
+import io.pekkoraft.internal.projection.state.ProjectionRequests.ClaimSlices;
+import io.pekkoraft.internal.projection.state.ProjectionRequests.Clear;
+import io.pekkoraft.internal.projection.state.ProjectionRequests.Commit;
+import io.pekkoraft.internal.projection.state.ProjectionRequests.ImportProjection;
+import io.pekkoraft.internal.projection.state.ProjectionRequests.OrderSkip;
+import io.pekkoraft.internal.projection.state.ProjectionRequests.ReadProjection;
+import io.pekkoraft.internal.projection.state.ProjectionRequests.ReadRows;
+import io.pekkoraft.internal.projection.state.ProjectionRequests.ReadSkips;
+import io.pekkoraft.internal.projection.state.ProjectionRequests.RecordGap;
+import io.pekkoraft.internal.projection.state.ProjectionRequests.Register;
+import io.pekkoraft.internal.projection.state.ProjectionRequests.RollBack;
+import io.pekkoraft.internal.projection.state.ProjectionRequests.RowPage;
+import io.pekkoraft.internal.projection.state.ProjectionRequests.RowSample;
+import io.pekkoraft.internal.projection.state.ProjectionRequests.SampleRows;
+import io.pekkoraft.internal.projection.state.ProjectionRequests.ScanRows;
+import io.pekkoraft.internal.projection.state.ProjectionRequests.SetPaused;
+import io.pekkoraft.internal.projection.state.ProjectionRequests.WatchProjection;
+import io.pekkoraft.internal.projection.state.ProjectionRequests.WatchedState;
+import java.util.List;
+
+/**
+ * The visitors for the {@link ProjectionRequests}, which let the compiler check that each kind of
+ * request has a rule. A new kind also needs an entry in {@code ProjectionRequestFormat}, whose test
+ * fails until it has one.
+ */
+public final class ProjectionRequestHandler {
+  private ProjectionRequestHandler() {}
+
+  /** Decides each kind of {@link ProjectionRequests.Write}. */
+  public interface OfWrite<T> {
+    T register(Register request);
+
+    T claimSlices(ClaimSlices request);
+
+    T commit(Commit request);
+
+    T orderSkip(OrderSkip request);
+
+    T recordGap(RecordGap request);
+
+    T changeConsent(ChangeConsent request);
+
+    T backfill(Backfill request);
+
+    T setPaused(SetPaused request);
+
+    T changeRebuild(ChangeRebuild request);
+
+    T rollBack(RollBack request);
+
+    T clear(Clear request);
+
+    T importProjection(ImportProjection request);
+  }
+
+  /** Answers each kind of {@link ProjectionRequests.Read}. */
+  public interface OfRead {
+    ProjectionState readProjection(ReadProjection request);
+
+    WatchedState watchProjection(WatchProjection request);
+
+    List<Skip> readSkips(ReadSkips request);
+
+    RowPage readRows(ReadRows request);
+
+    List<RowPage> scanRows(ScanRows request);
+
+    RowSample sampleRows(SampleRows request);
+  }
+}

@@ -1,0 +1,179 @@
+package io.pekkoraft.internal.ops.repair;
+
+import static io.pekkoraft.Futures.await;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import com.typesafe.config.ConfigFactory;
+import io.pekkoraft.internal.core.common.util.Namespace;
+import io.pekkoraft.internal.ops.repair.Cleanup.Data;
+import io.pekkoraft.internal.ops.repair.RepairReport.Status;
+import io.pekkoraft.internal.projection.state.ProjectionRequests.Commit;
+import io.pekkoraft.internal.projection.state.ProjectionRequests.Register;
+import io.pekkoraft.internal.projection.state.ProjectionState.StoredOffset;
+import io.pekkoraft.internal.store.EventRequest.Append;
+import io.pekkoraft.internal.store.EventRequest.Prune;
+import io.pekkoraft.internal.store.EventRequest.SaveSnapshot;
+import io.pekkoraft.internal.store.EventRequest.SaveState;
+import io.pekkoraft.internal.store.EventRequest.Watch;
+import io.pekkoraft.internal.store.Feed;
+import io.pekkoraft.internal.store.SnapshotRecord;
+import io.pekkoraft.internal.store.TestEvents;
+import io.pekkoraft.internal.store.client.PayloadCodec;
+import io.pekkoraft.internal.store.plugin.repair.EntityChanges;
+import io.pekkoraft.internal.store.writer.ScriptedStore;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
+import org.apache.pekko.persistence.query.Sequence;
+import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** What repairs refuse, on a store in memory. The application has another snapshot store. */
+class ConsequencesTest {
+  private static final String ID = "Cart|1";
+
+  @AutoClose("shutdownTestKit")
+  private static final ActorTestKit KIT =
+      ActorTestKit.create(
+          ConfigFactory.parseString(
+              "pekko.persistence.snapshot-store.plugin = pekko.persistence.snapshot-store.local"));
+
+  private final ScriptedStore store = new ScriptedStore(1);
+  private final EntityChanges changes =
+      new EntityChanges(store, Duration.ofMinutes(1), Namespace.DEFAULT);
+  private final PayloadCodec codec = new PayloadCodec(KIT.system());
+
+  private CleanupRun runOf(Cleanup cleanup) {
+    return new CleanupRun(KIT.system(), cleanup, changes, (entities, timeout) -> {});
+  }
+
+  private RepairReport preview(Cleanup cleanup) {
+    return runOf(cleanup).preview(Optional.empty()).report();
+  }
+
+  private Status cleanUp(Data data) {
+    var cleanup = Cleanup.ofId(data, ID);
+    return CleanupRun.applyAll(preview(cleanup), runOf(cleanup)::apply).changes().get(0).status();
+  }
+
+  private static String risks(RepairReport report) {
+    return String.join(" ", report.changes().get(0).risks());
+  }
+
+  private long append(String id) throws Exception {
+    store.write(TestEvents.append(id, 1, 1));
+    return await(changes.ask(TestEvents.replay(id, 1))).offsets().get(0);
+  }
+
+  private RepairReport replace(long offset, RepairOption... options) {
+    return new EventReplacement(
+            ID,
+            1,
+            offset,
+            TestEvents.payload(2).sha256(),
+            stored -> codec.encodeAsync("new").join(),
+            Set.of(options))
+        .run(KIT.system(), changes, /* isPreview= */ false);
+  }
+
+  private void catchUp() throws Exception {
+    var end = await(store.ask(Watch.end(0), Duration.ZERO)).lastOffset();
+    var value = Optional.of(codec.encodeAsync(new Sequence(end)).join());
+    var offset = new StoredOffset("1", false, Commit.ANY_REVISION, 0, value);
+    store.write(new Commit("carts", 0, List.of(offset), Optional.empty()));
+  }
+
+  @ParameterizedTest
+  @CsvSource({"EVENTS, SNAPSHOTS", "SNAPSHOTS, EVENTS"})
+  @DisplayName("of two cleanups that each rely on what the other deletes, the slower is skipped")
+  void rivals(Data slow, Data fast) throws Exception {
+    append(ID);
+    store.write(new SaveSnapshot(ID, new SnapshotRecord(1, 7, codec.encodeAsync("s").join())));
+    store.beforeEachRequest(
+        request -> {
+          if (request instanceof Prune) {
+            store.beforeEachRequest(later -> {});
+            assertThat(cleanUp(fast)).isEqualTo(Status.DONE);
+          }
+        });
+
+    assertThat(cleanUp(slow)).isEqualTo(Status.SKIPPED);
+    assertThat(await(changes.inspect(ID)).hasData()).isTrue();
+  }
+
+  @Test
+  @DisplayName("an id that looks empty may have a snapshot in another plugin")
+  void looksEmpty() throws Exception {
+    append(ID);
+    await(changes.deleteEventsTo(ID, 1));
+
+    assertThat(risks(preview(Cleanup.ofPrefix(Data.ENTITIES, "Cart|")))).contains("looks empty");
+  }
+
+  @Test
+  @DisplayName("a reset fails until the projections of a state have seen its deletion")
+  void resetOfState() throws Exception {
+    var impatient = new EntityChanges(store, Duration.ofMillis(99), Namespace.DEFAULT);
+    store.write(new SaveState(ID, TestEvents.state(1, 5, 1)));
+    store.write(
+        new Register(
+            "carts", 0, "1", Optional.empty(), List.of(new Feed(Feed.Kind.STATES_BY_TAG, "t"))));
+    catchUp();
+    await(changes.deleteEntity(ID, /* keepsState= */ false));
+
+    assertThatThrownBy(() -> await(impatient.reset(ID, true, true)))
+        .hasMessageContaining("yet to process its data: carts");
+
+    catchUp();
+    await(impatient.reset(ID, true, true));
+    assertThat(await(changes.inspect(ID)).summary().revision()).isZero();
+  }
+
+  @Test
+  @DisplayName("a snapshot before the first event is needed for a recovery")
+  void initialSnapshot() throws Exception {
+    store.write(new SaveSnapshot(ID, TestEvents.snapshot(0, 1)));
+    append(ID);
+    store.write(new SaveSnapshot(ID, TestEvents.snapshot(1, 1)));
+
+    assertThat(risks(preview(Cleanup.ofId(Data.SNAPSHOTS, ID))))
+        .contains("no events for snapshot 0");
+  }
+
+  @Test
+  @DisplayName("a snapshot is needed if a migrated history lacks an event before it")
+  void gap() throws Exception {
+    append(ID);
+    store.write(Append.imported(ID, TestEvents.append(ID, 3, 3).events(), List.of()));
+    store.write(new SaveSnapshot(ID, TestEvents.snapshot(3, 1)));
+
+    assertThat(risks(preview(Cleanup.ofId(Data.SNAPSHOTS, ID)))).contains("without event 2");
+  }
+
+  @Test
+  @DisplayName("an event that was read from one namespace does not replace its twin in another")
+  void otherNamespace() throws Exception {
+    append(ID);
+    var foreign = append("@b:" + ID);
+
+    assertThatThrownBy(() -> replace(foreign, RepairOption.FORCE))
+        .hasMessageContaining("Check the namespace");
+  }
+
+  @Test
+  @DisplayName("snapshots in another plugin do not silently outlast a replacement or a deletion")
+  void otherSnapshotStore() throws Exception {
+    var offset = append(ID);
+
+    assertThat(risks(replace(offset))).contains("other store");
+    assertThat(risks(replace(offset, RepairOption.KEEP_SNAPSHOTS))).isEmpty();
+    assertThat(preview(Cleanup.ofId(Data.ENTITIES, ID)).notes())
+        .anyMatch(it -> it.contains("other store"));
+  }
+}

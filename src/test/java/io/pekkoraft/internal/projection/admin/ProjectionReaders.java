@@ -1,0 +1,15 @@
+package io.pekkoraft.internal.projection.admin;
+
+import io.pekkoraft.internal.node.Node;
+import io.pekkoraft.internal.ops.status.ClusterMonitor;
+import org.apache.pekko.actor.typed.ActorSystem;
+
+/** Creates the {@link ProjectionReader} of a node, as the admin routes do. */
+public final class ProjectionReaders {
+  private ProjectionReaders() {}
+
+  public static ProjectionReader of(ActorSystem<?> system) {
+    return new ProjectionReader(
+        system, Node.get(system).client(), ClusterMonitor.get(system).projections().orElseThrow());
+  }
+}
