@@ -84,6 +84,10 @@
     <tests.quiet>true</tests.quiet>
     <!-- Most tests are so short that the optimizing compiler would take longer than it saves. -->
     <tests.compiler>-XX:TieredStopAtLevel=1</tests.compiler>
+    <!-- A test fails after this time; 0 for no limit. See DefaultTimeout. -->
+    <tests.timeout-minutes>10</tests.timeout-minutes>
+    <!-- The option for JaCoCo's agent, which only the search sets. -->
+    <tests.agent/>
     <junit.version>5.13.4</junit.version>
     <assertj.version>3.27.4</assertj.version>
     <archunit.version>1.4.1</archunit.version>
@@ -509,11 +513,12 @@
       </properties>
     </profile>
     <profile>
-      <!-- A test that -Dtest=... names runs whatever its tier, and prints to the console. -->
+      <!-- A test that -Dtest=... names runs whatever its tier, prints to the console, and has no timeout, because it may be a long run. -->
       <id>named-tests</id>
       <activation><property><name>test</name></property></activation>
       <properties>
         <tests.quiet>false</tests.quiet>
+        <tests.timeout-minutes>0</tests.timeout-minutes>
         <tests.excluded>nothing</tests.excluded>
         <tests.later>nothing</tests.later>
         <slow.skip>true</slow.skip>
@@ -531,16 +536,66 @@
       </properties>
     </profile>
     <profile>
-      <!-- mvn -Psearch -Dsim.minutes=M runs all simulations with new seeds. -->
+      <!-- mvn -Psearch -Dsim.minutes=M runs all simulations with new seeds, and reports which lines they have executed. -->
       <id>search</id>
       <properties>
         <test>SeedSearch</test>
         <tests.quiet>false</tests.quiet>
+        <tests.timeout-minutes>0</tests.timeout-minutes>
+        <tests.forks>1</tests.forks>
         <tests.compiler>-XX:+TieredCompilation</tests.compiler>
+        <jacoco.skip>false</jacoco.skip>
       </properties>
       <build>
-        <defaultGoal>test</defaultGoal>
+        <defaultGoal>test jacoco:report exec:exec@coverage</defaultGoal>
+        <plugins>
+          <plugin>
+            <groupId>org.jacoco</groupId>
+            <artifactId>jacoco-maven-plugin</artifactId>
+            <version>0.8.13</version>
+            <configuration>
+              <propertyName>tests.agent</propertyName>
+              <append>false</append>
+              <!-- The agent ignores the classes of Pekko and the JDK, so these keep their speed. -->
+              <includes><include>io/pekkoraft/**</include></includes>
+              <excludes>
+                <exclude>io/pekkoraft/testkit/**</exclude>
+                <exclude>io/pekkoraft/tool/**</exclude>
+              </excludes>
+              <outputDirectory>${project.build.directory}/search-coverage</outputDirectory>
+            </configuration>
+            <executions>
+              <execution>
+                <id>agent</id>
+                <goals><goal>prepare-agent</goal></goals>
+              </execution>
+            </executions>
+          </plugin>
+          <plugin>
+            <groupId>org.codehaus.mojo</groupId>
+            <artifactId>exec-maven-plugin</artifactId>
+            <executions>
+              <execution>
+                <id>coverage</id>
+                <goals><goal>exec</goal></goals>
+                <configuration>
+                  <skip>${jacoco.skip}</skip>
+                  <executable>${project.basedir}/tools/print-coverage</executable>
+                  <arguments><argument>${project.build.directory}/search-coverage/jacoco.csv</argument></arguments>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+        </plugins>
       </build>
+    </profile>
+    <profile>
+      <!-- The replay of one seed needs no report of its coverage. -->
+      <id>one-seed</id>
+      <activation><property><name>sim.seed</name></property></activation>
+      <properties>
+        <jacoco.skip>true</jacoco.skip>
+      </properties>
     </profile>
     <profile>
       <!-- mvn -Prelease package adds the jar with the Javadoc, and the bill of materials. verify signs them. -->
@@ -725,7 +780,7 @@
         <version>3.5.3</version>
         <configuration>
           <!-- With only the C1 compiler, the code cache would have 48 MiB, which the tests fill. The other options save about 15 % of the time. -->
-          <argLine>-Xms1g -Xmx2g -XX:+UseSerialGC -XX:MetaspaceSize=256m -XX:ReservedCodeCacheSize=240m -XX:+IgnoreUnrecognizedVMOptions -XX:+UseTransparentHugePages -XX:+UnlockDiagnosticVMOptions -XX:-BytecodeVerificationRemote ${tests.compiler}</argLine>
+          <argLine>-Xms1g -Xmx2g -XX:+UseSerialGC -XX:MetaspaceSize=256m -XX:ReservedCodeCacheSize=240m -XX:+IgnoreUnrecognizedVMOptions -XX:+UseTransparentHugePages -XX:+UnlockDiagnosticVMOptions -XX:-BytecodeVerificationRemote ${tests.compiler} @{tests.agent}</argLine>
           <trimStackTrace>false</trimStackTrace>
           <!-- Surefire would print two lines for each class. TestOutput shows failures and progress. -->
           <statelessTestsetInfoReporter><disable>${tests.quiet}</disable></statelessTestsetInfoReporter>
@@ -733,6 +788,10 @@
             <tests.full>${tests.full}</tests.full>
             <tests.short>${tests.short}</tests.short>
             <tests.quiet>${tests.quiet}</tests.quiet>
+            <tests.timeout-minutes>${tests.timeout-minutes}</tests.timeout-minutes>
+            <!-- Lets JUnit find DefaultTimeout as a service. -->
+            <junit.jupiter.extensions.autodetection.enabled>true</junit.jupiter.extensions.autodetection.enabled>
+            <junit.jupiter.extensions.autodetection.include>io.pekkoraft.*</junit.jupiter.extensions.autodetection.include>
             <!-- Timeouts for expected messages. They are long because a busy machine may be slow. -->
             <pekko.actor.testkit.typed.single-expect-default>15s</pekko.actor.testkit.typed.single-expect-default>
             <pekko.actor.testkit.typed.filter-leeway>15s</pekko.actor.testkit.typed.filter-leeway>

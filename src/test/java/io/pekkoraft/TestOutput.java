@@ -75,6 +75,11 @@ public final class TestOutput implements TestExecutionListener {
     }
   }
 
+  /** Prints a line on the console, even if the output of the tests goes to files. */
+  public static void showOnConsole(String line) {
+    CONSOLE.println(line);
+  }
+
   private static void showTime(Class<?> testClass, Duration took) {
     var lacksMark = RUNS_FAST_TESTS && !ALWAYS_RUN.matcher(testClass.getSimpleName()).matches();
     CONSOLE.printf(

@@ -22,6 +22,11 @@ import org.apache.pekko.actor.setup.ActorSystemSetup;
  * <p>A run that fails is repeated with the same seed, to record its last events for the error
  * message. With Logback, the nodes log only in that repetition, and with {@code -Dsim.seed=N}.
  *
+ * <p>A run that hangs also fails: after a million steps at one instant of virtual time, or when one
+ * step has been blocked or computing for 120 seconds ({@code -Dsim.timeout-seconds=N}; 0 for no
+ * limit). If that step does not react to an interrupt, the seed and the stack are printed and the
+ * JVM is halted.
+ *
  * <pre>{@code
  * Simulation.of(Counter::new).peers(3).seed(42).run(cluster -> {
  *   var old = cluster.awaitLeader();
@@ -176,6 +181,8 @@ public final class Simulation {
       return Long.getLong("sim.seed") == null
           ? MutedNodes.during(() -> run(test, hashOnly))
           : run(test, hashOnly);
+    } catch (Watchdog.Hang hang) {
+      throw hang; // A second run would only hang again.
     } catch (Error | RuntimeException first) {
       var trace = new Trace(TRACE_LINES);
       try {
@@ -212,6 +219,10 @@ public final class Simulation {
   }
 
   private Run run(Consumer<Cluster> test, Trace trace) {
+    return Watchdog.runSteps(seed, trace::steps, () -> runOnNewCluster(test, trace));
+  }
+
+  private Run runOnNewCluster(Consumer<Cluster> test, Trace trace) {
     var cluster = new Cluster(seed, trace, peers, machine, config, setup, awaitsGroupFormation);
     test.accept(cluster);
     new FinalCheck(cluster).run();

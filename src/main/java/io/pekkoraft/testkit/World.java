@@ -23,6 +23,13 @@ final class World {
   private static final int MAX_MAILBOX_SIZE = 10_000;
   private static final int STEPS_PER_MAILBOX_CHECK = 64;
 
+  /**
+   * The maximum number of tasks and events at one instant of virtual time. Actors that answer each
+   * other's messages forever would otherwise keep the virtual time, and so every timeout, from
+   * advancing.
+   */
+  static final int MAX_STEPS_PER_INSTANT = 1_000_000;
+
   /** The node whose code runs, or is booted, on this thread. */
   private static final ThreadLocal<Node> CURRENT = new ThreadLocal<>();
 
@@ -35,6 +42,7 @@ final class World {
       new PriorityQueue<>(Comparator.comparingLong(Event::at).thenComparingLong(Event::number));
   private long now;
   private long nextEventNumber;
+  private int stepsAtThisInstant;
   private int runningTasks;
   private Throwable failure;
   private volatile Throwable foreignThreadError;
@@ -217,14 +225,45 @@ final class World {
             }
             var next = events.peek();
             if (next == null || next.at() > deadline) {
-              now = Math.max(now, deadline);
+              advanceTo(deadline);
               return false;
             }
             events.poll();
-            now = Math.max(now, next.at());
+            advanceTo(next.at());
+            countStep(next.node, next.action);
             next.fire();
           }
         });
+  }
+
+  private void advanceTo(long nanos) {
+    if (nanos > now) {
+      now = nanos;
+      stepsAtThisInstant = 0;
+    }
+  }
+
+  /**
+   * Fails the run in a livelock, or if the {@link Watchdog} has found a hang. An actor may have
+   * caught the watchdog's interrupt, and would block again with its next message.
+   *
+   * @param node null for an event of the simulation itself
+   */
+  private void countStep(Node node, Runnable body) {
+    Watchdog.hangOfCurrentThread().ifPresent(this::fail);
+    if (++stepsAtThisInstant > MAX_STEPS_PER_INSTANT) {
+      fail(
+          new AssertionError(
+              "livelock: %d steps have run without virtual time advancing. The last step ran %s%s"
+                  .formatted(
+                      MAX_STEPS_PER_INSTANT, describe(body), node == null ? "" : " on " + node)));
+    }
+  }
+
+  private static String describe(Runnable body) {
+    return body instanceof Mailbox mailbox && mailbox.actor() != null
+        ? "the actor " + mailbox.actor().self().path().toStringWithoutAddress()
+        : "a callback of " + body.getClass().getNestHost().getName();
   }
 
   private void throwFailure() {
@@ -264,6 +303,7 @@ final class World {
       return;
     }
     trace.step(now, task.node(), task.body());
+    countStep(task.node(), task.body());
     requireBoundedMailbox(task);
     runningTasks++;
     try {

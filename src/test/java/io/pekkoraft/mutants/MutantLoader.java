@@ -1,6 +1,7 @@
 package io.pekkoraft.mutants;
 
 import io.pekkoraft.testkit.NodeConfig;
+import io.pekkoraft.testkit.Watchdog;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -34,8 +35,12 @@ final class MutantLoader extends ClassLoader {
           Path.of("target/test-classes/io/pekkoraft/testkit"),
           Path.of("target/test-classes/io/pekkoraft/mutants"));
 
-  /** A class that the parent always loads, because reading the configuration takes long. */
-  private static final String SHARED_CONFIG_CLASS = NodeConfig.class.getName();
+  /**
+   * Classes that the parent always loads, with their nested classes. Reading the configuration
+   * takes long, and each copy of the watchdog would start a thread.
+   */
+  private static final List<String> SHARED_CLASSES =
+      List.of(NodeConfig.class.getName(), Watchdog.class.getName());
 
   private static final JavaCompiler COMPILER = ToolProvider.getSystemJavaCompiler();
 
@@ -56,7 +61,7 @@ final class MutantLoader extends ClassLoader {
   @Override
   protected Class<?> loadClass(String name, boolean resolve) throws ClassNotFoundException {
     if (!redefinedPackages.contains(PackageDependencies.packageOf(name))
-        || name.equals(SHARED_CONFIG_CLASS)) {
+        || SHARED_CLASSES.contains(name.split("\\$")[0])) {
       return super.loadClass(name, resolve);
     }
     synchronized (getClassLoadingLock(name)) {

@@ -6,18 +6,15 @@ import static org.assertj.core.api.Assertions.assertThat;
 import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
 import io.pekkoraft.FullTier;
+import io.pekkoraft.TestOutput;
 import java.io.IOException;
 import java.nio.file.Files;
-import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
 import java.util.Set;
-import java.util.function.Predicate;
-import java.util.regex.Pattern;
-import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -30,17 +27,15 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Checks that every mutant is caught by its story. {@code target/mutants.md} lists the story, the
- * broken rule and the seed of each mutant. {@code -Dmutants.from=N} starts with seed N, and {@code
- * -Dmutants.named=REGEX} selects mutants by name. {@code -Pshort} runs every eighth.
+ * broken rule and the seed of each mutant. {@link MutantSelection} decides which mutants run.
+ * {@code -Dmutants.from=N} starts with seed N, and {@code -Dmutants.seeds=N} tries up to N seeds.
  */
 @Tag("simulated")
 @FullTier
 class MutantTest {
   private static final Optional<Long> FIRST_SEED =
       Optional.ofNullable(Long.getLong("mutants.from"));
-  private static final Predicate<String> NAME_FILTER =
-      Pattern.compile(System.getProperty("mutants.named", "")).asPredicate();
-  private static final int STRIDE = Boolean.getBoolean("tests.short") ? 8 : 1;
+  private static final MutantSelection SELECTION = MutantSelection.of(System.getProperties());
   private static final Logger ROOT_LOGGER =
       (Logger) LoggerFactory.getLogger(org.slf4j.Logger.ROOT_LOGGER_NAME);
   private static final Level ORIGINAL_LOG_LEVEL = ROOT_LOGGER.getLevel();
@@ -66,13 +61,16 @@ class MutantTest {
     table.add("|---|---|---|---|---|---|");
     table.addAll(REPORT_ROWS);
     REPORT_ROWS.clear();
-    Files.write(Path.of("target", "mutants.md"), table);
+    Files.write(SELECTION.reportFile(), table);
     table.forEach(System.out::println);
   }
 
   static Stream<Mutant> mutants() {
-    var named = Mutants.all().filter(mutant -> NAME_FILTER.test(mutant.name())).toList();
-    return IntStream.iterate(0, i -> i < named.size(), i -> i + STRIDE).mapToObj(named::get);
+    var selected = SELECTION.mutants();
+    TestOutput.showOnConsole(
+        "MutantTest runs %d of %d mutants. Repeat it with: %s"
+            .formatted(selected.size(), Mutants.all().count(), SELECTION.command()));
+    return selected.stream();
   }
 
   @ParameterizedTest(name = "{0}")
@@ -82,13 +80,17 @@ class MutantTest {
     var startNanos = System.nanoTime();
     var runner = new StoryRunner(mutant);
     var first = FIRST_SEED.orElse(mutant.firstSeed());
+    var seeds = Integer.getInteger("mutants.seeds", mutant.story().seeds());
     var seed = first;
     var message = runner.run(mutant.story(), seed);
-    while (message == null && seed < first + mutant.story().seeds() - 1) {
+    while (message == null && seed < first + seeds - 1) {
       message = runner.run(mutant.story(), ++seed);
     }
     assertThat(message)
-        .as("the failure of %s, which must catch \"%s\"", mutant.story(), mutant)
+        .as(
+            "the failure of %s, which must catch \"%s\". To look for another seed, run: %s"
+                + " -Dmutants.seeds=2000",
+            mutant.story(), mutant, MutantSelection.commandFor(mutant))
         .startsWith("Seed " + seed + " failed: ");
     assertThat(message)
         .doesNotContain("the simulation is not deterministic", "A thread outside the simulation");

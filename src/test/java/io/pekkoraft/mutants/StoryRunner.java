@@ -1,15 +1,18 @@
 package io.pekkoraft.mutants;
 
+import io.pekkoraft.testkit.Watchdog;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.function.LongFunction;
 
 /** Runs stories against the mutated classes of one {@link Mutant}. */
 final class StoryRunner {
+  private final Mutant mutant;
   private final MutantLoader loader;
   private final Map<String, LongFunction<String>> stories = new TreeMap<>();
 
   StoryRunner(Mutant mutant) {
+    this.mutant = mutant;
     loader = new MutantLoader(mutant);
     try {
       for (var story : loader.loadClass(Story.class.getName()).getEnumConstants()) {
@@ -32,7 +35,14 @@ final class StoryRunner {
     // Pekko uses the context class loader for the classes that its configuration names.
     thread.setContextClassLoader(loader);
     try {
-      return stories.get(story.name()).apply(seed);
+      var subject =
+          "The story %s with the seed %d and the mutant \"%s\". Repeat it with: %s"
+              .formatted(
+                  story,
+                  seed,
+                  mutant,
+                  MutantSelection.commandFor(mutant) + " -Dmutants.from=" + seed);
+      return Watchdog.runSeed(subject, () -> stories.get(story.name()).apply(seed));
     } finally {
       thread.setContextClassLoader(previousLoader);
     }

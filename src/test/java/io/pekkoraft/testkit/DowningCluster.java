@@ -72,8 +72,12 @@ final class DowningCluster {
       long seed, int disks, boolean trustsRefusals, Consumer<DowningCluster> story) {
     var cluster = new DowningCluster(seed, disks, trustsRefusals);
     try {
-      story.accept(cluster);
-      return cluster;
+      return Watchdog.runSeed(
+          "Seed " + seed,
+          () -> {
+            story.accept(cluster);
+            return cluster;
+          });
     } catch (AssertionError e) {
       var last =
           cluster.history.subList(Math.max(0, cluster.history.size() - 60), cluster.history.size());

@@ -80,8 +80,13 @@ final class Hosts {
     var log = LoggedErrors.watch(hosts);
     var uuids = SeededUuids.install(seed);
     try {
-      story.accept(hosts);
-      return hosts;
+      return Watchdog.runSteps(
+          seed,
+          hosts.trace::steps,
+          () -> {
+            story.accept(hosts);
+            return hosts;
+          });
     } catch (AssertionError | RuntimeException e) {
       throw new AssertionError(
           "Seed "

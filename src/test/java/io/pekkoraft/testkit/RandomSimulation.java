@@ -54,12 +54,17 @@ enum RandomSimulation {
    * @throws AssertionError with the command that repeats the run, if it fails
    */
   void run(long seed) {
+    var command = "mvn -Psearch -Dsim.only=%s -Dsim.seed=%d".formatted(this, seed);
     try {
-      story.accept(seed);
+      Watchdog.runSeed(
+          command,
+          () -> {
+            story.accept(seed);
+            return null;
+          });
     } catch (Throwable failure) {
       throw new AssertionError(
-          "%s has failed with the seed %d. Repeat it with:%n  mvn -Psearch -Dsim.only=%1$s -Dsim.seed=%2$d"
-              .formatted(this, seed),
+          "%s has failed with the seed %d. Repeat it with:%n  %s".formatted(this, seed, command),
           failure);
     }
   }

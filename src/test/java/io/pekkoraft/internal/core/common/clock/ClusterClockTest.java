@@ -10,6 +10,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.pekkoraft.Slow;
 import io.pekkoraft.internal.core.common.clock.TestClocks.Machine;
 import io.pekkoraft.internal.ops.adminapi.AdminJson;
+import io.pekkoraft.testkit.Watchdog;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.List;
@@ -274,6 +275,15 @@ public class ClusterClockTest {
 
   /** Any clocks jump, but never most of them for the settling time, and one node always runs. */
   public static void randomFaults(long seed) {
+    Watchdog.runSeed(
+        "Seed " + seed,
+        () -> {
+          injectFaults(seed);
+          return null;
+        });
+  }
+
+  private static void injectFaults(long seed) {
     var random = new Random(seed);
     var world =
         seed % 2 == 0

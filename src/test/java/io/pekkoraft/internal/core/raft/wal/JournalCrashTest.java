@@ -9,6 +9,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.pekkoraft.Seeds;
 import io.pekkoraft.Slow;
 import io.pekkoraft.internal.core.raft.wal.ModelDisk.Defect;
+import io.pekkoraft.testkit.Watchdog;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -154,6 +155,15 @@ public class JournalCrashTest {
     }
 
     void run() throws IOException {
+      Watchdog.runSeed(
+          "Seed " + seed,
+          () -> {
+            injectFaults();
+            return null;
+          });
+    }
+
+    private void injectFaults() throws IOException {
       for (int fault = 0; fault < FAULTS_PER_SEED; fault++) {
         disk.scheduleFault(
             1 + random.nextInt(random.nextInt(3) == 0 ? 20 : 150), random.nextInt(3) > 0);
