@@ -713,6 +713,7 @@ class ArchitectureTest {
     "internal.store.plugin.A, internal.projection.state.B",
     "internal.store.A, persistence.javadsl.RaftReadJournal",
     "internal.recovery.backup.A, store.javadsl.StoredEntities",
+    "internal.recovery.backup.A, internal.ops.adminapi.B",
     "internal.core.raft.A, javadsl.RaftGroup"
   })
   void refusedDependencies(String user, String used) {

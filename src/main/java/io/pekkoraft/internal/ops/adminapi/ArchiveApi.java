@@ -3,6 +3,7 @@ package io.pekkoraft.internal.ops.adminapi;
 import com.fasterxml.jackson.annotation.JsonInclude;
 import io.pekkoraft.admin.backup.BackupProgress;
 import io.pekkoraft.admin.backup.RestorableRange;
+import io.pekkoraft.internal.recovery.archive.Undeleted;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
@@ -25,11 +26,6 @@ public interface ArchiveApi {
    */
   @JsonInclude(JsonInclude.Include.NON_ABSENT)
   record UndeleteRequest(Optional<String> namespace, String id, Instant time, boolean force) {}
-
-  /**
-   * @param shift what was added to the sequence numbers
-   */
-  record Undeleted(int events, boolean snapshot, boolean state, long shift) {}
 
   /**
    * @param isComplete false if the closing goes on, and the client should repeat its request

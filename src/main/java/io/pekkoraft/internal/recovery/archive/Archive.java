@@ -6,8 +6,8 @@ import com.fasterxml.jackson.databind.JsonNode;
 import io.pekkoraft.admin.backup.BackupException;
 import io.pekkoraft.internal.core.common.util.Bytes;
 import io.pekkoraft.internal.core.common.util.FormatVersions;
+import io.pekkoraft.internal.core.common.values.RecordJson;
 import io.pekkoraft.internal.core.raft.serialization.RaftCbor;
-import io.pekkoraft.internal.ops.adminapi.AdminJson;
 import io.pekkoraft.internal.recovery.backup.BackupDirectory;
 import io.pekkoraft.internal.recovery.objectstore.DirectoryStore;
 import io.pekkoraft.internal.recovery.objectstore.ObjectStore;
@@ -128,7 +128,7 @@ public record Archive(ObjectStore store) implements AutoCloseable {
 
   /** Uploads a {@link #compress compressed} segment, under the name that its catalog gives it. */
   void put(Catalog catalog, byte[] segment) {
-    var head = Gzip.compress(AdminJson.write(catalog));
+    var head = Gzip.compress(RecordJson.write(catalog));
     var length = ByteBuffer.allocate(Integer.BYTES).putInt(head.length).array();
     store.put(
         catalog.segmentId().object(), Stream.of(length, head, segment).map(Bytes::wrap).iterator());
@@ -198,11 +198,11 @@ public record Archive(ObjectStore store) implements AutoCloseable {
   /** A newer format is refused, whether or not it still looks like a catalog. */
   private static Catalog parse(byte[] json) {
     try {
-      var catalog = AdminJson.read(json, Catalog.class);
+      var catalog = RecordJson.read(json, Catalog.class);
       requireSupported(catalog.format());
       return catalog;
     } catch (IllegalArgumentException e) {
-      requireSupported(AdminJson.read(json, JsonNode.class).required("format").asInt());
+      requireSupported(RecordJson.read(json, JsonNode.class).required("format").asInt());
       throw e;
     }
   }

@@ -3,7 +3,6 @@ package io.pekkoraft.internal.recovery.archive;
 import io.pekkoraft.admin.backup.BackupProgress;
 import io.pekkoraft.admin.backup.RestorableRange;
 import io.pekkoraft.internal.core.common.values.BackupProgressValue;
-import io.pekkoraft.internal.ops.adminapi.ArchiveApi;
 import io.pekkoraft.internal.recovery.backup.ScratchSpace;
 import io.pekkoraft.internal.store.EventRequest.Inspect;
 import io.pekkoraft.internal.store.SequenceConflict;
@@ -129,8 +128,7 @@ public final class ArchiveReads {
   }
 
   /** Writes a copy from {@link #entity} back to the running store. */
-  public CompletionStage<ArchiveApi.Undeleted> undelete(
-      String persistenceId, EntityCopy copy, boolean force) {
+  public CompletionStage<Undeleted> undelete(String persistenceId, EntityCopy copy, boolean force) {
     return client
         .ask(new Inspect(persistenceId), WRITE_TIMEOUT)
         .thenApplyAsync(
@@ -151,7 +149,7 @@ public final class ArchiveReads {
                     .ask(request, WRITE_TIMEOUT)
                     .thenApply(
                         done ->
-                            new ArchiveApi.Undeleted(
+                            new Undeleted(
                                 request.history().events().size(),
                                 request.snapshot().isPresent(),
                                 request.state().isPresent(),

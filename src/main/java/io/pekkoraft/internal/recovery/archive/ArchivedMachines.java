@@ -1,7 +1,7 @@
 package io.pekkoraft.internal.recovery.archive;
 
 import io.pekkoraft.admin.backup.BackupException;
-import io.pekkoraft.internal.ops.adminapi.AdminJson;
+import io.pekkoraft.internal.core.common.values.RecordJson;
 import io.pekkoraft.internal.recovery.backup.BackupDirectory;
 import io.pekkoraft.internal.recovery.backup.BackupFiles;
 import io.pekkoraft.internal.recovery.backup.BackupUpload;
@@ -39,7 +39,7 @@ record ArchivedMachines(Archive archive) {
     var folder = latest.generation().machines(lastBegun(latest.generation()) + 1);
     try (var upload = new BackupUpload(archive.store(), folder)) {
       upload.putAll(files, throttle);
-      upload.put(SEGMENT, AdminJson.write(latest.end().segment()));
+      upload.put(SEGMENT, RecordJson.write(latest.end().segment()));
       upload.finish();
     }
     new BackupDirectory(archive.store(), folder).verifyFiles(size -> throttle.accept((int) size));
@@ -116,7 +116,7 @@ record ArchivedMachines(Archive archive) {
           var files = new BackupDirectory(archive.store(), folder);
           found.add(
               new StoredSet(
-                  files, AdminJson.read(files.readAll(SEGMENT), Long.class), files.info().time()));
+                  files, RecordJson.read(files.readAll(SEGMENT), Long.class), files.info().time()));
         });
     return found.stream().findFirst();
   }

@@ -3,7 +3,7 @@ package io.pekkoraft.internal.recovery.archive;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.pekkoraft.PeerId;
-import io.pekkoraft.internal.ops.adminapi.AdminJson;
+import io.pekkoraft.internal.core.common.values.RecordJson;
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
@@ -95,13 +95,13 @@ public record ArchivedStops(Archive archive) {
   /** Empty if another node has begun a stop at the same moment. */
   Optional<Stop> begin(boolean isHeld, List<PeerId> peers) {
     var stop = new Stop(newest() + 1, UUID.randomUUID().toString(), isHeld, peers);
-    var isCreated = archive.store().create(FOLDER + stop.number(), AdminJson.write(stop));
+    var isCreated = archive.store().create(FOLDER + stop.number(), RecordJson.write(stop));
     return isCreated ? Optional.of(stop) : Optional.empty();
   }
 
   void declare(FinalSegment end) {
     var object = FOLDER + end.stop() + FINAL;
-    if (!archive.store().create(object, AdminJson.write(end))) {
+    if (!archive.store().create(object, RecordJson.write(end))) {
       throw archive.damaged(object + " has other content");
     }
   }
@@ -155,7 +155,7 @@ public record ArchivedStops(Archive archive) {
 
   private <T> Optional<T> read(String object, Class<T> type) {
     try {
-      return archive.store().get(object).map(json -> AdminJson.read(json, type));
+      return archive.store().get(object).map(json -> RecordJson.read(json, type));
     } catch (IllegalArgumentException e) {
       throw archive.damaged(object + " can't be read");
     }

@@ -6,7 +6,7 @@ import io.pekkoraft.admin.backup.BackupException;
 import io.pekkoraft.admin.backup.BackupProgress;
 import io.pekkoraft.internal.core.common.util.Slices;
 import io.pekkoraft.internal.core.common.values.BackupProgressValue;
-import io.pekkoraft.internal.ops.adminapi.AdminJson;
+import io.pekkoraft.internal.core.common.values.RecordJson;
 import io.pekkoraft.internal.recovery.backup.BackupDirectory;
 import io.pekkoraft.internal.recovery.backup.Increments;
 import io.pekkoraft.internal.recovery.backup.SavedMachines;
@@ -237,12 +237,12 @@ public final class RollForward implements Increments {
 
   @Override
   public String resumeToken() {
-    return AdminJson.tree(state).toString();
+    return RecordJson.tree(state).toString();
   }
 
   @Override
   public void resume(String resumeToken, LongConsumer progress) {
-    state = AdminJson.read(resumeToken.getBytes(UTF_8), State.class);
+    state = RecordJson.read(resumeToken.getBytes(UTF_8), State.class);
     progress.accept(state.bytes());
   }
 }

@@ -11,7 +11,7 @@ import io.pekkoraft.internal.core.common.util.FormatVersions;
 import io.pekkoraft.internal.core.common.util.NameRule;
 import io.pekkoraft.internal.core.common.util.Slices;
 import io.pekkoraft.internal.core.common.values.BackupInfoValue;
-import io.pekkoraft.internal.ops.adminapi.AdminJson;
+import io.pekkoraft.internal.core.common.values.RecordJson;
 import io.pekkoraft.internal.store.replica.BatchPosition;
 import io.pekkoraft.internal.store.replica.Checkpoint;
 import io.pekkoraft.internal.store.replica.Mutations;
@@ -201,11 +201,11 @@ record BackupManifest(
    * @throws IllegalArgumentException if the bytes are not a manifest
    */
   static BackupManifest parse(byte[] json) {
-    var format = AdminJson.read(json, JsonNode.class).required("format").asInt();
+    var format = RecordJson.read(json, JsonNode.class).required("format").asInt();
     var refusal = FormatVersions.SUPPORTED.refusal("The backup", format);
     if (refusal.isPresent()) {
       throw new BackupException(BackupException.Reason.REFUSED, refusal.get());
     }
-    return AdminJson.read(json, BackupManifest.class);
+    return RecordJson.read(json, BackupManifest.class);
   }
 }

@@ -3,7 +3,7 @@ package io.pekkoraft.internal.recovery.backup;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.pekkoraft.internal.core.common.files.ChecksummedFile;
-import io.pekkoraft.internal.ops.adminapi.AdminJson;
+import io.pekkoraft.internal.core.common.values.RecordJson;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Optional;
@@ -17,14 +17,14 @@ public record NodeFile<T>(ChecksummedFile file, Class<T> type) {
   /** Empty if the file does not exist. */
   public Optional<T> read() throws IOException {
     try {
-      return file.read().map(text -> AdminJson.read(text.getBytes(UTF_8), type));
+      return file.read().map(text -> RecordJson.read(text.getBytes(UTF_8), type));
     } catch (IllegalArgumentException e) {
       throw new IOException(e.getMessage(), e);
     }
   }
 
   public void write(T value) throws IOException {
-    file.write(AdminJson.tree(value).toString());
+    file.write(RecordJson.tree(value).toString());
   }
 
   /** The data directory, without symbolic links. */

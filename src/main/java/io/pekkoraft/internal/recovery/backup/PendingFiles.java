@@ -1,7 +1,7 @@
 package io.pekkoraft.internal.recovery.backup;
 
 import io.pekkoraft.internal.core.common.util.Bytes;
-import io.pekkoraft.internal.ops.adminapi.AdminJson;
+import io.pekkoraft.internal.core.common.values.RecordJson;
 import java.nio.charset.StandardCharsets;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -17,7 +17,7 @@ final class PendingFiles implements BackupFiles {
   private final Map<String, Supplier<CompletableFuture<Bytes>>> chunks = new LinkedHashMap<>();
 
   void add(BackupManifest manifest) {
-    var json = AdminJson.tree(manifest).toPrettyString().getBytes(StandardCharsets.UTF_8);
+    var json = RecordJson.tree(manifest).toPrettyString().getBytes(StandardCharsets.UTF_8);
     addLocal(BackupManifest.FILE, offset -> offset == 0 ? Bytes.wrap(json) : Bytes.EMPTY);
   }
 

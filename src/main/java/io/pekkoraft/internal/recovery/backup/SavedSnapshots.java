@@ -2,7 +2,7 @@ package io.pekkoraft.internal.recovery.backup;
 
 import io.pekkoraft.admin.backup.BackupException;
 import io.pekkoraft.internal.core.common.util.Bytes;
-import io.pekkoraft.internal.ops.adminapi.AdminJson;
+import io.pekkoraft.internal.core.common.values.RecordJson;
 import io.pekkoraft.internal.recovery.objectstore.ObjectStore;
 import java.time.Duration;
 import java.time.Instant;
@@ -92,7 +92,7 @@ public record SavedSnapshots(
   private static void copy(BackupDirectory backup, Set<String> groups, ObjectStore to) {
     var manifest = backup.manifest().withOnly(groups);
     try (var upload = new BackupUpload(to, backup.folder())) {
-      upload.put(BackupManifest.FILE, AdminJson.write(manifest));
+      upload.put(BackupManifest.FILE, RecordJson.write(manifest));
       for (var file : manifest.files()) {
         backup.readChunks(file, chunk -> upload.append(file, Bytes.wrap(chunk)));
         upload.endFile(file);

@@ -6,7 +6,7 @@ import com.fasterxml.jackson.databind.MapperFeature;
 import com.fasterxml.jackson.databind.json.JsonMapper;
 import com.fasterxml.jackson.databind.module.SimpleModule;
 import com.fasterxml.jackson.databind.ser.std.ToStringSerializerBase;
-import io.pekkoraft.internal.ops.adminapi.AdminJson;
+import io.pekkoraft.internal.core.common.values.RecordJson;
 import java.time.Instant;
 import java.time.format.DateTimeFormatter;
 import java.time.format.DateTimeFormatterBuilder;
@@ -17,7 +17,7 @@ public final class LineJson {
   private LineJson() {}
 
   public static JsonMapper.Builder builder() {
-    return AdminJson.builder()
+    return RecordJson.builder()
         .defaultPropertyInclusion(JsonInclude.Value.construct(Include.NON_ABSENT, Include.ALWAYS))
         .disable(MapperFeature.AUTO_DETECT_IS_GETTERS)
         .addModule(new SimpleModule().addSerializer(Instant.class, new Time()));

@@ -3,7 +3,7 @@ package io.pekkoraft.internal.recovery.standby;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.pekkoraft.admin.backup.BackupException;
-import io.pekkoraft.internal.ops.adminapi.AdminJson;
+import io.pekkoraft.internal.core.common.values.RecordJson;
 import io.pekkoraft.internal.recovery.archive.ArchiveTail;
 import io.pekkoraft.internal.recovery.archive.ArchivedState;
 import io.pekkoraft.internal.recovery.backup.NewCluster;
@@ -147,7 +147,7 @@ public record Coordination(ObjectStore store) {
   }
 
   void report(int number, StandbyReport report) {
-    store.put(FOLDER + "report-" + number, AdminJson.write(report));
+    store.put(FOLDER + "report-" + number, RecordJson.write(report));
   }
 
   /** The last report of each node that has made one, in the order of their names. */
@@ -202,7 +202,7 @@ public record Coordination(ObjectStore store) {
     return read(name, type)
         .or(
             () ->
-                store.create(FOLDER + name, AdminJson.write(value))
+                store.create(FOLDER + name, RecordJson.write(value))
                     ? Optional.of(value)
                     : read(name, type))
         .orElseThrow(() -> store.failure(FOLDER + name, new IOException("it has vanished")));
@@ -210,7 +210,7 @@ public record Coordination(ObjectStore store) {
 
   private <T> Optional<T> read(String name, Class<T> type) {
     try {
-      return store.get(FOLDER + name).map(json -> AdminJson.read(json, type));
+      return store.get(FOLDER + name).map(json -> RecordJson.read(json, type));
     } catch (IllegalArgumentException e) {
       throw new BackupException(
           BackupException.Reason.DAMAGED,

@@ -4,7 +4,7 @@ import io.pekkoraft.admin.GroupId;
 import io.pekkoraft.admin.backup.BackupProgress;
 import io.pekkoraft.internal.core.common.util.EpochMicros;
 import io.pekkoraft.internal.core.common.values.BackupProgressValue;
-import io.pekkoraft.internal.ops.adminapi.AdminJson;
+import io.pekkoraft.internal.core.common.values.RecordJson;
 import io.pekkoraft.internal.recovery.archive.ArchiveCut;
 import io.pekkoraft.internal.recovery.archive.ArchiveTail;
 import io.pekkoraft.internal.recovery.backup.GroupRewrite;
@@ -84,7 +84,7 @@ final class StandbyData implements AutoCloseable {
   static Optional<StandbyData> open(StoreFiles files, Path path) {
     Optional<Note> note;
     try {
-      note = files.readChecked(path.resolve(NOTE)).map(it -> AdminJson.read(it, Note.class));
+      note = files.readChecked(path.resolve(NOTE)).map(it -> RecordJson.read(it, Note.class));
     } catch (StorageEngine.Damaged e) {
       note = Optional.empty();
     }
@@ -104,7 +104,7 @@ final class StandbyData implements AutoCloseable {
 
   private void save(int filled, ArchiveCut stored, ArchiveCut bound) {
     var next = new Note(note.groups(), note.base(), filled, stored, bound);
-    files.writeChecked(path.resolve(NOTE), AdminJson.write(next));
+    files.writeChecked(path.resolve(NOTE), RecordJson.write(next));
     note = next;
   }
 

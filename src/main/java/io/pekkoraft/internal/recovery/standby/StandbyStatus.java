@@ -1,7 +1,7 @@
 package io.pekkoraft.internal.recovery.standby;
 
 import io.pekkoraft.admin.backup.BackupException;
-import io.pekkoraft.internal.ops.adminapi.AdminJson;
+import io.pekkoraft.internal.core.common.values.RecordJson;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -39,7 +39,7 @@ public record StandbyStatus(
       return new Node(
           report.node().name(),
           report.node().zone(),
-          hasEnded || report.isRecent(now) ? AdminJson.word(report.state()) : SILENT,
+          hasEnded || report.isRecent(now) ? RecordJson.word(report.state()) : SILENT,
           List.copyOf(report.groups()),
           asOf,
           asOf.map(it -> Math.max(0, Duration.between(it, now).toSeconds())),
@@ -48,7 +48,7 @@ public record StandbyStatus(
     }
 
     private boolean follows() {
-      return state.equals(AdminJson.word(StandbyReport.State.FOLLOWING)) && asOf.isPresent();
+      return state.equals(RecordJson.word(StandbyReport.State.FOLLOWING)) && asOf.isPresent();
     }
   }
 
