@@ -45,6 +45,7 @@ final class Mutants {
             PluginMutants.all(),
             OrderMutants.all(),
             RegroupingMutants.all(),
+            RegressionMutants.all(),
             ArchiveMutants.all(),
             StandbyMutants.all(),
             StopMutants.all(),

@@ -186,6 +186,20 @@ enum Story implements LongFunction<String> {
   RESTARTED_MAJORITY(2, FoundingStories::majorityRestarts),
   NEW_MEMBER(2, FoundingStories::newMemberWrites),
 
+  UNUSED_SESSION(
+      1,
+      new UnitTests(
+          "core.group.client.RaftClientActorTest$SessionExpiry#pausesAfterUnusedSession")),
+  MISMATCH_REPORT(1, new UnitTests("core.raft.peer.IncarnationTest#configurationOfADeposedLeader")),
+  AWAITED_SNAPSHOT(1, new UnitTests("core.raft.role.SnapshotInstallerTest$Receiving#isBehind")),
+  INTERRUPTED_SEGMENT_STARTS(1, new UnitTests("core.raft.wal.JournalCrashTest#interruptedStarts")),
+  COPY_AFTER_PARTITION(1, new UnitTests("store.transfer.CopyTest#partition")),
+  LOSSY_COPY_SOURCE(1, new UnitTests("store.transfer.CopyTest#sourceIsBehindAndLosesRequests")),
+  SILENT_COPY_SOURCE(1, new UnitTests("store.transfer.CopyTest#sourceIsSilent")),
+  COPY_TIMEOUTS(1, new UnitTests("store.transfer.ReplyTimeoutTest")),
+  OVERLAPPING_WRITES(1, new UnitTests("recovery.archive.SegmentBuilderTest")),
+  TWO_FIRST_TABLES(1, seed -> FoundingStories.twoFirstTables(seed, "a", "b", 1)),
+
   LOCK_CHAOS(10, LockChaos::run),
   FAIR_QUEUE(2, LockStories::fairQueue),
   CUT_OFF_HOLDER(2, LockStories::cutOffHolder),

@@ -21,18 +21,27 @@ import org.junit.platform.commons.support.ReflectionSupport;
  * Runs the plain test methods of a deterministic test class as a story. Only a failed assertion or
  * a violated invariant counts as a failure of the story.
  *
- * @param className relative to {@code io.pekkoraft.internal}
+ * @param selector the name of the class, relative to {@code io.pekkoraft.internal}. {@code $Inner}
+ *     selects a nested class, and {@code #method} selects one test
  */
-record UnitTests(String className) implements LongConsumer {
+record UnitTests(String selector) implements LongConsumer {
   @Override
   public void accept(long seed) {
+    var classAndMethod = selector.split("#");
     var type =
         ReflectionSupport.tryToLoadClass(
-                "io.pekkoraft.internal." + className,
+                "io.pekkoraft.internal." + classAndMethod[0],
                 Thread.currentThread().getContextClassLoader())
             .getOrThrow(IllegalStateException::new);
-    for (var test : methods(type, Test.class)) {
-      var instance = ReflectionSupport.newInstance(type);
+    var tests =
+        methods(type, Test.class).stream()
+            .filter(test -> classAndMethod.length == 1 || test.getName().equals(classAndMethod[1]))
+            .toList();
+    if (tests.isEmpty()) {
+      throw new IllegalStateException("No test matches " + selector);
+    }
+    for (var test : tests) {
+      var instance = newInstance(type);
       injectTempDirs(instance);
       try {
         methods(type, BeforeEach.class)
@@ -46,6 +55,12 @@ record UnitTests(String className) implements LongConsumer {
             .forEach(tearDown -> ReflectionSupport.invokeMethod(tearDown, instance));
       }
     }
+  }
+
+  private static Object newInstance(Class<?> type) {
+    return type.isMemberClass()
+        ? ReflectionSupport.newInstance(type, newInstance(type.getEnclosingClass()))
+        : ReflectionSupport.newInstance(type);
   }
 
   private static void injectTempDirs(Object instance) {

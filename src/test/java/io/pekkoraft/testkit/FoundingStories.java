@@ -25,6 +25,22 @@ public final class FoundingStories {
         });
   }
 
+  /** The founders of the placement group have saved two different first tables, with these ids. */
+  public static void twoFirstTables(long seed, String firstId, String secondId, int groups) {
+    Hosts.run(
+        seed,
+        4,
+        groups,
+        hosts -> {
+          // n1 failed when only n2 had its table, and n3 created another one without n1.
+          var all = hosts.all();
+          all.subList(0, 2).forEach(host -> host.saveFirstTable(firstId, all));
+          all.subList(2, 4).forEach(host -> host.saveFirstTable(secondId, all.subList(1, 4)));
+
+          hosts.settle();
+        });
+  }
+
   /** The majority restarts while n1, which is cut off, still holds its lease. */
   public static void majorityRestarts(long seed) {
     run(

@@ -195,18 +195,7 @@ class PlacementChaosTest {
   @CsvSource({"a, b, 1", "b, a, 1", "a, b, 3", "b, a, 3"})
   @DisplayName("the groups form although their founders have saved two different first tables")
   void twoFirstTables(String firstId, String secondId, int groups) {
-    Hosts.run(
-        1,
-        4,
-        groups,
-        hosts -> {
-          // n1 failed when only n2 had its table, and n3 created another one without n1.
-          var all = hosts.all();
-          all.subList(0, 2).forEach(host -> host.saveFirstTable(firstId, all));
-          all.subList(2, 4).forEach(host -> host.saveFirstTable(secondId, all.subList(1, 4)));
-
-          hosts.settle();
-        });
+    FoundingStories.twoFirstTables(1, firstId, secondId, groups);
   }
 
   @Test

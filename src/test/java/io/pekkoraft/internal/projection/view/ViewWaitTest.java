@@ -345,8 +345,24 @@ class ViewWaitTest implements TestClient {
         .hasMessageContainingAll("events before its offset", "rebuild");
   }
 
+  @Test
+  @DisplayName(
+      "an instance may take over slices with swept events from one that has never committed")
+  void slicesWithoutCommit() {
+    var slice = Slices.sliceOf(ORDER);
+    start("first", new Feed(Kind.EVENTS_BY_TYPE, "Order", 0, slice));
+    start("first", new Feed(Kind.EVENTS_BY_TYPE, "Order", 0, slice - 1));
+    write(ORDER, 1);
+    deleteAndSweep(ORDER, 1);
+
+    assertThat(admit("second", new Feed(Kind.EVENTS_BY_TYPE, "Order", slice, slice))).isCompleted();
+  }
+
   private CompletableFuture<?> admit(String key, String tag) {
-    var feed = new Feed(Kind.EVENTS_BY_TAG, tag);
+    return admit(key, new Feed(Kind.EVENTS_BY_TAG, tag));
+  }
+
+  private CompletableFuture<?> admit(String key, Feed feed) {
     var admitted = new Gaps(stored, generation).admit(state(), key, feed, /* accepts= */ false);
     settle();
     return admitted.toCompletableFuture();

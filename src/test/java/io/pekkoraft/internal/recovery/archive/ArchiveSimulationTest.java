@@ -2,7 +2,7 @@ package io.pekkoraft.internal.recovery.archive;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.pekkoraft.LongRun;
+import io.pekkoraft.FullTier;
 import io.pekkoraft.Seeds;
 import io.pekkoraft.Slow;
 import java.time.Duration;
@@ -14,11 +14,10 @@ import org.junit.jupiter.params.provider.MethodSource;
 
 /**
  * {@code -Dsim.seeds=N} runs more seeds. Every third has one node, and the others three. Odd seeds
- * begin with one group, and even ones with three. CI runs the four seeds in {@code
- * failed-seeds.csv} instead.
+ * begin with one group, and even ones with three.
  */
 @Tag("simulated")
-@LongRun
+@FullTier
 @Slow
 class ArchiveSimulationTest {
   static IntStream seeds() {

@@ -18,12 +18,14 @@ import io.pekkoraft.internal.store.rocksdb.StoreFiles;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Random;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeoutException;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 
@@ -42,6 +44,10 @@ final class CopyRig {
   /** Its offers make the receiver request the copy. */
   Node leader;
 
+  /** Whether a request that gets no reply times out. */
+  boolean hasTimeouts;
+
+  private final Map<CompletableFuture<?>, Long> deadlines = new LinkedHashMap<>();
   private final Map<PeerId, Node> nodes = new TreeMap<>();
   private final Random random = new Random(1);
   private long nanos;
@@ -54,6 +60,9 @@ final class CopyRig {
 
         @Override
         public <T> CompletableFuture<T> orTimeout(CompletableFuture<T> future, Duration timeout) {
+          if (hasTimeouts && !future.isDone()) {
+            deadlines.put(future, nanos + timeout.toNanos());
+          }
           return future;
         }
       };
@@ -70,7 +79,7 @@ final class CopyRig {
     long spareBytes = Long.MAX_VALUE;
     boolean isReachable = true;
 
-    /** Requests to this node get no reply, and never time out. */
+    /** Requests to this node get no reply, and time out only if the rig {@link #hasTimeouts}. */
     boolean swallowsRequests;
 
     NodeStore store;
@@ -174,6 +183,12 @@ final class CopyRig {
   void stepUnasked() {
     if (!receiver.copies.step().equals(Job.Next.NOW)) {
       nanos += TICK.toNanos();
+    }
+    for (var future : List.copyOf(deadlines.keySet())) {
+      if (deadlines.get(future) <= nanos) {
+        deadlines.remove(future);
+        future.completeExceptionally(new TimeoutException());
+      }
     }
   }
 

@@ -166,6 +166,41 @@ class CopyTest {
   }
 
   @Test
+  @DisplayName("a copy leaves a source that is behind, even if requests to that source are lost")
+  void sourceIsBehindAndLosesRequests() {
+    rig.copyHalf();
+    rig.leader = rig.second;
+    rig.second.apply(rig.put(1, 10));
+    rig.stepUntil(() -> rig.receiver.lastBatch() > 0);
+
+    for (var loss = 0; loss < 4; loss++) {
+      rig.stepFor(Copy.MIN_PATIENCE.dividedBy(2));
+      rig.first.isReachable = false;
+      rig.stepFor(CopyRig.TICK.multipliedBy(2));
+      rig.first.isReachable = true;
+    }
+
+    assertThat(rig.network.checkpoints()).as("the leader has opened a checkpoint").isEqualTo(2);
+    rig.finish();
+  }
+
+  @Test
+  @DisplayName("a copy turns to the leader as soon as its source has been silent for 5 s")
+  void sourceIsSilent() {
+    rig.hasTimeouts = true;
+    rig.copyHalf();
+    rig.leader = rig.second;
+    rig.first.swallowsRequests = true;
+    var silentSince = rig.time();
+
+    rig.stepUntil(() -> rig.network.checkpoints() == 2);
+
+    assertThat(rig.time().minus(silentSince))
+        .isBetween(Copy.MIN_PATIENCE, Copy.MIN_PATIENCE.plusSeconds(1));
+    rig.finish();
+  }
+
+  @Test
   @DisplayName("a copy that has caught up needs no files for a newer snapshot")
   void newerSnapshot() {
     rig.stepUntil(() -> rig.receiver.lastBatch() > 0 && rig.progress().isEmpty());

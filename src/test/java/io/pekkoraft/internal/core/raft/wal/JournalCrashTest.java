@@ -5,6 +5,7 @@ import static io.pekkoraft.internal.core.raft.wal.JournalFixture.event;
 import static io.pekkoraft.internal.core.raft.wal.JournalFixture.text;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 
 import io.pekkoraft.Seeds;
 import io.pekkoraft.Slow;
@@ -95,7 +96,8 @@ public class JournalCrashTest {
       assertThatThrownBy(resumed::startSegment).isInstanceOf(ModelDisk.Killed.class);
       disk.restart();
 
-      assertThat(LogScan.requireIntact(disk.directory()).lostEnd()).isEmpty();
+      assertThat(assertDoesNotThrow(() -> LogScan.requireIntact(disk.directory())).lostEnd())
+          .isEmpty();
     }
   }
 

@@ -1,0 +1,149 @@
+package io.pekkoraft.mutants;
+
+import static io.pekkoraft.mutants.Mutant.edit;
+import static io.pekkoraft.mutants.Mutant.mutant;
+
+import java.util.stream.Stream;
+
+/**
+ * Mutants that bring back bugs which a search with new seeds has found. The seed that found a bug
+ * does something else after any change of the code, so replaying it would prove nothing. Each of
+ * these mutants is caught by a unit test or a story that needs no particular seed.
+ */
+final class RegressionMutants {
+  private static final String PROMPT_COPY = "own: a copy continues soon after a fault has ended";
+
+  private RegressionMutants() {}
+
+  static Stream<Mutant> all() {
+    return Stream.of(
+        mutant(
+            "a client opens its next session at once, although the last one served no command",
+            "own: clients do not keep ending each other's sessions",
+            Story.UNUSED_SESSION,
+            edit(
+                "internal/core/group/client/ClientSession.java",
+                "requests.addAfter(pauseNanos(), request);",
+                "requests.addAfter(0, request);")),
+        mutant(
+            "a configuration of a deposed leader overrides the current leader's mismatch report",
+            "own: a peer learns that it has lost its disk",
+            Story.MISMATCH_REPORT,
+            edit(
+                "internal/core/raft/peer/IncarnationCheck.java",
+                "byLeader && mayBeReplaced(ownVersion)",
+                "false")),
+        mutant(
+            "a new peer that knows no configuration takes itself for the only voter",
+            "own: lost data is repaired",
+            Story.LOST_SNAPSHOT_OF_NEW_PEER,
+            edit(
+                "internal/core/raft/role/Recovering.java",
+                ".allVoters().equals(Set.of(setup.id()))",
+                ".allVoters().stream().allMatch(setup.id()::equals)")),
+        mutant(
+            "a peer that waits for a snapshot counts as caught up",
+            "own: a ready node can help a quorum",
+            Story.AWAITED_SNAPSHOT,
+            edit("internal/core/raft/role/PeerInspector.java", ".max(ofSnapshot)", "")),
+        mutant(
+            "the WAL reuses a segment that a crash has left unlisted",
+            "own: a crash never makes an intact log unreadable",
+            Story.INTERRUPTED_SEGMENT_STARTS,
+            edit(
+                "internal/core/raft/wal/SegmentFiles.java", "file.compareTo(newest) > 0", "false")),
+        mutant(
+            "a node keeps a first placement table that can never be stored",
+            "own: the placement group is founded although its first founder fails",
+            Story.TWO_FIRST_TABLES,
+            edit(
+                "internal/cluster/placement/node/PlacementActor.java",
+                "nodes.isFoundingBlocked(table.orElseThrow())",
+                "false")),
+        mutant(
+            "a copy waits for the timeout of a request that a partition has swallowed",
+            PROMPT_COPY,
+            Story.COPY_AFTER_PARTITION,
+            edit("internal/store/transfer/Copy.java", "wasCutOff && awaitsReply()", "false")),
+        mutant(
+            "each lost request restarts a copy's wait for a source that is behind",
+            PROMPT_COPY,
+            Story.LOSSY_COPY_SOURCE,
+            edit(
+                "internal/store/transfer/Copy.java",
+                "state = State.STANDING_BY;",
+                "state = State.STANDING_BY; failure = Optional.empty();")),
+        mutant(
+            "a copy's wait for a silent source begins only after the first timeout",
+            PROMPT_COPY,
+            Story.SILENT_COPY_SOURCE,
+            edit(
+                "internal/store/transfer/Copy.java",
+                "isSilent ? ReplyTimeout.MIN.toNanos() : 0",
+                "0")),
+        mutant(
+            "a request to a silent source outlasts the time that a copy waits for that source",
+            PROMPT_COPY,
+            Story.SILENT_COPY_SOURCE,
+            edit(
+                "internal/store/transfer/Copy.java",
+                "Collections.max(List.of(patience, RETRY_DELAY)).plus(POLL_INTERVAL)",
+                "ReplyTimeout.MIN")),
+        mutant(
+            "each lost request doubles the timeout of a copy",
+            PROMPT_COPY,
+            Story.COPY_TIMEOUTS,
+            edit(
+                "internal/store/transfer/ReplyTimeout.java",
+                "return clock.orTimeout(measured.copy(), timeout);",
+                "var limited = clock.orTimeout(measured.copy(), timeout);"
+                    + " limited.exceptionally(lost -> { nanos.set(2 * timeout.toNanos()); return"
+                    + " null; }); return limited;")),
+        mutant(
+            "the reads of one persistence id are confirmed one after the other",
+            "own: reads do not pile up behind a slow leader",
+            Story.WRITER,
+            edit("internal/store/writer/ReadConfirmations.java", "jobs.releaseId(job);", "")),
+        mutant(
+            "a new live query reads its first page from a deposed leader",
+            "own: only a projection sees a deleted event",
+            Story.READERS,
+            edit(
+                "internal/store/reader/Cursor.java",
+                "this.mayReadStale = !reader.isForProjection();",
+                "")),
+        mutant(
+            "a wait succeeds although its event was swept before the view read it",
+            "own: a read that has waited sees its write",
+            Story.VIEW_WAITS,
+            edit(
+                "internal/projection/view/WaitGoal.java",
+                ": isSweptMeanwhile(stored, state);",
+                ": completedStage(false);")),
+        mutant(
+            "slices count as new if their former owner has not committed",
+            "own: a change of the number of instances needs no operator",
+            Story.VIEW_WAITS,
+            edit(
+                "internal/projection/view/Gaps.java",
+                "state.instances().stream().anyMatch(it ->"
+                    + " it.ownership().feeds().contains(position.feed()))",
+                "position.processedTo() > 0")),
+        mutant(
+            "a segment that ends before another group's atomic write counts as complete",
+            "own: a trusted instant restores the writes before it",
+            Story.OVERLAPPING_WRITES,
+            edit(
+                "internal/recovery/archive/SegmentBuilder.java",
+                "write.last() > segment.to() && write.last() <= target",
+                "false")),
+        mutant(
+            "a stale listing of a deleted archive counts as damage of the next archive",
+            "own: an offered instant stays for its retention",
+            Story.ARCHIVE_LOCATION,
+            edit(
+                "internal/recovery/archive/NewestSegment.java",
+                "isOnlyListed(it.getKey(), it.getValue(), archive)",
+                "false")));
+  }
+}
