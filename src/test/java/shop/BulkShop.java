@@ -197,7 +197,7 @@ public final class BulkShop extends AllDirectives {
   /** Begins a pass without a throttle unless one runs. Returns whether one has checked all. */
   private boolean scrub() {
     if (scrubPass.isDone() && !scrubPass.join()) {
-      var scrub = Node.get(system).scrub().orElseThrow();
+      var scrub = Node.get(system).store().scrub().orElseThrow();
       scrubPass = scrub.runPass().toCompletableFuture();
     }
     return scrubPass.getNow(false);

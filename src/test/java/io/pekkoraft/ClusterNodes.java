@@ -73,6 +73,7 @@ public final class ClusterNodes implements AutoCloseable {
 
   private final Path directory;
   private String settings;
+  private String include = "pekko-raft";
   private final Map<String, ActorSystem<Void>> systems = new LinkedHashMap<>();
 
   private final Map<String, Address> addresses = new LinkedHashMap<>();
@@ -89,6 +90,11 @@ public final class ClusterNodes implements AutoCloseable {
   /** Overrides settings for the nodes that start from now on. */
   public void configure(String overrides) {
     settings += "\n" + overrides;
+  }
+
+  /** Replaces the include {@code pekko-raft} for the nodes that start from now on. */
+  public void include(String name) {
+    include = name;
   }
 
   /** The id of an account in the given one of {@link #ACCOUNTS} blocks of slices. */
@@ -169,7 +175,7 @@ public final class ClusterNodes implements AutoCloseable {
     return ConfigFactory.parseMap(nodeSettings)
         .withFallback(ConfigFactory.parseString(settings))
         .withFallback(ConfigFactory.parseString(DEFAULT_SETTINGS))
-        .withFallback(ConfigFactory.parseResources("pekko-raft.conf"))
+        .withFallback(ConfigFactory.parseResources(include + ".conf"))
         .withFallback(ConfigFactory.systemProperties())
         .withFallback(ConfigFactory.defaultReferenceUnresolved())
         .resolve();

@@ -11,7 +11,7 @@ enum Layer {
   TEST_KIT(14, "testkit"),
   LOCKS(13, "lock"),
   HTTP(13, "internal.ops.http", "internal.ops.management", "admin.management"),
-  STORE(12, "store", "cluster", "internal.ops.operator"),
+  STORE(12, "store", "internal.ops.operator"),
   NODE(11, "internal.node"),
   OPERATIONS(
       10,
@@ -24,7 +24,7 @@ enum Layer {
   PROJECTION(8, "internal.projection", "projection"),
   PLUGIN(7, "internal.store.plugin", "persistence"),
   EVENT_STORE(6, "internal.store"),
-  DOWNING(6, "internal.cluster.downing"),
+  CLUSTER_NODE(6, "internal.cluster.downing", "internal.cluster.node", "cluster"),
   PLACEMENT(5, "internal.cluster.placement"),
   GROUP(4, "internal.core.group", "javadsl", "admin.health"),
   TRANSPORT(3, "internal.core.transport", "tls"),

@@ -47,7 +47,8 @@ public final class Repairs {
   }
 
   private CleanupRun runOf(Cleanup cleanup) {
-    return new CleanupRun(system, cleanup, changes, Node.get(system).removalGuard()::requireUnused);
+    return new CleanupRun(
+        system, cleanup, changes, Node.get(system).store().removalGuard()::requireUnused);
   }
 
   public CompletionStage<RepairReport> replaceEvent(

@@ -349,7 +349,7 @@ final class Host {
 
   /** Passes a request to this host's own writer of a group, in the name of any sender. */
   void submit(int group, WriterRequest request) {
-    process.execute(() -> node.writers().of(group).submit(List.of(request)));
+    process.execute(() -> node.store().writers().of(group).submit(List.of(request)));
   }
 
   /** A host that can't save a newer table goes on with the one that it has. */
@@ -365,12 +365,15 @@ final class Host {
 
   /** Asks the leaders of all event groups to hand over to another peer. */
   void transferLeaderships() {
-    process.execute(() -> node.groups().forEach(group -> group.admin().transferLeadership()));
+    process.execute(
+        () -> node.store().groups().forEach(group -> group.admin().transferLeadership()));
   }
 
   /** The last index in the log of each event group's leader. */
   CompletableFuture<List<LogIndex>> lastIndexes() {
-    return request(() -> Stages.all(node.groups().stream().map(it -> it.admin().leader()).toList()))
+    return request(
+            () ->
+                Stages.all(node.store().groups().stream().map(it -> it.admin().leader()).toList()))
         .thenApply(all -> all.stream().map(it -> it.orElseThrow().lastIndex()).toList());
   }
 

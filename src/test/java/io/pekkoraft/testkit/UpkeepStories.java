@@ -260,7 +260,7 @@ public final class UpkeepStories {
           var secret = load.writeToTables();
           load.delete(secret);
           var asked = load.hosts.host(1);
-          var erasure = Node.get(asked.process().system()).erasure();
+          var erasure = Node.get(asked.process().system()).maintenance().erasure();
           var request = ErasureRequest.ofAll();
           var began = load.hosts.time();
           load.await(asked.request(() -> erasure.begin(request)));

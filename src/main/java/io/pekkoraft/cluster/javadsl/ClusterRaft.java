@@ -3,9 +3,10 @@ package io.pekkoraft.cluster.javadsl;
 import static java.util.Objects.requireNonNull;
 
 import io.pekkoraft.StateMachine;
+import io.pekkoraft.internal.cluster.node.ClusterNode;
 import io.pekkoraft.internal.cluster.placement.MachineGroups;
+import io.pekkoraft.internal.core.common.settings.TestPlugins;
 import io.pekkoraft.internal.core.common.util.ExtensionKey;
-import io.pekkoraft.internal.node.Node;
 import io.pekkoraft.javadsl.RaftGroup;
 import io.pekkoraft.javadsl.RaftSettings;
 import java.util.concurrent.CompletionStage;
@@ -25,8 +26,9 @@ import org.apache.pekko.actor.typed.ExtensionId;
  * CompletionStage<Long> sum = counter.propose(new Add(1));
  * }</pre>
  *
- * <p>The configuration must include {@code pekko-raft}. With {@code pekko-raft-persistence}, which
- * has no cluster, each group has one replica in this actor system.
+ * <p>The configuration must include {@code pekko-raft-cluster}, which needs neither the journal nor
+ * RocksDB, or {@code pekko-raft}, which adds the journal. With {@code pekko-raft-persistence},
+ * which has no cluster, each group has one replica in this actor system.
  */
 public final class ClusterRaft implements Extension {
   private static final ExtensionId<ClusterRaft> ID = new ExtensionKey<>(ClusterRaft::new);
@@ -60,7 +62,7 @@ public final class ClusterRaft implements Extension {
    * @throws IllegalArgumentException if the name is invalid or belongs to a plain group, or the
    *     machine's state cannot be written to a snapshot
    * @throws IllegalStateException if this node has initialized the name already, or its
-   *     configuration includes neither file
+   *     configuration includes none of these files
    */
   public RaftGroup init(String name, Supplier<? extends StateMachine<?>> machine) {
     return init(name, machine, RaftSettings.create(system));
@@ -102,14 +104,17 @@ public final class ClusterRaft implements Extension {
   }
 
   private MachineGroups groups() {
-    return Node.find(system)
-        .orElseThrow(
-            () ->
-                new IllegalStateException(
-                    "ClusterRaft needs the line `include classpath(\"pekko-raft\")` in the"
-                        + " configuration, or \"pekko-raft-persistence\" without a cluster."
-                        + " RaftGroup.spawn needs neither."))
-        .placement()
-        .machines();
+    return ClusterNode.machinesOf(system).orElseThrow(() -> new IllegalStateException(whyNoNode()));
+  }
+
+  private String whyNoNode() {
+    if (TestPlugins.areUsedBy(system)) {
+      return "This actor system has started no node for ClusterRaft, because it uses Pekko's"
+          + " persistence plugins for tests. To use both, include \"pekko-raft-cluster\" and"
+          + " \"pekko-raft-test\".";
+    }
+    return "ClusterRaft needs the line `include classpath(\"pekko-raft-cluster\")` in the"
+        + " configuration. With the journal, include \"pekko-raft\" instead, or"
+        + " \"pekko-raft-persistence\" without a cluster. RaftGroup.spawn needs no include.";
   }
 }

@@ -1,5 +1,7 @@
 package io.pekkoraft.internal.node;
 
+import io.pekkoraft.internal.cluster.node.Includes;
+import io.pekkoraft.internal.cluster.node.Rejoin;
 import io.pekkoraft.internal.core.common.files.IgnoredIncludes;
 import io.pekkoraft.internal.core.common.pekko.RefusedStart;
 import io.pekkoraft.internal.core.common.settings.UnknownSettingsCheck;

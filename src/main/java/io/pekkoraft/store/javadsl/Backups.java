@@ -33,11 +33,12 @@ import org.apache.pekko.annotation.ApiMayChange;
 
 /**
  * Backs up a running cluster, verifies backups, and founds a new cluster from one. Obtain an
- * instance from {@link RaftStore#backups}; the static methods need no actor system. Thread-safe.
+ * instance from {@link #of}, with or without the journal; the static methods need no actor system.
+ * Thread-safe.
  *
  * <pre>{@code
  * var backup = Path.of("/backups/monday");
- * RaftStore.get(system).backups().create(backup).join();
+ * Backups.of(system).create(backup).join();
  * Backups.restore(backup, RestoreTarget.of(List.of(Path.of("/data/restored"))));
  * }</pre>
  *
@@ -53,9 +54,14 @@ public final class Backups {
   private final ActorSystem<?> system;
   private final BackupNode node;
 
-  Backups(ActorSystem<?> system) {
+  private Backups(ActorSystem<?> system) {
     this.system = system;
     this.node = BackupNode.get(system);
+  }
+
+  /** Returns the backups of the groups that an actor system runs. Starts no group. */
+  public static Backups of(ActorSystem<?> system) {
+    return new Backups(requireNonNull(system, "system must not be null"));
   }
 
   /** Like {@link #create(Path, long, Consumer)}, with {@link #DEFAULT_BYTES_PER_SECOND}. */
@@ -141,7 +147,7 @@ public final class Backups {
   private <T> CompletionStage<T> withArchive(Function<ArchiveNode, CompletionStage<T>> command) {
     return archiveNode()
         .map(command)
-        .orElseGet(() -> CompletableFuture.failedStage(ArchiveNode.isOff()));
+        .orElseGet(() -> CompletableFuture.failedStage(ArchiveNode.isOff(system)));
   }
 
   /** Like {@link #verify(Path, Consumer)}, without progress. */

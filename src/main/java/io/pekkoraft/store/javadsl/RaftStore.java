@@ -36,7 +36,7 @@ import org.apache.pekko.annotation.ApiMayChange;
  * Otherwise the first method that needs it starts it, and blocks while the data directory opens;
  * only {@link #backups} never does. A method that starts the store throws an {@link
  * IllegalArgumentException} if a setting is invalid, and an {@link IllegalStateException} if the
- * data directory is damaged or has another format.
+ * data directory is damaged or has another format, or if the cluster runs without the journal.
  */
 @ApiMayChange
 public final class RaftStore implements Extension {
@@ -62,7 +62,9 @@ public final class RaftStore implements Extension {
    *     Callbacks may block
    */
   public CompletionStage<Done> ready() {
-    return Node.get(system).ready();
+    var node = Node.get(system);
+    node.store(); // Throws without the journal.
+    return node.ready();
   }
 
   /** Shows and controls the projections and views that the store keeps. */
@@ -72,7 +74,7 @@ public final class RaftStore implements Extension {
 
   /** Makes backups, and shows the state of the continuous archive. */
   public Backups backups() {
-    return new Backups(system);
+    return Backups.of(system);
   }
 
   /**
@@ -90,6 +92,7 @@ public final class RaftStore implements Extension {
    */
   public CompletableFuture<Done> erase() {
     return Node.get(system)
+        .maintenance()
         .erasure()
         .erase(
             ErasureRequest.ofAll(),
@@ -110,7 +113,7 @@ public final class RaftStore implements Extension {
    * commands to them, and do not change their members.
    */
   public List<RaftGroup> groups() {
-    return Node.get(system).groups();
+    return Node.get(system).store().groups();
   }
 
   /**

@@ -115,6 +115,7 @@ public final class StoredEntities {
         .thenCompose(
             existed ->
                 Node.get(system)
+                    .maintenance()
                     .erasure()
                     .erase(request, timeout, callbacks)
                     .thenApply(done -> existed));

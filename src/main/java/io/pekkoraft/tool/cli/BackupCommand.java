@@ -76,7 +76,7 @@ final class BackupCommand {
     return String.format(
         Locale.ROOT,
         "%s as of %s, %s",
-        String.join(", ", parts),
+        parts.isEmpty() ? "no groups" : String.join(", ", parts),
         backup.time().truncatedTo(ChronoUnit.MILLIS),
         ClusterCommands.bytes(backup.bytes()));
   }
@@ -201,7 +201,9 @@ final class BackupCommand {
     @Option(
         names = "--groups",
         paramLabel = "N",
-        description = "The number of event groups. Default: as before, which is faster.")
+        description =
+            "The number of event groups. Default: as before, which is faster. For the backup of a"
+                + " cluster without the journal, this option adds an empty journal.")
     private Optional<Integer> groups = Optional.empty();
 
     @Option(
@@ -298,6 +300,13 @@ final class BackupCommand {
               (group, ids) ->
                   println("Group " + group + " has the peers " + ids + ", in this order."));
       if (result.groups() == 0) {
+        if (result.cluster()) {
+          println(
+              "The cluster has no journal. Its nodes include \"pekko-raft-cluster\", with"
+                  + " pekko-raft.event-store.replicas = "
+                  + result.replicas()
+                  + ".");
+        }
         return;
       }
       println(
@@ -308,6 +317,12 @@ final class BackupCommand {
               + " and pekko-raft.event-store.groups = "
               + result.groups()
               + ".");
+      if (result.backup().eventGroups() == 0) {
+        println(
+            "The journal is new and empty. Replace the include \"pekko-raft-cluster\" on each"
+                + " node.");
+        return;
+      }
       println(
           "Projections continue from their offsets. An offset that is newer than the backup"
               + " is refused.");

@@ -96,7 +96,10 @@ final class PlacementCommands {
       ctl.out().println();
       moves(placement.moves()).print(ctl.out());
     }
-    ctl.println("The store has " + BackupCommand.count(placement.groups(), "event group") + ".");
+    ctl.println(
+        placement.groups() == 0
+            ? "The cluster has no journal, and therefore no event groups."
+            : "The store has " + BackupCommand.count(placement.groups(), "event group") + ".");
     ctl.println(summary(placement));
     if (placement.replicas() != placement.configuredReplicas()) {
       ctl.println(

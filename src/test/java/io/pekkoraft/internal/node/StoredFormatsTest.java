@@ -415,7 +415,7 @@ class StoredFormatsTest {
       machines.remind("first");
       machines.acquireLock();
       await(app.sum.propose(new SumMachine.Add(40)));
-      for (var group : Node.get(app.system).groups()) {
+      for (var group : Node.get(app.system).store().groups()) {
         await(group.admin().takeSnapshot(group.admin().peers().first(), TIMEOUT));
       }
       await(app.sum.admin().takeSnapshot(PEER, TIMEOUT));

@@ -39,9 +39,10 @@ public final class DowningConfigCheck {
     var provider = cluster.getString("downing-provider-class");
     if (provider.isEmpty()) {
       throw new IllegalArgumentException(
-          "The event store needs a downing provider on a Pekko Cluster, or the shards of a failed"
-              + " node would never move. Begin the settings with include classpath(\"pekko-raft\"),"
-              + " and remove pekko.cluster.downing-provider-class or name another provider there.");
+          "Pekko Raft needs a downing provider on a Pekko Cluster, or the shards of a failed node"
+              + " would never move. Begin the settings with include classpath(\"pekko-raft\") or"
+              + " \"pekko-raft-cluster\", and remove pekko.cluster.downing-provider-class or name"
+              + " another provider there.");
     }
     if (!provider.equals(QuorumDowningProvider.class.getName())) {
       LOG.info(

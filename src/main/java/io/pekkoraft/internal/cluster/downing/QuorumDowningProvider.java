@@ -7,7 +7,7 @@ import org.apache.pekko.cluster.DowningProvider;
 import scala.Option;
 import scala.concurrent.duration.FiniteDuration;
 
-/** The downing provider of {@code include "pekko-raft"}. */
+/** The downing provider of the includes {@code pekko-raft-cluster} and {@code pekko-raft}. */
 public final class QuorumDowningProvider extends DowningProvider {
   private final ActorSystem system;
 

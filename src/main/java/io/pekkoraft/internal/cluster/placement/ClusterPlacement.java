@@ -23,7 +23,6 @@ import io.pekkoraft.internal.cluster.placement.plan.NodeIncarnation;
 import io.pekkoraft.internal.cluster.placement.plan.PlacementTable;
 import io.pekkoraft.internal.core.common.files.DataDirectory;
 import io.pekkoraft.internal.core.common.util.FormatVersions;
-import io.pekkoraft.internal.core.common.util.GroupLayout;
 import io.pekkoraft.internal.core.common.util.RaftDispatchers;
 import io.pekkoraft.internal.core.group.PeerFactory;
 import io.pekkoraft.internal.core.transport.node.RaftNode;
@@ -34,14 +33,15 @@ import java.util.Optional;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.CompletionStage;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.apache.pekko.Done;
 import org.apache.pekko.actor.Address;
 import org.apache.pekko.actor.typed.ActorSystem;
 
 /**
- * Distributes the event groups over the data directories of a Pekko Cluster. Each node runs the
- * peers that the placement table assigns to its directory.
+ * Distributes the machine groups and the event groups over the data directories of a Pekko Cluster.
+ * Each node runs the peers that the placement table assigns to its directory.
  */
 public final class ClusterPlacement implements Placement {
   private final ActorSystem<?> system;
@@ -130,7 +130,7 @@ public final class ClusterPlacement implements Placement {
 
   @Override
   public void start() {
-    layout().numbers().forEach(this::group);
+    IntStream.range(0, setup.groups()).forEach(this::group);
     groups.of(PlacementTable.GROUP); // Tells the transport where the peers of this group are.
     var actor =
         system.systemActorOf(
@@ -164,8 +164,8 @@ public final class ClusterPlacement implements Placement {
   }
 
   @Override
-  public GroupLayout layout() {
-    return new GroupLayout(setup.groups());
+  public int eventGroupCount() {
+    return setup.groups();
   }
 
   public KnownPlacement known() {
@@ -327,11 +327,11 @@ public final class ClusterPlacement implements Placement {
         .map(
             founders ->
                 Problem.notReady(
-                    "The event groups get their peers when these nodes have started for the first"
+                    "The groups get their peers when these nodes have started for the first"
                         + " time: "
                         + founders
-                        + ". If one of them has lost its disk meanwhile, and no event was ever"
-                        + " used, stop all nodes and start them with empty data directories."));
+                        + ". If one of them has lost its disk meanwhile, and no data was ever"
+                        + " written, stop all nodes and start them with empty data directories."));
   }
 
   private List<Problem> notStartedProblems() {
@@ -354,6 +354,10 @@ public final class ClusterPlacement implements Placement {
   }
 
   private Optional<Problem> unreachableGroupProblem() {
+    if (setup.groups() == 0) {
+      var voters = List.copyOf(knownPlacement.peers(PlacementTable.GROUP));
+      return QuorumCondition.problemOfPlacementGroup(voters, this::isReachable, this::nodeName);
+    }
     return QuorumCondition.problem(
         layout().numbers().stream().map(this::peers).toList(), this::isReachable, this::nodeName);
   }

@@ -12,7 +12,6 @@ import io.pekkoraft.internal.core.common.files.FormatMarker;
 import io.pekkoraft.internal.core.common.settings.LogSize;
 import io.pekkoraft.internal.core.common.util.Causes;
 import io.pekkoraft.internal.core.common.util.FormatVersions;
-import io.pekkoraft.internal.core.common.util.GroupLayout;
 import io.pekkoraft.internal.core.common.util.RaftDispatchers;
 import io.pekkoraft.internal.core.group.PeerStorage;
 import io.pekkoraft.internal.core.transport.node.RaftNode;
@@ -78,7 +77,7 @@ public final class LocalPlacement implements Placement {
   public void start() {
     placementGroup = new PlacementGroup(spawn(PlacementTable.GROUP, PlacementStateMachine::new));
     // Only the groups that certainly exist: one too many would stay in the WAL.
-    spawnGroups(Math.max(1, groupsInJournal()));
+    spawnGroups(setup.groups() == 0 ? 0 : Math.max(1, groupsInJournal()));
     var stored =
         StartupRequest.untilAnswered(system, this::readOrStoreTable).thenCompose(this::activate);
     machines = new LocalMachineGroups(system, placementGroup, stored);
@@ -109,8 +108,8 @@ public final class LocalPlacement implements Placement {
   }
 
   @Override
-  public GroupLayout layout() {
-    return new GroupLayout(setup.groups());
+  public int eventGroupCount() {
+    return setup.groups();
   }
 
   private void follow(PlacementTable table) {
@@ -128,7 +127,8 @@ public final class LocalPlacement implements Placement {
   }
 
   private RaftSettings settings() {
-    return RaftSettings.create(LogSize.sharedAmong(setup.groups(), setup.raft().config()));
+    return RaftSettings.create(
+        LogSize.sharedAmong(Math.max(1, setup.groups()), setup.raft().config()));
   }
 
   /** Reads first: even a rejected table stays in the log, where it would prevent a rollback. */

@@ -21,13 +21,14 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
 import java.util.function.Supplier;
+import java.util.stream.IntStream;
 import org.apache.pekko.Done;
 import org.apache.pekko.actor.Address;
 import org.apache.pekko.actor.typed.ActorSystem;
 
 /**
- * Runs the peers of the event groups, and tells where they are. Thread-safe. Callbacks on the
- * futures must not block.
+ * Runs the peers of the machine groups and the event groups, and tells where they are. Thread-safe.
+ * Callbacks on the futures must not block.
  */
 public interface Placement {
   /** The name of an event group is this prefix followed by the group's number. */
@@ -36,9 +37,10 @@ public interface Placement {
   /**
    * The event groups that this node is configured for.
    *
-   * @param groups the number of groups, which an existing store must have too
+   * @param groups the number of event groups, which an existing cluster must have too; 0 without
+   *     the journal
    * @param replicas the number of peers of each group at the first start of a cluster
-   * @param machine creates the state machine of a peer
+   * @param machine creates the state machine of an event group's peer
    * @param timeOf when the data in a log entry was written, in milliseconds since 1970
    * @param raft its sizes of the log may be {@code auto}; see {@link LogSize#sharedAmong}
    */
@@ -47,7 +49,16 @@ public interface Placement {
       int replicas,
       Supplier<MovableStateMachine<?>> machine,
       Function<LogEntry, Optional<Long>> timeOf,
-      PeerSettings raft) {}
+      PeerSettings raft) {
+    /** For a cluster without the journal, which has only the placement group and machine groups. */
+    public static Setup withoutEventGroups(int replicas, PeerSettings raft) {
+      Supplier<MovableStateMachine<?>> none =
+          () -> {
+            throw new IllegalStateException("A node without the journal has no event groups.");
+          };
+      return new Setup(0, replicas, none, entry -> Optional.empty(), raft);
+    }
+  }
 
   /** Whether the actor system is a node of a Pekko Cluster. */
   static boolean isClusterNode(ActorSystem<?> system) {
@@ -68,10 +79,15 @@ public interface Placement {
   }
 
   /**
-   * The configured event groups. A node whose store has others is {@link #refused}, so send no
-   * request before they are {@link #placed}.
+   * The configured number of event groups; 0 without the journal. A node whose cluster has another
+   * number is {@link #refused}, so send no request before the groups are {@link #placed}.
    */
-  GroupLayout layout();
+  int eventGroupCount();
+
+  /** Which event group stores which slices. Call it only on a node with the journal. */
+  default GroupLayout layout() {
+    return new GroupLayout(eventGroupCount());
+  }
 
   /** Starts the peers of this node. Call it once. */
   void start();
@@ -84,7 +100,7 @@ public interface Placement {
 
   /** The event groups, in the order of their slices. */
   default List<RaftGroup> groups() {
-    return layout().numbers().stream().map(this::group).toList();
+    return IntStream.range(0, eventGroupCount()).mapToObj(this::group).toList();
   }
 
   /** Completes when this node may send commands: it knows the groups and their peers. */

@@ -28,14 +28,32 @@ final class QuorumCondition {
     if (unavailable == 0 || unavailable < groups.size() && isMajority(dataDirs, isReachable)) {
       return Optional.empty();
     }
+    var which = unavailable + " of the " + groups.size() + " event groups";
+    return unreachable(which, dataDirs, isReachable, nodeName);
+  }
+
+  /**
+   * The condition for a cluster without event groups. A machine group does not count, because it
+   * also lacks a quorum while a release adds or removes its machine.
+   */
+  static Optional<Problem> problemOfPlacementGroup(
+      List<PeerId> voters, Predicate<PeerId> isReachable, Function<PeerId, String> nodeName) {
+    return isMajority(voters, isReachable)
+        ? Optional.empty()
+        : unreachable("the placement group", voters, isReachable, nodeName);
+  }
+
+  private static Optional<Problem> unreachable(
+      String groups,
+      List<PeerId> dataDirs,
+      Predicate<PeerId> isReachable,
+      Function<PeerId, String> nodeName) {
     return Optional.of(
         Problem.of(
             Problem.Kind.QUORUM_UNREACHABLE,
             "This node can't reach a quorum of "
-                + unavailable
-                + " of the "
-                + groups.size()
-                + " event groups. Check the nodes "
+                + groups
+                + ". Check the nodes "
                 + dataDirs.stream().filter(isReachable.negate()).map(nodeName).toList()
                 + ", and the network."));
   }

@@ -78,7 +78,8 @@ final class ArchiveRoute extends AdminDirectives {
     return Node.find(system)
         .flatMap(Node::archive)
         .orElseThrow(
-            () -> new ProblemException(StatusCodes.CONFLICT, ArchiveNode.isOff().getMessage()));
+            () ->
+                new ProblemException(StatusCodes.CONFLICT, ArchiveNode.isOff(system).getMessage()));
   }
 
   private ArchiveReads reads() {

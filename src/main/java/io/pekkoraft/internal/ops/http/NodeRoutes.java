@@ -1,6 +1,7 @@
 package io.pekkoraft.internal.ops.http;
 
 import com.fasterxml.jackson.annotation.JsonUnwrapped;
+import io.pekkoraft.internal.cluster.node.Includes;
 import io.pekkoraft.internal.ops.adminapi.ClusterApi.StopVerdict;
 import io.pekkoraft.internal.ops.adminapi.ClusterStatus;
 import io.pekkoraft.internal.ops.status.ClusterMonitor;
@@ -58,7 +59,7 @@ public final class NodeRoutes extends AllDirectives {
             pages,
             new MonitoringRoute(system).route(),
             pathPrefixTest(PathMatchers.segment("raft").slash("export"), this::eventStore),
-            pathPrefixTest(PathMatchers.segment("raft").slash("placement"), this::eventStore),
+            pathPrefixTest(PathMatchers.segment("raft").slash("placement"), this::placement),
             pathPrefixTest(PathMatchers.segment("raft").slash("entities"), this::eventStore),
             pathPrefixTest(PathMatchers.segment("raft").slash("projections"), this::eventStore));
     var guard =
@@ -90,7 +91,7 @@ public final class NodeRoutes extends AllDirectives {
     record Overview(
         @JsonUnwrapped ClusterStatus status, boolean eventStore, AdminGuard.Access access) {}
     var shown = Redaction.of(request).status(status);
-    return RaftJson.ok(new Overview(shown, hasEventStore(), AdminGuard.access(request)))
+    return RaftJson.ok(new Overview(shown, monitor.hasEventStore(), AdminGuard.access(request)))
         .addHeader(RawHeader.create("Cache-Control", "no-store"));
   }
 
@@ -118,19 +119,25 @@ public final class NodeRoutes extends AllDirectives {
     return RaftJson.ok(new StopVerdict(node, reason.isEmpty(), reason));
   }
 
-  private boolean hasEventStore() {
-    return !monitor.placedGroups().isEmpty();
+  private Route placement() {
+    return monitor.placedGroups().isEmpty() ? noEventStore() : new PlacementRoute(system).route();
+  }
+
+  private Route noEventStore() {
+    var text =
+        Includes.isWithoutJournal(system.settings().config())
+            ? Includes.NO_JOURNAL
+            : "This node runs no event store.";
+    return complete(HttpProblem.of(StatusCodes.NOT_FOUND, text).response());
   }
 
   /** A request must not start the event groups in an application that has none. */
   private Route eventStore() {
-    if (!hasEventStore()) {
-      return complete(
-          HttpProblem.of(StatusCodes.NOT_FOUND, "This node runs no event store.").response());
+    if (!monitor.hasEventStore()) {
+      return noEventStore();
     }
     return concat(
         new ExportRoute(system).route(),
-        new PlacementRoute(system).route(),
         new EntitiesRoute(system).route(),
         new RepairRoute(system).route(),
         new ProjectionsRoute(system).route());

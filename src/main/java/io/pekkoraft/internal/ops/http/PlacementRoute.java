@@ -1,7 +1,9 @@
 package io.pekkoraft.internal.ops.http;
 
+import io.pekkoraft.internal.cluster.node.Includes;
 import io.pekkoraft.internal.cluster.placement.Upgrade;
 import io.pekkoraft.internal.node.Node;
+import io.pekkoraft.internal.node.StoreMaintenance;
 import io.pekkoraft.internal.ops.adminapi.ClusterApi;
 import io.pekkoraft.internal.ops.adminapi.ClusterApi.NodeRequest;
 import io.pekkoraft.internal.ops.adminapi.ClusterApi.PlanRequest;
@@ -71,7 +73,7 @@ final class PlacementRoute extends AdminDirectives {
                 action(
                     "recovery-plan", PlanRequest.class, body -> admin().planRecovery(body.lost())),
                 action("delete-group", ClusterApi.DeleteGroupRequest.class, this::deleteGroup),
-                action("erase", ErasureRequest.class, body -> node().erasure().begin(body)),
+                action("erase", ErasureRequest.class, body -> maintenance().erasure().begin(body)),
                 action("release-outvoted", NodeRequest.class, this::releaseOutvoted),
                 path("erasure", () -> adminRead(run(ErasureRequest.class, this::erasureProgress))),
                 path("upgrade", () -> get(run(() -> upgrade().status()))),
@@ -88,12 +90,19 @@ final class PlacementRoute extends AdminDirectives {
     return Node.get(system);
   }
 
+  private StoreMaintenance maintenance() {
+    if (Includes.isWithoutJournal(system.settings().config())) {
+      throw new ProblemException(StatusCodes.CONFLICT, Includes.NO_JOURNAL);
+    }
+    return node().maintenance();
+  }
+
   private Upgrade upgrade() {
     return node().placement().upgrade();
   }
 
   private CompletionStage<?> releaseOutvoted(NodeRequest request) {
-    return node().outvotedFiles().release(request.node());
+    return maintenance().outvotedFiles().release(request.node());
   }
 
   private CompletionStage<?> deleteGroup(ClusterApi.DeleteGroupRequest request) {
@@ -105,7 +114,7 @@ final class PlacementRoute extends AdminDirectives {
   }
 
   private CompletionStage<?> erasureProgress(ErasureRequest request) {
-    return node().erasure().progress(request);
+    return maintenance().erasure().progress(request);
   }
 
   private CompletionStage<?> statusAfter(CompletionStage<Done> change) {

@@ -78,7 +78,10 @@ final class RepairRoute extends AdminDirectives {
 
   private CleanupRun runOf(Optional<String> namespace, Cleanup cleanup) {
     return new CleanupRun(
-        system, cleanup, changesIn(namespace), Node.get(system).removalGuard()::requireUnused);
+        system,
+        cleanup,
+        changesIn(namespace),
+        Node.get(system).store().removalGuard()::requireUnused);
   }
 
   private RepairReport replace(ReplaceRequest request, boolean isPreview) {

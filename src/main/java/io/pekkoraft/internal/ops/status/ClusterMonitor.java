@@ -2,6 +2,7 @@ package io.pekkoraft.internal.ops.status;
 
 import io.pekkoraft.admin.Problem;
 import io.pekkoraft.admin.backup.ArchiveStatus;
+import io.pekkoraft.internal.cluster.node.ClockStatus;
 import io.pekkoraft.internal.cluster.placement.MachineGroups;
 import io.pekkoraft.internal.cluster.placement.PlacementStatus;
 import io.pekkoraft.internal.cluster.placement.cluster.NodeRoster;
@@ -49,14 +50,20 @@ public final class ClusterMonitor implements Extension {
    * The groups whose members the placement chooses.
    *
    * @param placement empty without a cluster, and while this node knows no placement
+   * @param store empty in a cluster without the journal
    */
   @InternalApi
   public record Placed(
-      GroupLayout layout,
       IntSupplier replicas,
       Supplier<Map<String, NodeRoster.Entry>> roster,
       MachineGroups machines,
       Supplier<Optional<CompletionStage<PlacementStatus>>> placement,
+      Optional<Store> store) {}
+
+  /** The parts of the status that only the event store has. */
+  @InternalApi
+  public record Store(
+      GroupLayout layout,
       ProjectionMonitor projections,
       Supplier<Optional<ArchiveStatus>> archive) {}
 
@@ -114,16 +121,21 @@ public final class ClusterMonitor implements Extension {
 
   private PlacedGroups placedNow() {
     return new PlacedGroups(
-        placed.map(Placed::layout),
+        placed.map(it -> it.store().map(store -> store.layout().count()).orElse(0)),
         placed.map(it -> it.machines().states()).orElse(Collections.emptySortedMap()));
   }
 
   /** Empty unless this node runs the event store. */
   public Optional<ProjectionMonitor> projections() {
-    return placed.map(Placed::projections);
+    return placed.flatMap(Placed::store).map(Store::projections);
   }
 
-  /** Empty unless this node runs the event store: nothing else compares the clocks. */
+  /** Whether the event store has started on this node. */
+  public boolean hasEventStore() {
+    return placed.flatMap(Placed::store).isPresent();
+  }
+
+  /** Empty on a node that runs only plain groups, because it does not compare the clocks. */
   @InternalApi
   public Optional<ClockStatus> clock() {
     return placed.map(it -> ClockStatus.of(ClusterClock.get(system)));

@@ -1,5 +1,6 @@
 package io.pekkoraft.internal.ops.status;
 
+import io.pekkoraft.internal.cluster.node.ClockStatus;
 import io.pekkoraft.internal.ops.adminapi.AdminJson;
 import io.pekkoraft.internal.ops.adminapi.ClusterStatus.Disk;
 import java.util.List;

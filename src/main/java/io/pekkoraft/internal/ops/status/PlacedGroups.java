@@ -1,35 +1,36 @@
 package io.pekkoraft.internal.ops.status;
 
 import io.pekkoraft.internal.cluster.placement.plan.PlacementTable;
-import io.pekkoraft.internal.core.common.util.GroupLayout;
 import java.util.Collection;
 import java.util.List;
 import java.util.Optional;
 import java.util.SortedMap;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
  * The groups whose members the placement chooses, at one moment.
  *
- * @param layout empty unless this node runs the event store
+ * @param eventGroups the number of event groups, which is 0 without the journal; empty if this node
+ *     runs no placement
  */
 record PlacedGroups(
-    Optional<GroupLayout> layout, SortedMap<String, PlacementTable.MachineState> machines) {
+    Optional<Integer> eventGroups, SortedMap<String, PlacementTable.MachineState> machines) {
 
   /** The event groups, the placement group, and the machine groups that serve. */
   List<String> names() {
     var serving =
         machines.keySet().stream()
             .filter(name -> machines.get(name) == PlacementTable.MachineState.SERVING);
-    return Stream.concat(ofEventStore(), serving).toList();
+    return Stream.concat(builtInGroups(), serving).toList();
   }
 
-  private Stream<String> ofEventStore() {
-    return layout.stream()
+  private Stream<String> builtInGroups() {
+    return eventGroups.stream()
         .flatMap(
-            it ->
+            count ->
                 Stream.concat(
-                    it.numbers().stream().map(PlacementTable::groupName),
+                    IntStream.range(0, count).mapToObj(PlacementTable::groupName),
                     Stream.of(PlacementTable.GROUP)));
   }
 

@@ -178,7 +178,7 @@ final class StatusCollector {
             .map(it -> node(it.getKey(), it.getValue(), groups, moves))
             .toList();
     var ownName = names.getOrDefault(self, configuredName());
-    var archive = placed.flatMap(it -> it.archive().get());
+    var archive = placed.flatMap(Placed::store).flatMap(it -> it.archive().get());
     var hasJustStarted = transport.filter(RaftNode::hasJustStarted).isPresent();
     var disputed = usages.values().stream().flatMap(it -> it.disputedGroups().stream()).toList();
     var differing = groups.stream().filter(group -> disputed.contains(group.name())).toList();

@@ -2,6 +2,7 @@ package io.pekkoraft.internal.recovery.archive;
 
 import io.pekkoraft.admin.backup.ArchiveStatus;
 import io.pekkoraft.admin.backup.BackupException;
+import io.pekkoraft.internal.cluster.node.Includes;
 import io.pekkoraft.internal.cluster.placement.Placement;
 import io.pekkoraft.internal.core.common.clock.ClusterClock;
 import io.pekkoraft.internal.core.common.files.DataDirectory;
@@ -427,10 +428,12 @@ public final class ArchiveNode {
   }
 
   /** The refusal of a command on a node whose archive is off. */
-  public static BackupException isOff() {
+  public static BackupException isOff(ActorSystem<?> system) {
     return new BackupException(
         BackupException.Reason.REFUSED,
-        "This node has no archive. Set pekko-raft.archive.location.");
+        Includes.isWithoutJournal(system.settings().config())
+            ? "The archive needs the journal. " + Includes.NO_JOURNAL
+            : "This node has no archive. Set pekko-raft.archive.location.");
   }
 
   /**

@@ -12,6 +12,7 @@ import io.pekkoraft.internal.core.transport.node.TypedService;
 import io.pekkoraft.internal.core.transport.node.TypedService.Empty;
 import io.pekkoraft.internal.recovery.backup.BackupContent;
 import io.pekkoraft.internal.recovery.backup.BackupNode;
+import io.pekkoraft.internal.recovery.backup.BackupScope;
 import io.pekkoraft.internal.recovery.backup.BackupSource;
 import io.pekkoraft.internal.recovery.backup.ConsistentCut;
 import io.pekkoraft.internal.recovery.backup.EventGroups;
@@ -407,7 +408,7 @@ final class RunningCluster implements ArchivedCluster {
     return BackupSource.open(
         system,
         BackupNode.get(system),
-        Optional.of(data),
+        Optional.of(BackupScope.of(data)),
         /* isForArchive= */ true,
         () -> !isArchiver());
   }

@@ -34,7 +34,8 @@ import java.util.stream.Stream;
  * @param format the format version of the data
  * @param time when the backup began, in ISO 8601
  * @param checkpoints one for each event group; none without an event store
- * @param cluster whether the event store ran on Pekko Cluster
+ * @param replicas of each group of the placement; 0 if the node ran only plain groups
+ * @param cluster whether the placement ran on Pekko Cluster
  * @param missingMachineGroups the machine groups that gave no snapshot; only the archive accepts
  *     that
  */

@@ -38,7 +38,7 @@ public final class BackupNode implements Extension {
 
   private final AtomicLong nextExchangeNanos;
   private Optional<TypedService<Known, Known>> service = Optional.empty();
-  private volatile Optional<EventGroups> eventGroups = Optional.empty();
+  private volatile Optional<BackupScope> scope = Optional.empty();
 
   /** The last backup that the sender of a request or reply knows of. */
   record Known(Optional<BackupInfo> last) {}
@@ -54,14 +54,14 @@ public final class BackupNode implements Extension {
     return ID.apply(system);
   }
 
-  /** Called when the event groups start on this node. */
-  public void include(EventGroups data) {
-    eventGroups = Optional.of(data);
+  /** Called when the placement has started on this node. */
+  public void include(BackupScope placed) {
+    scope = Optional.of(placed);
     service();
   }
 
   public Optional<EventGroups> eventGroups() {
-    return eventGroups;
+    return scope.flatMap(BackupScope::eventGroups);
   }
 
   /** The transport may start later than this extension, and a group in one JVM has none. */
@@ -78,7 +78,7 @@ public final class BackupNode implements Extension {
 
   /** A new backup as {@link Frame}s. It begins at the first read; close it in any case. */
   public InputStream stream() {
-    return new BackupStream(system, this, eventGroups);
+    return new BackupStream(system, this, scope);
   }
 
   public Optional<BackupInfo> last() {
@@ -120,8 +120,7 @@ public final class BackupNode implements Extension {
         .flatMap(
             node -> {
               var groups = new LocalSnapshots(system).groups();
-              eventGroups.ifPresent(
-                  data -> data.groups().forEach(it -> groups.add(it.admin().name())));
+              scope.ifPresent(placed -> groups.addAll(placed.placement().peersByGroup().keySet()));
               return groups.stream()
                   .flatMap(
                       group ->

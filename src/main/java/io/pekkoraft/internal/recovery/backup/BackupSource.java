@@ -72,18 +72,18 @@ public final class BackupSource implements BackupContent {
   public static CompletableFuture<BackupSource> open(
       ActorSystem<?> system,
       BackupNode node,
-      Optional<EventGroups> eventGroups,
+      Optional<BackupScope> scope,
       boolean isForArchive,
       BooleanSupplier isCancelled) {
     var source = new BackupSource(system, node, isCancelled);
     return CompletableFuture.runAsync(
-            () -> source.takeSnapshots(eventGroups.isPresent()), RaftDispatchers.clients(system))
+            () -> source.takeSnapshots(scope.isPresent()), RaftDispatchers.clients(system))
         .thenCompose(
             done ->
-                eventGroups
-                    .map(data -> source.takeEventStore(data, isForArchive))
+                scope
+                    .map(placed -> source.takePlacedGroups(placed, isForArchive))
                     .orElse(CompletableFuture.completedFuture(null)))
-        .thenApply(done -> source.describe(eventGroups))
+        .thenApply(done -> source.describe(scope))
         .whenComplete(
             (opened, failure) -> {
               if (failure != null) {
@@ -102,13 +102,14 @@ public final class BackupSource implements BackupContent {
   }
 
   /** Blocks if there are plain groups. */
-  private void takeSnapshots(boolean hasEventGroups) {
+  private void takeSnapshots(boolean hasPlacement) {
     var local = new LocalSnapshots(system);
     var names = local.groups();
-    if (hasEventGroups) {
+    if (hasPlacement) {
       names.removeIf(name -> !isPlain(system, name));
     } else if (names.contains(PlacementTable.GROUP) || hasEventStore()) {
-      throw new IllegalStateException("This node has an event store, but has not started it yet.");
+      throw new IllegalStateException(
+          "This node has replicas of a placement, but has not started them yet.");
     } else if (names.isEmpty()) {
       throw new IllegalStateException("This node has not started an event store or any group yet.");
     }
@@ -133,25 +134,31 @@ public final class BackupSource implements BackupContent {
             snapshot.isLocal()));
   }
 
-  private CompletableFuture<Void> takeEventStore(EventGroups data, boolean isForArchive) {
+  private CompletableFuture<Void> takePlacedGroups(BackupScope data, boolean isForArchive) {
     var clock = SystemClock.of(system);
     return ConsistentCut.patiently(() -> machineGroups(data), clock, isCancelled)
         .thenAcceptAsync(
             names -> copyMachines(data, names, isForArchive), RaftDispatchers.clients(system))
         .thenCompose(
             done ->
-                ConsistentCut.patiently(
-                    () -> EventGroupFiles.attempt(data, clock), clock, isCancelled))
+                data.eventGroups()
+                    .map(this::takeEventStore)
+                    .orElse(CompletableFuture.completedFuture(null)));
+  }
+
+  private CompletableFuture<Void> takeEventStore(EventGroups data) {
+    var clock = SystemClock.of(system);
+    return ConsistentCut.patiently(() -> EventGroupFiles.attempt(data, clock), clock, isCancelled)
         .thenAccept(taken -> eventFiles = Optional.of(taken));
   }
 
-  private static CompletableFuture<List<String>> machineGroups(EventGroups data) {
-    data.requirePlaced();
+  private static CompletableFuture<List<String>> machineGroups(BackupScope data) {
+    BackupScope.requirePlaced(data.placement());
     return data.placement().machines().servingNow().toCompletableFuture();
   }
 
   /** Blocks if there are machine groups. */
-  private void copyMachines(EventGroups data, List<String> names, boolean isForArchive) {
+  private void copyMachines(BackupScope data, List<String> names, boolean isForArchive) {
     var patience = isForArchive ? ARCHIVE_PATIENCE : ConsistentCut.PATIENCE;
     machines = data.machines().copy(names, patience, isCancelled);
     if (!isForArchive && machines.problem().isPresent()) {
@@ -159,8 +166,8 @@ public final class BackupSource implements BackupContent {
     }
   }
 
-  private BackupSource describe(Optional<EventGroups> eventGroups) {
-    var placement = eventGroups.map(EventGroups::placement);
+  private BackupSource describe(Optional<BackupScope> scope) {
+    var placement = scope.map(BackupScope::placement);
     files.add(
         new BackupManifest(
             placement.map(Placement::formatVersion).orElse(FormatVersions.SUPPORTED.oldest()),

@@ -50,13 +50,13 @@ final class BackupStream extends InputStream {
   private boolean hasEnded;
   private volatile boolean isClosed;
 
-  BackupStream(ActorSystem<?> system, BackupNode node, Optional<EventGroups> eventGroups) {
+  BackupStream(ActorSystem<?> system, BackupNode node, Optional<BackupScope> scope) {
     this.opener =
         () ->
             BackupSource.open(
                 system,
                 node,
-                eventGroups,
+                scope,
                 /* isForArchive= */ false,
                 () -> isClosed || system.getWhenTerminated().toCompletableFuture().isDone());
   }
@@ -99,7 +99,9 @@ final class BackupStream extends InputStream {
       return Frame.of(Kind.WAITING);
     }
     files.addAll(source.files());
-    return new Frame(Kind.MANIFEST, source.next(files.remove()).join());
+    var manifest = source.next(files.remove()).join();
+    hasEnded = files.isEmpty(); // A cluster without the journal may have no machine group yet.
+    return new Frame(Kind.MANIFEST, manifest);
   }
 
   /** Returns null if the result does not come in time. */

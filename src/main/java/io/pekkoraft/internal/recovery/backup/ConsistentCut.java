@@ -100,7 +100,7 @@ public final class ConsistentCut implements GroupHandles {
 
   /** The leader of each group. No writer should pause unless all groups have one. */
   static CompletableFuture<List<PeerId>> leaders(EventGroups data, SystemClock clock) {
-    data.requirePlaced();
+    BackupScope.requirePlaced(data.placement());
     return forAll(
         data.layout().count(),
         group -> clock.orTimeout(locate(data, group), LOCATE_TIMEOUT),

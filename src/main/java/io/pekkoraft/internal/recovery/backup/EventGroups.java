@@ -20,13 +20,6 @@ public record EventGroups(
     return placement.layout();
   }
 
-  /** Before it is placed, this node does not know which groups the cluster has. */
-  void requirePlaced() {
-    if (!placement.placed().toCompletableFuture().isDone()) {
-      throw new IllegalStateException("The event store on this node has not started.");
-    }
-  }
-
   public List<RaftGroup> groups() {
     return placement.groups();
   }

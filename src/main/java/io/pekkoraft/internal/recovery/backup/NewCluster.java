@@ -127,7 +127,7 @@ public record NewCluster(
       SavedSnapshots snapshots) {
     var groups = new TreeMap<String, Group>();
     var numbered = founders;
-    if (shape.groups() > 0) {
+    if (shape.groups() > 0 || shape.isCluster()) {
       var table = tableOf(shape, all, founders, snapshots.machines().keySet());
       numbered =
           table.dataDirs().values().stream()
@@ -213,7 +213,7 @@ public record NewCluster(
     return groups.get(PlacementTable.groupName(number));
   }
 
-  /** The first placement table. Only for a cluster with an event store. */
+  /** The first placement table. Only for a cluster that has more than plain groups. */
   PlacementTable table() {
     var table =
         shape.isCluster() ? tableWithDirectories() : LocalPlacement.firstTable(shape.groups());

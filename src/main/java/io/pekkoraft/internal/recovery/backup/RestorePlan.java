@@ -29,7 +29,7 @@ public final class RestorePlan {
     require(
         !peers.isEmpty() || target.peers().isEmpty(),
         "The backup has no plain groups, so no peers can be set.");
-    if (manifest.eventGroups() == 0) {
+    if (manifest.eventGroups() == 0 && manifest.replicas() == 0) {
       require(
           target.replicas().isEmpty() && target.groups().isEmpty(),
           "The backup has no event store, so no number of replicas or groups can be set.");
@@ -45,6 +45,17 @@ public final class RestorePlan {
         replicas >= 1 && replicas <= maxReplicas,
         "The number of replicas must be from 1 to " + maxReplicas + ", but was " + replicas + ".");
     int groups = target.groups().orElse(manifest.eventGroups());
+    if (groups == 0 && manifest.eventGroups() == 0) {
+      require(
+          isCluster,
+          "The backup is of a cluster without the journal, which runs only on Pekko Cluster."
+              + " Restore it with --cluster, or add the journal with --groups 1.");
+      return new NewCluster.Shape(0, replicas, true, peers);
+    }
+    require(
+        groups != 0,
+        "The backup has the journal, and a cluster without event groups would lose its data."
+            + " Restore it with at least one group, and include \"pekko-raft\" on the nodes.");
     require(
         groups >= 1 && groups <= Slices.COUNT,
         "The number of groups must be from 1 to " + Slices.COUNT + ", but was " + groups + ".");

@@ -40,6 +40,11 @@ final class RestoredStore {
    */
   void fillStores(BackupDirectory backup, LongConsumer progress) {
     var inBackup = backup.positions().size();
+    if (inBackup == 0) { // A cluster without the journal gets one, with empty groups.
+      withGroups(
+          cluster.shape().groups(), 0, (staged, groups) -> numbers().forEach(staged::create));
+      return;
+    }
     withGroups(
         inBackup,
         0,

@@ -1,5 +1,6 @@
 package io.pekkoraft.internal.store.plugin;
 
+import io.pekkoraft.internal.cluster.node.Includes;
 import io.pekkoraft.internal.core.common.clock.ClusterClock;
 import io.pekkoraft.internal.core.common.settings.TestPlugins;
 import io.pekkoraft.internal.core.common.util.ExtensionKey;
@@ -41,6 +42,9 @@ public final class Plugins implements Extension {
   private volatile @Nullable EventClient client;
 
   private Plugins(ActorSystem<?> system) {
+    if (Includes.isWithoutJournal(system.settings().config())) {
+      throw new IllegalStateException(Includes.NO_JOURNAL);
+    }
     this.system = system;
     this.timeout = system.settings().config().getDuration("pekko-raft.persistence.timeout");
     if (timeout.isNegative() || timeout.isZero()) {
@@ -95,6 +99,7 @@ public final class Plugins implements Extension {
               + " Replace the other plugins and the read journal too, or replace none and include"
               + " classpath(\"pekko-raft-test\").");
     }
+
     if (connected == null) {
       throw new IllegalStateException(
           "The event store has not started with this actor system. Include pekko-raft-persistence"

@@ -283,7 +283,7 @@ class ErasureTest {
     assertErased(data);
 
     store(node, state(3, secret));
-    try (var scratch = Node.get(node).scratch().orElseThrow().open(0, 0)) {
+    try (var scratch = Node.get(node).maintenance().scratch().orElseThrow().open(0, 0)) {
       store(node, new EventRequest.DeleteState("State|a", 4, 4));
       awaitValue(
           () -> ctl("erase --wait 0").exits(1).out(), it -> it.contains("a read of the archive"));

@@ -2,6 +2,7 @@ package io.pekkoraft.internal.ops.status;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.pekkoraft.internal.cluster.node.ClockStatus;
 import io.pekkoraft.internal.core.group.Traffic;
 import java.time.Duration;
 import java.util.ArrayList;

@@ -277,7 +277,7 @@ class ArchiveOverNodesTest {
           awaitValue(
               () -> status(nodes.get(0)),
               it -> it.problem().isPresent() && it.age().toSeconds() >= 1);
-          for (var group : Node.get(nodes.get(0)).groups()) {
+          for (var group : Node.get(nodes.get(0)).store().groups()) {
             Transfers.transferLeadership(group.admin());
           }
           s3.start();

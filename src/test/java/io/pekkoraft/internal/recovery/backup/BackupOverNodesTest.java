@@ -217,7 +217,7 @@ class BackupOverNodesTest {
   @Order(3)
   @DisplayName("a backup begins again if a node is lost before its groups are read")
   void killedNode() throws Exception {
-    var lastGroup = Node.get(nodes.system("n1")).groups().get(GROUPS - 1);
+    var lastGroup = Node.get(nodes.system("n1")).store().groups().get(GROUPS - 1);
     var leader =
         awaitValue(() -> await(lastGroup.admin().leader()), Optional::isPresent).get().id();
     var address = Node.get(nodes.system("n1")).placement().nodeOf(leader).orElseThrow();

@@ -187,7 +187,7 @@ class StandbyOverNodesTest {
       assertThat(Shell.run(followWithTwoGroups("n3")).exits(0).out()).contains("has no data");
       initTickets(nodes.start("n3"));
       nodes.initAll();
-      var group = Node.get(nodes.system("n1")).groups().get(1);
+      var group = Node.get(nodes.system("n1")).store().groups().get(1);
       awaitValue(
           () -> await(group.admin().members()).configuration().voters(),
           PeerId.setOf("s1", "s2", "s4")::equals);
@@ -276,7 +276,7 @@ class StandbyOverNodesTest {
       var tickets = start(nodes);
       assertThat(await(tickets.propose(new Tickets.Draw())).count()).isEqualTo(2);
       assertThat(await(Notebook.write(nodes.system("n1"), "Note|1", "c"))).isEqualTo("abc");
-      for (var group : List.of(tickets, Node.get(nodes.system("n1")).groups().get(0))) {
+      for (var group : List.of(tickets, Node.get(nodes.system("n1")).store().groups().get(0))) {
         awaitUntil(() -> await(group.admin().members()).configuration().voters().size() == 3);
       }
     }

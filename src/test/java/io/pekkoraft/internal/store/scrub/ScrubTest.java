@@ -140,7 +140,7 @@ class ScrubTest {
   /** Runs a pass, and returns what it has read, as a number of spans. */
   private static double spansOfPass(ActorSystem<?> node) throws Exception {
     var before = ScrubStatus.get(node).bytes();
-    assertThat(await(Node.get(node).scrub().orElseThrow().runPass())).isTrue();
+    assertThat(await(Node.get(node).store().scrub().orElseThrow().runPass())).isTrue();
     return (double) (ScrubStatus.get(node).bytes() - before) / ReplicaComparison.SPAN_BYTES;
   }
 }

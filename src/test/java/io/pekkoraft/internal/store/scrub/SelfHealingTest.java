@@ -449,7 +449,13 @@ class SelfHealingTest {
   }
 
   private boolean scrub(String node) {
-    return Node.get(nodes.get(node)).scrub().orElseThrow().runPass().toCompletableFuture().join();
+    return Node.get(nodes.get(node))
+        .store()
+        .scrub()
+        .orElseThrow()
+        .runPass()
+        .toCompletableFuture()
+        .join();
   }
 
   private Optional<Path> segmentWith(String node, String text) throws IOException {
@@ -518,7 +524,7 @@ class SelfHealingTest {
   }
 
   private List<RaftGroup> groupsOn(String node) {
-    return Node.get(nodes.get(node)).groups();
+    return Node.get(nodes.get(node)).store().groups();
   }
 
   private PeerId peerOf(String node) throws Exception {

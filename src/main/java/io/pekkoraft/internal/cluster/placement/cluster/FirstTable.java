@@ -55,7 +55,7 @@ public record FirstTable(NodeDirectory directory, List<ClusterMember> members, i
   /** Describes what the first table waits for. */
   public String describeWait() {
     var silent = silentMembers();
-    return "This node knows no event store yet. If the cluster has none, it is founded when "
+    return "This node knows no placement yet. If the cluster has none, it is created when "
         + replicas
         + " nodes with a data directory are present (pekko-raft.event-store.replicas), and all"
         + " members have answered. Nodes with a data directory so far: "

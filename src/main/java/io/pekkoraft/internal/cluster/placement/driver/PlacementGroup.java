@@ -32,7 +32,7 @@ public final class PlacementGroup {
   /** The error of an operation that needs the table before the first one is stored. */
   public static IllegalStateException noTable() {
     return new IllegalStateException(
-        "No placement is known yet. The placement is created when the event store has started on"
+        "No placement is known yet. The placement is created when Pekko Raft has started on"
             + " enough nodes (pekko-raft.event-store.replicas).");
   }
 

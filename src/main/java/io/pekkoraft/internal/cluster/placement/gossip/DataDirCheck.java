@@ -75,7 +75,7 @@ public final class DataDirCheck {
       }
     }
     if (table.isEmpty()) {
-      return new Decision.Wait("The placement of the event groups is not known yet.");
+      return new Decision.Wait("The placement of the groups is not known yet.");
     }
     var hasWitness =
         directory.sharingTable().size() > 1

@@ -33,7 +33,7 @@ public final class KnownPlacement implements PeerLocator {
   private volatile Map<String, NodeRoster.Entry> roster = Map.of();
   private volatile Optional<Integer> ownDataDir = Optional.empty();
   private volatile Optional<Problem> problem =
-      Optional.of(Problem.notReady("The placement of the event groups is not known yet."));
+      Optional.of(Problem.notReady("The placement of the groups is not known yet."));
 
   private final CompletableFuture<Done> placed = new CompletableFuture<>();
   private final CompletableFuture<Done> opened = new CompletableFuture<>();

@@ -1,7 +1,12 @@
 package io.pekkoraft.internal.cluster.placement.node;
 
+import io.pekkoraft.PeerId;
+import io.pekkoraft.internal.cluster.placement.plan.PlacementTable;
 import io.pekkoraft.internal.core.common.pekko.Mailboxes;
+import io.pekkoraft.internal.core.common.settings.PeerSettings;
 import io.pekkoraft.internal.core.common.util.RaftDispatchers;
+import io.pekkoraft.internal.core.group.MovableStateMachine;
+import io.pekkoraft.internal.core.group.PeerStorage;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -70,6 +75,21 @@ public final class LocalReplicas {
     }
     replica.host().tell(new Stop());
     return replica.stopped();
+  }
+
+  /**
+   * Deletes all data of a stopped replica.
+   *
+   * @param eventMachine creates the state machine of an event group, which has files of its own
+   */
+  CompletionStage<Done> erase(
+      String group,
+      PeerId peer,
+      PeerSettings settings,
+      Supplier<MovableStateMachine<?>> eventMachine) {
+    return PlacementTable.numberOf(group).isPresent()
+        ? PeerStorage.erase(system, group, peer, settings, eventMachine.get())
+        : PeerStorage.erase(system, group, peer, settings);
   }
 
   /** Stops all replicas, except those that run under the given data directory number. */

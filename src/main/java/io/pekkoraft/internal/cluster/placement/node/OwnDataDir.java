@@ -12,7 +12,6 @@ import io.pekkoraft.internal.core.common.util.Causes;
 import io.pekkoraft.internal.core.group.GroupNames;
 import io.pekkoraft.internal.core.group.MovableStateMachine;
 import io.pekkoraft.internal.core.group.PeerFactory;
-import io.pekkoraft.internal.core.group.PeerStorage;
 import java.io.UncheckedIOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -270,8 +269,7 @@ public final class OwnDataDir {
   }
 
   private CompletionStage<Boolean> erase(String group, PeerId peer) {
-    return PeerStorage.erase(system, group, peer, groups.settingsOf(group), machine.get())
-        .thenApply(done -> true);
+    return replicas.erase(group, peer, groups.settingsOf(group), machine).thenApply(done -> true);
   }
 
   /** Whether a peer on this node has a configuration that no longer contains the peer. */

@@ -445,7 +445,7 @@ public final class PlacementActor extends AbstractBehavior<PlacementActor.Messag
     getContext()
         .getLog()
         .error(
-            "Node {} shuts down, because the event store refuses it. {}",
+            "Node {} shuts down, because it must not use the groups of this cluster. {}",
             node.address(),
             reason.getMessage());
   }

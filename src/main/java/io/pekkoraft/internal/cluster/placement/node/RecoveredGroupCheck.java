@@ -111,7 +111,7 @@ final class RecoveredGroupCheck {
             settings,
             journal ->
                 isFounder && !belongsTo(journal, id)
-                    ? List.of(rebuild.prepare(journal, table, machine.get()))
+                    ? List.of(rebuild.prepare(journal, table, machine))
                     : List.of())
         .thenCompose(
             journal ->
@@ -158,8 +158,8 @@ final class RecoveredGroupCheck {
             statuses ->
                 statuses.values().stream()
                         .anyMatch(other -> other.isLeader() && other.groupId().equals(id))
-                    ? PeerStorage.erase(
-                            system, group, peer, groups.settingsOf(group), machine.get())
+                    ? replicas
+                        .erase(group, peer, groups.settingsOf(group), machine)
                         .thenApply(done -> true)
                     : CompletableFuture.completedStage(false));
   }

@@ -27,6 +27,7 @@ import io.pekkoraft.internal.core.raft.snapshotfile.SnapshotInputStream;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.Optional;
+import java.util.function.Supplier;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.serialization.SerializationExtension;
 import org.slf4j.Logger;
@@ -45,9 +46,10 @@ record ReplicaRebuild(
    * Writes the snapshot, and returns the event that puts it into effect. Blocks.
    *
    * @param table the state of the placement group
-   * @param machine a new state machine for any other group
+   * @param machine creates the state machine of any other group
    */
-  <S> Compacted prepare(Recovered journal, PlacementTable table, MovableStateMachine<S> machine) {
+  Compacted prepare(
+      Recovered journal, PlacementTable table, Supplier<MovableStateMachine<?>> machine) {
     try (var snapshots = PeerStorage.snapshotsOf(group, peer, settings).get()) {
       if (group.equals(PlacementTable.GROUP)) {
         return write(
@@ -56,12 +58,18 @@ record ReplicaRebuild(
             new PlacementStateMachine(),
             new PlacementStateMachine.State(Optional.of(table)));
       }
-      machine.attach(system, group, peer);
-      applyWholeLog(journal, snapshots, machine);
-      return write(journal, snapshots, machine, machine.reassignTo(newGroup));
+      return rebuild(journal, snapshots, machine.get());
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
+  }
+
+  private <S> Compacted rebuild(
+      Recovered journal, SnapshotStorage snapshots, MovableStateMachine<S> machine)
+      throws IOException {
+    machine.attach(system, group, peer);
+    applyWholeLog(journal, snapshots, machine);
+    return write(journal, snapshots, machine, machine.reassignTo(newGroup));
   }
 
   /** Includes the entries after the commit index, because a lost leader may have committed them. */

@@ -193,6 +193,12 @@ public record PlacementRules(Duration lostAfter, int movesPerNode) {
         || !table.groupsOn(dataDir).stream().allMatch(PlacementTable.GROUP::equals)) {
       return Optional.empty();
     }
+    if (table.eventGroupCount() == 0) {
+      return Optional.of(
+          table.machines().isEmpty()
+              ? "The application has not initialized a machine group yet."
+              : "Other nodes hold the replicas of all machine groups.");
+    }
     var replicas = table.eventGroupCount() * table.replicas();
     if (replicas < up.size()) {
       return Optional.of(

@@ -44,7 +44,7 @@ import org.apache.pekko.actor.AddressFromURIString;
  * @param moves the replicas that are being moved; the target directory of a move is not in {@code
  *     groups} yet
  * @param recoveries the results of loss-of-quorum recoveries
- * @param eventGroupCount the number of event groups, which never changes
+ * @param eventGroupCount the number of event groups, which never changes; 0 without the journal
  * @param evictions the last {@link Eviction#MAX_KEPT} evictions, the oldest first
  * @param members the members of the one Pekko Cluster, or the node that may found it; recorded only
  *     with the library's downing provider
@@ -225,6 +225,22 @@ public record PlacementTable(
    * may. It would send requests to the wrong groups.
    */
   public Optional<String> groupMismatch(int configured) {
+    if (configured == 0 && eventGroupCount > 0) {
+      return Optional.of(
+          "This node includes only \"pekko-raft-cluster\", but its cluster was founded with the"
+              + " journal, and this node could not serve the journal's data. That data is"
+              + " unchanged. Write include classpath(\"pekko-raft\") in the configuration of this"
+              + " node.");
+    }
+    if (configured > 0 && eventGroupCount == 0) {
+      return Optional.of(
+          "This node includes the journal, but its cluster was founded without the journal. The"
+              + " cluster's data is unchanged. Write include classpath(\"pekko-raft-cluster\")"
+              + " instead of \"pekko-raft\" in the configuration of this node. To add the journal,"
+              + " make a backup, and found a new cluster with `pekko-raft backup restore --groups "
+              + configured
+              + "`.");
+    }
     return configured == eventGroupCount
         ? Optional.empty()
         : Optional.of(

@@ -1,4 +1,4 @@
-package io.pekkoraft.internal.node;
+package io.pekkoraft.internal.cluster.node;
 
 import com.typesafe.config.Config;
 import io.pekkoraft.internal.cluster.placement.ClusterPlacement;
@@ -21,9 +21,6 @@ final class ClusterModeCheck {
   private static final String PROVIDER = "pekko.actor.provider";
   private static final String SEED_NODES = "pekko.cluster.seed-nodes";
   private static final String ROLE = "pekko-raft.event-store.role";
-  private static final String ONE_JVM =
-      "For a store of its own in one JVM, write include classpath(\"pekko-raft-persistence\")"
-          + " instead of \"pekko-raft\"";
 
   private ClusterModeCheck() {}
 
@@ -52,7 +49,7 @@ final class ClusterModeCheck {
   private static void refuseClusterSettings(Config config) {
     var setting =
         Includes.hasCluster(config)
-            ? Optional.of("the include pekko-raft")
+            ? Optional.of("the include " + includeOf(config))
             : Stream.of(SEED_NODES, "pekko.cluster.downing-provider-class", ROLE)
                 .filter(key -> isSet(config, key))
                 .findFirst();
@@ -66,7 +63,7 @@ final class ClusterModeCheck {
               + " writes. To use the cluster's store, join it: set pekko.actor.provider = cluster,"
               + " and give this JVM a port of its own. It needs no data directory if it lacks the"
               + " role that pekko-raft.event-store.role names. "
-              + ONE_JVM
+              + adviceForOneJvm(config)
               + ", and remove the cluster's settings. In a test, add include"
               + " classpath(\"pekko-raft-test\").");
     }
@@ -80,13 +77,25 @@ final class ClusterModeCheck {
         && !PekkoCluster.of(system, "").usesBootstrap()
         && !ClusterPlacement.hasSavedTable(system)) {
       throw new IllegalArgumentException(
-          "The include pekko-raft makes this JVM a node of a Pekko Cluster, but it has no way to"
-              + " find one. "
-              + ONE_JVM
+          "The include "
+              + includeOf(config)
+              + " makes this JVM a node of a Pekko Cluster, but it has no way to find one. "
+              + adviceForOneJvm(config)
               + ". For a cluster, set pekko.cluster.seed-nodes or add Cluster Bootstrap. If the"
               + " application joins in its code, write pekko.actor.provider = cluster after the"
               + " include.");
     }
+  }
+
+  private static String includeOf(Config config) {
+    return Includes.isWithoutJournal(config) ? "pekko-raft-cluster" : "pekko-raft";
+  }
+
+  private static String adviceForOneJvm(Config config) {
+    return "For a store of its own in one JVM, write include classpath(\"pekko-raft-persistence\")"
+        + " instead of \""
+        + includeOf(config)
+        + "\"";
   }
 
   private static boolean isSet(Config config, String key) {

@@ -1,4 +1,4 @@
-package io.pekkoraft.internal.node;
+package io.pekkoraft.internal.cluster.node;
 
 import io.pekkoraft.internal.cluster.placement.ClusterPlacement;
 import io.pekkoraft.internal.cluster.placement.Placement;
@@ -14,11 +14,11 @@ import org.apache.pekko.actor.typed.javadsl.Adapter;
  * Keeps a restarted first seed node, or Cluster Bootstrap, from forming a second Pekko Cluster
  * before the placement has started. With the downing provider of another library, it does nothing.
  */
-final class Rejoin {
+public final class Rejoin {
   private Rejoin() {}
 
   /** Call it before any other extension is loaded. */
-  static void run(ExtendedActorSystem classic) {
+  public static void run(ExtendedActorSystem classic) {
     var system = Adapter.toTyped(classic);
     if (!isDecidedByQuorum(system)) {
       return;

@@ -1,4 +1,4 @@
-package io.pekkoraft.internal.node;
+package io.pekkoraft.internal.cluster.node;
 
 import com.typesafe.config.Config;
 import io.pekkoraft.internal.core.common.pekko.MailboxHooks;

@@ -1,4 +1,4 @@
-package io.pekkoraft.internal.node;
+package io.pekkoraft.internal.cluster.node;
 
 import io.pekkoraft.internal.cluster.downing.QuorumFailureDetector;
 import io.pekkoraft.internal.core.common.pekko.RecoveryPermitMailbox;
@@ -10,7 +10,7 @@ import org.slf4j.LoggerFactory;
  * Checks the hooks that depend on private names of Pekko, which any release may change. {@link
  * Rejoin} checks its own, earlier.
  */
-final class PekkoHooks {
+public final class PekkoHooks {
   private static final Logger LOG = LoggerFactory.getLogger(PekkoHooks.class);
 
   private PekkoHooks() {}
@@ -20,7 +20,7 @@ final class PekkoHooks {
    *
    * @throws IllegalStateException if a hook that the node needs has no effect
    */
-  static void check(ActorSystem<?> system) {
+  public static void check(ActorSystem<?> system) {
     var config = system.settings().config();
     RecoveryPermitMailbox.requireInUse(system.classicSystem());
     if (Rejoin.isDecidedByQuorum(system)) {

@@ -1,4 +1,4 @@
-package io.pekkoraft.internal.ops.status;
+package io.pekkoraft.internal.cluster.node;
 
 import com.fasterxml.jackson.annotation.JsonProperty;
 import io.pekkoraft.admin.Problem;

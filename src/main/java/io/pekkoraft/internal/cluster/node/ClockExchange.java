@@ -1,4 +1,4 @@
-package io.pekkoraft.internal.node;
+package io.pekkoraft.internal.cluster.node;
 
 import static java.util.concurrent.CompletableFuture.completedStage;
 
@@ -7,12 +7,11 @@ import io.pekkoraft.internal.cluster.placement.Placement;
 import io.pekkoraft.internal.cluster.placement.plan.PlacementTable;
 import io.pekkoraft.internal.core.common.clock.ClusterClock;
 import io.pekkoraft.internal.core.common.clock.LogicalClock;
+import io.pekkoraft.internal.core.common.util.Bytes;
 import io.pekkoraft.internal.core.common.util.RaftDispatchers;
 import io.pekkoraft.internal.core.common.util.Timers;
+import io.pekkoraft.internal.core.raft.serialization.RaftCbor;
 import io.pekkoraft.internal.core.transport.node.ClockedCalls;
-import io.pekkoraft.internal.ops.adminapi.AdminJson;
-import io.pekkoraft.internal.ops.status.ClockStatus;
-import io.pekkoraft.internal.store.writer.HybridClock;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.Optional;
@@ -32,7 +31,7 @@ import org.slf4j.LoggerFactory;
  */
 final class ClockExchange {
   private static final Logger LOG = LoggerFactory.getLogger(ClockExchange.class);
-  private static final String SERVICE = "raft-clock/1";
+  private static final String SERVICE = "raft-clock/2";
   private static final Duration INTERVAL = Duration.ofSeconds(1);
   private static final Duration TIMEOUT = Duration.ofSeconds(2);
 
@@ -72,7 +71,7 @@ final class ClockExchange {
   }
 
   private StatusReply<byte[]> reply() {
-    return StatusReply.success(AdminJson.write(clock.report()));
+    return StatusReply.success(RaftCbor.write(clock.report()));
   }
 
   private void tick() {
@@ -91,7 +90,7 @@ final class ClockExchange {
     if (timer.isCancelled()) {
       return; // The actor system terminates.
     }
-    new HybridClock(LogicalClock.get(system), clock).keepBias();
+
     if (placement instanceof ClusterPlacement cluster) {
       cluster.known().table().ifPresent(table -> askSources(table, cluster.known().ownDataDir()));
     }
@@ -143,7 +142,9 @@ final class ClockExchange {
           .thenAccept(
               reply ->
                   clock.receive(
-                      source, sent, AdminJson.read(reply.getValue(), ClusterClock.Report.class)))
+                      source,
+                      sent,
+                      RaftCbor.read(Bytes.wrap(reply.getValue()), ClusterClock.Report.class)))
           .whenComplete((done, noAnswer) -> inFlight.remove(source));
     }
   }

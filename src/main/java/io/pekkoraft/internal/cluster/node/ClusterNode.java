@@ -1,0 +1,214 @@
+package io.pekkoraft.internal.cluster.node;
+
+import io.pekkoraft.admin.Problem;
+import io.pekkoraft.admin.health.Health;
+import io.pekkoraft.internal.cluster.downing.Downing;
+import io.pekkoraft.internal.cluster.downing.DowningConfigCheck;
+import io.pekkoraft.internal.cluster.placement.ClusterPlacement;
+import io.pekkoraft.internal.cluster.placement.MachineGroups;
+import io.pekkoraft.internal.cluster.placement.Placement;
+import io.pekkoraft.internal.cluster.placement.StartupRequest;
+import io.pekkoraft.internal.cluster.placement.cluster.MembershipDiagnosis;
+import io.pekkoraft.internal.core.common.util.Ask;
+import io.pekkoraft.internal.core.common.util.ExtensionKey;
+import io.pekkoraft.internal.core.common.util.RaftDispatchers;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Supplier;
+import org.apache.pekko.Done;
+import org.apache.pekko.actor.typed.ActorSystem;
+import org.apache.pekko.actor.typed.Extension;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The part of a node that runs Raft groups on a Pekko Cluster: the placement of replicas, the
+ * downing provider, the exchange of clock readings, and their health checks. Without Pekko Cluster,
+ * the placement runs one replica of each group in this actor system. Thread-safe.
+ *
+ * <p>A cluster node needs no event store. If the application has the journal, the store attaches to
+ * the node between the constructor and {@link #startPeers}. A peer reports its election only once,
+ * so everything that follows the leaders must be listening before the peers start.
+ */
+public final class ClusterNode {
+  private static final Logger LOG = LoggerFactory.getLogger(ClusterNode.class);
+  private static final ExtensionKey<Started> STARTED = new ExtensionKey<>(system -> new Started());
+
+  /** The name under which the health checks list the state of the placement. */
+  private static final String HEALTH_CHECK = "placement";
+
+  /** How long the start waits for the next event group to answer. */
+  private static final Duration START_PATIENCE = Duration.ofSeconds(10);
+
+  private final ActorSystem<?> system;
+  private final Placement placement;
+  private final CompletableFuture<Done> ready = new CompletableFuture<>();
+
+  /** Lets {@code ClusterRaft} find the machine groups, after the peers have started. */
+  private static final class Started implements Extension {
+    volatile Optional<MachineGroups> machines = Optional.empty();
+  }
+
+  /**
+   * @param placement has opened this node's data directory, but has not started its peers
+   */
+  public ClusterNode(ActorSystem<?> system, Placement placement) {
+    this.system = system;
+    this.placement = placement;
+  }
+
+  /**
+   * Checks the settings for Pekko Cluster. Call it before the first file is created.
+   *
+   * @param isReal false in a simulation, which has no real Pekko Cluster to join
+   * @throws IllegalArgumentException if a setting is invalid or unsafe
+   */
+  public static void checkSettings(ActorSystem<?> system, boolean isReal) {
+    if (isReal) {
+      ClusterModeCheck.run(system);
+    }
+    if (Placement.isClusterNode(system)) {
+      requireDefaultDataCenter(system);
+      DowningConfigCheck.run(system.settings().config());
+    }
+  }
+
+  /**
+   * A starting node can't know whether there are others, but of two data centers, one has a name.
+   */
+  private static void requireDefaultDataCenter(ActorSystem<?> system) {
+    var key = "pekko.cluster.multi-data-center.self-data-center";
+    var name = system.settings().config().getString(key);
+    if (!name.equals("default")) {
+      throw new IllegalArgumentException(
+          key
+              + " = "
+              + name
+              + ": Pekko Raft does not support Pekko's data centers, because each of them manages"
+              + " its members alone. Remove the setting. To spread the replicas over sites, set"
+              + " pekko-raft.event-store.zone.");
+    }
+  }
+
+  /** The machine groups of an actor system, or empty if it has not started a node. */
+  public static Optional<MachineGroups> machinesOf(ActorSystem<?> system) {
+    return STARTED.apply(system).machines;
+  }
+
+  /** Starts the peers of this node, and the services that need them. Call it once. */
+  public void startPeers() {
+    ClockExchange.start(system, placement);
+    placement.start();
+    if (placement instanceof ClusterPlacement started) {
+      Downing.get(system).connect(started);
+    }
+    STARTED.apply(system).machines = Optional.of(placement.machines());
+  }
+
+  /**
+   * Lets the health checks and {@link #ready} follow the placement. Call it once, when the whole
+   * node has been built.
+   *
+   * @param furtherProblems why the node is not ready although the placement has no problem
+   */
+  public void observeStart(Supplier<List<Problem>> furtherProblems) {
+    Health.get(system)
+        .require(
+            HEALTH_CHECK,
+            () -> {
+              var problems = placement.problems();
+              return problems.isEmpty() ? furtherProblems.get() : problems;
+            });
+    Health.get(system)
+        .require(
+            "membership",
+            () ->
+                placement
+                    .membership()
+                    .flatMap(MembershipDiagnosis::readinessProblem)
+                    .map(Problem::notReady)
+                    .stream()
+                    .toList());
+    Health.get(system).require("machines", placement.machines()::readinessProblems);
+    placement.refused().thenAccept(this::fail);
+    placement
+        .opened()
+        .thenCompose(done -> whenGroupsAnswer())
+        .whenCompleteAsync(Ask.completing(ready), RaftDispatchers.clients(system));
+    system
+        .getWhenTerminated()
+        .thenRunAsync(
+            () ->
+                ready.completeExceptionally(
+                    new IllegalStateException(
+                        "The actor system terminated before this node was ready.")),
+            RaftDispatchers.clients(system));
+  }
+
+  /**
+   * A group without a quorum must not keep the application from serving the others, or its
+   * recovery.
+   */
+  private CompletionStage<Done> whenGroupsAnswer() {
+    var groups = placement.groups();
+    if (groups.isEmpty()) {
+      LOG.info("This node has started. Its cluster runs machine groups without the journal.");
+      return CompletableFuture.completedStage(Done.done());
+    }
+    var requests =
+        groups.stream()
+            .map(group -> StartupRequest.untilAnswered(system, group.admin()::members))
+            .toList();
+    return StartupRequest.whileAnswersArrive(system, requests, START_PATIENCE)
+        .thenApply(
+            silent -> {
+              if (silent > 0) {
+                LOG.warn(
+                    "The event store has started, but {} of the {} groups do not answer yet. If"
+                        + " this lasts, see `pekko-raft ctl placement` and `pekko-raft ctl"
+                        + " explain`.",
+                    silent,
+                    groups.size());
+              } else {
+                LOG.info(
+                    "The event store has started: {} of {} groups answer.",
+                    groups.size(),
+                    groups.size());
+              }
+              return Done.done();
+            });
+  }
+
+  private void fail(Throwable reason) {
+    reportFailure(system, reason);
+    RaftDispatchers.clients(system).execute(() -> ready.completeExceptionally(reason));
+  }
+
+  /** Keeps the health checks from passing before the node is built. */
+  public static void reportStarting(ActorSystem<?> system) {
+    var problem = Problem.notStarted("This node is starting.");
+    Health.get(system).require(HEALTH_CHECK, () -> List.of(problem));
+  }
+
+  /** Makes the health checks fail with the reason why the node could not be built. */
+  public static void reportFailure(ActorSystem<?> system, Throwable reason) {
+    var problem = Problem.notStarted("This node can't start.").withAdvice("" + reason.getMessage());
+    Health.get(system).require(HEALTH_CHECK, () -> List.of(problem));
+  }
+
+  /**
+   * Completes when this node has opened its data directory, if it has one, and the leader of each
+   * event group has answered it, or no further one has for {@link #START_PATIENCE}. Fails with an
+   * {@link IllegalStateException} if this node must not use the groups. Callbacks may block.
+   */
+  public CompletionStage<Done> ready() {
+    return ready;
+  }
+
+  public Placement placement() {
+    return placement;
+  }
+}

@@ -1,0 +1,204 @@
+package io.pekkoraft.internal.node;
+
+import io.pekkoraft.admin.Problem;
+import io.pekkoraft.admin.health.Health;
+import io.pekkoraft.internal.cluster.node.ClusterNode;
+import io.pekkoraft.internal.cluster.placement.Placement;
+import io.pekkoraft.internal.cluster.placement.StoreSettings;
+import io.pekkoraft.internal.core.common.clock.ClusterClock;
+import io.pekkoraft.internal.core.common.clock.LogicalClock;
+import io.pekkoraft.internal.core.common.files.DataDirectory;
+import io.pekkoraft.internal.core.common.files.FormatMarker;
+import io.pekkoraft.internal.core.common.settings.PeerSettings;
+import io.pekkoraft.internal.core.common.util.RaftDispatchers;
+import io.pekkoraft.internal.core.common.util.Timers;
+import io.pekkoraft.internal.ops.erasure.Erasure;
+import io.pekkoraft.internal.projection.protocol.ProjectionCalls;
+import io.pekkoraft.internal.projection.rules.ProjectionRules;
+import io.pekkoraft.internal.recovery.archive.ArchiveSettings;
+import io.pekkoraft.internal.recovery.archive.Closure;
+import io.pekkoraft.internal.store.client.EventClient;
+import io.pekkoraft.internal.store.client.EventRouter;
+import io.pekkoraft.internal.store.client.EventServer;
+import io.pekkoraft.internal.store.replica.NodeStore;
+import io.pekkoraft.internal.store.schema.WriteTime;
+import io.pekkoraft.internal.store.scrub.Scrub;
+import io.pekkoraft.internal.store.scrub.ScrubStatus;
+import io.pekkoraft.internal.store.transfer.CheckpointService;
+import io.pekkoraft.internal.store.transfer.Copies;
+import io.pekkoraft.internal.store.writer.EventWriters;
+import io.pekkoraft.internal.store.writer.HybridClock;
+import io.pekkoraft.internal.store.writer.SweepSetup;
+import io.pekkoraft.javadsl.RaftGroup;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import org.apache.pekko.actor.typed.ActorSystem;
+
+/**
+ * The event store on one node: the databases of its replicas, the writers, and the routing of
+ * requests to them. It attaches to a {@link ClusterNode} before the peers start. The services that
+ * need running peers are in {@link StoreMaintenance}. Thread-safe.
+ */
+public final class EventStore {
+  private static final Duration BIAS_INTERVAL = Duration.ofSeconds(1);
+
+  private final ActorSystem<?> system;
+  private final Settings settings;
+  private final Placement placement;
+
+  /** Both are empty on a node without a data directory. */
+  private final Optional<NodeStore> replicas;
+
+  private final Optional<Scrub> scrub;
+
+  private final EventWriters writers;
+  private final EventClient client;
+  private final RemovalGuard removalGuard;
+  private final CheckpointService checkpoints;
+  private final Closure closure;
+
+  /**
+   * The settings of the store. They are read, and thereby checked, before any file is opened.
+   *
+   * @param archive empty if the archive is off
+   * @param maxDeletionHold how long a deletion waits for projections
+   */
+  record Settings(
+      int groups,
+      PeerSettings raft,
+      Scrub.Settings scrub,
+      Optional<ArchiveSettings> archive,
+      Duration maxDeletionHold) {
+    static Settings of(ActorSystem<?> system, PeerSettings raft) {
+      return new Settings(
+          StoreSettings.of(system).groups(),
+          raft,
+          Scrub.Settings.of(system),
+          ArchiveSettings.of(system),
+          Erasure.get(system).maxHold());
+    }
+
+    Placement.Setup placementSetup(int replicas, NodeEnvironment environment) {
+      return new Placement.Setup(groups, replicas, environment.replica, WriteTime::of, raft);
+    }
+  }
+
+  /** Blocks while the databases open. */
+  EventStore(
+      ActorSystem<?> system, Settings settings, Placement placement, NodeEnvironment environment) {
+    this.system = system;
+    this.settings = settings;
+    this.placement = placement;
+    var raft = settings.raft();
+    var clock = ClusterClock.get(system);
+
+    // 1. The databases, and their scrub.
+    this.replicas =
+        Placement.hasDataDir(system) ? Optional.of(NodeStore.get(system)) : Optional.empty();
+    replicas.ifPresent(this::open);
+    this.scrub = replicas.map(own -> new Scrub(system, settings.scrub(), own, placement));
+    Health.get(system).require("wal", this::walProblems);
+
+    // 2. The parts that follow the leaders.
+    keepBias(new HybridClock(LogicalClock.get(system), clock));
+    this.writers =
+        EventWriters.start(
+            system,
+            settings.groups(),
+            Placement.GROUP_PREFIX,
+            raft,
+            clock,
+            environment.cores,
+            placement::formatVersion,
+            placement::evictions,
+            ProjectionRules.DECIDER,
+            new SweepSetup(
+                settings.maxDeletionHold(),
+                clock.nanoTime(),
+                (mayBeStale, callback) ->
+                    client().holds(mayBeStale, raft.client().timeout()).whenComplete(callback)));
+    this.client = new EventRouter(system, placement, raft, writers, ProjectionCalls.PROTOCOL);
+    EventServer.start(system, placement, writers, ProjectionCalls.PROTOCOL);
+    this.removalGuard = new RemovalGuard(system, placement);
+    system.systemActorOf(
+        LeadershipLog.create(settings.groups()), "raft-leadership-log", RaftDispatchers.PEERS);
+
+    // 3. What a starting peer needs: copies of other replicas, and whether writes are allowed.
+    this.checkpoints =
+        new CheckpointService(system, CheckpointService.networkOf(placement.node()), replicas);
+    replicas.ifPresent(own -> Copies.start(system, own, checkpoints, placement::nodeOf));
+    this.closure = Closure.of(system, settings.archive().isPresent());
+    Health.get(system).require("closure", closure::problems);
+  }
+
+  private void open(NodeStore own) {
+    if (!Placement.isClusterNode(system) && own.hasFiles()) {
+      FormatMarker.claim(DataDirectory.of(system), FormatMarker.Mode.ONE_JVM);
+    }
+    settings.archive().ifPresent(it -> own.keepBacklog(ArchiveSettings.MAX_BACKLOG_BYTES));
+    own.quarantine().enableIf(this::hasOtherReplicas);
+    own.dropped().useTimeOf(ClusterClock.get(system));
+    own.open();
+  }
+
+  /** Calls {@link HybridClock#keepBias} until the actor system terminates. */
+  private void keepBias(HybridClock clock) {
+    Timers.once(
+        system.scheduler(), BIAS_INTERVAL, () -> keepBias(clock), RaftDispatchers.peers(system));
+    clock.keepBias();
+  }
+
+  private boolean hasOtherReplicas() {
+    return Placement.isClusterNode(system) && placement.replicas() > 1;
+  }
+
+  /** The only node with the data stays ready, because it still serves and no other node could. */
+  private List<Problem> walProblems() {
+    return ScrubStatus.get(system)
+        .walDamage()
+        .filter(damage -> hasOtherReplicas())
+        .map(damage -> Problem.notReady("This node has damaged data.").withAdvice(damage))
+        .stream()
+        .toList();
+  }
+
+  /** The event groups, in the order of their slices. */
+  public List<RaftGroup> groups() {
+    return placement.groups();
+  }
+
+  /** Sends requests to the event store, whichever node leads their group. */
+  public EventClient client() {
+    return client;
+  }
+
+  public EventWriters writers() {
+    return writers;
+  }
+
+  public RemovalGuard removalGuard() {
+    return removalGuard;
+  }
+
+  /** Empty on a node without a data directory. */
+  public Optional<Scrub> scrub() {
+    return scrub;
+  }
+
+  Settings settings() {
+    return settings;
+  }
+
+  Optional<NodeStore> replicas() {
+    return replicas;
+  }
+
+  CheckpointService checkpoints() {
+    return checkpoints;
+  }
+
+  Closure closure() {
+    return closure;
+  }
+}

@@ -1,0 +1,60 @@
+package io.pekkoraft.internal.node;
+
+import com.typesafe.config.Config;
+import java.util.List;
+import java.util.Objects;
+import java.util.Set;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Finds the settings of the journal on a node that runs without it. An operator who has configured
+ * an archive would otherwise believe that the machine groups are being archived.
+ */
+final class JournalSettingsCheck {
+  private static final Logger LOG = LoggerFactory.getLogger(JournalSettingsCheck.class);
+  private static final String ARCHIVE = "pekko-raft.archive.location";
+
+  /** The settings that only the event store reads. Ignoring them loses no data. */
+  private static final List<String> UNUSED =
+      List.of(
+          "pekko-raft.event-store.groups",
+          "pekko-raft.event-store.min-free-space",
+          "pekko-raft.event-store.copy-rate",
+          "pekko-raft.event-store.erase-within",
+          "pekko-raft.event-store.scrub.interval");
+
+  private static final Set<String> LIBRARY_FILES = Set.of("reference.conf", "pekko-raft-test.conf");
+
+  private JournalSettingsCheck() {}
+
+  /**
+   * Logs a warning if the application has settings that have no effect.
+   *
+   * @throws IllegalArgumentException if an archive is configured
+   */
+  static void run(Config config) {
+    if (!Set.of("", "off").contains(config.getString(ARCHIVE))) {
+      throw new IllegalArgumentException(
+          ARCHIVE
+              + " is set, but the continuous archive and its standby need the journal, and this"
+              + " node includes only \"pekko-raft-cluster\". Remove the setting, and schedule"
+              + " `pekko-raft ctl backup` instead.");
+    }
+    var unused = unusedSettings(config);
+    if (!unused.isEmpty()) {
+      LOG.warn(
+          "The settings {} have no effect, because this cluster has no journal. Remove them.",
+          unused);
+    }
+  }
+
+  static List<String> unusedSettings(Config config) {
+    return UNUSED.stream().filter(key -> isSetByApplication(config, key)).toList();
+  }
+
+  private static boolean isSetByApplication(Config config, String key) {
+    var resource = config.getValue(key).origin().resource();
+    return !LIBRARY_FILES.contains(Objects.toString(resource));
+  }
+}

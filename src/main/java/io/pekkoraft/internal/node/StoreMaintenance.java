@@ -1,0 +1,100 @@
+package io.pekkoraft.internal.node;
+
+import io.pekkoraft.internal.cluster.node.ClusterNode;
+import io.pekkoraft.internal.core.common.util.RaftDispatchers;
+import io.pekkoraft.internal.ops.erasure.ClusterErasure;
+import io.pekkoraft.internal.ops.erasure.Erasure;
+import io.pekkoraft.internal.ops.erasure.OutvotedFiles;
+import io.pekkoraft.internal.ops.status.ClusterMonitor;
+import io.pekkoraft.internal.projection.admin.ProjectionMonitor;
+import io.pekkoraft.internal.recovery.archive.ArchiveNode;
+import io.pekkoraft.internal.recovery.backup.EventGroups;
+import io.pekkoraft.internal.recovery.backup.MachineSnapshots;
+import io.pekkoraft.internal.recovery.backup.ScratchSpace;
+import io.pekkoraft.internal.store.replica.NodeStore;
+import io.pekkoraft.internal.store.transfer.ReadHandleService;
+import java.util.Optional;
+import org.apache.pekko.actor.typed.ActorSystem;
+
+/**
+ * The services of an {@link EventStore} that start after the peers: the reads for backups, the
+ * archive, erasure, and the monitor of projections. Thread-safe.
+ */
+public final class StoreMaintenance {
+  private final EventGroups eventGroups;
+  private final Optional<ScratchSpace> scratch;
+  private final Optional<ArchiveNode> archive;
+  private final ClusterErasure erasure;
+  private final OutvotedFiles outvotedFiles;
+  private final ClusterMonitor.Store monitored;
+
+  StoreMaintenance(
+      ActorSystem<?> system, ClusterNode cluster, EventStore store, MachineSnapshots machines) {
+    var placement = cluster.placement();
+    var client = store.client();
+    this.eventGroups =
+        new EventGroups(
+            placement,
+            store.writers(),
+            new ReadHandleService(system, placement.node(), store.writers(), store.scrub()),
+            store.checkpoints(),
+            machines);
+    this.scratch = store.replicas().map(own -> ScratchSpace.of(system, own));
+    this.archive =
+        store
+            .settings()
+            .archive()
+            .map(
+                settings ->
+                    new ArchiveNode(
+                        system,
+                        settings,
+                        eventGroups,
+                        client,
+                        scratch,
+                        store.closure(),
+                        cluster.ready()));
+
+    var withFiles = store.replicas().filter(NodeStore::hasFiles);
+    var ownErasure = Erasure.get(system);
+    withFiles.ifPresent(
+        own -> ownErasure.start(own, client, store.scrub().orElseThrow(), scratch.orElseThrow()));
+    this.erasure = new ClusterErasure(placement, withFiles.map(own -> ownErasure));
+    this.outvotedFiles =
+        new OutvotedFiles(
+            placement,
+            store.replicas().map(NodeStore::quarantine),
+            RaftDispatchers.blocking(system));
+    this.monitored =
+        new ClusterMonitor.Store(
+            placement.layout(),
+            new ProjectionMonitor(system, placement, client),
+            () -> archive.map(ArchiveNode::status));
+  }
+
+  EventGroups eventGroups() {
+    return eventGroups;
+  }
+
+  ClusterMonitor.Store monitored() {
+    return monitored;
+  }
+
+  /** Empty if the archive is off. */
+  public Optional<ArchiveNode> archive() {
+    return archive;
+  }
+
+  public ClusterErasure erasure() {
+    return erasure;
+  }
+
+  /** Empty on a node without a data directory. */
+  public Optional<ScratchSpace> scratch() {
+    return scratch;
+  }
+
+  public OutvotedFiles outvotedFiles() {
+    return outvotedFiles;
+  }
+}
