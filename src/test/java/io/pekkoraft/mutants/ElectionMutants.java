@@ -137,6 +137,14 @@ final class ElectionMutants {
   private static List<Mutant> terms() {
     return List.of(
         mutant(
+            "a follower ignores that its leader's process has stopped",
+            "own: an election begins soon after the leader's process has stopped",
+            Story.RESTARTED_LEADER,
+            edit(
+                "internal/core/raft/role/Follower.java",
+                ".onMessage(PeerDown.class, this::onPeerDown)",
+                "")),
+        mutant(
             "a newer term without a vote is not persisted",
             "§5.1",
             Story.OLD_TERM,

@@ -194,4 +194,21 @@ final class Stories {
               }
             });
   }
+
+  /** The followers notice that their leader was restarted, and do not wait for a timeout. */
+  static void restartedLeader(long seed) {
+    simulation(3, seed)
+        .settings("election-timeout { min = 2s, max = 4s }")
+        .run(
+            cluster -> {
+              cluster.startFailureDetectors();
+              cluster.replicate(new Mark("before"), 3);
+              runForMillis(cluster, 200);
+              cluster.restart(cluster.awaitLeader());
+              cluster.await(
+                  "a new leader before an election timeout has passed",
+                  Duration.ofMillis(1500),
+                  () -> cluster.leader().isPresent());
+            });
+  }
 }

@@ -39,6 +39,7 @@ enum Story implements LongFunction<String> {
   OVERLAPPING_ELECTIONS(100, Stories::overlappingElections),
   WITHOUT_FAULTS(10, Stories::withoutFaults),
   ONE_WAY_LINK(10, Stories::oneWayLink),
+  RESTARTED_LEADER(5, Stories::restartedLeader),
   ISOLATED_FOLLOWER(10, Stories::isolatedFollower),
   SHORT_OUTAGE(10, Stories::shortOutage),
   REPLICATING_AGAIN(10, Stories::replicatingAgain),
