@@ -403,20 +403,49 @@ class ArchitectureTest {
                   .or(resideInAnyPackage(PURE_PACKAGES))
                   .or(IMMUTABLE_COLLECTIONS));
 
+  private static final String[] PARTS_OF_A_PEER = {
+    "..core.raft.role",
+    "..core.raft.leader",
+    "..core.raft.follower",
+    "..core.raft.peer",
+    "..core.raft.identity",
+    "..core.raft.feature.."
+  };
+
   static final ArchRule ONLY_THE_GROUP_LAYER_USES_THE_PARTS_OF_A_PEER =
-      classes()
+      noClasses()
           .that()
-          .resideInAnyPackage(
-              "..internal.core.raft.role",
-              "..internal.core.raft.leader",
-              "..internal.core.raft.peer")
+          .resideOutsideOfPackages(PARTS_OF_A_PEER)
+          .and()
+          .resideOutsideOfPackage("..internal.core.group")
           .should()
-          .onlyBeAccessed()
-          .byAnyPackage(
-              "..internal.core.group",
-              "..internal.core.raft.role",
-              "..internal.core.raft.leader",
-              "..internal.core.raft.peer");
+          .accessClassesThat()
+          .resideInAnyPackage(PARTS_OF_A_PEER);
+
+  static final ArchRule THE_ROLES_REACH_THE_FEATURES_THROUGH_ONE_INTERFACE =
+      noClasses()
+          .that()
+          .resideOutsideOfPackage("..core.raft.feature..")
+          .and()
+          // These classes create the features, stop them and report their status.
+          .haveNameNotMatching(
+              ".*[.]role[.](Recovering|RoleTransitions|OtherHandlers|PeerInspector).*")
+          .should()
+          .dependOnClassesThat()
+          .resideInAPackage("..core.raft.feature..")
+          .because("the roles read like the paper, and know only PeerFeature");
+
+  static final ArchRule THE_ROLES_HAVE_NO_BRANCHES_FOR_TESTS =
+      noClasses()
+          .that()
+          .resideInAPackage("..core.raft.role")
+          .or()
+          .haveSimpleName("ElectionTimer")
+          .should()
+          .accessTargetWhere(
+              DescribedPredicate.describe(
+                  "it concerns manual time",
+                  access -> access.getTarget().getFullName().matches("(?i).*(manual|InJump).*")));
 
   static final ArchRule ONLY_THE_TOOL_READS_A_CLOSED_WAL =
       noClasses()
@@ -432,7 +461,15 @@ class ArchitectureTest {
   static final ArchRule ONLY_ROLES_KNOW_THE_WHOLE_PEER =
       noClasses()
           .that()
-          .resideInAnyPackage("..internal.core.raft.leader", "..internal.core.raft.peer")
+          .resideInAnyPackage(
+              "..core.raft.leader",
+              "..core.raft.follower",
+              "..core.raft.peer",
+              "..core.raft.identity",
+              "..core.raft.feature.*")
+          .and()
+          .doNotHaveSimpleName(
+              "LeaderParts") // It creates the parts of a leader, as Peer does for the others.
           .should()
           .dependOnClassesThat()
           .haveFullyQualifiedName("io.pekkoraft.internal.core.raft.peer.Peer")

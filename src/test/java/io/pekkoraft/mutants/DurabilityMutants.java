@@ -21,17 +21,14 @@ final class DurabilityMutants {
             "thesis §10.2.1",
             Story.CHAOS,
             edit(
-                "internal/core/raft/role/AppendReplies.java",
-                "request.lastIndex().min(persistence.durableIndex())",
+                "internal/core/raft/role/Follower.java",
+                "request.lastIndex().min(peer.persistence().durableIndex())",
                 "request.lastIndex()")),
         mutant(
                 "a follower replies to a heartbeat before its term is on disk",
                 "§5.1",
                 Story.CHAOS,
-                edit(
-                    "internal/core/raft/role/AppendReplies.java",
-                    "|| !persistence.isDurable(state.replyBarrier())",
-                    ""))
+                edit("internal/core/raft/role/Follower.java", "&& isTermAndPromiseDurable()", ""))
             .withFirstSeed(222),
         mutant(
             "the outbox releases messages before the writes that they depend on are durable",
@@ -101,10 +98,9 @@ final class DurabilityMutants {
                     "stageNew();"),
                 edit(
                     "internal/core/raft/role/Role.java",
-                    "void onApplied(LogIndex index, LogEntry entry, Outcome outcome) {}",
-                    "void onApplied(LogIndex index, LogEntry entry, Outcome outcome) { "
-                        + "if (context.pending != null) { context.pending.applied(index, outcome); "
-                        + "} }"))
+                    "features.onApplied(index, entry, outcome);",
+                    "features.onApplied(index, entry, outcome); if (context.pending != null) {"
+                        + " context.pending.applied(index, outcome); }"))
             .withFirstSeed(12),
         mutant(
                 "a former leader applies its own command in place of the committed one",

@@ -22,8 +22,8 @@ final class ElectionMutants {
                 Story.SHORT_TIMEOUTS,
                 edit(
                     "internal/core/raft/role/RoleTransitions.java",
-                    "new Follower(peer, this, leader),",
-                    "new Follower(state.forgetVote(peer), this, leader),"),
+                    "new Follower(peer, this, leader);",
+                    "new Follower(peer.state().forgetVote(peer), this, leader);"),
                 edit(
                     "internal/core/raft/peer/PeerState.java",
                     "Term term() {",
@@ -96,9 +96,9 @@ final class ElectionMutants {
             "§5.2",
             Story.OVERLAPPING_ELECTIONS,
             edit(
-                "internal/core/raft/role/TermCheck.java",
-                "|| countsFromOlderTerm(message)",
-                "|| countsFromOlderTerm(message) || message instanceof PeerMessage.VoteReply")),
+                "internal/core/raft/role/Role.java",
+                "|| message instanceof PreVoteReply",
+                "|| message instanceof PreVoteReply || message instanceof PeerMessage.VoteReply")),
         mutant(
             "a quorum is one peer too small",
             "§5",
@@ -112,7 +112,7 @@ final class ElectionMutants {
             "§5.2",
             Story.CHAOS,
             edit(
-                "internal/core/raft/role/VoteHandler.java",
+                "internal/core/raft/role/Role.java",
                 "outbox.sendWhenDurable(request.from(), reply);",
                 "outbox.sendNow(request.from(), reply);")),
         mutant(
@@ -121,8 +121,8 @@ final class ElectionMutants {
             Story.CHAOS,
             edit(
                 "internal/core/raft/role/Candidate.java",
-                "peer.outbox().sendWhenDurable(other, request)",
-                "peer.outbox().sendNow(other, request)")),
+                "outbox.sendWhenDurable(other, request)",
+                "outbox.sendNow(other, request)")),
         mutant(
                 "a peer forgets its vote when it restarts",
                 "§5.2",
@@ -154,19 +154,19 @@ final class ElectionMutants {
                 "§5.1",
                 Story.CHAOS,
                 edit(
-                    "internal/core/raft/role/TermCheck.java",
+                    "internal/core/raft/role/Role.java",
                     "if (message.term().isNewerThan(state.term())) {",
                     "if (message.term().isNewerThan(state.term())"
-                        + " && role.name() == io.pekkoraft.admin.RaftStatus.Role.FOLLOWER) {"))
+                        + " && name() == io.pekkoraft.admin.RaftStatus.Role.FOLLOWER) {"))
             .withFirstSeed(3),
         mutant(
                 "entries of a leader of an older term are accepted",
                 "§5.1",
                 Story.CHAOS,
                 edit(
-                    "internal/core/raft/role/TermCheck.java",
-                    "|| countsFromOlderTerm(message)",
-                    "|| countsFromOlderTerm(message) || message instanceof"
+                    "internal/core/raft/role/Role.java",
+                    "|| message instanceof PreVoteReply",
+                    "|| message instanceof PreVoteReply || message instanceof"
                         + " PeerMessage.AppendEntries"))
             .withFirstSeed(3),
         mutant(
@@ -176,19 +176,19 @@ final class ElectionMutants {
             edit(
                 "internal/core/raft/role/PreCandidate.java",
                 "return count(state.id());",
-                "return become.toCandidate();")),
+                "return become.candidate(false);")),
         mutant(
             "a pre-vote is granted while there is a leader",
             "thesis §4.2.3",
             Story.ONE_WAY_LINK,
-            edit("internal/core/raft/role/VoteHandler.java", "!electionWouldDisrupt &&", "")),
+            edit("internal/core/raft/role/Role.java", "!wouldDisrupt &&", "")),
         mutant(
             "a heartbeat does not restart the election timer",
             "§5.2",
             Story.WITHOUT_FAULTS,
             edit(
                 "internal/core/raft/role/Follower.java",
-                "peer.leaderContact().heard(from); peer.electionTimer().restart();",
+                "peer.leaderContact().heard(from); electionTimer.restart();",
                 "peer.leaderContact().heard(from);")),
         mutant(
                 "a new leader appends no entry of its own term",

@@ -20,26 +20,32 @@ final class LeadershipMutants {
             Story.LEADER_WITHOUT_REPLIES,
             edit(
                 "internal/core/raft/role/Leader.java",
-                "return become.toFollowerByQuorumLoss(followers.silentVoters(timeout.min()),"
-                    + " silence);",
-                "")),
+                "if (hasLostQuorum()) { return become.follower(); }",
+                "hasLostQuorum();")),
         mutant(
             "a leader with a stalled disk does not step down",
             "own: a stalled disk causes no outage",
             Story.STALLED_DISK,
             edit(
-                "internal/core/raft/role/Leader.java",
-                "var cannotLead = peer.diskStallDetector().isStalled() ||",
-                "var cannotLead ="),
+                "internal/core/raft/feature/disk/DiskStallDetector.java",
+                "(action == Action.CAMPAIGN || action == Action.LEAD)",
+                "action == Action.CAMPAIGN"),
             edit(
-                "internal/core/raft/role/Leader.java",
+                "internal/core/raft/feature/disk/StalledLeaderTransfer.java",
                 "transfer.start(successors.best(voter -> true), Cause.DISK_STALLED);",
                 "")),
         mutant(
             "a peer with a stalled disk becomes a candidate",
             "own: a stalled disk causes no outage",
             Story.STALLED_DISK,
-            edit("internal/core/raft/peer/Peer.java", "&& !diskStallDetector.isStalled();", ";")),
+            edit(
+                "internal/core/raft/role/Role.java",
+                "return isEligible() && !features.forbids(Action.LEAD);",
+                "return isEligible();"),
+            edit(
+                "internal/core/raft/feature/disk/DiskStallDetector.java",
+                "action == Action.CAMPAIGN ||",
+                "")),
         mutant(
             "a leadership transfer that times out is never aborted",
             "thesis §3.10",

@@ -109,7 +109,7 @@ final class MembershipMutants {
             Story.REMOVED_LEADER,
             edit(
                 "internal/core/raft/role/Leader.java",
-                "return membership.mustStepDown() ? stepDown() : this;",
+                "return membership.mustStepDown() ? stepDownAfterRemoval() : this;",
                 "return this;")),
         mutant(
             "a candidate that is not in the voter's configuration gets no vote",
@@ -118,7 +118,7 @@ final class MembershipMutants {
             edit(
                 "internal/core/raft/role/Role.java",
                 "return mayDepose &&",
-                "return !isMember(request.from()) || mayDepose &&")),
+                "return !knownPeers().isMember(request.from()) || mayDepose &&")),
         mutant(
             "votes and acknowledgements of another incarnation count towards a quorum",
             LOST_DISK_TOLERATED,
@@ -132,7 +132,7 @@ final class MembershipMutants {
             "own: peers ignore messages of other groups",
             Story.OTHER_GROUP,
             edit(
-                "internal/core/raft/role/TermCheck.java",
+                "internal/core/raft/identity/SenderCheck.java",
                 "!envelope.group().equals(state.groupId())",
                 "false")),
         mutant(
@@ -140,11 +140,11 @@ final class MembershipMutants {
             LOST_DISK_TOLERATED,
             Story.LOST_DISK,
             edit(
-                "internal/core/raft/role/GroupFormation.java",
+                "internal/core/raft/identity/GroupFormation.java",
                 "new GroupJoined(newGroup, discoveredFounders())",
                 "new GroupJoined(newGroup, founders)"),
             edit(
-                "internal/core/raft/role/GroupFormation.java",
+                "internal/core/raft/identity/GroupFormation.java",
                 "initialConfiguration.incarnations().get(other)",
                 "discoveryRequests.get(other).incarnation()")),
         mutant(

@@ -14,9 +14,11 @@ final class NotificationMutants {
 
   private static final String BUFFER = "internal/core/raft/rules/apply/NotificationBuffer.java";
   private static final String APPLIER = "internal/core/raft/rules/apply/Applier.java";
-  private static final String POLLS = "internal/core/raft/peer/NotificationPolls.java";
+  private static final String POLLS =
+      "internal/core/raft/feature/notification/NotificationPolls.java";
   private static final String SUBSCRIBER = "internal/core/group/client/SubscriberActor.java";
-  private static final String READINESS = "internal/core/raft/leader/LeaderReadiness.java";
+  private static final String READINESS =
+      "internal/core/raft/feature/leaderactor/LeaderReadiness.java";
 
   private NotificationMutants() {}
 
@@ -115,7 +117,7 @@ final class NotificationMutants {
             "the leader's actor goes on after a step-down",
             LEADS,
             Story.JOB_WITHOUT_QUORUM,
-            edit("internal/core/raft/role/Leader.java", "readiness.end();", "")),
+            edit(READINESS, "public void onRoleEnd() { end(); }", "public void onRoleEnd() {}")),
         mutant(
             "the leader's actor goes on while its peer can't apply",
             LEADS,

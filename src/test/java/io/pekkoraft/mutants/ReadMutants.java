@@ -42,7 +42,7 @@ final class ReadMutants {
             "thesis §6.4",
             Story.DUPLICATE_REPLIES,
             edit(
-                "internal/core/raft/role/FollowerReads.java",
+                "internal/core/raft/follower/FollowerReads.java",
                 "if (!reads.isRoundInProgress() || reply.number() != reads.lastRound()) {",
                 "if (!reads.isRoundInProgress()) {"),
             edit(

@@ -17,27 +17,33 @@ final class RepairMutants {
             "an incomplete peer votes",
             RULE,
             Story.LOST_END,
-            edit("internal/core/raft/peer/PeerState.java", "&& !dataLoss.isIncomplete()", "")),
+            edit(
+                "internal/core/raft/feature/repair/DataLoss.java",
+                "case VOTE, CAMPAIGN -> isIncomplete;",
+                "case VOTE -> false; case CAMPAIGN -> isIncomplete;")),
         mutant(
             "an incomplete peer becomes a candidate",
             RULE,
             Story.LOST_END,
             edit(
-                "internal/core/raft/peer/Peer.java",
-                "state.dataLoss().exists()",
-                "state.dataLoss().isSnapshotLost()")),
+                "internal/core/raft/feature/repair/DataLoss.java",
+                "case VOTE, CAMPAIGN -> isIncomplete;",
+                "case VOTE -> isIncomplete; case CAMPAIGN -> false;")),
         mutant(
             "a peer without its snapshot keeps its newer log to itself",
             RULE,
             Story.ONLY_LOG_WITHOUT_STATE,
-            edit("internal/core/raft/role/Follower.java", "peer.mayBeInterimLeader()", "false")),
+            edit(
+                "internal/core/raft/feature/repair/FollowerRepair.java",
+                "mayBeInterimLeader.getAsBoolean()",
+                "false")),
         mutant(
             "a repair is not recorded in the journal",
             RULE,
             Story.LOST_END,
             edit(
-                "internal/core/raft/peer/DataLoss.java",
-                "stage.accept(new Completeness(true, journalLoss));",
+                "internal/core/raft/feature/repair/DataLoss.java",
+                "state.stage(new Completeness(true, journalLoss));",
                 "")),
         mutant(
             "an incomplete peer acknowledges entries before it has a repair barrier",
@@ -45,14 +51,14 @@ final class RepairMutants {
             Story.FORGOTTEN_TERM,
             edit(
                 "internal/core/raft/role/Follower.java",
-                "if (repair.awaitsBarrier()) {",
+                "if (features.forbids(Action.ACKNOWLEDGE)) {",
                 "if (false) {")),
         mutant(
             "a leader announces a repair barrier that is not committed",
             RULE,
             Story.FORGOTTEN_TERM,
             edit(
-                "internal/core/raft/leader/LeaderRepairs.java",
+                "internal/core/raft/feature/repair/LeaderRepairs.java",
                 "state.log().committed().isAtLeast(barrier.index())",
                 "true")),
         mutant(
@@ -60,7 +66,7 @@ final class RepairMutants {
             RULE,
             Story.FORGOTTEN_TERM,
             edit(
-                "internal/core/raft/leader/LeaderRepairs.java",
+                "internal/core/raft/feature/repair/LeaderRepairs.java",
                 "replicator.append(LogEntry.noOp(state.term()))",
                 "state.log().committed()")),
         mutant(
@@ -68,7 +74,7 @@ final class RepairMutants {
             RULE,
             Story.CRASH_DURING_REPAIR,
             edit(
-                "internal/core/raft/role/FollowerRepair.java",
+                "internal/core/raft/feature/repair/FollowerRepair.java",
                 "&& state.log().contains(barrier.get())",
                 "")),
         mutant(
@@ -76,21 +82,21 @@ final class RepairMutants {
             RULE,
             Story.CRASH_DURING_REPAIR,
             edit(
-                "internal/core/raft/peer/DataLoss.java",
-                "stage.accept(new Completeness(false, journalLoss));",
+                "internal/core/raft/feature/repair/DataLoss.java",
+                "state.stage(new Completeness(false, journalLoss));",
                 "")),
         mutant(
             "a leader does not repair a follower that runs on an old copy",
             RULE,
             Story.REPAIR_WHILE_IDLE,
-            edit("internal/core/raft/role/Leader.java", "repairs.checkRejection(reply);", "")),
+            edit(
+                "internal/core/raft/feature/repair/LeaderRepairs.java",
+                "checkRejection(reply);",
+                "")),
         mutant(
             "a peer applies entries before its lost snapshot is repaired",
             RULE,
             Story.LOST_SNAPSHOTS,
-            edit(
-                "internal/core/raft/peer/ApplyLoop.java",
-                "state.dataLoss().isSnapshotLost() ||",
-                "")));
+            edit("internal/core/raft/peer/ApplyLoop.java", "state.isSnapshotLost() ||", "")));
   }
 }

@@ -51,7 +51,7 @@ final class ReplicationMutants {
             "thesis §10.2.1",
             Story.CHAOS,
             edit(
-                "internal/core/raft/role/AppendReplies.java",
+                "internal/core/raft/role/Follower.java",
                 ".sendWhenDurable(request.from(), acceptance(",
                 ".sendNow(request.from(), acceptance(")),
         mutant(
@@ -60,7 +60,7 @@ final class ReplicationMutants {
             Story.CONFLICTING_TAIL,
             Mutants.PROBE_FROM_MATCH,
             edit(
-                "internal/core/raft/role/AppendReplies.java",
+                "internal/core/raft/role/Follower.java",
                 "acceptance(request, request.lastIndex())",
                 "acceptance(request, state.log().lastIndex())")));
   }
@@ -106,9 +106,9 @@ final class ReplicationMutants {
                 "§5.3",
                 Story.LATE_ACKNOWLEDGEMENT,
                 edit(
-                    "internal/core/raft/role/TermCheck.java",
-                    "|| countsFromOlderTerm(message)",
-                    "|| countsFromOlderTerm(message) || message instanceof"
+                    "internal/core/raft/role/Role.java",
+                    "|| message instanceof PreVoteReply",
+                    "|| message instanceof PreVoteReply || message instanceof"
                         + " PeerMessage.AppendAccepted"))
             .withFirstSeed(4),
         mutant(
@@ -161,7 +161,7 @@ final class ReplicationMutants {
             "§5.3",
             Story.REPLICATING_AGAIN,
             edit(
-                "internal/core/raft/role/AppendReplies.java",
+                "internal/core/raft/role/Follower.java",
                 "state.term(), matched, request.round(), state.incarnation()",
                 "state.term(), matched, 0L, state.incarnation()")),
         mutant(

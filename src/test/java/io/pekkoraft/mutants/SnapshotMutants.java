@@ -74,7 +74,7 @@ final class SnapshotMutants {
                 "§7",
                 Story.SNAPSHOTS,
                 edit(
-                    "internal/core/raft/role/SnapshotInstaller.java",
+                    "internal/core/raft/follower/SnapshotInstaller.java",
                     "outbox.sendWhenDurable(to, reply(ack.get()))",
                     "outbox.sendNow(to, reply(ack.get()))"))
             .withFirstSeed(3),

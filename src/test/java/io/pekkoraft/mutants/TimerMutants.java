@@ -57,7 +57,7 @@ final class TimerMutants {
             ONCE,
             Story.TIMER_IN_IDLE_GROUP,
             edit(
-                "internal/core/raft/leader/LeaderTimers.java",
+                "internal/core/raft/feature/timer/LeaderTimers.java",
                 "if (millis < checkAtMillis) {",
                 "if (millis < 0) {")),
         mutant(
@@ -82,7 +82,7 @@ final class TimerMutants {
             NEVER_EARLY,
             Story.TIMERS,
             edit(
-                "internal/core/raft/leader/LeaderTimers.java",
+                "internal/core/raft/feature/timer/LeaderTimers.java",
                 "now < timer.dueAtMillis() || ",
                 "")),
         mutant(
@@ -116,14 +116,14 @@ final class TimerMutants {
             NOT_POSTPONED,
             Story.TIMER_IN_SNAPSHOTS,
             edit(
-                "internal/core/raft/leader/LeaderTimers.java",
+                "internal/core/raft/feature/timer/LeaderTimers.java",
                 "var nextEntryAt = Math.min(dueAt, nextStampAt(dueAt));",
                 "var nextEntryAt = dueAt;")),
         mutant(
             "all timers that are due fire in one batch",
             "own: timers do not hold clients up",
             Story.MANY_TIMERS,
-            edit("internal/core/raft/leader/LeaderTimers.java", " || left-- == 0", "")));
+            edit("internal/core/raft/feature/timer/LeaderTimers.java", " || left-- == 0", "")));
   }
 
   private static Stream<Mutant> versions() {
@@ -141,7 +141,7 @@ final class TimerMutants {
             VERSION,
             Story.ROLLING_DEPLOYMENT,
             edit(
-                "internal/core/raft/leader/LeaderVersion.java",
+                "internal/core/raft/feature/version/LeaderVersion.java",
                 "followers.all().keySet().stream()",
                 "state.otherVoters().stream()")),
         mutant(
@@ -149,7 +149,7 @@ final class TimerMutants {
             VERSION,
             Story.EARLY_ROLLBACK,
             edit(
-                "internal/core/raft/leader/LeaderVersion.java",
+                "internal/core/raft/feature/version/LeaderVersion.java",
                 "answering.contains(follower)",
                 "true")),
         mutant(
@@ -174,14 +174,14 @@ final class TimerMutants {
             Story.OUTDATED_VOTER,
             edit(
                 "internal/core/raft/leader/LeaderMembership.java",
-                "catchingUp.keySet().forEach(version::requireUpToDate);",
+                "catchingUp.keySet().forEach(this::requireFit);",
                 "")),
         mutant(
             "a new group begins with machine version 1",
             VERSION,
             Story.VERSION_OF_NEW_GROUP,
             edit(
-                "internal/core/raft/leader/LeaderVersion.java",
+                "internal/core/raft/feature/version/LeaderVersion.java",
                 "return isFounding &&",
                 "return false &&")));
   }

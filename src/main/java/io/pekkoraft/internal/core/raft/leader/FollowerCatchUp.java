@@ -64,7 +64,7 @@ public final class FollowerCatchUp {
     return Optional.of(request.follower());
   }
 
-  void sendSnapshot(PeerId follower) {
+  public void sendSnapshot(PeerId follower) {
     if (!snapshots.isSendingTo(follower) && !followers.isPaused(follower)) {
       snapshots.begin(follower);
       retention.pin(follower);
@@ -92,7 +92,7 @@ public final class FollowerCatchUp {
   }
 
   /** Whether a follower gets a snapshot because it has lost its state, and so cannot lead. */
-  boolean isRefilling(PeerId follower) {
+  public boolean isRefilling(PeerId follower) {
     return snapshots.isSendingTo(follower) && !followers.all().get(follower).isAwaitingSnapshot();
   }
 

@@ -9,7 +9,6 @@ import io.pekkoraft.internal.core.raft.peer.PeerState;
 import io.pekkoraft.internal.core.raft.protocol.PeerMessage.AppendAccepted;
 import io.pekkoraft.internal.core.raft.rules.replication.HeartbeatRounds;
 import io.pekkoraft.internal.core.raft.rules.replication.Progress;
-import io.pekkoraft.internal.core.raft.rules.replication.ReportedVersions;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -34,7 +33,7 @@ public final class Followers {
   private final PeerState state;
   private final LeaderContact leaderContact;
   private final HeartbeatRounds rounds;
-  private final ReportedVersions versions;
+
   private final SortedMap<PeerId, Progress> progress = new TreeMap<>();
 
   /** When each follower last answered a new round, or else when it was added. */
@@ -54,7 +53,7 @@ public final class Followers {
     this.state = state;
     this.leaderContact = leaderContact;
     this.rounds = new HeartbeatRounds(state.id(), context.nanoTime());
-    this.versions = new ReportedVersions(rounds);
+
     state
         .configuration()
         .peersExcept(state.id())
@@ -77,7 +76,6 @@ public final class Followers {
     lastHeardAt.remove(follower);
     startedInRound.remove(follower);
     rounds.forget(follower);
-    versions.forget(follower);
   }
 
   public boolean contains(PeerId id) {
@@ -87,7 +85,7 @@ public final class Followers {
   // Their logs.
 
   /** The progress of each follower. Callers must not add or remove any. */
-  SortedMap<PeerId, Progress> all() {
+  public SortedMap<PeerId, Progress> all() {
     return progress;
   }
 
@@ -97,7 +95,7 @@ public final class Followers {
   }
 
   /** Sends only heartbeats to these followers, and resumes replication to all others. */
-  void pauseOnly(Set<PeerId> paused) {
+  public void pauseOnly(Set<PeerId> paused) {
     progress.forEach((follower, its) -> its.pause(paused.contains(follower)));
   }
 
@@ -113,12 +111,8 @@ public final class Followers {
 
   // Their replies.
 
-  HeartbeatRounds rounds() {
+  public HeartbeatRounds rounds() {
     return rounds;
-  }
-
-  ReportedVersions versions() {
-    return versions;
   }
 
   /** Returns the number of a new round, which all later messages carry. */
@@ -184,7 +178,7 @@ public final class Followers {
   }
 
   /** The leader, and the followers that have not been silent for an election timeout. */
-  Set<PeerId> recentlyHeard() {
+  public Set<PeerId> recentlyHeard() {
     var recentlyHeard = new TreeSet<PeerId>();
     recentlyHeard.add(state.id());
     var since = recentlyHeardSince();
@@ -197,7 +191,7 @@ public final class Followers {
     return recentlyHeard;
   }
 
-  /** How long each follower has been silent . */
+  /** How long each follower has been silent. */
   public SortedMap<PeerId, Duration> silence() {
     var now = silenceJudgedAt();
     var silence = new TreeMap<PeerId, Duration>();
@@ -238,7 +232,7 @@ public final class Followers {
   }
 
   /** The leader, and the followers that answer and wait for no snapshot. */
-  Set<PeerId> ableToAppend() {
+  public Set<PeerId> ableToAppend() {
     var peers = new TreeSet<>(Set.of(state.id()));
     silence()
         .forEach(

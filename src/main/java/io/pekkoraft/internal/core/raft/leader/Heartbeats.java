@@ -15,9 +15,10 @@ import java.util.ArrayList;
 import java.util.Set;
 
 /**
- * Begins a leader's rounds. A round sends a message to the followers at once, with entries if there
- * are any. It keeps them from starting an election (§5.2), and their replies prove that this peer
- * still leads (thesis §6.2, §6.4).
+ * Sends a leader's heartbeats. A heartbeat is an {@code AppendEntries} message, which carries
+ * entries only if the follower lacks some. Heartbeats keep the followers from starting an election
+ * (§5.2). They are sent in numbered rounds, and the replies of a quorum to one round prove that
+ * this peer was still the leader when the round began (thesis §6.2, §6.4).
  */
 public final class Heartbeats {
   private final PeerContext context;
@@ -55,7 +56,7 @@ public final class Heartbeats {
   /**
    * Sends a regular heartbeat, which may wait briefly to be combined with those of other groups.
    */
-  public void sendOnSchedule() {
+  public void sendToAllFollowers() {
     quorumFirst.intervalEnded(
         state.log().lastIndex().value() - lastIndexAtRegularHeartbeat.value());
     lastIndexAtRegularHeartbeat = state.log().lastIndex();
@@ -108,7 +109,7 @@ public final class Heartbeats {
   }
 
   /** Sends heartbeats on time even if the timer's message waits in a full mailbox. */
-  public void sendIfDue() {
+  public void sendIfOverdue() {
     if (isDue()) {
       sendNow();
     }

@@ -79,10 +79,13 @@ public final class LeaderCommands {
   }
 
   /**
+   * Appends a command to the log, and remembers the client until {@link #replyToClient} is called
+   * for its entry. If a limit forbids the command, the client receives an error at once.
+   *
    * @param successor the peer to which leadership is being transferred; empty if there is no
    *     transfer
    */
-  public void propose(Propose<?> request, Optional<PeerId> successor) {
+  public void append(Propose<?> request, Optional<PeerId> successor) {
     append(
         request,
         request.command(),
@@ -251,7 +254,7 @@ public final class LeaderCommands {
   }
 
   /** Whether the limits allow an entry that no client has requested. */
-  boolean hasCapacityInLog() {
+  public boolean hasCapacityInLog() {
     try {
       requireOpen();
       requireCapacityForStagedBytes();
@@ -321,7 +324,8 @@ public final class LeaderCommands {
     return pending.size();
   }
 
-  public void applied(LogIndex index, Outcome outcome) {
+  /** Sends the result of an applied entry to the client that waits for it, if there is one. */
+  public void replyToClient(LogIndex index, Outcome outcome) {
     pending.applied(index, outcome);
   }
 

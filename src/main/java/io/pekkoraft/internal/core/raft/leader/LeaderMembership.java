@@ -9,6 +9,7 @@ import io.pekkoraft.Term;
 import io.pekkoraft.admin.Configuration;
 import io.pekkoraft.admin.Incarnation;
 import io.pekkoraft.admin.VersionedConfiguration;
+import io.pekkoraft.internal.core.raft.identity.KnownPeers;
 import io.pekkoraft.internal.core.raft.peer.LeaderContact;
 import io.pekkoraft.internal.core.raft.peer.PeerContext;
 import io.pekkoraft.internal.core.raft.peer.PeerState;
@@ -40,7 +41,7 @@ import org.apache.pekko.pattern.StatusReply;
  *                      └─▶ refused          └── or a change that an earlier leader began
  * </pre>
  */
-public final class LeaderMembership {
+public final class LeaderMembership implements KnownPeers {
   /** The slow rounds after which a new voter is refused, as in thesis §4.2.1. */
   private static final int MAX_CATCH_UP_ROUNDS = 10;
 
@@ -52,7 +53,7 @@ public final class LeaderMembership {
   private final Followers followers;
   private final Heartbeats heartbeats;
   private final LeadershipTransfer transfer;
-  private final LeaderVersion version;
+  private final Successors successors;
 
   private Optional<ChangeMembership> currentChange = Optional.empty();
 
@@ -79,7 +80,7 @@ public final class LeaderMembership {
       Replicator replicator,
       Heartbeats heartbeats,
       LeadershipTransfer transfer,
-      LeaderVersion version) {
+      Successors successors) {
     this.context = context;
     this.state = state;
     this.leaderContact = leaderContact;
@@ -88,7 +89,7 @@ public final class LeaderMembership {
     this.followers = replicator.followers();
     this.heartbeats = heartbeats;
     this.transfer = transfer;
-    this.version = version;
+    this.successors = successors;
     knownIncarnations.put(state.id(), state.incarnation());
     // The previous leader may not have notified these peers. A replica that was moved away is
     // deleted by its node, so it would not answer.
@@ -219,10 +220,19 @@ public final class LeaderMembership {
     try {
       var next = nextConfiguration(currentChange.orElseThrow());
       requireQuorum(next, PeerId.setOf());
-      catchingUp.keySet().forEach(version::requireUpToDate);
+      catchingUp.keySet().forEach(this::requireFit);
       append(next);
     } catch (ChangeRefused refusal) {
       giveUp(refusal);
+    }
+  }
+
+  private void requireFit(PeerId newVoter) {
+    var reason = successors.whyUnfit(newVoter);
+    if (reason.isPresent()) {
+      throw new ChangeRefused(
+          ChangeRefused.Reason.NOT_READY,
+          newVoter + " cannot become a voter, so the members are unchanged. " + reason.get());
     }
   }
 
@@ -265,7 +275,7 @@ public final class LeaderMembership {
     before.peersExcept(state.id()).stream()
         .filter(other -> !configuration.contains(other))
         .forEach(this::notifyRemovedPeer);
-    replicator.endBatch();
+    replicator.sendNewEntries();
   }
 
   /**
@@ -301,7 +311,18 @@ public final class LeaderMembership {
         && state.log().committed().isAtLeast(replicator.firstOwnIndex());
   }
 
-  // Incarnations.
+  // The peers whose messages the leader accepts.
+
+  /** Includes peers that are being added, and removed peers that have not been notified yet. */
+  @Override
+  public boolean isMember(PeerId other) {
+    return state.configuration().contains(other) || followers.contains(other);
+  }
+
+  @Override
+  public void onOtherIncarnation(PeerId from) {
+    followers.countAsSilent(from);
+  }
 
   /**
    * Records the incarnation under which a follower first answers this leader. This incarnation may
@@ -309,7 +330,11 @@ public final class LeaderMembership {
    *
    * @return false if {@code reply} comes from another incarnation than the recorded one
    */
+  @Override
   public boolean checkIncarnation(Reply reply) {
+    if (!state.configuration().allows(reply.from(), reply.incarnation())) {
+      return false;
+    }
     if (!knownIncarnations.containsKey(reply.from()) && !isCurrentAppendReply(reply)) {
       return true;
     }
@@ -336,6 +361,7 @@ public final class LeaderMembership {
    *
    * @return whether the peer is admitted
    */
+  @Override
   public boolean admit(DiscoverGroup request) {
     var from = request.from();
     if (!state.configuration().allows(from, request.incarnation())) {

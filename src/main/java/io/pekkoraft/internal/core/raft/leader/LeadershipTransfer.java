@@ -109,10 +109,9 @@ public final class LeadershipTransfer {
         throw new ChangeRefused(
             ChangeRefused.Reason.NOT_READY,
             to + " has a full disk, so it cannot lead. Enlarge that disk first.");
-      } else if (!successors.isUpToDate(to)) {
+      } else if (successors.whyUnfit(to).isPresent()) {
         throw new ChangeRefused(
-            ChangeRefused.Reason.NOT_READY,
-            to + " has an outdated state machine, so it cannot lead. Upgrade its node first.");
+            ChangeRefused.Reason.NOT_READY, to + " cannot lead. " + successors.whyUnfit(to).get());
       } else if (replicator.catchUp().isRefilling(to)) {
         throw new ChangeRefused(
             ChangeRefused.Reason.NOT_READY,
@@ -143,7 +142,7 @@ public final class LeadershipTransfer {
     currentTransfer = Optional.of(pending);
     context.publish(
         new LeadershipTransferStarted(state.group(), state.id(), state.term(), to, cause));
-    replicator.endBatch();
+    replicator.sendNewEntries();
     return pending;
   }
 

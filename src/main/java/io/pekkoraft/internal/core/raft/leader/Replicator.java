@@ -110,7 +110,7 @@ public final class Replicator {
    * Starts replication to a peer from scratch. Earlier replies do not count, because the peer may
    * have had another disk.
    */
-  void restartReplication(PeerId follower) {
+  public void restartReplication(PeerId follower) {
     stopReplication(follower);
     followers.addInNewRound(follower, lastBatchedIndex.next());
   }
@@ -138,7 +138,7 @@ public final class Replicator {
     // wait for it.
     unbatchedBytes += entry.payload().size();
     if (unbatchedBytes >= context.settings().limits().replication().maxBatchBytes()) {
-      endBatch();
+      sendNewEntries();
     }
     return index;
   }
@@ -153,18 +153,20 @@ public final class Replicator {
     return entry.withStamp(new Stamp(nowMillis, context.wallMillis()));
   }
 
-  long lastStampMillis() {
+  public long lastStampMillis() {
     return lastStampMillis;
   }
 
   /** Passes the new entries to the persistence actor and sends them to all followers. */
-  public void endBatch() {
+  public void sendNewEntries() {
     quorumFirst.releaseThrough(state.log().lastIndex());
-    endBatchQuorumFirst();
+    sendNewEntriesQuorumFirst();
   }
 
-  /** Like {@link #endBatch}, but the followers that {@link QuorumFirst} defers have to wait. */
-  public void endBatchQuorumFirst() {
+  /**
+   * Like {@link #sendNewEntries}, but the followers that {@link QuorumFirst} defers have to wait.
+   */
+  public void sendNewEntriesQuorumFirst() {
     stageNew();
     followers.all().forEach(this::replicate);
   }
@@ -172,7 +174,7 @@ public final class Replicator {
   /** Sends the entries that wait for the next heartbeat. */
   public void sendDeferred() {
     if (quorumFirst.isActive()) {
-      endBatch();
+      sendNewEntries();
     }
   }
 
@@ -290,17 +292,17 @@ public final class Replicator {
   // Continuing after a reply.
 
   /** Advances the follower's {@code matchIndex} and {@code nextIndex}. */
-  public void accepted(AppendAccepted reply) {
+  public void advanceMatchIndex(AppendAccepted reply) {
     var progress = followers.all().get(reply.from());
     followers.answered(reply.from(), reply.round());
-    followers.versions().record(reply.from(), reply.machineVersion(), reply.round());
+
     progress.accepted(reply.matchIndex(), reply.round());
     catchUp.endSnapshotTransferIfDone(reply.from(), progress);
     continueWith(reply.from(), progress);
   }
 
   /** Lowers the follower's {@code nextIndex}, and tries again. */
-  public void rejected(AppendRejected reply) {
+  public void retryFromEarlierIndex(AppendRejected reply) {
     var progress = followers.all().get(reply.from());
     followers.answered(reply.from(), reply.round());
     var log = pages.logAt(reply.from(), reply.hint().index()).orElse(state.log());

@@ -4,10 +4,12 @@ import io.pekkoraft.PeerId;
 import io.pekkoraft.internal.core.common.settings.PeerSettings.Leadership;
 import io.pekkoraft.internal.core.raft.peer.LeaderContact;
 import io.pekkoraft.internal.core.raft.peer.PeerContext;
+import io.pekkoraft.internal.core.raft.peer.PeerFeature;
 import io.pekkoraft.internal.core.raft.peer.PeerState;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Function;
 import java.util.function.Predicate;
 
 /** Chooses the peer to which a leader {@linkplain LeadershipTransfer transfers} leadership. */
@@ -18,7 +20,7 @@ public final class Successors {
   private final Followers followers;
   private final LeaderSnapshots snapshots;
   private final Heartbeats heartbeats;
-  private final LeaderVersion version;
+  private final Function<PeerId, Optional<String>> whyUnfit;
   private final PreferredLeaderPolicy policy = new PreferredLeaderPolicy();
 
   public Successors(
@@ -27,14 +29,14 @@ public final class Successors {
       LeaderContact leaderContact,
       Replicator replicator,
       Heartbeats heartbeats,
-      LeaderVersion version) {
+      Function<PeerId, Optional<String>> whyUnfit) {
     this.state = state;
     this.leaderContact = leaderContact;
     this.settings = context.settings().leadership();
     this.followers = replicator.followers();
     this.snapshots = replicator.catchUp().snapshots();
     this.heartbeats = heartbeats;
-    this.version = version;
+    this.whyUnfit = whyUnfit;
   }
 
   /**
@@ -45,7 +47,7 @@ public final class Successors {
     return followers.all().keySet().stream()
         .filter(state.configuration()::isVoter)
         .filter(eligible)
-        .filter(this::isUpToDate)
+        .filter(this::isFit)
         .max(
             Comparator.<PeerId, Boolean>comparing(followers.recentlyHeard()::contains)
                 .thenComparing(follower -> !followers.isPaused(follower))
@@ -54,9 +56,13 @@ public final class Successors {
                 .thenComparingLong(followers.rounds()::answeredBy));
   }
 
-  /** Whether the voter's state machine is new enough to lead, as far as the leader knows. */
-  boolean isUpToDate(PeerId voter) {
-    return !version.isOutdated(voter);
+  /** See {@link PeerFeature#whyUnfit}. */
+  public Optional<String> whyUnfit(PeerId follower) {
+    return whyUnfit.apply(follower);
+  }
+
+  private boolean isFit(PeerId voter) {
+    return whyUnfit(voter).isEmpty();
   }
 
   /** Each other voter in turn, for a leader that can't tell which of them is able to lead. */
@@ -72,7 +78,7 @@ public final class Successors {
         .flatMap(
             firstWait ->
                 policy.onHeartbeat(
-                    preferred().filter(heartbeats::keepsUp).filter(this::isUpToDate),
+                    preferred().filter(heartbeats::keepsUp).filter(this::isFit),
                     firstWait,
                     leaderContact.clock().now()));
   }

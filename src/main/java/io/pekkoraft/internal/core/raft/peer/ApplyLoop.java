@@ -21,7 +21,6 @@ public final class ApplyLoop {
   private final Applier<?> applier;
   private final ApplyRetry applyRetry;
   private final PeerSnapshots snapshots;
-  private final ConsistencyCheck consistencyCheck;
 
   private final CatchUpTarget catchUpTarget;
   private boolean continueRequested;
@@ -31,14 +30,12 @@ public final class ApplyLoop {
       PeerState state,
       Applier<?> applier,
       ApplyRetry applyRetry,
-      PeerSnapshots snapshots,
-      ConsistencyCheck consistencyCheck) {
+      PeerSnapshots snapshots) {
     this.context = context;
     this.state = state;
     this.applier = applier;
     this.applyRetry = applyRetry;
     this.snapshots = snapshots;
-    this.consistencyCheck = consistencyCheck;
 
     this.catchUpTarget = new CatchUpTarget(context.settings().limits().lagThreshold());
   }
@@ -69,7 +66,7 @@ public final class ApplyLoop {
    */
   public boolean commitThrough(LogIndex index) {
     var before = state.log().committed();
-    if (state.dataLoss().isSnapshotLost() || !state.commitThrough(index)) {
+    if (state.isSnapshotLost() || !state.commitThrough(index)) {
       return false;
     }
     state.log().skipped(before, index).forEach(this::requireNotApplied);
@@ -131,7 +128,7 @@ public final class ApplyLoop {
                             && !context.isDiskStateLagging(),
                     (index, entry, outcome) -> {
                       snapshots.applied(entry);
-                      consistencyCheck.applied(index, entry);
+
                       listener.applied(index, entry, outcome);
                     }));
     applier.failedEntry().filter(FailedEntry::mayHaveChanged).ifPresent(this::requireUndone);

@@ -101,7 +101,7 @@ public final class LeaderContact {
    * would then probably disrupt a working leader (thesis §4.2.3).
    */
   public boolean isRecent() {
-    return clock.now() - heardAt < electionTimeout().min().toNanos();
+    return clock.now() - heardAt < electionTimeout().min().toNanos() || hasMissedHeartbeatsInJump();
   }
 
   public void voted() {
@@ -119,9 +119,12 @@ public final class LeaderContact {
         .isPresent();
   }
 
-  /** Whether {@code leader} is silent only because a test has moved the time in a jump. */
-  public boolean hasMissedHeartbeatsInJump(PeerId leader) {
-    return manualTime.isPresent() && manualTime.get().isLeading(leader);
+  /** Whether the leader of this term is silent only because a test has moved the time in a jump. */
+  boolean hasMissedHeartbeatsInJump() {
+    return manualTime.isPresent()
+        && lastSender != null
+        && lastSender.term().equals(state.term())
+        && manualTime.get().isLeading(lastSender.leader());
   }
 
   /**

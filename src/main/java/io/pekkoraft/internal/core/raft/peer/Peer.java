@@ -11,7 +11,6 @@ import io.pekkoraft.internal.core.raft.protocol.SelfMessage;
 import io.pekkoraft.internal.core.raft.protocol.SelfMessage.Recovered;
 import io.pekkoraft.internal.core.raft.protocol.SnapshotProgress.State;
 import io.pekkoraft.internal.core.raft.rules.apply.Applier;
-import io.pekkoraft.internal.core.raft.rules.read.Freshness;
 import io.pekkoraft.protocol.RaftMessage;
 import java.util.Optional;
 import org.apache.pekko.actor.typed.ActorRef;
@@ -28,18 +27,18 @@ public final class Peer {
   private final PeerEventWriter persistence;
   private final PeerState state;
   private final Outbox outbox;
-  private final DiskStallDetector diskStallDetector;
+
   private final LeaderContact leaderContact;
   private final LeasePromise leasePromise;
   private final ElectionTimer electionTimer;
-  private final OtherGroupDetector otherGroupDetector;
+
   private final Applier<?> applier;
-  private final NotificationPolls polls;
+
   private final ReadReplies readReplies;
   private final ApplyRetry applyRetry;
   private final ApplyLoop applyLoop;
   private final PeerSnapshots snapshots;
-  private final ConsistencyCheck consistencyCheck;
+
   private final TransferReply transferReply = new TransferReply();
 
   /** When this peer last received {@code PrepareToStop}, in nanoseconds. */
@@ -71,15 +70,20 @@ public final class Peer {
         new PeerState(setup, recovered, persistence, memory, peerEventLog, context::requestFlush);
     network.setGroupId(state.groupId());
     this.outbox = new Outbox(state.groupId(), network, persistence);
-    this.diskStallDetector = new DiskStallDetector(context, state, persistence);
+
     this.leaderContact = new LeaderContact(context, state);
     this.leasePromise = new LeasePromise(state, context::nanoTime);
+    var alarm =
+        context.manualTime().isPresent()
+            ? new ManualTimeAlarm(actor.getSelf(), timers, leaderContact)
+            : new Alarm(
+                actor.getSelf(),
+                timers,
+                leaderContact.clock(),
+                () -> leaderContact.electionTimeout().min());
     this.electionTimer =
         new ElectionTimer(
-            actor.getSelf(),
-            timers,
-            leaderContact.clock(),
-            context.manualTime().isPresent(),
+            alarm,
             context.random(),
             leaderContact::electionTimeout,
             () ->
@@ -88,17 +92,16 @@ public final class Peer {
                     .leadership()
                     .priorities()
                     .rank(state.id(), state.configuration().voters()));
-    this.otherGroupDetector = new OtherGroupDetector(context, state, outbox);
+
     this.applier = new Applier<>(setup.machine(), setup.codec(), context::isChangedInPlace);
-    this.polls = new NotificationPolls(context, state, applier);
-    this.readReplies = new ReadReplies(context, state, applier, polls, new Freshness());
+
+    this.readReplies = new ReadReplies(context, state, applier);
     this.applyRetry = new ApplyRetry(context, state, applier);
     this.snapshots =
         new PeerSnapshots(
             context, state, persistence, applier, applyRetry, workers, recovered.snapshot());
-    this.consistencyCheck = new ConsistencyCheck(context, state, applier, workers);
-    this.applyLoop =
-        new ApplyLoop(context, state, applier, applyRetry, snapshots, consistencyCheck);
+
+    this.applyLoop = new ApplyLoop(context, state, applier, applyRetry, snapshots);
     restored.ifPresent(
         loaded -> {
           var snapshot = recovered.snapshot().orElseThrow();
@@ -145,20 +148,12 @@ public final class Peer {
     return readReplies;
   }
 
-  public NotificationPolls polls() {
-    return polls;
-  }
-
   public ApplyRetry applyRetry() {
     return applyRetry;
   }
 
   public ApplyLoop applyLoop() {
     return applyLoop;
-  }
-
-  public ConsistencyCheck consistencyCheck() {
-    return consistencyCheck;
   }
 
   public PeerSnapshots snapshots() {
@@ -183,29 +178,6 @@ public final class Peer {
     return transferReply;
   }
 
-  /** Whether this peer may become a pre-candidate or candidate. */
-  public boolean mayCampaign() {
-    return !state.dataLoss().exists() && !applier.isOutdated() && isEligible();
-  }
-
-  /** Whether this peer has lost its snapshot, or has an outdated state machine. */
-  public boolean cannotServe() {
-    return state.dataLoss().isSnapshotLost() || applier.isOutdated();
-  }
-
-  /** Whether this peer would campaign, except that it {@link #cannotServe}. */
-  public boolean mayBeInterimLeader() {
-    return cannotServe() && !state.dataLoss().isIncomplete() && isEligible();
-  }
-
-  private boolean isEligible() {
-    return !state.hasIncarnationMismatch()
-        && state.membership().mayCampaign(state.id(), state.log().committed())
-        && !isPreparingToStop()
-        && !otherGroupDetector.isExpectedByOtherGroup()
-        && !diskStallDetector.isStalled();
-  }
-
   /**
    * Prepares this peer to be stopped: for the duration of {@link InternalLimits#TRANSFER_TIMEOUT}
    * it does not become a candidate.
@@ -227,30 +199,23 @@ public final class Peer {
     return outbox;
   }
 
-  public OtherGroupDetector otherGroupDetector() {
-    return otherGroupDetector;
-  }
-
   // The disk.
 
   public PeerEventWriter persistence() {
     return persistence;
   }
 
-  public DiskStallDetector diskStallDetector() {
-    return diskStallDetector;
-  }
-
   public void flush() {
     context.flushReceived();
     persistence.flush();
-    diskStallDetector.watchWrite();
+
     snapshots.freeMemoryIfNeeded();
     state.updateMemoryAccount();
   }
 
   /** Records that the persistence actor has confirmed the peer events up to {@code eventNumber}. */
   public void stored(long eventNumber) {
+    context.metrics().written(persistence.writingFor().toNanos());
     persistence.stored(eventNumber);
     state.updateMemoryAccount();
   }
@@ -260,7 +225,7 @@ public final class Peer {
     context.diskState().ifPresent(DiskState::stop);
     context.failureDetector().unwatchAll();
     network.unregister();
-    polls.abandon();
+
     snapshots.workers().cancellationFlag().cancel();
   }
 }

@@ -58,7 +58,7 @@ public final class PeerContext {
   }
 
   /** The founders with which this peer was started. Its group may have had other founders. */
-  Configuration founders() {
+  public Configuration founders() {
     return setup.founders();
   }
 
@@ -87,7 +87,7 @@ public final class PeerContext {
   }
 
   @SuppressWarnings("unchecked") // The format is the state machine's own.
-  SnapshotFormat<Object> format() {
+  public SnapshotFormat<Object> format() {
     return (SnapshotFormat<Object>) setup.format();
   }
 
@@ -110,7 +110,7 @@ public final class PeerContext {
   }
 
   /** How late a timer may be on an idle machine. */
-  Duration usualTimerDelay() {
+  public Duration usualTimerDelay() {
     return settings().heartbeatInterval().dividedBy(4);
   }
 

@@ -134,7 +134,7 @@ public final class PeerSnapshots {
     var applied = applier.lastApplied();
     var mayTry =
         !taking
-            && !state.dataLoss().isSnapshotLost()
+            && !state.isSnapshotLost()
             && (applied.isAtLeast(retryAtIndex) || hasRetryDelayPassed())
             && !state.log().isWithinSkip(applied);
     var sinceSnapshot =
@@ -213,7 +213,7 @@ public final class PeerSnapshots {
    * was applied since that snapshot.
    */
   public void renew() {
-    if (applier.lastApplied().isAfter(LogIndex.ZERO) && !state.dataLoss().isSnapshotLost()) {
+    if (applier.lastApplied().isAfter(LogIndex.ZERO) && !state.isSnapshotLost()) {
 
       takeIfApplied(lastIncludedIndex());
     }
@@ -226,7 +226,7 @@ public final class PeerSnapshots {
 
   public void request(TakeSnapshot request) {
     var replyTo = request.replyTo();
-    if (state.dataLoss().isSnapshotLost()) {
+    if (state.isSnapshotLost()) {
       refuse(replyTo, Reason.NOT_READY, "has lost its state. Try again when the peer is repaired.");
     } else if (taking) {
       refuse(replyTo, Reason.IN_PROGRESS, "is already taking a snapshot. Try again shortly.");
@@ -318,7 +318,7 @@ public final class PeerSnapshots {
    * command.
    */
   public boolean mustRejectEntries() {
-    var cannotApply = applyRetry.failedEntry().isPresent() || state.dataLoss().isSnapshotLost();
+    var cannotApply = applyRetry.failedEntry().isPresent() || state.isSnapshotLost();
     return cannotApply && context.sharedMemory().isNearlyFull()
         || (cannotApply || taking || failedAtNanos.isPresent() || context.isDiskStateLagging())
             && (state.log().bytes() / 2 > context.settings().snapshots().maxLogBytes()
@@ -349,7 +349,6 @@ public final class PeerSnapshots {
     bytesSinceSnapshot = 0;
     bytesBeforeSnapshot = 0;
     publishInstalled(meta);
-    state.dataLoss().snapshotInstalled();
   }
 
   void publishInstalled(SnapshotMeta meta) {

@@ -30,6 +30,7 @@ import io.pekkoraft.internal.core.raft.rules.membership.Membership;
 import io.pekkoraft.internal.core.raft.rules.membership.PeerIdentity;
 import io.pekkoraft.internal.core.raft.rules.snapshot.SnapshotMeta;
 import io.pekkoraft.internal.core.raft.rules.time.ElapsedClock;
+import java.util.Optional;
 import java.util.SortedSet;
 import java.util.TreeSet;
 
@@ -46,12 +47,13 @@ public final class PeerState {
   private final PeerIdentity identity;
   private final RaftLog log;
   private final Membership membership;
-  private final DataLoss dataLoss;
+
   private final ElapsedClock clock;
   private final IncarnationCheck incarnationCheck = new IncarnationCheck(this);
   private TermAndVote termAndVote;
   private long promisedLease;
   private long replyBarrier;
+  private Optional<String> lostSnapshot = Optional.empty();
 
   /**
    * @param requestFlush called after each change, so that the change is written to the journal
@@ -71,7 +73,7 @@ public final class PeerState {
     this.identity = recovered.identity().filter(PeerIdentity::hasGroup).orElseThrow();
     this.termAndVote = new TermAndVote(recovered.term(), recovered.votedFor());
     this.promisedLease = recovered.leaseNanos();
-    this.dataLoss = new DataLoss(recovered, this::stage, peerEventLog);
+
     this.clock = new ElapsedClock(setup.environment().nanoTime());
     this.log = new RaftLog(recovered.base(), recovered.entries());
     recovered.snapshot().ifPresent(meta -> log.commitThrough(meta.position().index()));
@@ -134,15 +136,6 @@ public final class PeerState {
   /** Whether the group knows this peer under another incarnation, as far as this peer knows. */
   public boolean hasIncarnationMismatch() {
     return incarnationCheck.isInForce() || !configuration().allows(id(), incarnation());
-  }
-
-  public DataLoss dataLoss() {
-    return dataLoss;
-  }
-
-  /** Whether this peer still has all votes and entries on which its group may rely. */
-  public boolean mayVote() {
-    return !hasIncarnationMismatch() && !dataLoss.isIncomplete();
   }
 
   // Configuration (§6).
@@ -308,6 +301,20 @@ public final class PeerState {
 
   // Snapshots (§7).
 
+  /** Records that the snapshot could not be loaded. The peer has no state until it installs one. */
+  public void loseSnapshot(String reason) {
+    lostSnapshot = Optional.of(reason);
+  }
+
+  /** Why the peer's snapshot could not be loaded; empty if the peer has a state. */
+  public Optional<String> lostSnapshot() {
+    return lostSnapshot;
+  }
+
+  public boolean isSnapshotLost() {
+    return lostSnapshot.isPresent();
+  }
+
   /** Discards the entries through {@code index}, which a durable snapshot includes. */
   void discardThrough(LogIndex index) {
     log.discardThrough(index);
@@ -344,12 +351,13 @@ public final class PeerState {
     updateMemoryAccount();
     compact(snapshot);
     raiseReplyBarrier();
+    lostSnapshot = Optional.empty();
   }
 
   // The persistence actor.
 
   /** Adds a peer event to the next write. */
-  private void stage(PeerEvent event) {
+  public void stage(PeerEvent event) {
     persistence.stage(event);
     requestFlush.run();
   }

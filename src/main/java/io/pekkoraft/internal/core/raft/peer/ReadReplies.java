@@ -1,24 +1,42 @@
 package io.pekkoraft.internal.core.raft.peer;
 
 import io.pekkoraft.LogIndex;
+import io.pekkoraft.Query;
 import io.pekkoraft.RaftException;
 import io.pekkoraft.RaftException.CommandRefused;
 import io.pekkoraft.RaftException.Overloaded;
 import io.pekkoraft.ReadConsistency;
-import io.pekkoraft.internal.core.raft.protocol.OpenSubscription;
 import io.pekkoraft.internal.core.raft.rules.apply.Applier;
 import io.pekkoraft.internal.core.raft.rules.read.Freshness;
 import io.pekkoraft.protocol.ClientMessage.ReadRequest;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.function.Supplier;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.pattern.StatusReply;
 
 /** Answers reads from this peer's state. */
-public record ReadReplies(
-    PeerContext context,
-    PeerState state,
-    Applier<?> applier,
-    NotificationPolls polls,
-    Freshness freshness) {
+public final class ReadReplies {
+  private final PeerContext context;
+  private final PeerState state;
+  private final Applier<?> applier;
+  private final Freshness freshness = new Freshness();
+  private final Map<Class<?>, Supplier<Object>> ownQueries = new LinkedHashMap<>();
+
+  ReadReplies(PeerContext context, PeerState state, Applier<?> applier) {
+    this.context = context;
+    this.state = state;
+    this.applier = applier;
+  }
+
+  /** Answers the queries of one class with {@code answer}, instead of asking the state machine. */
+  public void serve(Class<? extends Query<?>> type, Supplier<Object> answer) {
+    ownQueries.put(type, answer);
+  }
+
+  public Freshness freshness() {
+    return freshness;
+  }
 
   /** Whether the current state satisfies {@code consistency}, in any role. */
   public boolean isFreshEnough(ReadConsistency consistency) {
@@ -35,10 +53,8 @@ public record ReadReplies(
     var replyTo = (ActorRef<StatusReply<Object>>) (ActorRef<?>) read.replyTo();
     try {
       requireExistingIndex(read.consistency());
-      var result =
-          read.query() instanceof OpenSubscription
-              ? polls.open().value()
-              : applier.answer(read.query());
+      var own = ownQueries.get(read.query().getClass());
+      var result = own == null ? applier.answer(read.query()) : own.get();
       replyTo.tell(StatusReply.success(read.answer(result, applier.lastApplied())));
       context.metrics().read(read.consistency());
     } catch (RaftException failure) {

@@ -5,6 +5,7 @@ import io.pekkoraft.internal.core.common.util.Invariant;
 import io.pekkoraft.internal.core.raft.persistence.PeerEvent.Compacted;
 import io.pekkoraft.internal.core.raft.persistence.PeerEvent.EntriesAppended;
 import io.pekkoraft.internal.core.raft.persistence.PeerEvent.LogTruncated;
+import java.time.Duration;
 import java.util.function.LongSupplier;
 import org.apache.pekko.actor.typed.ActorRef;
 
@@ -115,9 +116,14 @@ public final class PeerEventWriter {
     return lastSentEvent > lastDurableEvent;
   }
 
-  /** The time at which the last write started, by the monotonic clock, in nanoseconds. */
-  public long writingSinceNanos() {
-    return sentAtNanos;
+  /** How long the current write has been in progress; zero if there is none. */
+  public Duration writingFor() {
+    return isWriting() ? Duration.ofNanos(nanoTime.getAsLong() - sentAtNanos) : Duration.ZERO;
+  }
+
+  /** The number of the last durable event. */
+  public long lastDurableEvent() {
+    return lastDurableEvent;
   }
 
   /** Starts a write of the staged events, unless one is in progress. */

@@ -1,86 +1,116 @@
 package io.pekkoraft.internal.core.raft.role;
 
+import io.pekkoraft.PeerId;
 import io.pekkoraft.admin.RaftStatus;
 import io.pekkoraft.internal.core.raft.peer.Peer;
 import io.pekkoraft.internal.core.raft.protocol.PeerMessage.FromLeader;
 import io.pekkoraft.internal.core.raft.protocol.PeerMessage.RequestVote;
 import io.pekkoraft.internal.core.raft.protocol.PeerMessage.VoteReply;
 import io.pekkoraft.internal.core.raft.protocol.SelfMessage.ElectionTimeout;
+import io.pekkoraft.internal.core.raft.rules.election.VoteTally;
 import io.pekkoraft.protocol.RaftMessage;
+import java.util.Optional;
+import java.util.SortedSet;
+import org.apache.pekko.actor.typed.Behavior;
 import org.apache.pekko.actor.typed.javadsl.Receive;
 
 /**
  * Asks for votes in a new term, until it wins, another candidate wins, or the election timer
- * expires (§5.2). The numbers are those of the rules for candidates in Figure 2.
+ * expires (§5.2). The numbers in the comments are those of the rules for candidates in Figure 2.
  */
-final class Candidate extends AbstractCandidate {
-  /** The number of the peer event that holds this peer's vote for itself. */
-  private final long ownVoteEvent;
+final class Candidate extends Role {
+  private final boolean isTransfer;
+  private final VoteTally tally;
+  private final long startedAtNanos;
 
-  private final boolean transfer;
+  /** The number of the journal event that holds this peer's vote for itself. */
+  private long ownVoteEvent;
 
   /**
-   * @param transfer whether the previous leader has asked for this election to transfer leadership
+   * @param isTransfer whether the leader has asked for this election (thesis §3.10)
    */
-  Candidate(Peer peer, RoleTransitions become, boolean transfer) {
+  Candidate(Peer peer, RoleTransitions become, boolean isTransfer) {
     super(peer, become);
-    this.transfer = transfer;
-    this.ownVoteEvent = peer.persistence().lastStagedEvent();
+    this.isTransfer = isTransfer;
+    this.tally = new VoteTally(state.configuration());
+    this.startedAtNanos = context.nanoTime();
   }
 
   @Override
   public Receive<RaftMessage> createReceive() {
     return withCommonRules(
         newReceiveBuilder()
-            // 2. The votes of a quorum make it leader.
             .onMessage(VoteReply.class, this::onVoteReply)
-            // 3. A message of another winner makes it a follower.
             .onMessage(FromLeader.class, this::follow)
-            // 4. When the election timer expires, it tries again, beginning with a pre-vote.
-            .onMessage(ElectionTimeout.class, this::onElectionTimer));
+            .onMessage(ElectionTimeout.class, ifExpired(this::onElectionTimeout)));
   }
+
+  // 1. A candidate increments its term, votes for itself, restarts its election timer, and sends
+  // RequestVote to all other voters.
 
   @Override
-  RaftStatus.Role name() {
-    return RaftStatus.Role.CANDIDATE;
-  }
-
-  /**
-   * 1. Asks the other voters for their votes. {@link RoleTransitions} has begun the next term,
-   * voted for this peer and restarted the election timer.
-   */
-  Role begin() {
+  Role start() {
+    state.startTerm(state.term().next());
+    state.voteFor(state.id());
+    ownVoteEvent = peer.persistence().lastStagedEvent();
+    peer.leaderContact().voted();
+    electionTimer.restart();
+    become.announce();
     // The request implies that this peer has voted for itself, so the vote must be durable first.
-    var request = new RequestVote(state.id(), state.term(), state.log().last(), transfer);
-    state.otherVoters().forEach(other -> peer.outbox().sendWhenDurable(other, request));
+    var request = new RequestVote(state.id(), state.term(), state.log().last(), isTransfer);
+    state.otherVoters().forEach(other -> outbox.sendWhenDurable(other, request));
+    context.metrics().electionStarted();
     return this;
   }
+
+  // 2. The votes of a quorum make the candidate the leader.
 
   private Role onVoteReply(VoteReply reply) {
     return reply.granted() ? count(reply.from()) : this;
   }
 
-  /** This peer's own vote counts like any other: when it is durable. */
+  /** The candidate's own vote counts like any other vote: when it is durable. */
   @Override
   Role onDurable() {
     return peer.persistence().isDurable(ownVoteEvent) ? count(state.id()) : this;
   }
 
-  @Override
-  Role won() {
-    return become.toLeader();
+  private Role count(PeerId voter) {
+    var hasQuorum = tally.add(voter);
+    if (!hasQuorum) {
+      return this;
+    }
+    var electionNanos = context.nanoTime() - startedAtNanos;
+    context.metrics().electionWon(electionNanos);
+    // The duration of the election shows how fast the other voters answer.
+    peer.leaderContact().recordDelay(electionNanos);
+    return become.leader();
   }
 
-  /**
-   * Starts no new election while this peer's vote for itself is not on disk. Another election could
-   * not succeed either, and would only add another vote to store.
-   */
-  @Override
-  Role onElectionTimeout() {
-    if (peer.persistence().isDurable(ownVoteEvent)) {
-      return super.onElectionTimeout();
+  // 3. A message from another peer that has won this term makes the candidate a follower.
+
+  private Behavior<RaftMessage> follow(FromLeader message) throws Exception {
+    return become.followerOf(Optional.of(message.from())).handle(message);
+  }
+
+  // 4. When the election timer expires, the candidate starts a new election, with a pre-vote first.
+
+  private Role onElectionTimeout() {
+    if (!peer.persistence().isDurable(ownVoteEvent)) {
+      // No request has been sent yet. A new election would only add another vote to store.
+      electionTimer.restart();
+      return this;
     }
-    peer.electionTimer().restart();
-    return this;
+    return mayCampaign() ? become.preCandidate() : become.follower();
+  }
+
+  @Override
+  public RaftStatus.Role name() {
+    return RaftStatus.Role.CANDIDATE;
+  }
+
+  @Override
+  public Optional<SortedSet<PeerId>> votes() {
+    return Optional.of(tally.granted());
   }
 }

@@ -1,65 +1,45 @@
 package io.pekkoraft.internal.core.raft.role;
 
+import io.pekkoraft.LogIndex;
 import io.pekkoraft.PeerId;
-import io.pekkoraft.ReadConsistency;
 import io.pekkoraft.admin.LogPosition;
 import io.pekkoraft.admin.RaftStatus;
-import io.pekkoraft.internal.core.common.util.Timers;
+import io.pekkoraft.internal.core.raft.follower.FollowerReads;
+import io.pekkoraft.internal.core.raft.follower.SnapshotInstaller;
 import io.pekkoraft.internal.core.raft.peer.Peer;
+import io.pekkoraft.internal.core.raft.peer.PeerFeature.Action;
 import io.pekkoraft.internal.core.raft.persistence.PeerPersistence;
+import io.pekkoraft.internal.core.raft.protocol.PeerMessage.AppendAccepted;
 import io.pekkoraft.internal.core.raft.protocol.PeerMessage.AppendEntries;
-import io.pekkoraft.internal.core.raft.protocol.PeerMessage.DiskNearlyFull;
-import io.pekkoraft.internal.core.raft.protocol.PeerMessage.EntryMissing;
-import io.pekkoraft.internal.core.raft.protocol.PeerMessage.FromLeader;
+import io.pekkoraft.internal.core.raft.protocol.PeerMessage.AppendRejected;
 import io.pekkoraft.internal.core.raft.protocol.PeerMessage.InstallSnapshot;
-import io.pekkoraft.internal.core.raft.protocol.PeerMessage.PreVote;
 import io.pekkoraft.internal.core.raft.protocol.PeerMessage.ReadIndexReply;
 import io.pekkoraft.internal.core.raft.protocol.PeerMessage.ReleaseLog;
-import io.pekkoraft.internal.core.raft.protocol.PeerMessage.RepairReply;
 import io.pekkoraft.internal.core.raft.protocol.PeerMessage.TimeoutNow;
 import io.pekkoraft.internal.core.raft.protocol.SelfMessage.ElectionTimeout;
-import io.pekkoraft.internal.core.raft.protocol.SelfMessage.PeerDown;
 import io.pekkoraft.internal.core.raft.protocol.SnapshotProgress;
-import io.pekkoraft.internal.core.raft.rules.election.StaggeredElection;
 import io.pekkoraft.protocol.ClientMessage.ReadRequest;
 import io.pekkoraft.protocol.RaftMessage;
 import java.util.Optional;
-import java.util.OptionalLong;
-import java.util.TreeSet;
 import org.apache.pekko.actor.typed.javadsl.Receive;
 
 /**
- * Accepts entries from the current leader; becomes a pre-candidate when the election timer expires
- * (§5.2).
+ * Accepts entries from the current leader (§5.3), and starts an election when its election timer
+ * expires (§5.2). Like every role, a follower answers candidates by the rules in {@link Role}.
  */
 final class Follower extends Role {
-  /** The peers with a state get this many attempts to elect a leader among themselves. */
-  private static final int MAX_BLOCKED_ELECTIONS = 3;
-
-  private Optional<PeerId> leader;
-  private final AppendReplies replies;
   private final FollowerReads reads;
   private final SnapshotInstaller installer;
-  private final FollowerRepair repair;
+  private Optional<PeerId> leader;
 
-  /**
-   * The uid of the leader's node, once the failure detector knows it. A different uid means that
-   * the node was restarted, so that its peer no longer leads.
-   */
-  private OptionalLong leaderUid = OptionalLong.empty();
-
-  private int blockedElections;
+  /** The last heartbeat round that this follower has answered without waiting for its disk. */
+  private long answeredRound;
 
   Follower(Peer peer, RoleTransitions become, Optional<PeerId> leader) {
     super(peer, become);
     this.leader = leader;
-    this.replies =
-        new AppendReplies(
-            state, peer.outbox(), peer.persistence(), peer.applier().supportedVersion());
-    this.reads =
-        new FollowerReads(context, state, peer.outbox(), peer.applier(), peer.readReplies());
-    this.installer = new SnapshotInstaller(context, state, peer.outbox(), peer.snapshots());
-    this.repair = new FollowerRepair(state, peer.outbox(), context::nextNumber);
+    this.reads = new FollowerReads(context, state, outbox, peer.applier(), peer.readReplies());
+    this.installer = new SnapshotInstaller(context, state, outbox, peer.snapshots());
   }
 
   @Override
@@ -67,23 +47,221 @@ final class Follower extends Role {
     return withCommonRules(
         newReceiveBuilder()
             // Follow the leader.
-            .onMessage(AppendEntries.class, this::onAppendEntries)
+            .onMessage(AppendEntries.class, stay(this::onAppendEntries))
             .onMessage(InstallSnapshot.class, stay(this::onInstallSnapshot))
             .onMessage(SnapshotProgress.ReceiveResult.class, stay(this::onSnapshotReceiveResult))
             .onMessage(ReleaseLog.class, stay(this::onReleaseLog))
             .onMessage(ReadIndexReply.class, stay(reply -> reads.onReadIndexReply(reply, leader)))
-            // Get lost data back from the leader.
-            .onMessage(EntryMissing.class, stay(repair::onEntryMissing))
-            .onMessage(RepairReply.class, stay(repair::onRepairReply))
-            // Campaign when the leader is silent, is down, or asks for it.
-            .onMessage(ElectionTimeout.class, this::onElectionTimer)
-            .onMessage(PeerDown.class, this::onPeerDown)
+            // Start an election when the leader is silent, or asks for one.
+            .onMessage(ElectionTimeout.class, ifExpired(this::onElectionTimeout))
             .onMessage(TimeoutNow.class, this::onTimeoutNow));
+  }
+
+  /**
+   * Leaves a running election timer alone. Otherwise a candidate that cannot win could keep all
+   * other peers from starting an election, by sending ever newer terms.
+   */
+  @Override
+  Role start() {
+    if (!electionTimer.isRunning()) {
+      electionTimer.restart();
+    }
+    become.announce();
+    return this;
+  }
+
+  // Log replication (§5.3). The numbers are those of the rules for AppendEntries in Figure 2.
+
+  private void onAppendEntries(AppendEntries request) {
+    // 1. Role has already rejected the request if it is from an older term (§5.1).
+    peer.leasePromise().give(request.leaseNanos());
+    heardFromLeader(request.from(), request.commitIndex());
+    reads.onAppendEntries(request);
+    if (features.forbids(Action.ACKNOWLEDGE)) {
+      return;
+    }
+    // 2. The follower rejects the request unless its log contains the entry before the new ones.
+    if (!state.log().contains(request.previous())) {
+      reject(request.from(), rejection(request, request.round()));
+      return;
+    }
+    if (!request.entries().isEmpty() && peer.snapshots().mustRejectEntries()) {
+      rejectForMemory(request);
+      return;
+    }
+    // 3. It deletes an entry that conflicts with a new one, and all entries after that entry.
+    // 4. It appends the entries that its log lacks.
+    state.append(request.previous(), request.entries());
+    acknowledge(request);
+    // 5. Its commit index follows the leader's, but not beyond the entries of this request. Only
+    // these are known to match the leader's log; later ones may come from an earlier leader.
+    commitThrough(request.commitIndex().min(request.lastIndex()));
+  }
+
+  /** Follows the sender of a request, and restarts the election timer (§5.2). */
+  private void heardFromLeader(PeerId from, LogIndex leaderCommitIndex) {
+    peer.leaderContact().heard(from);
+    electionTimer.restart();
+    if (leader.isEmpty()) {
+      leader = Optional.of(from);
+      become.announce();
+    } else if (!leader.get().equals(from)) {
+      throw twoLeaders(from);
+    }
+    peer.applyLoop().recordLeaderCommit(leaderCommitIndex);
+  }
+
+  /**
+   * Tells the leader how much of its log this follower has stored. The leader counts the reply
+   * towards a quorum, so a reply never covers entries that are not durable (thesis §10.2.1).
+   */
+  private void acknowledge(AppendEntries request) {
+    if (request.round() > answeredRound && isTermAndPromiseDurable()) {
+      // A new heartbeat round is answered at once, with the entries that are already durable.
+      // Otherwise a slow disk would look to the leader like a follower that is down.
+      answeredRound = request.round();
+      var durable = request.lastIndex().min(peer.persistence().durableIndex());
+      outbox.sendNow(request.from(), acceptance(request, durable));
+      if (durable.equals(request.lastIndex())) {
+        return;
+      }
+    }
+    outbox.sendWhenDurable(request.from(), acceptance(request, request.lastIndex()));
+  }
+
+  private AppendAccepted acceptance(AppendEntries request, LogIndex matched) {
+    var version = peer.applier().supportedVersion();
+    return new AppendAccepted(
+        state.id(), state.term(), matched, request.round(), state.incarnation(), version);
+  }
+
+  private void reject(PeerId to, AppendRejected rejection) {
+    if (isTermAndPromiseDurable()) {
+      outbox.sendNow(to, rejection);
+    } else {
+      outbox.sendWhenDurable(to, rejection);
+    }
+  }
+
+  /** Any reply renews the leader's lease, so it relies on the term and on the lease promise. */
+  private boolean isTermAndPromiseDurable() {
+    return peer.persistence().isDurable(state.replyBarrier());
+  }
+
+  /**
+   * Rejects entries for which this peer has no memory. The rejection names index 0, which every log
+   * contains, so the leader sees no conflict and sends the same entries again. The follower still
+   * commits the entries that it has, so that a snapshot can free their memory.
+   */
+  private void rejectForMemory(AppendEntries request) {
+    peer.snapshots().freeMemoryIfNeeded();
+    reject(
+        request.from(),
+        new AppendRejected(
+            state.id(),
+            state.term(),
+            LogIndex.ZERO,
+            LogPosition.ORIGIN,
+            request.round(),
+            state.incarnation()));
+    commitThrough(request.commitIndex().min(request.previous().index()));
+  }
+
+  // Elections (§5.2).
+
+  /**
+   * Starts an election, with a pre-vote first. A peer that must not campaign, such as a learner,
+   * only forgets its leader, so that it no longer redirects clients to a peer that may be down.
+   */
+  private Role onElectionTimeout() {
+    if (mayCampaign()) {
+      return become.preCandidate();
+    }
+    electionTimer.restart();
+    return leader.isPresent() ? become.follower() : this;
+  }
+
+  /** A follower that has heard from its leader recently helps no other peer (thesis §4.2.3). */
+  @Override
+  boolean mayHaveActiveLeader() {
+    return leader.isPresent() && peer.leaderContact().isRecent() || super.mayHaveActiveLeader();
+  }
+
+  /** Starts an election at once, because the leader transfers its leadership (thesis §3.10). */
+  private Role onTimeoutNow(TimeoutNow request) {
+    // A peer that cannot apply a committed entry must not take over. The leader may transfer
+    // leadership because it cannot apply the entry either.
+    return mayCampaign() && peer.applyRetry().failedEntry().isEmpty()
+        ? become.candidate(/* isTransfer= */ true)
+        : this;
+  }
+
+  /** Returns whether this peer could be elected now, but only as an {@link InterimLeader}. */
+  boolean mayBeInterimLeader() {
+    return leader.isEmpty() && !mayHaveActiveLeader() && isEligible() && !mayCampaign();
+  }
+
+  // Snapshots (§7). SnapshotInstaller has the rules of Figure 13.
+
+  private void onInstallSnapshot(InstallSnapshot request) {
+    heardFromLeader(request.from(), request.chunk().meta().position().index());
+    if (!features.forbids(Action.ACKNOWLEDGE)) {
+      installer.onInstallSnapshot(request);
+    }
+  }
+
+  private void onSnapshotReceiveResult(SnapshotProgress.ReceiveResult result) {
+    if (installer.onReceiveResult(result, leader)) {
+      onStateChanged();
+    }
+  }
+
+  private void onReleaseLog(ReleaseLog release) {
+    peer.persistence().retain(PeerPersistence.Retain.unpinned(release.through()));
+  }
+
+  // Reads from a follower (thesis §6.4).
+
+  @Override
+  void onReadThatNeedsLeader(ReadRequest<?> request) {
+    if (leader.isPresent()
+        && reads.canServe(request)
+        && peer.applyRetry().failedEntry().isEmpty()) {
+      reads.add(request);
+    } else {
+      redirect(request);
+    }
+  }
+
+  @Override
+  void onFlush() {
+    reads.requestIndex(leader);
+    super.onFlush();
+  }
+
+  @Override
+  void onStateChanged() {
+    reads.answerApplied();
+    super.onStateChanged();
+  }
+
+  /** Redirects the waiting reads to the leader, because this peer's state does not advance. */
+  @Override
+  void onApplyFailed() {
+    reads.abandon(leader);
+  }
+
+  /** A follower has no candidacy to give up, but it may receive no more entries for its reads. */
+  @Override
+  Role withdraw() {
+    if (state.hasIncarnationMismatch()) {
+      reads.abandon(leader);
+    }
+    return this;
   }
 
   @Override
   void leave() {
-    context.failureDetector().unwatchAll();
     abandonRequests();
   }
 
@@ -93,268 +271,17 @@ final class Follower extends Role {
   }
 
   @Override
-  RaftStatus.Role name() {
+  public RaftStatus.Role name() {
     return RaftStatus.Role.FOLLOWER;
   }
 
   @Override
-  Optional<PeerId> leader() {
+  public Optional<PeerId> leader() {
     return leader;
   }
 
   @Override
-  Optional<LogPosition> incomingSnapshot() {
-    return installer.receiving();
-  }
-
-  @Override
-  double incomingSnapshotProgress() {
-    return installer.progress();
-  }
-
-  /** The receiver's rules for AppendEntries in Figure 2. */
-  private Role onAppendEntries(AppendEntries request) {
-    heardFromLeader(request);
-    if (repair.awaitsBarrier()) {
-      return this; // Beyond the paper: a peer that has lost data acknowledges nothing yet.
-    }
-    // 1. A request of an older term is rejected (§5.1): TermCheck has done that.
-    // 2. A request is rejected unless the log contains the position before its entries (§5.3).
-    if (!state.log().contains(request.previous())) {
-      repair.rejected(request.previous());
-      replies.reject(request);
-      return this;
-    }
-    if (!request.entries().isEmpty() && peer.snapshots().mustRejectEntries()) {
-      return rejectForMemory(request);
-    }
-    // 3. An entry that conflicts with a new one is deleted, with all entries after it (§5.3).
-    // 4. The entries that the log lacks are appended.
-    state.append(request.previous(), request.entries());
-    replies.accept(request);
-    // 5. The commit index follows the leader's, but not beyond the entries of this request. Only
-    // these are known to match the leader's log; later ones may come from an earlier leader.
-    return commitThrough(request.commitIndex().min(request.lastIndex()));
-  }
-
-  /** Beyond the paper. The follower still commits what it has, so that it can free memory. */
-  private Role rejectForMemory(AppendEntries request) {
-    peer.snapshots().freeMemoryIfNeeded();
-    replies.rejectForMemory(request);
-    return commitThrough(request.commitIndex().min(request.previous().index()));
-  }
-
-  /** What follows from any {@code AppendEntries} of the leader, whether it is accepted or not. */
-  private void heardFromLeader(AppendEntries request) {
-    peer.leasePromise().give(request.leaseNanos());
-    recognizeLeader(request);
-    peer.applyLoop().recordLeaderCommit(request.commitIndex());
-    // These messages to the leader may be lost. The leader's heartbeats serve as their retry timer.
-    reads.repeatRequest(request.from());
-    reads.refresh(request);
-    if (context.isDiskFull()) {
-      peer.outbox().sendNow(request.from(), new DiskNearlyFull(state.id(), state.term()));
-    }
-    repair.request(request.from());
-  }
-
-  /** Follows the sender, and restarts the election timer (§5.2). */
-  private void recognizeLeader(FromLeader message) {
-    var from = message.from();
-    peer.leaderContact().heard(from);
-    peer.electionTimer().restart();
-    watchLeader(from);
-    if (leader.isEmpty()) {
-      leader = Optional.of(from);
-      become.publishRole();
-    } else if (!leader.get().equals(from)) {
-      throw twoLeaders(from);
-    }
-  }
-
-  /** Asks the failure detector to report when the leader's process stops. */
-  private void watchLeader(PeerId from) {
-    if (leaderUid.isEmpty()) {
-      var detector = context.failureDetector();
-      leaderUid = detector.uid(from);
-      leaderUid.ifPresent(uid -> detector.watch(from, uid, context.actor().getSelf().narrow()));
-    }
-  }
-
-  // Elections (§5.2).
-
-  /**
-   * Becomes a pre-candidate. A peer that must not become a candidate, such as a learner, stays a
-   * follower. Such a peer forgets its leader, which may be down, so that clients are no longer
-   * redirected to that leader.
-   */
-  @Override
-  Role onElectionTimeout() {
-    if (leader.filter(peer.leaderContact()::hasMissedHeartbeatsInJump).isPresent()) {
-      peer.electionTimer().restart();
-      return this;
-    }
-    if (peer.mayCampaign()) {
-      return super.onElectionTimeout();
-    }
-    if (leader.isPresent()) {
-      return become.toFollowerWithoutLeader();
-    }
-    peer.electionTimer().restart();
-    return this;
-  }
-
-  @Override
-  Role awaitElection() {
-    peer.electionTimer().restart();
-    return this;
-  }
-
-  @Override
-  boolean mayHaveActiveLeader() {
-    return leader.isPresent() && peer.leaderContact().isRecent()
-        || leader.filter(peer.leaderContact()::hasMissedHeartbeatsInJump).isPresent()
-        || super.mayHaveActiveLeader();
-  }
-
-  /** The leader asks this peer to become a candidate at once (thesis §3.10). */
-  private Role onTimeoutNow(TimeoutNow request) {
-    // A peer that cannot apply a committed entry must not take over. The leader may transfer
-    // leadership because it cannot apply the entry either.
-    return peer.mayCampaign() && peer.applyRetry().failedEntry().isEmpty()
-        ? become.toCandidateByTransfer()
-        : this;
-  }
-
-  /**
-   * Handles the failure detector's report that the leader is down. If the leader has certainly
-   * stopped, the follower starts a staggered election as soon as its lease promise allows. If the
-   * leader may only be slow or disconnected, the follower relies on its election timer.
-   */
-  private Role onPeerDown(PeerDown report) {
-    if (!leader.equals(Optional.of(report.peer()))
-        || !leaderUid.equals(OptionalLong.of(report.uid()))) {
-      return this;
-    }
-    // The report may have been deferred until the end of a lease promise (see below), and the
-    // leader's node may have answered again meanwhile.
-    var hasEnded =
-        report.hasEnded() && !context.failureDetector().uid(report.peer()).equals(leaderUid);
-    if (hasEnded && !peer.leasePromise().isValid()) {
-      var nextRole = become.toFollowerWithoutLeader();
-      peer.electionTimer()
-          .restartAfterLeaderEnded(
-              context.settings().electionTimeout(), placeAmongCandidates(report.peer()));
-      return nextRole;
-    }
-    if (hasEnded) {
-      var wait = Timers.atLeastANanosecond(peer.leasePromise().remaining());
-      context.timers().startSingleTimer(report, report, wait);
-    }
-    return this;
-  }
-
-  /** How many of the remaining voters become candidates before this peer. */
-  private int placeAmongCandidates(PeerId formerLeader) {
-    var candidates = new TreeSet<>(state.configuration().voters());
-    candidates.remove(formerLeader);
-    return StaggeredElection.place(state.group(), candidates, state.id());
-  }
-
-  // The leader's snapshot (§7).
-
-  /** {@link SnapshotInstaller} has the rules of Figure 13. */
-  private void onInstallSnapshot(InstallSnapshot request) {
-    recognizeLeader(request);
-    peer.applyLoop().recordLeaderCommit(request.chunk().meta().position().index());
-    if (!repair.awaitsBarrier()) {
-      installer.onInstallSnapshot(request);
-    }
-  }
-
-  private void onSnapshotReceiveResult(SnapshotProgress.ReceiveResult result) {
-    if (installer.onReceiveResult(result, leader)) {
-      onEntriesApplied();
-      peer.polls().onApplied();
-    }
-  }
-
-  private void onReleaseLog(ReleaseLog release) {
-    peer.persistence().retain(PeerPersistence.Retain.unpinned(release.through()));
-  }
-
-  // Repair.
-
-  /** Gives up the entries that it retains for other peers, because the leader has them too. */
-  @Override
-  void onRenewSnapshot() {
-    peer.persistence().retain(PeerPersistence.Retain.unpinned(peer.applier().lastApplied()));
-    super.onRenewSnapshot();
-  }
-
-  /** Campaigns to become an {@link InterimLeader} if no election succeeds without its log. */
-  @Override
-  Role onPreVote(PreVote request) {
-    super.onPreVote(request);
-    var blocks =
-        leader.isEmpty()
-            && !mayHaveActiveLeader()
-            && peer.mayBeInterimLeader()
-            && repair.hasEntriesFor(request);
-    return blocks && ++blockedElections >= MAX_BLOCKED_ELECTIONS ? become.toPreCandidate() : this;
-  }
-
-  @Override
-  Role onDurable() {
-    repair.endIfCaughtUp();
-    return this;
-  }
-
-  // Reads.
-
-  @Override
-  void onReadThatNeedsLeader(ReadRequest<?> request) {
-    var consistency = request.consistency();
-    if (consistency instanceof ReadConsistency.Linearizable
-        || consistency instanceof ReadConsistency.Lease
-        || leader.isEmpty()
-        || state.hasIncarnationMismatch()
-        || peer.applyRetry().failedEntry().isPresent()) {
-      refuse(request);
-    } else if (reads.isFull()) {
-      peer.readReplies().refuseAsOverloaded(request);
-    } else {
-      reads.add(request);
-    }
-  }
-
-  @Override
-  Role onFlush() {
-    reads.requestIndex(leader);
-    return super.onFlush();
-  }
-
-  @Override
-  void onEntriesApplied() {
-    reads.answerApplied();
-  }
-
-  /**
-   * Redirects the waiting reads to the leader, because this peer can't answer them while it fails
-   * to apply an entry.
-   */
-  @Override
-  void onApplyFailed() {
-    reads.abandon(leader);
-  }
-
-  /**
-   * Refuses the waiting reads, because a peer with an incarnation mismatch receives no more
-   * entries.
-   */
-  @Override
-  Role onOwnIncarnationMismatch() {
-    reads.abandon(leader);
-    return this;
+  public Optional<SnapshotInstaller> snapshotInstaller() {
+    return Optional.of(installer);
   }
 }

@@ -17,10 +17,11 @@ import java.util.SortedMap;
 import org.apache.pekko.actor.typed.javadsl.Receive;
 
 /**
- * An elected peer that has lost its snapshot, or whose state machine is outdated. Its log is newer
- * than that of the peers that can serve, so it could not vote for them (§5.4.1). It replicates that
- * log, and transfers leadership (thesis §3.10) or steps down after an election timeout. It appends,
- * commits and serves nothing.
+ * An elected peer that cannot serve as the leader, for example because it has lost its snapshot or
+ * has an outdated state machine. This role is not in the paper. It is needed when such a peer has a
+ * newer log than all peers that can serve, and therefore cannot vote for them (§5.4.1). The interim
+ * leader replicates its log, and then transfers leadership (thesis §3.10) or steps down after an
+ * election timeout. It appends no entries, commits nothing and serves no clients.
  */
 final class InterimLeader extends Role {
   private final Replicator replicator;
@@ -29,12 +30,7 @@ final class InterimLeader extends Role {
     super(peer, become);
     this.replicator =
         new Replicator(
-            context,
-            state,
-            peer.persistence(),
-            peer.outbox(),
-            peer.snapshots(),
-            peer.leaderContact());
+            context, state, peer.persistence(), outbox, peer.snapshots(), peer.leaderContact());
   }
 
   @Override
@@ -42,48 +38,44 @@ final class InterimLeader extends Role {
     return withCommonRules(
         newReceiveBuilder()
             .onMessage(AppendAccepted.class, this::onAppendAccepted)
-            .onMessage(AppendRejected.class, stay(replicator::rejected))
+            .onMessage(AppendRejected.class, stay(replicator::retryFromEarlierIndex))
             .onMessage(FromLeader.class, this::onOtherLeader)
-            .onMessage(ElectionTimeout.class, this::onElectionTimer));
+            .onMessage(ElectionTimeout.class, ifExpired(become::follower)));
   }
 
   @Override
-  RaftStatus.Role name() {
+  public RaftStatus.Role name() {
     return RaftStatus.Role.LEADER;
   }
 
   @Override
-  Optional<PeerId> leader() {
+  public Optional<PeerId> leader() {
     return Optional.of(state.id());
   }
 
   @Override
-  SortedMap<PeerId, FollowerStatus> followers() {
+  public SortedMap<PeerId, FollowerStatus> followers() {
     return replicator.followers().status();
   }
 
-  Role begin() {
-    peer.electionTimer().restart();
-    new Heartbeats(context, state, peer.outbox(), replicator).sendNow();
+  @Override
+  Role start() {
+    become.announce();
+    electionTimer.restart();
+    new Heartbeats(context, state, outbox, replicator).sendNow();
     return this;
   }
 
   /** Asks each peer with the whole log to take over, because some of them may be unable to lead. */
   private Role onAppendAccepted(AppendAccepted reply) {
-    replicator.accepted(reply);
+    replicator.advanceMatchIndex(reply);
     if (reply.matchIndex().equals(state.log().lastIndex())) {
-      peer.outbox().sendNow(reply.from(), new TimeoutNow(state.id(), state.term()));
+      outbox.sendNow(reply.from(), new TimeoutNow(state.id(), state.term()));
     }
     return this;
   }
 
-  @Override
-  Role onElectionTimeout() {
-    return become.toFollowerByStepDown();
-  }
-
-  @Override
-  Role onOwnIncarnationMismatch() {
-    return become.toFollowerByStepDown();
+  private Role onOtherLeader(FromLeader message) {
+    throw twoLeaders(message.from());
   }
 }

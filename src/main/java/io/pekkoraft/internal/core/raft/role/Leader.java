@@ -3,44 +3,32 @@ package io.pekkoraft.internal.core.raft.role;
 import io.pekkoraft.LogIndex;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.Term;
-import io.pekkoraft.admin.RaftEvent;
 import io.pekkoraft.admin.RaftEvent.LeadershipTransferStarted.Cause;
 import io.pekkoraft.admin.RaftStatus;
 import io.pekkoraft.admin.RaftStatus.FollowerStatus;
 import io.pekkoraft.internal.core.common.util.Invariant;
+import io.pekkoraft.internal.core.raft.identity.KnownPeers;
 import io.pekkoraft.internal.core.raft.leader.Followers;
-import io.pekkoraft.internal.core.raft.leader.FullDisks;
 import io.pekkoraft.internal.core.raft.leader.Heartbeats;
 import io.pekkoraft.internal.core.raft.leader.LeaderCommands;
 import io.pekkoraft.internal.core.raft.leader.LeaderMembership;
-import io.pekkoraft.internal.core.raft.leader.LeaderReadiness;
+import io.pekkoraft.internal.core.raft.leader.LeaderParts;
 import io.pekkoraft.internal.core.raft.leader.LeaderReads;
-import io.pekkoraft.internal.core.raft.leader.LeaderRepairs;
 import io.pekkoraft.internal.core.raft.leader.LeaderSessions;
-import io.pekkoraft.internal.core.raft.leader.LeaderTimers;
-import io.pekkoraft.internal.core.raft.leader.LeaderVersion;
 import io.pekkoraft.internal.core.raft.leader.LeadershipTransfer;
 import io.pekkoraft.internal.core.raft.leader.Replicator;
 import io.pekkoraft.internal.core.raft.leader.Successors;
 import io.pekkoraft.internal.core.raft.peer.Peer;
+import io.pekkoraft.internal.core.raft.peer.PeerFeature.Action;
 import io.pekkoraft.internal.core.raft.protocol.PeerMessage.AppendAccepted;
 import io.pekkoraft.internal.core.raft.protocol.PeerMessage.AppendRejected;
-import io.pekkoraft.internal.core.raft.protocol.PeerMessage.DiscoverGroup;
-import io.pekkoraft.internal.core.raft.protocol.PeerMessage.DiskNearlyFull;
 import io.pekkoraft.internal.core.raft.protocol.PeerMessage.FromLeader;
 import io.pekkoraft.internal.core.raft.protocol.PeerMessage.InstallSnapshotReply;
 import io.pekkoraft.internal.core.raft.protocol.PeerMessage.ReadIndexRequest;
-import io.pekkoraft.internal.core.raft.protocol.PeerMessage.RepairRequest;
-import io.pekkoraft.internal.core.raft.protocol.PeerMessage.Reply;
-import io.pekkoraft.internal.core.raft.protocol.PeerMessage.SnapshotRequest;
-import io.pekkoraft.internal.core.raft.protocol.PeerMessage.StateDigestReply;
-import io.pekkoraft.internal.core.raft.protocol.SelfMessage.CheckTimers;
-import io.pekkoraft.internal.core.raft.protocol.SelfMessage.GetLeadership;
 import io.pekkoraft.internal.core.raft.protocol.SelfMessage.HeartbeatTick;
 import io.pekkoraft.internal.core.raft.protocol.SelfMessage.JournalRead;
 import io.pekkoraft.internal.core.raft.protocol.SnapshotProgress;
 import io.pekkoraft.internal.core.raft.rules.apply.Applier.Outcome;
-import io.pekkoraft.internal.core.raft.rules.apply.StateDigestComparison;
 import io.pekkoraft.internal.core.raft.rules.diagnosis.PeerFacts;
 import io.pekkoraft.internal.core.raft.rules.log.LogEntry;
 import io.pekkoraft.internal.core.raft.rules.replication.CommitRule;
@@ -58,77 +46,44 @@ import java.util.Collection;
 import java.util.List;
 import java.util.Optional;
 import java.util.SortedMap;
+import java.util.function.Supplier;
 import org.apache.pekko.actor.typed.javadsl.Receive;
 import org.apache.pekko.pattern.StatusReply;
 
 /**
- * Appends commands to its log, replicates them, and commits the entries that a quorum has stored
- * (§5.3, §5.4.2). The rules for leaders in Figure 2 come first, numbered in their order. The rest
- * routes messages to the parts in the package {@code leader}.
+ * Sends heartbeats, appends the commands of clients to its log, replicates them, and commits the
+ * entries that a quorum has stored (§5.2 to §5.4). The numbers in the comments are those of the
+ * rules for leaders in Figure 2. The additions of the thesis follow after these rules.
  */
 final class Leader extends Role {
   private static final HeartbeatTick HEARTBEAT = new HeartbeatTick();
 
   private final Term term;
-  private final Replicator replicator;
   private final Followers followers;
+  private final Replicator replicator;
   private final Heartbeats heartbeats;
   private final LeaderCommands commands;
   private final LeaderSessions sessions;
-  private final LeaderTimers timers;
-  private final LeaderVersion version;
   private final LeaderReads reads;
-  private final Successors successors;
-  private final LeadershipTransfer transfer;
   private final LeaderMembership membership;
-  private final LeaderRepairs repairs;
-  private final StateDigestComparison digests;
-  private final FullDisks fullDisks;
-  private final LeaderReadiness readiness;
+  private final LeadershipTransfer transfer;
+  private final Successors successors;
+  private final Supplier<PeerFacts.LeaderFacts> facts;
 
-  Leader(Peer peer, RoleTransitions become) {
+  Leader(
+      Peer peer, RoleTransitions become, LeaderParts parts, Supplier<PeerFacts.LeaderFacts> facts) {
     super(peer, become);
-    var outbox = peer.outbox();
-    var contact = peer.leaderContact();
     this.term = state.term();
-    this.replicator =
-        new Replicator(context, state, peer.persistence(), outbox, peer.snapshots(), contact);
-    this.followers = replicator.followers();
-    this.heartbeats = new Heartbeats(context, state, outbox, replicator);
-    this.commands =
-        new LeaderCommands(
-            context,
-            state,
-            peer.persistence(),
-            peer.applyRetry(),
-            peer.snapshots(),
-            peer.applier().decoded(),
-            replicator);
-    this.sessions = new LeaderSessions(context, state, commands);
-    this.version = new LeaderVersion(state, peer.applier(), contact, replicator);
-    this.reads =
-        new LeaderReads(
-            context, state, outbox, peer.applier(), peer.readReplies(), replicator, heartbeats);
-    this.successors = new Successors(context, state, contact, replicator, heartbeats, version);
-    this.transfer =
-        new LeadershipTransfer(
-            context,
-            state,
-            outbox,
-            peer.applier(),
-            peer.applyRetry(),
-            contact,
-            peer.transferReply(),
-            replicator,
-            successors);
-    this.membership =
-        new LeaderMembership(context, state, contact, replicator, heartbeats, transfer, version);
-    this.timers = new LeaderTimers(context, state, peer.applier(), replicator, commands, transfer);
-    this.repairs = new LeaderRepairs(state, outbox, peer.snapshots(), replicator);
-    this.digests = new StateDigestComparison(state.id());
-    this.readiness =
-        new LeaderReadiness(context, state, peer.applier(), replicator.firstOwnIndex());
-    this.fullDisks = new FullDisks(context, state, replicator, successors);
+    this.followers = parts.replicator().followers();
+    this.replicator = parts.replicator();
+    this.heartbeats = parts.heartbeats();
+    this.commands = parts.commands();
+    this.sessions = parts.sessions();
+    this.reads = parts.reads();
+    this.membership = parts.membership();
+    this.transfer = parts.transfer();
+    this.successors = parts.successors();
+    this.facts = facts;
   }
 
   @Override
@@ -136,70 +91,55 @@ final class Leader extends Role {
     var snapshots = replicator.catchUp().snapshots();
     return withCommonRules(
         newReceiveBuilder()
-            // Append the commands of clients.
+            // Figure 2: append commands, replicate and commit them, and send heartbeats.
             .onMessage(Propose.class, stay(this::onPropose))
-            .onMessage(SessionRequest.class, stay(this::onSessionRequest))
-            .onMessage(CheckTimers.class, stay(check -> timers.onCheckTimers()))
-            // Replicate them, and commit what a quorum has stored.
             .onMessage(AppendAccepted.class, this::onAppendAccepted)
             .onMessage(AppendRejected.class, stay(this::onAppendRejected))
-            .onMessage(JournalRead.class, stay(replicator::onJournalRead))
-            .onMessage(InstallSnapshotReply.class, stay(this::onInstallSnapshotReply))
-            .onMessage(SnapshotProgress.ReadResult.class, stay(snapshots::onReadResult))
-            // Keep in touch with the followers.
             .onMessage(HeartbeatTick.class, tick -> onHeartbeatTick())
-            .onMessage(ReadIndexRequest.class, stay(reads::onReadIndexRequest))
-            .onMessage(StateDigestReply.class, stay(this::reportDigest))
-            .onMessage(DiskNearlyFull.class, stay(fullDisks::onDiskNearlyFull))
             .onMessage(FromLeader.class, this::onOtherLeader)
-            // Repair followers that have lost data.
-            .onMessage(RepairRequest.class, stay(this::onRepairRequest))
-            .onMessage(SnapshotRequest.class, stay(this::onSnapshotRequest))
-            // Administer the group.
+            // Client sessions and reads from followers (thesis §6.3, §6.4).
+            .onMessage(SessionRequest.class, stay(this::onSessionRequest))
+            .onMessage(ReadIndexRequest.class, stay(reads::onReadIndexRequest))
+            // Followers that are far behind (§7).
+            .onMessage(JournalRead.class, stay(replicator::onJournalRead))
+            .onMessage(SnapshotProgress.ReadResult.class, stay(snapshots::onReadResult))
+            .onMessage(InstallSnapshotReply.class, stay(this::onInstallSnapshotReply))
+            .onMessage(SnapshotProgress.TakeResult.class, stay(this::onSnapshotTakeResult))
+            // Administration: membership (§6) and leadership transfer (thesis §3.10).
             .onMessage(ChangeMembership.class, stay(membership::request))
+            .onMessage(GetMembers.class, stay(this::onGetMembers))
             .onMessage(TransferLeadership.class, stay(transfer::request))
-            .onMessage(SkipEntry.class, stay(commands::skip))
-            .onMessage(GetLeadership.class, stay(readiness::onRequest))
-            .onMessage(GetMembers.class, stay(this::onGetMembers)));
+            .onMessage(PrepareToStop.class, stay(this::onPrepareToStop))
+            .onMessage(SkipEntry.class, stay(commands::skip)));
   }
 
-  // 1. The leader sends AppendEntries when it is elected, and repeats it while it is idle (§5.2).
+  // 1. The leader sends AppendEntries to all followers when it is elected, and repeats that once in
+  // each heartbeat interval, so that their election timers do not expire (§5.2).
 
-  /** Appends a no-op, whose commit also commits the entries of earlier leaders (§8). */
-  Role begin() {
+  /**
+   * The first AppendEntries carries a no-op, whose commit also commits all earlier entries (§8).
+   */
+  @Override
+  Role start() {
+    electionTimer.cancel();
     scheduleHeartbeat();
     replicator.append(LogEntry.noOp(term));
-    raiseVersionIfDue();
-    replicator.endBatch();
+    become.announce();
+    replicator.sendNewEntries();
     return this;
   }
 
-  /**
-   * The leader steps down if no quorum has answered for an election timeout (check-quorum, thesis
-   * §6.2): another leader may exist by then, and the clients should find it.
-   */
   private Role onHeartbeatTick() {
-    commands.refusalReporter().publishDue();
     scheduleHeartbeat();
-    followers.adaptElectionTimeout();
-    var timeout = peer.leaderContact().electionTimeout();
-    var silence = followers.quorumSilentFor();
-    if (silence.compareTo(timeout.max()) > 0) {
-      transfer.quorumLost();
-      return become.toFollowerByQuorumLoss(followers.silentVoters(timeout.min()), silence);
+    if (hasLostQuorum()) {
+      return become.follower();
     }
-    replicator.catchUp().releaseUnneeded();
     transfer.giveUpIfTimedOut();
-    membership.onHeartbeat();
-    transfer.start(fullDisks.onHeartbeat(), Cause.DISK_FULL);
-    var cannotLead = peer.diskStallDetector().isStalled() || peer.applier().isOutdated();
-    if (cannotLead && !transfer.isUnderWay()) {
-      return become.toFollowerByStepDown();
+    if (features.forbids(Action.LEAD) && !transfer.isUnderWay()) {
+      return become.follower();
     }
-    transfer.start(successors.preferredIfDue(), Cause.PREFERRED_LEADER);
-    beginStateCheckIfDue();
-    raiseVersionIfDue();
-    heartbeats.sendOnSchedule();
+    doPeriodicWork();
+    heartbeats.sendToAllFollowers();
     return this;
   }
 
@@ -214,63 +154,85 @@ final class Leader extends Role {
     peer.leaderContact().clock().timerSet(interval);
   }
 
-  // 2. It appends a client's command, and replies when it has applied the entry (§5.3).
+  // 2. The leader appends a client's command to its log, and replies when it has applied that entry
+  // to its state machine (§5.3).
 
   private void onPropose(Propose<?> request) {
-    heartbeats.sendIfDue();
-    if (version.awaitsFounders()) {
-      refuse(request);
+    heartbeats.sendIfOverdue();
+    if (features.forbids(Action.ACCEPT_COMMANDS)) {
+      redirect(request);
     } else {
-      commands.propose(request, transfer.successor());
-    }
-  }
-
-  private void onSessionRequest(SessionRequest<?> request) {
-    heartbeats.sendIfDue();
-    if (version.awaitsFounders()) {
-      refuse(request);
-    } else {
-      sessions.append(request, transfer.successor());
+      commands.append(request, transfer.successor());
     }
   }
 
   @Override
   void onApplied(LogIndex index, LogEntry entry, Outcome outcome) {
-    timers.applied(index, entry, outcome);
-    commands.applied(index, outcome);
+    super.onApplied(index, entry, outcome);
+    commands.replyToClient(index, outcome);
   }
 
-  // 3. It sends each follower the entries from its nextIndex on. A success advances nextIndex and
-  // matchIndex; after a rejection, the leader lowers nextIndex and tries again (§5.3).
+  // 3. The leader sends each follower the entries from its nextIndex on. A success advances
+  // nextIndex
+  // and matchIndex. After a rejection, the leader lowers nextIndex and tries again (§5.3).
 
-  /** The leader writes the entries to its own disk while it sends them (thesis §10.2.1). */
+  /**
+   * Sends the entries that were appended since the last flush, and writes them to the leader's own
+   * disk at the same time (thesis §10.2.1).
+   */
   @Override
-  Role onFlush() {
-    replicator.endBatchQuorumFirst();
+  void onFlush() {
+    replicator.sendNewEntriesQuorumFirst();
     reads.beginRound();
-    return super.onFlush();
+    super.onFlush();
   }
 
   private Role onAppendAccepted(AppendAccepted reply) {
     if (followers.mustIgnore(reply)) {
       return this;
     }
-    replicator.accepted(reply);
+    replicator.advanceMatchIndex(reply);
     membership.onAppendAccepted(reply);
     return commit();
   }
 
   private void onAppendRejected(AppendRejected reply) {
     if (!followers.isOutdatedRound(reply.from(), reply.round())) {
-      repairs.checkRejection(reply);
-      replicator.rejected(reply);
+      replicator.retryFromEarlierIndex(reply);
       reads.answer(); // A rejection, too, shows that the follower still follows this leader.
     }
   }
 
-  // 4. It commits the last entry of its own term that a quorum has stored (§5.3, §5.4.2).
+  // 4. The leader commits the highest entry of its own term that a quorum has stored, and with it
+  // all
+  // earlier entries (§5.3, §5.4.2). The followers learn the commit index from the next
+  // AppendEntries.
 
   private Role commit() {
+    checkInvariants();
+    var index = CommitRule.committable(state.log(), state.configuration(), term, this::matchIndex);
+    if (index.isAfter(state.log().committed())) {
+      replicator.committed(index);
+    }
+    commitThrough(index);
+    reads.answer();
+    membership.continueChange();
+    transfer.transferIfReady();
+    return membership.mustStepDown() ? stepDownAfterRemoval() : this;
+  }
+
+  /** The index through which a peer has stored the log. The leader counts its own disk, too. */
+  private LogIndex matchIndex(PeerId member) {
+    return member.equals(state.id()) ? peer.persistence().durableIndex() : followers.match(member);
+  }
+
+  /** The leader's own write may be the one that completes a quorum. */
+  @Override
+  Role onDurable() {
+    return commit();
+  }
+
+  private void checkInvariants() {
     Invariant.check(
         state.term().equals(term),
         "the leader of term %d must not commit in term %d",
@@ -282,82 +244,111 @@ final class Leader extends Role {
         "the durable index %d must lie in the log, which ends at %d",
         durable.value(),
         state.log().lastIndex().value());
-    var index = CommitRule.committable(state.log(), state.configuration(), term, this::matchIndex);
-    if (index.isAfter(state.log().committed())) {
-      replicator.committed(index);
-    }
-    commitThrough(index);
-    reads.answer();
-    raiseVersionIfDue();
-    membership.continueChange();
-    transfer.transferIfReady();
-    return membership.mustStepDown() ? stepDown() : this;
   }
 
-  /**
-   * The index through which a peer has stored the log. For the leader itself, only durable entries
-   * count (thesis §10.2.1).
-   */
-  private LogIndex matchIndex(PeerId member) {
-    return member.equals(state.id()) ? peer.persistence().durableIndex() : followers.match(member);
+  private Role onOtherLeader(FromLeader message) {
+    throw twoLeaders(message.from());
   }
 
-  @Override
-  Role onDurable() {
-    return commit();
-  }
+  // Client sessions and reads (thesis §6.3, §6.4).
 
-  @Override
-  void onEntriesApplied() {
-    replicator.commandLatency().applied(peer.applier().lastApplied());
-    readiness.onApplied();
-    reads.answer();
-    timers.check();
-    transfer.transferIfReady();
-  }
-
-  private void raiseVersionIfDue() {
-    if (!transfer.isUnderWay()) {
-      version.raiseIfAllHaveIt().ifPresent(replicator::append);
+  private void onSessionRequest(SessionRequest<?> request) {
+    heartbeats.sendIfOverdue();
+    if (features.forbids(Action.ACCEPT_COMMANDS)) {
+      redirect(request);
+    } else {
+      sessions.append(request, transfer.successor());
     }
   }
-
-  // Reads (thesis §6.4).
 
   @Override
   void onRead(ReadRequest<?> request) {
     if (reads.needsHeartbeatCheck(request.consistency())) {
-      heartbeats.sendIfDue();
+      heartbeats.sendIfOverdue();
     }
     if (reads.isFreshEnough(request.consistency(), transfer.successorMayTakeOver())) {
       peer.readReplies().answer(request);
-      return;
-    }
-    if (peer.applyRetry().failedEntry().isPresent()) {
+    } else if (peer.applyRetry().failedEntry().isPresent()) {
       request.replyTo().tell(StatusReply.error(commands.cannotApplyError()));
     } else {
       reads.add(request);
     }
   }
 
-  // Giving up leadership.
+  @Override
+  void onStateChanged() {
+    replicator.commandLatency().applied(peer.applier().lastApplied());
+    super.onStateChanged();
+    reads.answer();
+    transfer.transferIfReady();
+  }
 
-  /**
-   * Steps down after this leader's removal: it is no longer a voter, and the configuration without
-   * it is committed (§6).
-   */
-  private Role stepDown() {
-    // Tells the followers, including removed ones, that the configuration is committed.
-    heartbeats.sendNow();
-    transfer.sendTimeoutNowToBestSuccessor();
-    return become.toFollowerByStepDown();
+  // Snapshots (§7) and membership (§6).
+
+  /** A snapshot transfer may fail and restart between two heartbeats, which delays a new voter. */
+  private void onInstallSnapshotReply(InstallSnapshotReply reply) {
+    replicator.onInstallSnapshotReply(reply);
+    membership.checkCatchUp();
+  }
+
+  /** Sends the entries that slow followers have not received, before the snapshot discards them. */
+  private void onSnapshotTakeResult(SnapshotProgress.TakeResult result) {
+    replicator.sendDeferred();
+    peer.snapshots().onTakeResult(result);
   }
 
   @Override
-  Role onPrepareToStop(PrepareToStop request) {
+  Collection<SnapshotMeta> snapshotsBeingSent() {
+    return replicator.catchUp().snapshots().beingSent();
+  }
+
+  private void onGetMembers(GetMembers request) {
+    request.replyTo().tell(StatusReply.success(state.membership().latest()));
+  }
+
+  @Override
+  KnownPeers knownPeers() {
+    return membership;
+  }
+
+  /** Performs the checks that need no timer of their own. */
+  private void doPeriodicWork() {
+    commands.refusalReporter().publishDue();
+    replicator.catchUp().releaseUnneeded();
+    membership.onHeartbeat();
+    features.onHeartbeat();
+    transfer.start(successors.preferredIfDue(), Cause.PREFERRED_LEADER);
+  }
+
+  // Stepping down.
+
+  /**
+   * Checks whether no quorum has answered for an election timeout, and reports that (thesis §6.2).
+   * Another leader may exist by then, and the clients should find it.
+   */
+  private boolean hasLostQuorum() {
+    followers.adaptElectionTimeout();
+    var timeout = peer.leaderContact().electionTimeout();
+    var silence = followers.quorumSilentFor();
+    if (silence.compareTo(timeout.max()) <= 0) {
+      return false;
+    }
+    transfer.quorumLost();
+    become.events().quorumLost(followers.silentVoters(timeout.min()), silence);
+    return true;
+  }
+
+  /** Steps down, because a configuration in which this peer is no voter is committed (§6). */
+  private Role stepDownAfterRemoval() {
+    // Tells the followers, including removed ones, that the configuration is committed.
+    heartbeats.sendNow();
+    transfer.sendTimeoutNowToBestSuccessor();
+    return become.follower();
+  }
+
+  private void onPrepareToStop(PrepareToStop request) {
     peer.prepareToStop();
     transfer.prepareToStop(request);
-    return this;
   }
 
   /** Transfers leadership, because another peer may be able to apply the failed entry. */
@@ -368,35 +359,10 @@ final class Leader extends Role {
     transfer.start(successors.inTurn(peer.applyRetry().failedAttempts()), Cause.APPLY_FAILED);
   }
 
-  /**
-   * Transfers leadership, because this leader will have to refuse commands once the entries that
-   * wait for its disk exceed {@code maxPendingBytes}.
-   */
-  @Override
-  void onDiskStalled() {
-    transfer.start(successors.best(voter -> true), Cause.DISK_STALLED);
-  }
-
-  @Override
-  Role onOwnIncarnationMismatch() {
-    return become.toFollowerByStepDown();
-  }
-
-  /** See {@code OtherGroupDetector.isExpectedByOtherGroup}. */
-  @Override
-  Role onOtherGroup() {
-    return peer.otherGroupDetector().isExpectedByOtherGroup()
-        ? become.toFollowerByStepDown()
-        : this;
-  }
-
   @Override
   void leave() {
-    commands.refusalReporter().publishAll();
-    readiness.end();
     context.timers().cancel(HEARTBEAT);
-    timers.leave();
-    fullDisks.leave();
+    commands.refusalReporter().publishAll();
     replicator.catchUp().leave();
     peer.snapshots().keepOnly(List.of());
     replicator.stageNew();
@@ -411,125 +377,28 @@ final class Leader extends Role {
     membership.abandon();
   }
 
-  // Members (§6) and their repair.
-
-  /** Includes peers that are being added, and removed peers that have not been notified yet. */
-  @Override
-  boolean isMember(PeerId other) {
-    return super.isMember(other) || followers.contains(other);
-  }
-
-  /**
-   * Checks the sender's incarnation. The log may not name the incarnation of some followers yet:
-   * each of their replies must have the same incarnation as their first reply to this leader.
-   */
-  @Override
-  boolean checkIncarnation(Reply reply) {
-    return super.checkIncarnation(reply) && membership.checkIncarnation(reply);
-  }
-
-  @Override
-  boolean admit(DiscoverGroup request) {
-    return membership.admit(request);
-  }
-
-  @Override
-  void onOtherIncarnation(PeerId from) {
-    followers.countAsSilent(from);
-  }
-
-  private void onGetMembers(GetMembers request) {
-    request.replyTo().tell(StatusReply.success(state.membership().latest()));
-  }
-
-  private void onRepairRequest(RepairRequest request) {
-    if (!transfer.isUnderWay()) { // The successor must not fall behind (thesis §3.10).
-      repairs.onRepairRequest(request);
-    }
-  }
-
-  private void onSnapshotRequest(SnapshotRequest request) {
-    if (!version.isOutdated(request.from())) { // It could not load this snapshot either.
-      repairs.onSnapshotRequest(request);
-    }
-  }
-
-  // Snapshots (§7) and the comparison of states.
-
-  /**
-   * A transfer may fail and begin again between two heartbeats, which a new voter's monitor must
-   * see.
-   */
-  private void onInstallSnapshotReply(InstallSnapshotReply reply) {
-    replicator.onInstallSnapshotReply(reply);
-    membership.checkCatchUp();
-  }
-
-  /** Sends deferred entries before the snapshot discards them. */
-  @Override
-  void onSnapshotTakeResult(SnapshotProgress.TakeResult result) {
-    replicator.sendDeferred();
-    super.onSnapshotTakeResult(result);
-  }
-
-  @Override
-  Collection<SnapshotMeta> snapshotsBeingSent() {
-    return replicator.catchUp().snapshots().beingSent();
-  }
-
-  /** Appends a no-op, after which each peer computes the digest of its state. */
-  private void beginStateCheckIfDue() {
-    if (peer.consistencyCheck().isDue() && !transfer.isUnderWay()) {
-      peer.consistencyCheck().noOpAppended();
-      replicator.append(LogEntry.noOp(term));
-      replicator.endBatch();
-    }
-  }
-
-  @Override
-  void reportDigest(StateDigestReply reply) {
-    for (var divergence : digests.add(reply.from(), reply.index(), reply.digest())) {
-      context.publish(
-          new RaftEvent.StateDiverged(
-              state.group(),
-              state.id(),
-              divergence.follower(),
-              divergence.equalAt(),
-              divergence.differentAt()));
-    }
-  }
-
-  // What the leader says of itself.
-
-  @Override
-  RaftStatus.Role name() {
-    return RaftStatus.Role.LEADER;
-  }
-
-  @Override
-  Optional<PeerId> leader() {
-    return Optional.of(state.id());
-  }
-
   @Override
   boolean mayHaveActiveLeader() {
     return true;
   }
 
   @Override
-  Optional<PeerFacts.LeaderFacts> leaderFacts() {
-    return Optional.of(
-        new PeerFacts.LeaderFacts(
-            followers.silence(),
-            replicator.firstOwnIndex(),
-            commands.pendingCount(),
-            transfer.successor(),
-            digests.differences().stream().filter(other -> isMember(other.follower())).toList(),
-            fullDisks.blockingWrites()));
+  public RaftStatus.Role name() {
+    return RaftStatus.Role.LEADER;
   }
 
   @Override
-  SortedMap<PeerId, FollowerStatus> followers() {
+  public Optional<PeerId> leader() {
+    return Optional.of(state.id());
+  }
+
+  @Override
+  public SortedMap<PeerId, FollowerStatus> followers() {
     return followers.status();
+  }
+
+  @Override
+  public Optional<PeerFacts.LeaderFacts> leaderFacts() {
+    return Optional.of(facts.get());
   }
 }

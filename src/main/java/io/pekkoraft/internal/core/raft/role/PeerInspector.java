@@ -6,6 +6,10 @@ import io.pekkoraft.admin.LogPosition;
 import io.pekkoraft.admin.Problem;
 import io.pekkoraft.admin.RaftStatus;
 import io.pekkoraft.internal.core.common.values.RaftStatusValue;
+import io.pekkoraft.internal.core.raft.feature.Features;
+import io.pekkoraft.internal.core.raft.follower.SnapshotInstaller;
+import io.pekkoraft.internal.core.raft.identity.OtherGroupDetector;
+import io.pekkoraft.internal.core.raft.leader.LeaderParts;
 import io.pekkoraft.internal.core.raft.peer.Peer;
 import io.pekkoraft.internal.core.raft.peer.PeerState;
 import io.pekkoraft.internal.core.raft.protocol.PeerDetails;
@@ -15,14 +19,23 @@ import io.pekkoraft.internal.core.raft.rules.snapshot.SnapshotMeta;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import java.util.Optional;
+import java.util.function.Supplier;
 import java.util.stream.LongStream;
 
 /**
  * Reports a peer's state at one moment: its status, its details, and the facts from which {@code
  * Diagnosis} derives an explanation.
  */
-record PeerInspector(Peer peer, PeerState state, RoleTransitions transitions, Role role) {
+record PeerInspector(
+    Peer peer,
+    PeerState state,
+    Features features,
+    OtherGroupDetector otherGroups,
+    RoleEvents events,
+    Supplier<RoleStatus> currentRole) {
   RaftStatus status() {
+    var role = currentRole.get();
     var log = state.log();
     return new RaftStatusValue(
         state.id(),
@@ -40,13 +53,13 @@ record PeerInspector(Peer peer, PeerState state, RoleTransitions transitions, Ro
         state.hasIncarnationMismatch(),
         catchUpTarget(),
         state.groupId(),
-        peer.otherGroupDetector().problem(),
-        peer.diskStallDetector().isStalled(),
-        state.dataLoss().description(),
+        otherGroups.problem(),
+        features.diskStall().isStalled(),
+        features.dataLoss().description(),
         log.last().term(),
-        state.dataLoss().isIncomplete(),
+        features.dataLoss().isIncomplete(),
         peer.context().isDiskFull(),
-        role.incomingSnapshotProgress(),
+        role.snapshotInstaller().map(SnapshotInstaller::progress).orElse(0.0),
         peer.applier().runtime().timers().size(),
         peer.applier().runtime().version(),
         peer.applier().supportedVersion());
@@ -54,7 +67,7 @@ record PeerInspector(Peer peer, PeerState state, RoleTransitions transitions, Ro
 
   /** A peer that waits for a snapshot can't help a quorum, however few entries it lacks. */
   private LogIndex catchUpTarget() {
-    var ofSnapshot = role.incomingSnapshot().map(LogPosition::index).orElse(LogIndex.ZERO);
+    var ofSnapshot = incomingSnapshot().map(LogPosition::index).orElse(LogIndex.ZERO);
     return peer.applyLoop().catchUpTarget().max(ofSnapshot);
   }
 
@@ -77,19 +90,34 @@ record PeerInspector(Peer peer, PeerState state, RoleTransitions transitions, Ro
     return Diagnosis.about(facts(), peer.context().settings());
   }
 
+  private Optional<LogPosition> incomingSnapshot() {
+    return currentRole.get().snapshotInstaller().flatMap(SnapshotInstaller::receiving);
+  }
+
+  static PeerFacts.LeaderFacts leaderFacts(LeaderParts parts, Features.LeaderFeatures features) {
+    return new PeerFacts.LeaderFacts(
+        parts.replicator().followers().silence(),
+        parts.replicator().firstOwnIndex(),
+        parts.commands().pendingCount(),
+        parts.transfer().successor(),
+        features.digests().differences(),
+        features.fullDisks().blockingWrites());
+  }
+
   private PeerFacts facts() {
+    var role = currentRole.get();
     return new PeerFacts(
         status(),
-        transitions.leaderlessFor(),
-        peer.diskStallDetector().writingFor(),
+        events.leaderlessFor(),
+        peer.persistence().writingFor(),
         new PeerFacts.Memory(
             peer.context().sharedMemory().used(), peer.context().sharedMemory().max()),
         peer.isPreparingToStop(),
         role.votes(),
-        role.incomingSnapshot(),
+        incomingSnapshot(),
         role.leaderFacts(),
         failures(),
-        peer.otherGroupDetector().recentSenders());
+        otherGroups.recentSenders());
   }
 
   private List<Problem> failures() {

@@ -1,21 +1,30 @@
 package io.pekkoraft.internal.core.raft.role;
 
+import io.pekkoraft.PeerId;
 import io.pekkoraft.admin.RaftStatus;
 import io.pekkoraft.internal.core.raft.peer.Peer;
 import io.pekkoraft.internal.core.raft.protocol.PeerMessage.FromLeader;
 import io.pekkoraft.internal.core.raft.protocol.PeerMessage.PreVote;
 import io.pekkoraft.internal.core.raft.protocol.PeerMessage.PreVoteReply;
 import io.pekkoraft.internal.core.raft.protocol.SelfMessage.ElectionTimeout;
+import io.pekkoraft.internal.core.raft.rules.election.VoteTally;
 import io.pekkoraft.protocol.RaftMessage;
+import java.util.Optional;
+import java.util.SortedSet;
+import org.apache.pekko.actor.typed.Behavior;
 import org.apache.pekko.actor.typed.javadsl.Receive;
 
 /**
- * Asks whether it could win an election before it starts one (thesis §9.6). A disconnected peer
- * therefore does not keep increasing its term.
+ * Asks the other voters whether it could win an election, before it starts one (pre-vote, thesis
+ * §9.6). Without this step, a disconnected peer would keep increasing its term, and would depose
+ * the leader when it reconnects. A pre-vote changes nothing on any peer.
  */
-final class PreCandidate extends AbstractCandidate {
+final class PreCandidate extends Role {
+  private final VoteTally tally;
+
   PreCandidate(Peer peer, RoleTransitions become) {
     super(peer, become);
+    this.tally = new VoteTally(state.configuration());
   }
 
   @Override
@@ -24,29 +33,47 @@ final class PreCandidate extends AbstractCandidate {
         newReceiveBuilder()
             .onMessage(PreVoteReply.class, this::onPreVoteReply)
             .onMessage(FromLeader.class, this::follow)
-            .onMessage(ElectionTimeout.class, this::onElectionTimer));
+            .onMessage(ElectionTimeout.class, ifExpired(this::onElectionTimeout)));
   }
 
   @Override
-  RaftStatus.Role name() {
-    return RaftStatus.Role.PRE_CANDIDATE;
-  }
-
-  Role begin() {
+  Role start() {
+    become.announce();
+    electionTimer.restart();
     var request = new PreVote(state.id(), state.term(), state.log().last());
-    state.otherVoters().forEach(other -> peer.outbox().sendNow(other, request));
+    state.otherVoters().forEach(other -> outbox.sendNow(other, request));
     return count(state.id());
   }
 
   /**
-   * The voter may be in an older term, so the term of the request decides whether the reply counts.
+   * The voter may be in an older term, so the term of the request decides whether a reply counts.
    */
   private Role onPreVoteReply(PreVoteReply reply) {
     return reply.granted() && reply.requestTerm().equals(state.term()) ? count(reply.from()) : this;
   }
 
+  /** Starts the real election when a quorum has granted its pre-votes. */
+  private Role count(PeerId voter) {
+    var hasQuorum = tally.add(voter);
+    return hasQuorum ? become.candidate(/* isTransfer= */ false) : this;
+  }
+
+  /** Returns to the follower role, because the current term has a leader after all. */
+  private Behavior<RaftMessage> follow(FromLeader message) throws Exception {
+    return become.followerOf(Optional.of(message.from())).handle(message);
+  }
+
+  private Role onElectionTimeout() {
+    return mayCampaign() ? become.preCandidate() : become.follower();
+  }
+
   @Override
-  Role won() {
-    return become.toCandidate();
+  public RaftStatus.Role name() {
+    return RaftStatus.Role.PRE_CANDIDATE;
+  }
+
+  @Override
+  public Optional<SortedSet<PeerId>> votes() {
+    return Optional.of(tally.granted());
   }
 }

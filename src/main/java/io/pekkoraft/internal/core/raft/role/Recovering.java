@@ -8,6 +8,8 @@ import io.pekkoraft.Term;
 import io.pekkoraft.admin.RaftStatus;
 import io.pekkoraft.internal.core.common.util.RaftDispatchers;
 import io.pekkoraft.internal.core.common.values.RaftStatusValue;
+import io.pekkoraft.internal.core.raft.feature.repair.LogRenewal;
+import io.pekkoraft.internal.core.raft.identity.GroupFormation;
 import io.pekkoraft.internal.core.raft.peer.Peer;
 import io.pekkoraft.internal.core.raft.peer.PeerSetup;
 import io.pekkoraft.internal.core.raft.peer.RaftEventLog;
@@ -213,8 +215,8 @@ public final class Recovering extends AbstractBehavior<RaftMessage> {
         // No other peer can lead and send a snapshot. A restart tries the file again.
         return onFailed("recovery", new SnapshotException(snapshotFailure.get()));
       }
-      peer.state().dataLoss().recovered(snapshotFailure);
-      return new RoleTransitions(peer).start();
+      snapshotFailure.ifPresent(peer.state()::loseSnapshot);
+      return new RoleTransitions(peer, journal).start();
     } catch (RuntimeException e) {
       memory.close(); // No role exists yet that would close the account.
       throw e;

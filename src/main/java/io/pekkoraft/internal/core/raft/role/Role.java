@@ -3,64 +3,42 @@ package io.pekkoraft.internal.core.raft.role;
 import io.pekkoraft.LogIndex;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.RaftException.NotLeader;
-import io.pekkoraft.admin.LogPosition;
 import io.pekkoraft.admin.RaftStatus;
-import io.pekkoraft.admin.RaftStatus.FollowerStatus;
+import io.pekkoraft.internal.core.raft.identity.KnownPeers;
+import io.pekkoraft.internal.core.raft.identity.SenderCheck;
+import io.pekkoraft.internal.core.raft.peer.ElectionTimer;
+import io.pekkoraft.internal.core.raft.peer.Outbox;
 import io.pekkoraft.internal.core.raft.peer.Peer;
 import io.pekkoraft.internal.core.raft.peer.PeerContext;
+import io.pekkoraft.internal.core.raft.peer.PeerFeature;
+import io.pekkoraft.internal.core.raft.peer.PeerFeature.Action;
 import io.pekkoraft.internal.core.raft.peer.PeerState;
 import io.pekkoraft.internal.core.raft.protocol.Envelope;
 import io.pekkoraft.internal.core.raft.protocol.PeerMessage;
-import io.pekkoraft.internal.core.raft.protocol.PeerMessage.DiscoverGroup;
-import io.pekkoraft.internal.core.raft.protocol.PeerMessage.FromLeader;
-import io.pekkoraft.internal.core.raft.protocol.PeerMessage.IncarnationMismatch;
+import io.pekkoraft.internal.core.raft.protocol.PeerMessage.AppendEntries;
+import io.pekkoraft.internal.core.raft.protocol.PeerMessage.AppendRejected;
 import io.pekkoraft.internal.core.raft.protocol.PeerMessage.PreVote;
-import io.pekkoraft.internal.core.raft.protocol.PeerMessage.ReadIndexReply;
-import io.pekkoraft.internal.core.raft.protocol.PeerMessage.Reply;
+import io.pekkoraft.internal.core.raft.protocol.PeerMessage.PreVoteReply;
 import io.pekkoraft.internal.core.raft.protocol.PeerMessage.RequestVote;
-import io.pekkoraft.internal.core.raft.protocol.PeerMessage.StateDigestReply;
-import io.pekkoraft.internal.core.raft.protocol.PeerMessage.TimeoutNow;
+import io.pekkoraft.internal.core.raft.protocol.PeerMessage.VoteReply;
 import io.pekkoraft.internal.core.raft.protocol.ReadBatch;
-import io.pekkoraft.internal.core.raft.protocol.SelfMessage;
-import io.pekkoraft.internal.core.raft.protocol.SelfMessage.CheckDisk;
 import io.pekkoraft.internal.core.raft.protocol.SelfMessage.ContinueApplying;
 import io.pekkoraft.internal.core.raft.protocol.SelfMessage.ElectionTimeout;
 import io.pekkoraft.internal.core.raft.protocol.SelfMessage.Flush;
-import io.pekkoraft.internal.core.raft.protocol.SelfMessage.HeartbeatTick;
-import io.pekkoraft.internal.core.raft.protocol.SelfMessage.Inspect;
-import io.pekkoraft.internal.core.raft.protocol.SelfMessage.JournalRead;
-import io.pekkoraft.internal.core.raft.protocol.SelfMessage.PeerDown;
-import io.pekkoraft.internal.core.raft.protocol.SelfMessage.PersistenceFailed;
-import io.pekkoraft.internal.core.raft.protocol.SelfMessage.Recovered;
 import io.pekkoraft.internal.core.raft.protocol.SelfMessage.RetryApply;
-import io.pekkoraft.internal.core.raft.protocol.SelfMessage.RetryDiscovery;
 import io.pekkoraft.internal.core.raft.protocol.SelfMessage.Stored;
-import io.pekkoraft.internal.core.raft.protocol.SnapshotProgress;
 import io.pekkoraft.internal.core.raft.rules.SafetyViolation;
 import io.pekkoraft.internal.core.raft.rules.apply.Applier.Outcome;
-import io.pekkoraft.internal.core.raft.rules.diagnosis.PeerFacts;
 import io.pekkoraft.internal.core.raft.rules.log.LogEntry;
 import io.pekkoraft.internal.core.raft.rules.snapshot.SnapshotMeta;
-import io.pekkoraft.protocol.ClientMessage.Explain;
-import io.pekkoraft.protocol.ClientMessage.GetStatus;
-import io.pekkoraft.protocol.ClientMessage.PollNotifications;
-import io.pekkoraft.protocol.ClientMessage.PrepareToStop;
 import io.pekkoraft.protocol.ClientMessage.ReadRequest;
 import io.pekkoraft.protocol.ClientMessage.Request;
-import io.pekkoraft.protocol.ClientMessage.TakeSnapshot;
 import io.pekkoraft.protocol.RaftMessage;
 import java.util.Collection;
 import java.util.List;
-import java.util.Optional;
-import java.util.SortedMap;
-import java.util.SortedSet;
-import java.util.TreeMap;
 import java.util.function.Consumer;
-import org.apache.pekko.Done;
+import java.util.function.Supplier;
 import org.apache.pekko.actor.typed.Behavior;
-import org.apache.pekko.actor.typed.ChildFailed;
-import org.apache.pekko.actor.typed.PostStop;
-import org.apache.pekko.actor.typed.PreRestart;
 import org.apache.pekko.actor.typed.javadsl.AbstractBehavior;
 import org.apache.pekko.actor.typed.javadsl.Receive;
 import org.apache.pekko.actor.typed.javadsl.ReceiveBuilder;
@@ -68,214 +46,224 @@ import org.apache.pekko.japi.function.Function;
 import org.apache.pekko.pattern.StatusReply;
 
 /**
- * The behavior of a peer in one role. Each role has its rules of Figure 2 in {@code createReceive};
- * this class has what all roles share.
+ * The behavior of a peer's actor in one role. This class has the rules of Figure 2 that hold for
+ * all servers, and the rules for answering {@code RequestVote}. The subclasses {@link Follower},
+ * {@link PreCandidate}, {@link Candidate} and {@link Leader} add the rules of their role. Each
+ * message handler returns the role that handles the next message.
  *
- * <p>Figure 2 has two rules for all servers. Committed entries are applied: {@link #commitThrough}.
- * A newer term makes a follower: {@link TermCheck}, through which alone a message of another peer
- * reaches a role.
+ * <p>The peer never waits for its disk. A method of {@link PeerState} such as {@code voteFor}
+ * changes the state in memory, and adds an event to the next write. A message that relies on that
+ * change is sent with {@code outbox.sendWhenDurable}, which holds the message back until the write
+ * has completed. See {@link #onFlush} and {@link #onStored}.
  */
-public abstract class Role extends AbstractBehavior<RaftMessage> {
+public abstract class Role extends AbstractBehavior<RaftMessage> implements RoleStatus {
   protected final Peer peer;
   protected final PeerContext context;
   protected final PeerState state;
+  protected final Outbox outbox;
+  protected final ElectionTimer electionTimer;
+
+  /** Creates the next role, and calls its {@link #start} method. */
   protected final RoleTransitions become;
-  private final TermCheck termCheck;
-  private final VoteHandler voteHandler;
-  private final PeerInspector inspector;
-  private boolean stopped;
+
+  /** Everything that this role does beyond the paper and the thesis. Set before the role starts. */
+  protected PeerFeature features;
 
   Role(Peer peer, RoleTransitions become) {
     super(peer.context().actor());
     this.peer = peer;
     this.context = peer.context();
     this.state = peer.state();
+    this.outbox = peer.outbox();
+    this.electionTimer = peer.electionTimer();
     this.become = become;
-    this.termCheck = new TermCheck(peer, become);
-    this.voteHandler = new VoteHandler(state, peer.outbox());
-    this.inspector = new PeerInspector(peer, state, become, this);
   }
 
-  /**
-   * Completes the handlers of a role with those for all servers. The first handler that matches is
-   * used.
-   */
-  protected final Receive<RaftMessage> withCommonRules(ReceiveBuilder<RaftMessage> own) {
-    return own.onMessage(Envelope.class, envelope -> termCheck.receive(this, envelope))
-        .onMessage(Flush.class, flush -> onFlush())
-        .onMessage(Stored.class, this::onStored)
-        // Clients.
-        .onMessage(ReadBatch.class, stay(batch -> batch.reads().take().forEach(this::onRead)))
-        .onMessage(ReadRequest.class, stay(this::onRead))
-        .onMessage(PollNotifications.class, stay(peer.polls()::onPoll))
-        .onMessage(TakeSnapshot.class, stay(peer.snapshots()::request))
-        .onMessage(Request.class, stay(this::refuse))
-        .onMessage(PrepareToStop.class, this::onPrepareToStop)
-        .onMessage(GetStatus.class, stay(get -> get.replyTo().tell(inspector.status())))
-        .onMessage(Inspect.class, stay(get -> get.replyTo().tell(inspector.details(get.entries()))))
-        .onMessage(Explain.class, stay(get -> get.replyTo().tell(inspector.explanation())))
-        // Other peers.
-        .onMessage(PreVote.class, this::onPreVote)
-        .onMessage(RequestVote.class, this::onRequestVote)
-        .onMessage(IncarnationMismatch.class, this::onIncarnationMismatch)
-        .onMessage(DiscoverGroup.class, stay(this::onDiscoverGroup))
-        // Timers and child actors.
-        .onMessage(ContinueApplying.class, stay(next -> continueApplying()))
-        .onMessage(RetryApply.class, stay(retry -> retryApplying()))
-        .onMessage(SelfMessage.ExpirePolls.class, stay(expire -> peer.polls().expire()))
-        .onMessage(SelfMessage.RenewSnapshot.class, stay(renew -> onRenewSnapshot()))
-        .onMessage(SelfMessage.DiscardLog.class, stay(this::onDiscardLog))
-        .onMessage(CheckDisk.class, stay(check -> onCheckDisk()))
-        .onMessage(SnapshotProgress.Digested.class, stay(this::onDigested))
-        .onMessage(SnapshotProgress.TakeResult.class, stay(this::onSnapshotTakeResult))
-        .onMessage(Recovered.class, this::onRecovered)
-        .onMessage(SnapshotProgress.Loaded.class, this::onRecovered)
-        .onMessage(PersistenceFailed.class, failure -> onFailed("persistence", failure.cause()))
-        .onMessage(RaftMessage.class, Role::isForAnotherRole, late -> this)
-        .onSignal(
-            ChildFailed.class, failure -> onFailed(failure.getRef().path().name(), failure.cause()))
-        .onSignal(PostStop.class, stop -> onStop())
-        .onSignal(PreRestart.class, restart -> onStop())
-        .build();
+  /** Performs the first steps of this role. Returns the role that handles the next message. */
+  abstract Role start();
+
+  /** Releases what this role holds, before the next role starts. */
+  void leave() {}
+
+  /** Completes the handlers of a role with those of all roles. The first matching handler wins. */
+  protected final Receive<RaftMessage> withCommonRules(ReceiveBuilder<RaftMessage> ofRole) {
+    var rules =
+        ofRole
+            // Messages from other peers arrive in an envelope, and pass the term check first.
+            .onMessage(Envelope.class, this::onEnvelope)
+            .onMessage(PreVote.class, stay(this::onPreVote))
+            .onMessage(RequestVote.class, this::onRequestVote)
+            // Write the persistent state, and apply the committed entries.
+            .onMessage(Flush.class, stay(flush -> onFlush()))
+            .onMessage(Stored.class, this::onStored)
+            .onMessage(ContinueApplying.class, stay(next -> continueApplying()))
+            .onMessage(RetryApply.class, stay(retry -> retryApplying()))
+            // Answer the reads of clients.
+            .onMessage(ReadBatch.class, stay(batch -> batch.reads().take().forEach(this::onRead)))
+            .onMessage(ReadRequest.class, stay(this::onRead));
+    return become.otherHandlers().addTo(rules, this).build();
   }
 
   /** Adapts a handler after which the peer keeps its role. */
-  protected final <M> Function<M, Behavior<RaftMessage>> stay(Consumer<M> handler) {
+  final <M> Function<M, Behavior<RaftMessage>> stay(Consumer<M> handler) {
     return message -> {
       handler.accept(message);
       return this;
     };
   }
 
-  /**
-   * Whether a role without a handler for the message may ignore it, because it was meant for an
-   * earlier role.
-   */
-  private static boolean isForAnotherRole(RaftMessage message) {
-    return message instanceof PeerMessage.FromMember
-        || message instanceof PeerMessage.Formation
-        || message instanceof ReadIndexReply
-        || message instanceof TimeoutNow
-        || message instanceof ElectionTimeout
-        || message instanceof HeartbeatTick
-        || message instanceof SelfMessage.CheckTimers
-        || message instanceof RetryDiscovery
-        || message instanceof SelfMessage.GetLeadership
-        || message instanceof PeerDown
-        || message instanceof JournalRead
-        || message instanceof SnapshotProgress.ReceiveResult
-        || message instanceof SnapshotProgress.ReadResult;
-  }
+  // All servers: a newer term makes the peer a follower (§5.1).
 
-  /** Handles a message that has passed {@link TermCheck}, and returns the next role. */
-  final Behavior<RaftMessage> handle(PeerMessage message) throws Exception {
-    return receive(getContext(), message);
-  }
-
-  /**
-   * Stops the peer after one of its child actors has failed. The peer releases its resources at
-   * once, because its {@code PostStop} signal only arrives after all other children have stopped.
-   */
-  Behavior<RaftMessage> onFailed(String child, Throwable cause) {
-    onStop();
-    throw Recovering.childFailure(state.group(), state.id(), child, cause);
-  }
-
-  /**
-   * Releases the peer's resources and fails its waiting requests. The peer is unregistered first,
-   * so that clients that retry do not find the stopped peer.
-   */
-  Role onStop() {
-    if (!stopped) {
-      stopped = true;
-      peer.releaseResources();
-      abandonRequests();
-      peer.transferReply().abandon();
-      become.publishStopped();
+  private Behavior<RaftMessage> onEnvelope(Envelope envelope) throws Exception {
+    var verdict = become.senderCheck().check(envelope, knownPeers(), leader());
+    if (verdict != SenderCheck.Verdict.ACCEPT) {
+      // The sender or this peer has lost its disk, or belongs to another group.
+      return verdict == SenderCheck.Verdict.WITHDRAW ? withdraw() : this;
     }
+    var message = envelope.message();
+    if (message instanceof PreVote) {
+      return handle(message); // A pre-vote request never changes the term (thesis §9.6).
+    }
+    if (message instanceof RequestVote request && isDisruptive(request)) {
+      return this;
+    }
+    if (message.term().isNewerThan(state.term())) {
+      state.startTerm(message.term());
+      return become.follower().handle(message);
+    }
+    // A peer that has missed an election can still grant a pre-vote.
+    if (message.term().equals(state.term()) || message instanceof PreVoteReply) {
+      return handle(message);
+    }
+    rejectOutdated(message);
     return this;
   }
 
-  abstract RaftStatus.Role name();
+  /** Passes a message of the current term to its handler, and returns the next role. */
+  final Behavior<RaftMessage> handle(PeerMessage message) throws Exception {
+    features.onPeerMessage(message);
+    return become.current().receive(getContext(), message);
+  }
 
-  abstract Optional<PeerId> leader();
+  /** Rule 1 of both RPCs: rejects a request of an older term, and names the current term (§5.1). */
+  private void rejectOutdated(PeerMessage message) {
+    var from = message.from();
+    if (message instanceof AppendEntries request) {
+      peer.leaderContact().heardDeposedLeader(request.term(), from);
+      // The reply names no round, because the sender may lead again by now, and must not take the
+      // reply for an answer to one of its new heartbeat rounds.
+      outbox.sendNow(from, rejection(request, 0));
+    } else if (message instanceof RequestVote) {
+      outbox.sendNow(from, new VoteReply(state.id(), state.term(), false, state.incarnation()));
+    }
+  }
 
-  /** Ends the role before the next one begins. */
-  void leave() {}
+  /** Creates a rejection that names the last position at which the two logs could match. */
+  protected final AppendRejected rejection(AppendEntries request, long round) {
+    var previous = request.previous();
+    var hint = state.log().lastThatCouldMatch(previous);
+    return new AppendRejected(
+        state.id(), state.term(), previous.index(), hint, round, state.incarnation());
+  }
 
-  /** Fails all client requests that wait in this role. */
-  void abandonRequests() {}
-
-  // Messages of other peers.
+  // All servers: voting (§5.2, §5.4.1).
 
   /**
-   * Handles another peer's report that the group knows this peer under another incarnation. Unlike
-   * most messages, the report does not change this peer's term.
+   * Rule 2 of RequestVote: a peer votes for at most one candidate in a term, and only for a
+   * candidate whose log is at least as up to date as its own. Candidates and leaders have voted for
+   * themselves, so they refuse.
    */
-  Role onIncarnationMismatch(IncarnationMismatch message) {
-    var byLeader =
-        message.term().equals(state.term()) && leader().equals(Optional.of(message.from()));
-    return state.acceptMismatch(message, byLeader) ? onOwnIncarnationMismatch() : this;
-  }
-
-  /** Called when this peer learns that the group knows it under another incarnation. */
-  abstract Role onOwnIncarnationMismatch();
-
-  /** Called after a message of another group has arrived. */
-  Role onOtherGroup() {
-    return this;
-  }
-
-  private void onDiscoverGroup(DiscoverGroup request) {
-    new GroupDiscoveryReplies(state, peer.outbox(), peer.otherGroupDetector())
-        .answer(this, request);
+  private Role onRequestVote(RequestVote request) {
+    var granted =
+        state.termAndVote().mayVoteFor(request.from())
+            && request.last().isAtLeastAsUpToDateAs(state.log().last())
+            && mayVote();
+    var reply = new VoteReply(state.id(), state.term(), granted, state.incarnation());
+    if (!granted) {
+      outbox.sendNow(request.from(), reply);
+      return this;
+    }
+    state.voteFor(request.from());
+    // The vote must be durable first, or the peer could vote for another candidate after a crash.
+    outbox.sendWhenDurable(request.from(), reply);
+    peer.leaderContact().voted();
+    electionTimer.restart();
+    return name() == RaftStatus.Role.FOLLOWER ? this : become.follower();
   }
 
   /**
-   * Admits the sender, which belongs to no group yet, if it is being added to this group.
-   *
-   * @return whether the peer is admitted
+   * Tells a pre-candidate whether this peer would vote for it. The answer changes nothing on this
+   * peer, so it does not wait for the disk (thesis §9.6).
    */
-  boolean admit(DiscoverGroup request) {
-    return false; // Only a leader adds peers.
+  private void onPreVote(PreVote request) {
+    var wouldDisrupt = mayHaveActiveLeader() || peer.leaderContact().hasJustVoted();
+    var granted =
+        !wouldDisrupt
+            && !state.term().isNewerThan(request.term())
+            && request.last().isAtLeastAsUpToDateAs(state.log().last())
+            && mayVote();
+    outbox.sendNow(
+        request.from(),
+        new PreVoteReply(state.id(), state.term(), request.term(), granted, state.incarnation()));
   }
 
   /**
-   * Whether to ignore a vote request and its term. This peer does so while it may have an active
-   * leader (thesis §4.2.3), unless the request is part of a leadership transfer. A removed or
-   * reconnected peer therefore does not disrupt the group with a newer term, and a leader can rely
-   * on a quorum that has answered it recently (thesis §6.4.1).
+   * Returns whether to ignore a vote request and its term. A peer does so while it may have an
+   * active leader (thesis §4.2.3), unless that leader has asked for the election. A removed or
+   * reconnected peer therefore cannot depose a working leader, and a leader can rely on a quorum
+   * that has answered it recently (thesis §6.4.1).
    */
-  boolean isDisruptive(RequestVote request) {
+  private boolean isDisruptive(RequestVote request) {
     // A vote in the current term can't depose the leader of that term. But if this peer knows no
     // leader, a leader of an earlier term may still rely on this peer's lease promise.
     var mayDepose = request.term().isNewerThan(state.term()) || leader().isEmpty();
     return mayDepose && mayHaveActiveLeader() && !request.transfer();
   }
 
-  /** Returns whether the sender has the incarnation that the group knows, if it knows one. */
-  boolean checkIncarnation(Reply reply) {
-    return state.configuration().allows(reply.from(), reply.incarnation());
-  }
-
-  /** Called for a message of a peer whose incarnation differs from the one that the group knows. */
-  void onOtherIncarnation(PeerId from) {
-    // Only a leader tracks the progress of other peers.
-  }
-
-  boolean isMember(PeerId other) {
-    return state.configuration().contains(other);
-  }
-
-  /** For a leader that gets a message of another leader of its term. */
-  protected final Role onOtherLeader(FromLeader message) {
-    throw twoLeaders(message.from());
-  }
-
   /**
-   * Creates the error for a second leader in the current term, which violates Election Safety
-   * (§5.2).
+   * Returns whether a leader may still be active, so that this peer must not help to elect another
+   * one. In every role, this is true while the peer is bound by a lease that it has promised to a
+   * leader (thesis §6.4.1).
    */
+  boolean mayHaveActiveLeader() {
+    return peer.leasePromise().isValid();
+  }
+
+  private boolean mayVote() {
+    return !state.hasIncarnationMismatch() && !features.forbids(Action.VOTE);
+  }
+
+  /** Returns whether this peer may start an election. A learner, for example, must not. */
+  protected final boolean mayCampaign() {
+    return isEligible() && !features.forbids(Action.LEAD);
+  }
+
+  /** Like {@link #mayCampaign}, but also true for a peer that could not serve as the leader. */
+  protected final boolean isEligible() {
+    return state.membership().mayCampaign(state.id(), state.log().committed())
+        && !peer.isPreparingToStop()
+        && !become.senderCheck().isThisPeerSuspect()
+        && !features.forbids(Action.CAMPAIGN);
+  }
+
+  /** Adapts a handler for the expiry of the election timer to the timer's message. */
+  protected final Function<ElectionTimeout, Behavior<RaftMessage>> ifExpired(
+      Supplier<Role> handler) {
+    return message -> {
+      if (!electionTimer.hasExpired()) {
+        return this;
+      }
+      peer.transferReply().abandon();
+      return handler.get();
+    };
+  }
+
+  /** Gives up the candidacy or the leadership, because this peer must no longer lead. */
+  Role withdraw() {
+    return become.follower();
+  }
+
+  /** Creates the error for a second leader in this term, which violates Election Safety (§5.2). */
   protected final SafetyViolation twoLeaders(PeerId other) {
     return new SafetyViolation(
         "Two leaders in term "
@@ -290,189 +278,50 @@ public abstract class Role extends AbstractBehavior<RaftMessage> {
             + " of its data directory. Replace that node, then restart this one.");
   }
 
-  Role onPreVote(PreVote request) {
-    voteHandler.answer(request, mayHaveActiveLeader() || peer.leaderContact().hasJustVoted());
-    return this;
+  /** The peers whose replies count. A leader also knows the peers that it is adding or removing. */
+  KnownPeers knownPeers() {
+    return become.senderCheck().configuredPeers();
   }
+
+  // All servers: the term, the vote and the log are stored before the peer relies on them.
 
   /**
-   * Whether a leader may still be active, so that this peer must not help to elect another one.
-   * This is so if the peer has heard from the leader recently (thesis §4.2.3) or has promised it a
-   * lease. The promise also holds after a crash, and in a newer term in which the peer knows no
-   * leader (thesis §6.4.1). This default checks only the promise; {@link Follower} also checks the
-   * contact with its leader.
+   * Passes all changes since the last write to the peer's child actor {@code PeerPersistence},
+   * which persists them through Pekko Persistence and replies with {@code Stored}. After a change,
+   * the peer sends {@code Flush} to itself, so that the messages already in its mailbox share the
+   * write.
    */
-  boolean mayHaveActiveLeader() {
-    return peer.leasePromise().isValid();
-  }
-
-  /** A granted vote restarts the election timer, as a message of the leader does (§5.2). */
-  private Role onRequestVote(RequestVote request) {
-    if (!voteHandler.answer(request)) {
-      return this;
-    }
-    peer.leaderContact().voted();
-    return awaitElection();
-  }
-
-  /** Waits for the result of the election in which this peer has voted for another peer. */
-  Role awaitElection() {
-    return become.toFollowerOf(Optional.empty());
-  }
-
-  // Client requests.
-
-  /**
-   * Handles a read, which never changes the role. Any role answers if its state is recent enough.
-   */
-  void onRead(ReadRequest<?> request) {
-    if (state.dataLoss().exists() || peer.otherGroupDetector().isExpectedByOtherGroup()) {
-      refuse(request);
-    } else if (peer.readReplies().isFreshEnough(request.consistency())) {
-      peer.readReplies().answer(request);
-    } else {
-      onReadThatNeedsLeader(request);
-    }
-  }
-
-  /** Handles a read that this peer can't answer without a leader. */
-  void onReadThatNeedsLeader(ReadRequest<?> request) {
-    refuse(request);
-  }
-
-  /** Replies at once, because a peer that does not lead has no leadership to transfer. */
-  Role onPrepareToStop(PrepareToStop request) {
-    peer.prepareToStop();
-    request.replyTo().tell(Done.done());
-    return this;
-  }
-
-  void refuse(Request<?> request) {
-    var other = leader().filter(it -> !it.equals(state.id()));
-    request.replyTo().tell(StatusReply.error(new NotLeader(other)));
-  }
-
-  // What only one role knows, for PeerInspector.
-
-  /** The peers that have granted a vote or pre-vote; empty if this peer is not asking for votes. */
-  Optional<SortedSet<PeerId>> votes() {
-    return Optional.empty();
-  }
-
-  /** The position of the snapshot that the leader is sending to this peer. */
-  Optional<LogPosition> incomingSnapshot() {
-    return Optional.empty();
-  }
-
-  /** How much of {@link #incomingSnapshot} has arrived, from 0 to 1. */
-  double incomingSnapshotProgress() {
-    return 0;
-  }
-
-  /** The facts that only a leader knows. */
-  Optional<PeerFacts.LeaderFacts> leaderFacts() {
-    return Optional.empty();
-  }
-
-  /** The followers' status as the leader knows it. */
-  SortedMap<PeerId, FollowerStatus> followers() {
-    return new TreeMap<>();
-  }
-
-  // Messages of the peer to itself.
-
-  final Role onElectionTimer(ElectionTimeout message) {
-    if (!peer.electionTimer().handleTimerMessage()) {
-      return this;
-    }
-    peer.transferReply().abandon();
-    return onElectionTimeout();
-  }
-
-  /** Called when no leader has sent a message for an election timeout (§5.2). */
-  Role onElectionTimeout() {
-    return peer.mayCampaign() ? become.toPreCandidate() : become.toFollowerOf(Optional.empty());
-  }
-
-  Role onFlush() {
+  void onFlush() {
     peer.flush();
-    return this;
+    features.onWriteProgress();
   }
 
-  Role onStored(Stored stored) {
-    context.metrics().written(peer.diskStallDetector().writingFor().toNanos());
-    peer.diskStallDetector().writeConfirmed();
+  /** Sends the votes and acknowledgements that have waited for the completed write. */
+  private Role onStored(Stored stored) {
     peer.stored(stored.eventNumber());
-    peer.diskStallDetector().watchWrite();
-    peer.outbox().release();
+    outbox.release();
     peer.snapshots().deleteSuperseded(this::snapshotsBeingSent);
+    features.onWriteProgress();
     return onDurable();
   }
 
-  private void onCheckDisk() {
-    if (peer.diskStallDetector().check()) {
-      onDiskStalled();
-    }
-  }
-
-  /**
-   * Handles a stalled disk. Only a leader has to act; in other roles, {@code Peer.mayCampaign}
-   * keeps the peer from becoming a candidate.
-   */
-  void onDiskStalled() {}
-
-  /** Handles the confirmation that more changes are durable. */
+  /** Called when a write has completed. Returns the next role. */
   Role onDurable() {
     return this;
   }
 
-  /** Fails the peer, because recovery ends before the first role begins and happens only once. */
-  private Role onRecovered(SelfMessage recovered) {
-    throw new IllegalStateException(
-        state.id() + " has recovered already, but received another recovery result.");
-  }
-
-  // Snapshots (§7).
-
-  void onSnapshotTakeResult(SnapshotProgress.TakeResult result) {
-    peer.snapshots().onTakeResult(result);
-  }
-
-  private void onDigested(SnapshotProgress.Digested result) {
-    var digest = peer.consistencyCheck().digestComputed(result.digest());
-    if (digest.isPresent()) {
-      reportDigest(
-          new StateDigestReply(state.id(), state.term(), result.index(), digest.getAsLong()));
-    }
-  }
-
-  /** Sends this peer's digest to the leader, if there is one. */
-  void reportDigest(StateDigestReply digest) {
-    leader().ifPresent(to -> peer.outbox().sendNow(to, digest));
-  }
-
-  void onRenewSnapshot() {
-    peer.snapshots().renew();
-  }
-
-  private void onDiscardLog(SelfMessage.DiscardLog request) {
-    peer.persistence().discardThrough(request.through());
-    peer.snapshots().renew();
-  }
-
-  /** The snapshots that are being sent to followers. */
+  /** The snapshots that are being sent to followers, and therefore must not be deleted. */
   Collection<SnapshotMeta> snapshotsBeingSent() {
     return List.of();
   }
 
-  // Committing and applying (§5.3).
+  // All servers: committed entries are applied to the state machine, in order (§5.3).
 
-  /** All servers apply their log up to the commit index, in order (Figure 2, §5.3). */
-  protected final Role commitThrough(LogIndex index) {
+  /** Raises the commit index to {@code index}, and applies the newly committed entries. */
+  protected final void commitThrough(LogIndex index) {
     if (peer.applyLoop().commitThrough(index)) {
       afterApplying(peer.applyLoop().applyCommitted(this::onApplied));
     }
-    return this;
   }
 
   private void continueApplying() {
@@ -484,20 +333,50 @@ public abstract class Role extends AbstractBehavior<RaftMessage> {
     continueApplying();
   }
 
-  private void afterApplying(boolean failed) {
-    if (failed) {
+  private void afterApplying(boolean hasFailed) {
+    if (hasFailed) {
       onApplyFailed();
     }
-    onEntriesApplied();
-    peer.polls().onApplied();
+    onStateChanged();
   }
 
-  /** Called when this peer cannot apply a committed entry. */
+  /** Called for each applied entry, with the result of its command. */
+  void onApplied(LogIndex index, LogEntry entry, Outcome outcome) {
+    features.onApplied(index, entry, outcome);
+  }
+
+  /** Called after a batch of entries has been applied, or a snapshot has been installed. */
+  void onStateChanged() {
+    features.onStateChanged();
+  }
+
+  /** Called when this peer cannot apply a committed entry. The peer tries again after a backoff. */
   void onApplyFailed() {}
 
-  /** Called for each applied entry. */
-  void onApplied(LogIndex index, LogEntry entry, Outcome outcome) {}
+  // Clients (§8).
 
-  /** Called after entries were applied. */
-  void onEntriesApplied() {}
+  /** Answers a read at once if this peer's state is recent enough for the requested consistency. */
+  void onRead(ReadRequest<?> request) {
+    if (features.forbids(Action.ANSWER_READS) || become.senderCheck().isExpectedByOtherGroup()) {
+      redirect(request);
+    } else if (peer.readReplies().isFreshEnough(request.consistency())) {
+      peer.readReplies().answer(request);
+    } else {
+      onReadThatNeedsLeader(request);
+    }
+  }
+
+  /** Handles a read that this peer can't answer without a leader. */
+  void onReadThatNeedsLeader(ReadRequest<?> request) {
+    redirect(request);
+  }
+
+  /** Rejects a request that only a leader can serve, and names the leader if it is known. */
+  final void redirect(Request<?> request) {
+    var other = leader().filter(it -> !it.equals(state.id()));
+    request.replyTo().tell(StatusReply.error(new NotLeader(other)));
+  }
+
+  /** Fails all client requests that wait in this role. */
+  void abandonRequests() {}
 }

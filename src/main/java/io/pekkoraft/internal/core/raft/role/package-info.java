@@ -1,6 +1,7 @@
 /**
- * The behaviors of a peer's actor: recovering, follower, pre-candidate, candidate and leader (§5.1
- * to §5.4, Figure 2; pre-vote: thesis §9.6). A message handler returns the role that handles the
- * next message. Only {@code RoleTransitions} creates roles.
+ * The behaviors of a peer's actor: {@code Follower}, {@code PreCandidate}, {@code Candidate} and
+ * {@code Leader}. They and their base class {@code Role} have the rules of Figure 2. A peer begins
+ * as {@code Recovering}, which reads its journal. The documentation of the parent package says
+ * where to start reading.
  */
 package io.pekkoraft.internal.core.raft.role;

@@ -157,7 +157,7 @@ class ElectionTimerTest {
               timeout.set(timeoutOfMillis(150));
               timer.restart();
               now.addAndGet(Duration.ofSeconds(2).toNanos());
-              assertThat(timer.handleTimerMessage()).isFalse();
+              assertThat(timer.hasExpired()).isFalse();
             });
     assertThat(delays).last().isEqualTo(Duration.ofMillis(150));
   }
@@ -203,10 +203,11 @@ class ElectionTimerTest {
                 timers -> {
                   steps.accept(
                       new ElectionTimer(
-                          TestInbox.<RaftMessage>create().getRef(),
-                          timers,
-                          new MailboxClock(now::get, Duration.ZERO),
-                          /* isTimeManual= */ false,
+                          new Alarm(
+                              TestInbox.<RaftMessage>create().getRef(),
+                              timers,
+                              new MailboxClock(now::get, Duration.ZERO),
+                              () -> timeout.get().min()),
                           new Random(1),
                           timeout,
                           () -> 0));

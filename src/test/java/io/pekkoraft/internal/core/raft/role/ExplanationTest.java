@@ -24,8 +24,8 @@ import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 
 /** The problems that a peer reports. */
-class ExplanationTest {
-  static List<String> problemsOf(PeerUnderTest peer) {
+public class ExplanationTest {
+  public static List<String> problemsOf(PeerUnderTest peer) {
     var inbox = TestInbox.<Explanation>create();
     peer.receives(new Explain(inbox.getRef()));
     return inbox.receiveMessage().problems().stream()

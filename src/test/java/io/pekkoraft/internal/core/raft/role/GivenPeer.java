@@ -129,7 +129,7 @@ public final class GivenPeer {
   }
 
   /** The peer belongs to no group yet and was started with these founders. */
-  GivenPeer withoutGroup(Configuration founders, Optional<PeerIdentity> identity) {
+  public GivenPeer withoutGroup(Configuration founders, Optional<PeerIdentity> identity) {
     this.inGroup = false;
     this.founders = founders;
     this.identityWithoutGroup = identity;
@@ -156,17 +156,17 @@ public final class GivenPeer {
     return this;
   }
 
-  GivenPeer afterJournalLoss(long loss) {
+  public GivenPeer afterJournalLoss(long loss) {
     journalLoss = loss;
     return this;
   }
 
-  GivenPeer withLostSnapshot(SnapshotMeta meta) {
+  public GivenPeer withLostSnapshot(SnapshotMeta meta) {
     isSnapshotLost = true;
     return withSnapshot(meta, SnapshotDsl.state(""), meta.position());
   }
 
-  GivenPeer onStalledDisk() {
+  public GivenPeer onStalledDisk() {
     diskStalled = true;
     return this;
   }

@@ -67,16 +67,16 @@ public final class SnapshotDsl {
   }
 
   /** The empty chunk with which p2 asks how much of the snapshot p1 has. */
-  static InstallSnapshot probe(SnapshotMeta meta) {
+  public static InstallSnapshot probe(SnapshotMeta meta) {
     return chunk(meta, 0, "");
   }
 
   /** A chunk of transfer number 1. */
-  static InstallSnapshot chunk(SnapshotMeta meta, long offset, String content) {
+  public static InstallSnapshot chunk(SnapshotMeta meta, long offset, String content) {
     return chunk(transfer(1), meta, offset, content);
   }
 
-  static InstallSnapshot chunk(
+  public static InstallSnapshot chunk(
       SnapshotTransfer transfer, SnapshotMeta meta, long offset, String content) {
     var range = new ChunkRange(transfer, 0, offset, content.length());
     return new InstallSnapshot(P2, transfer.term(), SnapshotChunk.of(meta, range, bytes(content)));

@@ -6,7 +6,6 @@ import io.pekkoraft.admin.GroupId;
 import io.pekkoraft.admin.LogPosition;
 import io.pekkoraft.admin.Problem;
 import io.pekkoraft.admin.RaftStatus;
-import io.pekkoraft.internal.core.raft.rules.apply.StateDigestComparison.Difference;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -40,6 +39,16 @@ public record PeerFacts(
     Optional<LeaderFacts> leader,
     List<Problem> failures,
     SortedMap<PeerId, GroupId> otherGroups) {
+
+  /**
+   * A follower whose state differs from the leader's after the same entry.
+   *
+   * @param equalAt the index of the last comparison with equal states; {@link LogIndex#ZERO} if
+   *     there was none
+   * @param differentAt the index of the first comparison after {@code equalAt} that found different
+   *     states
+   */
+  public record Difference(PeerId follower, LogIndex equalAt, LogIndex differentAt) {}
 
   /** The used and the maximum size of the memory budget, in bytes. */
   public record Memory(long used, long max) {}

@@ -18,7 +18,7 @@ import io.pekkoraft.internal.core.common.settings.InternalLimits;
 import io.pekkoraft.internal.core.common.settings.PeerSettings;
 import io.pekkoraft.internal.core.common.values.RaftStatusValue;
 import io.pekkoraft.internal.core.common.values.RaftStatusValue.FollowerValue;
-import io.pekkoraft.internal.core.raft.rules.apply.StateDigestComparison.Difference;
+import io.pekkoraft.internal.core.raft.rules.diagnosis.PeerFacts.Difference;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;

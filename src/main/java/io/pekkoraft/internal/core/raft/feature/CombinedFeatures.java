@@ -1,0 +1,90 @@
+package io.pekkoraft.internal.core.raft.feature;
+
+import io.pekkoraft.LogIndex;
+import io.pekkoraft.PeerId;
+import io.pekkoraft.internal.core.raft.peer.PeerFeature;
+import io.pekkoraft.internal.core.raft.protocol.PeerMessage;
+import io.pekkoraft.internal.core.raft.rules.apply.Applier.Outcome;
+import io.pekkoraft.internal.core.raft.rules.log.LogEntry;
+import java.util.Optional;
+import java.util.stream.Stream;
+
+/** Passes each call of a role to all features of that role, in a fixed order. */
+final class CombinedFeatures implements PeerFeature {
+  private final PeerFeature[] features;
+
+  CombinedFeatures(Stream<PeerFeature> features) {
+    this.features = features.toArray(PeerFeature[]::new);
+  }
+
+  @Override
+  public void addHandlers(Handlers handlers) {
+    for (var feature : features) {
+      feature.addHandlers(handlers);
+    }
+  }
+
+  @Override
+  public boolean forbids(Action action) {
+    for (var feature : features) {
+      if (feature.forbids(action)) {
+        return true;
+      }
+    }
+    return false;
+  }
+
+  @Override
+  public Optional<String> whyUnfit(PeerId follower) {
+    return Stream.of(features).flatMap(feature -> feature.whyUnfit(follower).stream()).findFirst();
+  }
+
+  @Override
+  public void onRoleChanged(Optional<PeerId> leader) {
+    for (var feature : features) {
+      feature.onRoleChanged(leader);
+    }
+  }
+
+  @Override
+  public void onRoleEnd() {
+    for (var feature : features) {
+      feature.onRoleEnd();
+    }
+  }
+
+  @Override
+  public void onPeerMessage(PeerMessage message) {
+    for (var feature : features) {
+      feature.onPeerMessage(message);
+    }
+  }
+
+  @Override
+  public void onHeartbeat() {
+    for (var feature : features) {
+      feature.onHeartbeat();
+    }
+  }
+
+  @Override
+  public void onWriteProgress() {
+    for (var feature : features) {
+      feature.onWriteProgress();
+    }
+  }
+
+  @Override
+  public void onApplied(LogIndex index, LogEntry entry, Outcome outcome) {
+    for (var feature : features) {
+      feature.onApplied(index, entry, outcome);
+    }
+  }
+
+  @Override
+  public void onStateChanged() {
+    for (var feature : features) {
+      feature.onStateChanged();
+    }
+  }
+}

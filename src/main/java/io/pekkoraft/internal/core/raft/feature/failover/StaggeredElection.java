@@ -1,0 +1,82 @@
+package io.pekkoraft.internal.core.raft.feature.failover;
+
+import io.pekkoraft.PeerId;
+import io.pekkoraft.Term;
+import io.pekkoraft.internal.core.common.settings.ElectionTimeout;
+import io.pekkoraft.internal.core.raft.peer.ElectionTimer;
+import io.pekkoraft.internal.core.raft.peer.LeaderContact;
+import io.pekkoraft.internal.core.raft.peer.PeerContext;
+import io.pekkoraft.internal.core.raft.peer.PeerState;
+import java.time.Duration;
+import java.util.Set;
+import java.util.SortedSet;
+import java.util.TreeSet;
+
+/**
+ * Shortens the election timeout when all voters learn at the same time that they have no leader: in
+ * a new group, and after the leader's process has stopped. To avoid a split vote, the voters become
+ * candidates one after the other. Their order depends on the group's name, so that no single node
+ * becomes the leader of all groups.
+ */
+public record StaggeredElection(
+    PeerContext context, PeerState state, LeaderContact leaderContact, ElectionTimer timer) {
+  /**
+   * How much later than this peer another voter is expected to notice that a process has stopped.
+   */
+  private static final Duration MAX_DETECTION_DELAY = Duration.ofMillis(100);
+
+  /**
+   * Shortens the first timeout of the only voter, and that of a voter of a new group. The first
+   * candidate of a new group waits for half of the minimum timeout: if there is a leader after all,
+   * its next message can arrive in this time.
+   */
+  public void shortenFirstTimeout() {
+    var voters = state.configuration().voters();
+    if (state.configuration().isQuorum(Set.of(state.id()))) {
+      timer.restart(Duration.ZERO);
+    } else if (state.term().equals(Term.ZERO) && voters.contains(state.id())) {
+      var timeout = leaderContact.electionTimeout();
+      restartTimer(timeout, timeout.min().dividedBy(2), voters);
+    }
+  }
+
+  /**
+   * Shortens the timeout after the leader's process has stopped. The first candidate waits only
+   * until the other voters have noticed the stop, because until then they refuse pre-votes.
+   */
+  void shortenTimeoutAfterStopOf(PeerId leader) {
+    var candidates = new TreeSet<>(state.configuration().voters());
+    candidates.remove(leader);
+    var configured = context.settings().electionTimeout();
+    var half = configured.min().dividedBy(2);
+    restartTimer(
+        configured,
+        half.compareTo(MAX_DETECTION_DELAY) < 0 ? half : MAX_DETECTION_DELAY,
+        candidates);
+  }
+
+  private void restartTimer(
+      ElectionTimeout timeout, Duration initialWait, SortedSet<PeerId> candidates) {
+    var place = place(state.group(), candidates, state.id());
+    var priorities = context.settings().leadership().priorities();
+    var rank = priorities.rank(state.id(), state.configuration().voters());
+    timer.restart(
+        timeout
+            .staggeredDelay(initialWait, place, leaderContact.electionTimeout(), context.random())
+            .plus(timeout.priorityDelay(rank)));
+  }
+
+  /**
+   * Returns how many of {@code eligibleVoters} become candidates before {@code self}: all of them
+   * if {@code self} is not eligible.
+   *
+   * @param eligibleVoters the voters, except the former leader if it is down
+   */
+  public static int place(String group, SortedSet<PeerId> eligibleVoters, PeerId self) {
+    if (!eligibleVoters.contains(self)) {
+      return eligibleVoters.size();
+    }
+    var first = Math.floorMod(group.hashCode(), eligibleVoters.size());
+    return Math.floorMod(eligibleVoters.headSet(self).size() - first, eligibleVoters.size());
+  }
+}

@@ -1,0 +1,201 @@
+package io.pekkoraft.internal.core.raft.feature.notification;
+
+import io.pekkoraft.LogIndex;
+import io.pekkoraft.PeerId;
+import io.pekkoraft.RaftException;
+import io.pekkoraft.RaftException.NotLeader;
+import io.pekkoraft.RaftException.Overloaded;
+import io.pekkoraft.RaftException.SubscriptionFailed;
+import io.pekkoraft.RaftException.SubscriptionFailed.Reason;
+import io.pekkoraft.admin.GroupId;
+import io.pekkoraft.internal.core.common.settings.InternalLimits;
+import io.pekkoraft.internal.core.raft.feature.repair.DataLoss;
+import io.pekkoraft.internal.core.raft.peer.PeerContext;
+import io.pekkoraft.internal.core.raft.peer.PeerFeature;
+import io.pekkoraft.internal.core.raft.peer.PeerState;
+import io.pekkoraft.internal.core.raft.protocol.NotificationPage;
+import io.pekkoraft.internal.core.raft.protocol.SelfMessage;
+import io.pekkoraft.internal.core.raft.rules.apply.Applier;
+import io.pekkoraft.internal.core.raft.rules.apply.NotificationBuffer;
+import io.pekkoraft.protocol.ClientMessage.PollNotifications;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import org.apache.pekko.pattern.StatusReply;
+
+/**
+ * Serves a peer's {@link NotificationBuffer} to subscribers, in any role. A poll that finds no new
+ * values waits for them (long polling). The peer knows nothing else of a subscriber, so one that
+ * does not poll costs nothing.
+ */
+public final class NotificationPolls implements PeerFeature {
+  private static final SelfMessage EXPIRE = new SelfMessage.ExpirePolls();
+
+  private final PeerContext context;
+  private final PeerState state;
+  private final Applier<?> applier;
+  private final DataLoss dataLoss;
+  private final NotificationBuffer buffer;
+  private final List<PollNotifications> waiting = new ArrayList<>();
+
+  /** The leader that the peer knows. */
+  private Optional<PeerId> leader = Optional.empty();
+
+  /** The buffer's {@code lastPublished} when the waiting polls were last compared with it. */
+  private LogIndex announced = LogIndex.ZERO;
+
+  public NotificationPolls(
+      PeerContext context, PeerState state, Applier<?> applier, DataLoss dataLoss) {
+    this.dataLoss = dataLoss;
+    this.context = context;
+    this.state = state;
+    this.applier = applier;
+    this.buffer = applier.notifications();
+    buffer.limitTo(context.settings().notifications().bufferBytes());
+  }
+
+  @Override
+  public void addHandlers(Handlers handlers) {
+    handlers.add(PollNotifications.class, this::onPoll);
+    handlers.add(SelfMessage.ExpirePolls.class, timer -> expire());
+  }
+
+  /**
+   * Admits a new subscriber, and returns the id of the group.
+   *
+   * @throws SubscriptionFailed if too many subscribers wait
+   */
+  public GroupId open() {
+    if (waiting.size() >= maxSubscribers()) {
+      throw new SubscriptionFailed(Reason.TOO_MANY_SUBSCRIBERS, tooManySubscribers());
+    }
+    return state.groupId();
+  }
+
+  private void onPoll(PollNotifications poll) {
+    if (isOfOtherLog(poll)) {
+      refuse(poll, otherGroup());
+    } else if (buffer.lastPublished().isAfter(poll.after())) {
+      answer(poll);
+    } else if (!canApply()) {
+      redirect(poll);
+    } else if (otherLeader().isPresent() && !leader.equals(poll.leader())) {
+      answer(poll); // The empty page names the leader, which will have the next values first.
+    } else if (waiting.size() >= 2L * maxSubscribers()) {
+      // The higher limit leaves room for admitted subscribers that were between two polls.
+      refuse(poll, new Overloaded(tooManySubscribers()));
+    } else {
+      waiting.add(poll);
+      if (!context.timers().isTimerActive(EXPIRE)) {
+        context.timers().startSingleTimer(EXPIRE, EXPIRE, InternalLimits.POLL_WAIT);
+      }
+    }
+  }
+
+  /** A subscriber that resumes has only its index, which a restored group begins far above. */
+  private boolean isOfOtherLog(PollNotifications poll) {
+    var after = poll.after();
+    return !poll.groupId().equals(state.groupId())
+        || applier.runtime().restoredAt().isAfter(after) && !after.equals(LogIndex.ZERO);
+  }
+
+  private boolean canApply() {
+    return applier.failedEntry().isEmpty() && !dataLoss.exists() && !state.hasIncarnationMismatch();
+  }
+
+  /** Answers the waiting polls if new values have been published. */
+  @Override
+  public void onStateChanged() {
+    var lastPublished = buffer.lastPublished();
+    if (lastPublished.isAfter(announced)) {
+      announced = lastPublished;
+      takeWaiting().forEach(this::onPoll);
+    }
+  }
+
+  /** Tells the waiting subscribers of a new leader, or of its loss, so that they can move. */
+  @Override
+  public void onRoleChanged(Optional<PeerId> known) {
+    if (!known.equals(leader)) {
+      leader = known;
+      expire();
+    }
+  }
+
+  /**
+   * Ends the wait of the polls. An empty page shows a subscriber that it is in touch with the
+   * group. A peer that knows no leader may be cut off, so it sends its subscribers away.
+   */
+  private void expire() {
+    takeWaiting().forEach(leader.isPresent() && canApply() ? this::answer : this::redirect);
+  }
+
+  /** Refuses the waiting polls, because the peer stops. */
+  public void abandon() {
+    takeWaiting().forEach(poll -> refuse(poll, new NotLeader(Optional.empty())));
+  }
+
+  private List<PollNotifications> takeWaiting() {
+    var polls = List.copyOf(waiting);
+    waiting.clear();
+    return polls;
+  }
+
+  private void answer(PollNotifications poll) {
+    if (buffer.isCompleteAfter(poll.after())) {
+      var notifications = buffer.after(poll.after());
+      context.metrics().notified(notifications.size());
+      poll.replyTo().tell(StatusReply.success(new NotificationPage(notifications, leader)));
+    } else {
+      context.metrics().subscriberTooLate();
+      refuse(poll, valuesDiscarded(poll));
+    }
+  }
+
+  private void redirect(PollNotifications poll) {
+    refuse(poll, new NotLeader(otherLeader()));
+  }
+
+  private Optional<PeerId> otherLeader() {
+    return leader.filter(id -> !id.equals(state.id()));
+  }
+
+  private static void refuse(PollNotifications poll, RaftException reason) {
+    poll.replyTo().tell(StatusReply.error(reason));
+  }
+
+  private int maxSubscribers() {
+    return context.settings().notifications().maxSubscribers();
+  }
+
+  private String tooManySubscribers() {
+    return "Peer "
+        + state.id()
+        + " of group "
+        + state.group()
+        + " serves "
+        + waiting.size()
+        + " subscribers and admits no more. Share one subscription on each node.";
+  }
+
+  private SubscriptionFailed valuesDiscarded(PollNotifications poll) {
+    return new SubscriptionFailed(
+        Reason.VALUES_DISCARDED,
+        "Group "
+            + state.group()
+            + " no longer has all values that it has published after index "
+            + poll.after()
+            + ": the subscriber was too slow or too late for pekko-raft.notifications.buffer-size,"
+            + " or the peers have restarted. Read the state with readWithIndex, and subscribe after"
+            + " that index.");
+  }
+
+  private SubscriptionFailed otherGroup() {
+    return new SubscriptionFailed(
+        Reason.OTHER_GROUP,
+        "Group "
+            + state.group()
+            + " was restored from a backup or created anew, so the subscriber's index belongs to"
+            + " another log. Read the state with readWithIndex, and subscribe after that index.");
+  }
+}

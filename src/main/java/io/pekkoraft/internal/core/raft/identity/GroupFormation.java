@@ -1,0 +1,443 @@
+package io.pekkoraft.internal.core.raft.identity;
+
+import io.pekkoraft.PeerId;
+import io.pekkoraft.admin.Configuration;
+import io.pekkoraft.admin.GroupId;
+import io.pekkoraft.admin.Incarnation;
+import io.pekkoraft.admin.RaftEvent;
+import io.pekkoraft.internal.core.raft.peer.PeerSetup;
+import io.pekkoraft.internal.core.raft.peer.RaftEventLog;
+import io.pekkoraft.internal.core.raft.persistence.PeerEvent;
+import io.pekkoraft.internal.core.raft.persistence.PeerEvent.GroupJoined;
+import io.pekkoraft.internal.core.raft.persistence.PeerEvent.PeerCreated;
+import io.pekkoraft.internal.core.raft.persistence.PeerPersistence;
+import io.pekkoraft.internal.core.raft.protocol.Envelope;
+import io.pekkoraft.internal.core.raft.protocol.PeerMessage;
+import io.pekkoraft.internal.core.raft.protocol.PeerMessage.DiscoverGroup;
+import io.pekkoraft.internal.core.raft.protocol.PeerMessage.GroupDiscovered;
+import io.pekkoraft.internal.core.raft.protocol.PeerMessage.IncarnationMismatch;
+import io.pekkoraft.internal.core.raft.protocol.PeerNetwork;
+import io.pekkoraft.internal.core.raft.protocol.SelfMessage;
+import io.pekkoraft.internal.core.raft.protocol.SelfMessage.Stored;
+import io.pekkoraft.internal.core.raft.rules.membership.PeerIdentity;
+import io.pekkoraft.protocol.RaftMessage;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.SortedMap;
+import java.util.SortedSet;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import org.apache.pekko.actor.typed.ActorRef;
+import org.apache.pekko.actor.typed.javadsl.TimerScheduler;
+
+/**
+ * Lets a new peer found or join a group before the peer becomes a follower. A group is founded
+ * once, by the founder with the lowest id (the first founder), after every founder has reported an
+ * empty disk. A quorum would not be enough: the other founders could hold entries that an earlier
+ * group has acknowledged. Only a founder that is being moved need not report; see {@link
+ * #awaitedFounders}.
+ *
+ * <pre>
+ *   p1, first of the founders         p2 and p3
+ *       ├──────── DiscoverGroup ───────▶│
+ *       │◀─────── DiscoverGroup ────────┤     all disks are empty
+ *   GroupJoined is durable
+ *       ├──────── GroupDiscovered ─────▶│     GroupJoined is durable there as well
+ * </pre>
+ *
+ * <p>A peer that is not a founder waits until the group's leader adds it. No peer sends anything
+ * before its incarnation is durable.
+ *
+ * <p>All founders may lose their disks one after the other while the group continues with other
+ * peers. These founders must not found a second group with their empty disks. Therefore a peer
+ * stops acting as a founder once it learns that the group knows it under another incarnation. The
+ * peer stores the mismatch in its journal, so that it does not act as a founder after a restart
+ * either. A group that was deleted on this node does not stop the founder, which then waits until
+ * the other founders have deleted it too.
+ */
+public final class GroupFormation {
+  private static final SelfMessage RETRY = new SelfMessage.RetryDiscovery();
+
+  /**
+   * The number of rounds of discovery requests after which the peer logs why it belongs to no
+   * group, and no longer waits for founders that are being moved.
+   */
+  private static final int ROUNDS_BEFORE_REPORT = 10;
+
+  /** How long another founder may take to start before its absence is logged as a warning. */
+  private static final Duration STARTUP_GRACE_PERIOD = Duration.ofMinutes(1);
+
+  private final PeerSetup setup;
+  private final Configuration founders;
+  private final TimerScheduler<RaftMessage> timers;
+  private final ActorRef<PeerPersistence.Command> persistence;
+  private final RaftEventLog peerEventLog;
+  private final Incarnation incarnation;
+
+  /** The last request of each other peer that belongs to no group. */
+  private final SortedMap<PeerId, DiscoverGroup> discoveryRequests = new TreeMap<>();
+
+  /** The group of each other peer that belongs to one. */
+  private final SortedMap<PeerId, GroupId> groupsOfOthers = new TreeMap<>();
+
+  /**
+   * The group that knows this peer under another incarnation; {@link GroupId#NONE} if none does.
+   */
+  private GroupId formerGroup;
+
+  private Optional<GroupJoined> joining = Optional.empty();
+  private long lastWriteNumber;
+  private boolean incarnationDurable;
+
+  /**
+   * The number of rounds of discovery requests since the last peer was added to {@code
+   * discoveryRequests}.
+   */
+  private int discoveryRounds;
+
+  private Optional<RaftEvent.GroupNotJoined> lastReport = Optional.empty();
+
+  /**
+   * @param recovered the identity in the journal; empty if the journal is empty
+   */
+  public GroupFormation(
+      PeerSetup setup,
+      Optional<PeerIdentity> recovered,
+      TimerScheduler<RaftMessage> timers,
+      ActorRef<PeerPersistence.Command> persistence,
+      RaftEventLog peerEventLog) {
+    this.setup = setup;
+    this.founders = setup.founders();
+    this.timers = timers;
+    this.persistence = persistence;
+    this.peerEventLog = peerEventLog;
+    this.incarnation =
+        recovered
+            .map(PeerIdentity::incarnation)
+            .orElseGet(() -> Incarnation.of(setup.environment().random().nextLong()));
+    this.formerGroup = recovered.map(PeerIdentity::formerGroup).orElse(GroupId.NONE);
+    var events = new ArrayList<PeerEvent>();
+    if (recovered.isEmpty()) {
+      events.add(new PeerCreated(incarnation));
+    }
+    if (isFirstFounder() && founders.peers().size() == 1) {
+      events.add(foundGroup());
+    }
+    if (events.isEmpty()) {
+      startDiscovery();
+    } else {
+      write(events);
+    }
+  }
+
+  private void write(List<PeerEvent> events) {
+    persistence.tell(new PeerPersistence.Write(++lastWriteNumber, events));
+  }
+
+  /** Starts discovery. The incarnation is durable, so other peers may learn it. */
+  private void startDiscovery() {
+    incarnationDurable = true;
+    discoverGroup();
+  }
+
+  /**
+   * Records that a write is durable.
+   *
+   * @return the peer's identity once it belongs to a group
+   */
+  public Optional<PeerIdentity> stored(Stored stored) {
+    if (!incarnationDurable && joining.isEmpty()) {
+      startDiscovery();
+    }
+    if (joining.isEmpty() || stored.eventNumber() < lastWriteNumber) {
+      return Optional.empty();
+    }
+    timers.cancel(RETRY);
+    var joined = joining.get();
+    var identity = new PeerIdentity(incarnation, joined.group(), joined.initialConfiguration());
+    peerEventLog.publish(
+        new RaftEvent.GroupJoined(
+            setup.group(), setup.id(), joined.group(), joined.initialConfiguration().peers()));
+    if (isFirstFounder()) {
+      admitOthers(identity);
+    }
+    return Optional.of(identity);
+  }
+
+  private void admitOthers(PeerIdentity identity) {
+    var initialConfiguration = identity.initialConfiguration();
+    for (var other : initialConfiguration.peersExcept(setup.id())) {
+      // A founder that is being moved has no recorded incarnation.
+      Optional.ofNullable(initialConfiguration.incarnations().get(other))
+          .map(known -> new GroupDiscovered(setup.id(), known, initialConfiguration))
+          .ifPresent(message -> network().send(other, new Envelope(identity.group(), message)));
+    }
+  }
+
+  private PeerNetwork network() {
+    return setup.environment().network();
+  }
+
+  // Founding a group.
+
+  private boolean isFirstFounder() {
+    return !discoveredFounders().equals(Configuration.NONE)
+        && awaitedFounders().stream().allMatch(other -> setup.id().compareTo(other) < 0);
+  }
+
+  /**
+   * The other founders that have to report an empty disk. A founder that the placement driver is
+   * replacing may never answer, but the replacement can only complete after the group is founded.
+   * So after {@code ROUNDS_BEFORE_REPORT} rounds of requests, this peer no longer waits for that
+   * founder, provided that the remaining founders are a quorum. All founders remain voters, so two
+   * groups of the same founders can't both have a quorum.
+   */
+  private SortedSet<PeerId> awaitedFounders() {
+    var others = founders.peersExcept(setup.id());
+    var remaining = new TreeSet<>(others);
+    if (discoveryRounds > ROUNDS_BEFORE_REPORT) {
+      remaining.removeIf(other -> network().isMoving(other) && !groupsOfOthers.containsKey(other));
+    }
+    var isQuorum = 2 * (remaining.size() + 1) > others.size() + 1;
+    return isQuorum ? remaining : others;
+  }
+
+  /**
+   * The configuration of founders, with the incarnations of those that have reported an empty disk
+   * and are not being moved; {@link Configuration#NONE} if this peer does not found a group.
+   */
+  private Configuration discoveredFounders() {
+    if (hasIncarnationMismatch()) {
+      return Configuration.NONE;
+    }
+    var withEmptyDisk = new TreeMap<PeerId, Incarnation>();
+    discoveryRequests.forEach((other, request) -> withEmptyDisk.put(other, request.incarnation()));
+    withEmptyDisk.keySet().removeIf(network()::isMoving);
+    withEmptyDisk.put(setup.id(), incarnation);
+    return founders.withIncarnations(withEmptyDisk);
+  }
+
+  /**
+   * Founds the group if the discovery request of every awaited founder lists the same incarnations
+   * that this peer knows. A request with other incarnations may be outdated: it may have been sent
+   * while another founder still had a disk with the group's data.
+   */
+  private void foundIfAllAreEmpty() {
+    var discoveredFounders = discoveredFounders();
+    if (isFirstFounder()
+        && awaitedFounders().stream()
+            .map(discoveryRequests::get)
+            .allMatch(
+                request -> request != null && request.founders().equals(discoveredFounders))) {
+      write(List.of(foundGroup()));
+    }
+  }
+
+  /**
+   * Creates a group whose configuration names the known incarnations of the founders, so that no
+   * peer with another disk can take the place of one of them.
+   */
+  private GroupJoined foundGroup() {
+    var newGroup = GroupId.of(setup.environment().random().nextLong() | 1); // Never NONE.
+    var joined = new GroupJoined(newGroup, discoveredFounders());
+    joining = Optional.of(joined);
+    return joined;
+  }
+
+  // Messages from other peers.
+
+  public void receive(Envelope envelope) {
+    var message = envelope.message();
+    if (!incarnationDurable || joining.isPresent() || message.from().equals(setup.id())) {
+      return;
+    }
+    if (message instanceof DiscoverGroup request) {
+      onDiscoveryRequest(request);
+    } else if (message instanceof GroupDiscovered groupDiscovered) {
+      if (groupDiscovered.incarnation().equals(incarnation)
+          && !hasSenderLostItsDisk(groupDiscovered)) {
+        joining =
+            Optional.of(new GroupJoined(envelope.group(), groupDiscovered.initialConfiguration()));
+        write(List.of(joining.get()));
+      }
+    } else {
+      onMemberMessage(envelope);
+    }
+  }
+
+  private void onDiscoveryRequest(DiscoverGroup request) {
+    groupsOfOthers.remove(request.from());
+    var before = discoveryRequests.put(request.from(), request);
+    if (before == null || !before.incarnation().equals(request.incarnation())) {
+      discoveryRounds = before == null ? 0 : discoveryRounds;
+      // Each founder has to learn which incarnations this peer knows.
+      founders.peersExcept(setup.id()).forEach(this::sendDiscovery);
+    }
+    if (!request.receiverIncarnation().equals(Optional.of(incarnation))) {
+      sendDiscovery(request.from());
+    }
+    foundIfAllAreEmpty();
+  }
+
+  /**
+   * Whether a discovery request has shown that the sender no longer has the disk with which it
+   * founded the group. The message is then ignored, because the sender may found another group.
+   */
+  private boolean hasSenderLostItsDisk(GroupDiscovered groupDiscovered) {
+    var request = discoveryRequests.get(groupDiscovered.from());
+    return request != null
+        && !groupDiscovered
+            .initialConfiguration()
+            .allows(groupDiscovered.from(), request.incarnation());
+  }
+
+  /** Handles a message of a peer that belongs to a group. */
+  private void onMemberMessage(Envelope envelope) {
+    var message = envelope.message();
+    discoveryRequests.remove(message.from());
+    groupsOfOthers.put(message.from(), envelope.group());
+    if (message instanceof IncarnationMismatch incarnationMismatch) {
+      if (incarnationMismatch.receiverIncarnation().equals(incarnation)
+          && !envelope.group().equals(network().deletedGroup())
+          && !hasIncarnationMismatch()) {
+        formerGroup = envelope.group();
+        write(List.of(new PeerEvent.IncarnationMismatch(formerGroup)));
+        peerEventLog.publish(
+            new RaftEvent.IncarnationMismatch(setup.group(), setup.id(), message.from()));
+      }
+    } else if (!(message instanceof PeerMessage.OtherGroup)) {
+      // The sender believes that this peer belongs to its group, or wants to add it.
+      sendDiscovery(message.from());
+    }
+  }
+
+  // Messages to other peers.
+
+  public void retryDiscovery() {
+    if (incarnationDurable && joining.isEmpty()) {
+      discoverGroup();
+    }
+  }
+
+  private void discoverGroup() {
+    var others = founders.peersExcept(setup.id());
+    others.forEach(this::sendDiscovery);
+    if (!others.isEmpty()) {
+      timers.startSingleTimer(RETRY, RETRY, setup.settings().electionTimeout().max());
+    }
+    if (++discoveryRounds > ROUNDS_BEFORE_REPORT) {
+      reportProblem();
+    }
+  }
+
+  private void reportProblem() {
+    var problem = problem();
+    var waitingTime = setup.settings().electionTimeout().max().multipliedBy(discoveryRounds);
+    var isWarning =
+        !problem.equals(missingFoundersText()) || waitingTime.compareTo(STARTUP_GRACE_PERIOD) > 0;
+    var event = new RaftEvent.GroupNotJoined(setup.group(), setup.id(), problem, isWarning);
+    if (!lastReport.equals(Optional.of(event))) {
+      lastReport = Optional.of(event);
+      peerEventLog.publish(event);
+    }
+  }
+
+  private void sendDiscovery(PeerId to) {
+    var receiverIncarnation =
+        Optional.ofNullable(discoveryRequests.get(to)).map(DiscoverGroup::incarnation);
+    var discoverGroup =
+        new DiscoverGroup(setup.id(), incarnation, discoveredFounders(), receiverIncarnation);
+    network().send(to, new Envelope(GroupId.NONE, discoverGroup));
+  }
+
+  // Problems.
+
+  public boolean hasIncarnationMismatch() {
+    return !formerGroup.equals(GroupId.NONE);
+  }
+
+  /**
+   * The text of {@link #problem} while founders have not started yet, or have not heard from each
+   * other yet.
+   */
+  private String missingFoundersText() {
+    var missing = new TreeSet<>(founders.peersExcept(setup.id()));
+    missing.removeAll(discoveryRequests.keySet());
+    return missing.isEmpty()
+        ? "waits until the founders "
+            + founders.voters()
+            + " have heard from each other and the first of them has founded the group. If this"
+            + " persists, check that all founders can reach each other"
+        : "waits for "
+            + missing
+            + ": a group is founded when all of its founders answer. Start the missing founders. If"
+            + " they are already running, compare the node addresses on all nodes";
+  }
+
+  /**
+   * Explains why this peer belongs to no group. The text continues a sentence that begins with the
+   * peer's id.
+   */
+  public String problem() {
+    if (hasIncarnationMismatch()) {
+      return "has lost its disk or was started with another data directory: the group with id "
+          + formerGroup
+          + " knows it under another incarnation. Restart it with its former data directory. If"
+          + " that directory is lost, remove "
+          + setup.id()
+          + " from the group (if it is still a member) and add it again";
+    }
+    var withDeletedGroup = new TreeSet<>(groupsOfOthers.keySet());
+    withDeletedGroup.removeIf(other -> !groupsOfOthers.get(other).equals(network().deletedGroup()));
+    if (!withDeletedGroup.isEmpty()) {
+      return "waits for "
+          + withDeletedGroup
+          + ", whose nodes still run the group with id "
+          + network().deletedGroup()
+          + " that was deleted on this node. Call RaftGroup.delete there as well, and spawn the"
+          + " group again";
+    }
+    if (!groupsOfOthers.isEmpty()) {
+      return "belongs to no group, but "
+          + groupsOfOthers.firstKey()
+          + " already belongs to the group with id "
+          + groupsOfOthers.get(groupsOfOthers.firstKey())
+          + ". Add "
+          + setup.id()
+          + " to that group";
+    }
+    if (founders.equals(Configuration.NONE)) {
+      return "belongs to no group and waits until a group adds it. Add "
+          + setup.id()
+          + " to an existing group, for example with `pekko-raft ctl add`";
+    }
+    return discoveryRequests.values().stream()
+        .filter(other -> founders.contains(other.from()))
+        .flatMap(other -> disagreementWith(other).stream())
+        .findFirst()
+        .orElseGet(this::missingFoundersText);
+  }
+
+  private Optional<String> disagreementWith(DiscoverGroup other) {
+    if (other.founders().equals(Configuration.NONE)) {
+      return Optional.of(
+          "can't found a group, because "
+              + other.from()
+              + " waits to join an existing one. Add "
+              + setup.id()
+              + " to that group as well");
+    }
+    return other.founders().voters().equals(founders.voters())
+        ? Optional.empty()
+        : Optional.of(
+            "can't found a group: it was started with the founders "
+                + founders.voters()
+                + ", but "
+                + other.from()
+                + " was started with "
+                + other.founders().voters()
+                + ". Start all founders with the same list of founders");
+  }
+}

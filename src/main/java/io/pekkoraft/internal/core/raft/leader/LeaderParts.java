@@ -1,0 +1,66 @@
+package io.pekkoraft.internal.core.raft.leader;
+
+import io.pekkoraft.PeerId;
+import io.pekkoraft.internal.core.raft.peer.Peer;
+import io.pekkoraft.internal.core.raft.peer.PeerFeature;
+import java.util.Optional;
+import java.util.function.Function;
+
+/** The parts of a leader, which exist for one term. This class only creates and holds them. */
+public record LeaderParts(
+    Replicator replicator,
+    Heartbeats heartbeats,
+    LeaderCommands commands,
+    LeaderSessions sessions,
+    LeaderReads reads,
+    LeaderMembership membership,
+    LeadershipTransfer transfer,
+    Successors successors) {
+
+  /**
+   * Creates the parts for a peer that has just won an election.
+   *
+   * @param whyUnfit see {@link PeerFeature#whyUnfit}
+   */
+  public static LeaderParts of(Peer peer, Function<PeerId, Optional<String>> whyUnfit) {
+    var context = peer.context();
+    var state = peer.state();
+    var outbox = peer.outbox();
+    var contact = peer.leaderContact();
+    var applier = peer.applier();
+    var replicator =
+        new Replicator(context, state, peer.persistence(), outbox, peer.snapshots(), contact);
+    var heartbeats = new Heartbeats(context, state, outbox, replicator);
+    var commands =
+        new LeaderCommands(
+            context,
+            state,
+            peer.persistence(),
+            peer.applyRetry(),
+            peer.snapshots(),
+            applier.decoded(),
+            replicator);
+    var successors = new Successors(context, state, contact, replicator, heartbeats, whyUnfit);
+    var transfer =
+        new LeadershipTransfer(
+            context,
+            state,
+            outbox,
+            applier,
+            peer.applyRetry(),
+            contact,
+            peer.transferReply(),
+            replicator,
+            successors);
+    return new LeaderParts(
+        replicator,
+        heartbeats,
+        commands,
+        new LeaderSessions(context, state, commands),
+        new LeaderReads(
+            context, state, outbox, applier, peer.readReplies(), replicator, heartbeats),
+        new LeaderMembership(context, state, contact, replicator, heartbeats, transfer, successors),
+        transfer,
+        successors);
+  }
+}
