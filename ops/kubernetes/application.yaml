@@ -29,7 +29,7 @@ data:
     }
     pekko-raft {
       data-dir = "/data/journal"
-      event-store { role = store, node-name = ${POD_NAME}, zone = ${?ZONE} }
+      placement { role = store, node-name = ${POD_NAME}, zone = ${?ZONE} }
       # Pods share machines and networks with others, so timeouts are longer than the defaults.
       election-timeout { min = 500ms, max = 1s }
       heartbeat-interval = 100ms

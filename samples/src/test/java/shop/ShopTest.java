@@ -30,7 +30,7 @@ class ShopTest {
         """
         NODE = 1
         shop.port = 0
-        pekko-raft { data-dir = "%1$s", event-store.replicas = 1, http.port = off }
+        pekko-raft { data-dir = "%1$s", placement.replicas = 1, http.port = off }
         pekko {
           remote.artery.canonical.port = %2$d
           management.http.port = %3$d

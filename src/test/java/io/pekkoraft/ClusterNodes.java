@@ -166,9 +166,9 @@ public final class ClusterNodes implements AutoCloseable {
             port,
             "pekko.cluster.roles",
             roles,
-            "pekko-raft.event-store.role",
+            "pekko-raft.placement.role",
             STORE_ROLE,
-            "pekko-raft.event-store.node-name",
+            "pekko-raft.placement.node-name",
             id,
             "pekko-raft.data-dir",
             data.toString());

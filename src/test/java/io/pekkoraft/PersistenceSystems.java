@@ -77,7 +77,7 @@ public final class PersistenceSystems implements AutoCloseable {
         pekko.cluster { roles = [%s], seed-nodes = %s, jmx.enabled = off }
         pekko.coordinated-shutdown.run-by-actor-system-terminate = off
         pekko.coordinated-shutdown.phases.cluster-exiting.timeout = 60s
-        pekko-raft.event-store { role = store, node-name = %s }
+        pekko-raft.placement { role = store, node-name = %s }
         pekko-raft.node.unreachable-after = 3s
         pekko-raft.election-timeout { min = 1s, max = 2s }
         """

@@ -22,7 +22,7 @@ class BonusJobTest {
   private static final String CLUSTER =
       """
       include "pekko-raft"
-      pekko-raft.event-store { replicas = 1, node-name = n1 }
+      pekko-raft.placement { replicas = 1, node-name = n1 }
       pekko.remote.artery.canonical { hostname = 127.0.0.1, port = %1$s }
       pekko.cluster { seed-nodes = ["pekko://app@127.0.0.1:%1$s"], jmx.enabled = off }
       pekko.coordinated-shutdown.phases.cluster-exiting.timeout = 60s

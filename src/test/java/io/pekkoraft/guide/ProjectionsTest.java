@@ -50,7 +50,7 @@ class ProjectionsTest {
         "node",
         """
         include "pekko-raft"
-        pekko-raft.event-store { replicas = 1 }
+        pekko-raft.placement { replicas = 1 }
         pekko.remote.artery.canonical { hostname = 127.0.0.1, port = %1$s }
         pekko.cluster { seed-nodes = ["pekko://app@127.0.0.1:%1$s"], jmx.enabled = off }
         pekko.coordinated-shutdown.run-by-actor-system-terminate = off

@@ -108,7 +108,7 @@ final class Nodes implements AutoCloseable {
             ports.get(node),
             "pekko.cluster.seed-nodes",
             ports.stream().map(port -> "pekko://model@127.0.0.1:" + port).toList(),
-            "pekko-raft.event-store.node-name",
+            "pekko-raft.placement.node-name",
             "n" + node,
             "pekko-raft.event-store.groups",
             groups,

@@ -69,7 +69,7 @@ class FencedCounterTest {
       options.add("-DNODE=" + number);
       options.add("-Dpekko.remote.artery.canonical.port=" + port);
       options.add("-Dpekko-raft.data-dir=" + DIRECTORY.resolve("data/" + this));
-      options.add("-Dpekko-raft.event-store.allow-ephemeral-storage=on");
+      options.add("-Dpekko-raft.placement.allow-ephemeral-storage=on");
       options.add("-Dlogback.configurationFile=" + ShopNode.RESOURCES.resolve("logback.xml"));
       options.add("-Djava.io.tmpdir=" + Files.createDirectories(DIRECTORY.resolve("data/tmp")));
       for (var i = 0; i < nodes.size(); i++) {

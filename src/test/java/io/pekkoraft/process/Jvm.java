@@ -62,7 +62,7 @@ final class Jvm {
       var classes = DIRECTORY.resolve("classes.txt");
       try (var cluster = new ShopCluster("archive", Shop.class, 1, number -> Host.LOOPBACK)) {
         var node = cluster.node(1);
-        node.set("pekko-raft.event-store.replicas = 1");
+        node.set("pekko-raft.placement.replicas = 1");
         node.set("pekko.cluster.seed-nodes = [" + node.seedNode() + "]");
         node.addJvmOption("-XX:DumpLoadedClassList=" + classes);
         cluster.start(1);

@@ -75,7 +75,7 @@ final class ShopCluster implements AutoCloseable {
     Files.createDirectories(directory);
     Runtime.getRuntime().addShutdownHook(killAtExit);
 
-    set("pekko-raft.event-store.allow-ephemeral-storage = on"); // The build may run in a container.
+    set("pekko-raft.placement.allow-ephemeral-storage = on"); // The build may run in a container.
     set(
         "pekko.discovery.config.services.shop.endpoints = "
             + nodes(1, 2, 3).stream().map(ShopNode::contactPoint).toList());

@@ -62,7 +62,7 @@ class ShopFaultsTest {
       cluster.set("shop.projection-witness = \"%s\"".formatted(story.projectionWitness()));
       // An instance must not leave its node just before the kill that is meant for it.
       cluster.set("pekko.cluster.sharded-daemon-process.sharding.rebalance-interval = 1h");
-      cluster.set("pekko-raft.event-store.role = disk");
+      cluster.set("pekko-raft.placement.role = disk");
       cluster.nodes(1, 2, 3).forEach(node -> node.set("pekko.cluster.roles = [disk]"));
 
       story.coldStart(ALL);

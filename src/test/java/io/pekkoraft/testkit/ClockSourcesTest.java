@@ -23,7 +23,7 @@ class ClockSourcesTest {
         1,
         3,
         hosts -> {
-          hosts.configure("pekko-raft.event-store.lost-after = 10 minutes");
+          hosts.configure("pekko-raft.placement.lost-after = 10 minutes");
           hosts.settle();
           var jobs = List.of(hosts.add(), hosts.add(), hosts.add());
           hosts.settle();

@@ -136,7 +136,7 @@ final class Host {
         ownSettings
             .withFallback(hosts.settings())
             .withValue(
-                "pekko-raft.event-store.node-name", ConfigValueFactory.fromAnyRef(name.value()));
+                "pekko-raft.placement.node-name", ConfigValueFactory.fromAnyRef(name.value()));
     try {
       hosts
           .world()

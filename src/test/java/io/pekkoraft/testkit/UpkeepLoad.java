@@ -58,7 +58,7 @@ final class UpkeepLoad {
         seed % 2 == 0 ? 2 : 1,
         hosts -> {
           hosts.configure(
-              "pekko-raft.event-store { erase-within = %ds, scrub.interval = %ds, lost-after = 1h }"
+              "pekko-raft { event-store { erase-within = %ds, scrub.interval = %ds }, placement.lost-after = 1h }"
                   .formatted(ERASE_WITHIN.toSeconds(), SCRUB_INTERVAL.toSeconds()));
           hosts.settle();
           story.accept(new UpkeepLoad(hosts));

@@ -17,7 +17,7 @@ public interface RestoreResult {
   /** The number of event groups, which needs no setting; 0 without an event store. */
   int groups();
 
-  /** The value for {@code pekko-raft.event-store.replicas}; 0 without an event store. */
+  /** The value for {@code pekko-raft.placement.replicas}; 0 without an event store. */
   int replicas();
 
   /** Whether the event store must run on Pekko Cluster, or must run without it. */

@@ -303,7 +303,7 @@ final class BackupCommand {
         if (result.cluster()) {
           println(
               "The cluster has no journal. Its nodes include \"pekko-raft-cluster\", with"
-                  + " pekko-raft.event-store.replicas = "
+                  + " pekko-raft.placement.replicas = "
                   + result.replicas()
                   + ".");
         }
@@ -312,7 +312,7 @@ final class BackupCommand {
       println(
           "Run the event store "
               + (result.cluster() ? "on" : "without")
-              + " Pekko Cluster, with pekko-raft.event-store.replicas = "
+              + " Pekko Cluster, with pekko-raft.placement.replicas = "
               + result.replicas()
               + " and pekko-raft.event-store.groups = "
               + result.groups()

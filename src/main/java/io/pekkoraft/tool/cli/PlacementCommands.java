@@ -103,7 +103,7 @@ final class PlacementCommands {
     ctl.println(summary(placement));
     if (placement.replicas() != placement.configuredReplicas()) {
       ctl.println(
-          "Set pekko-raft.event-store.replicas = "
+          "Set pekko-raft.placement.replicas = "
               + placement.replicas()
               + " on all nodes, as in the cluster. The node that answered has "
               + placement.configuredReplicas()

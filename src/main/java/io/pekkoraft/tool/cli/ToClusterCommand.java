@@ -47,7 +47,7 @@ final class ToClusterCommand extends JournalCommand.DirectoryCommand {
     println(
         String.format(
             Locale.ROOT,
-            "Start one node on each of %s, with pekko-raft.event-store.replicas = %d and"
+            "Start one node on each of %s, with pekko-raft.placement.replicas = %d and"
                 + " pekko-raft.event-store.groups = %d. Projections continue from their offsets."
                 + " Later writes to [%s] do not reach the cluster.",
             targets,

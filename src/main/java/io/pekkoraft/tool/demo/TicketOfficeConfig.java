@@ -10,7 +10,7 @@ import org.apache.pekko.actor.Address;
 
 /** Builds the Pekko configuration of a node of the ticket office demo. */
 final class TicketOfficeConfig {
-  private static final String REPLICAS = "pekko-raft.event-store.replicas";
+  private static final String REPLICAS = "pekko-raft.placement.replicas";
 
   private TicketOfficeConfig() {}
 
@@ -38,7 +38,7 @@ final class TicketOfficeConfig {
         Map.of(
             "pekko.cluster.seed-nodes",
             seeds.stream().map(Address::toString).toList(),
-            "pekko-raft.event-store.node-name",
+            "pekko-raft.placement.node-name",
             nodeName));
   }
 }

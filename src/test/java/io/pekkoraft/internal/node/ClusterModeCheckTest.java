@@ -39,7 +39,7 @@ class ClusterModeCheckTest {
         "include \"pekko-raft\", include \"pekko-raft-node\"",
         "pekko.cluster.seed-nodes = [\"pekko://app@127.0.0.1:1\"]",
         "pekko.cluster.downing-provider-class = other",
-        "pekko-raft.event-store.role = store"
+        "pekko-raft.placement.role = store"
       })
   void sideJob(String settings) {
     assertThatThrownBy(() -> systems.start("job", settings + freeAddress()))

@@ -100,7 +100,7 @@ class ClusterWithoutJournalTest {
   }
 
   private RaftGroup startAlone(String name) throws Exception {
-    nodes.configure("pekko-raft.event-store { replicas = 1, groups = 1 }");
+    nodes.configure("pekko-raft { placement.replicas = 1, event-store.groups = 1 }");
     return start(List.of(name));
   }
 

@@ -190,7 +190,7 @@ class StartChecksTest {
   void dataCenter() {
     var west = "pekko.cluster.multi-data-center.self-data-center = west";
     assertThatThrownBy(() -> systems.startNode("n1", "store", west))
-        .hasMessageContainingAll(west, "event-store.zone");
+        .hasMessageContainingAll(west, "placement.zone");
     assertThat(directory).isEmptyDirectory();
   }
 

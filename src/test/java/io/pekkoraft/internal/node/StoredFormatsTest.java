@@ -125,7 +125,7 @@ class StoredFormatsTest {
               clusterSettings()
                   + TENANT_SETTINGS
                   + StoredViews.SETTINGS
-                  + "pekko-raft.event-store.node-name = kept\n"
+                  + "pekko-raft.placement.node-name = kept\n"
                   + "pekko-raft.archive { interval = 100ms, machine-interval = 1d, location = \""
                   + archive
                   + "\" }");
@@ -480,7 +480,7 @@ class StoredFormatsTest {
     pekko.cluster { seed-nodes = ["pekko://app@127.0.0.1:%d"], jmx.enabled = off }
     pekko.projection.restart-backoff { min-backoff = 100ms, max-backoff = 1s }
     pekko.coordinated-shutdown.run-by-actor-system-terminate = off
-    pekko-raft.event-store { replicas = 1, groups = 3 }
+    pekko-raft { placement.replicas = 1, event-store.groups = 3 }
     pekko-raft { client.timeout = 60s, limits-for-tests.wal.segment-size = 64 KiB }
     """
         .formatted(port, port);

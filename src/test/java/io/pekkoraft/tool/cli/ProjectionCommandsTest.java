@@ -80,7 +80,8 @@ class ProjectionCommandsTest {
       """
       pekko.cluster.downing-provider-class = org.apache.pekko.cluster.NoDowning
       pekko-raft {
-        event-store { replicas = 1, groups = 2 }
+        placement.replicas = 1
+        event-store.groups = 2
         client.timeout = 30s
         http.admin-token = "%s"
       }

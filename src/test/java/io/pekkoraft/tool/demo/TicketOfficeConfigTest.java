@@ -34,6 +34,6 @@ class TicketOfficeConfigTest {
 
     assertThat(differences.stream().map(Map.Entry::getKey))
         .filteredOn(key -> !key.contains("ClusterDowningReason"))
-        .containsExactlyInAnyOrder("pekko.cluster.seed-nodes", "pekko-raft.event-store.node-name");
+        .containsExactlyInAnyOrder("pekko.cluster.seed-nodes", "pekko-raft.placement.node-name");
   }
 }

@@ -88,7 +88,7 @@ class MigrationNodeTest {
             + """
             pekko.remote.artery.canonical { hostname = 127.0.0.1, port = %s }
             pekko.cluster.seed-nodes = ["pekko://shop@127.0.0.1:%s"]
-            pekko-raft { data-dir = "%s", event-store { role = absent, replicas = 1 } }
+            pekko-raft { data-dir = "%s", placement { role = absent, replicas = 1 } }
             """;
     // The node starts first. Otherwise the refusal may end it before its start has returned.
     try (var node =

@@ -113,10 +113,10 @@ public final class DowningConfigCheck {
               + " not set the key.");
     }
     // A temporary store belongs to a test, which needs no failover of its single replica.
-    if (config.getInt("pekko-raft.event-store.replicas") < 3
+    if (config.getInt("pekko-raft.placement.replicas") < 3
         && !config.getBoolean(DataDirectory.TEMPORARY)) {
       warnings.add(
-          "With pekko-raft.event-store.replicas below 3, all members shut down when one voter of"
+          "With pekko-raft.placement.replicas below 3, all members shut down when one voter of"
               + " the group "
               + PlacementTable.GROUP
               + " stops. Use at least 3 replicas.");

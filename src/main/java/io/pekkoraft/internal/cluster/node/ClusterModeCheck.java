@@ -20,7 +20,7 @@ import org.apache.pekko.actor.typed.ActorSystem;
 final class ClusterModeCheck {
   private static final String PROVIDER = "pekko.actor.provider";
   private static final String SEED_NODES = "pekko.cluster.seed-nodes";
-  private static final String ROLE = "pekko-raft.event-store.role";
+  private static final String ROLE = "pekko-raft.placement.role";
 
   private ClusterModeCheck() {}
 
@@ -42,7 +42,7 @@ final class ClusterModeCheck {
   /** Whether the store is temporary and meant to be alone, as with {@code pekko-raft-test}. */
   private static boolean isTestStore(Config config) {
     return config.getBoolean(DataDirectory.TEMPORARY)
-        && config.getInt("pekko-raft.event-store.replicas") == 1
+        && config.getInt("pekko-raft.placement.replicas") == 1
         && !isSet(config, SEED_NODES);
   }
 
@@ -62,7 +62,7 @@ final class ClusterModeCheck {
               + ". This JVM would not see the cluster's events, and the cluster would never get its"
               + " writes. To use the cluster's store, join it: set pekko.actor.provider = cluster,"
               + " and give this JVM a port of its own. It needs no data directory if it lacks the"
-              + " role that pekko-raft.event-store.role names. "
+              + " role that pekko-raft.placement.role names. "
               + adviceForOneJvm(config)
               + ", and remove the cluster's settings. In a test, add include"
               + " classpath(\"pekko-raft-test\").");

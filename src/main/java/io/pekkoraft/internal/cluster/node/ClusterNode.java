@@ -89,7 +89,7 @@ public final class ClusterNode {
               + name
               + ": Pekko Raft does not support Pekko's data centers, because each of them manages"
               + " its members alone. Remove the setting. To spread the replicas over sites, set"
-              + " pekko-raft.event-store.zone.");
+              + " pekko-raft.placement.zone.");
     }
   }
 

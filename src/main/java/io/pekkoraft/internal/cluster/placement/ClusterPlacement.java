@@ -113,7 +113,7 @@ public final class ClusterPlacement implements Placement {
     if (Placement.hasDataDir(system)) {
       DurableStorage.require(system.settings().config(), system.address().getHost().orElseThrow());
     }
-    return PekkoCluster.of(system, configOf(system).getString("event-store.role"));
+    return PekkoCluster.of(system, configOf(system).getString("placement.role"));
   }
 
   /** Empty on a node without a data directory. */

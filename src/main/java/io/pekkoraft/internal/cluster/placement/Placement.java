@@ -68,7 +68,7 @@ public interface Placement {
   /** Whether this node holds replicas, instead of only sending commands. */
   static boolean hasDataDir(ActorSystem<?> system) {
     var config = system.settings().config();
-    var role = config.getString("pekko-raft.event-store.role");
+    var role = config.getString("pekko-raft.placement.role");
     return !isClusterNode(system)
         || role.isEmpty()
         || config.getStringList("pekko.cluster.roles").contains(role);

@@ -199,7 +199,7 @@ public final class PlacementOperations {
    * Starts or ends the draining of a node. All replicas of a draining node are moved to other
    * nodes.
    *
-   * @param node the name of the node, {@code pekko-raft.event-store.node-name}
+   * @param node the name of the node, {@code pekko-raft.placement.node-name}
    * @return completes when the change is stored, before the placement driver moves the replicas;
    *     fails with an {@link IllegalArgumentException} if there is no such node, or its data
    *     directory is lost

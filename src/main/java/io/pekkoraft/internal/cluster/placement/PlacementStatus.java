@@ -10,8 +10,8 @@ import java.util.Optional;
  * @param paused whether moving replicas and leaders is paused
  * @param replicas the number of replicas that each group should have
  * @param replicasToChange how many replicas have yet to be added or removed to reach that number
- * @param configuredReplicas {@code pekko-raft.event-store.replicas} on the reporting node, which
- *     has no effect on an existing cluster
+ * @param configuredReplicas {@code pekko-raft.placement.replicas} on the reporting node, which has
+ *     no effect on an existing cluster
  * @param groups the number of event groups, which is fixed while the store runs
  * @param dataDirs the data directories of all nodes, sorted by the names of the nodes
  * @param moves the replicas that are being moved
@@ -47,7 +47,7 @@ public record PlacementStatus(
     /** The data directory's node does not answer. */
     DOWN,
     /**
-     * The data directory's node has not answered for {@code pekko-raft.event-store.lost-after}, or
+     * The data directory's node has not answered for {@code pekko-raft.placement.lost-after}, or
      * was declared lost.
      */
     LOST

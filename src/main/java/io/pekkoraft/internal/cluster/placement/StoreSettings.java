@@ -6,7 +6,7 @@ import io.pekkoraft.internal.core.common.util.SettingsReader;
 import io.pekkoraft.internal.core.common.util.Slices;
 import org.apache.pekko.actor.typed.ActorSystem;
 
-/** The shape of the event store, from {@code pekko-raft.event-store}. */
+/** The number of event groups, and the number of replicas of each group in a new cluster. */
 public record StoreSettings(int groups, int replicas) {
 
   /**
@@ -19,7 +19,6 @@ public record StoreSettings(int groups, int replicas) {
   static StoreSettings of(Config config) {
     return new StoreSettings(
         SettingsReader.count(config, "pekko-raft.event-store.groups", Slices.COUNT),
-        SettingsReader.count(
-            config, "pekko-raft.event-store.replicas", PlacementRules.MAX_REPLICAS));
+        SettingsReader.count(config, "pekko-raft.placement.replicas", PlacementRules.MAX_REPLICAS));
   }
 }

@@ -82,7 +82,7 @@ public record ClusterStatus(
   /**
    * A node, with or without a data directory.
    *
-   * @param name {@code pekko-raft.event-store.node-name}; without an event store, the id of the
+   * @param name {@code pekko-raft.placement.node-name}; without an event store, the id of the
    *     node's peer
    * @param down whether the node does not answer, although the cluster still counts on it. It does
    *     not count on a node without replicas that has left in order

@@ -17,7 +17,7 @@ import org.apache.pekko.actor.typed.ActorSystem;
  * <p>Replicas move to new nodes and away from lost ones automatically. The future of each change
  * fails with a {@link io.pekkoraft.RaftException} if the Raft group that stores the placement has
  * no quorum. It fails with an {@link IllegalStateException} until the event store has started on
- * enough nodes ({@code pekko-raft.event-store.replicas}).
+ * enough nodes ({@code pekko-raft.placement.replicas}).
  */
 public final class PlacementAdmin {
   private final PlacementOperations operations;
@@ -58,7 +58,7 @@ public final class PlacementAdmin {
    * {@link #status} shows when the node is {@link PlacementStatus.State#DRAINED}. Until it is
    * stopped, the node can still read and write through the others.
    *
-   * @param node the name of the node, {@code pekko-raft.event-store.node-name}
+   * @param node the name of the node, {@code pekko-raft.placement.node-name}
    * @return completes when the change is stored, before the replicas move; fails with an {@link
    *     IllegalArgumentException} if there is no such node
    */
@@ -69,7 +69,7 @@ public final class PlacementAdmin {
   /**
    * Reverts {@link #drain}: the node may have replicas again.
    *
-   * @param node the name of the node, {@code pekko-raft.event-store.node-name}
+   * @param node the name of the node, {@code pekko-raft.placement.node-name}
    * @return completes when the change is stored; fails with an {@link IllegalArgumentException} if
    *     there is no such node
    */
@@ -107,7 +107,7 @@ public final class PlacementAdmin {
 
   /**
    * Recreates the replicas of a dead node on other nodes now, without waiting for {@code
-   * pekko-raft.event-store.lost-after}. No write is lost, and the node may still return.
+   * pekko-raft.placement.lost-after}. No write is lost, and the node may still return.
    *
    * @return completes when the change is stored; fails with an {@link IllegalArgumentException} if
    *     there is no such node, or it still answers

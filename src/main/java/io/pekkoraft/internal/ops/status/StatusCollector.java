@@ -300,7 +300,7 @@ final class StatusCollector {
   }
 
   private String configuredName() {
-    var name = system.settings().config().getString("pekko-raft.event-store.node-name");
+    var name = system.settings().config().getString("pekko-raft.placement.node-name");
     return name.isEmpty()
         ? self.getHost().map(host -> host + ":" + self.getPort().orElseThrow()).orElse("local")
         : name;
@@ -360,7 +360,7 @@ final class StatusCollector {
         .address()
         .map(usages::get)
         .filter(usage -> usage.disk().isEmpty())
-        .map(usage -> "Only nodes with the role in pekko-raft.event-store.role store data.");
+        .map(usage -> "Only nodes with the role in pekko-raft.placement.role store data.");
   }
 
   private static List<Replica> replicasOn(String node, Stream<Group> groups) {

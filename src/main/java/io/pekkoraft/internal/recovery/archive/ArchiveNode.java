@@ -286,7 +286,7 @@ public final class ArchiveNode {
       return new LastSeenSegment(
           location, new LastSeenSegment.Identity(List.of(""), ""), Optional.empty(), it -> {});
     }
-    var name = system.settings().config().getString("pekko-raft.event-store.node-name");
+    var name = system.settings().config().getString("pekko-raft.placement.node-name");
     var names =
         placement
             .node()

@@ -33,7 +33,7 @@ class DowningConfigCheckTest {
     "pekko.cluster.gossip-interval, 1s",
     "pekko.cluster.sharding.use-lease, other",
     "pekko.management.cluster.bootstrap.join-decider.class, other",
-    "pekko-raft.event-store.replicas, 2"
+    "pekko-raft.placement.replicas, 2"
   })
   void reported(String key, String value) {
     assertThat(warnings(key + " = " + value)).singleElement().asString().contains(key);

@@ -48,7 +48,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 @FourEventLoops
 class PlacementOverNodesTest {
   private static final String TWO_GROUPS = "pekko-raft.event-store.groups = 2";
-  private static final String ONE_REPLICA = TWO_GROUPS + ", pekko-raft.event-store.replicas = 1";
+  private static final String ONE_REPLICA = TWO_GROUPS + ", pekko-raft.placement.replicas = 1";
   private static final String SPLIT_BRAIN_RESOLVER =
       "pekko.cluster.downing-provider-class ="
           + " org.apache.pekko.cluster.sbr.SplitBrainResolverProvider";
@@ -125,7 +125,7 @@ class PlacementOverNodesTest {
     nodes.initAll();
     awaitValue(() -> ctl.apply("replicas 3 --no-wait").err(), String::isEmpty);
     assertThat(ctl.apply("replicas 3").exits(0).out())
-        .contains("Set pekko-raft.event-store.replicas = 3");
+        .contains("Set pekko-raft.placement.replicas = 3");
 
     awaitValue(
         () -> await(placement("n2").status()).dataDirs(),

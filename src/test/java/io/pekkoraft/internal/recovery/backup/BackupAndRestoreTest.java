@@ -202,7 +202,7 @@ class BackupAndRestoreTest {
   @DisplayName("plain groups can get other peers")
   void otherPeers() throws Exception {
     restore(backup, shared.resolve("other"), "--replicas", 1, "--peers", "x").exits(0);
-    var system = systems.start("other", SETTINGS + "pekko-raft.event-store { replicas = 1 }");
+    var system = systems.start("other", SETTINGS + "pekko-raft.placement { replicas = 1 }");
     assertThat(Node.get(system).store().groups()).hasSize(3);
     var sum = RaftGroup.spawn(system, "sum", PeerId.setOf("x"), SumMachine::new);
     assertThat(await(sum.read(new SumMachine.Get()))).isEqualTo(42);

@@ -156,7 +156,7 @@ class BackupOverNodesTest {
             Map.of(
                 "pekko-raft.data-dir",
                 data.toString(),
-                "pekko-raft.event-store.replicas",
+                "pekko-raft.placement.replicas",
                 1,
                 "pekko-raft.event-store.groups",
                 GROUPS));

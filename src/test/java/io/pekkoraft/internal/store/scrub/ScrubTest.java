@@ -126,7 +126,8 @@ class ScrubTest {
             "n1",
             """
             include "pekko-raft"
-            pekko-raft.event-store { replicas = 1, node-name = n1, scrub { %2$s } }
+            pekko-raft.placement { replicas = 1, node-name = n1 }
+            pekko-raft.event-store.scrub { %2$s }
             pekko-raft.limits-for-tests.event-store.scrub { %3$s }
             pekko.remote.artery.canonical { hostname = 127.0.0.1, port = %1$s }
             pekko.cluster { seed-nodes = ["pekko://app@127.0.0.1:%1$s"], jmx.enabled = off }

@@ -57,7 +57,7 @@ public record FirstTable(NodeDirectory directory, List<ClusterMember> members, i
     var silent = silentMembers();
     return "This node knows no placement yet. If the cluster has none, it is created when "
         + replicas
-        + " nodes with a data directory are present (pekko-raft.event-store.replicas), and all"
+        + " nodes with a data directory are present (pekko-raft.placement.replicas), and all"
         + " members have answered. Nodes with a data directory so far: "
         + dataDirs().stream().map(DataDir::node).toList()
         + (silent.isEmpty() ? "" : ". Nodes that have not answered yet: " + silent)

@@ -34,7 +34,7 @@ public final class SeedNodes {
               + self
               + ", but "
               + replicas
-              + " nodes are expected (pekko-raft.event-store.replicas). After a restart, this node"
+              + " nodes are expected (pekko-raft.placement.replicas). After a restart, this node"
               + " would form a cluster of its own and never find the others. List the first nodes"
               + " of the cluster in pekko.cluster.seed-nodes, in the same order on each node.");
     }

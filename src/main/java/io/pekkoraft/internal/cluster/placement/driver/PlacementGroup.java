@@ -33,7 +33,7 @@ public final class PlacementGroup {
   public static IllegalStateException noTable() {
     return new IllegalStateException(
         "No placement is known yet. The placement is created when Pekko Raft has started on"
-            + " enough nodes (pekko-raft.event-store.replicas).");
+            + " enough nodes (pekko-raft.placement.replicas).");
   }
 
   /**

@@ -18,7 +18,7 @@ import java.util.stream.Stream;
 public final class DurableStorage {
   private static final String DATA_DIR = "pekko-raft.data-dir";
   private static final String DEFAULT_DATA_DIR = "data/journal";
-  private static final String ALLOW = "pekko-raft.event-store.allow-ephemeral-storage";
+  private static final String ALLOW = "pekko-raft.placement.allow-ephemeral-storage";
   private static final Path MOUNT_INFO = Path.of("/proc/self/mountinfo");
   private static final Pattern LOOPBACK = Pattern.compile("localhost|127(\\.\\d+){3}|\\[?::1]?");
 
@@ -117,7 +117,7 @@ public final class DurableStorage {
               + kind.get()
               + ", so restarting the nodes would destroy the cluster's data. Use a persistent"
               + " volume (on Kubernetes, a StatefulSet), or leave the data to other nodes with"
-              + " pekko-raft.event-store.role. If the data may be lost, set "
+              + " pekko-raft.placement.role. If the data may be lost, set "
               + ALLOW
               + " = on.");
     }

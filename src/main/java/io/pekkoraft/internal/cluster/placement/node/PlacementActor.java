@@ -530,7 +530,7 @@ public final class PlacementActor extends AbstractBehavior<PlacementActor.Messag
           .getLog()
           .warn(
               "The cluster keeps {} replicas of each group, but this node has"
-                  + " pekko-raft.event-store.replicas = {}, which applies only to a new cluster."
+                  + " pekko-raft.placement.replicas = {}, which applies only to a new cluster."
                   + " Correct the setting, or change the cluster with `pekko-raft ctl replicas`.",
               current.replicas(),
               setup.replicas());

@@ -7,7 +7,7 @@ import org.apache.pekko.actor.Address;
 
 /**
  * The settings of a node's data directory, and of the placement of replicas. {@code reference.conf}
- * describes each of them under {@code pekko-raft.event-store}.
+ * describes each of them under {@code pekko-raft.placement}.
  */
 public record PlacementSettings(String nodeName, String zone, int capacity, Duration lostAfter) {
   /**
@@ -37,7 +37,7 @@ public record PlacementSettings(String nodeName, String zone, int capacity, Dura
   }
 
   private static IllegalArgumentException invalid(String key, String valueAndRule) {
-    return new IllegalArgumentException("pekko-raft.event-store." + key + " = " + valueAndRule);
+    return new IllegalArgumentException("pekko-raft.placement." + key + " = " + valueAndRule);
   }
 
   /**
@@ -46,7 +46,7 @@ public record PlacementSettings(String nodeName, String zone, int capacity, Dura
    * @throws IllegalArgumentException if a value is out of range; the message names the setting
    */
   public static PlacementSettings create(Config raft, Address node) {
-    var config = raft.getConfig("event-store");
+    var config = raft.getConfig("placement");
     var name = config.getString("node-name");
     return new PlacementSettings(
         name.isEmpty() ? node.getHost().get() + ":" + node.getPort().get() : name,

@@ -3,6 +3,7 @@ package io.pekkoraft.internal.core.common.settings;
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
 import com.typesafe.config.ConfigUtil;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.regex.Pattern;
@@ -53,8 +54,21 @@ public final class UnknownSettingsCheck {
           "Pekko Raft does not know the settings "
               + unknown
               + ". Compare their names with its reference.conf, and correct or remove them. Move"
-              + " settings of your own out of pekko-raft.");
+              + " settings of your own out of pekko-raft."
+              + adviceForMovedKeys(unknown));
     }
+  }
+
+  /** Version 0.3.0 had the settings of the placement in the section of the event store. */
+  private static String adviceForMovedKeys(List<String> unknown) {
+    var advice = new StringBuilder();
+    for (var key : unknown) {
+      var moved = key.replace(ROOT + ".event-store.", "placement.");
+      if (LISTED.contains(moved)) {
+        advice.append(" Rename " + key + " to " + ROOT + "." + moved + ".");
+      }
+    }
+    return advice.toString();
   }
 
   /** Like {@link #refuseInSection}, for a whole configuration. */

@@ -43,7 +43,7 @@ class DurableStorageTest {
   })
   @DisplayName("ephemeral storage is refused, unless the setting or a loopback address allows it")
   void ephemeral(String directory, String kind) {
-    var allow = "event-store.allow-ephemeral-storage = ";
+    var allow = "placement.allow-ephemeral-storage = ";
     assertThatThrownBy(() -> DurableStorage.require(config(directory, ""), HOST, CONTAINER))
         .hasMessageContainingAll(directory, kind, allow + "on");
     assertThatThrownBy(

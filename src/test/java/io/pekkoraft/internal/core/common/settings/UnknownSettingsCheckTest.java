@@ -35,6 +35,13 @@ class UnknownSettingsCheckTest {
                 + " pekko-raft.persistence.query.max-offset-length]");
   }
 
+  @Test
+  @DisplayName("the error gives the new name of a placement setting of 0.3.0")
+  void movedKey() {
+    assertThatThrownBy(() -> UnknownSettingsCheck.refuseInSection(section("event-store.zone = a")))
+        .hasMessageEndingWith("Rename pekko-raft.event-store.zone to pekko-raft.placement.zone.");
+  }
+
   @ParameterizedTest
   @DisplayName("the keys of dispatchers, priorities and plugins are known")
   @ValueSource(

@@ -94,10 +94,10 @@ class ConsoleBrowserTest {
   private static Config placeOf(String node) {
     var zone = Map.of("n1", "west", "n2", "north", "n3", "east").get(node);
     return ConfigFactory.parseString(
-        "pekko.cluster.app-version = 2.4.1, pekko-raft.event-store.role = store\n"
+        "pekko.cluster.app-version = 2.4.1, pekko-raft.placement.role = store\n"
             + (zone == null
                 ? ""
-                : "pekko.cluster.roles = [store], pekko-raft.event-store.zone = " + zone));
+                : "pekko.cluster.roles = [store], pekko-raft.placement.zone = " + zone));
   }
 
   @BeforeAll
@@ -126,7 +126,7 @@ class ConsoleBrowserTest {
                       TOKEN,
                       "pekko-raft.event-store.groups",
                       16,
-                      "pekko-raft.event-store.node-name",
+                      "pekko-raft.placement.node-name",
                       name,
                       "pekko.cluster.seed-nodes",
                       seeds.stream().map(Address::toString).toList()))
