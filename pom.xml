@@ -119,12 +119,6 @@
   <dependencies>
     <!-- What an application gets with the library. -->
     <dependency>
-      <!-- Stores the events of entities. -->
-      <groupId>org.rocksdb</groupId>
-      <artifactId>rocksdbjni</artifactId>
-      <version>${rocksdb.version}</version>
-    </dependency>
-    <dependency>
       <groupId>io.netty</groupId>
       <artifactId>netty-handler</artifactId>
       <version>${netty.version}</version>
@@ -186,6 +180,13 @@
     </dependency>
 
     <!-- Dependencies of optional features. Applications add them: see docs/guide/dependencies.md. -->
+    <dependency>
+      <!-- For the replicated journal. -->
+      <groupId>org.rocksdb</groupId>
+      <artifactId>rocksdbjni</artifactId>
+      <version>${rocksdb.version}</version>
+      <optional>true</optional>
+    </dependency>
     <dependency>
       <groupId>io.netty</groupId>
       <artifactId>netty-transport-native-epoll</artifactId>

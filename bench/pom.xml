@@ -33,6 +33,7 @@
     <pekko.version>1.7.0</pekko.version>
     <pekko-projection.version>1.0.0</pekko-projection.version>
     <pcollections.version>4.0.2</pcollections.version>
+    <rocksdb.version>11.8.1</rocksdb.version>
     <sofajraft.version>1.4.1</sofajraft.version>
     <jgroups-raft.version>1.1.4.Final</jgroups-raft.version>
     <microraft.version>0.7</microraft.version>

@@ -33,6 +33,12 @@
       <version>${pekko-raft.version}</version>
     </dependency>
     <dependency>
+      <!-- The journal's storage engine. The package counter does not need it. -->
+      <groupId>org.rocksdb</groupId>
+      <artifactId>rocksdbjni</artifactId>
+      <version>11.8.1</version>
+    </dependency>
+    <dependency>
       <groupId>org.apache.pekko</groupId>
       <artifactId>pekko-cluster-sharding-typed_2.13</artifactId>
     </dependency>

@@ -31,6 +31,11 @@
       <artifactId>pekko-raft_2.13</artifactId>
       <version>${pekko-raft.version}</version>
     </dependency>
+    <dependency>
+      <groupId>org.rocksdb</groupId>
+      <artifactId>rocksdbjni</artifactId>
+      <version>11.8.1</version>
+    </dependency>
 
     <dependency>
       <groupId>org.apache.pekko</groupId>

@@ -16,6 +16,10 @@ import io.pekkoraft.SumMachine;
 import io.pekkoraft.javadsl.RaftGroup;
 import io.pekkoraft.javadsl.RaftSettings;
 import io.pekkoraft.lock.Locks;
+import java.io.File;
+import java.io.FileOutputStream;
+import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -23,14 +27,19 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.function.Supplier;
+import java.util.jar.JarEntry;
+import java.util.jar.JarFile;
+import java.util.jar.JarOutputStream;
+import javax.tools.ToolProvider;
 import org.apache.pekko.actor.ActorSystem;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.rocksdb.RocksDB;
 
-/** What docs/guide/dependencies.md promises to an application that excludes RocksDB. */
+/** What docs/guide/dependencies.md promises to an application without a usable RocksDB. */
 @FullTier
 class WithoutRocksDbTest {
   @TempDir private Path directory;
@@ -44,11 +53,94 @@ class WithoutRocksDbTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"pekko-raft", "pekko-raft-persistence"})
-  @DisplayName("with an include for the journal, the actor system does not start, and says why")
-  void journal(String include) {
-    assertThatThrownBy(() -> runWithoutRocksDb(StartWithInclude.class, include))
+  @DisplayName("with an include for the journal, the start fails early, and shows the lines to add")
+  void journal(String include) throws IOException {
+    var documented =
+        GuideTest.codeBlocks(Path.of("docs", "guide", "dependencies.md"), "xml").get(1);
+
+    assertThatThrownBy(() -> startWith(include, List.of()))
         .isInstanceOf(IllegalStateException.class)
-        .hasMessageContainingAll("org.rocksdb:rocksdbjni", "Add it to the dependencies");
+        .hasMessageContainingAll(documented.indent(2), "libraryDependencies", "implementation(");
+    assertThat(Path.of("pom.xml"))
+        .content()
+        .contains(documented.replaceAll("(?s).*<version>(.*)</version>.*", "<rocksdb.version>$1<"));
+    assertThat(data()).doesNotExist();
+  }
+
+  @Test
+  @DisplayName("with an older RocksDB, the start fails early, and names both versions")
+  void olderVersion() throws IOException {
+    var jar = stubOfRocksDb("11.1.2");
+
+    assertThatThrownBy(() -> startWith("pekko-raft", List.of(jar)))
+        .hasMessageContainingAll("has RocksDB 11.1.2", "<version>11.8.1</version>");
+    assertThat(data()).doesNotExist();
+  }
+
+  @Test
+  @DisplayName("with the jar of RocksDB for another platform, the start fails early, and says so")
+  void otherPlatform() throws Exception {
+    var jar = rocksDbWithoutNativeLibraries();
+
+    assertThatThrownBy(() -> startWith("pekko-raft", List.of(jar)))
+        .hasMessageContainingAll("no native library for this platform", "classifier");
+    assertThat(data()).doesNotExist();
+  }
+
+  /** Compiles the few methods of RocksDB that a node calls before it knows the version. */
+  private File stubOfRocksDb(String version) throws IOException {
+    var classes = Files.createDirectory(directory.resolve("classes"));
+    var rocksDb =
+        Files.writeString(
+            directory.resolve("RocksDB.java"),
+            """
+            package org.rocksdb;
+            public class RocksDB {
+              public static class Version { public String toString() { return "%s"; } }
+              public static Version rocksdbVersion() { return new Version(); }
+              public static void loadLibrary() {}
+            }
+            """
+                .formatted(version));
+    var loader =
+        Files.writeString(
+            directory.resolve("NativeLibraryLoader.java"),
+            """
+            package org.rocksdb;
+            public class NativeLibraryLoader {
+              public static NativeLibraryLoader getInstance() { return new NativeLibraryLoader(); }
+              public void loadLibrary(String directory) {}
+            }
+            """);
+    String[] arguments = {"-d", classes.toString(), rocksDb.toString(), loader.toString()};
+    assertThat(ToolProvider.getSystemJavaCompiler().run(null, null, null, arguments)).isZero();
+    return classes.toFile();
+  }
+
+  private File rocksDbWithoutNativeLibraries() throws Exception {
+    var original = RocksDB.class.getProtectionDomain().getCodeSource().getLocation().toURI();
+    var copy = directory.resolve("copy.jar").toFile();
+    try (var source = new JarFile(new File(original));
+        var target = new JarOutputStream(new FileOutputStream(copy))) {
+      for (var entry : source.stream().filter(it -> it.getName().endsWith(".class")).toList()) {
+        target.putNextEntry(new JarEntry(entry.getName()));
+        source.getInputStream(entry).transferTo(target);
+      }
+    }
+    return copy;
+  }
+
+  private Path data() {
+    return directory.resolve("data");
+  }
+
+  private void startWith(String include, List<File> jars) throws Exception {
+    IsolatedClassPath.run(
+        StartWithInclude.class,
+        jar -> !jar.startsWith("rocksdbjni"),
+        jars,
+        include,
+        data().toString());
   }
 
   private static String runWithoutRocksDb(
@@ -57,13 +149,25 @@ class WithoutRocksDbTest {
         program, jar -> !jar.startsWith("rocksdbjni"), List.of(), argument);
   }
 
-  public record StartWithInclude(String include) implements Callable<String> {
+  public record StartWithInclude(String include, String data) implements Callable<String> {
     @Override
     public String call() throws Exception {
       var config =
           ConfigFactory.parseString(
-              "include \"%s\"\ninclude \"pekko-raft-test\"".formatted(include));
-      var system = ActorSystem.create("app", ConfigFactory.load(config));
+              """
+              include "%s"
+              pekko-raft.data-dir = "%s"
+              pekko.remote.artery.canonical { hostname = "127.0.0.1", port = 0 }
+              pekko.cluster.seed-nodes = [%s]
+              """
+                  .formatted(
+                      include,
+                      data,
+                      include.equals("pekko-raft") ? "\"pekko://app@127.0.0.1:1\"" : ""));
+      // ConfigFactory.load would let the build's system property override the data directory.
+      var system =
+          ActorSystem.create(
+              "app", config.withFallback(ConfigFactory.defaultReference()).resolve());
       system.terminate();
       await(system.getWhenTerminated());
       return "started";

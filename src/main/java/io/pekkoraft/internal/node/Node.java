@@ -16,6 +16,7 @@ import io.pekkoraft.internal.recovery.backup.BackupNode;
 import io.pekkoraft.internal.recovery.backup.BackupScope;
 import io.pekkoraft.internal.recovery.backup.MachineSnapshots;
 import io.pekkoraft.internal.store.client.EventClient;
+import io.pekkoraft.internal.store.rocksdb.RocksDbDependency;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 import org.apache.pekko.Done;
@@ -56,6 +57,9 @@ public final class Node implements Extension {
       storeSettings = Optional.of(EventStore.Settings.of(system, raft));
     }
     ClusterNode.checkSettings(system, environment.isReal);
+    if (storeSettings.isPresent() && environment.isReal && Placement.hasDataDir(system)) {
+      RocksDbDependency.require();
+    }
     DataDirectory.requireNoRestore(DataDirectory.of(system), IllegalStateException::new);
     if (!config.hasPath(MIGRATING)) {
       DataDirectory.requireNoMigration(DataDirectory.of(system));

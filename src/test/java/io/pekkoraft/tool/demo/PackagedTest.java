@@ -271,8 +271,7 @@ class PackagedTest {
     try (var entities =
         DemoProcess.ofProgram(
             EntityApplication.class, classPath, "-Dpekko-raft.data-dir=" + data)) {
-      entities.awaitLine(
-          Pattern.compile("The replicas of the event store need org.rocksdb:rocksdbjni"));
+      entities.awaitLine(Pattern.compile("The journal of Pekko Raft needs RocksDB"));
     }
   }
 }

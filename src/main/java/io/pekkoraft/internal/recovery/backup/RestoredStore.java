@@ -3,8 +3,8 @@ package io.pekkoraft.internal.recovery.backup;
 import io.pekkoraft.admin.GroupId;
 import io.pekkoraft.internal.core.common.files.DataDirectory;
 import io.pekkoraft.internal.core.common.util.EpochMicros;
-import io.pekkoraft.internal.core.common.util.OptionalDependency;
 import io.pekkoraft.internal.store.rocksdb.LocalFiles;
+import io.pekkoraft.internal.store.rocksdb.RocksDbDependency;
 import io.pekkoraft.internal.store.rocksdb.StorageEngine;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -113,7 +113,7 @@ final class RestoredStore {
    */
   private void withGroups(
       int oldCount, long assigned, BiConsumer<StagedGroups, GroupRewrite> fill) {
-    OptionalDependency.ROCKSDB.requireFor("The replicas of the event store");
+    RocksDbDependency.require();
     var places = new TreeMap<Integer, List<Path>>();
     for (var node = 0; node < directories.size(); node++) {
       for (var group : cluster.eventGroupsIn(ids.get(node))) {

@@ -4,7 +4,6 @@ import io.pekkoraft.internal.core.common.files.DataDirectory;
 import io.pekkoraft.internal.core.common.files.FormatMarker;
 import io.pekkoraft.internal.core.common.settings.PeerSettings;
 import io.pekkoraft.internal.core.common.settings.TestPlugins;
-import io.pekkoraft.internal.core.common.util.OptionalDependency;
 import io.pekkoraft.internal.core.common.util.SystemClock;
 import io.pekkoraft.internal.core.raft.persistence.MemoryBudget;
 import io.pekkoraft.internal.store.Workload;
@@ -64,7 +63,6 @@ public final class StoreRuntime {
   }
 
   static NodeStore start(ActorSystem<?> system) {
-    OptionalDependency.ROCKSDB.requireFor("The replicas of the event store");
     return new StoreRuntime(system).start();
   }
 

@@ -74,26 +74,35 @@ public final class NativeLibrary {
       return Optional.of(
           "It needs the C++ runtime: install the package libstdc++ (Alpine: `apk add libstdc++`;"
               + " Debian and Ubuntu: `apt-get install libstdc++6`)");
-    } else if (message.contains("was not found inside JAR")) {
+    } else if (message.matches("(?s).* found inside (the )?JAR.*")) {
       return Optional.of(
-          "The class path has no build for this platform: declare org.rocksdb:rocksdbjni without a"
-              + " classifier, and keep its native files in your jar");
+          "The jar of RocksDB has no native library for this platform: declare"
+              + " org.rocksdb:rocksdbjni with the classifier of this platform, or without a"
+              + " classifier. If you merge jars, keep the files librocksdbjni*");
     }
     return Optional.empty();
   }
 
   /**
-   * Another library of the application, such as Kafka Streams, may have brought an older RocksDB.
+   * Checks the version and the platform of RocksDB before a data directory is open. Only the native
+   * library knows its version, so this method loads it.
    */
-  static void requireVersion() {
-    var version = RocksDB.rocksdbVersion();
-    if (version.getMajor() < 11 || version.getMajor() == 11 && version.getMinor() < 8) {
-      throw new Failure(
-          "The application has RocksDB "
-              + version
-              + ". Declare org.rocksdb:rocksdbjni 11.8 or later.",
-          null);
+  static void check() {
+    try {
+      load();
+      requireVersion();
+    } catch (Failure e) {
+      if (adviceOnSystem(e.getCause()).isPresent()) {
+        throw e;
+      }
+      // The temporary directory is unusable. The store loads and checks the library later, through
+      // its own directory.
     }
+  }
+
+  /** Checks the version of the library that has been loaded. */
+  static void requireVersion() {
+    RocksDbDependency.requireVersion(RocksDB.rocksdbVersion().toString());
   }
 
   private static void unpackAndLoad(Path directory) throws IOException {

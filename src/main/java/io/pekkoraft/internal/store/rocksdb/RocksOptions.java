@@ -162,8 +162,10 @@ final class RocksOptions implements AutoCloseable {
           new String[] {Long.toString(bytes), Integer.toString(growthPercent)});
     } catch (ReflectiveOperationException e) {
       throw new StorageEngine.Failure(
-          "An erasure can't replace the MANIFEST with this version of RocksDB. Use the version of"
-              + " org.rocksdb:rocksdbjni that Pekko Raft declares.",
+          "An erasure can't replace the MANIFEST with this version of RocksDB. Use"
+              + " org.rocksdb:rocksdbjni:"
+              + RocksDbDependency.TESTED_VERSION
+              + ".",
           e);
     }
   }

@@ -19,6 +19,7 @@ class NativeLibraryTest {
           /lib/libstdc++.so.6: version GLIBCXX_3.4.29 not found                 | newer base image
           Error loading shared library ld-linux-x86-64.so.2                     | ROCKSDB_MUSL_LIBC
           librocksdbjni-linux64-musl.so was not found inside JAR.               | classifier
+          Neither a or b were found inside the JAR, and there is no fallback.   | classifier
           failed to map segment from shared object                              | noexec
           """)
   void advice(String error, String advice) {

@@ -26,8 +26,7 @@ public enum OptionalDependency {
       SupportedStack.pekkoModule("persistence-query"), "org.apache.pekko.persistence.query.Offset"),
   PROMETHEUS(
       "io.micrometer:micrometer-registry-prometheus",
-      "io.micrometer.prometheusmetrics.PrometheusMeterRegistry"),
-  ROCKSDB("org.rocksdb:rocksdbjni 11.8", "org.rocksdb.RocksDB");
+      "io.micrometer.prometheusmetrics.PrometheusMeterRegistry");
 
   private final String artifact;
   private final List<String> classNames;
