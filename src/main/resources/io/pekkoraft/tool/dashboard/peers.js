@@ -145,7 +145,7 @@ function facts(peer) {
     parts.push(follower.state === 'SNAPSHOT' ? 'receiving a snapshot' : 'probed by the leader');
   }
   parts.push(`applied ${number(peer.applied)}`);
-   else if (peer.electionTimer) {
+  if (peer.electionTimer) {
     parts.push(`timeout ${peer.electionTimer.totalMillis} ms`);
   }
   return parts.join(' \u00b7 ');

@@ -118,9 +118,9 @@ function draw(circle, peer) {
   attribute(circle.group, 'aria-label', `${peer.id}, ${role}; show actions`);
   attribute(circle.sub, 'y', places.get(peer.id).y < CENTER.y - 60 ? -radius - 17 : radius + 27);
   text(circle.sub, peer.isolated ? `${role}, isolated` : role);
-  // The remaining election timeout, as last reported. 
+  // The remaining election timeout, as last reported.
   const timer = peer.electionTimer;
-  const part = timer && timer.totalMillis > 0  ? Math.min(1, timer.remainingMillis / timer.totalMillis) : 0;
+  const part = timer && timer.totalMillis > 0 ? Math.min(1, timer.remainingMillis / timer.totalMillis) : 0;
   attribute(circle.wait, 'stroke-dasharray', part > 0 ? `${(part * 100).toFixed(1)} 200` : '0 200');
   circle.wait.style.visibility = part > 0 ? 'visible' : 'hidden';
 }
