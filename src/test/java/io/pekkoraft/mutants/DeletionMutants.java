@@ -32,7 +32,7 @@ final class DeletionMutants {
             edit(
                 "internal/projection/state/ProjectionHolds.java",
                 "RebuildRules.unreadParts(projection)",
-                "List.<Feed>of()")),
+                "List.<io.pekkoraft.internal.store.Feed>of()")),
         mutant(
             "a rebuild forgets the tags whose instances have not started again",
             WAIT,
