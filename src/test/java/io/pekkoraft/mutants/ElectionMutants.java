@@ -141,8 +141,8 @@ final class ElectionMutants {
             "own: an election begins soon after the leader's process has stopped",
             Story.RESTARTED_LEADER,
             edit(
-                "internal/core/raft/role/Follower.java",
-                ".onMessage(PeerDown.class, this::onPeerDown)",
+                "internal/core/raft/feature/failover/LeaderWatch.java",
+                "handlers.add(PeerDown.class, this::onPeerDown);",
                 "")),
         mutant(
             "a newer term without a vote is not persisted",

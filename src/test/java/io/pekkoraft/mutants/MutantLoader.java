@@ -29,6 +29,7 @@ final class MutantLoader extends ClassLoader {
   private static final PackageDependencies PACKAGES =
       PackageDependencies.of(
           Path.of("target/classes"),
+          Path.of("target/test-classes/io/pekkoraft/internal/core/raft/follower"),
           Path.of("target/test-classes/io/pekkoraft/internal/store"),
           Path.of("target/test-classes/io/pekkoraft/internal/projection"),
           Path.of("target/test-classes/io/pekkoraft/internal/recovery/archive"),

@@ -192,7 +192,7 @@ enum Story implements LongFunction<String> {
       new UnitTests(
           "core.group.client.RaftClientActorTest$SessionExpiry#pausesAfterUnusedSession")),
   MISMATCH_REPORT(1, new UnitTests("core.raft.peer.IncarnationTest#configurationOfADeposedLeader")),
-  AWAITED_SNAPSHOT(1, new UnitTests("core.raft.role.SnapshotInstallerTest$Receiving#isBehind")),
+  AWAITED_SNAPSHOT(1, new UnitTests("core.raft.follower.SnapshotInstallerTest$Receiving#isBehind")),
   INTERRUPTED_SEGMENT_STARTS(1, new UnitTests("core.raft.wal.JournalCrashTest#interruptedStarts")),
   COPY_AFTER_PARTITION(1, new UnitTests("store.transfer.CopyTest#partition")),
   LOSSY_COPY_SOURCE(1, new UnitTests("store.transfer.CopyTest#sourceIsBehindAndLosesRequests")),
