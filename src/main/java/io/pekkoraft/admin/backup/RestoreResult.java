@@ -17,10 +17,10 @@ public interface RestoreResult {
   /** The number of event groups, which needs no setting; 0 without an event store. */
   int groups();
 
-  /** The value for {@code pekko-raft.placement.replicas}; 0 without an event store. */
+  /** The value for {@code pekko-raft.placement.replicas}; 0 if there are only plain groups. */
   int replicas();
 
-  /** Whether the event store must run on Pekko Cluster, or must run without it. */
+  /** Whether the nodes must run on Pekko Cluster, or must run without it. */
   boolean cluster();
 
   /** The peers of each plain group by its name, in the order of the directories. */

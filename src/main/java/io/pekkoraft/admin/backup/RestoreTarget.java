@@ -82,6 +82,7 @@ public final class RestoreTarget {
   /**
    * Sets the number of event groups, from 1 to 1024. The default is the former number. Another one
    * makes the restore rewrite all keys, which takes longer. Offsets, views and queries continue.
+   * For the backup of a cluster without the journal, this method adds an empty journal.
    */
   public RestoreTarget withGroups(int count) {
     return new RestoreTarget(directories, replicas, cluster, peers, Optional.of(count), zones);

@@ -45,8 +45,8 @@ public final class NodeEnvironment extends Setup {
 
   private static NodeEnvironment real() {
     var cores = Runtime.getRuntime().availableProcessors();
-    // Unlike a method reference, the lambda loads no class of the store until it is called.
+
     return new NodeEnvironment(
-        ClusterPlacement::new, () -> new ReplicaStateMachine(), cores, Long.MAX_VALUE, true);
+        ClusterPlacement::new, ReplicaStateMachine::new, cores, Long.MAX_VALUE, true);
   }
 }

@@ -61,8 +61,9 @@ public final class ProjectionAdmin {
 
   ProjectionAdmin(ActorSystem<?> system) {
     this.system = system;
+    var client = Node.get(system).client(); // Starts the store, which the monitor needs.
     this.monitor = ClusterMonitor.get(system).projections().orElseThrow();
-    this.reader = new ProjectionReader(system, Node.get(system).client(), monitor);
+    this.reader = new ProjectionReader(system, client, monitor);
     this.callbacks = RaftDispatchers.clients(system);
   }
 

@@ -45,6 +45,7 @@ import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
 import org.apache.pekko.cluster.Cluster;
 import org.apache.pekko.coordination.lease.javadsl.LeaseProvider;
+import org.apache.pekko.persistence.testkit.PersistenceTestKitPlugin;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.DisplayName;
@@ -165,6 +166,45 @@ class ClusterWithoutJournalTest {
                 .out())
         .contains("The cluster has no journal");
     assertThat(await(start(List.of("r1", "r2", "r3")).read(new Get()))).isEqualTo(3);
+  }
+
+  @Test
+  @DisplayName("a node is drained to a new one, and the cluster restarts from its disks")
+  void drainAndRestart() throws Exception {
+    await(start(THREE).propose(new Add(4)));
+    nodes.start("n4");
+    init("n4");
+    var endpoint = endpointOf("n1");
+    awaitValue(() -> readiness("n4"), List::isEmpty);
+
+    assertThat(ctl(endpoint, "drain n3").exits(0).out()).contains("can be stopped");
+    nodes.stop("n3");
+    var remaining = List.of("n1", "n2", "n4");
+    for (var name : remaining) {
+      nodes.kill(name);
+    }
+
+    Shell.run("journal", "verify", path("n4")).exits(0);
+    assertThat(await(start(remaining).read(new Get()))).isEqualTo(4);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"cluster", "local"})
+  @DisplayName(
+      "a test runs machine groups beside Pekko's persistence test kit, with either provider")
+  void inTests(String provider) throws Exception {
+    var own =
+        "include \"pekko-raft-cluster\"\ninclude \"pekko-raft-test\"\npekko.actor.provider = "
+            + provider;
+    var config = PersistenceTestKitPlugin.config().withFallback(ConfigFactory.parseString(own));
+    var system = ActorSystem.create(Behaviors.empty(), "app", ConfigFactory.load(config));
+    try {
+      assertThat(await(ClusterRaft.get(system).init("sum", SumMachine::new).propose(new Add(1))))
+          .isEqualTo(1);
+    } finally {
+      system.terminate();
+      await(system.getWhenTerminated());
+    }
   }
 
   @Test

@@ -3,6 +3,7 @@ package io.pekkoraft.internal.ops.status;
 import io.pekkoraft.admin.Problem;
 import io.pekkoraft.admin.backup.ArchiveStatus;
 import io.pekkoraft.internal.cluster.node.ClockStatus;
+import io.pekkoraft.internal.cluster.node.Includes;
 import io.pekkoraft.internal.cluster.placement.MachineGroups;
 import io.pekkoraft.internal.cluster.placement.PlacementStatus;
 import io.pekkoraft.internal.cluster.placement.cluster.NodeRoster;
@@ -183,6 +184,21 @@ public final class ClusterMonitor implements Extension {
     var recent =
         traffic.recent(SystemClock.of(system).nanoTime(), EntityTraffic.get(system).snapshot());
     var isOpen = RaftNode.find(system).filter(RaftNode::isOpenToAnyone).isPresent();
+    var gate = PeerRegistry.get(system).gate();
+    if (Includes.isWithoutJournal(system.settings().config())) {
+      return disk.get()
+          .thenApply(
+              own ->
+                  new NodeUsage(
+                      own,
+                      recent,
+                      List.of(),
+                      isOpen,
+                      clock(),
+                      List.of(),
+                      Optional.empty(),
+                      gate.refusal()));
+    }
     return disk.get()
         .thenApply(
             own ->
@@ -194,7 +210,7 @@ public final class ClusterMonitor implements Extension {
                     clock(),
                     ScrubStatus.get(system).disputed(),
                     ScrubStatus.get(system).late(),
-                    PeerRegistry.get(system).gate().refusal()));
+                    gate.refusal()));
   }
 
   private void sampleTraffic() {

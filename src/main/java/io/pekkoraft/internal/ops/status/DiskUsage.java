@@ -1,11 +1,13 @@
 package io.pekkoraft.internal.ops.status;
 
+import io.pekkoraft.internal.cluster.node.Includes;
 import io.pekkoraft.internal.core.common.files.DataDirectory;
 import io.pekkoraft.internal.core.common.files.DirectorySize;
 import io.pekkoraft.internal.ops.adminapi.ClusterStatus.Disk;
 import io.pekkoraft.internal.store.replica.NodeStore;
 import io.pekkoraft.internal.store.scrub.ScrubStatus;
 import java.io.File;
+import java.util.List;
 import java.util.Optional;
 import org.apache.pekko.actor.typed.ActorSystem;
 
@@ -16,16 +18,23 @@ final class DiskUsage {
   /** Empty if there is no data directory. Blocks. */
   static Optional<Disk> of(ActorSystem<?> system) {
     var directory = new File(DataDirectory.of(system));
-    return directory.isDirectory()
-        ? Optional.of(
-            new Disk(
-                DirectorySize.of(directory),
-                NodeStore.ifUsed(system).map(NodeStore::retainedBytes).orElse(0L),
-                directory.getUsableSpace(),
-                directory.getTotalSpace(),
-                NodeStore.ifUsed(system).filter(NodeStore::isDiskFull).isPresent(),
-                ScrubStatus.get(system).damage(),
-                ScrubStatus.get(system).outvoted()))
-        : Optional.empty();
+    if (!directory.isDirectory()) {
+      return Optional.empty();
+    }
+    var size = DirectorySize.of(directory);
+    var free = directory.getUsableSpace();
+    var total = directory.getTotalSpace();
+    if (Includes.isWithoutJournal(system.settings().config())) {
+      return Optional.of(new Disk(size, 0, free, total, false, List.of(), List.of()));
+    }
+    return Optional.of(
+        new Disk(
+            size,
+            NodeStore.ifUsed(system).map(NodeStore::retainedBytes).orElse(0L),
+            free,
+            total,
+            NodeStore.ifUsed(system).filter(NodeStore::isDiskFull).isPresent(),
+            ScrubStatus.get(system).damage(),
+            ScrubStatus.get(system).outvoted()));
   }
 }
