@@ -84,7 +84,7 @@ final class SimulatedFailureDetector {
         if (hasEnded(peer, uid)) {
           lastPings.computeIfPresent(peer, (key, last) -> last.uid() == uid ? null : last);
           watchedUids.remove(peer);
-          world.runAs(node, () -> watcher.tell(new PeerDown(peer, uid, true)));
+          world.runAs(node, () -> watcher.tell(new PeerDown(peer, uid)));
         }
       }
     }

@@ -28,7 +28,7 @@ final class DurabilityMutants {
                 "a follower replies to a heartbeat before its term is on disk",
                 "§5.1",
                 Story.CHAOS,
-                edit("internal/core/raft/role/Follower.java", "&& isTermAndPromiseDurable()", ""))
+                edit("internal/core/raft/role/Follower.java", "|| !isTermAndPromiseDurable()", ""))
             .withFirstSeed(222),
         mutant(
             "the outbox releases messages before the writes that they depend on are durable",
@@ -63,7 +63,7 @@ final class DurabilityMutants {
             Story.PAUSED_LEADER,
             edit(
                 "internal/core/raft/role/Leader.java",
-                "replicator.stageNew(); abandonRequests();",
+                "replicator.stageNewEntries(); abandonRequests();",
                 "abandonRequests();")));
   }
 
@@ -94,8 +94,8 @@ final class DurabilityMutants {
                         + " this.pending = context.pending;"),
                 edit(
                     "internal/core/raft/role/Leader.java",
-                    "stageNew(); abandonRequests();",
-                    "stageNew();"),
+                    "stageNewEntries(); abandonRequests();",
+                    "stageNewEntries();"),
                 edit(
                     "internal/core/raft/role/Role.java",
                     "features.onApplied(index, entry, outcome);",
@@ -124,8 +124,8 @@ final class DurabilityMutants {
                 Story.CHAOS,
                 edit(
                     "internal/core/raft/role/Leader.java",
-                    "stageNew(); abandonRequests();",
-                    "stageNew();"))
+                    "stageNewEntries(); abandonRequests();",
+                    "stageNewEntries();"))
             .withFirstSeed(4));
   }
 }

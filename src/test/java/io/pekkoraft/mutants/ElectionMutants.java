@@ -23,7 +23,8 @@ final class ElectionMutants {
                 edit(
                     "internal/core/raft/role/RoleTransitions.java",
                     "new Follower(peer, this, leader);",
-                    "new Follower(peer.state().forgetVote(peer), this, leader);"),
+                    "new Follower(current == null ? peer : peer.state().forgetVote(peer), this,"
+                        + " leader);"),
                 edit(
                     "internal/core/raft/peer/PeerState.java",
                     "Term term() {",

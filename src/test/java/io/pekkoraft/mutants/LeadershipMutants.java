@@ -39,13 +39,14 @@ final class LeadershipMutants {
             "own: a stalled disk causes no outage",
             Story.STALLED_DISK,
             edit(
-                "internal/core/raft/role/Role.java",
-                "return isEligible() && !features.forbids(Action.LEAD);",
-                "return isEligible();"),
-            edit(
                 "internal/core/raft/feature/disk/DiskStallDetector.java",
-                "action == Action.CAMPAIGN ||",
-                "")),
+                "return isStalled &&",
+                "return false &&"),
+            edit(
+                "internal/core/raft/feature/disk/StalledLeaderTransfer.java",
+                "private void onCheckDisk(",
+                "public boolean forbids(Action action) { return action == Action.LEAD &&"
+                    + " detector.isStalled(); } private void onCheckDisk(")),
         mutant(
             "a leadership transfer that times out is never aborted",
             "thesis §3.10",

@@ -19,7 +19,7 @@ final class Mutants {
   static final Mutant.Edit PROBE_FROM_MATCH =
       edit(
           "internal/core/raft/rules/replication/Progress.java",
-          "leaderLog.lastThatCouldMatch(hint).index().min(previous.previous()).max(match).next();",
+          "candidate.min(beforeRejected).max(match).next();",
           "match.next();");
 
   /** A correct variant of the leader, which must not be caught. */

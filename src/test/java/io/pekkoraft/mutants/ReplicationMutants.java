@@ -141,9 +141,9 @@ final class ReplicationMutants {
                 "followers.all().values().forEach(Progress::heartbeat);",
                 ""),
             edit(
-                "internal/core/raft/leader/Replicator.java",
-                "} else if (asked.contains(follower)) { send(",
-                "} else if (asked.contains(follower) && progress.maySend()) { send(")),
+                "internal/core/raft/leader/Heartbeats.java",
+                "&& asked.contains(follower))",
+                "&& asked.contains(follower) && progress.maySend())")),
         mutant(
             "a leader acts on replies to messages that it sent before its current probe",
             "§5.3",

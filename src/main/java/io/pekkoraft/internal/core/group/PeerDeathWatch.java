@@ -79,7 +79,7 @@ public final class PeerDeathWatch {
     var hasStopped =
         !registry.uidOf(peerKey).equals(OptionalLong.of(uid))
             && (watch.isLocal() || registry.hasNodeEnded(peerKey, uid));
-    return hasStopped ? Optional.of(new PeerDown(peerKey.peer(), uid, true)) : Optional.empty();
+    return hasStopped ? Optional.of(new PeerDown(peerKey.peer(), uid)) : Optional.empty();
   }
 
   private final class GroupFailureDetector implements PeerFailureDetector {

@@ -3,33 +3,55 @@
  * are injected, so the same code runs in the simulator. References such as §5.2 and Figure 2 point
  * to the extended version of the Raft paper, and "thesis" means Ongaro's dissertation.
  *
- * <p>To follow <b>an election</b>, read these classes in the package {@code role}, in this order:
+ * <h2>One election</h2>
  *
  * <ol>
- *   <li>{@code Follower.onElectionTimeout} starts the election when {@code peer.ElectionTimer}
- *       expires.
- *   <li>{@code PreCandidate} asks whether the peer could win (thesis §9.6).
- *   <li>{@code Candidate} starts a term, requests the votes and counts them.
- *   <li>{@code Role.onEnvelope} and {@code Role.onRequestVote} are the voter's side, in any role.
- *   <li>{@code Leader.start} announces the winner.
+ *   <li>{@code peer.ElectionTimer} expires, and {@code role.Follower.onElectionTimeout} reacts.
+ *   <li>{@code role.PreCandidate} asks whether the peer could win (thesis §9.6).
+ *   <li>{@code role.Candidate} starts a term, requests the votes and counts them.
+ *   <li>{@code role.Role} has the voter's side, in {@code onEnvelope} and {@code onRequestVote}.
+ *   <li>{@code role.Leader.start} sends the winner's first {@code AppendEntries}.
  * </ol>
  *
- * <p>To follow <b>a command</b>, start at {@code role.Leader}, whose four numbered rules send the
- * heartbeats, append the command, replicate it and commit it.
+ * <p>A call such as {@code become.leader()} only creates the next role and calls its {@code start}.
+ *
+ * <h2>One command</h2>
+ *
+ * <p>Start at {@code role.Leader}, whose four numbered sections send the heartbeats, append the
+ * command, replicate it and commit it.
  *
  * <ol>
  *   <li>{@code leader.LeaderCommands} appends the command, and later replies to the client.
- *   <li>{@code leader.Replicator} sends the entry, and {@code leader.Heartbeats} sends the messages
- *       without entries.
- *   <li>{@code Follower.onAppendEntries} stores and acknowledges the entry.
- *   <li>{@code Role.onFlush} and {@code Role.onStored} write to the disk, while {@code peer.Outbox}
- *       holds back the messages that rely on the write.
- *   <li>{@code rules.replication.CommitRule} decides when the entry is committed, and {@code
- *       Role.commitThrough} applies it.
+ *   <li>{@code leader.Replicator} sends the entry to the followers.
+ *   <li>{@code role.Role} checks the term of each message, writes to the disk, and applies entries.
+ *   <li>{@code role.Follower.onAppendEntries} stores and acknowledges the entry.
+ *   <li>{@code rules.replication.CommitRule} decides when the entry is committed.
+ *   <li>{@code leader.Heartbeats} sends the periodic messages, which also carry the commit index.
  * </ol>
  *
- * <p>The package {@code feature} has the additions that are in neither the paper nor the thesis.
- * The roles reach them only through {@code peer.PeerFeature}, and you can skip those calls at a
- * first reading.
+ * <h2>The state of Figure 2</h2>
+ *
+ * <table>
+ * <caption>The paper's variables in the code</caption>
+ * <tr><td>currentTerm, votedFor<td>{@code state.termAndVote()}
+ * <tr><td>log[]<td>{@code state.log()}
+ * <tr><td>commitIndex<td>{@code state.log().committed()}
+ * <tr><td>lastApplied<td>{@code peer.applier().lastApplied()}
+ * <tr><td>nextIndex[], matchIndex[]<td>{@code next()} and {@code match()} of each follower's {@code Progress}
+ * </table>
+ *
+ * <h2>What to skip at a first reading</h2>
+ *
+ * <ul>
+ *   <li>Calls of {@code features}. They lead to the package {@code feature}, which has the
+ *       functions that neither the paper nor the thesis describes, such as timers and the repair of
+ *       lost data.
+ *   <li>Heartbeat <em>rounds</em> and <em>leases</em>, which serve reads (thesis §6.4). A round is
+ *       a numbered set of heartbeats, and a lease is a follower's promise not to vote for a while.
+ *   <li><em>Incarnations</em> and the sender check, which detect a peer that has lost its disk
+ *       (thesis §3.8).
+ *   <li>Limits on memory, and tuning that only changes when a message is sent or a timer expires:
+ *       deferred followers, coalesced heartbeats, leader priorities and stretched timeouts.
+ * </ul>
  */
 package io.pekkoraft.internal.core.raft;

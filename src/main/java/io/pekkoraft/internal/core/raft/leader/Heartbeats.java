@@ -6,12 +6,12 @@ import io.pekkoraft.admin.LogPosition;
 import io.pekkoraft.internal.core.raft.peer.Outbox;
 import io.pekkoraft.internal.core.raft.peer.PeerContext;
 import io.pekkoraft.internal.core.raft.peer.PeerState;
-import io.pekkoraft.internal.core.raft.protocol.PeerMessage.AppendEntries;
 import io.pekkoraft.internal.core.raft.rules.log.EntryBatch;
 import io.pekkoraft.internal.core.raft.rules.replication.HeartbeatRounds;
 import io.pekkoraft.internal.core.raft.rules.replication.Progress;
 import io.pekkoraft.internal.core.raft.rules.replication.QuorumFirst;
 import java.util.ArrayList;
+import java.util.List;
 import java.util.Set;
 
 /**
@@ -48,78 +48,104 @@ public final class Heartbeats {
     this.lastIndexAtRegularHeartbeat = state.log().lastIndex();
   }
 
-  /** Sends a heartbeat to all followers at once. */
-  public void sendNow() {
-    send(/* mayCoalesce= */ false);
-  }
-
   /**
-   * Sends a regular heartbeat, which may wait briefly to be combined with those of other groups.
+   * Sends the heartbeat of this interval to all followers. The transport may delay the messages
+   * briefly, to combine them with the heartbeats of other groups.
    */
-  public void sendToAllFollowers() {
-    quorumFirst.intervalEnded(
-        state.log().lastIndex().value() - lastIndexAtRegularHeartbeat.value());
-    lastIndexAtRegularHeartbeat = state.log().lastIndex();
-    roundBeforeRegularHeartbeat = rounds.last();
-    replicator.catchUp().snapshots().tick();
-    var behindBulk = new ArrayList<PeerId>();
-    for (var follower : followers.all().entrySet()) {
-      if (follower.getValue().hasBulkInFlight()) {
-        behindBulk.add(follower.getKey());
-      }
-    }
-    send(/* mayCoalesce= */ true);
-    behindBulk.forEach(this::sendOutOfBand);
+  public void sendPeriodic() {
+    endInterval();
+    var busyLinks = followersWithBulkInFlight();
+    sendToAll(/* mayCoalesce= */ true);
+    busyLinks.forEach(this::sendOutOfBand);
   }
 
-  /** See {@link AppendEntries#mayOvertake}. */
-  private void sendOutOfBand(PeerId follower) {
-    outbox.sendNow(follower, replicator.appendEntries(LogPosition.ORIGIN, EntryBatch.EMPTY));
+  /** Sends an additional heartbeat to all followers, without any delay. */
+  public void sendImmediately() {
+    sendToAll(/* mayCoalesce= */ false);
   }
 
-  /** A follower that is being probed is probed again, in case the last probe was lost. */
-  private void send(boolean mayCoalesce) {
+  private void sendToAll(boolean mayCoalesce) {
     lastHeartbeatAtNanos = context.nanoTime();
-    followers.all().values().forEach(Progress::heartbeat);
-    beginRound(followers.all().keySet(), mayCoalesce);
+    followers.all().values().forEach(Progress::heartbeat); // Lets a lost probe be sent again.
+    sendRound(followers.all().keySet(), mayCoalesce);
   }
 
-  /** Begins a round with all followers, which does not count as their next heartbeat. */
-  void beginRound() {
-    beginRound(followers.all().keySet(), /* mayCoalesce= */ false);
-  }
-
-  /**
-   * Begins a round and asks only the fastest followers that make up a quorum, if they are known. If
-   * one of these peers does not answer, the replies to the next heartbeat can confirm the round.
-   */
-  void beginRoundWithFastestQuorum() {
-    var fastest = rounds.fastestQuorum(state.configuration());
-    beginRound(fastest.isEmpty() ? followers.all().keySet() : fastest, /* mayCoalesce= */ false);
-  }
-
-  private void beginRound(Set<PeerId> asked, boolean mayCoalesce) {
+  /** Sends each follower in {@code asked} the entries that it lacks, or else an empty message. */
+  private void sendRound(Set<PeerId> asked, boolean mayCoalesce) {
     followers.beginRound();
     if (asked.containsAll(followers.all().keySet())) {
       rounds.sentToAll();
       quorumFirst.releaseThrough(state.log().lastIndex());
     }
-    replicator.sendEntriesOrHeartbeat(asked, mayCoalesce);
+    replicator.stageNewEntries();
+    followers
+        .all()
+        .forEach(
+            (follower, progress) -> {
+              if (!replicator.sendMissingEntries(follower, progress) && asked.contains(follower)) {
+                replicator.sendHeartbeat(follower, progress, mayCoalesce);
+              }
+            });
     rounds.updateConfirmed(state.configuration()); // The leader alone may be a quorum.
+  }
+
+  /** Sends a round to all followers, for reads or new members. It does not replace a heartbeat. */
+  void sendRound() {
+    sendRound(followers.all().keySet(), /* mayCoalesce= */ false);
+  }
+
+  /**
+   * Sends a round only to the fastest followers that make up a quorum, if they are known. If one of
+   * these peers does not answer, the replies to the next heartbeat can confirm the round.
+   */
+  void sendRoundToFastestQuorum() {
+    var fastest = rounds.fastestQuorum(state.configuration());
+    sendRound(fastest.isEmpty() ? followers.all().keySet() : fastest, /* mayCoalesce= */ false);
+  }
+
+  /** Updates the bookkeeping that counts time in heartbeat intervals. */
+  private void endInterval() {
+    quorumFirst.intervalEnded(
+        state.log().lastIndex().value() - lastIndexAtRegularHeartbeat.value());
+    lastIndexAtRegularHeartbeat = state.log().lastIndex();
+    roundBeforeRegularHeartbeat = rounds.last();
+    replicator.catchUp().snapshots().tick();
+  }
+
+  private List<PeerId> followersWithBulkInFlight() {
+    var result = new ArrayList<PeerId>();
+    followers
+        .all()
+        .forEach(
+            (follower, progress) -> {
+              if (progress.hasBulkInFlight()) {
+                result.add(follower);
+              }
+            });
+    return result;
+  }
+
+  /**
+   * Sends a heartbeat that may overtake large entries on a slow link. The ordinary heartbeat waits
+   * behind those entries, and could arrive after the follower's election timer has expired.
+   */
+  private void sendOutOfBand(PeerId follower) {
+    outbox.sendNow(follower, replicator.appendEntries(LogPosition.ORIGIN, EntryBatch.EMPTY));
   }
 
   /** Sends heartbeats on time even if the timer's message waits in a full mailbox. */
   public void sendIfOverdue() {
-    if (isDue()) {
-      sendNow();
+    if (isOverdue()) {
+      sendImmediately();
     }
   }
 
   /**
-   * Whether a heartbeat must not wait for the timer. The timer is always a little late, and a
-   * second heartbeat just before it would cost each deferred follower another write.
+   * Returns whether a heartbeat interval has passed without a heartbeat. A leader that defers
+   * followers waits half an interval longer for its timer, because each heartbeat makes those
+   * followers write.
    */
-  private boolean isDue() {
+  private boolean isOverdue() {
     var interval = context.settings().heartbeatInterval().toNanos();
     return context.nanoTime() - lastHeartbeatAtNanos
         >= interval + (quorumFirst.isActive() ? interval / 2 : 0);

@@ -54,8 +54,12 @@ public final class LeaderMembership implements KnownPeers {
   private final Heartbeats heartbeats;
   private final LeadershipTransfer transfer;
   private final Successors successors;
+  private final long electedAtNanos;
 
   private Optional<ChangeMembership> currentChange = Optional.empty();
+
+  /** A request that came too early: see {@link #awaitsFirstReplies}. */
+  private Optional<ChangeMembership> deferred = Optional.empty();
 
   private final SortedMap<PeerId, CatchUpMonitor> catchingUp = new TreeMap<>();
 
@@ -90,6 +94,7 @@ public final class LeaderMembership implements KnownPeers {
     this.heartbeats = heartbeats;
     this.transfer = transfer;
     this.successors = successors;
+    this.electedAtNanos = context.nanoTime();
     knownIncarnations.put(state.id(), state.incarnation());
     // The previous leader may not have notified these peers. A replica that was moved away is
     // deleted by its node, so it would not answer.
@@ -113,12 +118,37 @@ public final class LeaderMembership implements KnownPeers {
             new CatchUpMonitor(
                 state.log().lastIndex(), leaderContact.clock().now(), catchUpLimits()));
       }
-      heartbeats.beginRound(); // Sends entries to the new peers at once.
+      heartbeats.sendRound(); // Sends entries to the new peers at once.
       requiredRound = followers.rounds().last();
       appendIfCaughtUp();
     } catch (ChangeRefused refusal) {
-      request.replyTo().tell(StatusReply.error(refusal));
+      var needsReplies =
+          refusal.reason() == ChangeRefused.Reason.NOT_READY
+              || refusal.reason() == ChangeRefused.Reason.NO_QUORUM;
+      if (needsReplies && awaitsFirstReplies()) {
+        deferred = Optional.of(request);
+      } else {
+        request.replyTo().tell(StatusReply.error(refusal));
+      }
     }
+  }
+
+  /**
+   * Returns whether this leader is so new that it cannot judge a change yet, because it has not
+   * committed an entry of its term, or does not know which followers are available. A client may
+   * well request a change at that moment, for example to remove the former leader after a transfer.
+   */
+  private boolean awaitsFirstReplies() {
+    var age = context.nanoTime() - electedAtNanos;
+    return age < leaderContact.electionTimeout().max().toNanos()
+        && (replicator.firstOwnIndex().isAfter(state.log().committed())
+            || !knownIncarnations.keySet().containsAll(state.otherVoters()));
+  }
+
+  private void retryDeferred() {
+    var waiting = deferred;
+    deferred = Optional.empty();
+    waiting.ifPresent(this::request);
   }
 
   private void requireNoChangeOrTransfer() {
@@ -127,11 +157,12 @@ public final class LeaderMembership implements KnownPeers {
           ChangeRefused.Reason.IN_PROGRESS,
           state.id() + " is transferring leadership. Try again shortly.");
     }
-    if (currentChange.isPresent()) {
+    var other = currentChange.or(() -> deferred);
+    if (other.isPresent()) {
       throw new ChangeRefused(
           ChangeRefused.Reason.IN_PROGRESS,
           "Another membership change is under way: "
-              + currentChange.get().change()
+              + other.get().change()
               + ". Try again when that change has ended.");
     }
   }
@@ -275,7 +306,7 @@ public final class LeaderMembership implements KnownPeers {
     before.peersExcept(state.id()).stream()
         .filter(other -> !configuration.contains(other))
         .forEach(this::notifyRemovedPeer);
-    replicator.sendNewEntries();
+    replicator.sendNewEntriesToAll();
   }
 
   /**
@@ -283,6 +314,7 @@ public final class LeaderMembership implements KnownPeers {
    * the client.
    */
   public void continueChange() {
+    retryDeferred();
     state
         .membership()
         .afterJoint(state.log().committed(), replicator.firstOwnIndex())
@@ -424,6 +456,7 @@ public final class LeaderMembership implements KnownPeers {
   }
 
   public void onHeartbeat() {
+    retryDeferred();
     checkCatchUp();
     for (var id : List.copyOf(removedPeers.keySet())) {
       if (removedPeers.get(id).countHeartbeat()) {
@@ -440,6 +473,12 @@ public final class LeaderMembership implements KnownPeers {
 
   /** Fails the waiting requests, because this peer no longer leads. */
   public void abandon() {
+    deferred.ifPresent(
+        request ->
+            request
+                .replyTo()
+                .tell(StatusReply.error(new RaftException.NotLeader(Optional.empty()))));
+    deferred = Optional.empty();
     if (catchingUp.isEmpty()) {
       completeRequest(
           StatusReply.error(

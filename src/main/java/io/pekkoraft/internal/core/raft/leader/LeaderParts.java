@@ -31,15 +31,10 @@ public record LeaderParts(
     var replicator =
         new Replicator(context, state, peer.persistence(), outbox, peer.snapshots(), contact);
     var heartbeats = new Heartbeats(context, state, outbox, replicator);
-    var commands =
-        new LeaderCommands(
-            context,
-            state,
-            peer.persistence(),
-            peer.applyRetry(),
-            peer.snapshots(),
-            applier.decoded(),
-            replicator);
+    var admission =
+        new CommandAdmission(
+            context, state, peer.persistence(), peer.applyRetry(), peer.snapshots());
+    var commands = new LeaderCommands(context, state, admission, applier.decoded(), replicator);
     var successors = new Successors(context, state, contact, replicator, heartbeats, whyUnfit);
     var transfer =
         new LeadershipTransfer(

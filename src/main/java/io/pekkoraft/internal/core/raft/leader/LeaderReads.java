@@ -83,7 +83,6 @@ public final class LeaderReads {
             context.settings().reads().maxClockDrift());
   }
 
-  /** Whether no read waits for its reply. */
   private boolean isFull() {
     return reads.size() >= context.settings().limits().maxPendingReads();
   }
@@ -160,9 +159,9 @@ public final class LeaderReads {
       // A follower that waits for a read index also needs the commit index, which the round's
       // messages carry. The round is then sent to all followers.
       if (previousRoundReads + reads.waiting() >= MIN_READS_FOR_QUORUM_ONLY && !isFollowerWaiting) {
-        heartbeats.beginRoundWithFastestQuorum();
+        heartbeats.sendRoundToFastestQuorum();
       } else {
-        heartbeats.beginRound();
+        heartbeats.sendRound();
       }
       Invariant.check(
           rounds.last() > earlierRound,

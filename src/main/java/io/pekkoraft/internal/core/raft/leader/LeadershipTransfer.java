@@ -142,7 +142,7 @@ public final class LeadershipTransfer {
     currentTransfer = Optional.of(pending);
     context.publish(
         new LeadershipTransferStarted(state.group(), state.id(), state.term(), to, cause));
-    replicator.sendNewEntries();
+    replicator.sendNewEntriesToAll();
     return pending;
   }
 

@@ -22,12 +22,20 @@ import io.pekkoraft.internal.core.raft.rules.log.RaftLog;
 import io.pekkoraft.internal.core.raft.rules.log.Stamp;
 import io.pekkoraft.internal.core.raft.rules.replication.Progress;
 import io.pekkoraft.internal.core.raft.rules.replication.QuorumFirst;
-import java.util.Set;
 
 /**
- * Replicates a leader's log to its {@link Followers} (§5.3). New entries are collected in batches.
- * Each batch goes to the leader's own persistence actor and to the followers in parallel (thesis
- * §10.2.1). A follower that is behind the log in memory needs {@link FollowerCatchUp} first.
+ * Sends the entries of a leader's log to its followers (§5.3). The leader keeps a {@link Progress}
+ * for each follower, whose fields {@code next} and {@code match} are the paper's {@code nextIndex}
+ * and {@code matchIndex}. The leader does not wait for a reply before it sends further entries
+ * (thesis §10.2.2).
+ *
+ * <p>New entries are collected in batches. Each batch is staged for the leader's own disk, and is
+ * sent to the followers without waiting for that write (thesis §10.2.1).
+ *
+ * <p>Two details can be skipped at a first reading. A follower that needs entries which are no
+ * longer in memory gets pages of the journal, or a snapshot ({@link FollowerCatchUp}). And a busy
+ * leader of the event store may defer its slowest followers until the next heartbeat ({@link
+ * QuorumFirst}), which only delays messages.
  */
 public final class Replicator {
   private final PeerContext context;
@@ -42,7 +50,7 @@ public final class Replicator {
   private final LogIndex firstOwnIndex;
   private final long leaseNanos;
 
-  /** The last index that was passed to the persistence actor and can be sent. */
+  /** The last index that is staged for the disk. Only staged entries are sent. */
   private LogIndex lastBatchedIndex;
 
   private int unbatchedBytes;
@@ -132,13 +140,13 @@ public final class Replicator {
         "an entry of term %d must not come from the leader of term %d",
         entry.term().value(),
         term.value());
-    var index = state.append(stamped(entry));
+    var index = state.appendInMemory(stamped(entry));
     context.requestFlush();
     // Under load, the Flush waits behind many messages in the mailbox, so a full batch must not
     // wait for it.
     unbatchedBytes += entry.payload().size();
     if (unbatchedBytes >= context.settings().limits().replication().maxBatchBytes()) {
-      sendNewEntries();
+      sendNewEntriesToAll();
     }
     return index;
   }
@@ -157,29 +165,27 @@ public final class Replicator {
     return lastStampMillis;
   }
 
-  /** Passes the new entries to the persistence actor and sends them to all followers. */
+  /** Stages the new entries for the disk, and sends them to each follower that can receive them. */
   public void sendNewEntries() {
-    quorumFirst.releaseThrough(state.log().lastIndex());
-    sendNewEntriesQuorumFirst();
+    stageNewEntries();
+    followers.all().forEach(this::replicate);
   }
 
-  /**
-   * Like {@link #sendNewEntries}, but the followers that {@link QuorumFirst} defers have to wait.
-   */
-  public void sendNewEntriesQuorumFirst() {
-    stageNew();
-    followers.all().forEach(this::replicate);
+  /** Like {@link #sendNewEntries}, but also sends the entries to deferred followers. */
+  public void sendNewEntriesToAll() {
+    quorumFirst.releaseThrough(state.log().lastIndex());
+    sendNewEntries();
   }
 
   /** Sends the entries that wait for the next heartbeat. */
   public void sendDeferred() {
     if (quorumFirst.isActive()) {
-      sendNewEntries();
+      sendNewEntriesToAll();
     }
   }
 
-  /** Learns the fastest quorum from the commit of {@code index}. */
-  public void committed(LogIndex index) {
+  /** Defers the followers that were too slow to take part in the commit of {@code index}. */
+  public void updateDeferredFollowers(LogIndex index) {
     if (quorumFirst.isActive()) {
       followers
           .all()
@@ -195,15 +201,15 @@ public final class Replicator {
   }
 
   /**
-   * Passes new entries to the persistence actor. They are in the log, so they must be stored even
-   * if this peer steps down before it sends them.
+   * Adds the new entries to the next write. They are in the log, so they must be stored even if
+   * this peer steps down before it sends them.
    */
-  public void stageNew() {
+  public void stageNewEntries() {
     unbatchedBytes = 0;
     while (state.log().lastIndex().isAfter(lastBatchedIndex)) {
       var first = lastBatchedIndex.next();
       var batch = pack(state.log(), first, state.log().lastIndex());
-      state.write(first, batch);
+      state.stageEntries(first, batch);
       lastBatchedIndex = lastBatchedIndex.plus(batch.size());
       commandLatency.sent(lastBatchedIndex, batch.size());
       quorumFirst.batched(state.log().lastIndex(), batch.packed().size());
@@ -236,20 +242,21 @@ public final class Replicator {
   }
 
   /**
-   * Sends all followers the entries that are due, and a heartbeat to the other {@code asked} ones.
+   * Sends a follower the entries that it lacks, if there are any that it can receive now.
+   *
+   * @return whether a message was sent
    */
-  void sendEntriesOrHeartbeat(Set<PeerId> asked, boolean mayCoalesce) {
-    stageNew();
-    followers
-        .all()
-        .forEach(
-            (follower, progress) -> {
-              if (canSendEntries(follower, progress)) {
-                replicate(follower, progress);
-              } else if (asked.contains(follower)) {
-                send(follower, progress, EntryBatch.EMPTY, mayCoalesce);
-              }
-            });
+  boolean sendMissingEntries(PeerId follower, Progress progress) {
+    var canSend = canSendEntries(follower, progress);
+    if (canSend) {
+      replicate(follower, progress);
+    }
+    return canSend;
+  }
+
+  /** Sends a follower an {@code AppendEntries} without entries. */
+  void sendHeartbeat(PeerId follower, Progress progress, boolean mayCoalesce) {
+    send(follower, progress, EntryBatch.EMPTY, mayCoalesce);
   }
 
   /**
@@ -258,8 +265,8 @@ public final class Replicator {
    */
   private void send(PeerId follower, Progress progress, EntryBatch batch, boolean mayCoalesce) {
     var index = progress.next().previous();
-    // A follower that waits for a page or a snapshot gets a heartbeat with the log's base. Its
-    // rejection shows that it still follows.
+    // If the entry before nextIndex is no longer in memory, the message names the oldest position
+    // that is. The follower rejects that heartbeat, but its reply shows that it still follows.
     var previous =
         pages.logAt(follower, index).map(log -> log.at(index)).orElse(state.log().base());
     Invariant.check(
@@ -269,7 +276,7 @@ public final class Replicator {
         previous.index().value());
     Invariant.check(
         batch.isEmpty() || index.value() + batch.size() <= lastBatchedIndex.value(),
-        "entry %d must not be sent while the leader stores its log only through %d",
+        "entry %d must not be sent while the leader has staged its log only through %d",
         index.value() + batch.size(),
         lastBatchedIndex.value());
     if (previous.index().equals(index)) {
@@ -291,7 +298,9 @@ public final class Replicator {
 
   // Continuing after a reply.
 
-  /** Advances the follower's {@code matchIndex} and {@code nextIndex}. */
+  /**
+   * Raises the follower's {@code matchIndex} to the acknowledged index, and sends further entries.
+   */
   public void advanceMatchIndex(AppendAccepted reply) {
     var progress = followers.all().get(reply.from());
     followers.answered(reply.from(), reply.round());
@@ -301,7 +310,11 @@ public final class Replicator {
     continueWith(reply.from(), progress);
   }
 
-  /** Lowers the follower's {@code nextIndex}, and tries again. */
+  /**
+   * Lowers the follower's {@code nextIndex} to the last position at which the two logs could match,
+   * and tries again. The follower's hint lets the leader skip a whole term with each attempt
+   * (§5.3).
+   */
   public void retryFromEarlierIndex(AppendRejected reply) {
     var progress = followers.all().get(reply.from());
     followers.answered(reply.from(), reply.round());
@@ -326,8 +339,8 @@ public final class Replicator {
   }
 
   /**
-   * Only a reply starts a read, so the leader reads neither its journal nor its snapshot for a
-   * follower that does not answer.
+   * Sends the next entries after a reply, and reads them from the journal if they are not in
+   * memory. Only a reply starts such a read, so a follower that is down causes no work on the disk.
    */
   private void continueWith(PeerId follower, Progress progress) {
     replicate(follower, progress);

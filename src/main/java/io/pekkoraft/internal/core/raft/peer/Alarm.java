@@ -21,7 +21,7 @@ import org.apache.pekko.actor.typed.javadsl.TimerScheduler;
  * behind the timer's message. The peer handles those messages before the alarm counts as expired.
  */
 class Alarm {
-  static final SelfMessage TIMEOUT = new SelfMessage.ElectionTimeout();
+  static final SelfMessage TIMEOUT = new SelfMessage.CheckElectionTimer();
 
   final ActorRef<RaftMessage> self;
   final TimerScheduler<RaftMessage> timers;

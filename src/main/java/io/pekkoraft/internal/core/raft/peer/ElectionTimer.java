@@ -13,7 +13,10 @@ import java.util.random.RandomGenerator;
  * (§5.2). Each timeout is drawn at random, so that usually one peer starts an election before the
  * others do, and split votes are rare.
  *
- * <p>The peer receives the message {@code ElectionTimeout} when the timer may have expired, and
+ * <p>A timeout is drawn uniformly from the setting {@code election-timeout}, by default 150 to 300
+ * ms. On a busy machine, the peer stretches that range to cover the delays that it has seen.
+ *
+ * <p>The peer receives the message {@code CheckElectionTimer} when the timer may have expired, and
  * then calls {@link #hasExpired}.
  */
 public final class ElectionTimer {
@@ -55,7 +58,7 @@ public final class ElectionTimer {
   }
 
   /**
-   * Handles the message {@code ElectionTimeout}.
+   * Handles the message {@code CheckElectionTimer}.
    *
    * @return false if the timer was restarted or cancelled after the message had been sent
    */

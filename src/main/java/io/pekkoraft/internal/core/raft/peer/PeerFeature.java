@@ -25,7 +25,10 @@ public interface PeerFeature {
     VOTE,
     /** To become a pre-candidate or a candidate. */
     CAMPAIGN,
-    /** To serve as the leader. A leader for which this becomes forbidden steps down. */
+    /**
+     * To serve as the leader. While this is forbidden, a leader steps down, and a follower does not
+     * start an election of its own accord.
+     */
     LEAD,
     /** To answer the leader's entries and snapshots, as a follower. */
     ACKNOWLEDGE,

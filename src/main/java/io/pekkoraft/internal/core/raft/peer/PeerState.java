@@ -238,8 +238,11 @@ public final class PeerState {
     clock.continueFrom(Math.max(ofLog.elapsedMillis(), ofSnapshot.elapsedMillis()));
   }
 
-  /** Appends a leader's entries. The log must contain {@code previous}. */
-  public void append(LogPosition previous, EntryBatch entries) {
+  /**
+   * Appends a leader's entries, and stages them for the next write. The log must contain {@code
+   * previous}.
+   */
+  public void appendFromLeader(LogPosition previous, EntryBatch entries) {
     var appended = log.append(previous, entries);
     var before = membership.version();
     if (appended.truncated()) {
@@ -247,7 +250,7 @@ public final class PeerState {
       membership.truncatedFrom(appended.first());
     }
     if (!appended.added().isEmpty()) {
-      write(appended.first(), appended.added());
+      stageEntries(appended.first(), appended.added());
       appended.added().lastStamp().ifPresent(last -> clock.continueFrom(last.elapsedMillis()));
       appended
           .added()
@@ -262,10 +265,10 @@ public final class PeerState {
   }
 
   /**
-   * Appends an entry as the leader, in memory only. The caller later {@linkplain #write writes} it
-   * as part of a batch.
+   * Appends an entry as the leader, in memory only. The caller later {@linkplain #stageEntries
+   * stages} it as part of a batch.
    */
-  public LogIndex append(LogEntry entry) {
+  public LogIndex appendInMemory(LogEntry entry) {
     var index = log.append(entry);
     if (entry.kind() == LogEntry.Kind.CONFIGURATION) {
       configurationAppended(index, entry);
@@ -280,7 +283,7 @@ public final class PeerState {
   }
 
   /** Adds entries of the log to the next write. */
-  public void write(LogIndex first, EntryBatch entries) {
+  public void stageEntries(LogIndex first, EntryBatch entries) {
     setup.environment().metrics().appended(entries.size(), entries.packed().size());
     stage(new EntriesAppended(first, entries));
   }

@@ -13,7 +13,7 @@ import org.apache.pekko.actor.typed.ActorRef;
 
 /** A message that a peer receives from itself or from another actor of its node. */
 public sealed interface SelfMessage extends RaftMessage
-    permits SelfMessage.ElectionTimeout,
+    permits SelfMessage.CheckElectionTimer,
         SelfMessage.HeartbeatTick,
         SelfMessage.CheckTimers,
         SelfMessage.Flush,
@@ -33,7 +33,7 @@ public sealed interface SelfMessage extends RaftMessage
         SelfMessage.PersistenceFailed,
         SnapshotProgress {
   /** Tells the peer to check whether its election timer has expired (§5.2). */
-  record ElectionTimeout() implements SelfMessage {}
+  record CheckElectionTimer() implements SelfMessage {}
 
   /**
    * Asks for the peer's status and its last log entries.
@@ -65,14 +65,11 @@ public sealed interface SelfMessage extends RaftMessage
   record CheckDisk() implements SelfMessage {}
 
   /**
-   * A {@linkplain PeerFailureDetector#watch watched} peer does not answer, has stopped or was
-   * restarted.
+   * A {@linkplain PeerFailureDetector#watch watched} peer has stopped, or its node was restarted.
    *
    * @param uid the uid with which the peer was watched
-   * @param hasEnded whether the peer has certainly stopped. If false, the peer may just be slow or
-   *     disconnected
    */
-  record PeerDown(PeerId peer, long uid, boolean hasEnded) implements SelfMessage {}
+  record PeerDown(PeerId peer, long uid) implements SelfMessage {}
 
   /** Tells a peer that belongs to no group to send {@code DiscoverGroup} to the founders again. */
   record RetryDiscovery() implements SelfMessage {}

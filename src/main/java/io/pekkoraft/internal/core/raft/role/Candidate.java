@@ -6,7 +6,7 @@ import io.pekkoraft.internal.core.raft.peer.Peer;
 import io.pekkoraft.internal.core.raft.protocol.PeerMessage.FromLeader;
 import io.pekkoraft.internal.core.raft.protocol.PeerMessage.RequestVote;
 import io.pekkoraft.internal.core.raft.protocol.PeerMessage.VoteReply;
-import io.pekkoraft.internal.core.raft.protocol.SelfMessage.ElectionTimeout;
+import io.pekkoraft.internal.core.raft.protocol.SelfMessage.CheckElectionTimer;
 import io.pekkoraft.internal.core.raft.rules.election.VoteTally;
 import io.pekkoraft.protocol.RaftMessage;
 import java.util.Optional;
@@ -16,7 +16,7 @@ import org.apache.pekko.actor.typed.javadsl.Receive;
 
 /**
  * Asks for votes in a new term, until it wins, another candidate wins, or the election timer
- * expires (§5.2). The numbers in the comments are those of the rules for candidates in Figure 2.
+ * expires (§5.2). The four numbered sections follow the four rules for candidates in Figure 2.
  */
 final class Candidate extends Role {
   private final boolean isTransfer;
@@ -42,7 +42,7 @@ final class Candidate extends Role {
         newReceiveBuilder()
             .onMessage(VoteReply.class, this::onVoteReply)
             .onMessage(FromLeader.class, this::follow)
-            .onMessage(ElectionTimeout.class, ifExpired(this::onElectionTimeout)));
+            .onMessage(CheckElectionTimer.class, ifExpired(this::onElectionTimeout)));
   }
 
   // 1. A candidate increments its term, votes for itself, restarts its election timer, and sends
@@ -55,7 +55,7 @@ final class Candidate extends Role {
     ownVoteEvent = peer.persistence().lastStagedEvent();
     peer.leaderContact().voted();
     electionTimer.restart();
-    become.announce();
+    become.publishRole();
     // The request implies that this peer has voted for itself, so the vote must be durable first.
     var request = new RequestVote(state.id(), state.term(), state.log().last(), isTransfer);
     state.otherVoters().forEach(other -> outbox.sendWhenDurable(other, request));
@@ -101,7 +101,7 @@ final class Candidate extends Role {
       electionTimer.restart();
       return this;
     }
-    return mayCampaign() ? become.preCandidate() : become.follower();
+    return shouldCampaign() ? become.preCandidate() : become.follower();
   }
 
   @Override

@@ -16,7 +16,7 @@ import io.pekkoraft.internal.core.raft.protocol.PeerMessage.InstallSnapshot;
 import io.pekkoraft.internal.core.raft.protocol.PeerMessage.ReadIndexReply;
 import io.pekkoraft.internal.core.raft.protocol.PeerMessage.ReleaseLog;
 import io.pekkoraft.internal.core.raft.protocol.PeerMessage.TimeoutNow;
-import io.pekkoraft.internal.core.raft.protocol.SelfMessage.ElectionTimeout;
+import io.pekkoraft.internal.core.raft.protocol.SelfMessage.CheckElectionTimer;
 import io.pekkoraft.internal.core.raft.protocol.SnapshotProgress;
 import io.pekkoraft.protocol.ClientMessage.ReadRequest;
 import io.pekkoraft.protocol.RaftMessage;
@@ -53,7 +53,7 @@ final class Follower extends Role {
             .onMessage(ReleaseLog.class, stay(this::onReleaseLog))
             .onMessage(ReadIndexReply.class, stay(reply -> reads.onReadIndexReply(reply, leader)))
             // Start an election when the leader is silent, or asks for one.
-            .onMessage(ElectionTimeout.class, ifExpired(this::onElectionTimeout))
+            .onMessage(CheckElectionTimer.class, ifExpired(this::onElectionTimeout))
             .onMessage(TimeoutNow.class, this::onTimeoutNow));
   }
 
@@ -66,14 +66,16 @@ final class Follower extends Role {
     if (!electionTimer.isRunning()) {
       electionTimer.restart();
     }
-    become.announce();
+    become.publishRole();
     return this;
   }
 
   // Log replication (§5.3). The numbers are those of the rules for AppendEntries in Figure 2.
 
   private void onAppendEntries(AppendEntries request) {
-    // 1. Role has already rejected the request if it is from an older term (§5.1).
+    // 1. Role.onEnvelope has already rejected the request if it is from an older term (§5.1).
+    // For reads without a quorum round, the follower promises to elect no other leader for a
+    // while (thesis §6.4.1). The duration is 0 unless such leases are switched on.
     peer.leasePromise().give(request.leaseNanos());
     heardFromLeader(request.from(), request.commitIndex());
     reads.onAppendEntries(request);
@@ -91,10 +93,11 @@ final class Follower extends Role {
     }
     // 3. It deletes an entry that conflicts with a new one, and all entries after that entry.
     // 4. It appends the entries that its log lacks.
-    state.append(request.previous(), request.entries());
+    state.appendFromLeader(request.previous(), request.entries());
     acknowledge(request);
     // 5. Its commit index follows the leader's, but not beyond the entries of this request. Only
     // these are known to match the leader's log; later ones may come from an earlier leader.
+    // A committed entry is on a quorum of disks, so applying it need not wait for this peer's disk.
     commitThrough(request.commitIndex().min(request.lastIndex()));
   }
 
@@ -104,7 +107,7 @@ final class Follower extends Role {
     electionTimer.restart();
     if (leader.isEmpty()) {
       leader = Optional.of(from);
-      become.announce();
+      become.publishRole();
     } else if (!leader.get().equals(from)) {
       throw twoLeaders(from);
     }
@@ -116,17 +119,26 @@ final class Follower extends Role {
    * towards a quorum, so a reply never covers entries that are not durable (thesis §10.2.1).
    */
   private void acknowledge(AppendEntries request) {
-    if (request.round() > answeredRound && isTermAndPromiseDurable()) {
-      // A new heartbeat round is answered at once, with the entries that are already durable.
-      // Otherwise a slow disk would look to the leader like a follower that is down.
-      answeredRound = request.round();
-      var durable = request.lastIndex().min(peer.persistence().durableIndex());
-      outbox.sendNow(request.from(), acceptance(request, durable));
-      if (durable.equals(request.lastIndex())) {
-        return;
-      }
+    var isFullyAnswered = answerHeartbeatRound(request);
+    if (!isFullyAnswered) {
+      outbox.sendWhenDurable(request.from(), acceptance(request, request.lastIndex()));
     }
-    outbox.sendWhenDurable(request.from(), acceptance(request, request.lastIndex()));
+  }
+
+  /**
+   * Answers the first request of each heartbeat round at once, with only the entries that are
+   * already durable. Otherwise a slow disk would look to the leader like a follower that is down.
+   *
+   * @return whether a reply was sent that covers all entries of the request
+   */
+  private boolean answerHeartbeatRound(AppendEntries request) {
+    if (request.round() <= answeredRound || !isTermAndPromiseDurable()) {
+      return false;
+    }
+    answeredRound = request.round();
+    var durable = request.lastIndex().min(peer.persistence().durableIndex());
+    outbox.sendNow(request.from(), acceptance(request, durable));
+    return durable.equals(request.lastIndex());
   }
 
   private AppendAccepted acceptance(AppendEntries request, LogIndex matched) {
@@ -174,11 +186,11 @@ final class Follower extends Role {
    * only forgets its leader, so that it no longer redirects clients to a peer that may be down.
    */
   private Role onElectionTimeout() {
-    if (mayCampaign()) {
+    if (shouldCampaign()) {
       return become.preCandidate();
     }
     electionTimer.restart();
-    return leader.isPresent() ? become.follower() : this;
+    return leader.isPresent() ? become.followerOf(Optional.empty()) : this;
   }
 
   /** A follower that has heard from its leader recently helps no other peer (thesis §4.2.3). */
@@ -191,14 +203,14 @@ final class Follower extends Role {
   private Role onTimeoutNow(TimeoutNow request) {
     // A peer that cannot apply a committed entry must not take over. The leader may transfer
     // leadership because it cannot apply the entry either.
-    return mayCampaign() && peer.applyRetry().failedEntry().isEmpty()
+    return shouldCampaign() && peer.applyRetry().failedEntry().isEmpty()
         ? become.candidate(/* isTransfer= */ true)
         : this;
   }
 
   /** Returns whether this peer could be elected now, but only as an {@link InterimLeader}. */
   boolean mayBeInterimLeader() {
-    return leader.isEmpty() && !mayHaveActiveLeader() && isEligible() && !mayCampaign();
+    return leader.isEmpty() && !mayHaveActiveLeader() && mayCampaign() && !shouldCampaign();
   }
 
   // Snapshots (§7). SnapshotInstaller has the rules of Figure 13.

@@ -10,7 +10,7 @@ import io.pekkoraft.internal.core.raft.protocol.PeerMessage.AppendAccepted;
 import io.pekkoraft.internal.core.raft.protocol.PeerMessage.AppendRejected;
 import io.pekkoraft.internal.core.raft.protocol.PeerMessage.FromLeader;
 import io.pekkoraft.internal.core.raft.protocol.PeerMessage.TimeoutNow;
-import io.pekkoraft.internal.core.raft.protocol.SelfMessage.ElectionTimeout;
+import io.pekkoraft.internal.core.raft.protocol.SelfMessage.CheckElectionTimer;
 import io.pekkoraft.protocol.RaftMessage;
 import java.util.Optional;
 import java.util.SortedMap;
@@ -40,7 +40,7 @@ final class InterimLeader extends Role {
             .onMessage(AppendAccepted.class, this::onAppendAccepted)
             .onMessage(AppendRejected.class, stay(replicator::retryFromEarlierIndex))
             .onMessage(FromLeader.class, this::onOtherLeader)
-            .onMessage(ElectionTimeout.class, ifExpired(become::follower)));
+            .onMessage(CheckElectionTimer.class, ifExpired(become::follower)));
   }
 
   @Override
@@ -60,9 +60,9 @@ final class InterimLeader extends Role {
 
   @Override
   Role start() {
-    become.announce();
+    become.publishRole();
     electionTimer.restart();
-    new Heartbeats(context, state, outbox, replicator).sendNow();
+    new Heartbeats(context, state, outbox, replicator).sendImmediately();
     return this;
   }
 

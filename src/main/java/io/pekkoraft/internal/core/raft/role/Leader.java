@@ -52,8 +52,8 @@ import org.apache.pekko.pattern.StatusReply;
 
 /**
  * Sends heartbeats, appends the commands of clients to its log, replicates them, and commits the
- * entries that a quorum has stored (§5.2 to §5.4). The numbers in the comments are those of the
- * rules for leaders in Figure 2. The additions of the thesis follow after these rules.
+ * entries that a quorum has stored (§5.2 to §5.4). The four numbered sections follow the four rules
+ * for leaders in Figure 2. The additions of the thesis come after them.
  */
 final class Leader extends Role {
   private static final HeartbeatTick HEARTBEAT = new HeartbeatTick();
@@ -113,8 +113,8 @@ final class Leader extends Role {
             .onMessage(SkipEntry.class, stay(commands::skip)));
   }
 
-  // 1. The leader sends AppendEntries to all followers when it is elected, and repeats that once in
-  // each heartbeat interval, so that their election timers do not expire (§5.2).
+  // 1. The leader sends AppendEntries to all followers when it is elected, and repeats that once
+  // in each heartbeat interval, so that their election timers do not expire (§5.2).
 
   /**
    * The first AppendEntries carries a no-op, whose commit also commits all earlier entries (§8).
@@ -124,8 +124,8 @@ final class Leader extends Role {
     electionTimer.cancel();
     scheduleHeartbeat();
     replicator.append(LogEntry.noOp(term));
-    become.announce();
-    replicator.sendNewEntries();
+    become.publishRole();
+    replicator.sendNewEntriesToAll();
     return this;
   }
 
@@ -139,7 +139,7 @@ final class Leader extends Role {
       return become.follower();
     }
     doPeriodicWork();
-    heartbeats.sendToAllFollowers();
+    heartbeats.sendPeriodic(); // One AppendEntries for each follower, usually without entries.
     return this;
   }
 
@@ -154,8 +154,8 @@ final class Leader extends Role {
     peer.leaderContact().clock().timerSet(interval);
   }
 
-  // 2. The leader appends a client's command to its log, and replies when it has applied that entry
-  // to its state machine (§5.3).
+  // 2. The leader appends a client's command to its log, and replies when it has applied that
+  // entry to its state machine (§5.3).
 
   private void onPropose(Propose<?> request) {
     heartbeats.sendIfOverdue();
@@ -172,9 +172,8 @@ final class Leader extends Role {
     commands.replyToClient(index, outcome);
   }
 
-  // 3. The leader sends each follower the entries from its nextIndex on. A success advances
-  // nextIndex
-  // and matchIndex. After a rejection, the leader lowers nextIndex and tries again (§5.3).
+  // 3. The leader sends each follower the entries from its nextIndex on. A success raises
+  // nextIndex and matchIndex. After a rejection, the leader lowers nextIndex and retries (§5.3).
 
   /**
    * Sends the entries that were appended since the last flush, and writes them to the leader's own
@@ -182,7 +181,7 @@ final class Leader extends Role {
    */
   @Override
   void onFlush() {
-    replicator.sendNewEntriesQuorumFirst();
+    replicator.sendNewEntries();
     reads.beginRound();
     super.onFlush();
   }
@@ -204,15 +203,13 @@ final class Leader extends Role {
   }
 
   // 4. The leader commits the highest entry of its own term that a quorum has stored, and with it
-  // all
-  // earlier entries (§5.3, §5.4.2). The followers learn the commit index from the next
-  // AppendEntries.
+  // all earlier entries (§5.3, §5.4.2). The next AppendEntries tells the followers.
 
   private Role commit() {
     checkInvariants();
     var index = CommitRule.committable(state.log(), state.configuration(), term, this::matchIndex);
     if (index.isAfter(state.log().committed())) {
-      replicator.committed(index);
+      replicator.updateDeferredFollowers(index);
     }
     commitThrough(index);
     reads.answer();
@@ -221,7 +218,10 @@ final class Leader extends Role {
     return membership.mustStepDown() ? stepDownAfterRemoval() : this;
   }
 
-  /** The index through which a peer has stored the log. The leader counts its own disk, too. */
+  /**
+   * The index through which a peer has stored the log. The leader counts only the entries on its
+   * own disk, so a quorum of followers can commit an entry before the leader has stored it.
+   */
   private LogIndex matchIndex(PeerId member) {
     return member.equals(state.id()) ? peer.persistence().durableIndex() : followers.match(member);
   }
@@ -269,7 +269,7 @@ final class Leader extends Role {
     if (reads.isFreshEnough(request.consistency(), transfer.successorMayTakeOver())) {
       peer.readReplies().answer(request);
     } else if (peer.applyRetry().failedEntry().isPresent()) {
-      request.replyTo().tell(StatusReply.error(commands.cannotApplyError()));
+      request.replyTo().tell(StatusReply.error(commands.admission().cannotApplyError()));
     } else {
       reads.add(request);
     }
@@ -341,7 +341,7 @@ final class Leader extends Role {
   /** Steps down, because a configuration in which this peer is no voter is committed (§6). */
   private Role stepDownAfterRemoval() {
     // Tells the followers, including removed ones, that the configuration is committed.
-    heartbeats.sendNow();
+    heartbeats.sendImmediately();
     transfer.sendTimeoutNowToBestSuccessor();
     return become.follower();
   }
@@ -355,7 +355,7 @@ final class Leader extends Role {
   @Override
   void onApplyFailed() {
     commands.applyFailed();
-    reads.refuse(commands.cannotApplyError());
+    reads.refuse(commands.admission().cannotApplyError());
     transfer.start(successors.inTurn(peer.applyRetry().failedAttempts()), Cause.APPLY_FAILED);
   }
 
@@ -365,7 +365,7 @@ final class Leader extends Role {
     commands.refusalReporter().publishAll();
     replicator.catchUp().leave();
     peer.snapshots().keepOnly(List.of());
-    replicator.stageNew();
+    replicator.stageNewEntries();
     abandonRequests();
   }
 

@@ -9,7 +9,7 @@ import io.pekkoraft.internal.core.raft.protocol.PeerMessage;
 import io.pekkoraft.internal.core.raft.protocol.PeerMessage.ReadIndexReply;
 import io.pekkoraft.internal.core.raft.protocol.PeerMessage.TimeoutNow;
 import io.pekkoraft.internal.core.raft.protocol.SelfMessage;
-import io.pekkoraft.internal.core.raft.protocol.SelfMessage.ElectionTimeout;
+import io.pekkoraft.internal.core.raft.protocol.SelfMessage.CheckElectionTimer;
 import io.pekkoraft.internal.core.raft.protocol.SelfMessage.HeartbeatTick;
 import io.pekkoraft.internal.core.raft.protocol.SelfMessage.Inspect;
 import io.pekkoraft.internal.core.raft.protocol.SelfMessage.JournalRead;
@@ -94,7 +94,7 @@ final class OtherHandlers {
     return message instanceof PeerMessage.FromMember
         || message instanceof ReadIndexReply
         || message instanceof TimeoutNow
-        || message instanceof ElectionTimeout
+        || message instanceof CheckElectionTimer
         || message instanceof HeartbeatTick
         || message instanceof SelfMessage.CheckTimers
         || message instanceof RetryDiscovery

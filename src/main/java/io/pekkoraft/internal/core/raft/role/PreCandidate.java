@@ -6,7 +6,7 @@ import io.pekkoraft.internal.core.raft.peer.Peer;
 import io.pekkoraft.internal.core.raft.protocol.PeerMessage.FromLeader;
 import io.pekkoraft.internal.core.raft.protocol.PeerMessage.PreVote;
 import io.pekkoraft.internal.core.raft.protocol.PeerMessage.PreVoteReply;
-import io.pekkoraft.internal.core.raft.protocol.SelfMessage.ElectionTimeout;
+import io.pekkoraft.internal.core.raft.protocol.SelfMessage.CheckElectionTimer;
 import io.pekkoraft.internal.core.raft.rules.election.VoteTally;
 import io.pekkoraft.protocol.RaftMessage;
 import java.util.Optional;
@@ -33,12 +33,12 @@ final class PreCandidate extends Role {
         newReceiveBuilder()
             .onMessage(PreVoteReply.class, this::onPreVoteReply)
             .onMessage(FromLeader.class, this::follow)
-            .onMessage(ElectionTimeout.class, ifExpired(this::onElectionTimeout)));
+            .onMessage(CheckElectionTimer.class, ifExpired(this::onElectionTimeout)));
   }
 
   @Override
   Role start() {
-    become.announce();
+    become.publishRole();
     electionTimer.restart();
     var request = new PreVote(state.id(), state.term(), state.log().last());
     state.otherVoters().forEach(other -> outbox.sendNow(other, request));
@@ -64,7 +64,7 @@ final class PreCandidate extends Role {
   }
 
   private Role onElectionTimeout() {
-    return mayCampaign() ? become.preCandidate() : become.follower();
+    return shouldCampaign() ? become.preCandidate() : become.follower();
   }
 
   @Override

@@ -22,8 +22,8 @@ import io.pekkoraft.internal.core.raft.protocol.PeerMessage.PreVoteReply;
 import io.pekkoraft.internal.core.raft.protocol.PeerMessage.RequestVote;
 import io.pekkoraft.internal.core.raft.protocol.PeerMessage.VoteReply;
 import io.pekkoraft.internal.core.raft.protocol.ReadBatch;
+import io.pekkoraft.internal.core.raft.protocol.SelfMessage.CheckElectionTimer;
 import io.pekkoraft.internal.core.raft.protocol.SelfMessage.ContinueApplying;
-import io.pekkoraft.internal.core.raft.protocol.SelfMessage.ElectionTimeout;
 import io.pekkoraft.internal.core.raft.protocol.SelfMessage.Flush;
 import io.pekkoraft.internal.core.raft.protocol.SelfMessage.RetryApply;
 import io.pekkoraft.internal.core.raft.protocol.SelfMessage.Stored;
@@ -51,10 +51,15 @@ import org.apache.pekko.pattern.StatusReply;
  * {@link PreCandidate}, {@link Candidate} and {@link Leader} add the rules of their role. Each
  * message handler returns the role that handles the next message.
  *
- * <p>The peer never waits for its disk. A method of {@link PeerState} such as {@code voteFor}
- * changes the state in memory, and adds an event to the next write. A message that relies on that
- * change is sent with {@code outbox.sendWhenDurable}, which holds the message back until the write
- * has completed. See {@link #onFlush} and {@link #onStored}.
+ * <p>A message from another peer arrives in an {@code Envelope}. {@link #onEnvelope} checks its
+ * term, and only then passes the message itself to the handlers that a role lists in {@code
+ * createReceive}.
+ *
+ * <p>The peer never blocks on its disk. A change of the term, the vote or the log takes effect in
+ * memory at once, and is <em>staged</em> for the next write. {@link #onFlush} starts that write,
+ * and when {@link #onStored} reports its completion, the change is <em>durable</em>. A message that
+ * relies on a change is sent with {@code outbox.sendWhenDurable}, which holds it back until all
+ * earlier changes are durable.
  */
 public abstract class Role extends AbstractBehavior<RaftMessage> implements RoleStatus {
   protected final Peer peer;
@@ -63,10 +68,12 @@ public abstract class Role extends AbstractBehavior<RaftMessage> implements Role
   protected final Outbox outbox;
   protected final ElectionTimer electionTimer;
 
-  /** Creates the next role, and calls its {@link #start} method. */
+  /**
+   * Changes the role: {@code become.leader()} creates a {@link Leader}, starts it and returns it.
+   */
   protected final RoleTransitions become;
 
-  /** Everything that this role does beyond the paper and the thesis. Set before the role starts. */
+  /** The features of this role, such as timers and repairs. They are set before the role starts. */
   protected PeerFeature features;
 
   Role(Peer peer, RoleTransitions become) {
@@ -89,7 +96,7 @@ public abstract class Role extends AbstractBehavior<RaftMessage> implements Role
   protected final Receive<RaftMessage> withCommonRules(ReceiveBuilder<RaftMessage> ofRole) {
     var rules =
         ofRole
-            // Messages from other peers arrive in an envelope, and pass the term check first.
+            // Check the term of each message from another peer, and answer candidates.
             .onMessage(Envelope.class, this::onEnvelope)
             .onMessage(PreVote.class, stay(this::onPreVote))
             .onMessage(RequestVote.class, this::onRequestVote)
@@ -142,7 +149,8 @@ public abstract class Role extends AbstractBehavior<RaftMessage> implements Role
   /** Passes a message of the current term to its handler, and returns the next role. */
   final Behavior<RaftMessage> handle(PeerMessage message) throws Exception {
     features.onPeerMessage(message);
-    return become.current().receive(getContext(), message);
+    var role = become.current(); // This role, unless a feature has just changed it.
+    return role.receive(getContext(), message);
   }
 
   /** Rule 1 of both RPCs: rejects a request of an older term, and names the current term (§5.1). */
@@ -180,7 +188,7 @@ public abstract class Role extends AbstractBehavior<RaftMessage> implements Role
             && mayVote();
     var reply = new VoteReply(state.id(), state.term(), granted, state.incarnation());
     if (!granted) {
-      outbox.sendNow(request.from(), reply);
+      outbox.sendNow(request.from(), reply); // A refusal promises nothing, so it need not wait.
       return this;
     }
     state.voteFor(request.from());
@@ -188,7 +196,8 @@ public abstract class Role extends AbstractBehavior<RaftMessage> implements Role
     outbox.sendWhenDurable(request.from(), reply);
     peer.leaderContact().voted();
     electionTimer.restart();
-    return name() == RaftStatus.Role.FOLLOWER ? this : become.follower();
+    // A pre-candidate gives up its own attempt, and waits for the result of this election.
+    return name() == RaftStatus.Role.PRE_CANDIDATE ? become.follower() : this;
   }
 
   /**
@@ -214,8 +223,8 @@ public abstract class Role extends AbstractBehavior<RaftMessage> implements Role
    * that has answered it recently (thesis §6.4.1).
    */
   private boolean isDisruptive(RequestVote request) {
-    // A vote in the current term can't depose the leader of that term. But if this peer knows no
-    // leader, a leader of an earlier term may still rely on this peer's lease promise.
+    // A request of a newer term would depose the leader. A request of the current term is harmless
+    // if this term has a known leader; otherwise the active leader may be that of an earlier term.
     var mayDepose = request.term().isNewerThan(state.term()) || leader().isEmpty();
     return mayDepose && mayHaveActiveLeader() && !request.transfer();
   }
@@ -233,13 +242,13 @@ public abstract class Role extends AbstractBehavior<RaftMessage> implements Role
     return !state.hasIncarnationMismatch() && !features.forbids(Action.VOTE);
   }
 
-  /** Returns whether this peer may start an election. A learner, for example, must not. */
-  protected final boolean mayCampaign() {
-    return isEligible() && !features.forbids(Action.LEAD);
+  /** Returns whether this peer may start an election, and could serve as the leader if it won. */
+  protected final boolean shouldCampaign() {
+    return mayCampaign() && !features.forbids(Action.LEAD);
   }
 
-  /** Like {@link #mayCampaign}, but also true for a peer that could not serve as the leader. */
-  protected final boolean isEligible() {
+  /** Returns whether this peer may start an election at all. A learner, for example, must not. */
+  protected final boolean mayCampaign() {
     return state.membership().mayCampaign(state.id(), state.log().committed())
         && !peer.isPreparingToStop()
         && !become.senderCheck().isThisPeerSuspect()
@@ -247,7 +256,7 @@ public abstract class Role extends AbstractBehavior<RaftMessage> implements Role
   }
 
   /** Adapts a handler for the expiry of the election timer to the timer's message. */
-  protected final Function<ElectionTimeout, Behavior<RaftMessage>> ifExpired(
+  protected final Function<CheckElectionTimer, Behavior<RaftMessage>> ifExpired(
       Supplier<Role> handler) {
     return message -> {
       if (!electionTimer.hasExpired()) {

@@ -14,7 +14,7 @@ import java.util.Optional;
 
 /**
  * Changes the role of a peer (Figure 4). Each method ends the current role, creates the next role
- * with its {@link Features}, and starts it. The rules of Raft are in the roles, and not here.
+ * with its {@link Features}, and starts it. The rules of Figure 2 are in the roles, and not here.
  */
 final class RoleTransitions {
   private final Peer peer;
@@ -74,6 +74,7 @@ final class RoleTransitions {
     return enter(new Candidate(peer, this, isTransfer), features.ofAnyRole());
   }
 
+  /** Makes the winner of an election the leader, or an {@link InterimLeader} if it cannot serve. */
   Role leader() {
     var state = peer.state();
     Invariant.check(
@@ -102,7 +103,7 @@ final class RoleTransitions {
   }
 
   /** Reports the current role, term and leader to the event stream and to the features. */
-  void announce() {
+  void publishRole() {
     events.publish(current);
     current.features.onRoleChanged(current.leader());
   }

@@ -19,6 +19,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.pekkoraft.LogIndex;
 import io.pekkoraft.PeerId;
+import io.pekkoraft.RaftException;
 import io.pekkoraft.RaftException.ChangeRefused;
 import io.pekkoraft.RaftException.ChangeRefused.Reason;
 import io.pekkoraft.RaftException.NotLeader;
@@ -127,8 +128,42 @@ class ChangeMembershipTest {
     @DisplayName("starts no change before an entry of its own term is committed")
     void waitsForAnEntryOfItsTerm() {
       var leader = given().leader();
-      assertRefused(requestChange(leader, change().remove("p3")), Reason.NOT_READY);
+      var reply = requestChange(leader, change().remove("p3"));
       assertThat(leader.lastIndex()).isEqualTo(1);
+      leader.receives(accepted(P2, 1));
+      assertThat(configurationOf(leader).isJoint()).isTrue();
+      assertThat(reply.hasMessages()).isFalse();
+    }
+
+    @Test
+    @DisplayName("rejects a change if no entry of its term is committed within an election timeout")
+    void doesNotWaitForEver() {
+      var leader = given().leader();
+      var reply = requestChange(leader, change().remove("p3"));
+      leader.heartbeatsFor(MAX_ELECTION_TIMEOUT.plusMillis(50), accepted(P2, 0));
+      assertRefused(reply, Reason.NOT_READY);
+      assertThat(leader.lastIndex()).isEqualTo(1);
+    }
+
+    @Test
+    @DisplayName("does not take a follower for down whose first reply is still on its way")
+    void waitsForTheFirstReplies() {
+      var leader = given().leader();
+      leader.receives(accepted(P2, 1));
+      var reply = requestChange(leader, change().remove("p2"));
+      assertRefused(requestChange(leader, change().remove("p3")), Reason.IN_PROGRESS);
+      leader.receives(accepted(P3, 1));
+      assertThat(configurationOf(leader).isJoint()).isTrue();
+      assertThat(reply.hasMessages()).isFalse();
+    }
+
+    @Test
+    @DisplayName("redirects a change that still waits for the first replies when it steps down")
+    void redirectsAWaitingChange() {
+      var leader = given().leader();
+      var reply = requestChange(leader, change().remove("p3"));
+      leader.receives(append(9, P2, at(term(0), index(0))));
+      assertThat(reply.receiveMessage().getError()).isInstanceOf(RaftException.NotLeader.class);
     }
 
     @Test

@@ -51,7 +51,7 @@ class ElectionTimerTest {
   void messageInTheMailboxRestartsTheTimer() {
     var follower = given().inTerm(1).follower();
     follower.advanceTime(Duration.ofMillis(301));
-    follower.receives(new SelfMessage.ElectionTimeout(), append(1, P2, at(term(0), index(0))));
+    follower.receives(new SelfMessage.CheckElectionTimer(), append(1, P2, at(term(0), index(0))));
     assertThat(follower.role()).isEqualTo(RaftStatus.Role.FOLLOWER);
     assertThat(follower.status().leader()).contains(P2);
   }
@@ -64,22 +64,21 @@ class ElectionTimerTest {
     var follower = given().inTerm(3).follower();
     follower.receives(append(3, P3, at(term(0), index(0))));
     follower.advanceTime(Duration.ofMillis(600));
-    follower.receives(new SelfMessage.ElectionTimeout());
+    follower.receives(new SelfMessage.CheckElectionTimer());
     assertThat(follower.role()).isEqualTo(RaftStatus.Role.FOLLOWER);
     // Messages that waited in a socket arrive a little later.
     follower.advanceTime(Duration.ofMillis(100));
-    follower.receives(append(3, P3, at(term(0), index(0))), new SelfMessage.ElectionTimeout());
+    follower.receives(append(3, P3, at(term(0), index(0))), new SelfMessage.CheckElectionTimer());
     assertThat(follower.role()).isEqualTo(RaftStatus.Role.FOLLOWER);
   }
 
   @Test
-  @DisplayName("a follower keeps its leader after a PeerDown report that is uncertain or outdated")
-  void keepsItsLeaderDespiteAnUncertainReport() {
+  @DisplayName("a follower keeps its leader after a PeerDown report that is outdated")
+  void keepsItsLeaderDespiteAnOutdatedReport() {
     var follower = given().inTerm(3).follower();
-    follower.receives(append(3, P3, at(term(0), index(0))), new PeerDown(P3, UID, false));
-    assertThat(follower.status().leader()).contains(P3);
+    follower.receives(append(3, P3, at(term(0), index(0))));
     // This report is outdated: the failure detector has heard from the leader since.
-    follower.receives(new PeerDown(P3, UID, true));
+    follower.receives(new PeerDown(P3, UID));
     assertThat(follower.status().leader()).contains(P3);
   }
 
@@ -127,7 +126,7 @@ class ElectionTimerTest {
   void ignoresUnrelatedReports() {
     var follower = given().inTerm(3).follower();
     follower.receives(append(3, P3, at(term(0), index(0))));
-    follower.receives(new PeerDown(P3, UID + 1, true));
+    follower.receives(new PeerDown(P3, UID + 1));
     follower.receivesEndOf(P2);
     assertThat(follower.status().leader()).contains(P3);
   }

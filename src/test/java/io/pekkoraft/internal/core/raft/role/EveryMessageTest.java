@@ -88,7 +88,7 @@ class EveryMessageTest {
         new PeerMessage.RepairRequest(P2, TERM, 300, incarnationOf(P2)),
         new PeerMessage.RepairReply(P2, Term.of(2), 300, LogIndex.of(7)),
         new PeerMessage.SnapshotRequest(P2, TERM, LogIndex.of(7), incarnationOf(P2)),
-        new SelfMessage.PeerDown(P2, 1, true),
+        new SelfMessage.PeerDown(P2, 1),
         new PeerMessage.ReadIndexRequest(P2, TERM, 1),
         new PeerMessage.ReadIndexReply(P2, TERM, 1, LogIndex.ZERO),
         new ClientMessage.TransferLeadership(
@@ -140,7 +140,7 @@ class EveryMessageTest {
         new ClientMessage.Explain(TestInbox.<Explanation>create().getRef()),
         new SelfMessage.Inspect(9, TestInbox.<PeerDetails>create().getRef()),
         new ClientMessage.GetStatus(TestInbox.<RaftStatus>create().getRef()),
-        new SelfMessage.ElectionTimeout(),
+        new SelfMessage.CheckElectionTimer(),
         new SelfMessage.HeartbeatTick(),
         new SelfMessage.CheckTimers(),
         new SelfMessage.Flush(),

@@ -26,7 +26,7 @@ import io.pekkoraft.internal.core.raft.protocol.PeerMessage.AppendAccepted;
 import io.pekkoraft.internal.core.raft.protocol.PeerMessage.AppendEntries;
 import io.pekkoraft.internal.core.raft.protocol.PeerMessage.AppendRejected;
 import io.pekkoraft.internal.core.raft.protocol.PeerNetwork;
-import io.pekkoraft.internal.core.raft.protocol.SelfMessage.ElectionTimeout;
+import io.pekkoraft.internal.core.raft.protocol.SelfMessage.CheckElectionTimer;
 import io.pekkoraft.internal.core.raft.protocol.SelfMessage.EntriesNotRead;
 import io.pekkoraft.internal.core.raft.protocol.SelfMessage.HeartbeatTick;
 import io.pekkoraft.internal.core.raft.protocol.SelfMessage.PeerDown;
@@ -234,7 +234,7 @@ public final class PeerUnderTest {
   /** Delivers the failure detector's report that the process of another peer has ended. */
   public void receivesEndOf(PeerId other) {
     stoppedPeers.add(other);
-    receives(new PeerDown(other, UID, true));
+    receives(new PeerDown(other, UID));
   }
 
   /**
@@ -245,7 +245,7 @@ public final class PeerUnderTest {
     var step = Duration.ofMillis(7);
     for (var left = duration; left.compareTo(step) >= 0; left = left.minus(step)) {
       advanceTime(step);
-      receives(new ElectionTimeout());
+      receives(new CheckElectionTimer());
     }
   }
 

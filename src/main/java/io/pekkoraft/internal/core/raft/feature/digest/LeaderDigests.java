@@ -51,7 +51,7 @@ public final class LeaderDigests implements PeerFeature {
     if (check.isDue() && !transfer.isUnderWay()) {
       check.noOpAppended();
       replicator.append(LogEntry.noOp(state.term()));
-      replicator.sendNewEntries();
+      replicator.sendNewEntriesToAll();
     }
   }
 

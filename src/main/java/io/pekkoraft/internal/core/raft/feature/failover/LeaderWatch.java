@@ -81,8 +81,7 @@ public final class LeaderWatch implements PeerFeature {
    * have answered again meanwhile. The failure detector is therefore asked once more.
    */
   private boolean hasLeaderStopped(PeerDown report) {
-    return report.hasEnded()
-        && watched.equals(Optional.of(new Watched(report.peer(), report.uid())))
+    return watched.equals(Optional.of(new Watched(report.peer(), report.uid())))
         && !context.failureDetector().uid(report.peer()).equals(OptionalLong.of(report.uid()));
   }
 

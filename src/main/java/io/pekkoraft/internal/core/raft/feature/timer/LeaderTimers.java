@@ -90,7 +90,7 @@ public final class LeaderTimers implements PeerFeature {
     var nextEntryAt = Math.min(dueAt, nextStampAt(dueAt));
     if (now < nextEntryAt) {
       checkAt(nextEntryAt, now);
-    } else if (transfer.isUnderWay() || !commands.hasCapacityInLog()) {
+    } else if (transfer.isUnderWay() || !commands.admission().hasCapacityInLog()) {
       checkAt(now + context.settings().heartbeatInterval().toMillis(), now);
     } else if (now < dueAt) {
       replicator.append(LogEntry.clock(state.term()));

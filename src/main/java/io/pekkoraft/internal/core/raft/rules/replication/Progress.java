@@ -151,7 +151,9 @@ public final class Progress {
     }
     // The follower's hint and the leader's search each skip whole terms that cannot match, so
     // probing takes one round trip for each conflicting term, not for each entry.
-    next = leaderLog.lastThatCouldMatch(hint).index().min(previous.previous()).max(match).next();
+    var candidate = leaderLog.lastThatCouldMatch(hint).index();
+    var beforeRejected = previous.previous();
+    next = candidate.min(beforeRejected).max(match).next();
     state = State.PROBE;
     isProbeSent = false;
     window.clear();
