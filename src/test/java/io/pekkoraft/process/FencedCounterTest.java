@@ -4,11 +4,10 @@ import static io.pekkoraft.Futures.awaitValue;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import counter.CounterNode;
-import io.pekkoraft.FreePorts;
 import io.pekkoraft.Programs;
+import io.pekkoraft.process.CounterProcess.Report;
+import io.pekkoraft.process.CounterProcess.Step;
 import java.io.IOException;
-import java.io.UncheckedIOException;
-import java.lang.ProcessBuilder.Redirect;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
@@ -16,10 +15,10 @@ import java.time.Duration;
 import java.time.LocalTime;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.Callable;
-import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
@@ -35,10 +34,6 @@ class FencedCounterTest {
   private static final Path DIRECTORY = Jvm.DIRECTORY.resolve("counter");
   private static final int ROUNDS = Integer.getInteger("process.rounds", 1);
 
-  private static final Pattern STEP =
-      Pattern.compile("(Read|Wrote|Refused) (\\d+) with token (\\d+)\\.");
-  private static final Pattern REPORT =
-      Pattern.compile("Leading in term (\\d+): the counter is (\\d+) after (\\d+) writes");
   private static final Pattern OWN_LOCK =
       Pattern.compile("Holding node-\\d|The lock \"node-\\d\" is lost");
   private static final Pattern REPLICA =
@@ -48,49 +43,21 @@ class FencedCounterTest {
   private final List<Node> nodes = List.of(new Node(1), new Node(2), new Node(3));
   private final Thread killAtExit = new Thread(() -> nodes.forEach(Node::kill));
 
-  /** What a worker has logged. */
-  private record Step(String action, long value, long token) {}
-
-  /** What the leader's job has logged. */
-  private record Report(Node node, long term, long value, long writes) {}
-
-  private final class Node {
-    private final int number;
-    private final int port = FreePorts.next();
-    private Process process;
+  private final class Node extends CounterProcess {
     private Duration clockAhead;
 
     Node(int number) {
-      this.number = number;
+      super(DIRECTORY, number);
     }
 
     void start() throws IOException {
-      var options = new ArrayList<String>();
-      options.add("-DNODE=" + number);
-      options.add("-Dpekko.remote.artery.canonical.port=" + port);
-      options.add("-Dpekko-raft.data-dir=" + DIRECTORY.resolve("data/" + this));
-      options.add("-Dpekko-raft.placement.allow-ephemeral-storage=on");
-      options.add("-Dlogback.configurationFile=" + ShopNode.RESOURCES.resolve("logback.xml"));
-      options.add("-Djava.io.tmpdir=" + Files.createDirectories(DIRECTORY.resolve("data/tmp")));
-      for (var i = 0; i < nodes.size(); i++) {
-        options.add(
-            "-Dpekko.cluster.seed-nodes.%d=pekko://counter@127.0.0.1:%d"
-                .formatted(i, nodes.get(i).port));
-      }
-      var builder =
-          new ProcessBuilder(
-              Jvm.command(options, List.of(ShopNode.RESOURCES.toString()), CounterNode.class));
-      var environment = builder.environment();
+      var environment = new HashMap<String, String>();
       environment.put("LD_PRELOAD", libfaketime().toString());
       environment.put("FAKETIME_TIMESTAMP_FILE", file(".clock").toString());
       environment.put("FAKETIME_CACHE_DURATION", "1");
       environment.put("FAKETIME_DONT_FAKE_MONOTONIC", "1");
       environment.put("FAKETIME_FORCE_MONOTONIC_FIX", "0"); // It would make the JVM's waits spin.
-      process =
-          builder
-              .redirectErrorStream(true)
-              .redirectOutput(Redirect.appendTo(file(".log").toFile()))
-              .start();
+      start(nodes, environment);
     }
 
     void setWallClock(Duration ahead) throws IOException {
@@ -99,51 +66,8 @@ class FencedCounterTest {
       Files.move(next, file(".clock"), StandardCopyOption.ATOMIC_MOVE);
     }
 
-    void pause() {
-      Host.shell("kill -STOP %d", process.pid());
-    }
-
-    void resume() {
-      Host.shell("kill -CONT %d", process.pid());
-    }
-
-    void kill() {
-      if (process != null) {
-        process.destroyForcibly().onExit().join();
-        process = null;
-      }
-    }
-
-    List<MatchResult> logged(Pattern line) {
-      try {
-        var log = new String(Files.readAllBytes(file(".log")));
-        return line.matcher(log).results().toList();
-      } catch (IOException e) {
-        throw new UncheckedIOException(e);
-      }
-    }
-
-    List<Step> steps() {
-      return logged(STEP).stream()
-          .map(it -> new Step(it.group(1), number(it, 2), number(it, 3)))
-          .toList();
-    }
-
-    long count(String action) {
-      return steps().stream().filter(step -> step.action().equals(action)).count();
-    }
-
     boolean holdsOwnLock() {
       return last(logged(OWN_LOCK)).filter(it -> it.group().startsWith("Holding")).isPresent();
-    }
-
-    private Path file(String suffix) {
-      return DIRECTORY.resolve(this + suffix);
-    }
-
-    @Override
-    public String toString() {
-      return "n" + number;
     }
   }
 
@@ -182,7 +106,7 @@ class FencedCounterTest {
   }
 
   private void letLeadersClockJump() throws Exception {
-    var leader = latestReport().node();
+    var leader = (Node) latestReport().node();
     var losses = lossesOfOwnLocks(nodes);
     var before = loggedTime(leader);
     leader.setWallClock(leader.clockAhead.isZero() ? Duration.ofHours(1) : Duration.ZERO);
@@ -222,7 +146,7 @@ class FencedCounterTest {
   private void killLeaderAndHolder() throws Exception {
     await(() -> nodes.stream().allMatch(Node::holdsOwnLock));
     var old = latestReport();
-    var victim = old.node();
+    var victim = (Node) old.node();
     var others = othersThan(victim);
     var losses = lossesOfOwnLocks(others);
     var announcements = victim.logged(OWN_LOCK).size();
@@ -275,7 +199,7 @@ class FencedCounterTest {
         () -> {
           assertThat(nodes)
               .as("the processes, whose logs are in %s", DIRECTORY)
-              .allMatch(node -> node.process == null || node.process.isAlive());
+              .noneMatch(Node::hasFailed);
           return condition.call();
         },
         Boolean::booleanValue);
@@ -298,11 +222,7 @@ class FencedCounterTest {
 
   private List<Report> reports() {
     var reports = new ArrayList<Report>();
-    for (var node : nodes) {
-      for (var it : node.logged(REPORT)) {
-        reports.add(new Report(node, number(it, 1), number(it, 2), number(it, 3)));
-      }
-    }
+    nodes.forEach(node -> reports.addAll(node.reports()));
     reports.sort(Comparator.comparingLong(Report::term).thenComparingLong(Report::writes));
     return reports;
   }
@@ -312,7 +232,7 @@ class FencedCounterTest {
     return last(reports()).orElseThrow();
   }
 
-  private List<Node> othersThan(Node one) {
+  private List<Node> othersThan(CounterProcess one) {
     return nodes.stream().filter(node -> node != one).toList();
   }
 
@@ -322,10 +242,6 @@ class FencedCounterTest {
 
   private static <T> Optional<T> last(List<T> list) {
     return list.isEmpty() ? Optional.empty() : Optional.of(list.get(list.size() - 1));
-  }
-
-  private static long number(MatchResult match, int group) {
-    return Long.parseLong(match.group(group));
   }
 
   private static Path libfaketime() {
