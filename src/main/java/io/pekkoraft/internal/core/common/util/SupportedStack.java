@@ -26,10 +26,11 @@ public final class SupportedStack {
    */
   public static void requireActorProvider(Config config) {
     if (config.getString("pekko.actor.provider").equals("cluster")
-        && SupportedStack.class.getResource("/org/apache/pekko/cluster/Cluster.class") == null) {
+        && SupportedStack.class.getResource("/org/apache/pekko/cluster/typed/Cluster.class")
+            == null) {
       throw new IllegalStateException(
           "The settings are those of a cluster, which needs the dependency "
-              + pekkoModule("cluster")
+              + pekkoModule("cluster-typed")
               + ". For a store in one JVM, write include classpath(\"pekko-raft-persistence\")"
               + " instead of \"pekko-raft\".");
     }

@@ -17,6 +17,7 @@ import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class SupportedStackTest {
   @ParameterizedTest
@@ -52,15 +53,15 @@ class SupportedStackTest {
         .isEqualTo("stored");
   }
 
-  @Test
+  @ParameterizedTest
+  @ValueSource(strings = {"cluster", "cluster-typed"})
   @FullTier
-  @DisplayName("without Pekko Cluster, the include for a cluster names the one for one JVM")
-  void missingCluster() {
+  @DisplayName("without Pekko's typed cluster, the error names it, and the include for one JVM")
+  void missingCluster(String missing) {
     assertThatThrownBy(
             () ->
-                IsolatedClassPath.run(
-                    ClusterNode.class, jar -> !jar.contains("cluster"), List.of()))
-        .hasMessageContainingAll("pekko-cluster_2.13", "pekko-raft-persistence");
+                IsolatedClassPath.run(ClusterNode.class, jar -> !jar.contains(missing), List.of()))
+        .hasMessageContainingAll("pekko-cluster-typed_2.13", "pekko-raft-persistence");
   }
 
   public record OneJvm() implements Callable<String> {
