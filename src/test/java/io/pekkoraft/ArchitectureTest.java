@@ -108,7 +108,7 @@ class ArchitectureTest {
           "org.apache.pekko.cluster..",
           List.of("..placement.cluster", "..internal.cluster.downing", "io.pekkoraft.projection.*"),
           "org.apache.pekko.http..",
-          List.of("..internal.ops.http..", "..management"),
+          List.of("..internal.node.http..", "..management"),
           "org.apache.pekko.projection..",
           List.of("..projection.runtime", "io.pekkoraft.projection.*"),
           "org.apache.pekko.coordination..",
@@ -558,7 +558,7 @@ class ArchitectureTest {
               "io.pekkoraft.admin.backup",
               "io.pekkoraft.store..",
               "io.pekkoraft.tool..",
-              "io.pekkoraft.internal.ops.http",
+              "io.pekkoraft.internal.node.http",
               "io.pekkoraft.internal.recovery.backup",
               "io.pekkoraft.internal.recovery.standby",
               "io.pekkoraft.internal.recovery.objectstore",
@@ -678,7 +678,7 @@ class ArchitectureTest {
   static final ArchRule MUTATING_ADMIN_ROUTES_REQUIRE_THE_ADMIN_TOKEN =
       noClasses()
           .that()
-          .doNotHaveFullyQualifiedName("io.pekkoraft.internal.ops.http.AdminDirectives")
+          .doNotHaveFullyQualifiedName("io.pekkoraft.internal.node.http.AdminDirectives")
           .and()
           .doNotHaveFullyQualifiedName("io.pekkoraft.tool.demo.KeyValueRoute")
           .and()

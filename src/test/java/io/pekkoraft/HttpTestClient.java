@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
-import io.pekkoraft.internal.ops.http.RaftHttp;
+import io.pekkoraft.internal.node.http.RaftHttp;
 import io.pekkoraft.tool.demo.KeyValueRoute;
 import java.io.IOException;
 import java.io.UncheckedIOException;

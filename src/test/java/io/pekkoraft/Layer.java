@@ -10,8 +10,8 @@ enum Layer {
   TOOL(14, "tool"),
   TEST_KIT(14, "testkit"),
   LOCKS(13, "lock"),
-  HTTP(13, "internal.ops.http", "internal.ops.management", "admin.management"),
-  STORE(12, "store", "internal.ops.operator"),
+  HTTP(13, "internal.node.http", "internal.node.management", "admin.management"),
+  STORE(12, "store", "internal.node.operator"),
   NODE(11, "internal.node"),
   OPERATIONS(
       10,

@@ -8,7 +8,7 @@ import io.pekkoraft.HttpTestClient;
 import io.pekkoraft.Marker;
 import io.pekkoraft.Repairs;
 import io.pekkoraft.admin.management.RaftManagement;
-import io.pekkoraft.internal.ops.operator.EntityReader;
+import io.pekkoraft.internal.node.operator.EntityReader;
 import io.pekkoraft.internal.ops.repair.Cleanup;
 import io.pekkoraft.internal.ops.repair.RepairOption;
 import io.pekkoraft.internal.ops.repair.RepairReport;

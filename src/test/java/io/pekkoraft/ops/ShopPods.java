@@ -12,7 +12,7 @@ import com.typesafe.config.ConfigFactory;
 import io.pekkoraft.FreePorts;
 import io.pekkoraft.admin.health.Health;
 import io.pekkoraft.internal.cluster.placement.PlacementStatus;
-import io.pekkoraft.internal.ops.operator.PlacementAdmin;
+import io.pekkoraft.internal.node.operator.PlacementAdmin;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;

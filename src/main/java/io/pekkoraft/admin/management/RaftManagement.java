@@ -1,8 +1,8 @@
 package io.pekkoraft.admin.management;
 
-import io.pekkoraft.internal.ops.http.NodeRoutes;
-import io.pekkoraft.internal.ops.http.RaftHttp;
-import io.pekkoraft.internal.ops.http.console.Console;
+import io.pekkoraft.internal.node.http.NodeRoutes;
+import io.pekkoraft.internal.node.http.RaftHttp;
+import io.pekkoraft.internal.node.http.console.Console;
 import java.time.Duration;
 import java.util.concurrent.CompletionStage;
 import org.apache.pekko.actor.typed.ActorSystem;

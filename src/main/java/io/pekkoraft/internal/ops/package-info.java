@@ -1,5 +1,6 @@
 /**
- * What operators use: the status, metrics, health checks, the admin routes with the console, and
- * the erasure of deleted data.
+ * What operators use: the status of a cluster, its metrics, the erasure of deleted data, repairs of
+ * stored events, and the JSON values of the admin interface. The routes that serve them are in
+ * {@code node.http}.
  */
 package io.pekkoraft.internal.ops;

@@ -2,7 +2,7 @@ package io.pekkoraft.tool.dashboard;
 
 import io.pekkoraft.internal.core.common.settings.PeerSettings;
 import io.pekkoraft.internal.core.common.util.RaftDispatchers;
-import io.pekkoraft.internal.ops.http.StaticFiles;
+import io.pekkoraft.internal.node.http.StaticFiles;
 import io.pekkoraft.javadsl.RaftGroup;
 import java.util.List;
 import java.util.Optional;

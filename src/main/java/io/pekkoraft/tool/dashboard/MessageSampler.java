@@ -14,7 +14,7 @@ import io.pekkoraft.internal.core.raft.protocol.PeerMessage.PreVoteReply;
 import io.pekkoraft.internal.core.raft.protocol.PeerMessage.RequestVote;
 import io.pekkoraft.internal.core.raft.protocol.PeerMessage.TimeoutNow;
 import io.pekkoraft.internal.core.raft.protocol.PeerMessage.VoteReply;
-import io.pekkoraft.internal.ops.http.RaftJson;
+import io.pekkoraft.internal.node.http.RaftJson;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;

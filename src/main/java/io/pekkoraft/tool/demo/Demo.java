@@ -3,7 +3,7 @@ package io.pekkoraft.tool.demo;
 import com.typesafe.config.Config;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.admin.management.RaftManagement;
-import io.pekkoraft.internal.ops.http.RaftRoutes;
+import io.pekkoraft.internal.node.http.RaftRoutes;
 import io.pekkoraft.javadsl.RaftGroup;
 import io.pekkoraft.tool.dashboard.Dashboard;
 import io.pekkoraft.tool.dashboard.FaultInjection;

@@ -1,9 +1,9 @@
 package io.pekkoraft.tool.demo;
 
 import io.pekkoraft.Query;
-import io.pekkoraft.internal.ops.http.HttpProblem;
-import io.pekkoraft.internal.ops.http.ProblemException;
-import io.pekkoraft.internal.ops.http.RaftJson;
+import io.pekkoraft.internal.node.http.HttpProblem;
+import io.pekkoraft.internal.node.http.ProblemException;
+import io.pekkoraft.internal.node.http.RaftJson;
 import io.pekkoraft.javadsl.RaftGroup;
 import io.pekkoraft.tool.demo.KeyValue.CompareAndSet;
 import io.pekkoraft.tool.demo.KeyValue.Delete;

@@ -2,7 +2,7 @@ package io.pekkoraft.tool.demo;
 
 import io.pekkoraft.admin.RaftEvent;
 import io.pekkoraft.internal.core.common.util.Causes;
-import io.pekkoraft.internal.ops.http.RaftHttp;
+import io.pekkoraft.internal.node.http.RaftHttp;
 import io.pekkoraft.tool.demo.NodeArguments.HostPort;
 import java.nio.file.Path;
 import java.time.Duration;

@@ -1,7 +1,7 @@
 package io.pekkoraft.tool.demo;
 
-import io.pekkoraft.internal.ops.http.AdminDirectives;
-import io.pekkoraft.internal.ops.http.RaftJson;
+import io.pekkoraft.internal.node.http.AdminDirectives;
+import io.pekkoraft.internal.node.http.RaftJson;
 import org.apache.pekko.http.javadsl.model.StatusCodes;
 import org.apache.pekko.http.javadsl.server.PathMatchers;
 import org.apache.pekko.http.javadsl.server.Route;

@@ -1,8 +1,8 @@
 package io.pekkoraft.tool.demo;
 
 import io.pekkoraft.PeerId;
-import io.pekkoraft.internal.ops.http.AdminDirectives;
-import io.pekkoraft.internal.ops.http.ProblemException;
+import io.pekkoraft.internal.node.http.AdminDirectives;
+import io.pekkoraft.internal.node.http.ProblemException;
 import io.pekkoraft.javadsl.RaftAdmin;
 import io.pekkoraft.tool.dashboard.FaultInjection;
 import java.util.concurrent.CompletableFuture;

@@ -1,7 +1,7 @@
 package io.pekkoraft.tool.demo;
 
-import io.pekkoraft.internal.ops.http.HttpProblem;
-import io.pekkoraft.internal.ops.http.ProblemException;
+import io.pekkoraft.internal.node.http.HttpProblem;
+import io.pekkoraft.internal.node.http.ProblemException;
 import io.pekkoraft.tool.demo.SalesLedger.Sale;
 import io.pekkoraft.tool.demo.TicketOffice.Command;
 import io.pekkoraft.tool.demo.TicketOffice.Sold;

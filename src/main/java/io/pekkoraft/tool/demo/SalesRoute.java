@@ -1,7 +1,7 @@
 package io.pekkoraft.tool.demo;
 
-import io.pekkoraft.internal.ops.http.HttpProblem;
-import io.pekkoraft.internal.ops.http.RaftJson;
+import io.pekkoraft.internal.node.http.HttpProblem;
+import io.pekkoraft.internal.node.http.RaftJson;
 import io.pekkoraft.tool.demo.SalesProjection.Row;
 import java.util.List;
 import java.util.Map;

@@ -2,9 +2,9 @@ package io.pekkoraft.tool.demo;
 
 import io.pekkoraft.internal.core.common.util.Causes;
 import io.pekkoraft.internal.core.common.util.PrintableText;
+import io.pekkoraft.internal.node.http.ProblemException;
+import io.pekkoraft.internal.node.http.RaftJson;
 import io.pekkoraft.internal.ops.adminapi.AdminJson;
-import io.pekkoraft.internal.ops.http.ProblemException;
-import io.pekkoraft.internal.ops.http.RaftJson;
 import io.pekkoraft.tool.dashboard.ServerSentEvents;
 import io.pekkoraft.tool.demo.TicketOffice.Buy;
 import io.pekkoraft.tool.demo.TicketOffice.Cancel;

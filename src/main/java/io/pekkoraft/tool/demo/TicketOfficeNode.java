@@ -3,7 +3,7 @@ package io.pekkoraft.tool.demo;
 import com.typesafe.config.Config;
 import io.pekkoraft.admin.management.RaftManagement;
 import io.pekkoraft.internal.core.transport.node.RaftNode;
-import io.pekkoraft.internal.ops.http.RaftHttp;
+import io.pekkoraft.internal.node.http.RaftHttp;
 import io.pekkoraft.store.javadsl.RaftStore;
 import java.time.Duration;
 import java.util.Optional;

@@ -1,9 +1,9 @@
 package io.pekkoraft.tool.demo;
 
 import io.pekkoraft.internal.core.common.settings.PeerSettings;
-import io.pekkoraft.internal.ops.http.RaftJson;
-import io.pekkoraft.internal.ops.http.StaticFiles;
-import io.pekkoraft.internal.ops.http.console.Console;
+import io.pekkoraft.internal.node.http.RaftJson;
+import io.pekkoraft.internal.node.http.StaticFiles;
+import io.pekkoraft.internal.node.http.console.Console;
 import io.pekkoraft.tool.dashboard.Dashboard;
 import java.time.Duration;
 import java.util.List;

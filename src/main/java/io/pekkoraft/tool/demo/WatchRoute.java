@@ -7,7 +7,7 @@ import io.pekkoraft.LogIndex;
 import io.pekkoraft.Notification;
 import io.pekkoraft.RaftException;
 import io.pekkoraft.RaftException.SubscriptionFailed;
-import io.pekkoraft.internal.ops.http.RaftJson;
+import io.pekkoraft.internal.node.http.RaftJson;
 import io.pekkoraft.javadsl.RaftGroup;
 import io.pekkoraft.tool.dashboard.ServerSentEvents;
 import io.pekkoraft.tool.demo.KeyValue.Change;

@@ -22,7 +22,7 @@ import io.pekkoraft.admin.backup.RestoreDrill;
 import io.pekkoraft.admin.backup.RestoreTarget;
 import io.pekkoraft.internal.core.common.files.FormatMarker;
 import io.pekkoraft.internal.core.common.util.Sha256;
-import io.pekkoraft.internal.ops.operator.EntityReader;
+import io.pekkoraft.internal.node.operator.EntityReader;
 import io.pekkoraft.internal.store.client.StoredEvent;
 import io.pekkoraft.internal.store.replica.ReadHandle;
 import io.pekkoraft.internal.store.replica.StoreDamage;

@@ -10,7 +10,7 @@ import io.pekkoraft.CborSerializable;
 import io.pekkoraft.admin.ProjectionStatus;
 import io.pekkoraft.admin.ProjectionStatus.Gap;
 import io.pekkoraft.admin.ProjectionStatus.HeldBack;
-import io.pekkoraft.internal.ops.operator.EntityReader;
+import io.pekkoraft.internal.node.operator.EntityReader;
 import io.pekkoraft.internal.store.EventRecord;
 import io.pekkoraft.internal.store.EventRequest.Append;
 import io.pekkoraft.internal.store.plugin.PluginStore;

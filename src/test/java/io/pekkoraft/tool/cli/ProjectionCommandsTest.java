@@ -17,7 +17,7 @@ import io.pekkoraft.admin.ProjectionStatus;
 import io.pekkoraft.admin.ProjectionStatus.Instance;
 import io.pekkoraft.admin.ProjectionStatus.State;
 import io.pekkoraft.admin.management.RaftManagement;
-import io.pekkoraft.internal.ops.operator.EntityReader;
+import io.pekkoraft.internal.node.operator.EntityReader;
 import io.pekkoraft.internal.projection.admin.ProjectionReaders;
 import io.pekkoraft.persistence.javadsl.RaftReadJournal;
 import io.pekkoraft.projection.View;

@@ -6,7 +6,7 @@ import com.typesafe.config.ConfigFactory;
 import io.pekkoraft.HttpTestClient;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.admin.management.RaftManagement;
-import io.pekkoraft.internal.ops.http.RaftRoutes;
+import io.pekkoraft.internal.node.http.RaftRoutes;
 import io.pekkoraft.javadsl.RaftGroup;
 import io.pekkoraft.store.javadsl.RaftStore;
 import io.pekkoraft.tool.dashboard.FaultInjection;

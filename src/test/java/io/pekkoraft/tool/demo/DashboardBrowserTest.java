@@ -6,7 +6,7 @@ import com.typesafe.config.ConfigFactory;
 import io.pekkoraft.Browser;
 import io.pekkoraft.FullTier;
 import io.pekkoraft.PeerId;
-import io.pekkoraft.internal.ops.http.RaftHttp;
+import io.pekkoraft.internal.node.http.RaftHttp;
 import io.pekkoraft.javadsl.RaftGroup;
 import java.time.Duration;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;

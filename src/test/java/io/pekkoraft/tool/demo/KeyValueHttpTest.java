@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.typesafe.config.ConfigFactory;
 import io.pekkoraft.HttpTestClient;
 import io.pekkoraft.PeerId;
-import io.pekkoraft.internal.ops.http.RaftRoutes;
+import io.pekkoraft.internal.node.http.RaftRoutes;
 import io.pekkoraft.javadsl.RaftGroup;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;

@@ -165,7 +165,7 @@ class PackagedTest {
     try (var jar = new JarFile(library())) {
       assertThat(jar.stream().map(JarEntry::getName))
           .contains("io/pekkoraft/javadsl/RaftGroup.class", "reference.conf")
-          .contains("io/pekkoraft/internal/ops/http/console/console.html")
+          .contains("io/pekkoraft/internal/node/http/console/console.html")
           .doesNotContain("application.conf", "logback.xml")
           .noneMatch(name -> name.matches("(io/pekkoraft/tool|picocli|ticket-office).*"))
           .noneMatch(

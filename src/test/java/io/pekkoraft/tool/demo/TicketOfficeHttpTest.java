@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.typesafe.config.ConfigFactory;
 import io.pekkoraft.Slow;
-import io.pekkoraft.internal.ops.http.RaftHttp;
+import io.pekkoraft.internal.node.http.RaftHttp;
 import io.pekkoraft.tool.demo.SalesLedger.Audit;
 import io.pekkoraft.tool.demo.SalesLedger.Sale;
 import io.pekkoraft.tool.demo.TicketOffice.Event;

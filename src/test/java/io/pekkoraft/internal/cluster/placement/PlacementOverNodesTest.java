@@ -18,7 +18,7 @@ import io.pekkoraft.admin.management.RaftManagement;
 import io.pekkoraft.internal.cluster.placement.cluster.NodeInfo;
 import io.pekkoraft.internal.core.common.files.FormatMarker;
 import io.pekkoraft.internal.node.Node;
-import io.pekkoraft.internal.ops.operator.PlacementAdmin;
+import io.pekkoraft.internal.node.operator.PlacementAdmin;
 import io.pekkoraft.internal.ops.repair.Cleanup;
 import io.pekkoraft.internal.ops.repair.RepairReport;
 import io.pekkoraft.internal.store.TestEvents;

@@ -16,7 +16,7 @@ import io.pekkoraft.admin.RaftStatus;
 import io.pekkoraft.admin.management.RaftManagement;
 import io.pekkoraft.internal.cluster.placement.plan.PlacementTable;
 import io.pekkoraft.internal.node.Node;
-import io.pekkoraft.internal.ops.operator.PlacementAdmin;
+import io.pekkoraft.internal.node.operator.PlacementAdmin;
 import io.pekkoraft.store.javadsl.RaftStore;
 import io.pekkoraft.tool.cli.Shell;
 import java.nio.file.Path;

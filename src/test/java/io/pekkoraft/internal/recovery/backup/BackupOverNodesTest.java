@@ -16,7 +16,7 @@ import io.pekkoraft.internal.core.common.util.RaftDispatchers;
 import io.pekkoraft.internal.core.common.util.Slices;
 import io.pekkoraft.internal.core.transport.node.RaftNode;
 import io.pekkoraft.internal.node.Node;
-import io.pekkoraft.internal.ops.operator.PlacementAdmin;
+import io.pekkoraft.internal.node.operator.PlacementAdmin;
 import io.pekkoraft.internal.ops.status.ClusterMonitor;
 import io.pekkoraft.store.javadsl.Backups;
 import io.pekkoraft.store.javadsl.RaftStore;

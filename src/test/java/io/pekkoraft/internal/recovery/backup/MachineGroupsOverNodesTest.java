@@ -16,7 +16,7 @@ import io.pekkoraft.Tickets.Draw;
 import io.pekkoraft.Tickets.Ticket;
 import io.pekkoraft.admin.backup.RestoreTarget;
 import io.pekkoraft.cluster.javadsl.ClusterRaft;
-import io.pekkoraft.internal.ops.operator.PlacementAdmin;
+import io.pekkoraft.internal.node.operator.PlacementAdmin;
 import io.pekkoraft.javadsl.RaftGroup;
 import io.pekkoraft.javadsl.RaftSettings;
 import io.pekkoraft.store.javadsl.Backups;

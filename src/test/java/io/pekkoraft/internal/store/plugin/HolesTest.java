@@ -7,7 +7,7 @@ import io.pekkoraft.Notebook;
 import io.pekkoraft.PersistenceSystems;
 import io.pekkoraft.Repairs;
 import io.pekkoraft.Slow;
-import io.pekkoraft.internal.ops.operator.EntityReader;
+import io.pekkoraft.internal.node.operator.EntityReader;
 import io.pekkoraft.internal.store.EventRecord;
 import io.pekkoraft.internal.store.EventRequest.Append;
 import io.pekkoraft.internal.store.EventRequest.Purge;

@@ -12,7 +12,7 @@ import io.pekkoraft.PersistenceSystems;
 import io.pekkoraft.RaftException.CommandRefused;
 import io.pekkoraft.Repairs;
 import io.pekkoraft.Slow;
-import io.pekkoraft.internal.ops.operator.EntityReader;
+import io.pekkoraft.internal.node.operator.EntityReader;
 import io.pekkoraft.internal.ops.repair.Cleanup;
 import io.pekkoraft.internal.ops.repair.RepairOption;
 import io.pekkoraft.internal.ops.repair.RepairReport;

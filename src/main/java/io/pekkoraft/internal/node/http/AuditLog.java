@@ -1,0 +1,71 @@
+package io.pekkoraft.internal.node.http;
+
+import io.pekkoraft.internal.core.common.util.PrintableText;
+import java.net.InetAddress;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Supplier;
+import org.apache.pekko.http.javadsl.model.AttributeKeys;
+import org.apache.pekko.http.javadsl.model.HttpEntity;
+import org.apache.pekko.http.javadsl.model.HttpRequest;
+import org.apache.pekko.http.javadsl.server.AllDirectives;
+import org.apache.pekko.http.javadsl.server.Route;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Logs the admin requests that ask for a change, a backup or an export, including those that are
+ * refused.
+ */
+final class AuditLog extends AllDirectives {
+  private static final Logger LOG = LoggerFactory.getLogger("io.pekkoraft.audit");
+  private static final AtomicLong NUMBERS = new AtomicLong();
+
+  static final AuditLog WITH_BODY = new AuditLog(true);
+
+  /** For a body with data that is to be erased, which the log would keep. */
+  static final AuditLog WITHOUT_BODY = new AuditLog(false);
+
+  private final boolean logsBody;
+
+  private AuditLog(boolean logsBody) {
+    this.logsBody = logsBody;
+  }
+
+  /** The request is logged before it takes effect, so that a crash can't hide it. */
+  Route around(HttpRequest request, Supplier<Route> inner) {
+    var number = NUMBERS.incrementAndGet();
+    LOG.info(
+        "Admin request {} from {}: {}",
+        number,
+        senderOf(request),
+        PrintableText.line(describe(request)));
+    return mapResponse(
+        response -> {
+          LOG.info(
+              "Admin request {} was answered with status {}.",
+              number,
+              response.status().intValue());
+          return response;
+        },
+        () -> handleExceptions(new ProblemHandler().exceptions(), inner));
+  }
+
+  private static String senderOf(HttpRequest request) {
+    return request
+        .getAttribute(AttributeKeys.remoteAddress)
+        .flatMap(sender -> sender.getAddress())
+        .map(InetAddress::getHostAddress)
+        .orElse("an unknown address");
+  }
+
+  /** Leaves out the body of a refused request, with which a stranger could fill the log. */
+  private String describe(HttpRequest request) {
+    var uri = request.getUri();
+    var target = uri.path() + uri.rawQueryString().map("?"::concat).orElse("");
+    return logsBody
+            && AdminGuard.refusal(request).isEmpty()
+            && request.entity() instanceof HttpEntity.Strict body
+        ? target + " " + body.getData().take(JsonBody.MAX_BYTES).utf8String()
+        : target;
+  }
+}

@@ -1,0 +1,154 @@
+package io.pekkoraft.internal.node.http;
+
+import io.pekkoraft.internal.cluster.node.Includes;
+import io.pekkoraft.internal.cluster.placement.Upgrade;
+import io.pekkoraft.internal.node.Node;
+import io.pekkoraft.internal.node.StoreMaintenance;
+import io.pekkoraft.internal.node.operator.PlacementAdmin;
+import io.pekkoraft.internal.ops.adminapi.ClusterApi;
+import io.pekkoraft.internal.ops.adminapi.ClusterApi.NodeRequest;
+import io.pekkoraft.internal.ops.adminapi.ClusterApi.PlanRequest;
+import io.pekkoraft.internal.ops.adminapi.ClusterApi.RecoverRequest;
+import io.pekkoraft.internal.ops.adminapi.ClusterApi.ReplicasRequest;
+import io.pekkoraft.internal.ops.adminapi.ErasureApi.ErasureRequest;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import org.apache.pekko.Done;
+import org.apache.pekko.actor.typed.ActorSystem;
+import org.apache.pekko.http.javadsl.model.StatusCodes;
+import org.apache.pekko.http.javadsl.server.PathMatchers;
+import org.apache.pekko.http.javadsl.server.Route;
+
+/**
+ * The routes that show and control the placement: which nodes have the replicas of each event
+ * group.
+ *
+ * <pre>
+ *   GET  /raft/placement          the replicas and leaders of each node, and the moves
+ *   POST /raft/placement/drain    {"node": NAME} moves all replicas of a node to other nodes
+ *   POST /raft/placement/undrain  {"node": NAME} lets the node have replicas again
+ *   POST /raft/placement/replicas {"replicas": N} changes the number of replicas of all groups
+ *   POST /raft/placement/pause    prevents new moves and leadership transfers
+ *   POST /raft/placement/resume   ends the pause
+ *   POST /raft/placement/declare-lost   {"node": NAME} recreates the replicas of a dead node
+ *   POST /raft/placement/recovery-plan  {"lost": [NAME]} returns a plan, and changes nothing
+ *   POST /raft/placement/recover        {"lost": [NAME], "plan": ID} carries the plan out
+ *   POST /raft/placement/delete-group   {"group": NAME, "inUse": false} deletes a machine group
+ *   GET  /raft/placement/upgrade        returns the format versions of the cluster and its nodes
+ *   POST /raft/placement/finalize       finalizes an upgrade, and returns the format versions
+ *   POST /raft/placement/erase          {"id": UUID, "entity"?, "namespace"?, "force"?} all nodes erase deleted data; returns their progress
+ *   POST /raft/placement/erasure        {"id": UUID} only returns the progress
+ *   POST /raft/placement/release-outvoted  {"node": NAME} lets the node delete its outvoted files
+ * </pre>
+ *
+ * <p>Every other successful response contains the placement. The requested change may not be
+ * visible in it yet.
+ */
+final class PlacementRoute extends AdminDirectives {
+  private final ActorSystem<?> system;
+
+  PlacementRoute(ActorSystem<?> system) {
+    this.system = system;
+  }
+
+  Route route() {
+    return pathPrefix(
+        PathMatchers.segment("raft").slash("placement"),
+        () ->
+            concat(
+                pathEnd(() -> get(run(() -> admin().status()))),
+                change("drain", NodeRequest.class, body -> admin().drain(body.node())),
+                change("undrain", NodeRequest.class, body -> admin().undrain(body.node())),
+                change("declare-lost", NodeRequest.class, body -> admin().declareLost(body.node())),
+                change(
+                    "replicas",
+                    ReplicasRequest.class,
+                    body -> admin().setReplicas(body.replicas())),
+                change(
+                    "recover",
+                    RecoverRequest.class,
+                    body -> admin().recover(body.lost(), body.plan())),
+                action(
+                    "recovery-plan", PlanRequest.class, body -> admin().planRecovery(body.lost())),
+                action("delete-group", ClusterApi.DeleteGroupRequest.class, this::deleteGroup),
+                action("erase", ErasureRequest.class, body -> maintenance().erasure().begin(body)),
+                action("release-outvoted", NodeRequest.class, this::releaseOutvoted),
+                path("erasure", () -> adminRead(run(ErasureRequest.class, this::erasureProgress))),
+                path("upgrade", () -> get(run(() -> upgrade().status()))),
+                path("finalize", () -> adminPost(run(() -> upgrade().finalizeUpgrade()))),
+                change("pause", PlacementAdmin::pause),
+                change("resume", PlacementAdmin::resume)));
+  }
+
+  private PlacementAdmin admin() {
+    return PlacementAdmin.of(system);
+  }
+
+  private Node node() {
+    return Node.get(system);
+  }
+
+  private StoreMaintenance maintenance() {
+    if (Includes.isWithoutJournal(system.settings().config())) {
+      throw new ProblemException(StatusCodes.CONFLICT, Includes.NO_JOURNAL);
+    }
+    return node().maintenance();
+  }
+
+  private Upgrade upgrade() {
+    return node().placement().upgrade();
+  }
+
+  private CompletionStage<?> releaseOutvoted(NodeRequest request) {
+    return maintenance().outvotedFiles().release(request.node());
+  }
+
+  private CompletionStage<?> deleteGroup(ClusterApi.DeleteGroupRequest request) {
+    return node()
+        .placement()
+        .machines()
+        .delete(request.group(), request.inUse())
+        .thenApply(hasExisted -> new ClusterApi.GroupDeleted(request.group(), hasExisted));
+  }
+
+  private CompletionStage<?> erasureProgress(ErasureRequest request) {
+    return maintenance().erasure().progress(request);
+  }
+
+  private CompletionStage<?> statusAfter(CompletionStage<Done> change) {
+    return change.thenCompose(done -> admin().status());
+  }
+
+  private Route change(String name, Function<PlacementAdmin, CompletionStage<Done>> change) {
+    return path(name, () -> adminPost(run(() -> statusAfter(change.apply(admin())))));
+  }
+
+  private <T extends Record> Route change(
+      String name, Class<T> type, Function<T, CompletionStage<Done>> change) {
+    return action(name, type, body -> statusAfter(change.apply(body)));
+  }
+
+  private <T extends Record> Route action(
+      String name, Class<T> type, Function<T, CompletionStage<?>> action) {
+    return path(name, () -> adminPost(run(type, action)));
+  }
+
+  private <T extends Record> Supplier<Route> run(
+      Class<T> type, Function<T, CompletionStage<?>> action) {
+    return answer(type, body -> withProblems(() -> action.apply(body)));
+  }
+
+  private Supplier<Route> run(Supplier<CompletionStage<?>> action) {
+    return () -> answer(withProblems(action));
+  }
+
+  /** An operation may throw, or return a failure. */
+  private static CompletionStage<?> withProblems(Supplier<CompletionStage<?>> action) {
+    var result = CompletableFuture.completedStage(null).thenCompose(now -> action.get());
+    var refused =
+        failingWith(HttpProblem.UNPROCESSABLE_CONTENT, IllegalArgumentException.class, result);
+    return failingWith(StatusCodes.SERVICE_UNAVAILABLE, IllegalStateException.class, refused);
+  }
+}

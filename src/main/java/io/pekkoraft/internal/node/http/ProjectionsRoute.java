@@ -1,0 +1,182 @@
+package io.pekkoraft.internal.node.http;
+
+import io.pekkoraft.internal.node.Node;
+import io.pekkoraft.internal.ops.status.ClusterMonitor;
+import io.pekkoraft.internal.projection.admin.ProjectionApi.Changed;
+import io.pekkoraft.internal.projection.admin.ProjectionApi.NoFields;
+import io.pekkoraft.internal.projection.admin.ProjectionApi.PauseRequest;
+import io.pekkoraft.internal.projection.admin.ProjectionApi.RebuildRequest;
+import io.pekkoraft.internal.projection.admin.ProjectionApi.RowRequest;
+import io.pekkoraft.internal.projection.admin.ProjectionApi.RowsRequest;
+import io.pekkoraft.internal.projection.admin.ProjectionApi.SetOffsetRequest;
+import io.pekkoraft.internal.projection.admin.ProjectionApi.SkipRequest;
+import io.pekkoraft.internal.projection.admin.ProjectionApi.SkippedEvents;
+import io.pekkoraft.internal.projection.admin.ProjectionMonitor;
+import io.pekkoraft.internal.projection.admin.ProjectionReader;
+import io.pekkoraft.store.javadsl.ProjectionAdmin;
+import io.pekkoraft.store.javadsl.RaftStore;
+import java.nio.charset.StandardCharsets;
+import java.util.List;
+import java.util.NoSuchElementException;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.BiFunction;
+import java.util.function.Supplier;
+import org.apache.pekko.actor.typed.ActorSystem;
+import org.apache.pekko.http.javadsl.model.StatusCodes;
+import org.apache.pekko.http.javadsl.server.PathMatchers;
+import org.apache.pekko.http.javadsl.server.Route;
+
+/**
+ * The routes of {@link ProjectionAdmin}. Each POST has the parameter {@code name}, and needs the
+ * admin token. The keys of rows stay in the body, because proxies log URLs.
+ *
+ * <pre>
+ *   GET  /raft/projections                                            without texts of the application
+ *   POST /raft/projections/status
+ *   POST /raft/projections/pause, resume   {"instance"?}
+ *   POST /raft/projections/rebuild         {"force"?}                 409 if events may be missing
+ *   POST /raft/projections/cancel-rebuild                             409 if none is in progress
+ *   POST /raft/projections/finish-rebuild  {"force"?}                 409 also if it lacks a source
+ *   POST /raft/projections/roll-back
+ *   POST /raft/projections/drop                                       409 if it may run
+ *   POST /raft/projections/skip            {"instance", "offset"}     409 unless it fails there
+ *   POST /raft/projections/skipped
+ *   POST /raft/projections/set-offset      {"instance", "after" or "from", "force"?}
+ *   POST /raft/projections/rows            {"table"?, "within"?, "prefix"?, "after"?, "limit"?}
+ *   POST /raft/projections/row, delete-row {"table"?, "key"}          404 if there is no such row
+ * </pre>
+ */
+final class ProjectionsRoute extends AdminDirectives {
+  private final ProjectionAdmin admin;
+  private final ProjectionReader reader;
+  private final ProjectionMonitor monitor;
+
+  ProjectionsRoute(ActorSystem<?> system) {
+    this.admin = RaftStore.get(system).projections();
+    this.monitor = ClusterMonitor.get(system).projections().orElseThrow();
+    this.reader = new ProjectionReader(system, Node.get(system).client(), monitor);
+  }
+
+  Route route() {
+    var status = named(NoFields.class, (name, body) -> admin.status(name));
+    var rebuild = change(RebuildRequest.class, (name, body) -> admin.rebuild(name, body.force()));
+    var cancel = change(NoFields.class, (name, body) -> admin.cancelRebuild(name));
+    var finish =
+        change(RebuildRequest.class, (name, body) -> admin.finishRebuild(name, body.force()));
+    var rollBack = change(NoFields.class, (name, body) -> admin.rollBack(name));
+    var drop = change(NoFields.class, (name, body) -> admin.drop(name));
+    var deleteRow = change(RowRequest.class, this::deleteRow);
+    return pathPrefix(
+        PathMatchers.segment("raft").slash("projections"),
+        () ->
+            concat(
+                pathEnd(() -> get(() -> answer(monitor.overview()))),
+                path("status", () -> adminRead(status)),
+                path("pause", () -> adminPost(change(PauseRequest.class, this::pause))),
+                path("resume", () -> adminPost(change(PauseRequest.class, this::resume))),
+                path("rebuild", () -> adminPost(rebuild)),
+                path("cancel-rebuild", () -> adminPost(cancel)),
+                path("finish-rebuild", () -> adminPost(finish)),
+                path("roll-back", () -> adminPost(rollBack)),
+                path("drop", () -> adminPost(drop)),
+                path("skip", () -> adminPost(change(SkipRequest.class, this::skip))),
+                path("skipped", () -> adminRead(named(NoFields.class, this::skipped))),
+                path(
+                    "set-offset", () -> adminPost(change(SetOffsetRequest.class, this::setOffset))),
+                path("rows", () -> adminRead(named(RowsRequest.class, this::rows))),
+                path("row", () -> adminRead(named(RowRequest.class, this::row))),
+                path("delete-row", () -> adminPost(AuditLog.WITHOUT_BODY, deleteRow))));
+  }
+
+  private CompletionStage<?> pause(String name, PauseRequest request) {
+    return request.instance().map(it -> admin.pause(name, it)).orElseGet(() -> admin.pause(name));
+  }
+
+  private CompletionStage<?> resume(String name, PauseRequest request) {
+    return request.instance().map(it -> admin.resume(name, it)).orElseGet(() -> admin.resume(name));
+  }
+
+  private CompletionStage<?> skip(String name, SkipRequest request) {
+    return admin.skip(name, request.instance(), request.offset());
+  }
+
+  private CompletionStage<?> skipped(String name, NoFields request) {
+    // The count is read first, so that a new skip does not look as if the list were full.
+    return admin
+        .status(name)
+        .thenCompose(
+            status ->
+                reader
+                    .skipped(name)
+                    .thenApply(it -> new SkippedEvents(Math.max(status.skipped(), it.size()), it)));
+  }
+
+  private CompletionStage<?> setOffset(String name, SetOffsetRequest request) {
+    require(
+        request.after().isPresent() != request.from().isPresent(),
+        "Give either an offset in \"after\", or a time in \"from\".");
+    return request.after().isPresent()
+        ? admin.setOffset(name, request.instance(), request.after().get(), request.force())
+        : admin.setOffset(name, request.instance(), request.from().get(), request.force());
+  }
+
+  private CompletionStage<?> rows(String name, RowsRequest request) {
+    var limit = request.limit().orElse(ProjectionReader.MAX_PAGE_SIZE);
+    var within = validKey(request.within().orElse(List.of()));
+    var prefix = validKey(List.of(request.prefix().orElse(""))).get(0);
+    return reader.rows(name, request.table().orElse(""), within, prefix, request.after(), limit);
+  }
+
+  private CompletionStage<?> row(String name, RowRequest request) {
+    return reader
+        .row(name, request.table().orElse(""), validKey(request.key()))
+        .thenApply(it -> it.orElseThrow(() -> noRow(name)));
+  }
+
+  private CompletionStage<?> deleteRow(String name, RowRequest request) {
+    return admin
+        .deleteRow(name, request.table().orElse(""), validKey(request.key()))
+        .thenAccept(
+            existed -> {
+              if (!existed) {
+                throw noRow(name);
+              }
+            });
+  }
+
+  /** The store's own refusal would be logged with the key. */
+  private static List<String> validKey(List<String> parts) {
+    for (var part : parts) {
+      require(
+          part != null && StandardCharsets.UTF_8.newEncoder().canEncode(part),
+          "A key must be valid Unicode.");
+    }
+    return parts;
+  }
+
+  private static NoSuchElementException noRow(String name) {
+    return new NoSuchElementException("View " + name + " has no row with this key.");
+  }
+
+  private <T extends Record> Supplier<Route> change(
+      Class<T> type, BiFunction<String, T, CompletionStage<?>> action) {
+    return named(type, (name, body) -> action.apply(name, body).thenApply(it -> new Changed(name)));
+  }
+
+  private <T extends Record> Supplier<Route> named(
+      Class<T> type, BiFunction<String, T, CompletionStage<?>> action) {
+    return () ->
+        extractRequest(
+            request -> {
+              var name = request.getUri().query().getOrElse("name", "");
+              require(!name.isEmpty(), "Name the projection, as in ?name=balances.");
+              CompletionStage<?> result =
+                  CompletableFuture.completedStage(JsonBody.of(request, type))
+                      .thenCompose(body -> action.apply(name, body));
+              result = failingWith(StatusCodes.BAD_REQUEST, IllegalArgumentException.class, result);
+              result = failingWith(StatusCodes.NOT_FOUND, NoSuchElementException.class, result);
+              return answer(failingWith(StatusCodes.CONFLICT, IllegalStateException.class, result));
+            });
+  }
+}

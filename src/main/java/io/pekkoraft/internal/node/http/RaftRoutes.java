@@ -1,0 +1,307 @@
+package io.pekkoraft.internal.node.http;
+
+import io.pekkoraft.PeerId;
+import io.pekkoraft.admin.LogPosition;
+import io.pekkoraft.admin.MembershipChange;
+import io.pekkoraft.admin.RaftStatus;
+import io.pekkoraft.admin.VersionedConfiguration;
+import io.pekkoraft.internal.cluster.placement.driver.InternalGroups;
+import io.pekkoraft.internal.core.common.util.Stages;
+import io.pekkoraft.internal.ops.adminapi.GroupApi.ChangeMembers;
+import io.pekkoraft.internal.ops.adminapi.GroupApi.GroupExplanation;
+import io.pekkoraft.internal.ops.adminapi.GroupApi.GroupMembers;
+import io.pekkoraft.internal.ops.adminapi.GroupApi.PeerStatus;
+import io.pekkoraft.internal.ops.adminapi.GroupApi.SkipRequest;
+import io.pekkoraft.internal.ops.adminapi.GroupApi.SnapshotPositions;
+import io.pekkoraft.internal.ops.adminapi.GroupApi.SnapshotRequest;
+import io.pekkoraft.internal.ops.adminapi.GroupApi.TransferRequest;
+import io.pekkoraft.internal.ops.adminapi.GroupApi.Transferred;
+import io.pekkoraft.internal.ops.status.ClusterMonitor;
+import io.pekkoraft.javadsl.RaftAdmin;
+import io.pekkoraft.javadsl.RaftGroup;
+import io.pekkoraft.javadsl.RaftSettings;
+import java.time.Duration;
+import java.util.Collection;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.function.Function;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
+import org.apache.pekko.Done;
+import org.apache.pekko.actor.typed.ActorSystem;
+import org.apache.pekko.http.javadsl.model.HttpRequest;
+import org.apache.pekko.http.javadsl.model.StatusCodes;
+import org.apache.pekko.http.javadsl.server.Route;
+
+/**
+ * The routes under {@code /raft}, for the status and the administration of a group.
+ *
+ * <pre>
+ *   GET  /raft/status        the status of the leader, or of the peer ?peer=p2
+ *   GET  /raft/explain       why peers make no progress
+ *   GET  /raft/members       the members of the group and the version of the configuration
+ *   POST /raft/members       changes the members
+ *   POST /raft/transfer      transfers leadership
+ *   POST /raft/snapshot      takes snapshots
+ *   POST /raft/skip-entry    makes all peers skip a command that none of them can apply
+ * </pre>
+ *
+ * <p>The routes of {@code RaftManagement} serve all groups of a node. If there are several, the
+ * parameter {@code ?group=events-7} selects one. {@code skip-entry} names the group in its body.
+ */
+public final class RaftRoutes extends AdminDirectives {
+  /**
+   * Shorter than Pekko HTTP's default request timeout, so that the client gets the error of the
+   * snapshot request instead of a generic HTTP timeout.
+   */
+  private static final Duration SNAPSHOT_TIMEOUT = Duration.ofSeconds(15);
+
+  private static final Comparator<RaftStatus> LEADER_FIRST =
+      Comparator.comparing(RaftStatus::isLeader)
+          .thenComparing(RaftStatus::term)
+          .thenComparing(RaftStatus::lastIndex)
+          .reversed();
+
+  private final Supplier<List<String>> names;
+  private final Function<String, RaftAdmin> admins;
+  private final Predicate<String> isPlaced;
+  private final Function<PeerId, CompletionStage<Done>> spawn;
+
+  private RaftRoutes(
+      Supplier<List<String>> names,
+      Function<String, RaftAdmin> admins,
+      Predicate<String> isPlaced,
+      Function<PeerId, CompletionStage<Done>> spawn) {
+    this.names = names;
+    this.admins = admins;
+    this.isPlaced = isPlaced;
+    this.spawn = spawn;
+  }
+
+  /** Creates the routes for the groups that a node has at the time of each request. */
+  static Route ofAllGroups(ActorSystem<?> system) {
+    var monitor = ClusterMonitor.get(system);
+    var admins = new ConcurrentHashMap<String, RaftAdmin>();
+    Function<String, RaftAdmin> create =
+        name -> InternalGroups.located(system, name, RaftSettings.create(system)).admin();
+    return new RaftRoutes(
+            monitor::groupNames,
+            name -> admins.computeIfAbsent(name, create),
+            name -> monitor.placedGroups().contains(name),
+            peer -> CompletableFuture.completedStage(Done.done()))
+        .route();
+  }
+
+  /**
+   * Creates the routes, which must be bound by {@link RaftHttp}.
+   *
+   * @param spawn starts a new peer before it is added, as {@link RaftAdmin#spawnPeer} does
+   */
+  public static Route of(RaftGroup group, Function<PeerId, CompletionStage<Done>> spawn) {
+    var admin = group.admin();
+    return new RaftRoutes(() -> List.of(admin.name()), name -> admin, name -> false, spawn).route();
+  }
+
+  private Route route() {
+    return pathPrefix(
+        "raft",
+        () ->
+            concat(
+                path("status", () -> query(this::status)),
+                path("explain", () -> query(this::explain)),
+                path(
+                    "members",
+                    () ->
+                        concat(
+                            query(admin -> answer(admin.members().thenApply(GroupMembers::of))),
+                            // The change has its own timeout.
+                            withoutRequestTimeout(() -> adminAction(this::changeMembers)))),
+                path("transfer", () -> adminAction(this::transfer)),
+                path("snapshot", () -> adminAction(this::takeSnapshots)),
+                path("skip-entry", () -> adminPost(answer(SkipRequest.class, this::skipEntry)))));
+  }
+
+  private Route query(Function<RaftAdmin, Route> inner) {
+    return get(() -> extractRequest(request -> inner.apply(selectedGroup(request))));
+  }
+
+  private RaftAdmin selectedGroup(HttpRequest request) {
+    return groupNamed(request.getUri().query().get("group").orElseGet(this::onlyGroup));
+  }
+
+  private String onlyGroup() {
+    var all = names.get();
+    if (all.isEmpty()) {
+      throw new ProblemException(HttpProblem.unavailable("No group has started on this node yet."));
+    }
+    if (all.size() > 1) {
+      throw ProblemException.badRequest(
+          "This endpoint serves "
+              + describe(all)
+              + ". Select one with ?group=NAME, or with --group in ctl.");
+    }
+    return all.get(0);
+  }
+
+  private RaftAdmin groupNamed(String name) {
+    var all = names.get();
+    if (!all.contains(name)) {
+      throw new ProblemException(
+          StatusCodes.NOT_FOUND,
+          "This endpoint serves "
+              + describe(all)
+              + ", not "
+              + name
+              + ". Check the name, or send the request to an endpoint of that group.");
+    }
+    return admins.apply(name);
+  }
+
+  private static String describe(List<String> groups) {
+    return switch (groups.size()) {
+      case 0 -> "no group";
+      case 1 -> "group " + groups.get(0);
+      default -> groups.size() + " groups, which `ctl groups` lists";
+    };
+  }
+
+  private Route adminAction(Function<HttpRequest, CompletionStage<?>> action) {
+    return adminPost(() -> extractRequest(request -> answer(action.apply(request))));
+  }
+
+  private Route explain(RaftAdmin admin) {
+    return extractRequest(request -> answer(explain(admin, Redaction.of(request))));
+  }
+
+  private static CompletionStage<GroupExplanation> explain(RaftAdmin admin, Redaction redaction) {
+    return admin
+        .explain()
+        .thenApply(
+            peers -> {
+              var shown = new TreeMap<>(peers);
+              shown.replaceAll((id, peer) -> redaction.explanation(peer));
+              return GroupExplanation.of(admin.name(), shown);
+            });
+  }
+
+  private Route status(RaftAdmin admin) {
+    return extractRequest(
+        request -> parameterOptional("peer", peer -> status(admin, peer, Redaction.of(request))));
+  }
+
+  /**
+   * The status of the given peer, or else of the leader. If no leader answers, returns the status
+   * of a peer with the highest term.
+   */
+  private Route status(RaftAdmin admin, Optional<String> peer, Redaction redaction) {
+    var statusRequest =
+        peer.map(name -> admin.status(requireKnown(admin, name)))
+            .orElseGet(
+                () ->
+                    admin
+                        .status()
+                        .thenApply(statuses -> statuses.values().stream().min(LEADER_FIRST)));
+    var noAnswer =
+        peer.map(name -> "Peer " + name + " does not answer.").orElse("No peer answers.");
+    return completeWithFuture(
+        statusRequest.thenApply(
+            reply ->
+                reply
+                    .map(status -> RaftJson.ok(PeerStatus.of(status, redaction::text)))
+                    .orElseGet(
+                        () -> HttpProblem.unavailable(noAnswer + " Try again.").response())));
+  }
+
+  private static PeerId requireKnown(RaftAdmin admin, String name) {
+    return admin.peers().stream()
+        .filter(id -> id.value().equals(name))
+        .findFirst()
+        .orElseThrow(
+            () ->
+                new ProblemException(
+                    StatusCodes.NOT_FOUND,
+                    "Group "
+                        + admin.name()
+                        + " has no peer "
+                        + name
+                        + ". Its peers are "
+                        + admin.peers()
+                        + "."));
+  }
+
+  private CompletionStage<?> changeMembers(HttpRequest request) {
+    var admin = selectedGroup(request);
+    if (isPlaced.test(admin.name())) {
+      throw new ProblemException(
+          HttpProblem.UNPROCESSABLE_CONTENT,
+          "The placement chooses the members of "
+              + admin.name()
+              + ". Start a node to add replicas, or use `ctl drain` to remove them.");
+    }
+    var body = JsonBody.of(request, ChangeMembers.class);
+    var change = new MembershipChange(body.add(), body.remove(), body.learners(), body.from());
+    return admin
+        .members()
+        .thenCompose(current -> spawnNewPeers(current, change))
+        .thenCompose(spawned -> admin.changeMembership(change))
+        .thenApply(GroupMembers::of);
+  }
+
+  /**
+   * Starts new peers, unless the change is based on an outdated configuration and will be refused.
+   */
+  private CompletionStage<Done> spawnNewPeers(
+      VersionedConfiguration current, MembershipChange change) {
+    CompletionStage<Done> spawned = CompletableFuture.completedStage(Done.done());
+    if (current.version().equals(change.baseVersion())) {
+      var newPeers = new TreeSet<>(change.addedVoters());
+      newPeers.addAll(change.addedLearners());
+      newPeers.removeIf(current.configuration()::contains);
+      for (var newPeer : newPeers) {
+        spawned = spawned.thenCompose(before -> spawn.apply(newPeer));
+      }
+    }
+    return spawned;
+  }
+
+  private CompletionStage<?> transfer(HttpRequest request) {
+    var admin = selectedGroup(request);
+    return JsonBody.of(request, TransferRequest.class)
+        .to()
+        .map(successor -> admin.transferLeadership(successor))
+        .orElseGet(() -> admin.transferLeadership())
+        .thenApply(Transferred::new);
+  }
+
+  private CompletionStage<?> takeSnapshots(HttpRequest request) {
+    var admin = selectedGroup(request);
+    var peer = JsonBody.of(request, SnapshotRequest.class).peer();
+    return peer.isPresent()
+        ? takeSnapshots(admin, List.of(peer.get()))
+        : admin.status().thenCompose(statuses -> takeSnapshots(admin, statuses.keySet()));
+  }
+
+  private static CompletionStage<SnapshotPositions> takeSnapshots(
+      RaftAdmin admin, Collection<PeerId> peers) {
+    var positions = new ConcurrentSkipListMap<PeerId, LogPosition>();
+    var requests =
+        peers.stream()
+            .map(
+                peer ->
+                    admin
+                        .takeSnapshot(peer, SNAPSHOT_TIMEOUT)
+                        .thenAccept(at -> positions.put(peer, at)));
+    return Stages.all(requests.toList()).thenApply(all -> new SnapshotPositions(positions));
+  }
+
+  private CompletionStage<?> skipEntry(SkipRequest request) {
+    return groupNamed(request.group()).skipEntry(request.index(), request.without());
+  }
+}

@@ -1,0 +1,26 @@
+package io.pekkoraft.internal.node.management;
+
+import io.pekkoraft.admin.health.Health;
+import io.pekkoraft.admin.health.HealthReport;
+import io.pekkoraft.internal.core.group.PeerRegistry;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Function;
+import org.apache.pekko.actor.ActorSystem;
+import org.apache.pekko.actor.typed.javadsl.Adapter;
+
+/**
+ * Runs the checks of {@link Health} for Pekko Management. Pekko Management runs them even if the
+ * library is only on the class path, so they pass as long as the application does not use it.
+ */
+final class HealthChecks {
+  private HealthChecks() {}
+
+  static CompletionStage<Boolean> run(
+      ActorSystem classic, Function<Health, CompletionStage<HealthReport>> check) {
+    var system = Adapter.toTyped(classic);
+    return PeerRegistry.isUsed(system) || system.hasExtension(Health.ID)
+        ? check.apply(Health.get(system)).thenApply(HealthReport::isHealthy)
+        : CompletableFuture.completedStage(true);
+  }
+}
