@@ -23,9 +23,10 @@
  * <ol>
  *   <li>{@code leader.LeaderCommands} appends the command, and later replies to the client.
  *   <li>{@code leader.Replicator} sends the entry to the followers.
- *   <li>{@code role.Role} checks the term of each message, writes to the disk, and applies entries.
+ *   <li>{@code role.Role} checks the term of each message, and writes to the disk.
  *   <li>{@code role.Follower.onAppendEntries} stores and acknowledges the entry.
  *   <li>{@code rules.replication.CommitRule} decides when the entry is committed.
+ *   <li>{@code peer.ApplyLoop} passes committed entries to the state machine.
  *   <li>{@code leader.Heartbeats} sends the periodic messages, which also carry the commit index.
  * </ol>
  *

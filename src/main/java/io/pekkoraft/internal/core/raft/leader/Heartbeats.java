@@ -19,6 +19,9 @@ import java.util.Set;
  * entries only if the follower lacks some. Heartbeats keep the followers from starting an election
  * (§5.2). They are sent in numbered rounds, and the replies of a quorum to one round prove that
  * this peer was still the leader when the round began (thesis §6.2, §6.4).
+ *
+ * <p>The leader's timer calls {@link #sendPeriodic}. The other methods serve reads, slow links and
+ * full mailboxes.
  */
 public final class Heartbeats {
   private final PeerContext context;

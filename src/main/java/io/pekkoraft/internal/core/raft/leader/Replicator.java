@@ -26,15 +26,15 @@ import io.pekkoraft.internal.core.raft.rules.replication.QuorumFirst;
 /**
  * Sends the entries of a leader's log to its followers (§5.3). The leader keeps a {@link Progress}
  * for each follower, whose fields {@code next} and {@code match} are the paper's {@code nextIndex}
- * and {@code matchIndex}. The leader does not wait for a reply before it sends further entries
- * (thesis §10.2.2).
+ * and {@code matchIndex}. Once a follower has accepted a message, the leader no longer waits for a
+ * reply before it sends further entries (thesis §10.2.2).
  *
  * <p>New entries are collected in batches. Each batch is staged for the leader's own disk, and is
  * sent to the followers without waiting for that write (thesis §10.2.1).
  *
  * <p>Two details can be skipped at a first reading. A follower that needs entries which are no
- * longer in memory gets pages of the journal, or a snapshot ({@link FollowerCatchUp}). And a busy
- * leader of the event store may defer its slowest followers until the next heartbeat ({@link
+ * longer in memory gets pages of the journal, or a snapshot ({@link FollowerCatchUp}). And the busy
+ * leader of a journal's group may defer its slowest followers until the next heartbeat ({@link
  * QuorumFirst}), which only delays messages.
  */
 public final class Replicator {

@@ -116,7 +116,9 @@ final class Follower extends Role {
 
   /**
    * Tells the leader how much of its log this follower has stored. The leader counts the reply
-   * towards a quorum, so a reply never covers entries that are not durable (thesis §10.2.1).
+   * towards a quorum, so a reply never covers entries that are not durable (thesis §10.2.1). The
+   * reply normally waits for the disk. The first request of a heartbeat round can also get an
+   * earlier reply, which covers only the entries that are durable already.
    */
   private void acknowledge(AppendEntries request) {
     var isFullyAnswered = answerHeartbeatRound(request);

@@ -173,7 +173,8 @@ final class Leader extends Role {
   }
 
   // 3. The leader sends each follower the entries from its nextIndex on. A success raises
-  // nextIndex and matchIndex. After a rejection, the leader lowers nextIndex and retries (§5.3).
+  // matchIndex. After a rejection, the leader lowers nextIndex and retries (§5.3). Unlike in the
+  // paper, nextIndex already rises when the entries are sent (thesis §10.2.2).
 
   /**
    * Sends the entries that were appended since the last flush, and writes them to the leader's own

@@ -40,6 +40,7 @@ final class PreCandidate extends Role {
   Role start() {
     become.publishRole();
     electionTimer.restart();
+    // The request carries the current term. Only a real election would start the next one.
     var request = new PreVote(state.id(), state.term(), state.log().last());
     state.otherVoters().forEach(other -> outbox.sendNow(other, request));
     return count(state.id());

@@ -108,6 +108,7 @@ public abstract class Role extends AbstractBehavior<RaftMessage> implements Role
             // Answer the reads of clients.
             .onMessage(ReadBatch.class, stay(batch -> batch.reads().take().forEach(this::onRead)))
             .onMessage(ReadRequest.class, stay(this::onRead));
+    // The other handlers answer status requests, and redirect clients to the leader.
     return become.otherHandlers().addTo(rules, this).build();
   }
 
@@ -202,7 +203,8 @@ public abstract class Role extends AbstractBehavior<RaftMessage> implements Role
 
   /**
    * Tells a pre-candidate whether this peer would vote for it. The answer changes nothing on this
-   * peer, so it does not wait for the disk (thesis §9.6).
+   * peer, so it does not wait for the disk (thesis §9.6). A peer also refuses for one minimum
+   * election timeout after it has voted, because the winner's first heartbeat may be on its way.
    */
   private void onPreVote(PreVote request) {
     var wouldDisrupt = mayHaveActiveLeader() || peer.leaderContact().hasJustVoted();
@@ -231,8 +233,9 @@ public abstract class Role extends AbstractBehavior<RaftMessage> implements Role
 
   /**
    * Returns whether a leader may still be active, so that this peer must not help to elect another
-   * one. In every role, this is true while the peer is bound by a lease that it has promised to a
-   * leader (thesis §6.4.1).
+   * one. This is true for the leader itself, for a follower that has heard from its leader within
+   * the minimum election timeout, and for a peer in any role that is bound by a lease which it has
+   * promised to a leader (thesis §6.4.1).
    */
   boolean mayHaveActiveLeader() {
     return peer.leasePromise().isValid();

@@ -14,6 +14,11 @@ import io.pekkoraft.internal.core.raft.rules.log.RaftLog;
  * A leader's record of the replication to one follower ({@code nextIndex} and {@code matchIndex} of
  * Figure 2).
  *
+ * <p>In the state {@code PROBE}, the leader does not know where the two logs agree, and sends one
+ * message at a time. In {@code REPLICATE}, it sends further entries without waiting for a reply. In
+ * {@code SNAPSHOT}, it sends a snapshot, because it no longer has the entries that the follower
+ * needs.
+ *
  * <p>Messages may be lost. Each heartbeat names the position just before {@code next}. If an
  * earlier message was lost, the follower rejects the heartbeat, and the leader starts probing for
  * the position at which their logs agree.
