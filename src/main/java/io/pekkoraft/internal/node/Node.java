@@ -1,12 +1,12 @@
 package io.pekkoraft.internal.node;
 
 import io.pekkoraft.internal.cluster.node.ClusterNode;
-import io.pekkoraft.internal.cluster.node.Includes;
 import io.pekkoraft.internal.cluster.placement.LocalPlacement;
 import io.pekkoraft.internal.cluster.placement.Placement;
 import io.pekkoraft.internal.cluster.placement.PlacementOperations;
 import io.pekkoraft.internal.cluster.placement.StoreSettings;
 import io.pekkoraft.internal.core.common.files.DataDirectory;
+import io.pekkoraft.internal.core.common.settings.Includes;
 import io.pekkoraft.internal.core.common.settings.PeerSettings;
 import io.pekkoraft.internal.core.common.util.ExtensionKey;
 import io.pekkoraft.internal.ops.status.ClusterMonitor;

@@ -1,12 +1,12 @@
 package io.pekkoraft.internal.node;
 
-import io.pekkoraft.internal.cluster.node.Includes;
 import io.pekkoraft.internal.cluster.node.PekkoHooks;
 import io.pekkoraft.internal.cluster.placement.Placement;
 import io.pekkoraft.internal.cluster.placement.StoreSettings;
 import io.pekkoraft.internal.cluster.placement.cluster.PekkoCluster;
 import io.pekkoraft.internal.core.common.files.DataDirectory;
 import io.pekkoraft.internal.core.common.pekko.RefusedStart;
+import io.pekkoraft.internal.core.common.settings.Includes;
 import io.pekkoraft.internal.core.common.settings.TestPlugins;
 import java.util.List;
 import java.util.concurrent.TimeUnit;

@@ -1,9 +1,9 @@
 package io.pekkoraft.internal.node;
 
-import io.pekkoraft.internal.cluster.node.Includes;
 import io.pekkoraft.internal.cluster.node.Rejoin;
 import io.pekkoraft.internal.core.common.files.IgnoredIncludes;
 import io.pekkoraft.internal.core.common.pekko.RefusedStart;
+import io.pekkoraft.internal.core.common.settings.Includes;
 import io.pekkoraft.internal.core.common.settings.UnknownSettingsCheck;
 import io.pekkoraft.internal.core.common.util.SupportedStack;
 import org.apache.pekko.actor.AbstractExtensionId;

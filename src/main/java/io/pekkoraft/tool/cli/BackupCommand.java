@@ -319,8 +319,10 @@ final class BackupCommand {
               + ".");
       if (result.backup().eventGroups() == 0) {
         println(
-            "The journal is new and empty. Replace the include \"pekko-raft-cluster\" on each"
-                + " node.");
+            "The journal is new and empty. Add RocksDB to the application, and include"
+                + " \"pekko-raft\" instead of \"pekko-raft-cluster\". If your entities have events"
+                + " in another journal, copy them with `pekko-raft migrate` before the first"
+                + " start.");
         return;
       }
       println(

@@ -46,7 +46,7 @@ final class PlacementCommands {
           "The node at "
               + response.http().uri().getAuthority()
               + " does not report a placement. Use --endpoint to select a node that"
-              + " runs the event store.");
+              + " includes \"pekko-raft\" or \"pekko-raft-cluster\".");
     }
     return response.value();
   }
@@ -311,7 +311,7 @@ final class PlacementCommands {
   @Command(
       name = "drain",
       description = {
-        "Moves all replicas of the event store from a node to other nodes, and waits until the node"
+        "Moves all replicas from a node to other nodes, and waits until the node"
             + " can be stopped permanently.",
         "Ctrl-C only stops waiting; the node keeps draining."
       })

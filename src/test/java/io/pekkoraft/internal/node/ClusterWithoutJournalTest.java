@@ -279,7 +279,13 @@ class ClusterWithoutJournalTest {
   @Test
   @DisplayName("sharded entities use another journal beside the machine groups")
   void otherJournal() throws Exception {
-    nodes.configure("pekko.persistence.journal.plugin = pekko.persistence.journal.inmem");
+    nodes.configure(
+        """
+        pekko.persistence.journal.plugin = pekko.persistence.journal.inmem
+        pekko.persistence.snapshot-store.plugin = pekko.persistence.snapshot-store.local
+        pekko.persistence.snapshot-store.local.dir = "%s"
+        """
+            .formatted(path("snapshots")));
     var sum = startAlone("n1");
 
     Account.init(nodes.system("n1"));
@@ -306,6 +312,43 @@ class ClusterWithoutJournalTest {
     assertThat(await(startAlone("r1").read(new Get()))).isEqualTo(5);
     await(nodes.init("r1"));
     assertThat(nodes.deposit("r1", "a").amount()).isEqualTo(1);
+  }
+
+  @Test
+  @DisplayName("a migration into a restored cluster adds the entities, and keeps the machines")
+  void migratingEntities() throws Exception {
+    nodes.include(WITH_JOURNAL);
+    startAlone("former");
+    await(nodes.init("former"));
+    nodes.deposit("former", "a");
+    ctl(endpointOf("former"), "export " + path("entities.jsonl")).exits(0);
+    nodes.stop("former");
+    nodes.include(WITHOUT_JOURNAL);
+    await(startAlone("n1").propose(new Add(5)));
+    await(Backups.of(nodes.system("n1")).create(directory.resolve("backup")));
+    nodes.stop("n1");
+    Shell.run("backup", "restore", "--groups", "1", path("backup"), path("r1")).exits(0);
+    var settings =
+        """
+        include "pekko-raft"
+        pekko.remote.artery.canonical { hostname = 127.0.0.1, port = %1$s }
+        pekko.cluster.seed-nodes = ["pekko://shop@127.0.0.1:%1$s"]
+        pekko-raft.placement { replicas = 1, allow-ephemeral-storage = on }
+        """;
+    Files.writeString(directory.resolve("migration.conf"), settings.formatted(FreePorts.next()));
+
+    Shell.run(
+            "migrate",
+            "from-export",
+            path("entities.jsonl"),
+            "--config=" + path("migration.conf"),
+            "--data=" + path("r1"))
+        .exits(0);
+
+    nodes.include(WITH_JOURNAL);
+    assertThat(await(startAlone("r1").read(new Get()))).isEqualTo(5);
+    await(nodes.init("r1"));
+    assertThat(nodes.deposit("r1", "a").amount()).isEqualTo(2);
   }
 
   @Test

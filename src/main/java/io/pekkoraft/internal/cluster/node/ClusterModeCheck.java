@@ -5,6 +5,7 @@ import io.pekkoraft.internal.cluster.placement.ClusterPlacement;
 import io.pekkoraft.internal.cluster.placement.Placement;
 import io.pekkoraft.internal.cluster.placement.cluster.PekkoCluster;
 import io.pekkoraft.internal.core.common.files.DataDirectory;
+import io.pekkoraft.internal.core.common.settings.Includes;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;

@@ -59,13 +59,13 @@ final class JournalConfigCheck implements Extension {
         && hasWarnedOfDisk.compareAndSet(false, true)) {
       LoggerFactory.getLogger(JournalConfigCheck.class)
           .warn(
-              "The default journal, {}, is in memory, but Raft peers write to the disk. In a test,"
-                  + " set pekko-raft.wal.journal-plugin-id = \"{}\" and"
-                  + " pekko-raft.temporary-data-dir = on. To keep the disk without this warning,"
-                  + " set the former to \"{}\".",
+              "The default journal, {}, is in memory, but Raft peers write to the disk. If that is"
+                  + " intended, set pekko-raft.wal.journal-plugin-id = \"{}\" to remove this"
+                  + " warning. Only in a test, set it to \"{}\" instead, with"
+                  + " pekko-raft.temporary-data-dir = on.",
               journal,
-              journal,
-              PeerSettings.Wal.EMBEDDED);
+              PeerSettings.Wal.EMBEDDED,
+              journal);
     }
   }
 

@@ -1,7 +1,7 @@
 package io.pekkoraft.internal.node.http;
 
 import com.fasterxml.jackson.annotation.JsonUnwrapped;
-import io.pekkoraft.internal.cluster.node.Includes;
+import io.pekkoraft.internal.core.common.settings.Includes;
 import io.pekkoraft.internal.ops.adminapi.ClusterApi.StopVerdict;
 import io.pekkoraft.internal.ops.adminapi.ClusterStatus;
 import io.pekkoraft.internal.ops.status.ClusterMonitor;

@@ -1,7 +1,7 @@
 package io.pekkoraft.internal.node.http;
 
-import io.pekkoraft.internal.cluster.node.Includes;
 import io.pekkoraft.internal.cluster.placement.Upgrade;
+import io.pekkoraft.internal.core.common.settings.Includes;
 import io.pekkoraft.internal.node.Node;
 import io.pekkoraft.internal.node.StoreMaintenance;
 import io.pekkoraft.internal.node.operator.PlacementAdmin;

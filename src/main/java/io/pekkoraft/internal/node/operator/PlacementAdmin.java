@@ -39,8 +39,8 @@ public final class PlacementAdmin {
         .orElseThrow(
             () ->
                 new IllegalStateException(
-                    "The event store runs in one JVM, so it has no placement. Include"
-                        + " pekko-raft in the configuration to run it on a Pekko"
+                    "This node runs without Pekko Cluster, so it has no placement. Include"
+                        + " pekko-raft or pekko-raft-cluster in the configuration to run on a Pekko"
                         + " Cluster."));
   }
 

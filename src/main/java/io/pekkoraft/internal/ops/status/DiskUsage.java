@@ -1,8 +1,8 @@
 package io.pekkoraft.internal.ops.status;
 
-import io.pekkoraft.internal.cluster.node.Includes;
 import io.pekkoraft.internal.core.common.files.DataDirectory;
 import io.pekkoraft.internal.core.common.files.DirectorySize;
+import io.pekkoraft.internal.core.common.settings.Includes;
 import io.pekkoraft.internal.ops.adminapi.ClusterStatus.Disk;
 import io.pekkoraft.internal.store.replica.NodeStore;
 import io.pekkoraft.internal.store.scrub.ScrubStatus;

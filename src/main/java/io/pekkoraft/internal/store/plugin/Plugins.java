@@ -1,7 +1,7 @@
 package io.pekkoraft.internal.store.plugin;
 
-import io.pekkoraft.internal.cluster.node.Includes;
 import io.pekkoraft.internal.core.common.clock.ClusterClock;
+import io.pekkoraft.internal.core.common.settings.Includes;
 import io.pekkoraft.internal.core.common.settings.TestPlugins;
 import io.pekkoraft.internal.core.common.util.ExtensionKey;
 import io.pekkoraft.internal.core.common.util.RaftDispatchers;

@@ -126,7 +126,7 @@ public final class DataDirCheck {
             + ") differs from that of the other nodes (id "
             + other.table().id()
             + "): the tables were created in two separate clusters. Do not empty any data"
-            + " directory: each may have events that the others do not have. See \"The event store"
+            + " directory: each may have data that the others do not have. See \"The event store"
             + " was started in two clusters\" in docs/operations/failures.md.");
   }
 

@@ -19,14 +19,17 @@ public final class TestPlugins {
 
   /**
    * The journal {@code inmem} alone does not count: applications that keep only snapshots or
-   * durable states use it in production.
+   * durable states use it in production. Without the replicated journal, {@code inmem} never
+   * counts, because the application's own plugins then say nothing about its machine groups.
    */
   public static boolean areUsedBy(ClassicActorSystemProvider system) {
-    var persistence = system.classicSystem().settings().config().getConfig("pekko.persistence");
+    var config = system.classicSystem().settings().config();
+    var persistence = config.getConfig("pekko.persistence");
     var journal = persistence.getString("journal.plugin");
     return journal.startsWith(TEST_KIT)
         || persistence.getString("state.plugin").startsWith(TEST_KIT)
         || journal.equals("pekko.persistence.journal.inmem")
+            && !Includes.isWithoutJournal(config)
             && persistence.getString("snapshot-store.plugin").startsWith("pekko.persistence.");
   }
 }

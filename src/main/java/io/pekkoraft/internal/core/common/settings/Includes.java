@@ -1,4 +1,4 @@
-package io.pekkoraft.internal.cluster.node;
+package io.pekkoraft.internal.core.common.settings;
 
 import com.typesafe.config.Config;
 
@@ -32,7 +32,7 @@ public final class Includes {
   }
 
   /** Whether a value is that of {@code pekko-raft-cluster.conf}, and not the application's own. */
-  static boolean isFromClusterInclude(Config config, String key) {
+  public static boolean isFromClusterInclude(Config config, String key) {
     return "pekko-raft-cluster.conf".equals(config.getValue(key).origin().resource());
   }
 }
