@@ -29,7 +29,7 @@ final class DurabilityMutants {
                 "§5.1",
                 Story.CHAOS,
                 edit("internal/core/raft/role/Follower.java", "|| !isTermAndPromiseDurable()", ""))
-            .withFirstSeed(222),
+            .withFirstSeed(511),
         mutant(
             "the outbox releases messages before the writes that they depend on are durable",
             "thesis §10.2.1",

@@ -102,7 +102,7 @@ final class SnapshotMutants {
                     "internal/core/raft/peer/PeerState.java",
                     "compact(snapshot); raiseReplyBarrier();",
                     "compact(snapshot);"))
-            .withFirstSeed(186),
+            .withFirstSeed(504),
         mutant(
                 "a snapshot replaces the log but not the state",
                 "§7",
