@@ -9,6 +9,7 @@ import io.pekkoraft.LogIndex;
 import io.pekkoraft.SnapshotFormat;
 import io.pekkoraft.StateMachine;
 import io.pekkoraft.Term;
+import io.pekkoraft.internal.core.common.settings.Includes;
 import io.pekkoraft.internal.core.common.util.Bytes;
 import io.pekkoraft.internal.core.raft.serialization.PekkoCommandCodec;
 import java.io.ByteArrayInputStream;
@@ -350,7 +351,7 @@ public final class Evolution<State> {
   private <T> T withSerialization(Function<Serialization, T> work) {
     var local =
         ConfigFactory.parseString("pekko { actor.provider = local, loglevel = ERROR }")
-            .withFallback(config.withoutPath("pekko-raft")); // Opens no store and no port.
+            .withFallback(Includes.withoutNode(config));
     var system = ActorSystem.create(Behaviors.empty(), "evolution", local);
     try {
       return work.apply(SerializationExtension.get(system));

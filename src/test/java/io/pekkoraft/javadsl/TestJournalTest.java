@@ -72,7 +72,8 @@ class TestJournalTest {
         ConfigFactory.parseString(
             "pekko.persistence.journal.plugin = pekko.persistence.journal.inmem"));
     LoggingTestKit.warn(
-            "set pekko-raft.wal.journal-plugin-id = \"pekko.persistence.journal.inmem\"")
+            "set pekko-raft.wal.journal-plugin-id = \"pekko-raft.local-journal\" to remove this"
+                + " warning. Only in a test, set it to \"pekko.persistence.journal.inmem\"")
         .expect(
             kit.system(), () -> RaftGroup.spawn(kit.system(), "counter", Set.of(P1), Counter::new));
     assertThat(directory).isNotEmptyDirectory();

@@ -21,6 +21,7 @@ import io.pekkoraft.admin.backup.RestoreTarget;
 import io.pekkoraft.admin.health.Health;
 import io.pekkoraft.admin.management.RaftManagement;
 import io.pekkoraft.cluster.javadsl.ClusterRaft;
+import io.pekkoraft.internal.core.common.settings.ShutdownPhases;
 import io.pekkoraft.internal.node.operator.PlacementAdmin;
 import io.pekkoraft.internal.ops.adminapi.ClusterStatus;
 import io.pekkoraft.internal.ops.status.ClusterMonitor;
@@ -40,7 +41,10 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.Callable;
+import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
+import org.apache.pekko.Done;
+import org.apache.pekko.actor.CoordinatedShutdown;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
 import org.apache.pekko.cluster.Cluster;
@@ -398,6 +402,23 @@ class ClusterWithoutJournalTest {
     nodes.awaitShutdown("n2");
     assertThat(directory.resolve("n2/placement/placement")).doesNotExist();
     assertThat(await(sum.propose(new Add(1)))).isEqualTo(1);
+  }
+
+  @Test
+  @DisplayName("during a shutdown, the machines serve until the shards and singletons have stopped")
+  void shutdown() throws Exception {
+    var sum = startAlone("n1");
+    var result = new CompletableFuture<Long>();
+    CoordinatedShutdown.get(nodes.system("n1"))
+        .addTask(
+            CoordinatedShutdown.PhaseClusterShardingShutdownRegion(),
+            "last command",
+            () -> sum.propose(new Add(3)).thenApply(result::complete).thenApply(it -> Done.done()));
+
+    assertThat(ShutdownPhases.of(nodes.system("n1")).transferLeadership())
+        .isEqualTo(CoordinatedShutdown.PhaseClusterShutdown());
+    nodes.stop("n1");
+    assertThat(result).isCompletedWithValue(3L);
   }
 
   @Test

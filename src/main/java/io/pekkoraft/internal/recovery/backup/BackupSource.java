@@ -109,7 +109,7 @@ public final class BackupSource implements BackupContent {
       names.removeIf(name -> !isPlain(system, name));
     } else if (names.contains(PlacementTable.GROUP) || hasEventStore()) {
       throw new IllegalStateException(
-          "This node has replicas of a placement, but has not started them yet.");
+          "This node has an event store or machine groups, but has not started them yet.");
     } else if (names.isEmpty()) {
       throw new IllegalStateException("This node has not started an event store or any group yet.");
     }

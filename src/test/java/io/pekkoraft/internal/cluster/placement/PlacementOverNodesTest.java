@@ -279,7 +279,7 @@ class PlacementOverNodesTest {
     var ready = RaftStore.get(nodes.start("n1")).ready();
     nodes.kill("n1");
     assertThatThrownBy(() -> await(ready))
-        .hasMessageContaining("terminated before the event store");
+        .hasMessageContaining("terminated before this node was ready");
   }
 
   @Test

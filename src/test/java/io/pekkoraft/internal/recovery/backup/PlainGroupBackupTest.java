@@ -132,7 +132,7 @@ class PlainGroupBackupTest {
     assertThatThrownBy(
             () ->
                 await(RaftStore.get(systems.get(0)).backups().create(directory.resolve("backup"))))
-        .hasMessageContaining("has an event store, but has not started it");
+        .hasMessageContaining("has an event store or machine groups, but has not started them");
   }
 
   private RaftGroup serveLocks(String data, Map<PeerId, Address> nodes) {

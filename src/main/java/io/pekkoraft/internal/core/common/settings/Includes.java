@@ -13,6 +13,9 @@ public final class Includes {
       "This cluster has no journal: its nodes include \"pekko-raft-cluster\", so it runs only"
           + " machine groups. To add the journal, see docs/guide/on-the-cluster.md.";
 
+  /** A setting that only {@code pekko-raft-cluster.conf} has. */
+  private static final String CLUSTER_MARK = "pekko.actor.mailbox.raft-first-seed";
+
   private Includes() {}
 
   public static boolean hasPersistence(Config config) {
@@ -28,7 +31,12 @@ public final class Includes {
   }
 
   public static boolean hasCluster(Config config) {
-    return config.hasPath("pekko.actor.mailbox.raft-first-seed");
+    return config.hasPath(CLUSTER_MARK);
+  }
+
+  /** Returns the settings with which an actor system starts no node, and opens no file or port. */
+  public static Config withoutNode(Config config) {
+    return config.withoutPath("pekko-raft").withoutPath(CLUSTER_MARK);
   }
 
   /** Whether a value is that of {@code pekko-raft-cluster.conf}, and not the application's own. */

@@ -493,14 +493,17 @@ class ConsoleBrowserTest {
   @DisplayName("a second Pekko Cluster is the first thing that the page and ctl say")
   void split() {
     kill("n3");
-    var config = nodes.get("n3").settings().config();
     // The node founds its cluster before it starts its replicas, and so learns of the others.
+    // Without the marks of the includes, the node starts only when RaftStore is used.
+    var config =
+        nodes
+            .get("n3")
+            .settings()
+            .config()
+            .withoutPath("pekko-raft.persistence")
+            .withoutPath("pekko.actor.mailbox.raft-first-seed");
     var alone = ConfigFactory.parseString("pekko.cluster.seed-nodes = []");
-    var n3 =
-        ActorSystem.create(
-            Behaviors.empty(),
-            "shop",
-            alone.withFallback(config.withoutPath("pekko-raft.persistence")));
+    var n3 = ActorSystem.create(Behaviors.empty(), "shop", alone.withFallback(config));
     nodes.put("n3", n3);
     Cluster.get(n3).join(n3.address());
     RaftStore.get(n3).ready();

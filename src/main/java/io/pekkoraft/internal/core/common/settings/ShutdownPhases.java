@@ -1,4 +1,4 @@
-package io.pekkoraft.internal.core.common.util;
+package io.pekkoraft.internal.core.common.settings;
 
 import java.util.Optional;
 import org.apache.pekko.actor.CoordinatedShutdown;
@@ -16,11 +16,13 @@ public record ShutdownPhases(
     Optional<String> finalSegment, String transferLeadership, String announceLeaving) {
 
   /**
-   * Peers withdraw first, unless they serve the replicated journal: sharded entities and singletons
-   * may persist until the phase {@code cluster-exiting} ends.
+   * Peers withdraw first, unless they serve the replicated journal or a cluster. Sharded entities
+   * and singletons may persist, send commands and hold leases until the phase {@code
+   * cluster-exiting} ends.
    */
   public static ShutdownPhases of(ActorSystem<?> system) {
-    return system.settings().config().hasPath("pekko-raft.persistence")
+    var config = system.settings().config();
+    return config.hasPath("pekko-raft.persistence") || Includes.hasCluster(config)
         ? new ShutdownPhases(
             Optional.of(CoordinatedShutdown.PhaseClusterExitingDone()),
             CoordinatedShutdown.PhaseClusterShutdown(),
