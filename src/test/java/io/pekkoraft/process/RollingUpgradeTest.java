@@ -46,7 +46,7 @@ class RollingUpgradeTest {
       var added = cluster.node(4);
       added.launch();
       assertThat(added.awaitExit()).isNotZero();
-      assertThat(added.log()).content().contains("refuses it. The cluster " + REFUSAL);
+      assertThat(added.log()).content().contains("groups of this cluster. The cluster " + REFUSAL);
       rolling.stop();
       rolling.classPath();
       rolling.launch();
