@@ -63,6 +63,8 @@ final class Claimant {
     REFRESH,
     CLOSE,
     RELEASE,
+    /** The holder stops renewing, and lets the lock expire. */
+    ABANDON,
     /** A renewal or a retry is due. */
     SEND,
     /** A waiter's timeout has passed, or a holder's validity. */
@@ -192,8 +194,8 @@ final class Claimant {
             known.latest().token(),
             known.validUntil(),
             environment.clock(),
-            () -> {
-              self.tell(Signal.RELEASE);
+            signal -> {
+              self.tell(signal);
               return ended.minimalCompletionStage();
             });
     startTimer(Signal.DEADLINE, known.validUntil());
@@ -209,6 +211,7 @@ final class Claimant {
         .onMessageEquals(Signal.DEADLINE, () -> lose(lock, Reason.NOT_RENEWED))
         .onMessageEquals(Signal.CLOSE, () -> lose(lock, Reason.CLOSED))
         .onMessageEquals(Signal.RELEASE, this::releasing)
+        .onMessageEquals(Signal.ABANDON, () -> lose(lock, Reason.ABANDONED))
         .onAnyMessage(lateNotification -> Behaviors.same())
         .onSignal(PostStop.class, signal -> lose(lock, Reason.CLOSED))
         .build();

@@ -1,9 +1,10 @@
 package io.pekkoraft.lock;
 
+import io.pekkoraft.lock.Claimant.Signal;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.function.Function;
 import java.util.function.LongSupplier;
-import java.util.function.Supplier;
 import org.apache.pekko.Done;
 
 /**
@@ -14,7 +15,7 @@ public final class HeldLock {
   private final String name;
   private final long token;
   private final LongSupplier clock;
-  private final Supplier<CompletionStage<Done>> release;
+  private final Function<Signal, CompletionStage<Done>> end;
   private final CompletableFuture<LockException> lost = new CompletableFuture<>();
 
   // isHeld reads these on the caller's thread: after a pause, an actor's answer would be too old.
@@ -26,12 +27,12 @@ public final class HeldLock {
       long token,
       long validUntil,
       LongSupplier clock,
-      Supplier<CompletionStage<Done>> release) {
+      Function<Signal, CompletionStage<Done>> end) {
     this.name = name;
     this.token = token;
     this.validUntil = validUntil;
     this.clock = clock;
-    this.release = release;
+    this.end = end;
   }
 
   /** The name of the lock. */
@@ -78,7 +79,13 @@ public final class HeldLock {
    */
   public CompletionStage<Done> release() {
     end();
-    return release.get();
+    return end.apply(Signal.RELEASE);
+  }
+
+  /** Reports the lock as lost and lets it expire, because its job may still be running. */
+  CompletionStage<Done> abandon() {
+    end();
+    return end.apply(Signal.ABANDON);
   }
 
   /** Returns false if it is too late: the application may have seen that the lock has ended. */

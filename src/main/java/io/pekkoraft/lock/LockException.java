@@ -17,7 +17,12 @@ public final class LockException extends RuntimeException {
     /** The group no longer knows the holder, as after a restore from a backup. */
     REVOKED,
     /** The {@link Locks} were closed, or their actor system has terminated. */
-    CLOSED
+    CLOSED,
+    /**
+     * The future of a {@link Locks#withLock} job timed out or was cancelled. The job may still be
+     * running, so its lock expires instead of being released.
+     */
+    ABANDONED
   }
 
   LockException(Reason reason, String lock) {
@@ -42,6 +47,9 @@ public final class LockException extends RuntimeException {
                   + " a backup, or a clock has drifted by more than"
                   + " pekko-raft.reads.max-clock-drift.";
           case CLOSED -> "is not available, because its client was closed or has terminated.";
+          case ABANDONED ->
+              "is lost, because the future of its job timed out or was cancelled. The job must stop"
+                  + " now: the next waiter gets the lock when the time to live has passed.";
         };
   }
 

@@ -17,6 +17,7 @@ import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Executor;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.function.Function;
 import org.apache.pekko.Done;
@@ -30,8 +31,7 @@ import org.apache.pekko.actor.typed.DispatcherSelector;
  * <pre>{@code
  * var locks = Locks.start(system, ClusterRaft.get(system).init("locks", Locks::stateMachine));
  *
- * locks.acquire("invoices").thenCompose(lock ->
- *     sendInvoices(lock.token()).whenComplete((sent, failure) -> lock.release()));
+ * CompletionStage<Integer> sent = locks.withLock("invoices", lock -> sendInvoices(lock.token()));
  * }</pre>
  *
  * <p>A lock has at most one holder, and waiters get it in the order of their arrival at the group.
@@ -52,6 +52,7 @@ public final class Locks {
   private final RaftClient client;
   private final ActorRef<LockClient.Message> actor;
   private final OpenRequests open;
+  private final Executor jobs;
   private final TimeToLive timeToLive;
 
   /** The requests without a result. A request that the stopped actor has not seen fails here. */
@@ -78,10 +79,12 @@ public final class Locks {
       RaftClient client,
       ActorRef<LockClient.Message> actor,
       OpenRequests open,
+      Executor jobs,
       TimeToLive timeToLive) {
     this.client = client;
     this.actor = actor;
     this.open = open;
+    this.jobs = jobs;
     this.timeToLive = timeToLive;
   }
 
@@ -115,7 +118,8 @@ public final class Locks {
             "raft-locks-" + uuid,
             DispatcherSelector.fromConfig("pekko-raft.dispatcher"));
     var drift = system.settings().config().getDouble("pekko-raft.reads.max-clock-drift");
-    return new Locks(client, actor, open, new TimeToLive(TimeToLive.DEFAULT, drift));
+    var jobs = system.dispatchers().lookup(DispatcherSelector.blocking());
+    return new Locks(client, actor, open, jobs, new TimeToLive(TimeToLive.DEFAULT, drift));
   }
 
   /**
@@ -128,11 +132,49 @@ public final class Locks {
    */
   public Locks withTimeToLive(Duration timeToLive) {
     var changed = new TimeToLive(timeToLive, this.timeToLive.maxClockDrift());
-    return new Locks(client, actor, open, changed);
+    return new Locks(client, actor, open, jobs, changed);
   }
 
   /**
-   * Waits for a lock without a limit, also while the group has no leader. To leave the queue,
+   * Waits for a lock, runs a job while holding it, and releases it when the job has finished or
+   * failed. The job is called on Pekko's dispatcher for blocking work. It should pass {@link
+   * HeldLock#token} on, and stop when {@link HeldLock#lost} completes.
+   *
+   * <p>A timeout or a cancellation does not stop a running job, so it does not release the lock:
+   *
+   * <ul>
+   *   <li>If you cancel the returned future or let it time out, a job that has not started never
+   *       starts. A running job keeps the lock until it has finished.
+   *   <li>If the job's own future fails because of a {@code TimeoutException} or a {@code
+   *       CancellationException}, the lock is {@linkplain Reason#ABANDONED lost}, and expires after
+   *       its time to live.
+   * </ul>
+   *
+   * @param job returns a future that completes when the work has stopped
+   * @return the outcome of the job, after the release, even if the lock was lost meanwhile. If the
+   *     job was not started, the future fails like that of {@link #acquire(String)}
+   */
+  public <T> CompletableFuture<T> withLock(
+      String name, Function<HeldLock, ? extends CompletionStage<T>> job) {
+    requireNonNull(job, "job must not be null");
+    return LockedJob.run(acquire(name), job, jobs);
+  }
+
+  /**
+   * Like {@link #withLock(String, Function)}, but fails with {@link Reason#TIMED_OUT} if the lock
+   * is not granted within {@code maxWait}. The job itself may take longer.
+   *
+   * @param maxWait more than 0, and at most 30 days
+   */
+  public <T> CompletableFuture<T> withLock(
+      String name, Duration maxWait, Function<HeldLock, ? extends CompletionStage<T>> job) {
+    requireNonNull(job, "job must not be null");
+    return LockedJob.run(acquire(name, maxWait), job, jobs);
+  }
+
+  /**
+   * Waits for a lock without a limit, also while the group has no leader. The caller must release
+   * the lock on every path, so prefer {@link #withLock(String, Function)}. To leave the queue,
    * cancel the returned future itself; cancelling a future that is derived from it has no effect.
    *
    * @return the lock. Fails with a {@link LockException} if the queue is full or the client is

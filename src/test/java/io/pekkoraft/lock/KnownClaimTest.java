@@ -66,7 +66,9 @@ class KnownClaimTest {
   @DisplayName("a holder reads the clock, and a renewal that comes too late does not revive it")
   void pausedHolder() {
     var clock = new AtomicLong(Long.MAX_VALUE - 5);
-    var lock = new HeldLock("printer", 1, clock.get() + 10, clock::get, CompletableFuture::new);
+    var lock =
+        new HeldLock(
+            "printer", 1, clock.get() + 10, clock::get, signal -> new CompletableFuture<>());
     assertThat(lock.isHeld()).isTrue();
 
     clock.addAndGet(10);

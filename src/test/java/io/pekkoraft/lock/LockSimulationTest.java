@@ -66,6 +66,24 @@ class LockSimulationTest {
   }
 
   @Test
+  @DisplayName("withLock releases the lock when its job succeeds, fails, throws or returns null")
+  void finishedJobs() {
+    LockStories.finishedJobs(1);
+  }
+
+  @Test
+  @DisplayName("a caller of withLock that gives up leaves the queue, but not a running job's lock")
+  void impatientCallers() {
+    LockStories.impatientCallers(1);
+  }
+
+  @Test
+  @DisplayName("if a job's own future times out or is cancelled, its lock is lost and expires")
+  void abandonedJobs() {
+    LockStories.abandonedJobs(1);
+  }
+
+  @Test
   @DisplayName("under random faults, tokens rise and no two clients believe that they hold a lock")
   void randomFaults() {
     var seeds = Seeds.count(6);

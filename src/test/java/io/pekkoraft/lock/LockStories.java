@@ -1,6 +1,7 @@
 package io.pekkoraft.lock;
 
 import static io.pekkoraft.lock.SimulatedLocks.TTL;
+import static java.util.concurrent.CompletableFuture.completedFuture;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.pekkoraft.PeerId;
@@ -12,8 +13,12 @@ import io.pekkoraft.testkit.Cluster;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.TimeoutException;
 import java.util.function.Consumer;
+import java.util.function.Function;
 
 /** One short simulation for each promise of the locks, with five peers and the shortest TTL. */
 public final class LockStories {
@@ -229,6 +234,99 @@ public final class LockStories {
     var late = locks.await(granted);
     locks.await(next);
     assertThat(late.isHeld()).isFalse();
+  }
+
+  /** Jobs succeed, fail, throw and return null. */
+  public static void finishedJobs(long seed) {
+    run(seed, LockStories::finishedJobs);
+  }
+
+  private void finishedJobs() {
+    var failure = new AssertionError("no address for this invoice");
+    List<Function<HeldLock, CompletionStage<Object>>> jobs =
+        List.of(
+            lock -> CompletableFuture.completedFuture("sent"),
+            lock -> CompletableFuture.failedFuture(failure),
+            lock -> {
+              throw failure;
+            },
+            lock -> null);
+    var outcomes = new ArrayList<Object>();
+
+    for (var job : jobs) {
+      var result = a.call(it -> it.withLock(LOCK, job));
+      outcomes.add(locks.await(result.handle((value, error) -> error == null ? value : error)));
+      assertThat(contenders()).as("the claims after job %d", outcomes.size()).isEmpty();
+    }
+
+    assertThat(outcomes).startsWith("sent", failure, failure);
+    assertThat(outcomes.get(3)).isInstanceOf(NullPointerException.class);
+  }
+
+  /** Callers of {@code withLock} give up before and after the start of their jobs. */
+  public static void impatientCallers(long seed) {
+    run(seed, LockStories::impatientCallers);
+  }
+
+  private void impatientCallers() {
+    var work = new CompletableFuture<String>();
+    var running = startJob(a, work);
+    var started = new CompletableFuture<HeldLock>();
+    var waiting = b.call(it -> it.withLock(LOCK, lock -> completedFuture(started.complete(lock))));
+    cluster.runFor(MOMENT);
+    var next = enqueue(c);
+
+    a.process.run(() -> running.result().completeExceptionally(new TimeoutException()));
+    b.process.run(() -> waiting.cancel(true));
+    cluster.runFor(TTL.multipliedBy(2));
+
+    assertThat(running.lock().isHeld()).isTrue();
+    assertThat(contenders()).hasSize(2);
+    a.process.run(() -> work.complete("sent"));
+    cluster.await("the end of the job hands the lock over", MOMENT, next::isDone);
+    assertThat(started).isNotDone();
+  }
+
+  /** The future of a job times out or is cancelled, while the work behind it may go on. */
+  public static void abandonedJobs(long seed) {
+    run(seed, LockStories::abandonedJobs);
+  }
+
+  private void abandonedJobs() {
+    for (var cause : List.of(new TimeoutException(), new CancellationException())) {
+      var work = new CompletableFuture<String>();
+      var running = startJob(a, work.thenApply(String::trim));
+      var next = enqueue(b);
+
+      a.process.run(() -> work.completeExceptionally(cause));
+      cluster.runFor(TTL.dividedBy(2));
+
+      assertThat(next).as("the grant while the work has time to stop").isNotDone();
+      assertThat(running.result()).isCompletedExceptionally();
+      assertThat(lossOf(running.lock())).isEqualTo(Reason.ABANDONED);
+      locks.await(b.release(locks.await(next)));
+    }
+  }
+
+  private record RunningJob(HeldLock lock, CompletableFuture<String> result) {}
+
+  private RunningJob startJob(Client client, CompletionStage<String> work) {
+    var started = new CompletableFuture<HeldLock>();
+    var result =
+        client.call(
+            it ->
+                it.withLock(
+                    LOCK,
+                    lock -> {
+                      client.check(lock);
+                      started.complete(lock);
+                      return work;
+                    }));
+    return new RunningJob(locks.await(started), result);
+  }
+
+  private Reason lossOf(HeldLock lock) {
+    return locks.await(lock.lost().toCompletableFuture()).reason();
   }
 
   /** Callers give up by a timeout, by a cancellation on a slow link, and by closing. */
