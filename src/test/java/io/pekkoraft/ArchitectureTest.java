@@ -114,7 +114,7 @@ class ArchitectureTest {
           "org.apache.pekko.coordination..",
           List.of("io.pekkoraft.lock"),
           "org.pcollections..",
-          List.of(),
+          List.of("..common.jackson"),
           "com.datastax..",
           List.of(),
           "java.sql..",

@@ -4,6 +4,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.MissingNode;
 import com.fasterxml.jackson.dataformat.cbor.CBORFactory;
+import io.pekkoraft.internal.core.common.pekko.CborValueSerializer;
 import io.pekkoraft.internal.core.common.util.Bytes;
 import io.pekkoraft.internal.recovery.export.Line;
 import io.pekkoraft.internal.store.Payload;
@@ -51,7 +52,7 @@ final class LinePayloads {
     }
     return switch (value.serializerId()) {
       case ReadablePayload.JACKSON_JSON -> ExportFile.JSON.writeValueAsBytes(json);
-      case ReadablePayload.JACKSON_CBOR ->
+      case ReadablePayload.JACKSON_CBOR, CborValueSerializer.IDENTIFIER ->
           CBOR.writeValueAsBytes(
               JsonEdit.apply(MissingNode.getInstance(), json, /* isBinary= */ true));
       default ->

@@ -6,6 +6,7 @@ import com.fasterxml.jackson.core.JsonFactory;
 import com.fasterxml.jackson.core.StreamReadConstraints;
 import com.fasterxml.jackson.databind.node.TextNode;
 import com.fasterxml.jackson.dataformat.cbor.CBORFactory;
+import io.pekkoraft.internal.core.common.pekko.CborValueSerializer;
 import io.pekkoraft.internal.store.client.PayloadJson;
 import java.io.IOException;
 import java.io.StringWriter;
@@ -57,7 +58,9 @@ public final class ReadablePayload {
       var plain = PayloadJson.uncompressed(bytes, MAX_BYTES);
       if (plain.length == 0) {
         return Optional.empty();
-      } else if (serializerId == JACKSON_CBOR || plain[0] == CBOR_OBJECT) {
+      } else if (serializerId == JACKSON_CBOR
+          || serializerId == CborValueSerializer.IDENTIFIER
+          || plain[0] == CBOR_OBJECT) {
         return copy(CBOR, plain);
       }
       return serializerId == JACKSON_JSON || plain[0] == '{' ? copy(JSON, plain) : Optional.empty();

@@ -1,5 +1,6 @@
 package io.pekkoraft.internal.core.raft.serialization;
 
+import io.pekkoraft.internal.core.common.pekko.CborValueSerializer;
 import io.pekkoraft.internal.core.common.util.ApplicationCode;
 import io.pekkoraft.internal.core.common.util.Bytes;
 import io.pekkoraft.internal.core.raft.rules.apply.CommandCodec;
@@ -33,6 +34,7 @@ public final class PekkoCommandCodec implements CommandCodec {
 
   private final Serialization serialization;
   private final Deserializer deserializer;
+  private final boolean isRelease030;
   private final ManifestCache manifests = new ManifestCache();
 
   /** The parts of a payload that is not empty, for a reader without an actor system. */
@@ -53,8 +55,18 @@ public final class PekkoCommandCodec implements CommandCodec {
   }
 
   public PekkoCommandCodec(Serialization serialization) {
+    this(serialization, false);
+  }
+
+  private PekkoCommandCodec(Serialization serialization, boolean isRelease030) {
     this.serialization = serialization;
     this.deserializer = Deserializer.of(serialization);
+    this.isRelease030 = isRelease030;
+  }
+
+  @Override
+  public CommandCodec asInRelease030() {
+    return isRelease030 ? this : new PekkoCommandCodec(serialization, true);
   }
 
   @Override
@@ -80,6 +92,9 @@ public final class PekkoCommandCodec implements CommandCodec {
       return new Encoded(Bytes.EMPTY, value);
     }
     var serializer = serialization.findSerializerFor(value);
+    if (isRelease030 && serializer instanceof CborValueSerializer current) {
+      serializer = current.predecessor(serialization);
+    }
     var manifestText = Serializers.manifestFor(serializer, value);
     var manifest = manifestText.getBytes(StandardCharsets.UTF_8);
     if (manifest.length > MAX_MANIFEST_BYTES) {

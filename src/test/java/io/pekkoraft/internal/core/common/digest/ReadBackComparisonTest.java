@@ -2,6 +2,7 @@ package io.pekkoraft.internal.core.common.digest;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.fasterxml.jackson.annotation.JsonFormat;
 import com.fasterxml.jackson.annotation.JsonIdentityInfo;
 import com.fasterxml.jackson.annotation.JsonIgnore;
 import com.fasterxml.jackson.annotation.ObjectIdGenerators;
@@ -48,14 +49,18 @@ class ReadBackComparisonTest {
   @AutoClose("shutdownTestKit")
   private final ActorTestKit kit = ActorTestKit.create();
 
-  record Waiting(Set<String> names) implements CborSerializable {}
+  record Waiting(@JsonDeserialize(as = java.util.TreeSet.class) Set<String> names)
+      implements CborSerializable {}
 
   record Queue(@JsonDeserialize(as = LinkedHashSet.class) Set<String> names)
       implements CborSerializable {}
 
   record Bids(SortedMap<Long, String> bids) implements CborSerializable {}
 
-  record Meeting(Optional<ZonedDateTime> at) implements CborSerializable {}
+  record Meeting(
+      @JsonFormat(with = JsonFormat.Feature.ADJUST_DATES_TO_CONTEXT_TIME_ZONE)
+          Optional<ZonedDateTime> at)
+      implements CborSerializable {}
 
   record Attributes(Map<Object, Object> values) implements CborSerializable {}
 

@@ -33,6 +33,15 @@ public interface CommandCodec {
   }
 
   /**
+   * Returns a codec that encodes exactly as version 0.3.0 did: it writes {@code CborSerializable}
+   * with Pekko's {@code jackson-cbor}, and rejects every value that has no serializer binding. An
+   * entry of that version must have the same effect when it is replayed.
+   */
+  default CommandCodec asInRelease030() {
+    return this;
+  }
+
+  /**
    * @param readBack the value that {@code bytes} decode to; null if they needed no check
    */
   record Encoded(Bytes bytes, @Nullable Object readBack) {}

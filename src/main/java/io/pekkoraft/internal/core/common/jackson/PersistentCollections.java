@@ -1,0 +1,327 @@
+package io.pekkoraft.internal.core.common.jackson;
+
+import com.fasterxml.jackson.annotation.JsonTypeInfo;
+import com.fasterxml.jackson.core.JsonGenerator;
+import com.fasterxml.jackson.core.JsonParser;
+import com.fasterxml.jackson.core.JsonToken;
+import com.fasterxml.jackson.core.type.WritableTypeId;
+import com.fasterxml.jackson.databind.BeanDescription;
+import com.fasterxml.jackson.databind.BeanProperty;
+import com.fasterxml.jackson.databind.DeserializationConfig;
+import com.fasterxml.jackson.databind.DeserializationContext;
+import com.fasterxml.jackson.databind.JavaType;
+import com.fasterxml.jackson.databind.JsonDeserializer;
+import com.fasterxml.jackson.databind.JsonMappingException;
+import com.fasterxml.jackson.databind.KeyDeserializer;
+import com.fasterxml.jackson.databind.Module;
+import com.fasterxml.jackson.databind.SerializationConfig;
+import com.fasterxml.jackson.databind.cfg.MapperConfig;
+import com.fasterxml.jackson.databind.deser.ContextualDeserializer;
+import com.fasterxml.jackson.databind.deser.Deserializers;
+import com.fasterxml.jackson.databind.introspect.AnnotatedClass;
+import com.fasterxml.jackson.databind.introspect.NopAnnotationIntrospector;
+import com.fasterxml.jackson.databind.jsontype.NamedType;
+import com.fasterxml.jackson.databind.jsontype.TypeDeserializer;
+import com.fasterxml.jackson.databind.jsontype.TypeIdResolver;
+import com.fasterxml.jackson.databind.jsontype.TypeResolverBuilder;
+import com.fasterxml.jackson.databind.jsontype.TypeSerializer;
+import com.fasterxml.jackson.databind.jsontype.impl.StdTypeResolverBuilder;
+import com.fasterxml.jackson.databind.type.CollectionType;
+import com.fasterxml.jackson.databind.type.MapType;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import org.pcollections.AmortizedPQueue;
+import org.pcollections.ConsPStack;
+import org.pcollections.HashTreePBag;
+import org.pcollections.HashTreePMap;
+import org.pcollections.HashTreePSet;
+import org.pcollections.IntTreePMap;
+import org.pcollections.OrderedPMap;
+import org.pcollections.OrderedPSet;
+import org.pcollections.PCollection;
+import org.pcollections.PMap;
+import org.pcollections.TreePMap;
+import org.pcollections.TreePSet;
+import org.pcollections.TreePVector;
+
+/**
+ * Reads and writes the collections of PCollections. This class is loaded only if the application
+ * has that library.
+ *
+ * <p>A persistent collection must come back as the same implementation, because the next {@code
+ * plus} depends on it: a {@code TreePMap} sorts the new key, and an {@code OrderedPMap} appends it.
+ * FasterXML's module reads every {@code PMap} as a {@code HashPMap}, so a restarted peer would
+ * iterate in another order than the other peers.
+ *
+ * <p>The usual implementation of a declared type is written like any other map or collection, so a
+ * field can change from {@code Map} to {@code PMap}. Another implementation is wrapped with its
+ * name: a map as {@code ["TreePMap", {...}]}, and a collection as {@code {"TreePSet": [...]}}.
+ */
+final class PersistentCollections {
+  /**
+   * The first implementation that fits a declared type is the usual one for that type. Stored data
+   * depends on this order and on the names.
+   */
+  private enum Implementation {
+    HASH_MAP("HashPMap", HashTreePMap::empty, Insertion.PREPENDS),
+    TREE_MAP("TreePMap", () -> TreePMap.empty(Comparator.<String>naturalOrder()), Insertion.OTHER),
+    ORDERED_MAP("OrderedPMap", OrderedPMap::empty, Insertion.OTHER),
+    INT_MAP("IntTreePMap", IntTreePMap::empty, Insertion.OTHER),
+    VECTOR("TreePVector", TreePVector::empty, Insertion.OTHER),
+    STACK("ConsPStack", ConsPStack::empty, Insertion.PREPENDS),
+    HASH_SET("MapPSet", HashTreePSet::empty, Insertion.PREPENDS),
+    TREE_SET("TreePSet", () -> TreePSet.empty(Comparator.<String>naturalOrder()), Insertion.OTHER),
+    ORDERED_SET("OrderedPSet", OrderedPSet::empty, Insertion.OTHER),
+    QUEUE("AmortizedPQueue", AmortizedPQueue::empty, Insertion.OTHER),
+    BAG("MapPBag", HashTreePBag::empty, Insertion.PREPENDS);
+
+    private static final List<Implementation> ALL = List.of(values());
+
+    private final String storedName;
+    private final Object empty;
+    private final Insertion insertion;
+
+    Implementation(String storedName, Supplier<Object> empty, Insertion insertion) {
+      this.storedName = storedName;
+      this.empty = empty.get();
+      this.insertion = insertion;
+    }
+
+    static Optional<Implementation> usualFor(Class<?> type) {
+      return PMap.class.isAssignableFrom(type) || PCollection.class.isAssignableFrom(type)
+          ? ALL.stream().filter(it -> type.isInstance(it.empty)).findFirst()
+          : Optional.empty();
+    }
+
+    /** Builds a collection that iterates in the order of {@code content}, a map or a list. */
+    @SuppressWarnings("unchecked") // The empty collections hold no elements of any type.
+    Object copyOf(Object content) {
+      if (content instanceof Map<?, ?> map) {
+        var result = (PMap<Object, Object>) empty;
+        for (var entry : inOrderOfInsertion(map.entrySet())) {
+          result = result.plus(entry.getKey(), entry.getValue());
+        }
+        return result;
+      }
+      var result = (PCollection<Object>) empty;
+      for (var element : inOrderOfInsertion((Collection<?>) content)) {
+        result = result.plus(element);
+      }
+      return result;
+    }
+
+    private <T> Collection<T> inOrderOfInsertion(Collection<T> elements) {
+      if (insertion == Insertion.OTHER) {
+        return elements;
+      }
+      var reversed = new ArrayList<>(elements);
+      Collections.reverse(reversed);
+      return reversed;
+    }
+  }
+
+  /** Where {@code plus} puts an element. A hashed collection prepends among equal hash codes. */
+  private enum Insertion {
+    PREPENDS,
+    OTHER
+  }
+
+  private PersistentCollections() {}
+
+  static void addTo(Module.SetupContext context, ApplicationMapper application) {
+    context.appendAnnotationIntrospector(
+        new NopAnnotationIntrospector() {
+          @Override
+          public @Nullable TypeResolverBuilder<?> findTypeResolver(
+              MapperConfig<?> config, AnnotatedClass annotated, JavaType type) {
+            return type.isInterface()
+                ? usualFor(type, application).map(NameWriterFactory::new).orElse(null)
+                : null;
+          }
+        });
+    context.addDeserializers(
+        new Deserializers.Base() {
+          @Override
+          public @Nullable JsonDeserializer<?> findMapDeserializer(
+              MapType type,
+              DeserializationConfig config,
+              BeanDescription bean,
+              KeyDeserializer keys,
+              TypeDeserializer valueTypes,
+              JsonDeserializer<?> values) {
+            return usualFor(type, application).map(it -> new Reader(type, it, null)).orElse(null);
+          }
+
+          @Override
+          public @Nullable JsonDeserializer<?> findCollectionDeserializer(
+              CollectionType type,
+              DeserializationConfig config,
+              BeanDescription bean,
+              TypeDeserializer elementTypes,
+              JsonDeserializer<?> elements) {
+            return usualFor(type, application).map(it -> new Reader(type, it, null)).orElse(null);
+          }
+        });
+  }
+
+  /** Empty if the type is not from PCollections, or if the application reads it by itself. */
+  private static Optional<Implementation> usualFor(JavaType type, ApplicationMapper application) {
+    return Implementation.usualFor(type.getRawClass())
+        .filter(it -> !application.hasDeserializerFor(type));
+  }
+
+  private static final class NameWriterFactory extends StdTypeResolverBuilder {
+    private final Implementation usual;
+
+    NameWriterFactory(Implementation usual) {
+      this.usual = usual;
+    }
+
+    @Override
+    public TypeSerializer buildTypeSerializer(
+        SerializationConfig config, JavaType type, Collection<NamedType> subtypes) {
+      return new NameWriter(usual);
+    }
+
+    /** Returns null, because {@link Reader} reads the name. */
+    @Override
+    public @Nullable TypeDeserializer buildTypeDeserializer(
+        DeserializationConfig config, JavaType type, Collection<NamedType> subtypes) {
+      return null;
+    }
+  }
+
+  /** Opens and closes a collection, and wraps it with its name unless it is the usual one. */
+  private static final class NameWriter extends TypeSerializer {
+    private final Implementation usual;
+
+    NameWriter(Implementation usual) {
+      this.usual = usual;
+    }
+
+    @Override
+    public WritableTypeId writeTypePrefix(JsonGenerator out, WritableTypeId id) throws IOException {
+      var value = id.forValue;
+      id.wrapperWritten = !usual.empty.getClass().isInstance(value);
+      if (id.valueShape == JsonToken.START_OBJECT) {
+        if (id.wrapperWritten) {
+          out.writeStartArray();
+          out.writeString(nameOf(value));
+        }
+        out.writeStartObject(value);
+      } else {
+        if (id.wrapperWritten) {
+          out.writeStartObject();
+          out.writeFieldName(nameOf(value));
+        }
+        out.writeStartArray();
+      }
+      return id;
+    }
+
+    private static String nameOf(Object value) {
+      return Implementation.usualFor(value.getClass())
+          .orElseThrow(
+              () ->
+                  new IllegalArgumentException(
+                      value.getClass().getName()
+                          + " is not a collection of PCollections itself, so it can't be read back."
+                          + " Use one of those, or register a Jackson module for it."))
+          .storedName;
+    }
+
+    @Override
+    public WritableTypeId writeTypeSuffix(JsonGenerator out, WritableTypeId id) throws IOException {
+      if (id.valueShape == JsonToken.START_OBJECT) {
+        out.writeEndObject();
+        if (id.wrapperWritten) {
+          out.writeEndArray();
+        }
+      } else {
+        out.writeEndArray();
+        if (id.wrapperWritten) {
+          out.writeEndObject();
+        }
+      }
+      return id;
+    }
+
+    @Override
+    public TypeSerializer forProperty(BeanProperty property) {
+      return this;
+    }
+
+    @Override
+    public JsonTypeInfo.As getTypeInclusion() {
+      return JsonTypeInfo.As.WRAPPER_ARRAY;
+    }
+
+    @Override
+    public @Nullable String getPropertyName() {
+      return null;
+    }
+
+    @Override
+    public @Nullable TypeIdResolver getTypeIdResolver() {
+      return null;
+    }
+  }
+
+  /** Lets Jackson read a {@code LinkedHashMap} or an {@code ArrayList}, and copies that. */
+  private static final class Reader extends JsonDeserializer<Object>
+      implements ContextualDeserializer {
+    private final JavaType type;
+    private final Implementation usual;
+
+    /** Null until Jackson has called {@link #createContextual}, which it does before it reads. */
+    private final @Nullable JsonDeserializer<Object> content;
+
+    Reader(JavaType type, Implementation usual, @Nullable JsonDeserializer<Object> content) {
+      this.type = type;
+      this.usual = usual;
+      this.content = content;
+    }
+
+    @Override
+    public JsonDeserializer<?> createContextual(
+        DeserializationContext context, BeanProperty property) throws JsonMappingException {
+      var types = context.getTypeFactory();
+      var mutable =
+          type.isMapLikeType()
+              ? types.constructMapType(
+                  LinkedHashMap.class, type.getKeyType(), type.getContentType())
+              : types.constructCollectionType(ArrayList.class, type.getContentType());
+      return new Reader(type, usual, context.findContextualValueDeserializer(mutable, property));
+    }
+
+    @Override
+    public Object deserialize(JsonParser in, DeserializationContext context) throws IOException {
+      if (!in.hasToken(type.isMapLikeType() ? JsonToken.START_ARRAY : JsonToken.START_OBJECT)) {
+        return usual.copyOf(content.deserialize(in, context));
+      }
+      in.nextToken();
+      var name = in.getText();
+      var named = Implementation.ALL.stream().filter(it -> it.storedName.equals(name)).findFirst();
+      if (named.isEmpty()) {
+        throw context.invalidTypeIdException(type, name, "not a collection of PCollections");
+      }
+      in.nextToken();
+      // If a release has changed the declared type to another implementation, that type decides.
+      var implementation = named.filter(it -> type.getRawClass().isInstance(it.empty));
+      var result = implementation.orElse(usual).copyOf(content.deserialize(in, context));
+      if (!in.nextToken().isStructEnd()) {
+        context.reportInputMismatch(type, "Unexpected data after the elements of a %s", name);
+      }
+      return result;
+    }
+  }
+}

@@ -1,0 +1,191 @@
+package io.pekkoraft.internal.core.common.jackson;
+
+import com.fasterxml.jackson.annotation.JsonSubTypes;
+import com.fasterxml.jackson.annotation.JsonTypeInfo;
+import com.fasterxml.jackson.databind.AbstractTypeResolver;
+import com.fasterxml.jackson.databind.BeanDescription;
+import com.fasterxml.jackson.databind.DeserializationConfig;
+import com.fasterxml.jackson.databind.JavaType;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import com.fasterxml.jackson.databind.SerializationConfig;
+import com.fasterxml.jackson.databind.cfg.MapperConfig;
+import com.fasterxml.jackson.databind.introspect.Annotated;
+import com.fasterxml.jackson.databind.introspect.AnnotatedClass;
+import com.fasterxml.jackson.databind.introspect.AnnotatedMember;
+import com.fasterxml.jackson.databind.introspect.AnnotatedParameter;
+import com.fasterxml.jackson.databind.introspect.NopAnnotationIntrospector;
+import com.fasterxml.jackson.databind.jsontype.NamedType;
+import com.fasterxml.jackson.databind.jsontype.TypeResolverBuilder;
+import com.fasterxml.jackson.databind.jsontype.impl.StdTypeResolverBuilder;
+import com.fasterxml.jackson.databind.module.SimpleModule;
+import com.fasterxml.jackson.databind.ser.BeanPropertyWriter;
+import com.fasterxml.jackson.databind.ser.BeanSerializerModifier;
+import java.lang.reflect.RecordComponent;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Makes Jackson read ordinary Java values back as they were written. Without this module, Jackson
+ * writes a {@code Map<String, Phase>} whose {@code Phase} is a sealed interface, but cannot read
+ * it, and it reads every {@code Set} as a {@code HashSet}, which has another order.
+ *
+ * <ul>
+ *   <li>A value whose declared type is sealed is written with the name of its subtype; see {@link
+ *       SealedTypeNames}.
+ *   <li>Sets and maps are read into collections that keep the order in which they were written.
+ *   <li>A record is written without the results of helper methods such as {@code getOpenJobs()}.
+ *   <li>PCollections are supported if the application has them; see {@link PersistentCollections}.
+ * </ul>
+ *
+ * <p>The application's own annotations and modules take precedence over these rules.
+ */
+public final class PlainValuesModule extends SimpleModule {
+  private static final boolean HAS_PCOLLECTIONS =
+      isPresent("org.pcollections.OrderedPMap") && isPresent("org.pcollections.TreePMap");
+
+  private static final Map<Class<?>, Class<?>> ORDERED_IMPLEMENTATIONS =
+      Map.of(
+          Set.class, LinkedHashSet.class,
+          HashSet.class, LinkedHashSet.class,
+          HashMap.class, LinkedHashMap.class);
+
+  private final ApplicationMapper application;
+
+  private PlainValuesModule(ApplicationMapper application) {
+    super(PlainValuesModule.class.getName());
+    this.application = application;
+  }
+
+  /** Returns a copy of the application's mapper with this module. The original is not changed. */
+  public static ObjectMapper addedToCopyOf(ObjectMapper mapper) {
+    return mapper.copy().registerModule(new PlainValuesModule(new ApplicationMapper(mapper)));
+  }
+
+  private static boolean isPresent(String className) {
+    try {
+      Class.forName(className, false, PlainValuesModule.class.getClassLoader());
+      return true;
+    } catch (ClassNotFoundException e) {
+      return false;
+    }
+  }
+
+  @Override
+  public void setupModule(SetupContext context) {
+    super.setupModule(context);
+    context.appendAnnotationIntrospector(new SealedTypes());
+    context.addAbstractTypeResolver(new OrderedCollections());
+    context.addBeanSerializerModifier(new RecordComponentsOnly());
+    if (HAS_PCOLLECTIONS) {
+      PersistentCollections.addTo(context, application);
+    }
+  }
+
+  /** Treats a sealed type as if it had the annotations for polymorphic types. */
+  private final class SealedTypes extends NopAnnotationIntrospector {
+    @Override
+    public @Nullable TypeResolverBuilder<?> findTypeResolver(
+        MapperConfig<?> config, AnnotatedClass annotated, JavaType type) {
+      if (!needsNames(type)) {
+        return null;
+      }
+      return new StdTypeResolverBuilder()
+          .init(JsonTypeInfo.Id.CUSTOM, new SealedTypeNames(config, type))
+          .inclusion(JsonTypeInfo.As.PROPERTY)
+          .typeProperty(SealedTypeNames.PROPERTY);
+    }
+
+    @Override
+    public @Nullable TypeResolverBuilder<?> findPropertyTypeResolver(
+        MapperConfig<?> config, AnnotatedMember property, JavaType type) {
+      return hasOwnFormat(config, property, type)
+          ? StdTypeResolverBuilder.noTypeInfoBuilder()
+          : null;
+    }
+
+    /**
+     * For a parameter of a constructor, Jackson ignores that {@link #findPropertyTypeResolver} has
+     * turned the names off. It expects no name if it does not know that the type is sealed.
+     */
+    @Override
+    public JavaType refineDeserializationType(
+        MapperConfig<?> config, Annotated annotated, JavaType type) {
+      return annotated instanceof AnnotatedParameter && hasOwnFormat(config, annotated, type)
+          ? config.constructType(Object.class)
+          : type;
+    }
+
+    /** Whether a property of a sealed type names its own serializer, deserializer or converter. */
+    private boolean hasOwnFormat(MapperConfig<?> config, Annotated property, JavaType type) {
+      var annotations = config.getAnnotationIntrospector();
+      return needsNames(type)
+          && !property.hasAnnotation(JsonTypeInfo.class)
+          && (annotations.findSerializer(property) != null
+              || annotations.findDeserializer(property) != null
+              || annotations.findSerializationConverter(property) != null
+              || annotations.findDeserializationConverter(property) != null);
+    }
+
+    /** Supplies the subtypes for an explicit {@code @JsonTypeInfo} that does not list them. */
+    @Override
+    public @Nullable List<NamedType> findSubtypes(Annotated annotated) {
+      return annotated instanceof AnnotatedClass
+              && annotated.hasAnnotation(JsonTypeInfo.class)
+              && !annotated.hasAnnotation(JsonSubTypes.class)
+              && SealedTypeNames.isSealed(annotated.getRawType())
+          ? Arrays.stream(annotated.getRawType().getPermittedSubclasses())
+              .map(NamedType::new)
+              .toList()
+          : null;
+    }
+
+    private boolean needsNames(JavaType type) {
+      return SealedTypeNames.isSealed(type.getRawClass()) && !application.hasDeserializerFor(type);
+    }
+  }
+
+  private final class OrderedCollections extends AbstractTypeResolver {
+    @Override
+    public @Nullable JavaType findTypeMapping(DeserializationConfig config, JavaType type) {
+      var ordered = ORDERED_IMPLEMENTATIONS.get(type.getRawClass());
+      return ordered == null || application.choosesImplementationOf(type)
+          ? null
+          : config.getTypeFactory().constructSpecializedType(type, ordered);
+    }
+  }
+
+  /**
+   * Jackson takes each method of a record that is named like a getter for a property. Such a method
+   * may throw, and if it returns a collection, Jackson tries to fill that collection when it reads.
+   */
+  private static final class RecordComponentsOnly extends BeanSerializerModifier {
+    @Override
+    public List<BeanPropertyWriter> changeProperties(
+        SerializationConfig config, BeanDescription bean, List<BeanPropertyWriter> writers) {
+      if (!bean.getBeanClass().isRecord()) {
+        return writers;
+      }
+      var components =
+          Arrays.stream(bean.getBeanClass().getRecordComponents())
+              .map(RecordComponent::getName)
+              .toList();
+      var kept = new ArrayList<>(writers);
+      for (var property : bean.findProperties()) {
+        if (!components.contains(property.getInternalName())
+            && !property.hasConstructorParameter()
+            && !property.isExplicitlyIncluded()) {
+          kept.removeIf(writer -> writer.getName().equals(property.getName()));
+        }
+      }
+      return kept;
+    }
+  }
+}

@@ -1,0 +1,90 @@
+package io.pekkoraft.internal.core.common.pekko;
+
+import com.fasterxml.jackson.databind.DeserializationFeature;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import com.fasterxml.jackson.databind.SerializationFeature;
+import com.fasterxml.jackson.dataformat.cbor.CBORFactory;
+import io.pekkoraft.internal.core.common.jackson.PlainValuesModule;
+import java.util.Collections;
+import java.util.Map;
+import java.util.Optional;
+import java.util.WeakHashMap;
+import org.apache.pekko.actor.ExtendedActorSystem;
+import org.apache.pekko.serialization.Serialization;
+import org.apache.pekko.serialization.Serializer;
+import org.apache.pekko.serialization.jackson.JacksonObjectMapperProvider;
+import org.apache.pekko.serialization.jackson.JacksonSerializer;
+
+/**
+ * The serializer of {@code CborSerializable}: Pekko's {@code jackson-cbor} with {@link
+ * PlainValuesModule}.
+ *
+ * <p>Adding that module to {@code jackson-cbor} itself would change how the application's other
+ * classes are stored. So this serializer has its own identifier and its own copy of the mapper. It
+ * takes all its settings from {@code jackson-cbor}, including the application's modules, features,
+ * migrations, compression and allowed classes.
+ *
+ * <p>Version 0.3.0 bound the marker to {@code jackson-cbor}, which still reads that data. Pekko
+ * allows this because the classes are bound to a subclass of its {@code JacksonSerializer}.
+ */
+public final class CborValueSerializer extends JacksonSerializer {
+  /** The identifier is stored with each value, so it must never change. */
+  public static final int IDENTIFIER = 47005;
+
+  private static final String JACKSON_CBOR = "jackson-cbor";
+
+  /**
+   * The copy of each mapper of {@code jackson-cbor}. The nodes of a simulation share that mapper,
+   * and would otherwise analyze the application's classes again at each restart.
+   */
+  private static final Map<ObjectMapper, ObjectMapper> COPIES =
+      Collections.synchronizedMap(new WeakHashMap<>());
+
+  public CborValueSerializer(ExtendedActorSystem system) {
+    super(system, JACKSON_CBOR, mapperOf(system));
+  }
+
+  private static ObjectMapper mapperOf(ExtendedActorSystem system) {
+    var original =
+        JacksonObjectMapperProvider.get(system)
+            .getOrCreate(JACKSON_CBOR, Optional.of(new CBORFactory()));
+    return COPIES.computeIfAbsent(
+        original, it -> keepingTimeZones(PlainValuesModule.addedToCopyOf(it), system));
+  }
+
+  /** By default, Jackson reads a {@code ZonedDateTime} or {@code OffsetDateTime} back in UTC. */
+  private static ObjectMapper keepingTimeZones(ObjectMapper mapper, ExtendedActorSystem system) {
+    var settings =
+        JacksonObjectMapperProvider.configForBinding(JACKSON_CBOR, system.settings().config());
+    var adjust = DeserializationFeature.ADJUST_DATES_TO_CONTEXT_TIME_ZONE;
+    if (!settings.hasPath("deserialization-features." + adjust)) {
+      mapper.disable(adjust);
+    }
+    var writeZone = SerializationFeature.WRITE_DATES_WITH_ZONE_ID;
+    if (!settings.hasPath("serialization-features." + writeZone)) {
+      mapper.enable(writeZone);
+    }
+    return mapper;
+  }
+
+  @Override
+  public int identifier() {
+    return IDENTIFIER;
+  }
+
+  /** Pekko's {@code jackson-cbor}, to which version 0.3.0 bound the marker. */
+  public Serializer predecessor(Serialization serialization) {
+    return serialization.serializerByIdentity().apply(super.identifier());
+  }
+
+  /** An enum constant with a body has an anonymous class, which Jackson can't read. */
+  @Override
+  public String manifest(Object value) {
+    var manifest = super.manifest(value);
+    return value instanceof Enum<?> constant
+            && value.getClass() != constant.getDeclaringClass()
+            && manifest.equals(value.getClass().getName())
+        ? constant.getDeclaringClass().getName()
+        : manifest;
+  }
+}
