@@ -123,11 +123,10 @@ public final class Effect<Result, State> {
     }
 
     /**
-     * Publishes a value to the subscribers of the group: see {@code RaftGroup.subscribe}. The
-     * command fails with {@link RaftException.CommandFailed} and has no effect if the value can't
-     * be serialized, or if all its values exceed 512 KiB. Each counts as its serialized size plus
-     * 64 bytes. If the handler has changed its state in place, the command takes effect, and the
-     * subscribers fail instead.
+     * Publishes a value to the subscribers of the group: see {@code RaftGroup.subscribe}. If the
+     * value can't be serialized, or if all values of the command exceed 512 KiB, the command still
+     * takes effect. Its values are then lost: the subscribers fail, and the log and the status name
+     * the cause. Each value counts as its serialized size plus 64 bytes.
      *
      * @param value an immutable value that Pekko Serialization supports; not null
      */

@@ -235,7 +235,10 @@ public abstract sealed class RaftException extends RuntimeException {
      * {@code readWithIndex}, and subscribe after that index.
      */
     public enum Reason {
-      /** The subscriber was too slow or too late: the peers no longer have its next values. */
+      /**
+       * The peers lack the subscriber's next values: it was too slow or too late, or the values
+       * could not be serialized.
+       */
       VALUES_DISCARDED,
       /** The group was restored from a backup, or was deleted and created again. */
       OTHER_GROUP,

@@ -39,9 +39,6 @@ import org.apache.pekko.serialization.Serialization;
  * command with {@code RaftAdmin.skipEntry}. If the state is changed in place, an I/O error restarts
  * the peer, which rebuilds the state from its snapshot and its log.
  *
- * <p>A result must have the same serialized size on every peer, because the size of the cached
- * replies decides which client sessions expire.
- *
  * @param <State> the type of the replicated state
  */
 public abstract class StateMachine<State> {
@@ -68,6 +65,19 @@ public abstract class StateMachine<State> {
    * The result must be a constant.
    */
   public int version() {
+    return 1;
+  }
+
+  /**
+   * The oldest version whose rules the command handler still implements, from 1 to {@link
+   * #version()}. Raise it in the release that removes the code of an old version. The result must
+   * be a constant.
+   *
+   * <p>A peer never applies a command of an older version, because the new rules could change a
+   * result that a client has already received. Such a peer stops applying, reports the reason, and
+   * continues when it has received a newer snapshot from its leader.
+   */
+  public int oldestVersion() {
     return 1;
   }
 

@@ -2,6 +2,7 @@ package io.pekkoraft;
 
 import static java.util.Objects.requireNonNull;
 
+import io.pekkoraft.internal.core.common.util.LegacyRules;
 import java.time.Duration;
 import java.util.Locale;
 import org.apache.pekko.annotation.ApiMayChange;
@@ -16,7 +17,8 @@ public sealed interface TimerChange {
    * Starts a timer, in place of a pending timer of the same name.
    *
    * @param name from 1 to 1024 characters
-   * @param delay from 0 to 36500 days. It is rounded up to whole milliseconds
+   * @param delay at most 36500 days. It is rounded up to whole milliseconds. With a delay of zero
+   *     or less, the timer fires at once
    * @param command the command that the timer applies. Pekko Serialization must support it
    */
   @ApiMayChange
@@ -36,11 +38,11 @@ public sealed interface TimerChange {
                 MAX_NAME_LENGTH,
                 name.length()));
       }
-      if (delay.isNegative() || delay.compareTo(MAX_DELAY) > 0) {
+      if (delay.isNegative() && LegacyRules.areInEffect() || delay.compareTo(MAX_DELAY) > 0) {
         throw new IllegalArgumentException(
             String.format(
                 Locale.ROOT,
-                "The delay of a timer must be from 0 to %d days, but was %s.",
+                "The delay of a timer must be at most %d days, but was %s.",
                 MAX_DELAY.toDays(),
                 delay));
       }

@@ -106,6 +106,8 @@ public record Problem(
     APPLY_BACKLOG(Severity.WARNING),
     /** The last snapshot has failed, so the log grows, or the leader's could not be installed. */
     SNAPSHOT_FAILED(Severity.WARNING),
+    /** In the last 10 minutes, a command published values that can't be sent to subscribers. */
+    NOTIFICATION_LOST(Severity.WARNING),
     /** The peer receives messages of another group, and ignores them. */
     OTHER_GROUP_DETECTED(Severity.WARNING),
     PREPARING_TO_STOP(Severity.NOTICE),

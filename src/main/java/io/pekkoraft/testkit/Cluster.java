@@ -252,6 +252,11 @@ public final class Cluster {
     restart(id);
   }
 
+  /** See {@link Oracles#tolerateUnserializableEffects}. */
+  void tolerateUnserializableEffects() {
+    oracles.tolerateUnserializableEffects();
+  }
+
   /**
    * Changes the settings of one peer from its next start on, as in a rolling restart with new
    * settings.

@@ -173,6 +173,16 @@ public final class Evolution<State> {
               + machine.version()
               + ". A version must never decrease.");
     }
+    if (version < machine.oldestVersion()) {
+      throw new AssertionError(
+          "The recordings in "
+              + directory
+              + " have version "
+              + version
+              + ", but the oldest version that the state machine implements is "
+              + machine.oldestVersion()
+              + ". Delete them, and keep the recordings of the later versions.");
+    }
     var problems =
         withSerialization(
             serialization -> {

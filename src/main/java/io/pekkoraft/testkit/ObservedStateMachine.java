@@ -7,7 +7,6 @@ import io.pekkoraft.Effect;
 import io.pekkoraft.LogIndex;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.QueryHandler;
-import io.pekkoraft.RaftException.CommandFailed;
 import io.pekkoraft.SnapshotFormat;
 import io.pekkoraft.StateMachine;
 import io.pekkoraft.TimerChange;
@@ -31,7 +30,6 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.OptionalLong;
-import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.serialization.Serialization;
@@ -113,11 +111,16 @@ final class ObservedStateMachine<S> extends StateMachine<ObservedStateMachine.Ob
   }
 
   @Override
+  public int oldestVersion() {
+    return machine.oldestVersion();
+  }
+
+  @Override
   public CommandHandler<ObservedState<S>> commandHandler() {
     var handler = machine.commandHandler();
     return (context, observed, command) -> {
       beforeCommand.run();
-      oracles.requireSupported(peer, machine.version(), context);
+      oracles.requireSupported(peer, machine, context);
       Effect<?, S> effect;
       try {
         effect =
@@ -129,8 +132,7 @@ final class ObservedStateMachine<S> extends StateMachine<ObservedStateMachine.Ob
         }
         throw failure;
       }
-      if (isRefused(context, command, observed.state(), effect)) {
-        reportApplied(context, command, Optional.empty(), observed);
+      if (!canStartTimers(context, command, effect)) {
         return withState(effect, observed);
       }
       current =
@@ -160,28 +162,27 @@ final class ObservedStateMachine<S> extends StateMachine<ObservedStateMachine.Ob
   }
 
   private void reportPublished(LogIndex index, Command<?> command, List<Object> values) {
-    values.forEach(value -> requireSerializable(command, value));
-    if (!values.isEmpty()) {
-      var encoded = values.stream().map(codec::encode).toList();
-      oracles.notifications().published(new Published(index, encoded));
+    if (values.isEmpty()) {
+      return;
+    }
+    try {
+      oracles.notifications().published(Published.of(index, values, codec));
+      values.forEach(value -> requireSerializable(command, value));
+    } catch (Published.UndeliverableException e) {
+      oracles.notifications().published(new Published(index, List.of()));
+      oracles.effectNotSerializable(command, e.getMessage());
     }
   }
 
-  /** Whether the peer will refuse the effect because of its timers or published values. */
-  private boolean isRefused(
-      CommandContext context, Command<?> command, S state, Effect<?, S> effect) {
-    BooleanSupplier canUndo =
-        () -> effect.newState().isEmpty() || !Applier.isChangedInPlace(format, state);
+  /** Whether the peer can start the timers of the effect. If not, it stops applying. */
+  private boolean canStartTimers(CommandContext context, Command<?> command, Effect<?, S> effect) {
     try {
-      Published.of(context.index(), effect.published(), codec, canUndo);
-      new TimerChanges(codec, canUndo)
+      new TimerChanges(codec, () -> false)
           .apply(effect.timers(), context.index(), RuntimeState.INITIAL);
-      return false;
-    } catch (CommandFailed refusal) {
-      if (refusal.getCause() != null) {
-        oracles.effectNotSerializable(command, refusal);
-      }
       return true;
+    } catch (Applier.CannotApplyException e) {
+      oracles.effectNotSerializable(command, "a peer would stop applying. " + e.getMessage());
+      return false;
     }
   }
 

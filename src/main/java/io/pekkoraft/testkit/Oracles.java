@@ -5,6 +5,7 @@ import io.pekkoraft.CommandContext;
 import io.pekkoraft.Effect;
 import io.pekkoraft.LogIndex;
 import io.pekkoraft.PeerId;
+import io.pekkoraft.StateMachine;
 import io.pekkoraft.Term;
 import io.pekkoraft.admin.Configuration;
 import io.pekkoraft.admin.LogPosition;
@@ -52,6 +53,7 @@ final class Oracles {
   private long requests;
   private long changes;
   private long incarnations;
+  private boolean toleratesUnserializableEffects;
 
   /** Reports the violations of all oracles. */
   record Violations(Consumer<AssertionError> listener) {
@@ -328,7 +330,15 @@ final class Oracles {
     return contexts.isEmpty() ? LogIndex.ZERO : contexts.lastKey();
   }
 
-  void requireSupported(PeerId peer, int supported, CommandContext context) {
+  void requireSupported(PeerId peer, StateMachine<?> machine, CommandContext context) {
+    violations.require(
+        context.version() >= machine.oldestVersion(),
+        "a peer applies no command of a dropped version: the oldest version of %s is %d, and it"
+            + " applies %s",
+        peer,
+        machine.oldestVersion(),
+        context);
+    var supported = machine.version();
     violations.require(
         context.version() <= supported,
         "a peer applies no command of a newer version: %s has version %d, and applies %s",
@@ -358,12 +368,23 @@ final class Oracles {
                 reason));
   }
 
-  /** Fails the run, because the command could never succeed. */
-  void effectNotSerializable(Command<?> command, RuntimeException refusal) {
-    violations
-        .listener()
-        .accept(
-            new AssertionError(
-                command.getClass().getName() + ": " + refusal.getMessage(), refusal));
+  /**
+   * Lets the run continue with effects that can't be serialized, to test what the peers then do.
+   */
+  void tolerateUnserializableEffects() {
+    toleratesUnserializableEffects = true;
+  }
+
+  /**
+   * Fails the run, because a real group would lose a notification or stop applying.
+   *
+   * @param problem a clause that names the cause
+   */
+  void effectNotSerializable(Command<?> command, String problem) {
+    violations.require(
+        toleratesUnserializableEffects,
+        "The effect of %s does not work, because %s",
+        command.getClass().getName(),
+        problem);
   }
 }

@@ -17,7 +17,10 @@ import java.util.TreeMap;
 final class ReplayedLog {
   private final TreeMap<Long, Object> states = new TreeMap<>();
   private final List<Step> steps = new ArrayList<>();
-  private CommandHandler<Object> handler;
+
+  /** The command handler of each release, by the oldest version that the release implements. */
+  private final TreeMap<Integer, CommandHandler<Object>> handlers = new TreeMap<>();
+
   private QueryHandler<Object> queryHandler;
   private int version;
 
@@ -43,18 +46,25 @@ final class ReplayedLog {
     states.put(0L, machine.emptyState());
   }
 
-  /** Uses the newest release, which also has the rules of all older ones. */
+  /** Uses the newest release for all versions that it implements. */
   void deployed(StateMachine<?> machine) {
     if (machine.version() > version) {
       use(machine);
+    } else {
+      handlers.putIfAbsent(machine.oldestVersion(), handlerOf(machine));
     }
   }
 
   @SuppressWarnings("unchecked") // All releases have the same class of states.
   private void use(StateMachine<?> machine) {
-    handler = (CommandHandler<Object>) machine.commandHandler();
+    handlers.put(machine.oldestVersion(), handlerOf(machine));
     queryHandler = (QueryHandler<Object>) machine.queryHandler();
     version = machine.version();
+  }
+
+  @SuppressWarnings("unchecked") // All releases have the same class of states.
+  private static CommandHandler<Object> handlerOf(StateMachine<?> machine) {
+    return (CommandHandler<Object>) machine.commandHandler();
   }
 
   void apply(AppliedCommand applied, long after) {
@@ -62,6 +72,7 @@ final class ReplayedLog {
       return;
     }
     var before = states.lastEntry().getValue();
+    var handler = handlers.floorEntry(applied.context().version()).getValue();
     try {
       Effect<?, Object> effect = handler.handle(applied.context(), before, applied.command());
       var step = new Step(applied, effect.result(), after);

@@ -97,7 +97,8 @@ public final class StateMachineTestKit<State> {
    * Applies a command, and returns its effect.
    *
    * @throws CommandFailed if the handler fails, or its effect is refused. Nothing has changed then
-   * @throws AssertionError if the command can't be serialized, or would stop a peer
+   * @throws AssertionError if the command or a published value can't be serialized, or if the
+   *     command would stop a peer
    */
   @SuppressWarnings("unchecked") // A handler replies with the command's type of result.
   public <Result> Effect<Result, State> run(Command<Result> command) {
@@ -231,6 +232,10 @@ public final class StateMachineTestKit<State> {
       throw new AssertionError(
           "A peer would stop applying: " + applier.failedEntry().get().reason());
     }
+    var loss = applier.notifications().lastLoss().filter(it -> it.index().equals(log.lastIndex()));
+    if (loss.isPresent()) {
+      throw new AssertionError(loss.get().description());
+    }
     if (outcomes.get(0).failure() != null) {
       throw outcomes.get(0).failure();
     }
@@ -252,6 +257,11 @@ public final class StateMachineTestKit<State> {
     @Override
     public int version() {
       return machine.version();
+    }
+
+    @Override
+    public int oldestVersion() {
+      return machine.oldestVersion();
     }
 
     @Override

@@ -16,7 +16,6 @@ import io.pekkoraft.PublishingMachine.GetCount;
 import io.pekkoraft.PublishingMachine.Post;
 import io.pekkoraft.PublishingMachine.PostUnserializable;
 import io.pekkoraft.PublishingMachine.Posted;
-import io.pekkoraft.RaftException.CommandFailed;
 import io.pekkoraft.RaftException.SubscriptionFailed;
 import io.pekkoraft.RaftException.SubscriptionFailed.Reason;
 import io.pekkoraft.Slow;
@@ -141,23 +140,24 @@ public class SubscribeTest {
   }
 
   @Test
-  @DisplayName("a command whose values can't be serialized, or are too large, changes nothing")
-  void refusedValues() throws Exception {
-    var group = spawn("refused", "");
-    var first = group.subscribe(Posted.class).runWith(Sink.head(), system);
+  @DisplayName("if values can't be serialized, or are too large, only the subscribers fail")
+  void lostValues() throws Exception {
+    var group = spawn("lost", "");
     var many = IntStream.range(0, 8192).mapToObj(String::valueOf).toArray(String[]::new);
 
-    assertThatThrownBy(() -> await(group.propose(new PostUnserializable())))
+    await(group.propose(new PostUnserializable()));
+    assertThatThrownBy(
+            () -> await(group.subscribe(Posted.class, LogIndex.ZERO).runWith(Sink.head(), system)))
         .cause()
-        .isInstanceOf(CommandFailed.class)
+        .isInstanceOf(SubscriptionFailed.class)
         .hasMessageContaining("Unserializable can't be serialized");
-    assertThatThrownBy(() -> await(group.propose(Post.of(many))))
-        .cause()
-        .isInstanceOf(CommandFailed.class)
-        .hasMessageContaining("the limit is 524288");
 
-    assertThat(await(group.propose(Post.of("valid")))).isEqualTo(1);
-    assertThat(await(first).values()).containsExactly(new Posted("valid"));
+    await(group.propose(Post.of(many)));
+    assertThatThrownBy(
+            () -> await(group.subscribe(Posted.class, LogIndex.ZERO).runWith(Sink.head(), system)))
+        .cause()
+        .isInstanceOf(SubscriptionFailed.class)
+        .hasMessageContaining("the limit is 524288");
   }
 
   @Test

@@ -37,6 +37,7 @@ final class Mutants {
             MembershipMutants.all(),
             SessionMutants.all(),
             TimerMutants.all(),
+            HistoryMutants.all(),
             LeadershipMutants.all(),
             SnapshotMutants.all(),
             StoreMutants.all(),

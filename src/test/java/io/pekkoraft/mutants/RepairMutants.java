@@ -97,6 +97,6 @@ final class RepairMutants {
             "a peer applies entries before its lost snapshot is repaired",
             RULE,
             Story.LOST_SNAPSHOTS,
-            edit("internal/core/raft/peer/ApplyLoop.java", "state.isSnapshotLost() ||", "")));
+            edit("internal/core/raft/peer/ApplyLoop.java", "state.needsSnapshot() ||", "")));
   }
 }

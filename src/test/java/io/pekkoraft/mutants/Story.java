@@ -8,6 +8,7 @@ import io.pekkoraft.lock.LockStories;
 import io.pekkoraft.testkit.ArchiveStories;
 import io.pekkoraft.testkit.DowningStories;
 import io.pekkoraft.testkit.FoundingStories;
+import io.pekkoraft.testkit.HistoryStories;
 import io.pekkoraft.testkit.JournalStories;
 import io.pekkoraft.testkit.LeaderActorStories;
 import io.pekkoraft.testkit.LedgerChaos;
@@ -76,7 +77,14 @@ enum Story implements LongFunction<String> {
   MANY_TIMERS(5, TimerStories::manyAtOnce),
   ROLLING_DEPLOYMENT(5, VersionStories::rollingDeployment),
   EARLY_ROLLBACK(5, VersionStories::rollbackBeforeRaise),
-  LATE_ROLLBACK(5, VersionStories::rollbackAfterRaise),
+  OUTDATED_APPLIER(1, new UnitTests("core.raft.rules.apply.TimerApplierTest#outdated")),
+  LEGACY_DELAY(1, new UnitTests("core.raft.rules.apply.TimerApplierTest#negativeDelay")),
+  LARGE_REPLIES(1, new UnitTests("core.raft.rules.session.SessionTableTest#sizeExpiresNoSession")),
+  NOTIFICATION_SERIALIZER_ADDED(2, HistoryStories::serializerOfNotificationAdded),
+  TIMER_SERIALIZER_ADDED(2, HistoryStories::serializerOfTimerAdded),
+  VERSION_DROPPED(2, HistoryStories::versionDroppedAfterRaise),
+  RELEASE_SKIPPED(2, HistoryStories::releaseSkippedByOnePeer),
+  VERSION_IN_EFFECT_DROPPED(5, HistoryStories::versionInEffectDropped),
   NEWER_SNAPSHOT(5, VersionStories::rollbackWithNewerSnapshot),
   OUTDATED_VOTER(5, VersionStories::outdatedNewVoter),
   VERSION_OF_NEW_GROUP(5, VersionStories::newGroup),

@@ -142,8 +142,8 @@ final class TimerMutants {
             Story.ROLLING_DEPLOYMENT,
             edit(
                 "internal/core/raft/feature/version/LeaderVersion.java",
-                "followers.all().keySet().stream()",
-                "state.otherVoters().stream()")),
+                "followers.all().keySet().stream().mapToInt",
+                "state.otherVoters().stream().mapToInt")),
         mutant(
             "the machine version of a member that is down counts",
             VERSION,
@@ -155,7 +155,7 @@ final class TimerMutants {
         mutant(
             "a peer goes on applying after its machine version is exceeded",
             VERSION,
-            Story.LATE_ROLLBACK,
+            Story.OUTDATED_APPLIER,
             edit(
                 "internal/core/raft/rules/apply/Applier.java",
                 "if (version > supportedVersion) {",

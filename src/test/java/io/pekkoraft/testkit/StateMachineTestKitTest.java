@@ -107,8 +107,8 @@ class StateMachineTestKitTest {
             });
 
     assertThatThrownBy(() -> kit.run(new Cancel("a", 0)))
-        .isInstanceOf(CommandFailed.class)
-        .hasMessageContainingAll("Unbound", "CborSerializable");
+        .isInstanceOf(AssertionError.class)
+        .hasMessageContainingAll("would stop applying", "Unbound", "CborSerializable");
     assertThatThrownBy(() -> kit.run(new Unbound())).isInstanceOf(AssertionError.class);
     assertThat(kit.state()).isZero();
   }

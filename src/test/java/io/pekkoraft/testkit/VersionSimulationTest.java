@@ -60,4 +60,47 @@ class VersionSimulationTest {
   void newGroup() {
     overSeeds(VersionStories::newGroup);
   }
+
+  @Test
+  @DisplayName("a release that adds the serializer of a notification changes no result")
+  void serializerOfNotificationAdded() {
+    overSeeds(HistoryStories::serializerOfNotificationAdded);
+  }
+
+  @Test
+  @DisplayName("peers wait for the release that adds the serializer of a timer's command")
+  void serializerOfTimerAdded() {
+    overSeeds(HistoryStories::serializerOfTimerAdded);
+  }
+
+  @Test
+  @DisplayName("a release may drop a version directly after the next one was put into effect")
+  void versionDroppedAfterRaise() {
+    overSeeds(HistoryStories::versionDroppedAfterRaise);
+  }
+
+  @Test
+  @DisplayName(
+      "a peer that would replay a dropped version says so, and takes its leader's snapshot")
+  void releaseSkippedByOnePeer() {
+    overSeeds(HistoryStories::releaseSkippedByOnePeer);
+  }
+
+  @Test
+  @DisplayName("if no peer implements the version of the log, clients are told which one it is")
+  void releaseSkippedByAllPeers() {
+    overSeeds(HistoryStories::releaseSkippedByAllPeers);
+  }
+
+  @Test
+  @DisplayName("a leader appends no command and no timer under a version that it has dropped")
+  void versionInEffectDropped() {
+    overSeeds(HistoryStories::versionInEffectDropped);
+  }
+
+  @Test
+  @DisplayName("if all peers are rolled back too late, the error of a client names the version")
+  void allPeersRolledBack() {
+    overSeeds(HistoryStories::allPeersRolledBack);
+  }
 }

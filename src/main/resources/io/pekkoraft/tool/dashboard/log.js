@@ -7,7 +7,7 @@ import { state } from './state.js';
 const CELL = 28; // A column and its gap, in CSS pixels.
 const HEAD = 60; // The width of the column with the peers.
 const KINDS = {
-  NO_OP: 'no-op', CONFIGURATION: 'configuration', OPEN_SESSION: 'opens a session', SESSION_COMMAND: 'command of a session',
+  NO_OP: 'no-op', LEGACY_NO_OP: 'no-op', CONFIGURATION: 'configuration', OPEN_SESSION: 'opens a session', SESSION_COMMAND: 'command of a session',
   KEEP_ALIVE: 'keeps a session open', CLOSE_SESSION: 'closes a session', COMMAND: 'command', SKIP: 'skips a command',
   TIMER: 'fires a timer', CLOCK: 'records the time', VERSION: 'raises the machine version',
   TIMER: 'fires a timer', CLOCK: 'records the time', VERSION: 'raises the version',

@@ -280,6 +280,7 @@ public final class ClusterPlacement implements Placement {
     return knownPlacement
         .table()
         .map(PlacementTable::formatVersion)
+        .map(FormatVersions.SUPPORTED::writtenAfter)
         .orElse(FormatVersions.SUPPORTED.oldest());
   }
 

@@ -149,7 +149,7 @@ public final class LocalPlacement implements Placement {
     return CompletableFuture.supplyAsync(
         () -> {
           FormatMarker.raiseIfMarked(DataDirectory.of(system), table.formatVersion());
-          formatVersion = table.formatVersion();
+          formatVersion = FormatVersions.SUPPORTED.writtenAfter(table.formatVersion());
           return table;
         },
         RaftDispatchers.blocking(system));
@@ -220,7 +220,9 @@ public final class LocalPlacement implements Placement {
     var self = new UpgradeStatus.Node(system.name(), Optional.of(FormatVersions.SUPPORTED));
     return new Upgrade(
         placementGroup,
-        table -> new UpgradeStatus(table.formatVersion(), List.of(self)),
+        table ->
+            new UpgradeStatus(
+                FormatVersions.SUPPORTED.writtenAfter(table.formatVersion()), List.of(self)),
         this::activate);
   }
 }

@@ -39,7 +39,7 @@ public record UpgradeStatus(int active, List<Node> nodes) {
       }
     }
     nodes.sort(Comparator.comparing(Node::name));
-    return new UpgradeStatus(table.formatVersion(), nodes);
+    return new UpgradeStatus(directory.self().formats().writtenAfter(table.formatVersion()), nodes);
   }
 
   /** The version that finalizing activates: the newest of any node. */

@@ -39,6 +39,8 @@ record Redaction(boolean isActive) {
           "can't apply an entry",
           Kind.SNAPSHOT_FAILED,
           "could not take or install a snapshot",
+          Kind.NOTIFICATION_LOST,
+          "has lost a notification",
           Kind.DATA_DAMAGED,
           "A node has damaged data.",
           Kind.FILES_OUTVOTED,

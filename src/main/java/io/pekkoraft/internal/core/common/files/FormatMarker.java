@@ -83,13 +83,17 @@ public record FormatMarker(int version, @Nullable Mode mode) {
     }
   }
 
-  /** Like {@link #check}, but creates and marks a new directory. */
+  /**
+   * Like {@link #check}, but creates a new directory, and marks the directory as one to which this
+   * build writes.
+   */
   public static void checkOrCreate(Path directory) {
     raise(directory, FormatVersions.SUPPORTED.oldest());
   }
 
   /** Like {@link #checkOrCreate}, and durably raises the version if it is lower. */
-  public static synchronized void raise(Path directory, int version) {
+  public static synchronized void raise(Path directory, int atLeast) {
+    var version = FormatVersions.SUPPORTED.writtenAfter(atLeast);
     var found = check(directory);
     if (found.filter(marker -> marker.version() >= version).isEmpty()) {
       new FormatMarker(version, found.map(FormatMarker::mode).orElse(null)).writeTo(directory);

@@ -8,8 +8,12 @@ import java.util.Optional;
  * that the library stores or sends.
  */
 public record FormatVersions(int oldest, int newest) {
-  /** The versions that this build reads and writes. */
-  public static final FormatVersions SUPPORTED = new FormatVersions(8, 8);
+  /**
+   * The versions that this build can write, and in which it can talk to other nodes. It also reads
+   * the data of all earlier published versions. Before it writes to such data, it raises the data's
+   * version, so that the earlier release refuses the data instead of misreading it.
+   */
+  public static final FormatVersions SUPPORTED = new FormatVersions(9, 9);
 
   /**
    * The version of release 0.3.0. No upgrade leads from an older one, which was never published.
@@ -22,7 +26,7 @@ public record FormatVersions(int oldest, int newest) {
    * @param data begins the message, such as {@code The backup}
    */
   public Optional<String> refusal(String data, int version) {
-    if (oldest <= version && version <= newest) {
+    if (FIRST_PUBLISHED <= version && version <= newest) {
       return Optional.empty();
     }
     return Optional.of(
@@ -32,15 +36,13 @@ public record FormatVersions(int oldest, int newest) {
                 + " changed. %s",
             data,
             version,
-            this,
+            new FormatVersions(FIRST_PUBLISHED, newest),
             remedy(version)));
   }
 
   private String remedy(int version) {
     if (version > newest) {
       return "Use a newer release.";
-    } else if (version >= FIRST_PUBLISHED) {
-      return "Use the release that wrote it.";
     }
     return "Start or restore it with version 0.2.0, and run its `pekko-raft ctl export`. Then fill"
         + " empty data directories with `pekko-raft migrate from-export` of this release. An export"
@@ -55,6 +57,11 @@ public record FormatVersions(int oldest, int newest) {
     if (refusal.isPresent()) {
       throw new IllegalStateException(refusal.get());
     }
+  }
+
+  /** The version in which this build continues data that has the version {@code stored}. */
+  public int writtenAfter(int stored) {
+    return Math.max(stored, oldest);
   }
 
   public boolean overlaps(FormatVersions other) {

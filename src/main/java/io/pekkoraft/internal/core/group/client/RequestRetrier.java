@@ -295,7 +295,7 @@ public final class RequestRetrier {
 
   private void onNotLeader(PendingRequest<?> request, PeerReply peerReply, NotLeader notLeader) {
     var now = now();
-    hints.record(peerReply.from(), notLeader.leader());
+    hints.record(peerReply.from(), notLeader);
     leaderCache.doesNotLead(peerReply.from(), notLeader.leader(), now);
     notLeader.leader().ifPresent(named -> request.redirectToLeader());
     request.refused(peerReply.attempt(), notLeader, now + delayAfterNotLeader(request));

@@ -54,6 +54,7 @@ public final class SubscriberActor extends AbstractBehavior<Object> {
   private final SubscriptionStart start;
   private final Listener listener;
   private final PeerChoice choice;
+  private final LeaderHints hints;
   private final boolean isTimeManual;
 
   /** Present from a peer's report of a gap until the subscription makes progress. */
@@ -120,6 +121,7 @@ public final class SubscriberActor extends AbstractBehavior<Object> {
     this.start = start;
     this.listener = listener;
     this.isTimeManual = isTimeManual;
+    this.hints = new LeaderHints(setup.transport());
     this.choice = new PeerChoice(setup.peers(), start.leader());
     timers.startSingleTimer(Timer.GIVE_UP, start.timeout());
     send();
@@ -227,6 +229,7 @@ public final class SubscriberActor extends AbstractBehavior<Object> {
     if (reply.reply().isError()) {
       return onRefusal(reply.from(), reply.reply().getError());
     }
+    hints.clear();
     failures = 0;
     timers.cancel(Timer.GIVE_UP);
     var result = reply.reply().getValue();
@@ -271,6 +274,7 @@ public final class SubscriberActor extends AbstractBehavior<Object> {
           refused.reason() == CommandRefused.Reason.NO_SUCH_INDEX ? noSuchIndex() : refused);
     }
     if (error instanceof NotLeader notLeader) {
+      hints.record(from, notLeader);
       choice.redirected(notLeader.leader());
       return tryAnother(from, BACKOFF.delayAfterFailure(failures));
     }
@@ -324,7 +328,11 @@ public final class SubscriberActor extends AbstractBehavior<Object> {
             + setup.peers().get()
             + " has served the subscription for "
             + SettingsReader.text(timeout)
-            + ". Check that a quorum of them is running and reachable. Then subscribe again"
+            + ". "
+            + hints
+                .versionMismatch()
+                .orElse("Check that a quorum of them is running and reachable.")
+            + " Then subscribe again"
             + (isOpen() ? " after index " + position + "." : "."));
   }
 

@@ -47,6 +47,17 @@ final class CombinedFeatures implements PeerFeature {
   }
 
   @Override
+  public Optional<String> whyNotServing() {
+    for (var feature : features) {
+      var reason = feature.whyNotServing();
+      if (reason.isPresent()) {
+        return reason;
+      }
+    }
+    return Optional.empty();
+  }
+
+  @Override
   public void onRoleEnd() {
     for (var feature : features) {
       feature.onRoleEnd();

@@ -15,7 +15,7 @@ import io.pekkoraft.internal.core.raft.feature.repair.FollowerRepair;
 import io.pekkoraft.internal.core.raft.feature.repair.LeaderRepairs;
 import io.pekkoraft.internal.core.raft.feature.timer.LeaderTimers;
 import io.pekkoraft.internal.core.raft.feature.version.LeaderVersion;
-import io.pekkoraft.internal.core.raft.feature.version.OutdatedMachine;
+import io.pekkoraft.internal.core.raft.feature.version.VersionMismatch;
 import io.pekkoraft.internal.core.raft.leader.LeaderParts;
 import io.pekkoraft.internal.core.raft.peer.Peer;
 import io.pekkoraft.internal.core.raft.peer.PeerContext;
@@ -38,7 +38,7 @@ public final class Features {
   private final DiskStallDetector diskStall;
   private final ConsistencyCheck consistencyCheck;
   private final NotificationPolls polls;
-  private final OutdatedMachine outdatedMachine;
+  private final VersionMismatch versionMismatch;
 
   /**
    * @param recovered the state that the peer has read from its journal
@@ -52,8 +52,10 @@ public final class Features {
     this.consistencyCheck =
         new ConsistencyCheck(
             context, state, peer.outbox(), peer.applier(), peer.snapshots().workers());
-    this.polls = new NotificationPolls(context, state, peer.applier(), dataLoss);
-    this.outdatedMachine = new OutdatedMachine(peer.applier());
+    this.versionMismatch = new VersionMismatch(state, peer.applier());
+    this.polls =
+        new NotificationPolls(
+            context, state, peer.applier(), dataLoss, versionMismatch::whyNotServing);
     peer.readReplies().serve(OpenSubscription.class, () -> polls.open().value());
   }
 
@@ -108,7 +110,7 @@ public final class Features {
 
   /** The features of the role come first, so their message handlers take precedence. */
   private PeerFeature withCommonFeatures(PeerFeature... ofRole) {
-    var common = Stream.of(dataLoss, diskStall, consistencyCheck, polls, outdatedMachine);
+    var common = Stream.of(dataLoss, diskStall, consistencyCheck, polls, versionMismatch);
     return new CombinedFeatures(Stream.concat(Stream.of(ofRole), common));
   }
 
@@ -133,6 +135,10 @@ public final class Features {
 
   public DataLoss dataLoss() {
     return dataLoss;
+  }
+
+  public NotificationPolls polls() {
+    return polls;
   }
 
   public DiskStallDetector diskStall() {

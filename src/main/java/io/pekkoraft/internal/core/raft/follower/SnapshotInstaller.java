@@ -83,7 +83,7 @@ public final class SnapshotInstaller {
   private boolean isNeeded(LogPosition snapshot) {
     var committed = state.log().committed();
     return snapshot.index().isAfter(committed)
-        || state.isSnapshotLost() && snapshot.index().equals(committed);
+        || state.needsSnapshot() && snapshot.index().equals(committed);
   }
 
   public void onInstallSnapshot(InstallSnapshot request) {

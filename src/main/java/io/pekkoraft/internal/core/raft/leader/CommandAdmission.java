@@ -19,6 +19,7 @@ import io.pekkoraft.internal.core.raft.persistence.DiskState;
 import io.pekkoraft.internal.core.raft.persistence.PeerEventWriter;
 import io.pekkoraft.internal.core.raft.rules.apply.Applier.FailedEntry;
 import io.pekkoraft.internal.core.raft.rules.apply.CommandCodec.Encoded;
+import io.pekkoraft.internal.core.raft.rules.apply.MachineVersion;
 import io.pekkoraft.internal.core.raft.rules.log.LogEntry;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
@@ -213,6 +214,14 @@ public final class CommandAdmission {
               + ". Only an entry that the leader can't apply can be skipped, not the one at index "
               + index
               + ".");
+    }
+    if (MachineVersion.isMismatch(failedEntry.get().reason())) {
+      throw new ChangeRefused(
+          ChangeRefused.Reason.MALFORMED,
+          "The entry at index "
+              + index
+              + " can't be skipped, because a client may have received its result. "
+              + failedEntry.get().reason());
     }
     if (state.log().skippedBy(index).isPresent()) {
       throw new ChangeRefused(

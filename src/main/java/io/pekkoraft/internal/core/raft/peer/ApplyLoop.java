@@ -59,14 +59,14 @@ public final class ApplyLoop {
 
   /**
    * Advances the commit index, and checks that the newly committed {@code SKIP} entries skip no
-   * command that this peer has already applied. A peer that has lost its snapshot has no state to
-   * apply entries to, so its commit index stays at that snapshot.
+   * command that this peer has already applied. The commit index stays unchanged while the peer
+   * {@linkplain PeerState#needsSnapshot needs a snapshot}.
    *
    * @return whether the commit index has changed
    */
   public boolean commitThrough(LogIndex index) {
     var before = state.log().committed();
-    if (state.isSnapshotLost() || !state.commitThrough(index)) {
+    if (state.needsSnapshot() || !state.commitThrough(index)) {
       return false;
     }
     state.log().skipped(before, index).forEach(this::requireNotApplied);

@@ -61,6 +61,15 @@ public interface PeerFeature {
     return Optional.empty();
   }
 
+  /**
+   * Tells a client why this peer can't serve it, if waiting for an election would not help.
+   *
+   * @return one or more sentences for the operator, or empty if this feature knows no such reason
+   */
+  default Optional<String> whyNotServing() {
+    return Optional.empty();
+  }
+
   /** Called after a role has started, and when a follower learns which peer leads. */
   default void onRoleChanged(Optional<PeerId> leader) {}
 

@@ -144,9 +144,19 @@ public final class PeerSnapshots {
     var waits =
         SnapshotPolicy.waitsForTimers(sinceSnapshot, applier.runtime().timers().bytes())
             && !mustFreeMemory();
-    if (mayTry && !waits && policy.isDue(sinceSnapshot, lastLength, mustFreeMemory())) {
+    if (mayTry && needsFormerRules()) {
+      take();
+    } else if (mayTry && !waits && policy.isDue(sinceSnapshot, lastLength, mustFreeMemory())) {
       take();
     }
+  }
+
+  /**
+   * Whether a restart would replay entries under rules that are no longer in effect. The peer then
+   * takes a snapshot at once, so that the next release can remove the code of those rules.
+   */
+  private boolean needsFormerRules() {
+    return applier.rulesChangedAt().isAfter(lastIncludedIndex());
   }
 
   /**
@@ -277,6 +287,9 @@ public final class PeerSnapshots {
     }
     requester = Optional.empty();
     context.memory().finishedFreeing();
+    if (outcome instanceof Taken && needsFormerRules()) {
+      takeIfDue(); // The rules changed while that snapshot was being written.
+    }
   }
 
   /**

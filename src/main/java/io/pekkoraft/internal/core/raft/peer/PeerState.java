@@ -54,6 +54,7 @@ public final class PeerState {
   private long promisedLease;
   private long replyBarrier;
   private Optional<String> lostSnapshot = Optional.empty();
+  private boolean cannotReplay;
 
   /**
    * @param requestFlush called after each change, so that the change is written to the journal
@@ -318,6 +319,19 @@ public final class PeerState {
     return lostSnapshot.isPresent();
   }
 
+  /** Records that the peer can't apply its log, and must continue from a leader's snapshot. */
+  public void requireSnapshot() {
+    cannotReplay = true;
+  }
+
+  /**
+   * Whether the peer asks its leader for a snapshot that includes its commit index. Meanwhile that
+   * index does not advance, because each snapshot would otherwise be too old when it arrives.
+   */
+  public boolean needsSnapshot() {
+    return cannotReplay || isSnapshotLost();
+  }
+
   /** Discards the entries through {@code index}, which a durable snapshot includes. */
   void discardThrough(LogIndex index) {
     log.discardThrough(index);
@@ -355,6 +369,7 @@ public final class PeerState {
     compact(snapshot);
     raiseReplyBarrier();
     lostSnapshot = Optional.empty();
+    cannotReplay = false;
   }
 
   // The persistence actor.

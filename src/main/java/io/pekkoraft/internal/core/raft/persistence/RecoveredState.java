@@ -117,9 +117,10 @@ public final class RecoveredState {
                     meta.length(),
                     meta.checksum()));
     if (replayedEntries != null) {
+      // A no-op is not neutral here, because it would end the rules of 0.3.0 in an old log.
       replayedEntries =
           replayedEntries.replace(
-              LogEntry.Kind.CONFIGURATION, entry -> LogEntry.noOp(entry.term()));
+              LogEntry.Kind.CONFIGURATION, entry -> LogEntry.clock(entry.term()));
     }
   }
 

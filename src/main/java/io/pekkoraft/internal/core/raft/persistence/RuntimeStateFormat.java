@@ -15,15 +15,18 @@ import java.util.function.BiFunction;
  * in bytes. Times are in milliseconds.
  *
  * <pre>
- *   state := machine-version:4 restored-at:8 last-published:8
+ *   state := legacy-rules:1 machine-version:4 restored-at:8 last-published:8
  *            elapsed:8 wall-clock:8 session-time:8 count:4 timer*
  *   timer := name (modified UTF-8) started-at:8 deadline:8 size:4 command
  * </pre>
+ *
+ * <p>The snapshots of release 0.3.0 lack the first field. The log after them has its rules.
  */
 final class RuntimeStateFormat {
   private RuntimeStateFormat() {}
 
   static void write(RuntimeState state, DataOutputStream out) throws IOException {
+    out.writeBoolean(state.hasLegacyRules());
     out.writeInt(state.version());
     out.writeLong(state.restoredAt().value());
     out.writeLong(state.lastPublished().value());
@@ -39,17 +42,19 @@ final class RuntimeStateFormat {
     }
   }
 
-  static RuntimeState read(DataInputStream in) throws IOException {
-    return read(in, TimerTable::with);
+  static RuntimeState read(DataInputStream in, boolean isOf030) throws IOException {
+    return read(in, isOf030, TimerTable::with);
   }
 
   /** Reads past the state without building the table of its timers. */
-  static void skip(DataInputStream in) throws IOException {
-    read(in, (timers, timer) -> timers);
+  static void skip(DataInputStream in, boolean isOf030) throws IOException {
+    read(in, isOf030, (timers, timer) -> timers);
   }
 
   private static RuntimeState read(
-      DataInputStream in, BiFunction<TimerTable, Timer, TimerTable> add) throws IOException {
+      DataInputStream in, boolean isOf030, BiFunction<TimerTable, Timer, TimerTable> add)
+      throws IOException {
+    var hasLegacyRules = isOf030 || in.readBoolean();
     var version = in.readInt();
     var restoredAt = LogIndex.of(in.readLong());
     var lastPublished = LogIndex.of(in.readLong());
@@ -65,6 +70,7 @@ final class RuntimeStateFormat {
               SnapshotContent.readSized(in, "timer"));
       timers = add.apply(timers, timer);
     }
-    return new RuntimeState(stamp, sessionMillis, timers, version, restoredAt, lastPublished);
+    return new RuntimeState(
+        stamp, sessionMillis, timers, version, restoredAt, lastPublished, hasLegacyRules);
   }
 }

@@ -29,7 +29,10 @@ import java.io.OutputStream;
  * </pre>
  */
 public final class SnapshotContent {
-  private static final byte VERSION = 2;
+  private static final byte VERSION = 3;
+
+  /** The version that release 0.3.0 wrote. */
+  private static final byte VERSION_OF_0_3_0 = 2;
 
   private SnapshotContent() {}
 
@@ -49,8 +52,9 @@ public final class SnapshotContent {
   public static void copyAsRestored(InputStream in, LogIndex restoredAt, OutputStream out)
       throws IOException {
     var data = new DataInputStream(in);
+    var isOf030 = readVersion(data) == VERSION_OF_0_3_0;
     readSessions(data);
-    var runtime = RuntimeStateFormat.read(data);
+    var runtime = RuntimeStateFormat.read(data, isOf030);
     writeHeader(new SessionTable().encode(), runtime.withRestoredAt(restoredAt), out);
     in.transferTo(out);
     out.flush();
@@ -72,8 +76,9 @@ public final class SnapshotContent {
   public static State read(SnapshotFormat<Object> format, int supportedVersion, InputStream in)
       throws IOException {
     var data = new DataInputStream(in);
+    var isOf030 = readVersion(data) == VERSION_OF_0_3_0;
     var sessions = readSessions(data);
-    var runtime = RuntimeStateFormat.read(data);
+    var runtime = RuntimeStateFormat.read(data, isOf030);
     if (runtime.version() > supportedVersion) {
       throw new IOException(MachineVersion.outdatedReason(runtime.version(), supportedVersion));
     }
@@ -90,20 +95,27 @@ public final class SnapshotContent {
   /** Reads and checks the content up to the start of the state machine's state. */
   public static void skipHeader(InputStream in) throws IOException {
     var data = new DataInputStream(in);
+    var isOf030 = readVersion(data) == VERSION_OF_0_3_0;
     SessionTable.decode(readSessions(data));
-    RuntimeStateFormat.skip(data);
+    RuntimeStateFormat.skip(data, isOf030);
   }
 
-  private static Bytes readSessions(DataInputStream in) throws IOException {
+  private static byte readVersion(DataInputStream in) throws IOException {
     var version = in.readByte();
-    if (version != VERSION) {
+    if (version != VERSION && version != VERSION_OF_0_3_0) {
       throw new IOException(
           "The content of the snapshot has the format version "
               + version
               + ", but this peer supports only "
+              + VERSION_OF_0_3_0
+              + " and "
               + VERSION
               + ". If a newer version of Pekko Raft wrote it, run this peer with that version.");
     }
+    return version;
+  }
+
+  private static Bytes readSessions(DataInputStream in) throws IOException {
     return readSized(in, "session table");
   }
 

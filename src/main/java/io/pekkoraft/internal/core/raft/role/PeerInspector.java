@@ -124,6 +124,7 @@ record PeerInspector(
     var failures = new ArrayList<Problem>();
     peer.applyRetry().problem().ifPresent(failures::add);
     peer.snapshots().failure().ifPresent(failures::add);
+    features.polls().problem().ifPresent(failures::add);
     return failures;
   }
 }

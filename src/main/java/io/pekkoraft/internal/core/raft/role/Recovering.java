@@ -26,6 +26,7 @@ import io.pekkoraft.internal.core.raft.protocol.SnapshotProgress.NotLoaded;
 import io.pekkoraft.internal.core.raft.protocol.SnapshotProgress.NotTaken;
 import io.pekkoraft.internal.core.raft.protocol.SnapshotProgress.State;
 import io.pekkoraft.internal.core.raft.protocol.SnapshotProgress.Taken;
+import io.pekkoraft.internal.core.raft.rules.apply.MachineVersion;
 import io.pekkoraft.internal.core.raft.rules.diagnosis.Diagnosis;
 import io.pekkoraft.internal.core.raft.rules.membership.PeerIdentity;
 import io.pekkoraft.internal.core.raft.rules.snapshot.SnapshotException;
@@ -209,7 +210,9 @@ public final class Recovering extends AbstractBehavior<RaftMessage> {
     try {
       var peer =
           new Peer(getContext(), timers, setup, memory, persistence, workers, journal, state);
-      if (snapshotFailure.isPresent()
+      // A snapshot of a newer version needs another release. The peer stays up to say so to
+      // clients.
+      if (snapshotFailure.filter(reason -> !MachineVersion.isMismatch(reason)).isPresent()
           && journal.isComplete()
           && peer.state().configuration().allVoters().equals(Set.of(setup.id()))) {
         // No other peer can lead and send a snapshot. A restart tries the file again.

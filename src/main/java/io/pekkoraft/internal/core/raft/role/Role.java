@@ -386,7 +386,8 @@ public abstract class Role extends AbstractBehavior<RaftMessage> implements Role
   /** Rejects a request that only a leader can serve, and names the leader if it is known. */
   final void redirect(Request<?> request) {
     var other = leader().filter(it -> !it.equals(state.id()));
-    request.replyTo().tell(StatusReply.error(new NotLeader(other)));
+    var error = features.whyNotServing().map(reason -> new NotLeader(reason, other));
+    request.replyTo().tell(StatusReply.error(error.orElseGet(() -> new NotLeader(other))));
   }
 
   /** Fails all client requests that wait in this role. */

@@ -34,7 +34,10 @@ class SnapshotContentTest {
   private static final Timer TIMER =
       new Timer("t", LogIndex.of(4), 300, Bytes.wrap(new byte[] {1}));
   private static final RuntimeState RUNTIME =
-      RuntimeState.INITIAL.withTimers(TimerTable.EMPTY.with(TIMER)).withVersion(2);
+      RuntimeState.INITIAL
+          .withTimers(TimerTable.EMPTY.with(TIMER))
+          .withVersion(2)
+          .withLegacyRules(true);
 
   private static final SnapshotFormat<Object> FORMAT =
       new SnapshotFormat<>() {
@@ -65,6 +68,7 @@ class SnapshotContentTest {
     var state = SnapshotContent.read(FORMAT, 2, new ByteArrayInputStream(validContent()));
     assertThat(state.machineState()).isEqualTo("the state");
     assertThat(state.sessions()).isEqualTo(SESSIONS);
+    assertThat(state.runtime().hasLegacyRules()).isTrue();
     assertThat(state.runtime().timers()).containsExactly(TIMER);
     assertThat(state.runtime().version()).isEqualTo(2);
   }
@@ -85,10 +89,10 @@ class SnapshotContentTest {
   @DisplayName("the error for an unknown format version names that version")
   void unknownVersion() throws IOException {
     var newer = validContent();
-    newer[VERSION_OFFSET] = 3;
+    newer[VERSION_OFFSET] = 99;
     assertThatThrownBy(() -> SnapshotContent.read(FORMAT, 2, new ByteArrayInputStream(newer)))
         .isInstanceOf(IOException.class)
-        .hasMessageContaining("version 3");
+        .hasMessageContaining("version 99");
   }
 
   @Test

@@ -51,7 +51,7 @@ class RaftSerializerTest {
   private static final LogPosition LAST = new LogPosition(Term.of(299), LogIndex.of(70_000));
   private static final EntryBatch BATCH =
       EntryBatch.of(
-          LogEntry.noOp(Term.of(299)),
+          new LogEntry(Term.of(299), LogEntry.Kind.LEGACY_NO_OP, Bytes.EMPTY),
           LogEntry.command(TERM, Bytes.wrap("hello".getBytes(StandardCharsets.UTF_8))));
 
   private static final PeerIdentity IDENTITY =

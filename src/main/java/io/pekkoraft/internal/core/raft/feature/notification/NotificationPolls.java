@@ -8,6 +8,7 @@ import io.pekkoraft.RaftException.Overloaded;
 import io.pekkoraft.RaftException.SubscriptionFailed;
 import io.pekkoraft.RaftException.SubscriptionFailed.Reason;
 import io.pekkoraft.admin.GroupId;
+import io.pekkoraft.admin.Problem;
 import io.pekkoraft.internal.core.common.settings.InternalLimits;
 import io.pekkoraft.internal.core.raft.feature.repair.DataLoss;
 import io.pekkoraft.internal.core.raft.peer.PeerContext;
@@ -18,10 +19,13 @@ import io.pekkoraft.internal.core.raft.protocol.SelfMessage;
 import io.pekkoraft.internal.core.raft.rules.apply.Applier;
 import io.pekkoraft.internal.core.raft.rules.apply.NotificationBuffer;
 import io.pekkoraft.protocol.ClientMessage.PollNotifications;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Supplier;
 import org.apache.pekko.pattern.StatusReply;
+import org.slf4j.event.Level;
 
 /**
  * Serves a peer's {@link NotificationBuffer} to subscribers, in any role. A poll that finds no new
@@ -31,10 +35,16 @@ import org.apache.pekko.pattern.StatusReply;
 public final class NotificationPolls implements PeerFeature {
   private static final SelfMessage EXPIRE = new SelfMessage.ExpirePolls();
 
+  /** For how long a lost notification is a problem in the status. */
+  private static final Duration LOSS_SHOWN_FOR = Duration.ofMinutes(10);
+
+  private static final Duration LOSS_LOG_INTERVAL = Duration.ofMinutes(1);
+
   private final PeerContext context;
   private final PeerState state;
   private final Applier<?> applier;
   private final DataLoss dataLoss;
+  private final Supplier<Optional<String>> whyNotServing;
   private final NotificationBuffer buffer;
   private final List<PollNotifications> waiting = new ArrayList<>();
 
@@ -44,8 +54,22 @@ public final class NotificationPolls implements PeerFeature {
   /** The buffer's {@code lastPublished} when the waiting polls were last compared with it. */
   private LogIndex announced = LogIndex.ZERO;
 
+  /** The last lost notification that this feature has noticed, and when it did so. */
+  private Optional<NotificationBuffer.Loss> lastLoss = Optional.empty();
+
+  private long lastLossNanos;
+  private long lossLoggedNanos;
+
+  /**
+   * @param whyNotServing see {@link PeerFeature#whyNotServing}
+   */
   public NotificationPolls(
-      PeerContext context, PeerState state, Applier<?> applier, DataLoss dataLoss) {
+      PeerContext context,
+      PeerState state,
+      Applier<?> applier,
+      DataLoss dataLoss,
+      Supplier<Optional<String>> whyNotServing) {
+    this.whyNotServing = whyNotServing;
     this.dataLoss = dataLoss;
     this.context = context;
     this.state = state;
@@ -109,8 +133,32 @@ public final class NotificationPolls implements PeerFeature {
     var lastPublished = buffer.lastPublished();
     if (lastPublished.isAfter(announced)) {
       announced = lastPublished;
+      reportNewLoss();
       takeWaiting().forEach(this::onPoll);
     }
+  }
+
+  private void reportNewLoss() {
+    if (buffer.lastLoss().equals(lastLoss)) {
+      return;
+    }
+    lastLossNanos = context.nanoTime();
+    if (lastLoss.isEmpty() || lastLossNanos - lossLoggedNanos >= LOSS_LOG_INTERVAL.toNanos()) {
+      lossLoggedNanos = lastLossNanos;
+      context.peerEventLog().log(Level.WARN, "{}", lossText(buffer.lastLoss().orElseThrow()));
+    }
+    lastLoss = buffer.lastLoss();
+  }
+
+  /** The recently lost notification, for the peer's status; empty if there is none. */
+  public Optional<Problem> problem() {
+    return lastLoss
+        .filter(loss -> context.nanoTime() - lastLossNanos < LOSS_SHOWN_FOR.toNanos())
+        .map(loss -> Problem.of(Problem.Kind.NOTIFICATION_LOST, lossText(loss)));
+  }
+
+  private static String lossText(NotificationBuffer.Loss loss) {
+    return "can't notify its subscribers. " + loss.description();
   }
 
   /** Tells the waiting subscribers of a new leader, or of its loss, so that they can move. */
@@ -153,7 +201,8 @@ public final class NotificationPolls implements PeerFeature {
   }
 
   private void redirect(PollNotifications poll) {
-    refuse(poll, new NotLeader(otherLeader()));
+    var error = whyNotServing.get().map(reason -> new NotLeader(reason, otherLeader()));
+    refuse(poll, error.orElseGet(() -> new NotLeader(otherLeader())));
   }
 
   private Optional<PeerId> otherLeader() {
@@ -179,6 +228,16 @@ public final class NotificationPolls implements PeerFeature {
   }
 
   private SubscriptionFailed valuesDiscarded(PollNotifications poll) {
+    var loss = buffer.lastLoss().filter(it -> it.index().isAfter(poll.after()));
+    if (loss.isPresent()) {
+      return new SubscriptionFailed(
+          Reason.VALUES_DISCARDED,
+          "Group "
+              + state.group()
+              + " can't continue the subscription. Read the state with readWithIndex, and subscribe"
+              + " after that index. "
+              + loss.get().description());
+    }
     return new SubscriptionFailed(
         Reason.VALUES_DISCARDED,
         "Group "

@@ -122,7 +122,7 @@ public final class FollowerRepair implements PeerFeature {
       requestNumber = OptionalLong.of(number);
       outbox.sendNow(
           leader, new RepairRequest(state.id(), state.term(), number, state.incarnation()));
-    } else if (state.isSnapshotLost()) {
+    } else if (state.needsSnapshot()) {
       outbox.sendNow(
           leader,
           new SnapshotRequest(

@@ -82,7 +82,9 @@ public final class LeaderTimers implements PeerFeature {
   /** Fires the timers that are due, or waits for the next one. */
   private void check() {
     var timers = applier.runtime().timers();
-    if (timers.isEmpty() || awaited.isAfter(applier.lastApplied())) {
+    if (timers.isEmpty()
+        || awaited.isAfter(applier.lastApplied())
+        || applier.isVersionInEffectDropped()) {
       return;
     }
     var now = state.clock().nowMillis();

@@ -20,6 +20,10 @@ import java.util.stream.LongStream;
  * Raises the version of the state machine that is in effect, once all members have that version.
  * Each peer changes its rules at the index of that entry, so replicas can't differ because their
  * nodes were upgraded at different times. A member that does not answer holds the version back.
+ *
+ * <p>A leader whose state machine has dropped the version in effect could not apply any command, so
+ * it accepts none. It steps down if a follower still runs an older release. Otherwise it puts its
+ * oldest version into effect, even while a member is down.
  */
 public final class LeaderVersion implements PeerFeature {
   private final PeerState state;
@@ -89,7 +93,29 @@ public final class LeaderVersion implements PeerFeature {
 
   @Override
   public boolean forbids(Action action) {
-    return action == Action.ACCEPT_COMMANDS && awaitsFounders();
+    return switch (action) {
+      case ACCEPT_COMMANDS -> awaitsFounders() || hasDroppedRequired();
+      case LEAD -> hasDroppedRequired() && hasAppliedEarlierTerms() && hasOlderFollower();
+      default -> false;
+    };
+  }
+
+  private boolean hasDroppedRequired() {
+    return required() < applier.oldestVersion();
+  }
+
+  private boolean hasAppliedEarlierTerms() {
+    return applier.lastApplied().isAtLeast(replicator.firstOwnIndex());
+  }
+
+  private boolean hasOlderFollower() {
+    return followers.all().keySet().stream()
+        .anyMatch(follower -> reported.isOlderThan(follower, applier.oldestVersion()));
+  }
+
+  private boolean hadTimeForReports() {
+    return leaderContact.clock().now() - electedAtNanos
+        >= leaderContact.electionTimeout().max().toNanos();
   }
 
   /**
@@ -97,9 +123,7 @@ public final class LeaderVersion implements PeerFeature {
    * an election timeout. A command would meanwhile be applied by the rules of version 1.
    */
   private boolean awaitsFounders() {
-    return isFounding
-        && leaderContact.clock().now() - electedAtNanos
-            < leaderContact.electionTimeout().max().toNanos();
+    return isFounding && !hadTimeForReports();
   }
 
   /** The version in effect, or the one that this leader is putting into effect. */
@@ -124,9 +148,15 @@ public final class LeaderVersion implements PeerFeature {
       return;
     }
     // Only a leader that has applied the entries of earlier terms knows the version in effect.
-    var knowsVersion = isFounding || applier.lastApplied().isAtLeast(replicator.firstOwnIndex());
+    var knowsVersion = isFounding || hasAppliedEarlierTerms();
     var common = knowsVersion ? commonVersion() : 0;
     isFounding &= common == 0;
+    if (hasDroppedRequired()
+        && hasAppliedEarlierTerms()
+        && hadTimeForReports()
+        && !hasOlderFollower()) {
+      common = Math.max(common, applier.oldestVersion());
+    }
     if (common > required()) {
       appended = common;
       replicator.append(LogEntry.version(state.term(), common));

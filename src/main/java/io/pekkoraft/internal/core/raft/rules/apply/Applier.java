@@ -14,10 +14,12 @@ import io.pekkoraft.admin.LogPosition;
 import io.pekkoraft.internal.core.common.util.ApplicationCode;
 import io.pekkoraft.internal.core.common.util.ApplicationCode.ApplicationFailure;
 import io.pekkoraft.internal.core.common.util.Bytes;
+import io.pekkoraft.internal.core.common.util.LegacyRules;
 import io.pekkoraft.internal.core.raft.rules.log.LogEntry;
 import io.pekkoraft.internal.core.raft.rules.log.RaftLog;
 import io.pekkoraft.internal.core.raft.rules.session.SessionTable;
 import io.pekkoraft.internal.core.raft.rules.time.TimerEntry;
+import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.function.BooleanSupplier;
@@ -30,13 +32,17 @@ public final class Applier<State> {
   private final CommandHandler<State> commandHandler;
   private final QueryHandler<State> queryHandler;
   private final CommandCodec codec;
+  private final CommandCodec legacyCodec;
   private final SessionApplier sessions;
   private final BooleanSupplier canUndo;
-  private final TimerChanges timerChanges;
+
   private final int supportedVersion;
+  private final int oldestVersion;
   private State state;
   private RuntimeState runtime = RuntimeState.INITIAL;
   private boolean isOutdated;
+  private boolean needsDroppedVersion;
+  private LogIndex rulesChangedAt = LogIndex.ZERO;
   private LogIndex lastApplied = LogIndex.ZERO;
   private Term lastAppliedTerm = Term.ZERO;
   private Optional<FailedEntry> failedEntry = Optional.empty();
@@ -45,6 +51,9 @@ public final class Applier<State> {
 
   /** The values of the entry that is being applied. They count once that has succeeded. */
   private Optional<Published> publishing = Optional.empty();
+
+  /** Set instead of {@link #publishing} if the values can't be sent to subscribers. */
+  private Optional<NotificationBuffer.Loss> losing = Optional.empty();
 
   /** Whether the command handler may have changed the state for the entry that is being applied. */
   private boolean mayHaveChanged;
@@ -62,10 +71,12 @@ public final class Applier<State> {
     this.commandHandler = ApplicationCode.call(machine::commandHandler);
     this.queryHandler = ApplicationCode.call(machine::queryHandler);
     this.codec = codec;
-    this.sessions = new SessionApplier(codec);
+    this.legacyCodec = codec.asInRelease030();
+    this.sessions = new SessionApplier(this::codecOfRules);
     this.canUndo = () -> !mayHaveChanged || !isChangedInPlace.test(state);
-    this.timerChanges = new TimerChanges(codec, canUndo);
+
     this.supportedVersion = MachineVersion.of(machine);
+    this.oldestVersion = MachineVersion.oldestOf(machine);
     this.state =
         Objects.requireNonNull(
             ApplicationCode.call(machine::emptyState),
@@ -111,6 +122,30 @@ public final class Applier<State> {
   /** Whether applying has stopped, because the group needs a newer state machine. */
   public boolean isOutdated() {
     return isOutdated;
+  }
+
+  /** The oldest version that this peer's state machine implements. */
+  public int oldestVersion() {
+    return oldestVersion;
+  }
+
+  /** Whether the version in effect is older than the oldest that the state machine implements. */
+  public boolean isVersionInEffectDropped() {
+    return runtime.version() < oldestVersion;
+  }
+
+  /** Whether applying has stopped at a command whose version the state machine has dropped. */
+  public boolean needsDroppedVersion() {
+    return needsDroppedVersion && failedEntry.isPresent();
+  }
+
+  /**
+   * The index of the last applied entry that raised the version or ended the rules of release
+   * 0.3.0; 0 if this applier has applied no such entry. Until a snapshot includes that entry, a
+   * restart needs the former rules.
+   */
+  public LogIndex rulesChangedAt() {
+    return rulesChangedAt;
   }
 
   public SessionTable sessions() {
@@ -197,6 +232,7 @@ public final class Applier<State> {
    */
   public boolean applyCommitted(RaftLog log, IntPredicate mayContinue, Listener listener) {
     failedEntry = Optional.empty();
+    needsDroppedVersion = false;
     for (var i = 0; (i == 0 || mayContinue.test(i)) && log.committed().isAfter(lastApplied); i++) {
       var index = lastApplied.next();
       var entry = log.entry(index);
@@ -208,6 +244,7 @@ public final class Applier<State> {
       var runtimeBefore = runtime;
       mayHaveChanged = false;
       publishing = Optional.empty();
+      losing = Optional.empty();
       Outcome outcome;
       try {
         outcome = apply(index, entry, skipIndex.isPresent());
@@ -220,6 +257,11 @@ public final class Applier<State> {
       lastApplied = index;
       lastAppliedTerm = entry.term();
       publishing.ifPresent(notifications::add);
+      losing.ifPresent(notifications::lose);
+      if (runtime.version() > runtimeBefore.version()
+          || runtimeBefore.hasLegacyRules() && !runtime.hasLegacyRules()) {
+        rulesChangedAt = index;
+      }
       listener.applied(index, entry, outcome);
     }
     return log.committed().isAfter(lastApplied);
@@ -229,8 +271,13 @@ public final class Applier<State> {
     if (entry.stamp() != null) {
       runtime = runtime.at(entry.stamp(), entry.term().equals(lastAppliedTerm));
     }
+    sessions().setLegacyRules(runtime.hasLegacyRules());
     return switch (entry.kind()) {
-      case NO_OP, CONFIGURATION, SKIP, CLOCK -> Outcome.NOTHING;
+      case CONFIGURATION, SKIP, CLOCK -> Outcome.NOTHING;
+      case NO_OP, LEGACY_NO_OP -> {
+        runtime = runtime.withLegacyRules(entry.kind() == LogEntry.Kind.LEGACY_NO_OP);
+        yield Outcome.NOTHING;
+      }
       case VERSION -> raiseVersion(entry.version());
       case TIMER -> fire(index, entry, skipped);
       case COMMAND ->
@@ -273,16 +320,21 @@ public final class Applier<State> {
   }
 
   private Outcome applyCommand(LogIndex index, Term term, Bytes payload) {
+    if (isVersionInEffectDropped()) {
+      needsDroppedVersion = true;
+      throw new CannotApplyException(
+          MachineVersion.droppedReason(runtime.version(), oldestVersion), null);
+    }
     var known = decoded.take(index);
     var command = known == null ? decode(payload) : known;
+    ApplicationCode.Call<Effect<?, State>> handler =
+        () ->
+            Objects.requireNonNull(
+                commandHandler.handle(runtime.contextOf(index, term), state, command),
+                "The command handler must not return null.");
     Effect<?, State> effect;
     try {
-      effect =
-          ApplicationCode.call(
-              () ->
-                  Objects.requireNonNull(
-                      commandHandler.handle(runtime.contextOf(index, term), state, command),
-                      "The command handler must not return null."));
+      effect = runtime.hasLegacyRules() ? LegacyRules.call(handler) : ApplicationCode.call(handler);
     } catch (ApplicationFailure e) {
       if (!e.isDeterministic()) {
         mayHaveChanged = e.isIoError();
@@ -292,20 +344,48 @@ public final class Applier<State> {
     }
     mayHaveChanged = effect.newState().isPresent();
     try {
-      var values = Published.of(index, effect.published(), codec, canUndo);
+      var values = serializePublished(index, effect.published());
       var changes = effect.timers();
       if (!changes.isEmpty()) {
+        var timerChanges = new TimerChanges(codecOfRules(), canUndo);
         runtime = runtime.withTimers(timerChanges.apply(changes, index, runtime));
       }
-      if (values.isPresent()) {
+      if (values.isPresent() || losing.isPresent()) {
         publishing = values;
         runtime = runtime.withLastPublished(index);
       }
     } catch (CommandFailed refusal) {
+      losing = Optional.empty();
       return new Outcome(null, refusal);
     }
     state = effect.newState().orElse(state);
     return new Outcome(effect.result(), null);
+  }
+
+  /**
+   * Returns the serialized values of an effect; empty if there are none, or if they are lost. The
+   * command takes effect in either case, so that its outcome does not depend on the serializers.
+   *
+   * @throws CommandFailed if release 0.3.0 has refused the command because of its values
+   */
+  private Optional<Published> serializePublished(LogIndex index, List<Object> values) {
+    if (values.isEmpty()) {
+      return Optional.empty();
+    }
+    try {
+      return Optional.of(Published.of(index, values, codecOfRules()));
+    } catch (Published.UndeliverableException e) {
+      if (runtime.hasLegacyRules() && canUndo.getAsBoolean()) {
+        throw EffectRefusal.because(e.getMessage());
+      }
+      losing = Optional.of(new NotificationBuffer.Loss(index, e.getMessage()));
+      return Optional.empty();
+    }
+  }
+
+  /** The codec with which the release that accepted the current entry has serialized its effect. */
+  private CommandCodec codecOfRules() {
+    return runtime.hasLegacyRules() ? legacyCodec : codec;
   }
 
   private static CommandFailed handlerFailed(String handlerKind, ApplicationFailure failure) {
@@ -347,7 +427,7 @@ public final class Applier<State> {
    * Thrown when this peer cannot apply an entry that another peer may be able to apply. Skipping
    * the entry would let their states diverge.
    */
-  static final class CannotApplyException extends RuntimeException {
+  public static final class CannotApplyException extends RuntimeException {
     CannotApplyException(String message, Throwable cause) {
       super(message, cause);
     }

@@ -1,6 +1,7 @@
 package io.pekkoraft.internal.core.raft.rules.apply;
 
 import io.pekkoraft.RaftException.CommandFailed;
+import io.pekkoraft.RaftException.OutcomeUnknown;
 import io.pekkoraft.RaftException.ResultLost;
 import io.pekkoraft.internal.core.common.util.ApplicationCode.ApplicationFailure;
 import io.pekkoraft.internal.core.common.util.Bytes;
@@ -19,11 +20,12 @@ import java.nio.charset.StandardCharsets;
  *   result        0:1 result                      the bytes that the codec writes
  *   failed        1:1 text:250                    the message of the handler's exception
  *   result lost   2:1 text:250                    applied, but the result can't be serialized
+ *   discarded                                     empty, because the replies were too large
  * </pre>
  *
  * <p>A text is UTF-8, truncated or padded with zeros to a fixed size. The text may differ from peer
- * to peer, for example if it contains an object's address. Its size must not differ, because the
- * total size of the cached replies decides which sessions expire.
+ * to peer, for example if it contains an object's address. The size is fixed because it decided
+ * which sessions expire under the rules of release 0.3.0.
  */
 final class CachedReply {
   private static final byte RESULT = 0;
@@ -76,6 +78,13 @@ final class CachedReply {
   }
 
   static Outcome outcome(Bytes reply, CommandCodec codec) {
+    if (reply.size() == 0) {
+      return new Outcome(
+          null,
+          new OutcomeUnknown(
+              "The command was applied before, but the group has discarded its reply, because the"
+                  + " cached replies exceeded 64 MiB. Let commands return smaller results."));
+    }
     var rest = new Bytes(reply.array(), reply.offset() + 1, reply.size() - 1);
     return switch (code(reply)) {
       case RESULT -> decodeResult(rest, codec);

@@ -7,6 +7,7 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Optional;
 
 /**
  * The latest values that a peer's commands have published, by log index. When the buffer is full,
@@ -31,6 +32,33 @@ public final class NotificationBuffer {
   /** The last index that has published values which the buffer lacks; 0 if there is none. */
   private LogIndex lastDiscarded = LogIndex.ZERO;
 
+  private Optional<Loss> lastLoss = Optional.empty();
+
+  /**
+   * A command that took effect, but whose values can't be sent to subscribers.
+   *
+   * @param problem a clause that names the cause and the remedy
+   */
+  public record Loss(LogIndex index, String problem) {
+    public String description() {
+      return "The command at index "
+          + index
+          + " took effect, but its notification is lost, because "
+          + problem;
+    }
+  }
+
+  /** Records that the values of the command that was applied last are lost. */
+  void lose(Loss loss) {
+    discardThrough(loss.index());
+    lastLoss = Optional.of(loss);
+  }
+
+  /** The last command whose values this peer could not serialize; empty if there is none. */
+  public Optional<Loss> lastLoss() {
+    return lastLoss;
+  }
+
   /**
    * Sets the limit for the sum of {@link Published#size}, which is 0 at first. The values of the
    * latest command are kept even if they exceed it.
@@ -41,10 +69,7 @@ public final class NotificationBuffer {
 
   /** Adds the values of the command that was applied last. */
   void add(Published published) {
-    if (published.values().isEmpty()) {
-      discardThrough(published.index());
-      return;
-    }
+
     buffered.add(Packed.of(published));
     bytes += published.size();
     while (bytes > maxBytes && first < buffered.size() - 1) {

@@ -2,56 +2,42 @@ package io.pekkoraft.internal.core.raft.rules.apply;
 
 import io.pekkoraft.LogIndex;
 import io.pekkoraft.Notification;
-import io.pekkoraft.RaftException.CommandFailed;
 import io.pekkoraft.RaftException.SubscriptionFailed;
 import io.pekkoraft.internal.core.common.util.ApplicationCode.ApplicationFailure;
 import io.pekkoraft.internal.core.common.util.Bytes;
 import io.pekkoraft.internal.core.raft.rules.apply.Applier.CannotApplyException;
 import java.util.List;
 import java.util.Optional;
-import java.util.function.BooleanSupplier;
 
 /**
  * A notification as peers keep and send it: the serialized values that one command has published.
  *
- * @param values empty if they are lost; a subscriber then gets an error
+ * @param values in the order in which the command has published them
  */
 public record Published(LogIndex index, List<Bytes> values) {
-  /**
-   * The maximum {@link #size}. It fits into the smallest frame between nodes. It is no setting,
-   * because all peers must refuse the same commands.
-   */
+  /** The maximum {@link #size}. It fits into the smallest frame between nodes. */
   public static final int MAX_BYTES = 512 * 1024;
 
   /** Counted for each value, so that a limit on the size also limits the number of values. */
   private static final int OVERHEAD_BYTES = 64;
 
-  /**
-   * Serializes the values of an effect; empty if there are none. Each peer does so when it applies
-   * the command, with or without subscribers, so that all peers refuse the same commands.
-   *
-   * @param canUndo whether the effect can still be refused. If not, invalid values are lost
-   * @throws CommandFailed if a value can't be serialized, or the values are too large
-   */
-  public static Optional<Published> of(
-      LogIndex index, List<Object> values, CommandCodec codec, BooleanSupplier canUndo) {
-    if (values.isEmpty()) {
-      return Optional.empty();
-    }
-    try {
-      return Optional.of(encode(index, values, codec));
-    } catch (CommandFailed refusal) {
-      if (canUndo.getAsBoolean()) {
-        throw refusal;
-      }
-      return Optional.of(new Published(index, List.of()));
+  /** Thrown if the values of a command can't be sent to subscribers. The message is a clause. */
+  public static final class UndeliverableException extends RuntimeException {
+    private UndeliverableException(String problem) {
+      super(problem);
     }
   }
 
-  private static Published encode(LogIndex index, List<Object> values, CommandCodec codec) {
+  /**
+   * Serializes the values of an effect. Each peer does so when it applies the command, because a
+   * subscriber may ask for the values later.
+   *
+   * @throws UndeliverableException if a value can't be serialized, or the values are too large
+   */
+  public static Published of(LogIndex index, List<Object> values, CommandCodec codec) {
     var published = new Published(index, values.stream().map(it -> encode(it, codec)).toList());
     if (published.size() > MAX_BYTES) {
-      throw EffectRefusal.because(
+      throw new UndeliverableException(
           "its published values have "
               + published.size()
               + " bytes, and the limit is "
@@ -69,7 +55,8 @@ public record Published(LogIndex index, List<Bytes> values) {
       if (!e.isDeterministic()) {
         throw new CannotApplyException("On this peer, " + problem + ": " + e.getMessage(), e);
       }
-      throw EffectRefusal.forLackOfSerializer(problem, value, e);
+      throw new UndeliverableException(
+          problem + ". " + EffectRefusal.adviceFor(value) + ". Cause: " + e.getMessage());
     }
   }
 

@@ -16,6 +16,8 @@ import io.pekkoraft.internal.core.raft.rules.time.TimerTable;
  * @param version the version of the state machine that is in effect
  * @param restoredAt see {@link CommandContext#restoredAt()}
  * @param lastPublished the index of the last command that has published values; 0 if none has
+ * @param hasLegacyRules whether the next commands were accepted by a leader of release 0.3.0, and
+ *     must therefore be applied by the rules of that release
  */
 public record RuntimeState(
     Stamp stamp,
@@ -23,9 +25,10 @@ public record RuntimeState(
     TimerTable timers,
     int version,
     LogIndex restoredAt,
-    LogIndex lastPublished) {
+    LogIndex lastPublished,
+    boolean hasLegacyRules) {
   public static final RuntimeState INITIAL =
-      new RuntimeState(Stamp.ZERO, 0, TimerTable.EMPTY, 1, LogIndex.ZERO, LogIndex.ZERO);
+      new RuntimeState(Stamp.ZERO, 0, TimerTable.EMPTY, 1, LogIndex.ZERO, LogIndex.ZERO, false);
 
   /**
    * Advances the time to that of the next entry.
@@ -35,23 +38,38 @@ public record RuntimeState(
   RuntimeState at(Stamp next, boolean isSameTerm) {
     var withLeader = isSameTerm ? next.elapsedMillis() - stamp.elapsedMillis() : 0;
     return new RuntimeState(
-        next, sessionMillis + withLeader, timers, version, restoredAt, lastPublished);
+        next,
+        sessionMillis + withLeader,
+        timers,
+        version,
+        restoredAt,
+        lastPublished,
+        hasLegacyRules);
   }
 
   public RuntimeState withTimers(TimerTable changed) {
-    return new RuntimeState(stamp, sessionMillis, changed, version, restoredAt, lastPublished);
+    return new RuntimeState(
+        stamp, sessionMillis, changed, version, restoredAt, lastPublished, hasLegacyRules);
   }
 
   public RuntimeState withVersion(int raised) {
-    return new RuntimeState(stamp, sessionMillis, timers, raised, restoredAt, lastPublished);
+    return new RuntimeState(
+        stamp, sessionMillis, timers, raised, restoredAt, lastPublished, hasLegacyRules);
   }
 
   public RuntimeState withRestoredAt(LogIndex index) {
-    return new RuntimeState(stamp, sessionMillis, timers, version, index, lastPublished);
+    return new RuntimeState(
+        stamp, sessionMillis, timers, version, index, lastPublished, hasLegacyRules);
   }
 
   RuntimeState withLastPublished(LogIndex index) {
-    return new RuntimeState(stamp, sessionMillis, timers, version, restoredAt, index);
+    return new RuntimeState(
+        stamp, sessionMillis, timers, version, restoredAt, index, hasLegacyRules);
+  }
+
+  public RuntimeState withLegacyRules(boolean inEffect) {
+    return new RuntimeState(
+        stamp, sessionMillis, timers, version, restoredAt, lastPublished, inEffect);
   }
 
   CommandContext contextOf(LogIndex index, Term term) {

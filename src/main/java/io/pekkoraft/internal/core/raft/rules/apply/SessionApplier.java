@@ -12,16 +12,17 @@ import io.pekkoraft.internal.core.raft.rules.session.SessionEntry;
 import io.pekkoraft.internal.core.raft.rules.session.SessionTable;
 import io.pekkoraft.protocol.SessionId;
 import java.util.function.Function;
+import java.util.function.Supplier;
 
 /**
  * Applies the entries of client sessions to the session table and to the state machine (thesis
  * §6.3).
  */
 final class SessionApplier {
-  private final CommandCodec codec;
+  private final Supplier<CommandCodec> codec;
   private SessionTable sessions = new SessionTable();
 
-  SessionApplier(CommandCodec codec) {
+  SessionApplier(Supplier<CommandCodec> codec) {
     this.codec = codec;
   }
 
@@ -80,7 +81,7 @@ final class SessionApplier {
         Bytes reply;
         try {
           outcome = applyCommand.apply(command.command());
-          reply = CachedReply.of(outcome, codec);
+          reply = CachedReply.of(outcome, codec.get());
         } catch (CannotApplyException e) {
           sessions.notApplied();
           throw e;
@@ -90,9 +91,9 @@ final class SessionApplier {
         // same as the reply to a repeated command.
         yield outcome.failure() == null && CachedReply.isResult(reply)
             ? outcome
-            : CachedReply.outcome(reply, codec);
+            : CachedReply.outcome(reply, codec.get());
       }
-      case ALREADY_APPLIED -> CachedReply.outcome(decision.reply(), codec);
+      case ALREADY_APPLIED -> CachedReply.outcome(decision.reply(), codec.get());
       case REPLY_DISCARDED ->
           failed(
               new OutcomeUnknown(
@@ -125,7 +126,7 @@ final class SessionApplier {
         "Session "
             + session
             + " has expired, was closed or never existed. A session expires when its client is"
-            + " silent for 10 minutes, or when the group has more than 10000 sessions or 64 MiB of"
+            + " silent for 10 minutes, or when the group has more than 10000 sessions or a million"
             + " cached replies.");
   }
 

@@ -15,7 +15,8 @@ import java.util.function.BooleanSupplier;
 
 /**
  * Carries out the starts and cancellations of an effect. All peers must refuse the same effects, so
- * the limits are constants instead of settings.
+ * the limits are constants instead of settings. The limits on bytes depend on the serializers, so
+ * they apply only to the commands of release 0.3.0; see {@link EffectRefusal}.
  */
 public final class TimerChanges {
   static final int MAX_TIMERS = 1_000_000;
@@ -29,8 +30,7 @@ public final class TimerChanges {
 
   /**
    * @param canUndo whether the change of the state can be undone after the handler has returned. If
-   *     not, the effect can't be refused: the limits do not apply, and a command that can't be
-   *     serialized stops the peer
+   *     not, the effect can't be refused: the limits do not apply
    */
   public TimerChanges(CommandCodec codec, BooleanSupplier canUndo) {
     this.codec = codec;
@@ -46,55 +46,67 @@ public final class TimerChanges {
     var timers = before.timers();
     for (var change : changes) {
       if (change instanceof TimerChange.Start start) {
-        var delayMillis = start.delay().plusNanos(NANOS_PER_MILLI - 1).toMillis();
+        var delayMillis =
+            start.delay().isNegative()
+                ? 0
+                : start.delay().plusNanos(NANOS_PER_MILLI - 1).toMillis();
         var deadline = before.stamp().elapsedMillis() + delayMillis;
-        timers = timers.with(new Timer(start.name(), index, deadline, encode(start.command())));
+        timers =
+            timers.with(new Timer(start.name(), index, deadline, encode(start.command(), before)));
       } else {
         timers = timers.without(change.name());
       }
     }
     // Changes in place may have exceeded the limits, and cancellations must still be possible.
     if (changes.stream().anyMatch(TimerChange.Start.class::isInstance)) {
-      requireWithinLimits(timers);
+      requireWithinLimits(timers, before);
     }
     return timers;
   }
 
-  private void requireWithinLimits(TimerTable timers) {
+  private void requireWithinLimits(TimerTable timers, RuntimeState before) {
     requireAtMost(
         MAX_TIMERS,
         timers.size(),
         "the group would have %d pending timers; the limit is %d. Try again when some have fired or"
             + " were cancelled.");
-    requireAtMost(
-        MAX_TOTAL_BYTES,
-        timers.bytes(),
-        "the pending timers would have %d bytes; the limit is %d. Try again when some have fired or"
-            + " were cancelled.");
+    if (before.hasLegacyRules()) {
+      requireAtMost(
+          MAX_TOTAL_BYTES,
+          timers.bytes(),
+          "the pending timers would have %d bytes; the limit is %d. Try again when some have fired"
+              + " or were cancelled.");
+    }
   }
 
-  private Bytes encode(Command<?> command) {
+  /**
+   * Serializes the command of a timer. If that fails, the peer stops applying: it can neither drop
+   * the timer nor refuse the effect, because a peer that has the serializer would start the timer.
+   */
+  private Bytes encode(Command<?> command, RuntimeState before) {
     Bytes bytes;
     try {
       bytes = codec.encodeReadable(command);
     } catch (ApplicationFailure e) {
-      var problem = "a timer's command can't be serialized and deserialized";
-      if (!e.isDeterministic() || !canUndo.getAsBoolean()) {
-        throw new CannotApplyException(
-            "The effect can't take place, because "
-                + problem
-                + ". "
-                + EffectRefusal.adviceFor(command)
-                + ": "
-                + e.getMessage(),
-            e);
+      var problem =
+          "a timer's command can't be serialized and deserialized. "
+              + EffectRefusal.adviceFor(command);
+      if (before.hasLegacyRules() && e.isDeterministic() && canUndo.getAsBoolean()) {
+        throw EffectRefusal.because(problem + ". Cause: " + e.getMessage());
       }
-      throw EffectRefusal.forLackOfSerializer(problem, command, e);
+      throw new CannotApplyException(
+          "The effect can't take place, because "
+              + problem
+              + ", and deploy that release; or skip the entry. Cause: "
+              + e.getMessage(),
+          e);
     }
-    requireAtMost(
-        MAX_COMMAND_BYTES,
-        bytes.size(),
-        "a timer's command has %d bytes; the limit is %d. Keep large data in the state.");
+    if (before.hasLegacyRules()) {
+      requireAtMost(
+          MAX_COMMAND_BYTES,
+          bytes.size(),
+          "a timer's command has %d bytes; the limit is %d. Keep large data in the state.");
+    }
     return bytes;
   }
 

@@ -27,7 +27,7 @@ public record LogEntry(Term term, Kind kind, Bytes payload, @Nullable Stamp stam
      * No operation. A leader appends one at the start of its term, to commit the entries of earlier
      * terms (§8). It also appends one to mark the index at which the peers' states are compared.
      */
-    NO_OP(0),
+    NO_OP(11),
     /** A command for the state machine. */
     COMMAND(1),
     /** The configuration of the group from this entry on (§6). */
@@ -54,7 +54,13 @@ public record LogEntry(Term term, Kind kind, Bytes payload, @Nullable Stamp stam
     /** Only carries a stamp, so that a restart loses little of the time that a timer has waited. */
     CLOCK(9),
     /** Raises the version of the state machine that is in effect. The payload is that version. */
-    VERSION(10);
+    VERSION(10),
+    /**
+     * The no-op that release 0.3.0 wrote. Every leader begins its term with a no-op, so the kind of
+     * the latest no-op tells which release accepted a command. The commands between this entry and
+     * the next {@link #NO_OP} are applied by the rules of 0.3.0.
+     */
+    LEGACY_NO_OP(0);
 
     private final byte code;
 
@@ -68,7 +74,7 @@ public record LogEntry(Term term, Kind kind, Bytes payload, @Nullable Stamp stam
 
     public static Kind ofCode(byte code) {
       return switch (code) {
-        case 0 -> NO_OP;
+        case 0 -> LEGACY_NO_OP;
         case 1 -> COMMAND;
         case 2 -> CONFIGURATION;
         case 3 -> OPEN_SESSION;
@@ -79,6 +85,7 @@ public record LogEntry(Term term, Kind kind, Bytes payload, @Nullable Stamp stam
         case 8 -> TIMER;
         case 9 -> CLOCK;
         case 10 -> VERSION;
+        case 11 -> NO_OP;
         default ->
             throw new IllegalArgumentException(
                 "A log entry has the unknown kind "

@@ -57,6 +57,15 @@ final class CachedReplies {
     bytes += OVERHEAD_BYTES + reply.size();
   }
 
+  /** Replaces each reply by an empty one, which still shows that its command was applied. */
+  void discardContents() {
+    var withoutContents = (highest + 1 - lowest) * OVERHEAD_BYTES;
+    for (var sequence = lowest; bytes > withoutContents; sequence++) {
+      bytes -= ring[slot(sequence)].size();
+      ring[slot(sequence)] = Bytes.EMPTY;
+    }
+  }
+
   void discardBelow(long newLowest) {
     while (lowest < newLowest && lowest <= highest) {
       var slot = slot(lowest++);

@@ -25,6 +25,11 @@ import java.util.Map;
  * SessionLimits#expireAfter}. If there are too many sessions or cached replies, the least recently
  * used sessions expire. Session ids are never reused, so later commands of an expired session are
  * refused as expired.
+ *
+ * <p>The size of a reply depends on the serializers, which may change between two replays of the
+ * log. That size must not decide whether a session expires, because its later commands would be
+ * applied in one replay and refused in the other. So if the replies are too large, the table first
+ * discards their contents, and sessions expire only if the number of replies is still too high.
  */
 public final class SessionTable {
   /** A placeholder: the leader's limits replace it when the first session is opened. */
@@ -36,6 +41,7 @@ public final class SessionTable {
   private SessionLimits limits;
   private long clock;
   private long replyBytes;
+  private boolean hasLegacyRules;
 
   /** The command for which {@link #decide} returned {@code APPLY}; null if there is none. */
   private SerialNumber applyingNumber;
@@ -58,6 +64,11 @@ public final class SessionTable {
 
   public SessionLimits limits() {
     return limits;
+  }
+
+  /** Sets whether the size of the replies expires sessions, as it did in release 0.3.0. */
+  public void setLegacyRules(boolean inEffect) {
+    hasLegacyRules = inEffect;
   }
 
   public int size() {
@@ -128,6 +139,10 @@ public final class SessionTable {
     replyBytes -= applyingSession.replies().bytes();
     applyingSession.replies().add(reply);
     replyBytes += applyingSession.replies().bytes();
+    if (applyingSession.replies().bytes() > limits.maxTotalReplyBytes()) {
+      discardReplyContents(
+          applyingSession); // Discarding those of other sessions would not suffice.
+    }
     if (applyingSession.replies().bytes() > limits.maxTotalReplyBytes()) {
       // This session alone exceeds the limit. Remove it now: expireExcess() would first expire all
       // other sessions, and then this one as well.
@@ -230,7 +245,23 @@ public final class SessionTable {
     return session;
   }
 
+  private void discardReplyContents(Session session) {
+    if (!hasLegacyRules) {
+      replyBytes -= session.replies().bytes();
+      session.replies().discardContents();
+      replyBytes += session.replies().bytes();
+    }
+  }
+
   private void expireExcess() {
+    if (replyBytes > limits.maxTotalReplyBytes()) {
+      for (var session : byLastUsed.values()) {
+        discardReplyContents(session);
+        if (replyBytes <= limits.maxTotalReplyBytes()) {
+          break;
+        }
+      }
+    }
     while (size() > limits.maxSessions() || replyBytes > limits.maxTotalReplyBytes()) {
       remove(leastRecentlyUsed());
     }

@@ -12,6 +12,7 @@ import io.pekkoraft.StateMachine;
 import io.pekkoraft.Term;
 import io.pekkoraft.admin.LogPosition;
 import io.pekkoraft.internal.core.common.settings.SessionLimits;
+import io.pekkoraft.internal.core.common.util.Bytes;
 import io.pekkoraft.internal.core.raft.rules.apply.Applier.Outcome;
 import io.pekkoraft.internal.core.raft.rules.apply.TextCodec.Text;
 import io.pekkoraft.internal.core.raft.rules.log.EntryList;
@@ -122,8 +123,10 @@ class PublishingTest {
   }
 
   @Test
-  @DisplayName("a refused effect publishes nothing, starts no timer and keeps the state")
+  @DisplayName(
+      "an effect that 0.3.0 has refused publishes nothing, starts no timer and keeps the state")
   void refused() {
+    peer.apply(new LogEntry(TERM, LogEntry.Kind.LEGACY_NO_OP, Bytes.EMPTY));
     for (var command : List.of("invalid value", "invalid timer", "timer and invalid value")) {
       assertThat(peer.apply(command).orElseThrow().failure()).isInstanceOf(CommandFailed.class);
     }
@@ -131,6 +134,21 @@ class PublishingTest {
     assertThat(peer.applier.runtime().timers().size()).isZero();
     assertThat(peer.applier.runtime().lastPublished()).isEqualTo(LogIndex.ZERO);
     assertThat(peer.applier.machineState()).isEqualTo("");
+  }
+
+  @Test
+  @DisplayName("a command takes effect although its values are unserializable or too large")
+  void lost() {
+    assertThat(peer.apply("timer and invalid value").orElseThrow().failure()).isNull();
+
+    assertThat(peer.applier.machineState()).isEqualTo("timer and invalid value");
+    assertThat(peer.applier.runtime().timers().size()).isEqualTo(1);
+    assertThat(peer.applier.runtime().lastPublished()).isEqualTo(LogIndex.of(1));
+    assertThat(peer.buffer.isCompleteAfter(LogIndex.ZERO)).isFalse();
+    assertThat(peer.buffer.lastLoss().orElseThrow().problem()).contains("java.lang.Object");
+
+    assertThat(peer.apply("x".repeat(Published.MAX_BYTES)).orElseThrow().failure()).isNull();
+    assertThat(peer.buffer.lastLoss().orElseThrow().problem()).contains("the limit is 524288");
   }
 
   @Test
@@ -145,9 +163,10 @@ class PublishingTest {
   @DisplayName("if a command with an invalid value can't be undone, its values count as a gap")
   void changedInPlace() {
     var mutable = new Peer(true);
+    mutable.apply(new LogEntry(TERM, LogEntry.Kind.LEGACY_NO_OP, Bytes.EMPTY));
     assertThat(mutable.apply("invalid value").orElseThrow().failure()).isNull();
     assertThat(mutable.buffer.isCompleteAfter(LogIndex.ZERO)).isFalse();
-    assertThat(mutable.buffer.isCompleteAfter(LogIndex.of(1))).isTrue();
+    assertThat(mutable.buffer.isCompleteAfter(LogIndex.of(2))).isTrue();
   }
 
   @Test

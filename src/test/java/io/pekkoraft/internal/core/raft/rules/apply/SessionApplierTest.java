@@ -316,6 +316,12 @@ class SessionApplierTest {
   }
 
   @Test
+  @DisplayName("a repeated command whose cached reply was discarded has an unknown outcome")
+  void discardedReply() {
+    assertFailure(CachedReply.outcome(Bytes.EMPTY, codec), OutcomeUnknown.class);
+  }
+
+  @Test
   @DisplayName("a cached reply with an unknown code is rejected")
   void unknownCode() {
     assertThatThrownBy(() -> CachedReply.outcome(Bytes.wrap(new byte[] {3}), codec))

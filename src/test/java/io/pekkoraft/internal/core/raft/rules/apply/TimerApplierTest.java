@@ -195,6 +195,37 @@ class TimerApplierTest {
     assertThat(timers()).isEmpty();
   }
 
+  private void givenLegacyRules() {
+    apply(new LogEntry(TERM, LogEntry.Kind.LEGACY_NO_OP, Bytes.EMPTY));
+  }
+
+  @Test
+  @DisplayName("a negative delay throws inside the handler only in the entries of release 0.3.0")
+  void negativeDelay() {
+    UnaryOperator<Effect.Builder<String>> late =
+        effect -> effect.thenStartTimer("a", Duration.ofSeconds(Long.MIN_VALUE), new Text("ring"));
+    givenLegacyRules();
+    assertThat(run(late).failure()).hasCauseInstanceOf(IllegalArgumentException.class);
+    assertThat(applier.rulesChangedAt()).isEqualTo(LogIndex.ZERO);
+
+    apply(LogEntry.noOp(TERM).withStamp(new Stamp(5, 0)));
+    assertThat(run(late).failure()).isNull();
+    assertThat(timers().first().deadlineMillis()).isEqualTo(5);
+    assertThat(applier.rulesChangedAt()).isEqualTo(LogIndex.of(3));
+  }
+
+  @Test
+  @DisplayName("the serializer of a timer's command can stop the peer, but can't fail the command")
+  void serializerFailsNoCommand() {
+    var count = (int) (TimerChanges.MAX_TOTAL_BYTES / TimerChanges.MAX_COMMAND_BYTES);
+    givenTimers(table(count, Bytes.wrap(new byte[TimerChanges.MAX_COMMAND_BYTES])));
+    assertThat(start("a", "x".repeat(TimerChanges.MAX_COMMAND_BYTES + 1)).failure()).isNull();
+
+    assertThat(start("b", "unreadable")).isNull();
+    assertThat(applier.failedEntry().orElseThrow().reason()).contains(Text.class.getName());
+    assertThat(applier.machineState()).isEqualTo("c");
+  }
+
   private void assertRefused(String command, String message) {
     var before = applier.captureState(state -> state);
     var outcome =
@@ -215,11 +246,13 @@ class TimerApplierTest {
   }
 
   @Test
-  @DisplayName("an effect with an unreadable or too large command for a timer changes nothing")
+  @DisplayName(
+      "in 0.3.0, an effect with an unreadable or too large command for a timer changes nothing")
   void invalidCommand() {
+    givenLegacyRules();
     start("first", "ring");
     assertRefused("unreadable", "can't be serialized and deserialized");
-    assertRefused("unreadable", "raise the version of the state machine");
+
     assertRefused("x".repeat(TimerChanges.MAX_COMMAND_BYTES + 1), "65537 bytes");
     assertThat(start("y", "x".repeat(TimerChanges.MAX_COMMAND_BYTES)).failure()).isNull();
   }
@@ -233,8 +266,9 @@ class TimerApplierTest {
   }
 
   @Test
-  @DisplayName("an effect that would exceed the size of all timers changes nothing")
+  @DisplayName("in 0.3.0, an effect that would exceed the size of all timers changes nothing")
   void tooManyBytes() {
+    givenLegacyRules();
     var count = (int) (TimerChanges.MAX_TOTAL_BYTES / TimerChanges.MAX_COMMAND_BYTES);
     givenTimers(table(count - 1, Bytes.wrap(new byte[TimerChanges.MAX_COMMAND_BYTES])));
     assertRefused("x".repeat(TimerChanges.MAX_COMMAND_BYTES), "the pending timers would have");
@@ -243,6 +277,7 @@ class TimerApplierTest {
   @Test
   @DisplayName("a timer can be cancelled although changes in place have exceeded the limit")
   void cancelAboveLimit() {
+    givenLegacyRules();
     var count = (int) (TimerChanges.MAX_TOTAL_BYTES / TimerChanges.MAX_COMMAND_BYTES) + 2;
     givenTimers(table(count, Bytes.wrap(new byte[TimerChanges.MAX_COMMAND_BYTES])));
     isChangedInPlace = true;
@@ -266,6 +301,7 @@ class TimerApplierTest {
   @Test
   @DisplayName("after a change in place, an effect takes place as a whole, or stops the peer")
   void inPlace() {
+    givenLegacyRules();
     isChangedInPlace = true;
     assertThat(start("a", "x".repeat(TimerChanges.MAX_COMMAND_BYTES + 1)).failure()).isNull();
 

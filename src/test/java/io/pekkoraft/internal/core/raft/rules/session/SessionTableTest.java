@@ -178,8 +178,9 @@ class SessionTableTest {
 
   @Test
   @DisplayName(
-      "when the cached replies exceed their limit, the least recently used sessions expire")
+      "under the rules of 0.3.0, large cached replies expire the least recently used sessions")
   void tooManyReplyBytes() {
+    sessions.setLegacyRules(true);
     var max200ReplyBytes = new SessionLimits(1000, 10, 200, 16);
     var a = open(1, max200ReplyBytes, ofMillis(0));
     var b = open(2, max200ReplyBytes, ofMillis(0));
@@ -199,11 +200,32 @@ class SessionTableTest {
     var b = open(2, max200ReplyBytes, ofMillis(0));
     send(serial(b, 1).lowestUnanswered(1), ofMillis(0));
     send(serial(b, 2).lowestUnanswered(1), ofMillis(0));
+    send(serial(b, 3).lowestUnanswered(1), ofMillis(0));
 
-    assertThat(send(serial(b, 3).lowestUnanswered(1), ofMillis(0)).kind()).isEqualTo(APPLY);
+    assertThat(send(serial(b, 4).lowestUnanswered(1), ofMillis(0)).kind()).isEqualTo(APPLY);
     assertThat(sessions.keepAlive(new KeepAlive(a, 1), 0)).isTrue();
     assertThat(sessions.keepAlive(new KeepAlive(b, 1), 0)).isFalse();
     assertThat(sessions.replyBytes()).isZero();
+  }
+
+  @Test
+  @DisplayName("only the number of cached replies expires a session; their size discards contents")
+  void sizeExpiresNoSession() {
+    var max200ReplyBytes = new SessionLimits(1000, 10, 200, 16);
+    var a = open(1, max200ReplyBytes, ofMillis(0));
+    var b = open(2, max200ReplyBytes, ofMillis(0));
+    send(serial(a, 1).lowestUnanswered(1), ofMillis(0));
+    send(serial(b, 1).lowestUnanswered(1), ofMillis(0));
+    send(serial(b, 2).lowestUnanswered(1), ofMillis(0));
+
+    assertThat(SessionTable.decode(sessions.encode()).size()).isEqualTo(2);
+    assertThat(send(serial(a, 1).lowestUnanswered(1), ofMillis(0)))
+        .isEqualTo(SessionDecision.alreadyApplied(bytes("")));
+    assertThat(send(serial(b, 1).lowestUnanswered(1), ofMillis(0)))
+        .isEqualTo(SessionDecision.alreadyApplied(bytes("2/1")));
+
+    send(serial(b, 3).lowestUnanswered(1), ofMillis(0));
+    assertThat(sessions.keepAlive(new KeepAlive(a, 1), 0)).isFalse();
   }
 
   @Test

@@ -1,0 +1,83 @@
+package io.pekkoraft.mutants;
+
+import static io.pekkoraft.mutants.Mutant.edit;
+import static io.pekkoraft.mutants.Mutant.mutant;
+
+import java.util.stream.Stream;
+
+/** Mutants with which a new release changes the outcome of commands that are in the log. */
+final class HistoryMutants {
+  private static final String RULE = "own: a release does not change an acknowledged result";
+  private static final String APPLIER = "internal/core/raft/rules/apply/Applier.java";
+
+  private HistoryMutants() {}
+
+  static Stream<Mutant> all() {
+    return Stream.of(
+        mutant(
+            "history: a notification without a serializer fails its command",
+            RULE,
+            Story.NOTIFICATION_SERIALIZER_ADDED,
+            edit(APPLIER, "runtime.hasLegacyRules() && canUndo", "canUndo")),
+        mutant(
+            "history: a timer without a serializer fails its command",
+            RULE,
+            Story.TIMER_SERIALIZER_ADDED,
+            edit(
+                "internal/core/raft/rules/apply/TimerChanges.java",
+                "before.hasLegacyRules() && e.isDeterministic() && canUndo.getAsBoolean()",
+                "before != RuntimeState.INITIAL")),
+        mutant(
+            "history: the size of cached replies expires sessions",
+            RULE,
+            Story.LARGE_REPLIES,
+            edit(
+                "internal/core/raft/rules/session/SessionTable.java",
+                "if (!hasLegacyRules) {",
+                "if (hasLegacyRules) {")),
+        mutant(
+            "history: a notification that 0.3.0 has refused takes effect",
+            RULE,
+            Story.PUBLISHING,
+            edit(APPLIER, "runtime.hasLegacyRules() && canUndo", "false && canUndo")),
+        mutant(
+            "history: a negative delay that 0.3.0 has refused takes effect",
+            RULE,
+            Story.LEGACY_DELAY,
+            edit(APPLIER, "LegacyRules.call(handler)", "ApplicationCode.call(handler)")),
+        mutant(
+            "history: no snapshot follows a raise of the version",
+            RULE,
+            Story.VERSION_DROPPED,
+            edit(APPLIER, "rulesChangedAt = index;", "")),
+        mutant(
+            "history: a peer replays a version that it has dropped",
+            RULE,
+            Story.RELEASE_SKIPPED,
+            edit(APPLIER, "if (isVersionInEffectDropped()) {", "if (false) {")),
+        mutant(
+            "history: a peer that cannot replay its log requests no snapshot",
+            RULE,
+            Story.RELEASE_SKIPPED,
+            edit(
+                "internal/core/raft/feature/version/VersionMismatch.java",
+                "state.requireSnapshot();",
+                "")),
+        mutant(
+            "history: a leader accepts commands under a version that it has dropped",
+            RULE,
+            Story.VERSION_IN_EFFECT_DROPPED,
+            edit(
+                "internal/core/raft/feature/version/LeaderVersion.java",
+                "awaitsFounders() || hasDroppedRequired()",
+                "awaitsFounders()")),
+        mutant(
+            "history: a leader fires timers under a version that it has dropped",
+            RULE,
+            Story.VERSION_IN_EFFECT_DROPPED,
+            edit(
+                "internal/core/raft/feature/timer/LeaderTimers.java",
+                "|| applier.isVersionInEffectDropped()",
+                "")));
+  }
+}
