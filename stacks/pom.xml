@@ -14,8 +14,10 @@
     <pekko>1.7.0</pekko>
     <scala>2.13</scala>
     <scala-compiler>2.13.15</scala-compiler>
-    <!-- The source that this compiler can't read. -->
+    <!-- The sources that this compiler can't read. -->
     <other-scala>**/Account.scala</other-scala>
+    <other-idioms>**/Scala3Idioms.scala</other-idioms>
+    <kotlin>2.1.0</kotlin>
     <projection>1.0.0</projection>
     <optional-package>none</optional-package>
     <slf4j>2.0.17</slf4j>
@@ -76,7 +78,7 @@
             <version>4.9.5</version>
             <configuration>
               <scalaVersion>${scala-compiler}</scalaVersion>
-              <excludes><exclude>${other-scala}</exclude></excludes>
+              <excludes><exclude>${other-scala}</exclude><exclude>${other-idioms}</exclude></excludes>
               <recompileMode>all</recompileMode>
               <sendJavaToScalac>false</sendJavaToScalac>
             </configuration>
@@ -93,7 +95,40 @@
         <scala>3</scala>
         <scala-compiler>3.3.4</scala-compiler>
         <other-scala>**/NamedArguments.scala</other-scala>
+        <other-idioms>none</other-idioms>
       </properties>
+    </profile>
+    <profile>
+      <id>kotlin</id>
+      <dependencies>
+        <dependency>
+          <groupId>org.jetbrains.kotlin</groupId>
+          <artifactId>kotlin-stdlib</artifactId>
+          <version>${kotlin}</version>
+        </dependency>
+        <dependency>
+          <!-- In the version of Pekko's Jackson. -->
+          <groupId>com.fasterxml.jackson.module</groupId>
+          <artifactId>jackson-module-kotlin</artifactId>
+          <version>2.21.6</version>
+        </dependency>
+      </dependencies>
+      <build>
+        <plugins>
+          <plugin>
+            <groupId>org.jetbrains.kotlin</groupId>
+            <artifactId>kotlin-maven-plugin</artifactId>
+            <version>${kotlin}</version>
+            <configuration>
+              <sourceDirs><sourceDir>src/main/kotlin</sourceDir></sourceDirs>
+              <jvmTarget>17</jvmTarget>
+            </configuration>
+            <executions>
+              <execution><goals><goal>compile</goal></goals></execution>
+            </executions>
+          </plugin>
+        </plugins>
+      </build>
     </profile>
     <profile>
       <!-- Projection would bring older modules of Pekko. Its jars for Scala 2.13 also run on Pekko for Scala 3. -->

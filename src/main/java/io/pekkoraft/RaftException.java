@@ -139,7 +139,7 @@ public abstract sealed class RaftException extends RuntimeException {
       TOO_LARGE,
       /**
        * The command, or an event or state that results from it, cannot be serialized or
-       * deserialized.
+       * deserialized. Or the group's log is full, because its state cannot be serialized.
        */
       NOT_SERIALIZABLE,
       /**

@@ -1,7 +1,6 @@
 package io.pekkoraft;
 
-import io.pekkoraft.internal.core.common.digest.DifferentStateException;
-import io.pekkoraft.internal.core.common.digest.ReadBackComparison;
+import io.pekkoraft.internal.core.common.digest.RoundTrip;
 import io.pekkoraft.internal.core.common.digest.StateDigest;
 import io.pekkoraft.internal.core.common.util.PrintableText;
 import java.io.DataInputStream;
@@ -30,7 +29,9 @@ public interface SnapshotFormat<State> {
 
   /**
    * Checks that {@link #read} can read a snapshot that {@link #write} has written. A peer verifies
-   * each snapshot of its own state before it discards the entries that the snapshot includes.
+   * each snapshot of its own state before it discards the entries that the snapshot includes. To
+   * find a fault early, a peer also writes and verifies a state of up to 8 MiB in memory: when it
+   * starts, after its first command, and then at growing intervals.
    *
    * <p>The default implementation reads a whole state and discards it, which needs as much memory
    * as a restart. Override this method if a state does not fit into memory twice, or if reading a
@@ -103,12 +104,7 @@ public interface SnapshotFormat<State> {
 
       @Override
       public void verify(State written, InputStream in) throws IOException {
-        var read = read(in);
-        var difference =
-            ReadBackComparison.difference(serialization.findSerializerFor(written), written, read);
-        if (difference.isPresent()) {
-          throw new DifferentStateException(difference.get(), read);
-        }
+        RoundTrip.requireSame(serialization.findSerializerFor(written), written, read(in));
       }
 
       @Override

@@ -96,6 +96,11 @@ public record Problem(
     MEMORY_FULL(Severity.ERROR),
     /** The peer can't apply the entry after {@link RaftStatus#lastApplied}, and keeps trying. */
     APPLY_FAILING(Severity.ERROR),
+    /**
+     * The peer's state can't be serialized, or is not read back as the same state. The peer serves
+     * until its log is full, but can't take snapshots. The text names the class and the property.
+     */
+    STATE_NOT_SERIALIZABLE(Severity.WARNING),
     /** The peer has less free space than {@code pekko-raft.event-store.min-free-space}. */
     DISK_FULL(Severity.WARNING),
     /** The peer has not caught up, and gets no entries while its disk is full. */

@@ -132,7 +132,7 @@ public final class RaftGroup {
    * @param peers the ids of the peers
    * @param machine creates the state machine of each peer
    * @throws IllegalArgumentException if a name or a setting is invalid, or the machine's state
-   *     cannot be written to a snapshot
+   *     cannot be restored from a snapshot
    * @throws IllegalStateException if one of the peers is running already, or a {@linkplain #delete
    *     deletion} of the group has not finished
    * @throws RuntimeException if the embedded journal cannot be opened
@@ -170,8 +170,8 @@ public final class RaftGroup {
    * @param machine creates the state machine of the peer
    * @throws IllegalArgumentException if a name or a setting is invalid, {@code self} is not one of
    *     the founders or belongs to another node, the actor system has no remoting, the data
-   *     directory belongs to another peer of the group, or the machine's state cannot be written to
-   *     a snapshot
+   *     directory belongs to another peer of the group, or the machine's state cannot be restored
+   *     from a snapshot
    * @throws IllegalStateException if the peer is running already, or a {@linkplain #delete
    *     deletion} of the group has not finished
    * @throws RuntimeException if the embedded journal cannot be opened
@@ -206,8 +206,8 @@ public final class RaftGroup {
    * @param nodes the node address of each peer of the group, including {@code self}
    * @throws IllegalArgumentException if a name or a setting is invalid, {@code self} is missing
    *     from {@code nodes} or belongs to another node, the actor system has no remoting, the data
-   *     directory belongs to another peer of the group, or the machine's state cannot be written to
-   *     a snapshot
+   *     directory belongs to another peer of the group, or the machine's state cannot be restored
+   *     from a snapshot
    * @throws IllegalStateException if the peer is running already, or a {@linkplain #delete
    *     deletion} of the group has not finished
    * @throws RuntimeException if the embedded journal cannot be opened

@@ -10,7 +10,7 @@ import io.pekkoraft.QueryHandler;
 import io.pekkoraft.SnapshotFormat;
 import io.pekkoraft.StateMachine;
 import io.pekkoraft.TimerChange;
-import io.pekkoraft.internal.core.common.digest.DifferentStateException;
+import io.pekkoraft.internal.core.common.digest.RoundTripException;
 import io.pekkoraft.internal.core.common.util.ApplicationCode;
 import io.pekkoraft.internal.core.common.util.ApplicationCode.ApplicationFailure;
 import io.pekkoraft.internal.core.raft.persistence.DiskState;
@@ -20,6 +20,7 @@ import io.pekkoraft.internal.core.raft.rules.apply.CommandCodec;
 import io.pekkoraft.internal.core.raft.rules.apply.Published;
 import io.pekkoraft.internal.core.raft.rules.apply.RuntimeState;
 import io.pekkoraft.internal.core.raft.rules.apply.TimerChanges;
+import io.pekkoraft.internal.core.raft.serialization.Deserializer;
 import io.pekkoraft.internal.core.raft.serialization.PekkoCommandCodec;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
@@ -139,6 +140,9 @@ final class ObservedStateMachine<S> extends StateMachine<ObservedStateMachine.Ob
           new ObservedState<>(
               effect.newState().orElse(observed.state()),
               observed.commandHistory().append(context.index(), command));
+      if (effect.newState().isPresent() && diskState().isEmpty()) {
+        oracles.states().changed(context.index(), current.state(), format);
+      }
       reportApplied(context, command, Optional.of(effect), current);
       requireSerializable(command, effect.result());
       reportPublished(context.index(), command, effect.published());
@@ -219,7 +223,8 @@ final class ObservedStateMachine<S> extends StateMachine<ObservedStateMachine.Ob
   public SnapshotFormat<ObservedState<S>> snapshotFormat(Serialization serialization) {
     format = machine.snapshotFormat(serialization);
     codec = new PekkoCommandCodec(serialization);
-    oracles.states().requireWritable(machine.emptyState(), format);
+    Deserializer.of(serialization).reportChangedValuesTo(oracles.states()::valueChanged);
+    oracles.states().requireRestorable(machine.emptyState(), format);
     return new SnapshotFormat<>() {
       @Override
       public void write(ObservedState<S> observed, OutputStream out) throws IOException {
@@ -267,15 +272,8 @@ final class ObservedStateMachine<S> extends StateMachine<ObservedStateMachine.Ob
         new DataInputStream(in).readLong();
         try {
           format.verify(written.state(), in);
-        } catch (DifferentStateException e) {
-          oracles
-              .states()
-              .readDifferently(
-                  peer,
-                  written.commandHistory().lastIndex(),
-                  written.state(),
-                  e.read(),
-                  " " + e.getMessage());
+        } catch (RoundTripException e) {
+          oracles.states().notRestorable(e);
           throw e;
         }
       }

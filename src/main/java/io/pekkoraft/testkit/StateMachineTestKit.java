@@ -9,8 +9,12 @@ import io.pekkoraft.RaftException.CommandFailed;
 import io.pekkoraft.SnapshotFormat;
 import io.pekkoraft.StateMachine;
 import io.pekkoraft.Term;
+import io.pekkoraft.TimerChange;
 import io.pekkoraft.admin.LogPosition;
+import io.pekkoraft.internal.core.common.digest.RoundTrip;
+import io.pekkoraft.internal.core.common.digest.RoundTripException;
 import io.pekkoraft.internal.core.common.util.ApplicationCode.ApplicationFailure;
+import io.pekkoraft.internal.core.common.util.Bytes;
 import io.pekkoraft.internal.core.raft.persistence.SnapshotContent;
 import io.pekkoraft.internal.core.raft.rules.apply.Applier;
 import io.pekkoraft.internal.core.raft.rules.apply.Applier.Outcome;
@@ -30,12 +34,14 @@ import java.util.List;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import org.apache.pekko.actor.typed.ActorSystem;
+import org.apache.pekko.serialization.Serialization;
 import org.apache.pekko.serialization.SerializationExtension;
 
 /**
  * Runs a state machine without a group, in the test's thread. It applies commands by the same rules
- * as a peer, so it also serializes them, and refuses the same effects. Time passes only in {@link
- * #advance}. Not thread-safe.
+ * as a peer, so it also serializes them, and refuses the same effects. It also checks that the
+ * state and each command, query, result and published value are the same after serialization. Time
+ * passes only in {@link #advance}. Not thread-safe.
  *
  * <pre>{@code
  * var kit = StateMachineTestKit.create(system, new Seats());
@@ -49,7 +55,9 @@ import org.apache.pekko.serialization.SerializationExtension;
 public final class StateMachineTestKit<State> {
   private static final Term TERM = Term.of(1);
 
+  private final Serialization serialization;
   private final CommandCodec codec;
+  private final StateRoundTripCheck states = new StateRoundTripCheck();
   private final SnapshotFormat<Object> format;
   private final Applier<State> applier;
   private final RaftLog log = new RaftLog(LogPosition.ORIGIN, new EntryList());
@@ -62,12 +70,13 @@ public final class StateMachineTestKit<State> {
 
   @SuppressWarnings("unchecked") // The format gets only states of its own machine.
   private StateMachineTestKit(ActorSystem<?> system, StateMachine<State> machine) {
-    var serialization = SerializationExtension.get(system);
+    this.serialization = SerializationExtension.get(system);
     this.codec = new PekkoCommandCodec(serialization);
     this.format = (SnapshotFormat<Object>) machine.snapshotFormat(serialization);
     this.applier =
         new Applier<>(
             new Recording(machine), codec, state -> Applier.isChangedInPlace(format, state));
+    states.check(applier.machineState(), format);
   }
 
   /**
@@ -97,22 +106,12 @@ public final class StateMachineTestKit<State> {
    * Applies a command, and returns its effect.
    *
    * @throws CommandFailed if the handler fails, or its effect is refused. Nothing has changed then
-   * @throws AssertionError if the command or a published value can't be serialized, or if the
-   *     command would stop a peer
+   * @throws AssertionError if the command, a value of its effect or the new state does not survive
+   *     serialization, or if the command would stop a peer
    */
   @SuppressWarnings("unchecked") // A handler replies with the command's type of result.
   public <Result> Effect<Result, State> run(Command<Result> command) {
-    try {
-      apply(LogEntry.command(TERM, codec.encodeReadable(command)));
-    } catch (ApplicationFailure e) {
-      throw new AssertionError(
-          command.getClass().getName()
-              + " can't be serialized and deserialized ("
-              + e.getMessage()
-              + "). Make it a record that implements CborSerializable, or bind a serializer to its"
-              + " class.",
-          e);
-    }
+    apply(LogEntry.command(TERM, encodeChecked(command)));
     return (Effect<Result, State>) lastEffect;
   }
 
@@ -120,10 +119,14 @@ public final class StateMachineTestKit<State> {
    * Answers a query from the current state.
    *
    * @throws CommandFailed if the handler fails
+   * @throws AssertionError if the query or its result does not survive serialization
    */
   @SuppressWarnings("unchecked") // A handler answers with the query's type of result.
   public <Result> Result query(Query<Result> query) {
-    return (Result) applier.answer(query);
+    encodeChecked(query);
+    var result = applier.answer(query);
+    encodeChecked(result);
+    return (Result) result;
   }
 
   /**
@@ -184,12 +187,11 @@ public final class StateMachineTestKit<State> {
    *     state
    */
   public void restart() {
+    states.check(applier.machineState(), format);
     var captured = applier.captureState(format::freeze);
     try {
       var out = new ByteArrayOutputStream();
       SnapshotContent.write(captured, format, out);
-      SnapshotContent.verify(
-          format, captured.machineState(), new ByteArrayInputStream(out.toByteArray()));
       var read =
           SnapshotContent.read(
               format, applier.supportedVersion(), new ByteArrayInputStream(out.toByteArray()));
@@ -225,6 +227,7 @@ public final class StateMachineTestKit<State> {
   private void apply(LogEntry entry) {
     var stamp = new Stamp(elapsed.toMillis(), wallClockAtStart.plus(elapsed).toEpochMilli());
     log.commitThrough(log.append(entry.withStamp(stamp)));
+    lastEffect = null;
     var outcomes = new ArrayList<Outcome>();
     applier.applyCommitted(
         log, applied -> true, (index, applied, outcome) -> outcomes.add(outcome));
@@ -238,6 +241,40 @@ public final class StateMachineTestKit<State> {
     }
     if (outcomes.get(0).failure() != null) {
       throw outcomes.get(0).failure();
+    }
+    if (lastEffect != null) {
+      check(lastEffect);
+    }
+  }
+
+  private void check(Effect<?, State> effect) {
+    encodeChecked(effect.result());
+    effect.published().forEach(this::encodeChecked);
+    for (var change : effect.timers()) {
+      if (change instanceof TimerChange.Start start) {
+        encodeChecked(start.command());
+      }
+    }
+    effect.newState().ifPresent(state -> states.changed(state, format));
+  }
+
+  /** Serializes a value, and fails the test unless another node would read the same value. */
+  private Bytes encodeChecked(Object value) {
+    Bytes bytes = null;
+    try {
+      bytes = codec.encode(value);
+      var read = codec.decode(bytes);
+      if (bytes.size() > 0) {
+        var id = PekkoCommandCodec.Parts.of(bytes).serializerId();
+        RoundTrip.requireSame(serialization.serializerByIdentity().apply(id), value, read);
+      }
+      return bytes;
+    } catch (ApplicationFailure e) {
+      var reason =
+          bytes == null ? RoundTrip.notWritable(value, e) : RoundTrip.notReadable(value, e);
+      throw new AssertionError(reason.getMessage(), e);
+    } catch (RoundTripException e) {
+      throw new AssertionError(e.getMessage(), e);
     }
   }
 

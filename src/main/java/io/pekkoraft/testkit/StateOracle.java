@@ -4,6 +4,8 @@ import io.pekkoraft.Command;
 import io.pekkoraft.LogIndex;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.SnapshotFormat;
+import io.pekkoraft.internal.core.common.digest.RoundTrip;
+import io.pekkoraft.internal.core.common.digest.RoundTripException;
 import io.pekkoraft.internal.core.common.util.PrintableText;
 import io.pekkoraft.testkit.ObservedStateMachine.ObservedState;
 import java.io.ByteArrayOutputStream;
@@ -14,8 +16,9 @@ import java.util.Map;
 import java.util.function.Consumer;
 
 /**
- * Checks that peers which applied the same commands hold equal states. It keeps {@linkplain
- * SnapshotFormat#freeze frozen} copies of the states, and does not release them.
+ * Checks that peers which applied the same commands hold equal states, and that these states
+ * survive serialization. It keeps {@linkplain SnapshotFormat#freeze frozen} copies of the states,
+ * and does not release them.
  */
 final class StateOracle {
   private static final int ENTRIES_PER_COMPARISON = 16;
@@ -26,6 +29,10 @@ final class StateOracle {
   private final Consumer<AssertionError> onViolation;
   private final Map<LogIndex, FirstState> firstStates = new HashMap<>();
   private final Map<LogIndex, Object> snapshotStates = new HashMap<>();
+  private final StateRoundTripCheck roundTrips = new StateRoundTripCheck();
+
+  /** The highest index whose state was passed to {@code roundTrips}; one peer's state suffices. */
+  private LogIndex lastChanged = LogIndex.ZERO;
 
   /**
    * The state of the first peer that reached an index.
@@ -113,25 +120,35 @@ final class StateOracle {
                 + " order of an unordered collection."));
   }
 
-  /** Checks at the start of a run that a snapshot of the empty state can be written. */
-  <S> void requireWritable(S empty, SnapshotFormat<S> format) {
-    try {
-      bytes(empty, format);
-    } catch (IOException | RuntimeException e) {
-      reportUnwritable(empty, e);
+  /** Checks that a state survives serialization, whether or not a peer takes a snapshot of it. */
+  <S> void requireRestorable(S state, SnapshotFormat<S> format) {
+    reportViolation(() -> roundTrips.check(state, format));
+  }
+
+  /** Like {@link #requireRestorable}, for the state that the command at {@code index} has made. */
+  <S> void changed(LogIndex index, S state, SnapshotFormat<S> format) {
+    if (index.isAfter(lastChanged)) {
+      lastChanged = index;
+      reportViolation(() -> roundTrips.changed(state, format));
     }
   }
 
-  private void reportUnwritable(Object state, Exception reason) {
-    onViolation.accept(
-        new AssertionError(
-            "A snapshot of the state can't be written ("
-                + reason
-                + "). Make "
-                + state.getClass().getName()
-                + " a record that implements CborSerializable, bind a serializer to it, or"
-                + " override StateMachine.snapshotFormat.",
-            reason));
+  /** Reports a state that a peer could not restore. */
+  void notRestorable(RoundTripException reason) {
+    onViolation.accept(StateRoundTripCheck.failure(reason));
+  }
+
+  /** Reports a command, query, result or published value that serialization changes. */
+  void valueChanged(RoundTripException reason) {
+    onViolation.accept(new AssertionError(reason.getMessage(), reason));
+  }
+
+  private void reportViolation(Runnable check) {
+    try {
+      check.run();
+    } catch (AssertionError e) {
+      onViolation.accept(e);
+    }
   }
 
   /** Records a state that a peer has frozen, and may write to a snapshot. */
@@ -143,12 +160,12 @@ final class StateOracle {
   <S> void snapshotRead(PeerId peer, LogIndex last, S state, SnapshotFormat<S> format) {
     var before = snapshotStates.get(last);
     if (before != null && !areEqual(before, state, format)) {
-      readDifferently(peer, last, before, state, "");
+      readDifferently(peer, last, before, state);
     }
   }
 
   /** Reports a snapshot that was read as another state than the written one. */
-  void readDifferently(PeerId peer, LogIndex last, Object written, Object read, String details) {
+  private void readDifferently(PeerId peer, LogIndex last, Object written, Object read) {
     var shown = textsAroundDifference(written, read);
     onViolation.accept(
         new StateDivergence(
@@ -158,7 +175,7 @@ final class StateOracle {
                     shown[0],
                     peer,
                     shown[1],
-                    "reading a snapshot must return the state that was written." + details)));
+                    "reading a snapshot must return the state that was written.")));
   }
 
   /**
@@ -176,7 +193,7 @@ final class StateOracle {
           ? digest.equals(format.digest((S) one, MAX_STATE_BYTES))
           : Arrays.equals(bytes((S) one, format), bytes(other, format));
     } catch (IOException | RuntimeException e) {
-      reportUnwritable(other, e);
+      notRestorable(RoundTrip.notWritable(other, e));
       return true;
     }
   }

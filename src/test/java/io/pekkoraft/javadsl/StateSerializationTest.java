@@ -87,7 +87,7 @@ class StateSerializationTest {
     await(group.propose(new Replace(names, Optional.empty())));
 
     assertThatThrownBy(() -> await(group.admin().takeSnapshot(PEER, TIMEOUT)))
-        .hasMessageContaining("different state")
+        .hasMessageContaining("different value")
         .hasMessageContaining("Queue.names changes its order");
 
     await(group.admin().restartPeer(PEER));

@@ -25,6 +25,30 @@ final class SnapshotMutants {
                 "return count - oldest + 1;",
                 "return count - oldest;")),
         mutant(
+            "the round trip ignores the order of a collection that does not declare it",
+            "§7",
+            Story.ROUND_TRIP,
+            edit(
+                "internal/core/common/digest/IterationOrder.java",
+                "!IS_UNSPECIFIED.get(container.getClass()) || ",
+                "")),
+        mutant(
+            "the round trip accepts a second instance of a singleton",
+            "§7",
+            Story.ROUND_TRIP,
+            edit(
+                "internal/core/common/digest/ReadBackComparison.java",
+                "IS_SINGLETON.get(written.getClass()) &&",
+                "false &&")),
+        mutant(
+            "the round trip of a large state is repeated as often as that of a small one",
+            "§7",
+            Story.ROUND_TRIP_SCHEDULE,
+            edit(
+                "internal/core/raft/feature/roundtrip/StateRoundTrips.java",
+                "stateBytes = result.bytes();",
+                "")),
+        mutant(
             "the cleanup of old snapshots deletes a new one that the peer does not use yet",
             "§7",
             Story.SNAPSHOT_FILES,

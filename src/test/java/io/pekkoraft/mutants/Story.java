@@ -101,6 +101,8 @@ enum Story implements LongFunction<String> {
   STALLED_DISK(20, LeadershipStories::stalledDisk),
   SNAPSHOTS(100, SnapshotStories::snapshots),
   SNAPSHOT_FILES(1, new UnitTests("core.raft.persistence.SnapshotWriterTest")),
+  ROUND_TRIP(1, new UnitTests("core.common.digest.RoundTripTest")),
+  ROUND_TRIP_SCHEDULE(1, new UnitTests("core.raft.feature.roundtrip.StateRoundTripsTest")),
   RETAINED_ENTRIES(100, SnapshotStories::retainedEntries),
   SNAPSHOT_OVER_CONFLICT(20, SnapshotStories::snapshotOverConflict),
   SNAPSHOT_UNDER_LOAD(10, SnapshotStories::snapshotUnderLoad),

@@ -3,6 +3,7 @@ package io.pekkoraft.testkit;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.pekkoraft.CborSerializable;
 import io.pekkoraft.Command;
 import io.pekkoraft.CommandHandler;
 import io.pekkoraft.Query;
@@ -88,6 +89,24 @@ class ApplicationMistakesTest {
             cluster -> cluster.newClient().propose(new Mark("x")),
             cluster -> cluster.newGroupClient().propose(new Mark("x")),
             cluster -> cluster.read(cluster.awaitLeader(), new Count())));
+  }
+
+  private record Untyped(Object content) implements Command<Integer>, CborSerializable {}
+
+  @Test
+  @DisplayName("a command or result that serialization changes fails the run")
+  void changedValue() {
+    var change = "Untyped.content changes from Long to Integer";
+    assertThatThrownBy(
+            () ->
+                Simulation.of(() -> new ConstantResultMachine(0))
+                    .run(cluster -> cluster.replicate(new Untyped(5L), 3)))
+        .hasMessageContaining(change);
+    assertThatThrownBy(
+            () ->
+                Simulation.of(() -> new ConstantResultMachine(new Untyped(5L)))
+                    .run(cluster -> cluster.replicate(new Mark("x"), 3)))
+        .hasMessageContaining(change);
   }
 
   @Test

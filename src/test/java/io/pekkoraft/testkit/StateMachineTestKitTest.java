@@ -4,8 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.typesafe.config.ConfigFactory;
+import io.pekkoraft.CborSerializable;
 import io.pekkoraft.Command;
 import io.pekkoraft.CommandHandler;
+import io.pekkoraft.Query;
+import io.pekkoraft.QueryHandler;
 import io.pekkoraft.RaftException.CommandFailed;
 import io.pekkoraft.StateMachine;
 import io.pekkoraft.testkit.Alarms.Cancel;
@@ -13,7 +16,9 @@ import io.pekkoraft.testkit.Alarms.Receipt;
 import io.pekkoraft.testkit.Alarms.Start;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.List;
 import java.util.Map;
+import java.util.function.Function;
 import org.apache.pekko.Done;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
 import org.junit.jupiter.api.AfterAll;
@@ -82,6 +87,52 @@ class StateMachineTestKitTest {
     kit.run(new Start("a", 100, 0, 0));
     assertThatThrownBy(() -> kit.advance(Duration.ofSeconds(1))).isInstanceOf(CommandFailed.class);
     assertThat(kit.timers()).isEmpty();
+  }
+
+  record Untyped(Object content) implements Command<Object>, Query<Object>, CborSerializable {}
+
+  /** Puts a {@code Long}, which is read as an {@code Integer}, where a request tells it to. */
+  private static final class Careless extends StateMachine<Untyped> {
+    private static final Untyped CHANGING = new Untyped(5L);
+    private static final Untyped INTACT = new Untyped("intact");
+
+    @Override
+    public Untyped emptyState() {
+      return INTACT;
+    }
+
+    @Override
+    public CommandHandler<Untyped> commandHandler() {
+      return (context, state, command) -> {
+        var place = ((Untyped) command).content();
+        Function<String, Untyped> valueFor = name -> name.equals(place) ? CHANGING : INTACT;
+        return Effect()
+            .persist(valueFor.apply("state"))
+            .thenPublish(valueFor.apply("notification"))
+            .thenStartTimer("t", Duration.ofSeconds(1), valueFor.apply("timer"))
+            .thenReply(valueFor.apply("result"));
+      };
+    }
+
+    @Override
+    public QueryHandler<Untyped> queryHandler() {
+      return (state, query) -> ((Untyped) query).content().equals("result") ? CHANGING : INTACT;
+    }
+  }
+
+  @Test
+  @DisplayName("the state and each value must be the same after serialization, without a restart")
+  void roundTrips() {
+    var change = "Untyped.content changes from Long to Integer";
+    var kit = StateMachineTestKit.create(testKit.system(), new Careless());
+    kit.run(new Untyped("nowhere"));
+    for (var place : List.of(5L, "state", "notification", "timer", "result")) {
+      assertThatThrownBy(() -> kit.run(new Untyped(place)), "in %s", place)
+          .isInstanceOf(AssertionError.class)
+          .hasMessageContaining(change);
+    }
+    assertThatThrownBy(() -> kit.query(new Untyped(5L))).hasMessageContaining(change);
+    assertThatThrownBy(() -> kit.query(new Untyped("result"))).hasMessageContaining(change);
   }
 
   @Test

@@ -137,7 +137,7 @@ class StateOracleTest {
   void notSerializable() {
     assertThatThrownBy(
             runWithChaos(new NotSerializable(0), state -> new NotSerializable(state.number() + 1)))
-        .hasMessageContaining("A snapshot of the state can't be written")
+        .hasMessageContaining("NotSerializable can't be serialized")
         .hasMessageContaining("a record that implements CborSerializable");
   }
 
@@ -168,6 +168,29 @@ class StateOracleTest {
                           cluster.restart(cluster.awaitLeader());
                           cluster.runFor(Duration.ofSeconds(1));
                         }))
-        .hasMessageContaining("reading a snapshot must return the state that was written");
+        .hasMessageContaining("IncrementedOnRead.number changes to another Integer");
+  }
+
+  private interface Phase {}
+
+  private record Running(String worker) implements Phase {}
+
+  private record Jobs(Map<String, Phase> phases) implements CborSerializable {}
+
+  @Test
+  @DisplayName("a state that can't be read is reported without a snapshot, even if it is transient")
+  void unreadableForOneCommand() {
+    var empty = new Jobs(Map.of());
+    var busy = new Jobs(Map.of("a", new Running("w")));
+    var machine = new MachineFactory<>(empty, state -> state.equals(empty) ? busy : empty);
+    assertThatThrownBy(
+            () ->
+                Simulation.of(machine::create)
+                    .run(
+                        cluster -> {
+                          cluster.replicate(new Mark("start"), 3);
+                          cluster.replicate(new Mark("finish"), 3);
+                        }))
+        .hasMessageContainingAll("The state can't be restored", "at Jobs.phases[]");
   }
 }

@@ -60,7 +60,7 @@ public final class ClusterRaft implements Extension {
    * @return the group. The placement owns its peers, so it refuses to change members and to start
    *     or stop peers, and {@link RaftGroup#stop} does nothing
    * @throws IllegalArgumentException if the name is invalid or belongs to a plain group, or the
-   *     machine's state cannot be written to a snapshot
+   *     machine's state cannot be restored from a snapshot
    * @throws IllegalStateException if this node has initialized the name already, or its
    *     configuration includes none of these files
    */

@@ -2,11 +2,11 @@ package io.pekkoraft.internal.core.group;
 
 import io.pekkoraft.SnapshotFormat;
 import io.pekkoraft.StateMachine;
+import io.pekkoraft.internal.core.common.digest.RoundTripException;
 import io.pekkoraft.internal.core.common.util.ApplicationCode;
 import io.pekkoraft.internal.core.common.util.ApplicationCode.ApplicationFailure;
+import io.pekkoraft.internal.core.raft.persistence.TrialSnapshot;
 import io.pekkoraft.internal.core.raft.rules.snapshot.SnapshotException;
-import java.io.ByteArrayInputStream;
-import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
@@ -23,7 +23,7 @@ record GuardedSnapshotFormat<State>(SnapshotFormat<State> format) implements Sna
    * Returns the snapshot format of a state machine. The format is tested now with the empty state,
    * because otherwise a fault would show only at the first snapshot, which may be much later.
    *
-   * @throws IllegalArgumentException if the empty state cannot be written
+   * @throws IllegalArgumentException if the empty state does not survive serialization
    */
   static <S> GuardedSnapshotFormat<S> of(ActorSystem<?> system, StateMachine<S> machine) {
     var serialization = SerializationExtension.get(system);
@@ -31,50 +31,15 @@ record GuardedSnapshotFormat<State>(SnapshotFormat<State> format) implements Sna
         new GuardedSnapshotFormat<>(
             ApplicationCode.call(() -> machine.snapshotFormat(serialization)));
     var emptyState = format.freeze(ApplicationCode.call(machine::emptyState));
-    var written = new ByteArrayOutputStream();
     try {
-      format.write(emptyState, written);
-      logIfUnreadable(system, format, emptyState, written.toByteArray());
-    } catch (IOException | RuntimeException e) {
+      TrialSnapshot.verify(format, emptyState, Long.MAX_VALUE);
+    } catch (RoundTripException e) {
       throw new IllegalArgumentException(
-          "A snapshot of the state can't be written ("
-              + describe(e)
-              + "). Make "
-              + emptyState.getClass().getName()
-              + " a record that implements CborSerializable, bind a serializer to it, or let"
-              + " StateMachine.snapshotFormat return a format that can write it.",
-          e);
+          "The empty state can't be restored from a snapshot: " + e.getMessage(), e);
     } finally {
       format.release(emptyState);
     }
     return format;
-  }
-
-  /**
-   * Logs an error if the state cannot be read back. The peer may still start, because it never
-   * discards log entries for a snapshot that it cannot read back.
-   */
-  private static <S> void logIfUnreadable(
-      ActorSystem<?> system, SnapshotFormat<S> format, S emptyState, byte[] written) {
-    try {
-      format.verify(emptyState, new ByteArrayInputStream(written));
-    } catch (IOException | RuntimeException e) {
-      system
-          .log()
-          .error(
-              "A snapshot of the state class {} can be written, but not read back. While snapshots"
-                  + " fail, the Raft log grows, and commands are refused when the log reaches"
-                  + " pekko-raft.snapshots.max-log-size. Make sure that the state's serializer can"
-                  + " read the state and everything that it contains, or override"
-                  + " StateMachine.snapshotFormat. Cause: {}",
-              emptyState.getClass().getName(),
-              describe(e));
-    }
-  }
-
-  /** The message of an {@link ApplicationFailure} already names the original exception. */
-  private static String describe(Exception failure) {
-    return failure instanceof ApplicationFailure ? failure.getMessage() : failure.toString();
   }
 
   /**

@@ -234,7 +234,7 @@ public final class PeerFactory {
    * uses it. Call this before spawning the peer, so that errors reach the caller.
    *
    * @throws IllegalArgumentException if the name or a setting is invalid, or the state machine's
-   *     state cannot be written to a snapshot
+   *     empty state does not survive serialization
    * @throws WalException if the embedded journal cannot be opened
    */
   public static void validateAndOpenJournal(
@@ -247,7 +247,7 @@ public final class PeerFactory {
       DeletionMarker.of(group, settings).requireNoUnfinishedDeletion();
     }
     MetricsExtension.initialize(system);
-    GuardedSnapshotFormat.of(system, machine); // Throws if the empty state can't be written.
+    GuardedSnapshotFormat.of(system, machine); // Throws if the empty state does not survive.
     if (PeerStorage.usesEmbeddedJournal(settings)) {
       WalExtension.open(system);
     }

@@ -41,6 +41,8 @@ record Redaction(boolean isActive) {
           "could not take or install a snapshot",
           Kind.NOTIFICATION_LOST,
           "has lost a notification",
+          Kind.STATE_NOT_SERIALIZABLE,
+          "can't take snapshots, because its state does not survive serialization",
           Kind.DATA_DAMAGED,
           "A node has damaged data.",
           Kind.FILES_OUTVOTED,

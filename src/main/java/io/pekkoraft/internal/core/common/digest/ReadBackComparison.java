@@ -6,6 +6,7 @@ import io.pekkoraft.internal.core.common.digest.Shape.Container;
 import io.pekkoraft.internal.core.common.digest.Shape.Opaque;
 import io.pekkoraft.internal.core.common.digest.Shape.Scalar;
 import io.pekkoraft.internal.core.common.pekko.JacksonSerializers;
+import java.lang.reflect.Modifier;
 import java.net.URL;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -17,6 +18,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.stream.Stream;
 import org.apache.pekko.serialization.Serializer;
 import org.jspecify.annotations.Nullable;
 
@@ -41,6 +43,25 @@ public final class ReadBackComparison {
           } catch (NoSuchMethodException e) {
             throw new IllegalStateException(e);
           }
+        }
+      };
+
+  /**
+   * The classes whose instances an application compares by identity: the objects of Scala and
+   * Kotlin, Java's usual singletons, and the simple cases of a Scala 3 enum, which share one class.
+   */
+  private static final ClassValue<Boolean> IS_SINGLETON =
+      new ClassValue<>() {
+        @Override
+        protected Boolean computeValue(Class<?> type) {
+          var hasNoOtherInstance =
+              Stream.of(type.getDeclaredConstructors())
+                  .allMatch(
+                      it -> Modifier.isPrivate(it.getModifiers()) && it.getParameterCount() == 0);
+          return holdsItself(type, "MODULE$")
+              || holdsItself(type, "INSTANCE") && hasNoOtherInstance
+              || Stream.of(type.getInterfaces())
+                  .anyMatch(it -> it.getName().equals("scala.runtime.EnumValue"));
         }
       };
 
@@ -82,7 +103,14 @@ public final class ReadBackComparison {
     var copy = Shape.of(read, serializers);
     if (shape instanceof Container container) {
       return copy instanceof Container other && container.family() == other.family()
-          ? lostBehavior(written, read).or(() -> compareElements(container, other))
+          ? lostBehavior(written, read)
+              .or(() -> compareElements(container, other))
+              .or(() -> lostOrder(written, container, read, other))
+          : otherType(written, read);
+    }
+    if (IS_SINGLETON.get(written.getClass()) && !written.equals(read)) {
+      return written.getClass() == read.getClass()
+          ? Optional.of(" changes from the singleton " + typeOf(written) + " to another instance")
           : otherType(written, read);
     }
     if (shape instanceof Composite composite) {
@@ -117,6 +145,36 @@ public final class ReadBackComparison {
     return Shape.hasDefault(written) && !Shape.hasDefault(read)
         ? Optional.of(" loses its default value")
         : Optional.empty();
+  }
+
+  /**
+   * Finds a copy that will not keep the order of the original, even if its present elements happen
+   * to be in that order. Otherwise the result of the check would depend on their hash codes.
+   *
+   * <p>The JDK's collections are copied by a handler that changes them, so only their present order
+   * matters. The class of a persistent collection, such as Scala's, also places all later elements.
+   */
+  private static Optional<String> lostOrder(
+      Object written, Container original, Object read, Container copy) {
+    var placesLaterElements = !isOfJdk(written) && !isOfJdk(read);
+    var isLost =
+        original.isOrdered()
+                && !copy.isOrdered()
+                && (placesLaterElements || original.elements().size() > 1)
+            || placesLaterElements && Shape.isSorted(written) && !Shape.isSorted(read);
+    return isLost
+        ? otherType(written, read).map(change -> change + ", which does not keep its order")
+        : Optional.empty();
+  }
+
+  private static boolean holdsItself(Class<?> type, String staticField) {
+    return Stream.of(type.getDeclaredFields())
+        .filter(field -> Modifier.isStatic(field.getModifiers()) && field.getType() == type)
+        .anyMatch(field -> field.getName().equals(staticField));
+  }
+
+  private static boolean isOfJdk(Object value) {
+    return value.getClass().getName().startsWith("java.");
   }
 
   private Optional<String> compareParts(Composite written, Composite read) {
@@ -254,7 +312,11 @@ public final class ReadBackComparison {
   }
 
   private static String typeOf(@Nullable Object value) {
-    return value == null ? "null" : value.getClass().getSimpleName();
+    if (value == null) {
+      return "null";
+    }
+    var type = value.getClass();
+    return type.isAnonymousClass() ? type.getName() : type.getSimpleName();
   }
 
   private static Optional<String> at(String path, Optional<String> difference) {

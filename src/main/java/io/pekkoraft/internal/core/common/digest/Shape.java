@@ -3,6 +3,7 @@ package io.pekkoraft.internal.core.common.digest;
 import com.fasterxml.jackson.databind.JsonMappingException;
 import com.fasterxml.jackson.databind.SerializerProvider;
 import com.fasterxml.jackson.databind.ser.BeanPropertyWriter;
+import com.fasterxml.jackson.databind.ser.impl.UnknownSerializer;
 import com.fasterxml.jackson.databind.ser.std.BeanSerializerBase;
 import com.fasterxml.jackson.databind.util.ClassUtil;
 import java.util.AbstractMap;
@@ -10,13 +11,10 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collection;
 import java.util.Comparator;
-import java.util.LinkedHashMap;
-import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.PriorityQueue;
-import java.util.Queue;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.SortedSet;
@@ -130,9 +128,12 @@ sealed interface Shape {
 
   private static Shape ofProperties(Object value, SerializerProvider serializers) {
     try {
-      if (!(serializers.findValueSerializer(value.getClass(), null)
-          instanceof BeanSerializerBase bean)) {
-        return new Opaque();
+      var serializer = serializers.findValueSerializer(value.getClass(), null);
+      if (!(serializer instanceof BeanSerializerBase bean)) {
+        // Jackson uses UnknownSerializer for a class without properties.
+        return serializer instanceof UnknownSerializer
+            ? new Composite(value.getClass(), List.of(), false)
+            : new Opaque();
       }
       var parts = new ArrayList<Part>();
       for (var properties = bean.properties(); properties.hasNext(); ) {
@@ -147,19 +148,13 @@ sealed interface Shape {
   }
 
   private static boolean isOrdered(Object container) {
-    if (container instanceof Queue) {
-      return !container.getClass().getSimpleName().contains("Priority");
-    }
-    return container instanceof List
-        || container instanceof LinkedHashSet
-        || container instanceof SortedSet
-        || container instanceof LinkedHashMap
+    return IterationOrder.isSpecified(container);
+  }
+
+  static boolean isSorted(Object container) {
+    return container instanceof SortedSet
         || container instanceof SortedMap
-        || container instanceof scala.collection.Seq
-        || container instanceof scala.collection.SeqMap
-        || container instanceof scala.collection.SortedOps
-        || container instanceof scala.collection.immutable.ListSet
-        || container instanceof scala.collection.mutable.LinkedHashSet;
+        || container instanceof scala.collection.SortedOps;
   }
 
   /** Whether a sorted collection has another order than the natural one of its elements. */

@@ -48,6 +48,8 @@ import java.util.function.BiFunction;
  * @param subscriptionTimeout how long a subscription goes on while no peer serves it
  * @param lagThreshold the number of entries that a peer may be behind before it counts as lagging
  * @param stateCheckInterval how often the peers compare their states while commands arrive
+ * @param roundTripMaxBytes the largest state that a peer serializes and reads back between its
+ *     snapshots; zero for none
  * @param maxTimeoutExtension the factor by which a busy machine may extend the election timeout
  * @param restartBackoff the wait before a failed peer is restarted, or an entry is applied again
  * @param node the limits that apply to a whole actor system
@@ -77,6 +79,7 @@ public record InternalLimits(
     Duration subscriptionTimeout,
     long lagThreshold,
     Duration stateCheckInterval,
+    long roundTripMaxBytes,
     int maxTimeoutExtension,
     Backoff restartBackoff,
     NodeLimits node) {
@@ -181,6 +184,7 @@ public record InternalLimits(
         given.duration("notifications.timeout", Duration.ofSeconds(30)),
         given.number("monitoring.lag-threshold", 10_000),
         given.duration("monitoring.state-check.interval", Duration.ofMinutes(1)),
+        given.number("monitoring.round-trip.max-size", 8 * MIB),
         given.number("election-timeout.max-extension-factor", 8),
         new Backoff(
             given.duration("group.restart-backoff.min", Duration.ofMillis(200)),

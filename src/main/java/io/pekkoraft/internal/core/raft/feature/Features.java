@@ -13,6 +13,7 @@ import io.pekkoraft.internal.core.raft.feature.notification.NotificationPolls;
 import io.pekkoraft.internal.core.raft.feature.repair.DataLoss;
 import io.pekkoraft.internal.core.raft.feature.repair.FollowerRepair;
 import io.pekkoraft.internal.core.raft.feature.repair.LeaderRepairs;
+import io.pekkoraft.internal.core.raft.feature.roundtrip.StateRoundTrips;
 import io.pekkoraft.internal.core.raft.feature.timer.LeaderTimers;
 import io.pekkoraft.internal.core.raft.feature.version.LeaderVersion;
 import io.pekkoraft.internal.core.raft.feature.version.VersionMismatch;
@@ -37,6 +38,7 @@ public final class Features {
   private final DataLoss dataLoss;
   private final DiskStallDetector diskStall;
   private final ConsistencyCheck consistencyCheck;
+  private final StateRoundTrips roundTrips;
   private final NotificationPolls polls;
   private final VersionMismatch versionMismatch;
 
@@ -52,6 +54,8 @@ public final class Features {
     this.consistencyCheck =
         new ConsistencyCheck(
             context, state, peer.outbox(), peer.applier(), peer.snapshots().workers());
+    this.roundTrips =
+        new StateRoundTrips(context, peer.applier(), peer.snapshots(), peer.stateFault());
     this.versionMismatch = new VersionMismatch(state, peer.applier());
     this.polls =
         new NotificationPolls(
@@ -110,7 +114,8 @@ public final class Features {
 
   /** The features of the role come first, so their message handlers take precedence. */
   private PeerFeature withCommonFeatures(PeerFeature... ofRole) {
-    var common = Stream.of(dataLoss, diskStall, consistencyCheck, polls, versionMismatch);
+    var common =
+        Stream.of(dataLoss, diskStall, consistencyCheck, roundTrips, polls, versionMismatch);
     return new CombinedFeatures(Stream.concat(Stream.of(ofRole), common));
   }
 

@@ -15,6 +15,7 @@ import io.pekkoraft.internal.core.raft.peer.ApplyRetry;
 import io.pekkoraft.internal.core.raft.peer.PeerContext;
 import io.pekkoraft.internal.core.raft.peer.PeerSnapshots;
 import io.pekkoraft.internal.core.raft.peer.PeerState;
+import io.pekkoraft.internal.core.raft.peer.StateFault;
 import io.pekkoraft.internal.core.raft.persistence.DiskState;
 import io.pekkoraft.internal.core.raft.persistence.PeerEventWriter;
 import io.pekkoraft.internal.core.raft.rules.apply.Applier.FailedEntry;
@@ -36,18 +37,21 @@ public final class CommandAdmission {
   private final PeerEventWriter persistence;
   private final ApplyRetry applyRetry;
   private final PeerSnapshots snapshots;
+  private final StateFault stateFault;
 
   CommandAdmission(
       PeerContext context,
       PeerState state,
       PeerEventWriter persistence,
       ApplyRetry applyRetry,
-      PeerSnapshots snapshots) {
+      PeerSnapshots snapshots,
+      StateFault stateFault) {
     this.context = context;
     this.state = state;
     this.persistence = persistence;
     this.applyRetry = applyRetry;
     this.snapshots = snapshots;
+    this.stateFault = stateFault;
   }
 
   /**
@@ -63,7 +67,12 @@ public final class CommandAdmission {
     }
     requireOpen();
     requireCapacityForStagedBytes();
-    requireCapacityInLog();
+    try {
+      requireCapacityInLog();
+    } catch (Overloaded full) {
+      // Waiting for the next snapshot is in vain if the state can't be serialized.
+      throw stateFault.refusal(state.group()).map(RaftException.class::cast).orElse(full);
+    }
   }
 
   /** The error for requests while this leader cannot apply a committed entry. */

@@ -33,7 +33,12 @@ public record LeaderParts(
     var heartbeats = new Heartbeats(context, state, outbox, replicator);
     var admission =
         new CommandAdmission(
-            context, state, peer.persistence(), peer.applyRetry(), peer.snapshots());
+            context,
+            state,
+            peer.persistence(),
+            peer.applyRetry(),
+            peer.snapshots(),
+            peer.stateFault());
     var commands = new LeaderCommands(context, state, admission, applier.decoded(), replicator);
     var successors = new Successors(context, state, contact, replicator, heartbeats, whyUnfit);
     var transfer =

@@ -38,6 +38,7 @@ public final class Peer {
   private final ApplyRetry applyRetry;
   private final ApplyLoop applyLoop;
   private final PeerSnapshots snapshots;
+  private final StateFault stateFault;
 
   private final TransferReply transferReply = new TransferReply();
 
@@ -101,6 +102,7 @@ public final class Peer {
         new PeerSnapshots(
             context, state, persistence, applier, applyRetry, workers, recovered.snapshot());
 
+    this.stateFault = new StateFault(snapshots);
     this.applyLoop = new ApplyLoop(context, state, applier, applyRetry, snapshots);
     restored.ifPresent(
         loaded -> {
@@ -158,6 +160,10 @@ public final class Peer {
 
   public PeerSnapshots snapshots() {
     return snapshots;
+  }
+
+  public StateFault stateFault() {
+    return stateFault;
   }
 
   // Elections.

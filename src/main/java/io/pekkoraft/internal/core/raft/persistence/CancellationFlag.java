@@ -18,6 +18,10 @@ public final class CancellationFlag {
     isCancelled = true;
   }
 
+  boolean isCancelled() {
+    return isCancelled;
+  }
+
   private void throwIfCancelled() throws IOException {
     if (isCancelled) {
       throw new IOException(

@@ -3,6 +3,8 @@ package io.pekkoraft.internal.core.raft.persistence;
 import io.pekkoraft.LogIndex;
 import io.pekkoraft.SnapshotFormat;
 import io.pekkoraft.admin.LogPosition;
+import io.pekkoraft.internal.core.common.digest.RoundTrip;
+import io.pekkoraft.internal.core.common.digest.RoundTripException;
 import io.pekkoraft.internal.core.common.util.Bytes;
 import io.pekkoraft.internal.core.common.util.Causes;
 import io.pekkoraft.internal.core.raft.protocol.SelfMessage;
@@ -10,11 +12,14 @@ import io.pekkoraft.internal.core.raft.protocol.SnapshotProgress.Appended;
 import io.pekkoraft.internal.core.raft.protocol.SnapshotProgress.DataBehind;
 import io.pekkoraft.internal.core.raft.protocol.SnapshotProgress.Digested;
 import io.pekkoraft.internal.core.raft.protocol.SnapshotProgress.Loaded;
+import io.pekkoraft.internal.core.raft.protocol.SnapshotProgress.NotChecked;
 import io.pekkoraft.internal.core.raft.protocol.SnapshotProgress.NotLoaded;
 import io.pekkoraft.internal.core.raft.protocol.SnapshotProgress.NotReceived;
+import io.pekkoraft.internal.core.raft.protocol.SnapshotProgress.NotRestorable;
 import io.pekkoraft.internal.core.raft.protocol.SnapshotProgress.NotTaken;
 import io.pekkoraft.internal.core.raft.protocol.SnapshotProgress.Opened;
 import io.pekkoraft.internal.core.raft.protocol.SnapshotProgress.Received;
+import io.pekkoraft.internal.core.raft.protocol.SnapshotProgress.Restorable;
 import io.pekkoraft.internal.core.raft.protocol.SnapshotProgress.State;
 import io.pekkoraft.internal.core.raft.protocol.SnapshotProgress.Taken;
 import io.pekkoraft.internal.core.raft.rules.apply.Applier.CapturedState;
@@ -94,6 +99,14 @@ public final class SnapshotWriter extends AbstractBehavior<SnapshotWriter.Comman
   public record Digest(LogIndex index, Object state, long maxSize) implements Command {}
 
   /**
+   * Serializes the peer's own state in memory and reads it back, to learn whether a snapshot would
+   * succeed.
+   *
+   * @param maxSize the maximum size of the state in bytes; a larger state is not checked
+   */
+  public record Check(LogIndex index, Object state, long maxSize) implements Command {}
+
+  /**
    * Starts or resumes receiving a snapshot. Any other snapshot that is being received is aborted.
    */
   public record Open(Attempt attempt, SnapshotMeta meta) implements Command {}
@@ -163,6 +176,7 @@ public final class SnapshotWriter extends AbstractBehavior<SnapshotWriter.Comman
         .onMessage(Append.class, this::onAppend)
         .onMessage(Take.class, this::onTake)
         .onMessage(Digest.class, this::onDigest)
+        .onMessage(Check.class, this::onCheck)
         .onMessage(Open.class, this::onOpen)
         .onMessage(Finish.class, this::onFinish)
         .onMessage(Retain.class, this::onRetain)
@@ -210,8 +224,7 @@ public final class SnapshotWriter extends AbstractBehavior<SnapshotWriter.Comman
   private Behavior<Command> onTake(Take take) {
     var position = take.state().position();
     try (var writing = storage().write(position, take.configuration())) {
-      SnapshotContent.write(
-          take.state(), format, cancellationFlag.wrap(new SnapshotOutputStream(writing)));
+      write(take.state(), writing);
       diskState.ifPresent(DiskState::flush);
       var meta = writing.commit();
       verify(meta.id(), take.state().machineState());
@@ -222,6 +235,16 @@ public final class SnapshotWriter extends AbstractBehavior<SnapshotWriter.Comman
       release(take.state().machineState());
     }
     return this;
+  }
+
+  private void write(CapturedState state, SnapshotStorage.NewSnapshot file) throws IOException {
+    try {
+      SnapshotContent.write(state, format, cancellationFlag.wrap(new SnapshotOutputStream(file)));
+    } catch (IOException | RuntimeException e) {
+      reportIfCausedByState(
+          state.position().index(), RoundTrip.notWritable(state.machineState(), e));
+      throw e;
+    }
   }
 
   /**
@@ -251,11 +274,38 @@ public final class SnapshotWriter extends AbstractBehavior<SnapshotWriter.Comman
       SnapshotContent.verify(
           format, written, cancellationFlag.wrap(new SnapshotInputStream(reading)));
     } catch (IOException | RuntimeException e) {
+      reportIfCausedByState(id.position().index(), RoundTrip.notReadable(written, e));
       // Deletes the unreadable snapshot, unless the peer still needs a snapshot with the same id.
       deleteUnneeded();
       throw new SnapshotException(
           "the snapshot was written, but can't be read back: " + SnapshotException.reason(e), e);
     }
+  }
+
+  private Behavior<Command> onCheck(Check check) {
+    try {
+      var bytes = TrialSnapshot.verify(format, check.state(), check.maxSize());
+      peer.tell(bytes.isPresent() ? new Restorable(bytes.getAsLong()) : new NotChecked());
+    } catch (RoundTripException e) {
+      peer.tell(
+          isCausedByState(e) ? new NotRestorable(check.index(), e.getMessage()) : new NotChecked());
+    } finally {
+      release(check.state());
+    }
+    return this;
+  }
+
+  private void reportIfCausedByState(LogIndex index, RoundTripException failure) {
+    if (diskState.isEmpty() && !cancellationFlag.isCancelled() && isCausedByState(failure)) {
+      peer.tell(new NotRestorable(index, failure.getMessage()));
+    }
+  }
+
+  /** Returns false if the disk or the heap has failed, so that a later attempt may succeed. */
+  private static boolean isCausedByState(RoundTripException failure) {
+    return Causes.of(failure).stream()
+        .noneMatch(
+            cause -> cause instanceof SnapshotException || cause instanceof OutOfMemoryError);
   }
 
   /** Errors are only logged, because the digest is used only to detect state divergence. */

@@ -76,6 +76,18 @@ public sealed interface SnapshotProgress extends SelfMessage {
    */
   record Digested(LogIndex index, OptionalLong digest) implements SnapshotProgress {}
 
+  /** The peer's state has survived a round trip in memory, in which it took {@code bytes}. */
+  record Restorable(long bytes) implements SnapshotProgress {}
+
+  /**
+   * The peer's state after the entry at {@code index} does not survive serialization, as a round
+   * trip or a snapshot has shown.
+   */
+  record NotRestorable(LogIndex index, String reason) implements SnapshotProgress {}
+
+  /** The peer's state is too large for a round trip in memory. */
+  record NotChecked() implements SnapshotProgress {}
+
   /** The result of reading a chunk of a snapshot for a follower. */
   sealed interface ReadResult extends SnapshotProgress {
     ChunkRange range();

@@ -123,6 +123,7 @@ record PeerInspector(
   private List<Problem> failures() {
     var failures = new ArrayList<Problem>();
     peer.applyRetry().problem().ifPresent(failures::add);
+    peer.stateFault().problem().ifPresent(failures::add);
     peer.snapshots().failure().ifPresent(failures::add);
     features.polls().problem().ifPresent(failures::add);
     return failures;

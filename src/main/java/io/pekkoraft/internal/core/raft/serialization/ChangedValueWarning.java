@@ -1,12 +1,15 @@
 package io.pekkoraft.internal.core.raft.serialization;
 
-import io.pekkoraft.internal.core.common.digest.ReadBackComparison;
+import io.pekkoraft.internal.core.common.digest.RoundTrip;
+import io.pekkoraft.internal.core.common.digest.RoundTripException;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.apache.pekko.serialization.Serializer;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -24,26 +27,36 @@ final class ChangedValueWarning {
   /** How many values of each class were written; negative after the warning. */
   private final Map<Class<?>, AtomicLong> counts = new ConcurrentHashMap<>();
 
+  private volatile @Nullable Consumer<RoundTripException> listener;
+
+  /** Compares every value from now on, and reports each change instead of logging it. */
+  void reportAllTo(Consumer<RoundTripException> listener) {
+    this.listener = listener;
+  }
+
   void sample(Serializer serializer, Object written, Supplier<Object> readBack) {
+    var listener = this.listener;
+    if (listener != null) {
+      change(serializer, written, readBack).ifPresent(listener);
+      return;
+    }
     var count = counts.computeIfAbsent(written.getClass(), type -> new AtomicLong());
     if (Long.bitCount(count.incrementAndGet()) != 1) {
       return;
     }
-    var difference = difference(serializer, written, readBack);
-    if (difference.isPresent() && count.getAndSet(Long.MIN_VALUE) > 0) {
-      LOG.warn(
-          "Jackson changes values of {}: {}. Handlers and other nodes get the changed value. Change"
-              + " the type or the annotations of that property; see"
-              + " docs/guide/state-machines.md#values-that-jackson-changes",
-          written.getClass().getName(),
-          difference.get());
+    var change = change(serializer, written, readBack);
+    if (change.isPresent() && count.getAndSet(Long.MIN_VALUE) > 0) {
+      LOG.warn("Handlers and other nodes get a changed value. {}", change.get().getMessage());
     }
   }
 
-  private static Optional<String> difference(
+  private static Optional<RoundTripException> change(
       Serializer serializer, Object written, Supplier<Object> readBack) {
     try {
-      return ReadBackComparison.difference(serializer, written, readBack.get());
+      RoundTrip.requireSame(serializer, written, readBack.get());
+      return Optional.empty();
+    } catch (RoundTripException e) {
+      return Optional.of(e);
     } catch (Exception | LinkageError | StackOverflowError e) {
       return Optional.empty(); // The receiver reports a value that can't be read.
     }

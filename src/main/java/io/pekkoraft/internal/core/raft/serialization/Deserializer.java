@@ -1,12 +1,14 @@
 package io.pekkoraft.internal.core.raft.serialization;
 
 import com.fasterxml.jackson.databind.ObjectReader;
+import io.pekkoraft.internal.core.common.digest.RoundTripException;
 import io.pekkoraft.internal.core.common.pekko.JacksonSerializers;
 import io.pekkoraft.internal.core.common.util.ExtensionKey;
 import java.io.IOException;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.Consumer;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.actor.typed.Extension;
 import org.apache.pekko.actor.typed.javadsl.Adapter;
@@ -66,6 +68,14 @@ public final class Deserializer implements Extension {
     return serializer instanceof ManifestSerializer
         ? null
         : read(bytes, serializer.identifier(), manifest);
+  }
+
+  /**
+   * Compares every value that this actor system encodes with its copy, and passes each change to
+   * {@code listener}. The simulator uses this to fail a run, where a real node logs a warning.
+   */
+  public void reportChangedValuesTo(Consumer<RoundTripException> listener) {
+    changedValues.reportAllTo(listener);
   }
 
   /** See {@link ChangedValueWarning}. */

@@ -11,11 +11,14 @@ import io.pekkoraft.internal.core.common.util.Bytes;
 import io.pekkoraft.internal.core.raft.protocol.SelfMessage;
 import io.pekkoraft.internal.core.raft.protocol.SnapshotProgress.Appended;
 import io.pekkoraft.internal.core.raft.protocol.SnapshotProgress.Loaded;
+import io.pekkoraft.internal.core.raft.protocol.SnapshotProgress.NotChecked;
 import io.pekkoraft.internal.core.raft.protocol.SnapshotProgress.NotLoaded;
 import io.pekkoraft.internal.core.raft.protocol.SnapshotProgress.NotReceived;
+import io.pekkoraft.internal.core.raft.protocol.SnapshotProgress.NotRestorable;
 import io.pekkoraft.internal.core.raft.protocol.SnapshotProgress.NotTaken;
 import io.pekkoraft.internal.core.raft.protocol.SnapshotProgress.Opened;
 import io.pekkoraft.internal.core.raft.protocol.SnapshotProgress.Received;
+import io.pekkoraft.internal.core.raft.protocol.SnapshotProgress.Restorable;
 import io.pekkoraft.internal.core.raft.protocol.SnapshotProgress.Taken;
 import io.pekkoraft.internal.core.raft.rules.apply.Applier.CapturedState;
 import io.pekkoraft.internal.core.raft.rules.apply.RuntimeState;
@@ -184,6 +187,7 @@ class SnapshotWriterTest {
   @DisplayName("a snapshot that can't be written leaves no file, and the peer is notified")
   void failedWriteLeavesNoFile() throws IOException {
     writer.run(takeRequest(5, "unwritable"));
+    assertThat(peer.receiveMessage()).isInstanceOf(NotRestorable.class);
     assertThat(peer.receiveMessage())
         .isInstanceOfSatisfying(
             NotTaken.class,
@@ -199,6 +203,7 @@ class SnapshotWriterTest {
     takeSnapshot(4, "before");
     writer.run(takeRequest(5, "unreadable"));
 
+    assertThat(peer.receiveMessage()).isInstanceOf(NotRestorable.class);
     assertThat(((NotTaken) peer.receiveMessage()).reason()).contains("can't be read back");
     assertThat(committedIndexes()).containsExactly(4L);
   }
@@ -212,8 +217,21 @@ class SnapshotWriterTest {
     format.isReadable = false;
     writer.run(takeRequest(5, "state"));
 
+    assertThat(peer.receiveMessage()).isInstanceOf(NotRestorable.class);
     assertThat(peer.receiveMessage()).isInstanceOf(NotTaken.class);
     assertThat(committedIndexes()).containsExactly(5L);
+  }
+
+  @Test
+  @DisplayName("a round trip tells whether a snapshot would succeed, and writes no file")
+  void roundTrip() throws IOException {
+    writer.run(new SnapshotWriter.Check(LogIndex.of(5), "state", 1000));
+    assertThat(peer.receiveMessage()).isInstanceOf(Restorable.class);
+    writer.run(new SnapshotWriter.Check(LogIndex.of(5), "unreadable", 1000));
+    assertThat(peer.receiveMessage()).isInstanceOf(NotRestorable.class);
+    writer.run(new SnapshotWriter.Check(LogIndex.of(5), "unreadable", 2));
+    assertThat(peer.receiveMessage()).isInstanceOf(NotChecked.class);
+    assertNoSnapshotFile();
   }
 
   @Test

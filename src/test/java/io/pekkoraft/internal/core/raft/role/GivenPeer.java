@@ -257,6 +257,7 @@ public final class GivenPeer {
                 ConfigFactory.parseString(settings)
                     // A follower sends only what the test causes.
                     .withFallback(ConfigFactory.parseString("reads.index-refresh = 0s"))
+                    .withFallback(ConfigFactory.parseString("monitoring.round-trip.max-size = 0"))
                     .withFallback(ConfigFactory.load("in-memory.conf").getConfig("pekko-raft")))),
         new Concatenation(),
         new TextCodec(),

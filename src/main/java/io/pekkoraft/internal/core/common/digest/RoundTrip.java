@@ -1,0 +1,161 @@
+package io.pekkoraft.internal.core.common.digest;
+
+import com.fasterxml.jackson.databind.JsonMappingException;
+import com.fasterxml.jackson.databind.exc.InvalidDefinitionException;
+import io.pekkoraft.internal.core.common.util.Causes;
+import java.io.NotSerializableException;
+import java.lang.reflect.Modifier;
+import java.lang.reflect.ParameterizedType;
+import java.lang.reflect.Type;
+import java.util.Collection;
+import java.util.LinkedHashSet;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Stream;
+import org.apache.pekko.serialization.Serializer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Checks that a state or a value is the same after it has been serialized and deserialized.
+ *
+ * <p>A serializer can write many values that it cannot read, or that it reads as something else.
+ * For example, Jackson writes a field whose type is an ordinary interface, but does not know which
+ * class to create when it reads that field. Without this check, such a mistake would show only when
+ * a peer restarts from a snapshot, perhaps weeks later.
+ *
+ * <p>The test kit, the simulator and real peers all use this class, so they reject the same values
+ * with the same message. {@link ReadBackComparison} decides whether two values are the same.
+ */
+public final class RoundTrip {
+  private static final String GUIDE = " See docs/guide/state-machines.md#serialization";
+
+  /** Exceptions of serializers may quote large parts of the data. */
+  private static final int MAX_CAUSE_LENGTH = 600;
+
+  private RoundTrip() {}
+
+  /**
+   * Compares a value with the copy that was read from its serialized form.
+   *
+   * @param serializer the serializer of {@code written}
+   * @throws RoundTripException if the copy differs
+   */
+  public static void requireSame(Serializer serializer, Object written, @Nullable Object read)
+      throws RoundTripException {
+    var difference = ReadBackComparison.difference(serializer, written, read);
+    if (difference.isPresent()) {
+      throw failure(written, "is read back as a different value: " + difference.get(), null);
+    }
+  }
+
+  /** Explains the exception with which a serializer or a format failed to write {@code value}. */
+  public static RoundTripException notWritable(Object value, Throwable cause) {
+    if (find(NotSerializableException.class, cause).isPresent()) {
+      return new RoundTripException(
+          value.getClass().getName()
+              + " can't be serialized: "
+              + describe(value, cause)
+              + ". Make it a record that implements CborSerializable, or bind a serializer to its"
+              + " class. For a state, you can also override StateMachine.snapshotFormat.",
+          cause);
+    }
+    return failure(value, "can't be serialized: " + describe(value, cause), cause);
+  }
+
+  /** Explains the exception with which a serializer or a format failed to read {@code value}. */
+  public static RoundTripException notReadable(Object value, Throwable cause) {
+    return find(RoundTripException.class, cause)
+        .orElseGet(
+            () ->
+                failure(
+                    value,
+                    "can be serialized, but not read back: " + describe(value, cause),
+                    cause));
+  }
+
+  private static RoundTripException failure(Object value, String what, @Nullable Throwable cause) {
+    var message = value.getClass().getName() + " " + what + ". " + adviceFor(value) + GUIDE;
+    return new RoundTripException(message, cause);
+  }
+
+  /** The usual corrections in the language in which the class of {@code value} is written. */
+  private static String adviceFor(Object value) {
+    var isKotlin =
+        Stream.of(value.getClass().getAnnotations())
+            .anyMatch(it -> it.annotationType().getName().equals("kotlin.Metadata"));
+    if (isKotlin) {
+      return "In Kotlin, add KotlinModule to pekko.serialization.jackson.jackson-modules. Use data"
+          + " classes, enum classes, and \"data object\" instead of \"object\". Declare an ordered"
+          + " set as LinkedHashSet, and avoid \"by lazy\" and kotlin.time.Duration.";
+    }
+    if (value instanceof scala.Product || value.getClass().getName().startsWith("scala.")) {
+      return "In Scala, use case classes. Replace an enum by a sealed trait of case classes with"
+          + " @JsonTypeInfo and @JsonSubTypes. Use String for the keys of a map, and java.lang.Long"
+          + " instead of Long inside an Option or a collection. Keep ordered elements in a Seq.";
+    }
+    return "Use records, sealed interfaces, enums and collections, and declare each property with"
+        + " its exact type, or add Jackson's annotations to it.";
+  }
+
+  /** The reason for a failure, after the path of the property if Jackson knows that. */
+  private static String describe(Object value, Throwable failure) {
+    var jackson = find(JsonMappingException.class, failure);
+    var reason =
+        jackson
+            .map(JsonMappingException::getOriginalMessage)
+            .orElseGet(() -> Causes.root(failure).toString());
+    var path = jackson.map(e -> pathOf(value, e)).orElse("");
+    return (path.isEmpty() ? "" : "at " + value.getClass().getSimpleName() + path + ": ")
+        + (reason.length() > MAX_CAUSE_LENGTH
+            ? reason.substring(0, MAX_CAUSE_LENGTH) + "…"
+            : reason);
+  }
+
+  /** A path such as {@code .jobs[].phase}. It omits the keys of maps, which are user data. */
+  private static String pathOf(Object value, JsonMappingException failure) {
+    var path = new StringBuilder();
+    for (var step : failure.getPath()) {
+      var isElement =
+          step.getFieldName() == null
+              || step.getFrom() instanceof Map
+              || step.getFrom() instanceof Collection
+              || step.getFrom() instanceof scala.collection.Iterable;
+      path.append(isElement ? "[]" : "." + step.getFieldName());
+    }
+    if (path.isEmpty() && failure instanceof InvalidDefinitionException e && e.getType() != null) {
+      // Jackson rejects some types before it reads any data, and then reports no path.
+      var rejected = e.getType().getRawClass();
+      return pathToType(value.getClass(), rejected, new LinkedHashSet<>()).orElse("");
+    }
+    return path.toString();
+  }
+
+  /** The path to the first field below {@code from} whose declared type mentions {@code wanted}. */
+  private static Optional<String> pathToType(Type from, Class<?> wanted, Set<Type> visited) {
+    if (from == wanted) {
+      return Optional.of("");
+    } else if (!visited.add(from)) {
+      return Optional.empty();
+    } else if (from instanceof ParameterizedType generic) {
+      return Stream.concat(
+              Stream.of(generic.getRawType()), Stream.of(generic.getActualTypeArguments()))
+          .flatMap(type -> pathToType(type, wanted, visited).stream())
+          .findFirst();
+    } else if (from instanceof Class<?> type && type.getClassLoader() != null) {
+      for (var field : type.getDeclaredFields()) {
+        if (!Modifier.isStatic(field.getModifiers())) {
+          var rest = pathToType(field.getGenericType(), wanted, visited);
+          if (rest.isPresent()) {
+            return Optional.of("." + field.getName() + rest.get());
+          }
+        }
+      }
+    }
+    return Optional.empty();
+  }
+
+  private static <E> Optional<E> find(Class<E> type, Throwable failure) {
+    return Causes.of(failure).stream().filter(type::isInstance).map(type::cast).findFirst();
+  }
+}

@@ -1,0 +1,142 @@
+package io.pekkoraft.internal.core.raft.feature.roundtrip;
+
+import io.pekkoraft.LogIndex;
+import io.pekkoraft.internal.core.raft.peer.PeerContext;
+import io.pekkoraft.internal.core.raft.peer.PeerFeature;
+import io.pekkoraft.internal.core.raft.peer.PeerSnapshots;
+import io.pekkoraft.internal.core.raft.peer.StateFault;
+import io.pekkoraft.internal.core.raft.persistence.SnapshotWriter;
+import io.pekkoraft.internal.core.raft.protocol.PeerMessage;
+import io.pekkoraft.internal.core.raft.protocol.SnapshotProgress.NotChecked;
+import io.pekkoraft.internal.core.raft.protocol.SnapshotProgress.NotRestorable;
+import io.pekkoraft.internal.core.raft.protocol.SnapshotProgress.Restorable;
+import io.pekkoraft.internal.core.raft.rules.apply.Applier;
+import io.pekkoraft.internal.core.raft.rules.apply.Applier.Outcome;
+import io.pekkoraft.internal.core.raft.rules.log.LogEntry;
+import java.time.Duration;
+import org.slf4j.event.Level;
+
+/**
+ * Checks early that a peer could restore its state from a snapshot.
+ *
+ * <p>Each snapshot is verified, but the first one may be taken only after tens of thousands of
+ * commands. A developer would then learn of an unreadable field in production. So the peer lets its
+ * {@link SnapshotWriter} make a round trip in memory after the first command, and again whenever
+ * the state has changed and a pause has passed. The pause doubles with each check up to a minute,
+ * and is longer for a large state, so that the checks take about 1% of one processor at most.
+ *
+ * <p>A state of more than 8 MiB is not checked here, because a copy would take too much time and
+ * memory. Its snapshots check it. The event store's groups are not checked either, because their
+ * state has no classes of the application.
+ */
+public final class StateRoundTrips implements PeerFeature {
+  private static final long FIRST_PAUSE_NANOS = Duration.ofMillis(10).toNanos();
+  private static final long MAX_PAUSE_NANOS = Duration.ofMinutes(1).toNanos();
+
+  /** The minimum pause for each byte of the state: 10 s for a state of 1 MB. */
+  private static final long PAUSE_NANOS_PER_BYTE = 10_000;
+
+  private final PeerContext context;
+  private final Applier<?> applier;
+  private final PeerSnapshots snapshots;
+  private final StateFault fault;
+  private final long maxBytes;
+
+  private boolean isEnabled;
+  private boolean isChecking;
+
+  /** Whether a command has been applied since the last check began. */
+  private boolean hasChanged;
+
+  private long pauseNanos = FIRST_PAUSE_NANOS;
+  private long notBeforeNanos;
+
+  /** The size of the last state that passed the check. */
+  private long stateBytes;
+
+  public StateRoundTrips(
+      PeerContext context, Applier<?> applier, PeerSnapshots snapshots, StateFault fault) {
+    this.context = context;
+    this.applier = applier;
+    this.snapshots = snapshots;
+    this.fault = fault;
+    this.maxBytes = context.settings().limits().roundTripMaxBytes();
+    this.isEnabled = maxBytes > 0 && context.diskState().isEmpty();
+    this.notBeforeNanos = context.nanoTime();
+  }
+
+  @Override
+  public void addHandlers(Handlers handlers) {
+    handlers.add(Restorable.class, this::onRestorable);
+    handlers.add(NotRestorable.class, this::onNotRestorable);
+    handlers.add(NotChecked.class, result -> isEnabled = false);
+  }
+
+  @Override
+  public void onApplied(LogIndex index, LogEntry entry, Outcome outcome) {
+    hasChanged |=
+        entry.kind() == LogEntry.Kind.COMMAND
+            || entry.kind() == LogEntry.Kind.SESSION_COMMAND
+            || entry.kind() == LogEntry.Kind.TIMER;
+  }
+
+  @Override
+  public void onStateChanged() {
+    checkIfDue();
+  }
+
+  // If no further command arrives, the heartbeats start the check that had to wait for the pause.
+
+  @Override
+  public void onHeartbeat() {
+    checkIfDue();
+  }
+
+  @Override
+  public void onPeerMessage(PeerMessage message) {
+    checkIfDue();
+  }
+
+  private void checkIfDue() {
+    if (!isEnabled || !hasChanged || isChecking || context.nanoTime() - notBeforeNanos < 0) {
+      return;
+    }
+    hasChanged = false;
+    if (snapshots.inEffect().filter(meta -> meta.length() > maxBytes).isPresent()) {
+      startPause();
+      return;
+    }
+    try {
+      var frozen = context.format().freeze(applier.machineState());
+      var check = new SnapshotWriter.Check(applier.lastApplied(), frozen, maxBytes);
+      snapshots.workers().writer().tell(check);
+      isChecking = true;
+    } catch (RuntimeException e) {
+      onNotRestorable(
+          new NotRestorable(
+              applier.lastApplied(), "SnapshotFormat.freeze threw " + e.getMessage()));
+    }
+  }
+
+  private void onRestorable(Restorable result) {
+    stateBytes = result.bytes();
+    fault.clear();
+    startPause();
+  }
+
+  /** The writer also sends this message when a snapshot has failed because of the state. */
+  private void onNotRestorable(NotRestorable result) {
+    var wasKnown = fault.problem().isPresent();
+    fault.found(result.index(), result.reason());
+    if (!wasKnown) {
+      fault.problem().ifPresent(it -> context.peerEventLog().log(Level.ERROR, "{}", it));
+    }
+    startPause();
+  }
+
+  private void startPause() {
+    isChecking = false;
+    notBeforeNanos = context.nanoTime() + Math.max(pauseNanos, stateBytes * PAUSE_NANOS_PER_BYTE);
+    pauseNanos = Math.min(2 * pauseNanos, MAX_PAUSE_NANOS);
+  }
+}

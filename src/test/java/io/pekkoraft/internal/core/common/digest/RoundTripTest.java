@@ -1,0 +1,206 @@
+package io.pekkoraft.internal.core.common.digest;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.pekkoraft.CborSerializable;
+import io.pekkoraft.SnapshotFormat;
+import io.pekkoraft.internal.core.raft.persistence.TrialSnapshot;
+import java.time.DayOfWeek;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.EnumSet;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CopyOnWriteArraySet;
+import java.util.function.Function;
+import java.util.stream.Collectors;
+import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
+import org.apache.pekko.serialization.Serialization;
+import org.apache.pekko.serialization.SerializationExtension;
+import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.DisplayName;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestInstance;
+import org.pcollections.HashTreePMap;
+import org.pcollections.HashTreePSet;
+import org.pcollections.OrderedPMap;
+import org.pcollections.OrderedPSet;
+import org.pcollections.TreePMap;
+import scala.Tuple2;
+
+@TestInstance(TestInstance.Lifecycle.PER_CLASS)
+class RoundTripTest {
+  private static final List<String> NAMES = List.of("zoe", "max", "ann", "bob");
+  private static final Map<String, String> BY_NAME =
+      NAMES.stream().collect(Collectors.toMap(Function.identity(), Function.identity()));
+
+  @AutoClose("shutdownTestKit")
+  private final ActorTestKit kit = ActorTestKit.create();
+
+  private final Serialization serialization = SerializationExtension.get(kit.system());
+
+  interface Phase {}
+
+  record Running(String worker) implements Phase {}
+
+  record Job(Phase phase) {}
+
+  record Jobs(Map<String, Job> jobs) implements CborSerializable {}
+
+  record Point(int x, int y) {}
+
+  record Board(Map<Point, String> pieces) {}
+
+  record Game(Board board) implements CborSerializable {}
+
+  record Holder(Object content) implements CborSerializable {}
+
+  /** The form in which Kotlin compiles {@code object Rejected}. */
+  static final class Rejected {
+    static final Rejected INSTANCE = new Rejected();
+
+    private Rejected() {}
+  }
+
+  record Sale(Rejected outcome) implements CborSerializable {}
+
+  /** An ordinary class without {@code equals}, which happens to have a constant. */
+  static final class Tally implements CborSerializable {
+    static final Tally EMPTY = new Tally();
+
+    long count;
+  }
+
+  @Test
+  @DisplayName("the error for an unreadable state names the class and the property, but no key")
+  void unreadable() {
+    assertThatThrownBy(() -> roundTrip(new Jobs(Map.of("secret", new Job(new Running("w"))))))
+        .hasMessageContainingAll(Jobs.class.getName(), "at Jobs.jobs[].phase", "sealed interfaces")
+        .hasMessageNotContaining("secret");
+  }
+
+  @Test
+  @DisplayName("the error names the property of a type that Jackson rejects before it reads data")
+  void rejectedType() {
+    assertThatThrownBy(() -> roundTrip(new Game(new Board(Map.of()))))
+        .hasMessageContaining("at Game.board.pieces");
+  }
+
+  @Test
+  @DisplayName("a state above the limit is not verified")
+  void limit() throws Exception {
+    var format = SnapshotFormat.serialized(serialization);
+    assertThat(TrialSnapshot.verify(format, new Holder(5L), 10)).isEmpty();
+    assertThat(TrialSnapshot.verify(format, new Holder("intact"), 1000)).isPresent();
+  }
+
+  @Test
+  @DisplayName("a singleton that comes back as a second instance is rejected")
+  void singleton() throws Exception {
+    assertThatThrownBy(() -> roundTrip(new Sale(Rejected.INSTANCE)))
+        .hasMessageContaining(
+            "Sale.outcome changes from the singleton Rejected to another instance");
+    assertThat(roundTrip(Tally.EMPTY)).isPresent();
+  }
+
+  @Test
+  @DisplayName("a value of Scala gets advice for Scala")
+  void scalaAdvice() {
+    var failure = RoundTrip.notReadable(new Tuple2<>(1, 2), new IllegalStateException());
+    assertThat(failure).hasMessageContaining("In Scala");
+  }
+
+  @Test
+  @DisplayName("a changed order is found in any collection that may have an order")
+  void changedOrder() {
+    for (var set :
+        List.<Set<?>>of(
+            new LinkedHashSet<>(NAMES),
+            Collections.unmodifiableSet(new LinkedHashSet<>(NAMES)),
+            new TreeMap<>(BY_NAME).keySet(),
+            new CopyOnWriteArraySet<>(NAMES),
+            EnumSet.allOf(DayOfWeek.class),
+            OrderedPSet.from(NAMES))) {
+      assertThat(difference(set, reversed(set)))
+          .as(set.getClass().getName())
+          .contains("Holder.content changes its order");
+    }
+    for (var map :
+        List.of(Collections.unmodifiableMap(new TreeMap<>(BY_NAME)), OrderedPMap.from(BY_NAME))) {
+      assertThat(difference(map, reversed(map)))
+          .as(map.getClass().getName())
+          .contains("Holder.content.keySet() changes its order");
+    }
+  }
+
+  @Test
+  @DisplayName("a collection whose order is unspecified may come back in any order")
+  void unspecifiedOrder() {
+    for (var set :
+        List.<Set<?>>of(
+            new HashSet<>(NAMES),
+            Set.copyOf(NAMES),
+            Set.of("a", "b"),
+            Collections.unmodifiableSet(new HashSet<>(NAMES)),
+            BY_NAME.keySet(),
+            Map.copyOf(BY_NAME).keySet(),
+            HashTreePSet.from(NAMES))) {
+      assertThat(difference(set, reversed(set))).as(set.getClass().getName()).isEmpty();
+    }
+    for (var map :
+        List.of(
+            new HashMap<>(BY_NAME),
+            Map.copyOf(BY_NAME),
+            new ConcurrentHashMap<>(BY_NAME),
+            Collections.unmodifiableMap(BY_NAME),
+            HashTreePMap.from(BY_NAME))) {
+      assertThat(difference(map, reversed(map))).as(map.getClass().getName()).isEmpty();
+    }
+  }
+
+  @Test
+  @DisplayName("a copy that can't keep the order is rejected, even if its order is still the same")
+  void lostOrder() {
+    assertThat(difference(new LinkedHashSet<>(List.of(1, 2)), new HashSet<>(List.of(1, 2))))
+        .contains(
+            "Holder.content changes from LinkedHashSet to HashSet, which does not keep its order");
+    assertThat(difference(TreePMap.<String, String>empty(), OrderedPMap.empty())).isPresent();
+    assertThat(difference(OrderedPMap.empty(), HashTreePMap.empty())).isPresent();
+
+    var sorted = new TreeMap<>(BY_NAME);
+    assertThat(difference(sorted, new LinkedHashMap<>(sorted))).isEmpty();
+    assertThat(difference(Collections.singleton("a"), new HashSet<>(Set.of("a")))).isEmpty();
+  }
+
+  private static <T> Set<T> reversed(Set<T> set) {
+    var elements = new ArrayList<>(set);
+    Collections.reverse(elements);
+    return new LinkedHashSet<>(elements);
+  }
+
+  private static Map<String, String> reversed(Map<String, String> map) {
+    var reversed = new LinkedHashMap<String, String>();
+    reversed(map.keySet()).forEach(key -> reversed.put(key, map.get(key)));
+    return reversed;
+  }
+
+  private Optional<String> difference(Object written, Object read) {
+    var holder = new Holder(written);
+    return ReadBackComparison.difference(
+        serialization.findSerializerFor(holder), holder, new Holder(read));
+  }
+
+  private OptionalLong roundTrip(Object state) throws RoundTripException {
+    return TrialSnapshot.verify(SnapshotFormat.serialized(serialization), state, Long.MAX_VALUE);
+  }
+}
