@@ -144,4 +144,33 @@ class ClusterRaftTest {
     assertThat(await(anew.read(new Get()))).isZero();
     assertThat(await(anew.admin().leader()).orElseThrow().term()).isGreaterThan(lastTerm);
   }
+
+  @Test
+  @DisplayName("a deleted group forms again on a node that was down during the deletion")
+  void nodeMissesDeletion() throws Exception {
+    var group = List.of(init("n1"), init("n2"), init("n3")).get(0);
+    nodes.initAll();
+    awaitHealthyOn("n1", "n1", "n2", "n3");
+    await(group.propose(new Add(1)));
+    nodes.stop("n3");
+    await(ClusterRaft.get(nodes.system("n1")).deleteInUse(NAME));
+    for (var node : List.of("n1", "n2")) {
+      awaitValue(
+          () -> WalExtension.stored(nodes.system(node)).keySet().toString(),
+          it -> !it.contains(NAME));
+    }
+
+    // The others are down, so that n3 calls init before it can learn of the deletion.
+    nodes.stop("n1");
+    nodes.stop("n2");
+    nodes.start("n3");
+    var anew = init("n3");
+    for (var node : List.of("n1", "n2")) {
+      nodes.start(node);
+      init(node);
+    }
+
+    awaitHealthyOn("n1", "n1", "n2", "n3");
+    assertThat(await(anew.read(new Get()))).isZero();
+  }
 }

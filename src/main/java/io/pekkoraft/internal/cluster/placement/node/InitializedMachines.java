@@ -3,8 +3,10 @@ package io.pekkoraft.internal.cluster.placement.node;
 import io.pekkoraft.StateMachine;
 import io.pekkoraft.internal.core.common.settings.PeerSettings;
 import java.util.Optional;
+import java.util.Set;
 import java.util.SortedSet;
 import java.util.TreeSet;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentNavigableMap;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.function.Supplier;
@@ -12,6 +14,9 @@ import java.util.function.Supplier;
 /** The state machines that the application has initialized on this node, by name. Thread-safe. */
 public final class InitializedMachines {
   private final ConcurrentNavigableMap<String, Machine> machines = new ConcurrentSkipListMap<>();
+
+  /** The machines whose group has existed at some time since they were initialized. */
+  private final Set<String> withGroup = ConcurrentHashMap.newKeySet();
 
   /**
    * @param factory creates the state machine of a peer
@@ -33,7 +38,28 @@ public final class InitializedMachines {
 
   /** Gives up a machine whose group is deleted. */
   public void remove(String name) {
+    withGroup.remove(name);
     machines.remove(name);
+  }
+
+  /** Records the machine groups that exist according to a placement table that is up to date. */
+  void recordExisting(Set<String> groups) {
+    machines.keySet().stream().filter(groups::contains).forEach(withGroup::add);
+  }
+
+  /**
+   * Handles the news that a group has been deleted. The node gives up the machine, because the
+   * group would otherwise be founded again at once.
+   *
+   * <p>The news may be older than the call of {@code ClusterRaft.init}, for example if this node
+   * was down during the deletion and has restarted with its saved table. That call asks for a new
+   * group, so the node keeps a machine that it has never {@linkplain #recordExisting seen with a
+   * group}.
+   */
+  void onGroupDeleted(String name) {
+    if (withGroup.contains(name)) {
+      remove(name);
+    }
   }
 
   public Optional<Machine> find(String name) {

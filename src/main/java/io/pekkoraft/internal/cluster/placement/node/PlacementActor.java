@@ -317,6 +317,9 @@ public final class PlacementActor extends AbstractBehavior<PlacementActor.Messag
       checkDataDir(members, configured);
       updateNodes(members);
     }
+    table
+        .filter(current -> isTableUpToDate())
+        .ifPresent(current -> known.machines().recordExisting(current.machines().keySet()));
     gossip.update(nodes.self(), table);
     known.setDirectory(nodes);
     updateContacts(members);
@@ -461,6 +464,18 @@ public final class PlacementActor extends AbstractBehavior<PlacementActor.Messag
     return table.map(TableSummary::of).orElse(TableSummary.NONE);
   }
 
+  /**
+   * Whether the leader of the placement group has no newer table than this node. A node without a
+   * data directory has no saved table that could be outdated, and need not be in contact with that
+   * leader.
+   */
+  private boolean isTableUpToDate() {
+    return setup.ownDataDir().isEmpty()
+        || nodes.sharingTable().stream()
+            .filter(report -> report.ledGroups().contains(PlacementTable.GROUP))
+            .anyMatch(leader -> !leader.table().supersedes(tableSummary()));
+  }
+
   private CompletionStage<?> storeTable(PlacementTable next) {
     return new PlacementGroup(setup.groups()).store(next).thenAccept(tableReceiver());
   }
@@ -518,7 +533,7 @@ public final class PlacementActor extends AbstractBehavior<PlacementActor.Messag
     table.filter(before -> before.id().equals(next.id())).stream()
         .flatMap(before -> before.machines().keySet().stream())
         .filter(name -> !next.isMachineGroup(name))
-        .forEach(known.machines()::remove); // Otherwise the deleted group would be founded again.
+        .forEach(known.machines()::onGroupDeleted);
     table = Optional.of(next);
     ledGroups.retainAll(next.groups().keySet()); // A leader that is stopped reports no new role.
     return true;
