@@ -9,6 +9,7 @@ import io.pekkoraft.internal.recovery.backup.MachineCopies;
 import io.pekkoraft.internal.recovery.backup.SavedMachines;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.IntConsumer;
@@ -22,8 +23,9 @@ import java.util.stream.LongStream;
  * the newest set that is not after its time, or else the snapshots in its base backup.
  *
  * <p>The catalog does not list the sets, because a week has two thousand. They are numbered in the
- * folder of their generation, and expire with it. The methods block, and throw a {@link
- * BackupException}.
+ * folder of their generation, and expire with it. For an unchanged group, a set refers to an
+ * earlier set of the same generation, so a snapshot never expires before the sets that need it. The
+ * methods block, and throw a {@link BackupException}.
  */
 record ArchivedMachines(Archive archive) {
   /** The file with the number of the newest segment when the set was taken. It needs no clock. */
@@ -123,9 +125,13 @@ record ArchivedMachines(Archive archive) {
 
   /** Compares the files of all complete sets of a generation with their checksums. */
   void verify(Generation generation) {
+    var referenced = new HashSet<String>();
     for (var folder : foldersOf(generation)) {
-      if (archive.has(folder + BackupDirectory.CHECKSUMS)) {
-        new BackupDirectory(archive.store(), folder).verifyFiles(size -> {});
+      // A set to which a later one refers was complete, so its checksums must not be missing.
+      if (referenced.contains(folder) || archive.has(folder + BackupDirectory.CHECKSUMS)) {
+        var set = new BackupDirectory(archive.store(), folder);
+        set.verifyFiles(size -> {});
+        referenced.addAll(set.referencedFolders());
       }
     }
   }

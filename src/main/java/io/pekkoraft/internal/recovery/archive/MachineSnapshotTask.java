@@ -10,9 +10,11 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
+import java.util.TreeMap;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
@@ -23,6 +25,10 @@ import java.util.function.IntConsumer;
  * {@code archive.machine-interval}. A new generation gets one at once, and so does a new or deleted
  * group. A failed upload is repeated in the next run. It is a job of its own, because a base backup
  * may take hours. A run fails as long as the archive lacks a current snapshot of a group.
+ *
+ * <p>A set has the snapshots of only those groups whose log has grown since their last upload. For
+ * each other group, it names the earlier set that has the snapshot. Otherwise the renewals of one
+ * lock would make the archiver upload an idle machine of 300 MB every 5 minutes.
  */
 final class MachineSnapshotTask implements Job {
   private final ArchivedMachines archived;
@@ -53,14 +59,16 @@ final class MachineSnapshotTask implements Job {
   private final List<CompletableFuture<Optional<String>>> awaitingThisRun = new ArrayList<>();
 
   /**
+   * @param snapshotFolders for each group that is not missing, the set that has its snapshot
    * @param problem why the set lacks a group
    */
   private record StoredSet(
       Optional<String> folder,
       SortedMap<String, Optional<LogIndex>> lastIndexes,
+      Map<String, String> snapshotFolders,
       Optional<String> problem) {
     static final StoredSet NONE =
-        new StoredSet(Optional.empty(), Collections.emptySortedMap(), Optional.empty());
+        new StoredSet(Optional.empty(), Collections.emptySortedMap(), Map.of(), Optional.empty());
   }
 
   /**
@@ -122,16 +130,31 @@ final class MachineSnapshotTask implements Job {
 
   /** Runs on another thread, and changes no field. */
   private StoredSet storeIfChanged(Generation own, StoredSet before) {
-    if (snapshots.lastIndexes().equals(before.lastIndexes())) {
+    var current = snapshots.lastIndexes();
+    if (current.equals(before.lastIndexes())) {
       return before;
     }
+    var unchanged = new TreeMap<String, String>();
+    var changed = new ArrayList<String>();
+    for (var group : snapshots.groupsNow()) {
+      var folder = before.snapshotFolders().get(group);
+      if (folder != null && before.lastIndexes().get(group).equals(current.get(group))) {
+        unchanged.put(group, folder);
+      } else {
+        changed.add(group);
+      }
+    }
     try (var copies =
-        snapshots.copyAll(
-            BackupSource.ARCHIVE_PATIENCE, () -> archiver.catalogIfWriting().isEmpty())) {
+        snapshots.copy(
+            changed, BackupSource.ARCHIVE_PATIENCE, () -> archiver.catalogIfWriting().isEmpty())) {
       var time = Instant.ofEpochMilli(environment.clock().baselineMicros() / 1000 + 1);
       var latest = archiver.requireWriting(own);
-      var folder = archived.store(latest, copies.files(latest.format(), time), throttle);
-      return new StoredSet(Optional.of(folder), copies.lastIndexes(), copies.problem());
+      var folder = archived.store(latest, copies.files(latest.format(), time, unchanged), throttle);
+      var lastIndexes = copies.lastIndexes();
+      var folders = new TreeMap<>(unchanged);
+      lastIndexes.forEach((group, index) -> index.ifPresent(copied -> folders.put(group, folder)));
+      unchanged.keySet().forEach(group -> lastIndexes.put(group, current.get(group)));
+      return new StoredSet(Optional.of(folder), lastIndexes, folders, copies.problem());
     }
   }
 

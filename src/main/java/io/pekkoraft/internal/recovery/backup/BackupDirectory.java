@@ -26,6 +26,7 @@ import java.security.DigestInputStream;
 import java.security.MessageDigest;
 import java.time.Instant;
 import java.util.Arrays;
+import java.util.Collection;
 import java.util.HashMap;
 import java.util.HexFormat;
 import java.util.Iterator;
@@ -193,6 +194,11 @@ public final class BackupDirectory {
 
   BackupManifest manifest() {
     return manifest;
+  }
+
+  /** The folders of the earlier backups that have the snapshots of the unchanged machine groups. */
+  public Collection<String> referencedFolders() {
+    return manifest.unchangedMachineGroups().values();
   }
 
   public BackupInfo info() {

@@ -1,5 +1,6 @@
 package io.pekkoraft.internal.recovery.backup;
 
+import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.JsonSetter;
 import com.fasterxml.jackson.annotation.Nulls;
 import com.fasterxml.jackson.databind.JsonNode;
@@ -21,10 +22,13 @@ import java.net.UnknownHostException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.time.Instant;
+import java.util.Collections;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
@@ -37,7 +41,10 @@ import java.util.stream.Stream;
  * @param replicas of each group of the placement; 0 if the node ran only plain groups
  * @param cluster whether the placement ran on Pekko Cluster
  * @param missingMachineGroups the machine groups that gave no snapshot; only the archive accepts
- *     that
+ *     that. The list also names the unchanged groups, so that version 0.3.0, which does not know
+ *     them, takes their snapshots from older backups instead of regarding them as deleted
+ * @param unchangedMachineGroups the machine groups whose current snapshot is in an earlier backup
+ *     of the same archive, with the folder of that backup
  */
 record BackupManifest(
     int format,
@@ -48,7 +55,9 @@ record BackupManifest(
     boolean cluster,
     List<PlainGroup> plainGroups,
     @JsonSetter(nulls = Nulls.AS_EMPTY) List<MachineGroup> machineGroups,
-    @JsonSetter(nulls = Nulls.AS_EMPTY) List<String> missingMachineGroups) {
+    @JsonSetter(nulls = Nulls.AS_EMPTY) List<String> missingMachineGroups,
+    @JsonSetter(nulls = Nulls.AS_EMPTY) @JsonInclude(JsonInclude.Include.NON_EMPTY)
+        Map<String, String> unchangedMachineGroups) {
 
   static final String FILE = "manifest.json";
 
@@ -116,6 +125,7 @@ record BackupManifest(
     plainGroups = List.copyOf(plainGroups);
     machineGroups = List.copyOf(machineGroups);
     missingMachineGroups = List.copyOf(missingMachineGroups);
+    unchangedMachineGroups = Collections.unmodifiableMap(new TreeMap<>(unchangedMachineGroups));
   }
 
   int eventGroups() {
@@ -171,7 +181,8 @@ record BackupManifest(
   BackupManifest withOnly(Set<String> groups) {
     var plain = plainGroups.stream().filter(it -> groups.contains(it.name())).toList();
     var machines = machineGroups.stream().filter(it -> groups.contains(it.name())).toList();
-    return new BackupManifest(format, id, time, List.of(), 0, false, plain, machines, List.of());
+    return new BackupManifest(
+        format, id, time, List.of(), 0, false, plain, machines, List.of(), Map.of());
   }
 
   BackupInfo describe(Path directory, long bytes) {

@@ -21,6 +21,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
@@ -178,7 +179,8 @@ public final class BackupSource implements BackupContent {
             placement.isPresent() && Placement.isClusterNode(system),
             plainGroups,
             machines.groups(),
-            machines.missing()));
+            machines.missing(),
+            Map.of()));
     eventFiles.ifPresent(it -> it.addTo(files));
     for (var index = 0; index < snapshots.size(); index++) {
       var content = snapshots.get(index).content();

@@ -3,10 +3,12 @@ package io.pekkoraft.internal.recovery.backup;
 import io.pekkoraft.LogIndex;
 import java.time.Instant;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.UUID;
+import java.util.stream.Stream;
 
 /** The snapshots of the machine groups that one backup has taken. Not thread-safe. */
 public final class MachineCopies implements AutoCloseable {
@@ -48,8 +50,12 @@ public final class MachineCopies implements AutoCloseable {
     copies.forEach(copy -> files.addLocal(copy.group().file(), copy::read));
   }
 
-  /** The files of a backup that has nothing but these snapshots. */
-  public BackupFiles files(int format, Instant time) {
+  /**
+   * The files of a backup that has nothing but these snapshots.
+   *
+   * @param unchanged the groups that were not copied, with the folders of their current snapshots
+   */
+  public BackupFiles files(int format, Instant time, Map<String, String> unchanged) {
     var files = new PendingFiles();
     files.add(
         new BackupManifest(
@@ -61,7 +67,8 @@ public final class MachineCopies implements AutoCloseable {
             false,
             List.of(),
             groups(),
-            missing()));
+            Stream.concat(missing().stream(), unchanged.keySet().stream()).toList(),
+            unchanged));
     addTo(files);
     return files;
   }

@@ -138,19 +138,18 @@ public final class MachineSnapshots {
     return indexes;
   }
 
+  /** Like {@link #groups}, but asks the placement group if it has a quorum. Blocks. */
+  public List<String> groupsNow() {
+    return placement.machines().servingNow().toCompletableFuture().join();
+  }
+
   /**
-   * Copies a snapshot of each group, with all commands that were committed before this call.
-   * Blocks.
+   * Copies a snapshot of each of these groups, with all commands that were committed before this
+   * call. Blocks.
    *
    * @param patience for how long a failed step is repeated, before its group counts as missing
    */
-  public MachineCopies copyAll(Duration patience, BooleanSupplier isCancelled) {
-    var groups = placement.machines().servingNow().toCompletableFuture().join();
-    return copy(groups, patience, isCancelled);
-  }
-
-  /** Like {@link #copyAll}, for the groups that the caller has asked the placement for. */
-  MachineCopies copy(List<String> groups, Duration patience, BooleanSupplier isCancelled) {
+  public MachineCopies copy(List<String> groups, Duration patience, BooleanSupplier isCancelled) {
     var copies = new ArrayList<Copy>();
     var missing = new TreeMap<String, String>();
     for (var group : groups) {

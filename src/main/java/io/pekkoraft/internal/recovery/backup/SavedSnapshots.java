@@ -30,7 +30,7 @@ public record SavedSnapshots(
   /** By how much the clock of the backup may have been ahead of this machine's. */
   static final Duration CLOCK_TOLERANCE = Duration.ofSeconds(1);
 
-  /** The backup that has a snapshot: its folder in the archive, and when it began. */
+  /** The backup that has a snapshot: its folder in the archive, and the time of the saved state. */
   public record Source(String folder, Instant time) {
 
     private static Source of(BackupDirectory backup) {
@@ -43,7 +43,10 @@ public record SavedSnapshots(
    */
   public static SavedSnapshots of(SavedMachines saved, BackupDirectory backup) {
     var machines = new TreeMap<String, Source>();
-    saved.found().forEach(it -> machines.put(it.group().name(), Source.of(it.backup())));
+    saved
+        .found()
+        .forEach(
+            it -> machines.put(it.group().name(), new Source(it.backup().folder(), it.time())));
     var plainGroups = new TreeMap<String, Source>();
     backup.manifest().plainGroups().forEach(it -> plainGroups.put(it.name(), Source.of(backup)));
     return new SavedSnapshots(machines, plainGroups, saved.missing());

@@ -37,6 +37,20 @@ class ArchivedMachinesTest extends ArchiveFixture {
     return time;
   }
 
+  /** Stores a set in which only the locks have changed since the set in {@code folder}. */
+  private Instant storeLocks(String folder) {
+    cluster.pass(Duration.ofSeconds(1));
+    var time = cluster.now();
+    var files = ModelBackup.ofMachines(time, List.of("locks"), List.of(), Map.of("jobs", folder));
+    new ArchivedMachines(cluster.archive).store(catalog(), files, size -> {});
+    writeAndArchive();
+    return time;
+  }
+
+  private String newestFolder() {
+    return new ArchivedMachines(cluster.archive).foldersOf(catalog().generation()).get(0);
+  }
+
   private Instant storeBoth() {
     return storeSet(BOTH, List.of());
   }
@@ -135,5 +149,36 @@ class ArchivedMachinesTest extends ArchiveFixture {
 
     assertThat(store.named("machines-")).isEmpty();
     verify();
+  }
+
+  @Test
+  @DisplayName("a restore finds the snapshot of an idle group in the earlier set that has it")
+  void idleGroup() {
+    storeBoth();
+    var folder = newestFolder();
+    storeLocks(folder);
+    var last = storeLocks(folder);
+
+    var saved = at(RestorePoint.newest());
+
+    assertThat(saved.times()).isEqualTo(Map.of("jobs", last, "locks", last));
+    assertThat(saved.missing()).isEmpty();
+    verify();
+  }
+
+  @Test
+  @DisplayName(
+      "if the set with an idle group's snapshot is damaged, an older one stands in, and a"
+          + " verification reports it")
+  void damagedSetOfIdleGroup() {
+    var first = storeBoth();
+    storeBoth();
+    var checksums = lastObject("checksums");
+    var last = storeLocks(newestFolder());
+
+    store.objects.remove(checksums);
+
+    assertThat(newest()).isEqualTo(Map.of("jobs", first, "locks", last));
+    assertThatThrownBy(this::verify).isInstanceOf(BackupException.class);
   }
 }

@@ -19,6 +19,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
@@ -43,7 +44,8 @@ class BackupWriterTest {
             false,
             List.of(group),
             List.of(),
-            List.of());
+            List.of(),
+            Map.of());
     var out = new ByteArrayOutputStream();
     Stream.of(
             Frame.of(Kind.WAITING),

@@ -20,6 +20,7 @@ import io.pekkoraft.internal.store.replica.StoredReplica;
 import io.pekkoraft.internal.store.rocksdb.StoredFile;
 import java.time.Instant;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
@@ -122,7 +123,7 @@ class EventGroupFilesTest {
     var json =
         AdminJson.write(
             new BackupManifest(
-                format, "", time, groups, 0, false, List.of(), List.of(), List.of()));
+                format, "", time, groups, 0, false, List.of(), List.of(), List.of(), Map.of()));
 
     assertThat(BackupManifest.parse(json).checkpoints().get(0).lastScrub()).isEqualTo(scrubbed);
   }

@@ -39,6 +39,7 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
 import org.apache.pekko.stream.javadsl.Sink;
@@ -194,7 +195,8 @@ class MachineGroupRestoreTest {
             false,
             List.of(new BackupManifest.PlainGroup("plain", 1, 1, 0, List.of("p1"), true)),
             List.of(),
-            List.of());
+            List.of(),
+            Map.of());
     var backup = Files.createDirectory(directory.resolve("backup"));
     var upload = new BackupUpload(new DirectoryStore(backup), "");
     upload.put(BackupManifest.FILE, AdminJson.write(manifest));
@@ -206,7 +208,7 @@ class MachineGroupRestoreTest {
     assertThat(directory.resolve("restored")).doesNotExist();
   }
 
-  private void awaitSetWith(Ticket ticket) throws Exception {
+  private void awaitSetWith(String name, Ticket ticket) throws Exception {
     awaitUntil(
         () -> {
           try (var files = Files.walk(directory.resolve("archive"))) {
@@ -218,7 +220,7 @@ class MachineGroupRestoreTest {
                 .flatMap(
                     file ->
                         BackupDirectory.open(file.getParent()).manifest().machineGroups().stream())
-                .anyMatch(group -> group.index() >= ticket.index());
+                .anyMatch(group -> group.name().equals(name) && group.index() >= ticket.index());
           } catch (NoSuchFileException | UncheckedIOException notYetWrittenOrRenamed) {
             return false;
           }
@@ -246,10 +248,10 @@ class MachineGroupRestoreTest {
             + archive
             + "\", interval = 100ms, machine-interval = 100ms }");
     var group = init("machine");
-    awaitSetWith(await(group.propose(new Draw())));
+    awaitSetWith("machine", await(group.propose(new Draw())));
     var afterFirst = awaitRestorable();
     var last = await(group.propose(new Draw()));
-    awaitSetWith(last);
+    awaitSetWith("machine", last);
     awaitValue(
         () -> backups().archive().orElseThrow().problem().orElse(""),
         it -> it.contains("delete-group retired"));
@@ -272,5 +274,46 @@ class MachineGroupRestoreTest {
         .contains("The machine group machine is as of", "retired is NOT restored");
     start("newest", "");
     assertThat(await(init("machine").read(new Count()))).isEqualTo(2);
+  }
+
+  private long archivedSnapshotsOf(String group) throws Exception {
+    try (var files = Files.walk(directory.resolve("archive"))) {
+      return files
+          .filter(it -> it.endsWith(group + ".snapshot") && it.toString().contains("machines-"))
+          .count();
+    }
+  }
+
+  @Test
+  @DisplayName("an idle group is not archived again when another group changes, and is restored")
+  void idleGroup() throws Exception {
+    var archive = directory.resolve("archive").toString();
+    start("former", "");
+    await(init("idle").propose(new Draw()));
+    await(init("busy").propose(new Draw()));
+    start(
+        "former",
+        "pekko-raft.archive { location = \""
+            + archive
+            + "\", interval = 100ms, machine-interval = 100ms }");
+    var idle = init("idle");
+    var busy = init("busy");
+    var lastOfIdle = await(idle.propose(new Draw()));
+    awaitSetWith("idle", lastOfIdle);
+
+    for (var round = 0; round < 5; round++) {
+      awaitSetWith("busy", await(busy.propose(new Draw())));
+    }
+    awaitRestorable();
+    stop();
+
+    assertThat(archivedSnapshotsOf("idle")).isLessThan(archivedSnapshotsOf("busy"));
+    Backups.verifyArchive(archive, progress -> {});
+    var result =
+        Backups.restoreArchive(archive, Optional.empty(), target("restored"), progress -> {});
+    assertThat(result.missingMachineGroups()).isEmpty();
+    start("restored", "");
+    assertThat(await(init("idle").read(new Count()))).isEqualTo(2);
+    assertThat(await(init("busy").read(new Count()))).isEqualTo(6);
   }
 }

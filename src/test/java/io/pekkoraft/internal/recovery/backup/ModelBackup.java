@@ -13,8 +13,10 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.stream.Stream;
 
 /** A backup of event groups whose keys a test provides, in the files of simulated databases. */
 public final class ModelBackup implements BackupContent {
@@ -59,18 +61,42 @@ public final class ModelBackup implements BackupContent {
     var format = FormatVersions.SUPPORTED.newest();
     files.add(
         new BackupManifest(
-            format, "", time.toString(), groups, 0, false, List.of(), List.of(), List.of()));
+            format,
+            "",
+            time.toString(),
+            groups,
+            0,
+            false,
+            List.of(),
+            List.of(),
+            List.of(),
+            Map.of()));
     contents.forEach((name, content) -> add(files, name, content));
   }
 
   /** A backup of machine groups, whose snapshots have one byte. */
   public static BackupFiles ofMachines(Instant time, List<String> names, List<String> missing) {
+    return ofMachines(time, names, missing, Map.of());
+  }
+
+  /** Like the method above, with the folders that have the snapshots of the unchanged groups. */
+  public static BackupFiles ofMachines(
+      Instant time, List<String> names, List<String> missing, Map<String, String> unchanged) {
     var groups = names.stream().map(it -> new BackupManifest.MachineGroup(it, 1, 1, 1)).toList();
     var format = FormatVersions.SUPPORTED.newest();
     var files = new PendingFiles();
     files.add(
         new BackupManifest(
-            format, "", time.toString(), List.of(), 0, false, List.of(), groups, missing));
+            format,
+            "",
+            time.toString(),
+            List.of(),
+            0,
+            false,
+            List.of(),
+            groups,
+            Stream.concat(missing.stream(), unchanged.keySet().stream()).toList(),
+            unchanged));
     groups.forEach(it -> add(files, it.file(), Bytes.wrap(new byte[1])));
     return files;
   }
