@@ -1,5 +1,6 @@
 package io.pekkoraft.bench.cluster;
 
+import io.pekkoraft.bench.load.ResourceUsage;
 import io.pekkoraft.bench.load.Workload;
 import io.pekkoraft.bench.peers.PeerOptions;
 import io.pekkoraft.bench.results.Measurement;
@@ -171,6 +172,32 @@ public final class Cluster implements AutoCloseable {
     return Measurement.parse(result);
   }
 
+  /** Writes this number of commands as fast as possible. */
+  public void fill(int commands, int payloadBytes) throws InterruptedException {
+    leader().ask("fill " + commands + " " + payloadBytes, LIMIT.multipliedBy(10));
+  }
+
+  /**
+   * Waits until the processes have finished their background work, such as snapshots, but for at
+   * most 20 seconds. They count as idle when they use less than a quarter of one processor.
+   *
+   * @return the processor time that they have used until then
+   */
+  public Duration awaitIdle() throws InterruptedException {
+    var pids = peers.stream().flatMap(RemotePeer::pids).toList();
+    var busy = Duration.ZERO;
+    for (var sample = 0; sample < 40; sample++) {
+      var before = ResourceUsage.of(pids);
+      TimeUnit.MILLISECONDS.sleep(500);
+      var used = ResourceUsage.of(pids).minus(before);
+      if (used.cpuNanos() < used.wallNanos() / 4) {
+        break;
+      }
+      busy = busy.plusNanos(used.cpuNanos());
+    }
+    return busy;
+  }
+
   private String loadCommand(Workload workload, Duration warmUp, Duration measured) {
     var pids = peers.stream().flatMap(RemotePeer::pids).map(String::valueOf);
     return String.join(
@@ -253,8 +280,7 @@ public final class Cluster implements AutoCloseable {
    * log.
    */
   public Measurement recover(Workload workload) throws IOException, InterruptedException {
-    leader()
-        .ask("fill " + RECOVERED_ENTRIES + " " + workload.payloadBytes(), LIMIT.multipliedBy(10));
+    fill(RECOVERED_ENTRIES, workload.payloadBytes());
     peers.forEach(RemotePeer::end);
     peers.clear();
     startPeers();

@@ -48,6 +48,11 @@ public record RaftSystem(
   /** Our library with a state machine that can start timers and publish values. */
   public static final RaftSystem BYSTANDERS = system(OWN_MODULE, "BystandersPeer");
 
+  /** Our library with the accounts of the guide, and etcd with a key for each account. */
+  public static final RaftSystem ACCOUNTS = system(OWN_MODULE, "AccountsPeer");
+
+  public static final RaftSystem ETCD_ACCOUNTS = system(ETCD.module, "EtcdAccountsPeer");
+
   /** Our library and etcd as lock services: a command takes the one lock and releases it. */
   public static final List<RaftSystem> LOCKS =
       List.of(system(OWN_MODULE, "PekkoRaftLockPeer"), system(ETCD.module, "EtcdLockPeer"));
