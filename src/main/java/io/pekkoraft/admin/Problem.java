@@ -92,7 +92,7 @@ public record Problem(
     ELECTION_UNDECIDED(Severity.ERROR),
     /** The leader has discarded entries that the peer needs, and sends a snapshot instead (§7). */
     RECEIVING_SNAPSHOT(Severity.ERROR),
-    /** The peers on the node have used up {@code pekko-raft.memory-budget}. */
+    /** The peer has used up its share of {@code pekko-raft.memory-budget}. */
     MEMORY_FULL(Severity.ERROR),
     /** The peer can't apply the entry after {@link RaftStatus#lastApplied}, and keeps trying. */
     APPLY_FAILING(Severity.ERROR),

@@ -104,6 +104,12 @@ public interface RaftStatus {
    */
   double snapshotProgress();
 
+  /**
+   * The size in bytes of the snapshot from which the peer would restart; 0 if it has none. A
+   * snapshot of the event store is always small, because the events are in RocksDB.
+   */
+  long snapshotBytes();
+
   /** The number of timers that the state machine has started, and that have not ended yet. */
   int pendingTimers();
 

@@ -175,8 +175,8 @@ final class SnapshotMutants {
                 "minEntries"),
             edit(
                 "internal/core/common/settings/SnapshotPolicy.java",
-                "return mustFreeMemory || applied",
-                "return applied")),
+                "return mustFreeMemory || elapsed",
+                "return elapsed")),
         mutant(
             "a leader's resend timeout runs while the leader still reads the chunks from disk",
             "§7",

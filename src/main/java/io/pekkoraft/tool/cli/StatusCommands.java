@@ -32,7 +32,7 @@ final class StatusCommands {
       name = "status",
       description = {
         "Prints the nodes, the problems of peers, the moves, the traffic and the last backup.",
-        "For one group, prints the role, term and log indexes of each peer."
+        "For one group, prints the role, term, log indexes and snapshot size of each peer."
       })
   static final class Status extends CtlCommand.GroupSubcommand {
     @Override
@@ -86,7 +86,17 @@ final class StatusCommands {
           String.format(
               Locale.ROOT, "Group %s: %s leads in term %s.", leader.group(), name, leader.term()));
       var table =
-          new Table("PEER", "ROLE", "TERM", "VOTE", "COMMIT", "APPLIED", "FIRST", "LAST", "MATCH");
+          new Table(
+              "PEER",
+              "ROLE",
+              "TERM",
+              "VOTE",
+              "COMMIT",
+              "APPLIED",
+              "FIRST",
+              "LAST",
+              "MATCH",
+              "SNAPSHOT");
       peers.forEach(
           (id, peer) -> {
             var isLearner = leader.configuration().learners().contains(id);
@@ -103,7 +113,10 @@ final class StatusCommands {
                 peer.map(PeerStatus::lastApplied),
                 peer.map(PeerStatus::firstIndex),
                 peer.map(PeerStatus::lastIndex),
-                leader.peers().map(followers -> followers.get(id)).map(FollowerStatus::matchIndex));
+                leader.peers().map(followers -> followers.get(id)).map(FollowerStatus::matchIndex),
+                peer.map(PeerStatus::snapshotBytes)
+                    .filter(size -> size > 0)
+                    .map(ClusterCommands::bytes));
           });
       table.print(ctl.out());
     }

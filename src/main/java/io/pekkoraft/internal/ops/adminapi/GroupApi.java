@@ -85,6 +85,7 @@ public interface GroupApi {
       LogIndex lastApplied,
       LogIndex firstIndex,
       LogIndex lastIndex,
+      long snapshotBytes,
       boolean incarnationMismatch,
       @JsonInclude(NON_ABSENT) Optional<String> dataLoss,
       GroupMembers configuration,
@@ -105,6 +106,7 @@ public interface GroupApi {
           status.lastApplied(),
           status.firstIndex(),
           status.lastIndex(),
+          status.snapshotBytes(),
           status.incarnationMismatch(),
           status.dataLoss().map(redaction),
           GroupMembers.of(status.configuration()),
@@ -131,13 +133,19 @@ public interface GroupApi {
   record PeerExplanation(
       Optional<RaftStatus.Role> role,
       Term term,
+      long snapshotBytes,
       boolean progressing,
       String description,
       List<Problem> problems) {
     static PeerExplanation of(Explanation peer) {
       var term = peer.status().map(RaftStatus::term).orElse(Term.ZERO);
       return new PeerExplanation(
-          peer.role(), term, peer.isProgressing(), peer.description(), peer.problems());
+          peer.role(),
+          term,
+          peer.status().map(RaftStatus::snapshotBytes).orElse(0L),
+          peer.isProgressing(),
+          peer.description(),
+          peer.problems());
     }
   }
 }

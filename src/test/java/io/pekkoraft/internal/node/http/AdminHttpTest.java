@@ -193,6 +193,7 @@ class AdminHttpTest {
             "lastApplied",
             "firstIndex",
             "lastIndex",
+            "snapshotBytes",
             "configuration",
             "incarnationMismatch",
             "peers");

@@ -36,6 +36,7 @@ class AdminJsonTest {
             """
             {"id":"p1","group":"kv","groupId":"12c","role":"LEADER","term":3,"leader":"p1",\
             "votedFor":"p1","commitIndex":7,"lastApplied":6,"firstIndex":1,"lastIndex":8,\
+            "snapshotBytes":0,\
             "incarnationMismatch":false,\
             "configuration":{"version":5,"voters":["p1","p2"],"outgoing":[],"learners":[]},\
             "peers":{"p2":{"matchIndex":7,"nextIndex":9,"state":"REPLICATE"}}}\
@@ -56,7 +57,7 @@ class AdminJsonTest {
                     """
                     {"id": "p1", "group": "kv", "groupId": "12c", "role": "PRE_CANDIDATE",
                      "term": 3, "leader": null, "votedFor": null, "commitIndex": 7,
-                     "lastApplied": 6, "firstIndex": 1, "lastIndex": 8,
+                     "lastApplied": 6, "firstIndex": 1, "lastIndex": 8, "snapshotBytes": 0,
                      "incarnationMismatch": false,
                      "configuration":
                        {"version": 5, "voters": ["p1", "p2"], "outgoing": [], "learners": []}}

@@ -29,7 +29,7 @@ public enum LogSize {
     return isAuto(raft) ? plainGroupBytes : raft.getBytes(key);
   }
 
-  private boolean isAuto(Config raft) {
+  boolean isAuto(Config raft) {
     return raft.getString(key).equals("auto");
   }
 

@@ -104,7 +104,8 @@ public record PeerSettings(
                 limits.snapshotMaxBytes(),
                 Math.min(maxEntries, limits.snapshotMinEntries()),
                 LogSize.KEPT.bytes(config)),
-            LogSize.MAX.bytes(config)),
+            LogSize.MAX.bytes(config),
+            LogSize.MAX.isAuto(config)),
         new Wal(config.getString("wal.journal-plugin-id")),
         new Client(
             config.getDuration("client.timeout"),
@@ -193,8 +194,18 @@ public record PeerSettings(
    * @param maxLogBytes the maximum size of the log in memory; at least {@link
    *     SnapshotPolicy#maxBytes}. While the log is larger, a leader refuses commands until it has
    *     taken a snapshot and discarded entries
+   * @param logGrowsWithState whether a large state raises {@code maxLogBytes}, because the setting
+   *     is {@code auto}
    */
-  public record Snapshots(String directory, SnapshotPolicy policy, long maxLogBytes) {
+  public record Snapshots(
+      String directory, SnapshotPolicy policy, long maxLogBytes, boolean logGrowsWithState) {
+    /** The limit of the log if the last snapshot has this size. */
+    public long maxLogBytesFor(long snapshotBytes) {
+      return logGrowsWithState
+          ? Math.max(maxLogBytes, SnapshotPolicy.logBytesFor(snapshotBytes))
+          : maxLogBytes;
+    }
+
     public Snapshots {
       if (maxLogBytes < policy.maxBytes()) {
         throw outOfRange(

@@ -1,12 +1,22 @@
 package io.pekkoraft.internal.core.common.settings;
 
+import io.pekkoraft.PeerId;
+import java.util.Collection;
+import java.util.function.DoubleSupplier;
+
 /**
  * Decides when a peer takes a snapshot, and how much of the log it keeps afterwards (§7).
  *
+ * <p>The cost of a snapshot grows with the state. Writing a map of a million entries and reading it
+ * back takes seconds, which is longer than a busy group needs for 100 000 commands. So the interval
+ * grows in proportion to the last snapshot, which keeps the cost for each command constant (thesis
+ * §5.1.3).
+ *
  * @param maxEntries the number of applied entries after which a snapshot is taken; at least {@code
- *     minEntries}
+ *     minEntries}. If the last snapshot is larger than 1 MiB, this number applies to each MiB
  * @param maxBytes the number of bytes of applied entries after which a snapshot is taken; at least
- *     1. If a quarter of the last snapshot's size is larger, that quarter is used instead
+ *     1. If the last snapshot is larger than 1 MiB, the entries must also have ten times its size,
+ *     or fill half of the room for the log
  * @param minEntries the minimum number of applied entries between two snapshots: 1000, or {@code
  *     maxEntries} if that is lower. This minimum does not apply when the peer has to free memory,
  *     because its log or the memory budget of its node is full
@@ -15,7 +25,12 @@ package io.pekkoraft.internal.core.common.settings;
  *     0
  */
 public record SnapshotPolicy(long maxEntries, long maxBytes, long minEntries, long keepBytes) {
-  private static final int SNAPSHOT_SIZE_DIVISOR = 4;
+  private static final long SMALL_SNAPSHOT_BYTES = 1 << 20;
+  private static final int LOG_BYTES_PER_SNAPSHOT_BYTE = 10;
+
+  /** No {@link #intervalFactor} is smaller than this. */
+  private static final double MIN_INTERVAL_FACTOR = 0.5;
+
   private static final long FEW_TIMER_BYTES = 1 << 20;
   private static final int LOG_BYTES_PER_TIMER_BYTE = 8;
 
@@ -38,18 +53,62 @@ public record SnapshotPolicy(long maxEntries, long maxBytes, long minEntries, lo
   public record AppliedEntries(long count, long bytes) {}
 
   /**
+   * The sizes on which the interval between two snapshots depends, in bytes.
+   *
+   * @param lastSnapshot 0 if there is no snapshot
+   * @param logLimit the size of the log at which a leader rejects commands
+   */
+  public record Sizes(long lastSnapshot, long logLimit) {}
+
+  /**
    * Whether a snapshot must be taken now.
    *
-   * @param lastSnapshotBytes the size of the last snapshot in bytes; 0 if there is none
+   * @param intervalFactor returns the peer's {@link #intervalFactor}. It is called only when a
+   *     snapshot is nearly due
    * @param mustFreeMemory whether the peer has to free memory
    */
-  public boolean isDue(AppliedEntries applied, long lastSnapshotBytes, boolean mustFreeMemory) {
+  public boolean isDue(
+      AppliedEntries applied, Sizes sizes, DoubleSupplier intervalFactor, boolean mustFreeMemory) {
     if (applied.count() < (mustFreeMemory ? 1 : minEntries)) {
       return false;
     }
+    var elapsed = elapsedPartOfInterval(applied, sizes);
     return mustFreeMemory
-        || applied.count() >= maxEntries
-        || applied.bytes() >= Math.max(maxBytes, lastSnapshotBytes / SNAPSHOT_SIZE_DIVISOR);
+        || elapsed >= MIN_INTERVAL_FACTOR && elapsed >= intervalFactor.getAsDouble();
+  }
+
+  private double elapsedPartOfInterval(AppliedEntries applied, Sizes sizes) {
+    double entries = maxEntries;
+    double bytes = maxBytes;
+    if (sizes.lastSnapshot() > SMALL_SNAPSHOT_BYTES) {
+      entries *= (double) sizes.lastSnapshot() / SMALL_SNAPSHOT_BYTES;
+      bytes = Math.max(bytes, Math.min(logBytesFor(sizes.lastSnapshot()), sizes.logLimit()) / 2.0);
+    }
+    return Math.max(applied.count() / entries, applied.bytes() / bytes);
+  }
+
+  /**
+   * The room that the log needs beside a snapshot of this size. One half is for the entries until
+   * the next snapshot is due, and the other half for those that arrive while it is written.
+   */
+  static long logBytesFor(long snapshotBytes) {
+    return 2L * LOG_BYTES_PER_SNAPSHOT_BYTE * snapshotBytes;
+  }
+
+  /**
+   * The factor by which a peer shortens its interval between snapshots, above 0.5 and at most 1.
+   *
+   * <p>All peers apply the same entries. With equal intervals, they would all write their snapshots
+   * at the same time, and no quorum would run at full speed. So three voters use the factors 1,
+   * 0.79 and 0.63. The ratios are irrational, so peers that have once taken a snapshot together,
+   * for example after a new version, do not stay in step. A learner uses the factor 1.
+   */
+  public static double intervalFactor(PeerId peer, Collection<PeerId> voters) {
+    if (!voters.contains(peer)) {
+      return 1;
+    }
+    var rank = voters.stream().filter(voter -> voter.compareTo(peer) < 0).count();
+    return StrictMath.pow(MIN_INTERVAL_FACTOR, (double) rank / voters.size());
   }
 
   /**

@@ -36,6 +36,7 @@ public record RaftStatusValue(
     boolean incomplete,
     boolean diskFull,
     double snapshotProgress,
+    long snapshotBytes,
     int pendingTimers,
     int machineVersion,
     int supportedMachineVersion)
@@ -68,6 +69,7 @@ public record RaftStatusValue(
         Term.ZERO,
         false,
         false,
+        0,
         0,
         0,
         1,

@@ -146,16 +146,38 @@ public final class CommandAdmission {
   private void requireCapacityInLog() {
     snapshots.freeMemoryIfNeeded();
     if (snapshots.isLogFull()) {
-      throw new Overloaded(
-          "The log of "
-              + state.id()
-              + " has "
-              + state.log().bytes()
-              + " bytes; pekko-raft.snapshots.max-log-size allows "
-              + context.settings().snapshots().maxLogBytes()
-              + ". Try again after its next snapshot.");
+      throw logFullError(
+          state.log().bytes(),
+          "pekko-raft.snapshots.max-log-size allows " + snapshots.maxLogBytes());
     }
-    context.sharedMemory().requireCapacity();
+    var limit = snapshots.leaderMemoryLimit();
+    if (snapshots.hasReached(limit)) {
+      throw logFullError(
+          context.memory().usedBytes(), "its share of pekko-raft.memory-budget is " + limit);
+    }
+  }
+
+  private Overloaded logFullError(long bytes, String limit) {
+    var advice =
+        snapshots
+            .whyNotTaken()
+            .map(
+                reason ->
+                    "The log can't be shortened, because the group's snapshots fail. The group"
+                        + " rejects commands until the cause is corrected: "
+                        + reason)
+            .orElse("Try again after its next snapshot.");
+    return new Overloaded(
+        "The log of "
+            + state.id()
+            + " in the group "
+            + state.group()
+            + " has "
+            + bytes
+            + " bytes; "
+            + limit
+            + ". "
+            + advice);
   }
 
   /**

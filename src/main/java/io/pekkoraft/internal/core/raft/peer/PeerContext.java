@@ -155,7 +155,7 @@ public final class PeerContext {
     return setup.environment().memory();
   }
 
-  MemoryBudget.Account memory() {
+  public MemoryBudget.Account memory() {
     return memory;
   }
 

@@ -69,8 +69,8 @@ public final class PeerSnapshots {
 
   private Optional<Long> failedAtNanos = Optional.empty();
 
-  /** The failure of the last attempt; empty if it succeeded. */
-  private Optional<Problem> failure = Optional.empty();
+  /** The reason for the failure of the last attempt; empty if it succeeded. */
+  private Optional<String> whyNotTaken = Optional.empty();
 
   /** The last snapshot of a leader that could not be received or read. */
   private Optional<NotInstalled> notInstalled = Optional.empty();
@@ -104,6 +104,11 @@ public final class PeerSnapshots {
     return inEffect;
   }
 
+  /** The size of the snapshot in effect in bytes; 0 if there is none. */
+  public long sizeInEffect() {
+    return inEffect.isPresent() ? inEffect.get().length() : 0;
+  }
+
   public SnapshotWorkers workers() {
     return workers;
   }
@@ -117,7 +122,13 @@ public final class PeerSnapshots {
                     Problem.Kind.SNAPSHOT_FAILED,
                     "could not install its leader's snapshot, so it falls behind: "
                         + last.reason()))
-        .or(() -> failure);
+        .or(
+            () ->
+                whyNotTaken.map(
+                    reason ->
+                        Problem.of(
+                            Problem.Kind.SNAPSHOT_FAILED,
+                            "could not take a snapshot, so its log grows: " + reason)));
   }
 
   private LogIndex lastIncludedIndex() {
@@ -139,16 +150,28 @@ public final class PeerSnapshots {
             && !state.log().isWithinSkip(applied);
     var sinceSnapshot =
         new AppliedEntries(applied.value() - lastIncludedIndex().value(), bytesSinceSnapshot);
-    var lastLength = inEffect.map(SnapshotMeta::length).orElse(0L);
     var policy = context.settings().snapshots().policy();
+    var mustFreeMemory = mustFreeMemory();
     var waits =
         SnapshotPolicy.waitsForTimers(sinceSnapshot, applier.runtime().timers().bytes())
-            && !mustFreeMemory();
+            && !mustFreeMemory;
     if (mayTry && needsFormerRules()) {
       take();
-    } else if (mayTry && !waits && policy.isDue(sinceSnapshot, lastLength, mustFreeMemory())) {
+    } else if (mayTry
+        && !waits
+        && policy.isDue(sinceSnapshot, sizes(), this::intervalFactor, mustFreeMemory)) {
       take();
     }
+  }
+
+  private SnapshotPolicy.Sizes sizes() {
+    return new SnapshotPolicy.Sizes(
+        sizeInEffect(), Math.min(maxLogBytes(), context.memory().available() / 4 * 3));
+  }
+
+  private double intervalFactor() {
+    var configuration = state.membership().at(applier.lastApplied()).configuration();
+    return SnapshotPolicy.intervalFactor(state.id(), configuration.voters());
   }
 
   /**
@@ -263,7 +286,7 @@ public final class PeerSnapshots {
     var outcome = rejectIfSkipped(result);
     if (outcome instanceof Taken taken) {
       failedAtNanos = Optional.empty();
-      failure = Optional.empty();
+      whyNotTaken = Optional.empty();
       // Ignore this snapshot if the peer has meanwhile installed a newer one from the leader.
       if (taken.meta().position().index().isAtLeast(lastIncludedIndex())) {
         state.discardThrough(taken.meta().position().index());
@@ -276,8 +299,7 @@ public final class PeerSnapshots {
       requester.ifPresent(replyTo -> replyTo.tell(StatusReply.success(taken.meta().position())));
     } else if (outcome instanceof NotTaken failed) {
       failedAtNanos = Optional.of(context.nanoTime());
-      var text = "could not take a snapshot, so its log grows: " + failed.reason();
-      failure = Optional.of(Problem.of(Problem.Kind.SNAPSHOT_FAILED, text));
+      whyNotTaken = Optional.of(failed.reason());
       bytesSinceSnapshot += bytesBeforeSnapshot;
       retryAtIndex =
           applier.lastApplied().plus(context.settings().snapshots().policy().minEntries());
@@ -319,8 +341,44 @@ public final class PeerSnapshots {
     }
   }
 
+  /**
+   * The budget does not ask this peer while it waits for the slow snapshot of a larger peer. So
+   * this peer also takes a snapshot by itself, early enough to finish it before it reaches its
+   * limit, provided that the snapshot would free a substantial part of its memory.
+   */
   private boolean mustFreeMemory() {
-    return isLogFull() || context.memory().isAskedToFreeMemory();
+    var memory = context.memory();
+    var available = memory.available();
+    return isLogFull()
+        || memory.isAskedToFreeMemory()
+        || hasReached(leaderMemoryLimit())
+        || memory.usedBytes() >= available / 2 && bytesSinceSnapshot >= available / 4;
+  }
+
+  /** The number of bytes of the memory budget at which this peer, as leader, rejects commands. */
+  public long leaderMemoryLimit() {
+    return context.memory().available() / 4 * (failedAtNanos.isPresent() ? 2 : 3);
+  }
+
+  /**
+   * The number of bytes of the memory budget at which this peer, as follower, rejects entries if it
+   * cannot free memory. The limit is higher than a leader's, so that the entries which the leader
+   * has accepted can still be committed.
+   */
+  public long followerMemoryLimit() {
+    return context.memory().available() / 8 * (failedAtNanos.isPresent() || cannotApply() ? 6 : 7);
+  }
+
+  /** Whether this peer holds at least {@code limit} bytes of the memory budget. */
+  public boolean hasReached(long limit) {
+    if (context.memory().usedBytes() >= limit) {
+      state.updateMemoryAccount(); // The disk may have completed writes since the last update.
+    }
+    return context.memory().usedBytes() >= limit;
+  }
+
+  private boolean cannotApply() {
+    return applyRetry.failedEntry().isPresent() || state.isSnapshotLost();
   }
 
   /**
@@ -331,15 +389,22 @@ public final class PeerSnapshots {
    * command.
    */
   public boolean mustRejectEntries() {
-    var cannotApply = applyRetry.failedEntry().isPresent() || state.isSnapshotLost();
-    return cannotApply && context.sharedMemory().isNearlyFull()
-        || (cannotApply || taking || failedAtNanos.isPresent() || context.isDiskStateLagging())
-            && (state.log().bytes() / 2 > context.settings().snapshots().maxLogBytes()
-                || context.sharedMemory().isFarExceeded());
+    return (cannotApply() || taking || failedAtNanos.isPresent() || context.isDiskStateLagging())
+        && (state.log().bytes() / 2 > maxLogBytes() || hasReached(followerMemoryLimit()));
   }
 
   public boolean isLogFull() {
-    return state.log().bytes() > context.settings().snapshots().maxLogBytes();
+    return state.log().bytes() > maxLogBytes();
+  }
+
+  /** The value of {@code max-log-size} for the current size of the state. */
+  public long maxLogBytes() {
+    return context.settings().snapshots().maxLogBytesFor(sizeInEffect());
+  }
+
+  /** Why the last attempt to take a snapshot failed; empty if it succeeded. */
+  public Optional<String> whyNotTaken() {
+    return whyNotTaken;
   }
 
   // The snapshot in effect.

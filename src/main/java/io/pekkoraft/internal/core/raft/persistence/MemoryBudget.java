@@ -1,7 +1,6 @@
 package io.pekkoraft.internal.core.raft.persistence;
 
 import com.typesafe.config.Config;
-import io.pekkoraft.RaftException;
 import io.pekkoraft.internal.core.common.util.ExtensionKey;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -14,8 +13,15 @@ import org.apache.pekko.actor.typed.Extension;
  * wait for the disk ({@code pekko-raft.memory-budget}).
  *
  * <p>When more than half of the budget is used, peers are asked to take snapshots, so that they can
- * discard entries. When the whole budget is used, leaders refuse commands. Followers may still
- * accept entries, because a group that cannot commit cannot discard entries either.
+ * discard entries.
+ *
+ * <p>A peer whose snapshots fail cannot discard anything. If it could fill the whole budget, it
+ * would stop the journal and the locks of its node as well. So each peer may fill only a part of
+ * the memory that the other peers leave {@linkplain Account#available available} to it, and only
+ * its own group rejects commands when it reaches that limit. For example, a leader whose snapshots
+ * fail stops at 64 MiB of a budget of 128 MiB, and a second such leader at 32 MiB. Network switches
+ * share their buffers in the same way (Choudhury and Hahne, "Dynamic Queue Length Thresholds for
+ * Shared-Memory Packet Switches", 1998).
  *
  * <p>Thread-safe.
  */
@@ -71,8 +77,8 @@ public final class MemoryBudget implements Extension {
   private final long max;
   private final List<Account> accounts = new ArrayList<>();
 
-  /** The number of peers that were asked to free memory and have not done so yet. */
-  private volatile int askedPeers;
+  /** The size of {@link #accounts}, for readers that take no lock. */
+  private volatile int peers;
 
   private volatile long used;
 
@@ -119,35 +125,13 @@ public final class MemoryBudget implements Extension {
   }
 
   /** The budget divided by the number of peers, in bytes. */
-  public synchronized long sharePerPeer() {
-    return max / Math.max(1, accounts.size());
+  public long sharePerPeer() {
+    return max / Math.max(1, peers);
   }
 
   /** The used part of the budget in bytes. */
   public long used() {
     return used;
-  }
-
-  /** Whether leaders must refuse commands. */
-  public boolean isFull() {
-    return used >= max;
-  }
-
-  /**
-   * Whether at least three quarters of the budget are used. A follower that cannot apply an entry
-   * then accepts no more entries. The rest of the budget is reserved for other peers: if that
-   * follower used the whole budget, the leaders of all groups would refuse commands.
-   */
-  public boolean isNearlyFull() {
-    return used >= max / 4 * 3;
-  }
-
-  /**
-   * Whether at least 150% of the budget is used. Followers that are taking a snapshot, or whose
-   * last snapshot failed, then accept no more entries.
-   */
-  public boolean isFarExceeded() {
-    return used - max >= max / 2;
   }
 
   /**
@@ -159,28 +143,8 @@ public final class MemoryBudget implements Extension {
   public synchronized Account open(Runnable requestSnapshot) {
     var account = new Account(requestSnapshot);
     accounts.add(account);
+    peers = accounts.size();
     return account;
-  }
-
-  /**
-   * Checks that a command can be accepted. If not, peers are asked to free memory.
-   *
-   * @throws RaftException.Overloaded if the whole budget is used
-   */
-  public void requireCapacity() {
-    if (isFull()) {
-      if (askedPeers == 0) {
-        askToFreeMemory(max / 2);
-      }
-      throw new RaftException.Overloaded(
-          "The memory budget is used up: logs and writes that wait for the disk take "
-              + used
-              + " of "
-              + max
-              + " bytes ("
-              + KEY
-              + "). Peers take snapshots to free memory. Send the command again later.");
-    }
   }
 
   /**
@@ -199,7 +163,7 @@ public final class MemoryBudget implements Extension {
         return;
       }
       next.asked = true;
-      askedPeers++;
+
       next.askedThisRound = true;
       expectedBytes -= next.bytes - next.unfreeable;
       next.requestSnapshot.run();
@@ -253,7 +217,13 @@ public final class MemoryBudget implements Extension {
   /** The memory that one peer holds. Used by one thread at a time. */
   public final class Account {
     private final Runnable requestSnapshot;
+
+    /**
+     * The part of {@link #used} that this account contributes. It lags behind {@link #exactBytes}.
+     */
     private long bytes;
+
+    private long exactBytes;
     private volatile boolean asked;
 
     /**
@@ -271,9 +241,24 @@ public final class MemoryBudget implements Extension {
 
     /** Updates the number of bytes that the peer holds. */
     public void setUsedBytes(long usedBytes) {
+      exactBytes = usedBytes;
       if (Math.abs(usedBytes - bytes) >= MIN_CHANGE_BYTES) {
         resize(this, usedBytes);
       }
+    }
+
+    /** The number of bytes that the peer holds. */
+    public long usedBytes() {
+      return exactBytes;
+    }
+
+    /**
+     * The bytes of the budget that the other peers do not hold. The result is at least half of an
+     * equal share, so that a small group keeps working even if the others exceed the budget, as
+     * they may after a restart with a smaller heap.
+     */
+    public long available() {
+      return Math.max(max - (used - bytes), Math.max(sharePerPeer() / 2, MIN_CHANGE_BYTES));
     }
 
     /**
@@ -289,7 +274,7 @@ public final class MemoryBudget implements Extension {
       if (asked) {
         synchronized (MemoryBudget.this) {
           asked = false;
-          askedPeers--;
+
           setUnfreeable(this, bytes);
         }
       }
@@ -300,6 +285,7 @@ public final class MemoryBudget implements Extension {
       synchronized (MemoryBudget.this) {
         finishedFreeing(); // Under the lock, because another thread may be asking this peer.
         if (accounts.remove(this)) {
+          peers = accounts.size();
           resize(this, 0);
         }
       }

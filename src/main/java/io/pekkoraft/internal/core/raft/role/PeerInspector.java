@@ -60,6 +60,7 @@ record PeerInspector(
         features.dataLoss().isIncomplete(),
         peer.context().isDiskFull(),
         role.snapshotInstaller().map(SnapshotInstaller::progress).orElse(0.0),
+        peer.snapshots().sizeInEffect(),
         peer.applier().runtime().timers().size(),
         peer.applier().runtime().version(),
         peer.applier().supportedVersion());
@@ -111,7 +112,10 @@ record PeerInspector(
         events.leaderlessFor(),
         peer.persistence().writingFor(),
         new PeerFacts.Memory(
-            peer.context().sharedMemory().used(), peer.context().sharedMemory().max()),
+            peer.context().memory().usedBytes(),
+            role.name() == RaftStatus.Role.LEADER
+                ? peer.snapshots().leaderMemoryLimit()
+                : peer.snapshots().followerMemoryLimit()),
         peer.isPreparingToStop(),
         role.votes(),
         incomingSnapshot(),

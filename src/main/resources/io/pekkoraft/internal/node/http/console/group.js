@@ -2,7 +2,7 @@
 
 import { $, attribute, el, number, redraw, text } from './dom.js';
 import { getJson } from './api.js';
-import { UNKNOWN } from './units.js';
+import { UNKNOWN, bytes } from './units.js';
 
 let groups = [];
 let explained = null;
@@ -40,13 +40,14 @@ function draw() {
   }
 }
 
-function row({ peer, node, problem, role, term, problems = [] }) {
+function row({ peer, node, problem, role, term, snapshotBytes, problems = [] }) {
   const diagnosis = problems.map((it) => (it.peer === peer ? it.text : `${it.peer} ${it.text}`)).join('; ');
   return el('tr', { 'data-peer': peer },
     el('th', { scope: 'row' }, peer),
     el('td', {}, node),
     el('td', {}, role ? el('span', { class: role === 'LEADER' ? 'state healthy' : 'state' }, role.toLowerCase().replace('_', '-')) : UNKNOWN),
     el('td', { class: 'n' }, role ? number(term) : UNKNOWN),
+    el('td', { class: 'n' }, snapshotBytes ? bytes(snapshotBytes) : UNKNOWN),
     el('td', { class: problem ? 'unavailable' : 'muted' }, diagnosis || problem?.text || (role ? 'no problems found' : UNKNOWN)));
 }
 

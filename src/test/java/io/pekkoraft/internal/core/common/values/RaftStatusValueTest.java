@@ -77,6 +77,7 @@ class RaftStatusValueTest {
                 true,
                 0.5,
                 0,
+                0,
                 1,
                 1));
   }

@@ -2,6 +2,7 @@ package io.pekkoraft.internal.core.raft.peer;
 
 import static io.pekkoraft.internal.core.raft.role.GivenPeer.given;
 import static io.pekkoraft.internal.core.raft.role.SampleGroup.P2;
+import static io.pekkoraft.internal.core.raft.role.SampleGroup.accepted;
 import static io.pekkoraft.internal.core.raft.role.SampleGroup.append;
 import static io.pekkoraft.internal.core.raft.role.SampleGroup.at;
 import static io.pekkoraft.internal.core.raft.role.SampleGroup.entry;
@@ -19,6 +20,7 @@ import io.pekkoraft.internal.core.raft.persistence.MemoryBudget;
 import io.pekkoraft.internal.core.raft.persistence.SnapshotWriter.Take;
 import io.pekkoraft.internal.core.raft.protocol.PeerMessage.AppendAccepted;
 import io.pekkoraft.internal.core.raft.protocol.PeerMessage.AppendRejected;
+import io.pekkoraft.internal.core.raft.protocol.SnapshotProgress.NotTaken;
 import io.pekkoraft.internal.core.raft.protocol.SnapshotProgress.State;
 import io.pekkoraft.internal.core.raft.protocol.SnapshotProgress.Taken;
 import io.pekkoraft.internal.core.raft.role.PeerUnderTest;
@@ -74,35 +76,118 @@ class SharedMemoryTest {
     assertThat(peer.drainSnapshotWrites(Take.class)).hasSize(1);
     peer.receives(new Taken(snapshot(at(term(1), index(3)), "state")));
     assertThat(peer.status().firstIndex()).isEqualTo(LogIndex.of(4));
+    assertThat(peer.status().snapshotBytes())
+        .isEqualTo(snapshot(at(term(1), index(3)), "state").length())
+        .isPositive();
     assertThat(budget.used()).isLessThan(1000 * KIB);
   }
 
+  /** Proposes and commits large commands until the leader rejects one, and returns the error. */
+  private static Throwable proposesUntilRejected(PeerUnderTest peer, boolean snapshotsFail) {
+    for (var i = 0; i < TOO_MANY_ENTRIES; i++) {
+      var before = peer.lastIndex();
+      var client = peer.receivesProposal(LARGE_COMMAND);
+      if (peer.lastIndex() == before) {
+        return client.receiveMessage().getError();
+      }
+      peer.receives(accepted(P2, peer.term(), peer.lastIndex()));
+      if (snapshotsFail) {
+        failsSnapshots(peer);
+      }
+    }
+    throw new AssertionError("The leader has rejected no command.");
+  }
+
+  private static void failsSnapshots(PeerUnderTest peer) {
+    for (var take : peer.drainSnapshotWrites(Take.class)) {
+      peer.receives(new NotTaken(take.state().position(), "Phase can't be read"));
+    }
+  }
+
   @Test
-  @DisplayName("a leader refuses commands while the shared memory is used up")
-  void leaderRefuses() {
+  @DisplayName(
+      "a leader whose snapshots fail leaves memory for the other groups, and its error names the"
+          + " group and the cause")
+  void leaderWhoseSnapshotsFail() {
+    var peer = given().inTerm(1).withMemoryBudget(budget).replicatingLeader();
+
+    var error = proposesUntilRejected(peer, true);
+
+    assertThat(error)
+        .isInstanceOf(Overloaded.class)
+        .hasMessageContaining("in the group " + peer.status().group())
+        .hasMessageContaining("pekko-raft.memory-budget")
+        .hasMessageContaining("Phase can't be read")
+        .hasMessageNotContaining("again");
+    assertThat(otherPeers.available()).isGreaterThan(800 * KIB);
+    var other = given().inTerm(1).withMemoryBudget(budget).leader();
+    assertThat(other.receivesProposal(LARGE_COMMAND).hasMessages()).isFalse();
+    assertThat(other.lastIndex()).isEqualTo(2);
+  }
+
+  @Test
+  @DisplayName(
+      "a leader whose snapshot is slow rejects commands before the budget is used up, and accepts"
+          + " them again after the snapshot")
+  void leaderWhoseSnapshotIsSlow() {
+    var peer = given().inTerm(1).withMemoryBudget(budget).replicatingLeader();
+
+    var error = proposesUntilRejected(peer, false);
+
+    assertThat(error).isInstanceOf(Overloaded.class).hasMessageContaining("Try again after");
+    assertThat(budget.used()).isBetween(1300L * KIB, 1750L * KIB);
+    var take = peer.drainSnapshotWrites(Take.class).get(0);
+    peer.receives(new Taken(snapshot(take.state().position(), "state")));
+    assertThat(peer.receivesProposal("b").hasMessages()).isFalse();
+  }
+
+  @Test
+  @DisplayName("a leader with a small log accepts commands while other peers hold the whole budget")
+  void smallLeaderAccepts() {
     var peer = given().inTerm(1).withMemoryBudget(budget).leader();
     otherPeers.setUsedBytes(2000 * KIB);
-    var refused = peer.receivesProposal("a").receiveMessage();
-    assertThat(refused.getError())
-        .isInstanceOf(Overloaded.class)
-        .hasMessageContaining("pekko-raft.memory-budget");
 
-    otherPeers.setUsedBytes(0);
-    assertThat(peer.receivesProposal("b").hasMessages()).isFalse();
+    assertThat(peer.receivesProposal("a").hasMessages()).isFalse();
     assertThat(peer.lastIndex()).isEqualTo(2);
   }
 
   @Test
   @DisplayName(
-      "a follower whose snapshot is slow may exceed the budget, but rejects entries once 150% of"
-          + " the budget is used")
+      "a peer takes a snapshot in time while the budget waits for the slow snapshot of a larger"
+          + " peer")
+  void doesNotWaitForLargerPeer() {
+    var peer = given().inTerm(1).withMemoryBudget(budget).follower();
+    otherPeers.setUsedBytes(1200 * KIB);
+
+    for (var index = 1; index <= 5; index++) {
+      receivesLargeEntry(peer, index);
+    }
+
+    assertThat(peer.drainSnapshotWrites(Take.class)).hasSize(1);
+  }
+
+  @Test
+  @DisplayName("a follower whose snapshots fail leaves memory for the other groups")
+  void followerWhoseSnapshotsFail() {
+    var peer = given().inTerm(1).withMemoryBudget(budget).follower();
+
+    for (var index = 1; index < TOO_MANY_ENTRIES; index++) {
+      receivesLargeEntry(peer, index);
+      failsSnapshots(peer);
+    }
+
+    assertThat(budget.used()).isBetween(1300L * KIB, 1650L * KIB);
+  }
+
+  @Test
+  @DisplayName("a follower whose snapshot is slow rejects entries before the budget is used up")
   void followerRejectsEntries() {
     var peer = given().inTerm(1).withMemoryBudget(budget).follower();
     fillsMemory(peer);
     assertThat(peer.drainSnapshotWrites(Take.class)).hasSize(1);
     var last = peer.lastIndex();
-    assertThat(budget.isFull()).isTrue();
-    assertThat(last).isBetween(9L, 20L);
+    assertThat(budget.used()).isLessThan(budget.max());
+    assertThat(last).isBetween(5L, 8L);
     peer.clearOutput();
 
     receivesLargeEntry(peer, last + 1);
@@ -128,7 +213,7 @@ class SharedMemoryTest {
       receivesLargeEntry(peer, index);
     }
     assertThat(peer.lastIndex()).isGreaterThan(5);
-    assertThat(budget.isFull()).isFalse();
+    assertThat(budget.used()).isLessThan(budget.max());
   }
 
   @Test

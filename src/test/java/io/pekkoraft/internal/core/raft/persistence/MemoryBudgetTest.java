@@ -1,11 +1,9 @@
 package io.pekkoraft.internal.core.raft.persistence;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.typesafe.config.ConfigFactory;
-import io.pekkoraft.RaftException.Overloaded;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.IntStream;
@@ -68,38 +66,14 @@ class MemoryBudgetTest {
   @DisplayName(
       "a peer that stops while it is asked to free memory does not prevent others from being asked"
           + " later")
-  void stopsWhileAsked() throws InterruptedException {
-    var large = open("large");
-    large.setUsedBytes(60 * MIB);
-    large.finishedFreeing();
+  void stopsWhileAsked() {
     var stopping = open("stopping");
-    stopping.setUsedBytes(9 * MIB);
-    var closingThread = new Thread(stopping::close);
-    // When this peer is asked, it waits until "stopping" blocks on the budget's lock in close().
-    var blocking =
-        budget.open(
-            () -> {
-              if (closingThread.getState() == Thread.State.NEW) {
-                closingThread.start();
-                while (closingThread.getState() != Thread.State.BLOCKED) {
-                  Thread.onSpinWait();
-                }
-              }
-            });
-    blocking.setUsedBytes(11 * MIB);
-    var last = open("last");
-    last.setUsedBytes(20 * MIB);
-    last.finishedFreeing();
-    assertThatThrownBy(budget::requireCapacity).isInstanceOf(Overloaded.class);
-    assertThat(asked).containsExactly("large", "last", "stopping");
-    closingThread.join();
-    blocking.finishedFreeing();
+    stopping.setUsedBytes(60 * MIB);
 
-    large.setUsedBytes(69 * MIB);
-    large.finishedFreeing();
-    asked.clear();
-    assertThatThrownBy(budget::requireCapacity).isInstanceOf(Overloaded.class);
-    assertThat(asked).isNotEmpty();
+    stopping.close();
+    open("other").setUsedBytes(51 * MIB);
+
+    assertThat(asked).containsExactly("stopping", "other");
   }
 
   @Test
@@ -144,7 +118,7 @@ class MemoryBudgetTest {
                 account.setUsedBytes(0);
                 account.finishedFreeing();
               });
-      assertThatCode(budget::requireCapacity).doesNotThrowAnyException();
+      assertThat(budget.used()).isLessThan(budget.max());
     }
   }
 
@@ -164,34 +138,28 @@ class MemoryBudgetTest {
   }
 
   @Test
-  @DisplayName("while the budget is used up, commands are refused, and the error names the setting")
-  void refusesCommandsWhenFull() {
+  @DisplayName("a peer has the memory available that the other peers do not hold")
+  void available() {
     var one = open("one");
     var two = open("two");
+
     one.setUsedBytes(60 * MIB);
-    assertThatCode(budget::requireCapacity).doesNotThrowAnyException();
-    two.setUsedBytes(40 * MIB);
-    assertThatThrownBy(budget::requireCapacity)
-        .isInstanceOf(Overloaded.class)
-        .hasMessageContaining(100 * MIB + " bytes (pekko-raft.memory-budget)");
-    assertThat(budget.isFarExceeded()).isFalse();
+    two.setUsedBytes(10 * MIB);
+    assertThat(one.available()).isEqualTo(90 * MIB);
+    assertThat(two.available()).isEqualTo(40 * MIB);
 
     one.close();
-    assertThat(budget.used()).isEqualTo(40 * MIB);
-    assertThatCode(budget::requireCapacity).doesNotThrowAnyException();
+    assertThat(budget.used()).isEqualTo(10 * MIB);
+    assertThat(two.available()).isEqualTo(100 * MIB);
   }
 
   @Test
-  @DisplayName("when commands are refused, a peer is asked to free memory, but only once")
-  void refusalAsksToFreeMemory() {
-    var one = open("one");
-    one.setUsedBytes(100 * MIB);
-    one.finishedFreeing();
-    asked.clear();
-    for (var i = 0; i < 4; i++) {
-      assertThatThrownBy(budget::requireCapacity).isInstanceOf(Overloaded.class);
-    }
+  @DisplayName("half of an equal share is available to a peer even if the others exceed the budget")
+  void guaranteedShare() {
+    var small = open("small");
 
-    assertThat(asked).containsExactly("one");
+    open("large").setUsedBytes(150 * MIB);
+
+    assertThat(small.available()).isEqualTo(25 * MIB);
   }
 }

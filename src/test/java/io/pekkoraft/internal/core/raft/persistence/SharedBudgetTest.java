@@ -1,6 +1,7 @@
 package io.pekkoraft.internal.core.raft.persistence;
 
 import static io.pekkoraft.Futures.await;
+import static io.pekkoraft.Futures.awaitValue;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.typesafe.config.ConfigFactory;
@@ -11,15 +12,20 @@ import io.pekkoraft.Effect;
 import io.pekkoraft.FullTier;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.QueryHandler;
+import io.pekkoraft.SnapshotFormat;
 import io.pekkoraft.StateMachine;
 import io.pekkoraft.SumMachine;
 import io.pekkoraft.javadsl.RaftClient;
 import io.pekkoraft.javadsl.RaftGroup;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
+import org.apache.pekko.serialization.Serialization;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -36,7 +42,7 @@ class SharedBudgetTest {
 
   private record AddLength(String text) implements Command<Long>, CborSerializable {}
 
-  private static final class TotalLengthMachine extends StateMachine<Long> {
+  private static class TotalLengthMachine extends StateMachine<Long> {
     @Override
     public Long emptyState() {
       return 0L;
@@ -123,6 +129,56 @@ class SharedBudgetTest {
       assertThat(budget.used()).isLessThan(2 * budget.max());
     } finally {
       restarted.shutdownTestKit();
+    }
+  }
+
+  /** Writes snapshots, but can read only that of the empty state. */
+  private static final class UnreadableMachine extends TotalLengthMachine {
+    @Override
+    public SnapshotFormat<Long> snapshotFormat(Serialization serialization) {
+      return new SnapshotFormat<>() {
+        @Override
+        public void write(Long state, OutputStream out) throws IOException {
+          out.write(state == 0 ? 0 : 1);
+        }
+
+        @Override
+        public Long read(InputStream in) throws IOException {
+          if (in.read() != 0) {
+            throw new IOException("unknown phase");
+          }
+          return 0L;
+        }
+      };
+    }
+  }
+
+  @Test
+  @DisplayName("a group whose snapshots fail rejects commands, and another group writes on")
+  void onlyFailingGroupRejects() throws Exception {
+    var kit = startNode();
+    try {
+      var peers = PeerId.setOf("p1");
+      var failing = RaftGroup.spawn(kit.system(), "failing", peers, UnreadableMachine::new);
+      var healthy =
+          RaftClient.start(
+              RaftGroup.spawn(kit.system(), "healthy", peers, TotalLengthMachine::new));
+
+      var error =
+          awaitValue(
+              () ->
+                  await(
+                      failing
+                          .propose(new AddLength(LARGE_TEXT.repeat(3)))
+                          .handle((sum, failure) -> String.valueOf(failure))),
+              it -> it.contains("snapshots fail"));
+
+      assertThat(error).contains("group failing", "unknown phase").doesNotContain("again");
+      for (var bytes = 0L; bytes < 2 * BUDGET_BYTES; bytes += LARGE_TEXT.length()) {
+        await(healthy.propose(new AddLength(LARGE_TEXT)));
+      }
+    } finally {
+      kit.shutdownTestKit();
     }
   }
 }

@@ -110,11 +110,10 @@ public final class Diagnosis {
     if (memory.used() >= memory.max()) {
       add(
           Kind.MEMORY_FULL,
-          "accepts no commands, because logs and writes that wait for the disk take "
+          "accepts no commands, because its log and its writes that wait for the disk take "
               + memory.used()
-              + " of the "
-              + memory.max()
-              + " bytes of its node (pekko-raft.memory-budget)");
+              + " bytes, and its share of pekko-raft.memory-budget is "
+              + memory.max());
     }
     problems.addAll(facts.failures());
   }

@@ -50,7 +50,7 @@ public record PeerFacts(
    */
   public record Difference(PeerId follower, LogIndex equalAt, LogIndex differentAt) {}
 
-  /** The used and the maximum size of the memory budget, in bytes. */
+  /** The bytes of the memory budget that the peer holds, and its limit. */
   public record Memory(long used, long max) {}
 
   /**

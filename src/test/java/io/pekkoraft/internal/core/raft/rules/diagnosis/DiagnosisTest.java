@@ -200,7 +200,7 @@ class DiagnosisTest {
   }
 
   @Test
-  @DisplayName("a peer is blocked when the memory budget is used up")
+  @DisplayName("a peer is blocked when its share of the memory budget is used up")
   void memoryFull() {
     memory = new PeerFacts.Memory(2, 2);
     assertBlocked(explainAs(Role.FOLLOWER), Kind.MEMORY_FULL);
