@@ -6,8 +6,8 @@ import io.pekkoraft.CommandHandler;
 import io.pekkoraft.Query;
 import io.pekkoraft.QueryHandler;
 import io.pekkoraft.StateMachine;
-import java.util.HashMap;
-import java.util.Map;
+import org.pcollections.HashTreePMap;
+import org.pcollections.PMap;
 
 /** Several accounts in one state. */
 public class Accounts extends StateMachine<Accounts.Balances> {
@@ -27,21 +27,19 @@ public class Accounts extends StateMachine<Accounts.Balances> {
 
   public record InsufficientFunds(long cents) implements Reply {}
 
-  public record Balances(Map<String, Long> cents) implements CborSerializable {
+  public record Balances(PMap<String, Long> cents) implements CborSerializable {
     long of(String account) {
       return cents.getOrDefault(account, 0L);
     }
 
     Balances with(String account, long balance) {
-      var next = new HashMap<>(cents);
-      next.put(account, balance);
-      return new Balances(next);
+      return new Balances(cents.plus(account, balance));
     }
   }
 
   @Override
   public Balances emptyState() {
-    return new Balances(Map.of());
+    return new Balances(HashTreePMap.empty());
   }
 
   @Override

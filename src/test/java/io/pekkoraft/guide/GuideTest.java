@@ -233,11 +233,17 @@ class GuideTest {
     assertThat(await(counter.propose(new Add(1)))).isEqualTo(86);
   }
 
-  @Test
-  @DisplayName("a restarted peer reads the accounts from a snapshot in a custom format")
-  void accounts() throws Exception {
+  @ParameterizedTest(name = "custom format: {0}")
+  @CsvSource({"false", "true"})
+  @DisplayName("a restarted peer reads the accounts from a snapshot")
+  void accounts(boolean hasCustomFormat) throws Exception {
     var peers = PeerId.setOf("p1");
-    var accounts = RaftGroup.spawn(kit.system(), "accounts", peers, LargeAccounts::new);
+    var accounts =
+        RaftGroup.spawn(
+            kit.system(),
+            "accounts-" + hasCustomFormat,
+            peers,
+            () -> hasCustomFormat ? new LargeAccounts() : new Accounts());
 
     await(accounts.propose(new Accounts.Deposit("alice", 100)));
     assertThat(await(accounts.propose(new Accounts.Withdraw("alice", 101))))

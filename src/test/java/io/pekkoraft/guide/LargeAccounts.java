@@ -6,10 +6,10 @@ import java.io.DataOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
-import java.util.HashMap;
 import java.util.OptionalLong;
 import java.util.TreeMap;
 import org.apache.pekko.serialization.Serialization;
+import org.pcollections.HashTreePMap;
 
 /**
  * The example in snapshots-and-storage.md: a snapshot format that streams the state one account at
@@ -33,9 +33,9 @@ public class LargeAccounts extends Accounts {
       @Override
       public Balances read(InputStream in) throws IOException {
         var data = new DataInputStream(in);
-        var cents = new HashMap<String, Long>();
+        var cents = HashTreePMap.<String, Long>empty();
         for (var remaining = data.readInt(); remaining > 0; remaining--) {
-          cents.put(data.readUTF(), data.readLong());
+          cents = cents.plus(data.readUTF(), data.readLong());
         }
         return new Balances(cents);
       }
