@@ -104,7 +104,7 @@ final class LargeState implements Callable<Integer> {
     var warmUp = turn.dividedBy(2);
     if (kind.isOurs()) {
       // Both states get equally many writes, so that their code is compiled equally far.
-      cluster.fill(Math.max(largeEntries, entries), Long.BYTES);
+      cluster.fill(Math.max(largeEntries, entries), Long.BYTES, /* attempts= */ 5);
       warmUp = Duration.ofSeconds(seconds).dividedBy(4);
     }
     cluster.load(workload(), Duration.ZERO, warmUp);

@@ -172,9 +172,24 @@ public final class Cluster implements AutoCloseable {
     return Measurement.parse(result);
   }
 
-  /** Writes this number of commands as fast as possible. */
-  public void fill(int commands, int payloadBytes) throws InterruptedException {
-    leader().ask("fill " + commands + " " + payloadBytes, LIMIT.multipliedBy(10));
+  /**
+   * Writes this number of commands as fast as possible.
+   *
+   * @param attempts how often the writing may begin, because an election can interrupt it
+   */
+  public void fill(int commands, int payloadBytes, int attempts) throws InterruptedException {
+    for (var attempt = 1; attempt <= attempts; attempt++) {
+      var command = "fill " + commands + " " + payloadBytes;
+      if (Boolean.parseBoolean(leader().ask(command, LIMIT.multipliedBy(10)))) {
+        return;
+      }
+    }
+    throw new IllegalStateException(
+        system.name()
+            + " has failed to write "
+            + commands
+            + " commands; see "
+            + directories.logs());
   }
 
   /**
@@ -280,7 +295,7 @@ public final class Cluster implements AutoCloseable {
    * log.
    */
   public Measurement recover(Workload workload) throws IOException, InterruptedException {
-    fill(RECOVERED_ENTRIES, workload.payloadBytes());
+    fill(RECOVERED_ENTRIES, workload.payloadBytes(), /* attempts= */ 1);
     peers.forEach(RemotePeer::end);
     peers.clear();
     startPeers();

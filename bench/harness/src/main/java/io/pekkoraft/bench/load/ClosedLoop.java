@@ -83,8 +83,12 @@ public final class ClosedLoop {
     return loop.measurement(used);
   }
 
-  /** Appends this number of commands to the log as fast as possible. */
-  public static void fill(RaftPeer peer, int commands, int payloadBytes) throws Exception {
+  /**
+   * Appends this number of commands to the log as fast as possible.
+   *
+   * @return false if a command has failed, which ends the filling
+   */
+  public static boolean fill(RaftPeer peer, int commands, int payloadBytes) throws Exception {
     var permits = new Semaphore(FILL_IN_FLIGHT);
     var failure = new AtomicReference<Throwable>();
     for (var i = 0; i < commands && failure.get() == null; i++) {
@@ -100,9 +104,9 @@ public final class ClosedLoop {
     }
     permits.acquire(FILL_IN_FLIGHT);
     if (failure.get() != null) {
-      throw new IllegalStateException(
-          "The log can't be filled with " + commands + " commands: one has failed", failure.get());
+      failure.get().printStackTrace();
     }
+    return failure.get() == null;
   }
 
   static byte[] command(int payloadBytes) {

@@ -83,10 +83,8 @@ public final class PeerProcess {
               millis(words.get(2)),
               millis(words.get(3)),
               Arrays.stream(words.get(4).split(",")).map(Long::valueOf).toList());
-      case "fill" -> {
-        ClosedLoop.fill(peer, Integer.parseInt(words.get(1)), Integer.parseInt(words.get(2)));
-        yield "filled";
-      }
+      case "fill" ->
+          ClosedLoop.fill(peer, Integer.parseInt(words.get(1)), Integer.parseInt(words.get(2)));
       case "next-commit" -> SingleRequests.nextCommit(peer, Integer.parseInt(words.get(1)));
       case "count-reads" -> SingleRequests.countReads(peer, millis(words.get(1)));
       default -> throw new IllegalArgumentException("Unknown command: " + words);
