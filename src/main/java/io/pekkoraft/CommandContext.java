@@ -65,9 +65,9 @@ public final class CommandContext {
   /**
    * The index at which the group began anew after its latest restore from a backup, or recovery
    * from a lost quorum; {@link LogIndex#ZERO} if there was none. A machine group also begins in
-   * this way, because it may replace a group of its name. The former group may have gone on after
-   * the state that was restored. So a grant with a lower index, such as a lock, may have ended
-   * there.
+   * this way, because it may replace a group of its name, and so does a plain group after a
+   * deletion. The former group may have gone on after the state that was restored. So a grant with
+   * a lower index, such as a lock, may have ended there.
    */
   public LogIndex restoredAt() {
     return restoredAt;

@@ -3,8 +3,8 @@ package io.pekkoraft.admin;
 import org.apache.pekko.annotation.ApiMayChange;
 
 /**
- * Identifies a group independently of its name: a random number that is drawn when the group is
- * formed.
+ * Identifies a group independently of its name: a number, usually random, that is chosen when the
+ * group is formed.
  */
 @ApiMayChange
 public record GroupId(long value) {

@@ -120,7 +120,7 @@ public final class RaftClient {
                     peers.group(),
                     peers::all,
                     group.admin().settings(),
-                    peers,
+                    peers.forActor(),
                     PeerRegistry.get(peers.system())::nanoTime,
                     new SplittableRandom(ThreadLocalRandom.current().nextLong())),
                 group.admin().startTimeLeft()));

@@ -584,8 +584,9 @@ public final class RaftGroup {
   /**
    * {@linkplain #stop Stops} this object's peers, and <b>deletes all data that this node has of the
    * group</b>: the journals and snapshots of its peers, also of those that were removed earlier.
-   * Their disk space is returned, and the next group with this name begins empty. For a group that
-   * is not running, call this method on {@link #of(ActorSystem, String, Set)}.
+   * Their disk space is returned, and the next group with this name begins empty, with higher terms
+   * and indexes than this one has had. For a group that is not running, call this method on {@link
+   * #of(ActorSystem, String, Set)}.
    *
    * <p>If the group runs on several nodes, call this method on each. Until a majority of the voters
    * is deleted, the others continue the group. A new group with the same founders forms when all of

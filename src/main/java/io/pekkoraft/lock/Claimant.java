@@ -2,7 +2,7 @@ package io.pekkoraft.lock;
 
 import io.pekkoraft.Command;
 import io.pekkoraft.RaftException;
-import io.pekkoraft.javadsl.RaftClient;
+import io.pekkoraft.lock.CommandSender.Urgency;
 import io.pekkoraft.lock.LockException.Reason;
 import io.pekkoraft.lock.LockProtocol.Acquire;
 import io.pekkoraft.lock.LockProtocol.Release;
@@ -16,6 +16,7 @@ import java.util.function.LongConsumer;
 import java.util.function.LongSupplier;
 import org.apache.pekko.Done;
 import org.apache.pekko.actor.DeadLetterSuppression;
+import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.Behavior;
 import org.apache.pekko.actor.typed.PostStop;
 import org.apache.pekko.actor.typed.javadsl.ActorContext;
@@ -28,8 +29,9 @@ import org.jspecify.annotations.Nullable;
  * it, and {@linkplain #releasing releases} it. A waiter renews its claim as a holder does, and the
  * reply also tells it of a grant whose notification it has missed.
  *
- * <p>The {@link RaftClient} repeats a command through elections, and keeps the order of commands.
- * So an {@code Acquire} never takes effect after the {@code Release} that cancels it.
+ * <p>The {@link CommandSender} and its {@code RaftClient} repeat a command through elections, and
+ * keep the order of a claim's commands. So an {@code Acquire} never takes effect after the {@code
+ * Release} that cancels it.
  */
 final class Claimant {
   private static final Duration RETRY_DELAY = Duration.ofMillis(100);
@@ -38,8 +40,15 @@ final class Claimant {
    * What the claims of one client share.
    *
    * @param callbacks completes the application's futures, whose callbacks may block
+   * @param losses completes {@link HeldLock#lost}, and has a thread for each callback that blocks
+   * @param clientTimeout how long a claim that may not wait can be queued in the sender
    */
-  record Environment(RaftClient client, LongSupplier clock, Executor callbacks) {}
+  record Environment(
+      ActorRef<CommandSender.Message> sender,
+      LongSupplier clock,
+      Executor callbacks,
+      Executor losses,
+      Duration clientTimeout) {}
 
   /**
    * One call of the application.
@@ -61,6 +70,8 @@ final class Claimant {
   enum Signal implements Message {
     /** A notification may have been missed. */
     REFRESH,
+    /** The node is shutting down, so the claim no longer waits behind another one. */
+    LEAVE_QUEUE,
     CLOSE,
     RELEASE,
     /** The holder stops renewing, and lets the lock expire. */
@@ -68,7 +79,11 @@ final class Claimant {
     /** A renewal or a retry is due. */
     SEND,
     /** A waiter's timeout has passed, or a holder's validity. */
-    DEADLINE
+    DEADLINE,
+    /** A claim that may not wait has had no reply within the client's timeout. */
+    NO_REPLY,
+    /** A release has had no reply for the time to live, so the claim has expired anyway. */
+    GIVE_UP
   }
 
   private record Answered(Report reply, long sentAt) implements Message {}
@@ -87,6 +102,10 @@ final class Claimant {
   private KnownClaim known;
   private boolean awaitsReply;
   private boolean isStopping;
+  private boolean leavesQueue;
+
+  /** The highest log index that the claim knew of when it queued its latest command. */
+  private long indexBeforeSend;
 
   private Claimant(
       ActorContext<Message> context,
@@ -128,7 +147,10 @@ final class Claimant {
               }
             });
     request.timeout().ifPresent(timeout -> timers.startSingleTimer(Signal.DEADLINE, timeout));
-    sendAcquire();
+    if (!request.mayWait()) {
+      timers.startSingleTimer(Signal.NO_REPLY, environment.clientTimeout());
+    }
+    send(acquire(), Urgency.NEW_CLAIM, now());
     return waiting();
   }
 
@@ -140,6 +162,8 @@ final class Claimant {
         .onMessage(Notified.class, this::onNotified)
         .onMessage(Failed.class, failed -> onAcquireFailed(failed.cause()))
         .onMessageEquals(Signal.DEADLINE, () -> withdraw(error(Reason.TIMED_OUT)))
+        .onMessageEquals(Signal.NO_REPLY, () -> tellSender(new CommandSender.Drop(id)))
+        .onMessageEquals(Signal.LEAVE_QUEUE, this::onLeaveQueue)
         .onMessageEquals(Signal.CLOSE, () -> withdraw(error(Reason.CLOSED)))
         .onMessageEquals(Signal.RELEASE, this::releasing)
         .build();
@@ -147,14 +171,30 @@ final class Claimant {
 
   /** Also renews a waiting claim, or puts it at the end of the queue if it has expired. */
   private Behavior<Message> sendAcquire() {
-    return send(new Acquire(request.lock(), id, timeToLive(), request.mayWait()));
+    return send(acquire(), Urgency.WAITER, known.validUntil());
+  }
+
+  private Acquire acquire() {
+    return new Acquire(request.lock(), id, timeToLive(), request.mayWait());
+  }
+
+  /** A claim without a reply goes on, because its lock may be free. */
+  private Behavior<Message> onLeaveQueue() {
+    leavesQueue = true;
+    return known.latest().index() > 0 ? withdraw(error(Reason.CLOSED)) : Behaviors.same();
   }
 
   private Behavior<Message> onAnswerToWaiter(Answered answered) {
+    if (isFromNewGroup(answered)) {
+      return withdraw(error(Reason.REVOKED));
+    }
     note(answered);
     return switch (known.latest().status()) {
       case HOLDS -> holdIfFresh();
       case WAITS, ENDED -> {
+        if (leavesQueue) {
+          yield withdraw(error(Reason.CLOSED));
+        }
         waitsSince.accept(known.latest().index());
         yield Behaviors.same();
       }
@@ -173,7 +213,7 @@ final class Claimant {
     var isPermanent =
         cause instanceof RaftException.CommandRefused
             || cause instanceof RaftException.CommandFailed;
-    return isPermanent || !request.mayWait() ? withdraw(cause) : retry(cause);
+    return isPermanent || leavesQueue || !request.mayWait() ? withdraw(cause) : retry(cause);
   }
 
   private Behavior<Message> withdraw(Throwable cause) {
@@ -199,17 +239,20 @@ final class Claimant {
               return ended.minimalCompletionStage();
             });
     startTimer(Signal.DEADLINE, known.validUntil());
+    if (awaitsReply) {
+      tellSender(new CommandSender.Promote(id));
+    }
     environment.callbacks().execute(() -> request.result().complete(Optional.of(lock)));
     return holding(lock);
   }
 
   private Behavior<Message> holding(HeldLock lock) {
     return Behaviors.receive(Message.class)
-        .onMessageEquals(Signal.SEND, () -> send(new Renew(request.lock(), id, timeToLive())))
+        .onMessageEquals(Signal.SEND, this::sendRenewal)
         .onMessage(Answered.class, answered -> onAnswerToHolder(lock, answered))
         .onMessage(Failed.class, failed -> retry(failed.cause()))
         .onMessageEquals(Signal.DEADLINE, () -> lose(lock, Reason.NOT_RENEWED))
-        .onMessageEquals(Signal.CLOSE, () -> lose(lock, Reason.CLOSED))
+        .onMessageEquals(Signal.CLOSE, () -> awaitingEndOfJob(lock))
         .onMessageEquals(Signal.RELEASE, this::releasing)
         .onMessageEquals(Signal.ABANDON, () -> lose(lock, Reason.ABANDONED))
         .onAnyMessage(lateNotification -> Behaviors.same())
@@ -217,9 +260,13 @@ final class Claimant {
         .build();
   }
 
+  private Behavior<Message> sendRenewal() {
+    return send(new Renew(request.lock(), id, timeToLive()), Urgency.HOLDER, known.validUntil());
+  }
+
   private Behavior<Message> onAnswerToHolder(HeldLock lock, Answered answered) {
     note(answered);
-    if (known.latest().token() != lock.token()) {
+    if (isFromNewGroup(answered) || known.latest().token() != lock.token()) {
       return lose(lock, lock.isHeld() ? Reason.REVOKED : Reason.NOT_RENEWED);
     }
     if (lock.extendUntil(known.validUntil())) {
@@ -228,24 +275,57 @@ final class Claimant {
     return Behaviors.same();
   }
 
+  /**
+   * Whether the log has gone backwards, which means that the group has lost all its data and was
+   * founded again. Without this check, the claim would ignore each reply as outdated, and would
+   * keep renewing a lock of the new group that it never uses.
+   */
+  private boolean isFromNewGroup(Answered answered) {
+    return answered.reply().index() <= indexBeforeSend;
+  }
+
   /** Lets the claim expire. A release would take away the holder's time to stop its work. */
   private Behavior<Message> lose(HeldLock lock, Reason reason) {
+    if (!isStopping) {
+      reportLoss(lock, reason);
+    }
+    return letExpire();
+  }
+
+  private void reportLoss(HeldLock lock, Reason reason) {
     var loss = error(reason);
     lock.end();
-    return stopAfter(
-        () -> {
-          ended.complete(Done.done());
-          lock.reportLoss(loss);
-        });
+    environment.losses().execute(() -> lock.reportLoss(loss));
+  }
+
+  private Behavior<Message> letExpire() {
+    return stopAfter(() -> ended.complete(Done.done()));
+  }
+
+  /**
+   * Tells the holder that its client is closing. Only the holder knows when its job has stopped, so
+   * the lock is handed over if the holder releases it before the client stops, and otherwise
+   * expires.
+   */
+  private Behavior<Message> awaitingEndOfJob(HeldLock lock) {
+    timers.cancelAll();
+    reportLoss(lock, Reason.CLOSED);
+    return Behaviors.receive(Message.class)
+        .onMessageEquals(Signal.RELEASE, this::releasing)
+        .onMessageEquals(Signal.ABANDON, this::letExpire)
+        .onAnyMessage(late -> Behaviors.same())
+        .onSignal(PostStop.class, signal -> letExpire())
+        .build();
   }
 
   private Behavior<Message> releasing() {
     timers.cancelAll();
-    var giveUpAt = now() + timeToLive().toNanos();
+    timers.startSingleTimer(Signal.GIVE_UP, timeToLive());
     sendRelease();
     return Behaviors.receive(Message.class)
         .onMessageEquals(Signal.SEND, this::sendRelease)
-        .onMessage(Released.class, released -> onReleased(released.failure(), giveUpAt))
+        .onMessage(Released.class, released -> onReleased(released.failure()))
+        .onMessageEquals(Signal.GIVE_UP, this::giveUpRelease)
         .onAnyMessage(late -> Behaviors.same())
         .onSignal(
             PostStop.class,
@@ -254,29 +334,51 @@ final class Claimant {
   }
 
   private Behavior<Message> sendRelease() {
-    context.pipeToSelf(
-        environment.client().propose(new Release(request.lock(), id)),
-        (done, failure) -> new Released(failure));
-    return Behaviors.same();
+    var self = context.getSelf();
+    return tellSender(
+        new CommandSender.Send(
+            id,
+            new Release(request.lock(), id),
+            Urgency.RELEASE,
+            now(),
+            (done, failure, sentAt) -> self.tell(new Released(failure))));
   }
 
-  private Behavior<Message> onReleased(@Nullable Throwable failure, long giveUpAt) {
-    if (failure == null) {
-      return stopAfter(() -> ended.complete(Done.done()));
-    }
-    return now() - giveUpAt < 0
-        ? retry(failure)
-        : stopAfter(() -> ended.completeExceptionally(failure));
+  private Behavior<Message> onReleased(@Nullable Throwable failure) {
+    return failure == null ? stopAfter(() -> ended.complete(Done.done())) : retry(failure);
   }
 
-  private Behavior<Message> send(Command<Report> command) {
-    if (!awaitsReply) {
-      awaitsReply = true;
-      var sentAt = now();
-      context.pipeToSelf(
-          environment.client().propose(command),
-          (reply, failure) -> failure == null ? new Answered(reply, sentAt) : new Failed(failure));
+  private Behavior<Message> giveUpRelease() {
+    var failure =
+        new RaftException.OutcomeUnknown(
+            "The group has not confirmed the release of the lock \""
+                + request.lock()
+                + "\" within "
+                + timeToLive().toMillis()
+                + " ms. The lock is no longer renewed, so it expires.");
+    return stopAfter(() -> ended.completeExceptionally(failure));
+  }
+
+  private Behavior<Message> send(Command<Report> command, Urgency urgency, long deadline) {
+    if (awaitsReply) {
+      return Behaviors.same();
     }
+    awaitsReply = true;
+    indexBeforeSend = known.latest().index();
+    var self = context.getSelf();
+    return tellSender(
+        new CommandSender.Send(
+            id,
+            command,
+            urgency,
+            deadline,
+            (reply, failure, sentAt) ->
+                self.tell(
+                    failure == null ? new Answered((Report) reply, sentAt) : new Failed(failure))));
+  }
+
+  private Behavior<Message> tellSender(CommandSender.Message message) {
+    environment.sender().tell(message);
     return Behaviors.same();
   }
 
@@ -297,6 +399,7 @@ final class Claimant {
   private Behavior<Message> stopAfter(Runnable completion) {
     if (!isStopping) {
       isStopping = true;
+      tellSender(new CommandSender.Drop(id));
       environment.callbacks().execute(completion);
     }
     return Behaviors.stopped();

@@ -64,6 +64,9 @@ public final class HeldLock {
    * Completes with the reason when the lock is lost, and never if it is released first. The holder
    * should then stop its work. Unless its process was paused, it has about a tenth of the time to
    * live before the lock is granted again.
+   *
+   * <p>Callbacks run on {@code pekko-raft.lock-loss-dispatcher}. They may block: that delays only
+   * the other callbacks of this lock.
    */
   public CompletionStage<LockException> lost() {
     return lost.minimalCompletionStage();
@@ -71,7 +74,8 @@ public final class HeldLock {
 
   /**
    * Gives the lock to the next waiter. {@link #isHeld} is false from now on. A second call, or a
-   * call after the loss, changes nothing.
+   * call after the loss, changes nothing. The exception is a loss because the client is {@linkplain
+   * Locks#close closing}: a release then still hands the lock over.
    *
    * @return completes when the group has confirmed the release, or at once if the lock is lost.
    *     Fails with a {@link io.pekkoraft.RaftException} if the group has not answered for the time

@@ -5,9 +5,11 @@ import io.pekkoraft.Notification;
 import io.pekkoraft.javadsl.RaftGroup;
 import io.pekkoraft.lock.Claimant.Signal;
 import io.pekkoraft.lock.LockProtocol.Report;
+import io.pekkoraft.protocol.RaftClientRequest;
 import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.Map;
+import java.util.function.Function;
 import org.apache.pekko.actor.DeadLetterSuppression;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.Behavior;
@@ -39,11 +41,17 @@ final class LockClient extends AbstractBehavior<LockClient.Message> {
   /** Longer than the longest time between two renewals of a waiter. */
   private static final Duration UNSUBSCRIBE_AFTER = Duration.ofMinutes(1);
 
+  /** How long a closing client waits for holders to release their locks, and for the group. */
+  static final Duration CLOSE_TIMEOUT = Duration.ofSeconds(3);
+
   sealed interface Message extends DeadLetterSuppression {}
 
   record Claim(Claimant.Request request) implements Message {}
 
-  /** Ends all claims, and then stops the actor. */
+  /** From now on, no claim waits behind another one. */
+  record LeaveQueues() implements Message {}
+
+  /** Ends all claims, and then stops the actor, after {@link #CLOSE_TIMEOUT} at the latest. */
   record Close() implements Message {}
 
   private record Waits(String claim, long index) implements Message {}
@@ -57,7 +65,8 @@ final class LockClient extends AbstractBehavior<LockClient.Message> {
 
   private enum Timer implements Message {
     REFRESH,
-    UNSUBSCRIBE
+    UNSUBSCRIBE,
+    STOP
   }
 
   private record Subscription(long after, KillSwitch killSwitch) {}
@@ -70,6 +79,7 @@ final class LockClient extends AbstractBehavior<LockClient.Message> {
   private final Map<String, ActorRef<Claimant.Message>> claimants = new LinkedHashMap<>();
   private @Nullable Subscription subscription;
   private long lastNumber;
+  private boolean leavesQueues;
   private boolean isClosing;
 
   private LockClient(
@@ -89,13 +99,27 @@ final class LockClient extends AbstractBehavior<LockClient.Message> {
 
   /**
    * @param id differs from that of each other client, also of an earlier process
+   * @param client sends the commands, and is closed when this actor stops
+   * @param environment creates the environment of the claims from their sender
+   * @param onStop runs on the actor's thread, and must not block
    */
   static Behavior<Message> create(
-      String id, RaftGroup group, Claimant.Environment environment, Runnable onStop) {
+      String id,
+      RaftGroup group,
+      ActorRef<RaftClientRequest> client,
+      Function<ActorRef<CommandSender.Message>, Claimant.Environment> environment,
+      Runnable onStop) {
     return Behaviors.setup(
-        context ->
-            Behaviors.withTimers(
-                timers -> new LockClient(context, timers, id, group, environment, onStop)));
+        context -> {
+          var sender =
+              context.spawn(
+                  CommandSender.create(client, group::nanoTime),
+                  "sender",
+                  DispatcherSelector.sameAsParent());
+          return Behaviors.withTimers(
+              timers ->
+                  new LockClient(context, timers, id, group, environment.apply(sender), onStop));
+        });
   }
 
   @Override
@@ -110,6 +134,8 @@ final class LockClient extends AbstractBehavior<LockClient.Message> {
         .onMessage(SubscriptionEnded.class, this::onSubscriptionEnded)
         .onMessageEquals(Timer.REFRESH, () -> tellAll(Signal.REFRESH))
         .onMessageEquals(Timer.UNSUBSCRIBE, this::unsubscribe)
+        .onMessageEquals(Timer.STOP, Behaviors::stopped)
+        .onMessage(LeaveQueues.class, leave -> onLeaveQueues())
         .onMessage(Close.class, close -> onClose())
         .onSignal(PostStop.class, signal -> onPostStop())
         .build();
@@ -117,7 +143,9 @@ final class LockClient extends AbstractBehavior<LockClient.Message> {
 
   private Behavior<Message> onClaim(Claimant.Request request) {
     if (isClosing) {
-      return this; // Locks fails the request when this actor has stopped.
+      var closed = new LockException(LockException.Reason.CLOSED, request.lock());
+      environment.callbacks().execute(() -> request.result().completeExceptionally(closed));
+      return this;
     }
     var self = getContext().getSelf();
     var number = ++lastNumber;
@@ -131,6 +159,9 @@ final class LockClient extends AbstractBehavior<LockClient.Message> {
                 DispatcherSelector.sameAsParent());
     getContext().watchWith(claimant, new ClaimEnded(claim));
     claimants.put(claim, claimant);
+    if (leavesQueues) {
+      claimant.tell(Signal.LEAVE_QUEUE);
+    }
     return this;
   }
 
@@ -178,8 +209,17 @@ final class LockClient extends AbstractBehavior<LockClient.Message> {
     return this;
   }
 
+  private Behavior<Message> onLeaveQueues() {
+    leavesQueues = true;
+    return tellAll(Signal.LEAVE_QUEUE);
+  }
+
   private Behavior<Message> onClose() {
+    if (isClosing) {
+      return this;
+    }
     isClosing = true;
+    timers.startSingleTimer(Timer.STOP, CLOSE_TIMEOUT);
     tellAll(Signal.CLOSE);
     return stopIfClosed();
   }
@@ -194,7 +234,7 @@ final class LockClient extends AbstractBehavior<LockClient.Message> {
   }
 
   private Behavior<Message> onPostStop() {
-    environment.callbacks().execute(onStop);
+    onStop.run();
     return unsubscribe();
   }
 

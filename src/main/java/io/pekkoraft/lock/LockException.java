@@ -14,9 +14,9 @@ public final class LockException extends RuntimeException {
     QUEUE_FULL,
     /** The group has not confirmed a renewal in time, so the holder has given the lock up. */
     NOT_RENEWED,
-    /** The group no longer knows the holder, as after a restore from a backup. */
+    /** The group no longer knows the claim, because it was restored or created again. */
     REVOKED,
-    /** The {@link Locks} were closed, or their actor system has terminated. */
+    /** The {@link Locks} were closed, or their actor system is shutting down. */
     CLOSED,
     /**
      * The future of a {@link Locks#withLock} job timed out or was cancelled. The job may still be
@@ -43,10 +43,10 @@ public final class LockException extends RuntimeException {
               "is lost, because no renewal was confirmed in time. This process was paused or cut"
                   + " off, or the group had no quorum. A longer time to live outlasts more.";
           case REVOKED ->
-              "is lost, because its group no longer knows this holder. The group was restored from"
-                  + " a backup, or a clock has drifted by more than"
+              "is lost, because its group no longer knows this client. The group was restored from"
+                  + " a backup or created again, or a clock has drifted by more than"
                   + " pekko-raft.reads.max-clock-drift.";
-          case CLOSED -> "is not available, because its client was closed or has terminated.";
+          case CLOSED -> "is not available, because its client was closed or is shutting down.";
           case ABANDONED ->
               "is lost, because the future of its job timed out or was cancelled. The job must stop"
                   + " now: the next waiter gets the lock when the time to live has passed.";

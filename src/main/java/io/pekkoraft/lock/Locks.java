@@ -19,8 +19,10 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ThreadLocalRandom;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import org.apache.pekko.Done;
+import org.apache.pekko.actor.CoordinatedShutdown;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.actor.typed.DispatcherSelector;
@@ -42,14 +44,20 @@ import org.apache.pekko.actor.typed.DispatcherSelector;
  * off, the group removes them after the {@linkplain #withTimeToLive time to live}. Before that, the
  * holder has {@linkplain HeldLock#lost given up} by its own monotonic clock.
  *
- * <p>Futures are completed on {@code pekko-raft.client-dispatcher}. Don't block in their callbacks,
- * because that delays the renewals.
+ * <p>Futures are completed on {@code pekko-raft.client-dispatcher}. A callback that blocks there
+ * delays other results, but never a renewal or the report of a {@linkplain HeldLock#lost loss}.
+ *
+ * <p>When Pekko's coordinated shutdown begins, the waiters leave their queues and fail with {@link
+ * Reason#CLOSED}. Holders keep their locks while the application's services, shards and singletons
+ * stop. In the phase {@code cluster-exiting-done}, the client is {@linkplain #close closed}.
  */
 public final class Locks {
   private static final int MAX_NAME_LENGTH = 255;
   private static final Duration MAX_TIMEOUT = Duration.ofDays(30);
+  private static final DispatcherSelector ACTORS =
+      DispatcherSelector.fromConfig("pekko-raft.dispatcher");
 
-  private final RaftClient client;
+  private final RaftGroup group;
   private final ActorRef<LockClient.Message> actor;
   private final OpenRequests open;
   private final Executor jobs;
@@ -76,12 +84,12 @@ public final class Locks {
   }
 
   private Locks(
-      RaftClient client,
+      RaftGroup group,
       ActorRef<LockClient.Message> actor,
       OpenRequests open,
       Executor jobs,
       TimeToLive timeToLive) {
-    this.client = client;
+    this.group = group;
     this.actor = actor;
     this.open = open;
     this.jobs = jobs;
@@ -94,7 +102,8 @@ public final class Locks {
   }
 
   /**
-   * Starts a client whose locks have a time to live of 15 s. It runs until it is closed.
+   * Starts a client whose locks have a time to live of 15 s. It runs until it is closed, or until
+   * the actor system shuts down.
    *
    * @param group a group that runs {@link #stateMachine}, wherever its peers are
    */
@@ -104,22 +113,69 @@ public final class Locks {
     // The simulator seeds this generator, but not that of UUID.randomUUID.
     var random = ThreadLocalRandom.current();
     var uuid = new UUID(random.nextLong(), random.nextLong());
-    var client = RaftClient.start(group);
-    var callbacks =
-        system.dispatchers().lookup(DispatcherSelector.fromConfig("pekko-raft.client-dispatcher"));
+    var config = system.settings().config();
+    var callbacks = dispatcher(system, "pekko-raft.client-dispatcher");
+    var losses = dispatcher(system, "pekko-raft.lock-loss-dispatcher");
+    var clientTimeout = config.getDuration("pekko-raft.client.timeout");
     var open = new OpenRequests(ConcurrentHashMap.newKeySet(), new CompletableFuture<>());
+    var actorStopped = new CompletableFuture<Done>();
+    actorStopped.thenRunAsync(open::stop, callbacks);
     var actor =
         system.systemActorOf(
             LockClient.create(
                 system.address().hostPort() + "/" + uuid,
                 group,
-                new Claimant.Environment(client, group::nanoTime, callbacks),
-                open::stop),
+                system.systemActorOf(RaftClient.create(group), "raft-locks-client-" + uuid, ACTORS),
+                sender ->
+                    new Claimant.Environment(
+                        sender, group::nanoTime, callbacks, losses, clientTimeout),
+                () -> actorStopped.complete(Done.done())),
             "raft-locks-" + uuid,
-            DispatcherSelector.fromConfig("pekko-raft.dispatcher"));
-    var drift = system.settings().config().getDouble("pekko-raft.reads.max-clock-drift");
+            ACTORS);
+    joinShutdown(system, actor, actorStopped);
+    var drift = config.getDouble("pekko-raft.reads.max-clock-drift");
     var jobs = system.dispatchers().lookup(DispatcherSelector.blocking());
-    return new Locks(client, actor, open, jobs, new TimeToLive(TimeToLive.DEFAULT, drift));
+    return new Locks(group, actor, open, jobs, new TimeToLive(TimeToLive.DEFAULT, drift));
+  }
+
+  private static Executor dispatcher(ActorSystem<?> system, String id) {
+    return system.dispatchers().lookup(DispatcherSelector.fromConfig(id));
+  }
+
+  /**
+   * The client closes in the first phase after shards and singletons have stopped, because they may
+   * hold locks or leases until then. The peers of a cluster serve until the following phase.
+   */
+  private static void joinShutdown(
+      ActorSystem<?> system,
+      ActorRef<LockClient.Message> actor,
+      CompletableFuture<Done> actorStopped) {
+    var shutdown = CoordinatedShutdown.get(system);
+    var leaveQueues =
+        shutdown.addCancellableTask(
+            CoordinatedShutdown.PhaseBeforeServiceUnbind(),
+            "leave-lock-queues",
+            () -> {
+              actor.tell(new LockClient.LeaveQueues());
+              return CompletableFuture.completedFuture(Done.done());
+            });
+    var close =
+        shutdown.addCancellableTask(
+            CoordinatedShutdown.PhaseClusterExitingDone(),
+            "close-locks",
+            () -> {
+              actor.tell(new LockClient.Close());
+              // The actor has a timeout of its own, but that never expires under ManualTime.
+              var limit = LockClient.CLOSE_TIMEOUT.plusSeconds(1).toMillis();
+              return actorStopped
+                  .copy()
+                  .completeOnTimeout(Done.done(), limit, TimeUnit.MILLISECONDS);
+            });
+    actorStopped.thenRun(
+        () -> {
+          leaveQueues.cancel();
+          close.cancel();
+        });
   }
 
   /**
@@ -132,7 +188,7 @@ public final class Locks {
    */
   public Locks withTimeToLive(Duration timeToLive) {
     var changed = new TimeToLive(timeToLive, this.timeToLive.maxClockDrift());
-    return new Locks(client, actor, open, jobs, changed);
+    return new Locks(group, actor, open, jobs, changed);
   }
 
   /**
@@ -218,18 +274,19 @@ public final class Locks {
    * address of the contender's actor system.
    */
   public CompletionStage<List<String>> contenders(String name) {
-    return client.read(new GetClaims(requireName(name))).thenApply(Claims::ids);
+    return group.read(new GetClaims(requireName(name))).thenApply(Claims::ids);
   }
 
   /**
    * Closes this client and its copies. Waiters leave their queues and fail. Locks that are still
-   * held are {@linkplain HeldLock#lost lost} and then expire, so release them first.
+   * held are {@linkplain HeldLock#lost lost}. Such a lock goes to the next waiter if its {@link
+   * #withLock} job finishes, or its holder releases it, within 3 s. Otherwise it expires.
    *
    * @return completes when the client has stopped
    */
   public CompletionStage<Done> close() {
     actor.tell(new LockClient.Close());
-    return open.stopped().thenCompose(stopped -> client.close());
+    return open.stopped().minimalCompletionStage();
   }
 
   private <T> CompletableFuture<T> claim(

@@ -17,10 +17,12 @@ import org.apache.pekko.coordination.lease.LeaseSettings;
 import org.apache.pekko.coordination.lease.javadsl.Lease;
 
 /**
- * Pekko's {@link Lease} on top of {@link Locks}, for Cluster Singleton and Cluster Sharding. It
- * needs {@code pekko-coordination}, which comes with Pekko Cluster. Each node calls {@link #init},
- * and has the setting {@code use-lease = "pekko-raft.lease"} for its singletons or shards.
- * Thread-safe.
+ * Pekko's {@link Lease} on top of {@link Locks}, for the shards of Cluster Sharding. It needs
+ * {@code pekko-coordination}, which comes with Pekko Cluster. Each node calls {@link #init}, and
+ * has the setting {@code pekko.cluster.sharding.use-lease = "pekko-raft.lease"}. Thread-safe.
+ *
+ * <p>Do not give a lease to a Cluster Singleton: after a loss, its proxies can stop delivering
+ * messages. Let the singleton use {@link Locks#withLock} instead.
  *
  * <p>The lease is the lock of the same name, and {@code heartbeat-timeout} is its time to live. An
  * election in the locks' group does not end it. An operation fails if the group does not answer: an
@@ -138,12 +140,14 @@ public final class RaftLease extends Lease {
             });
   }
 
+  /** A lease that was lost expires instead, because its owner may still be stopping. */
   @Override
   public synchronized CompletionStage<Boolean> release() {
     var released =
         current.thenCompose(
             lock ->
-                lock.map(held -> held.release().thenApply(done -> true))
+                lock.filter(HeldLock::isHeld)
+                    .map(held -> held.release().thenApply(done -> true))
                     .orElseGet(() -> CompletableFuture.completedFuture(true)));
     current = released.handle((done, failure) -> Optional.empty());
     return released;

@@ -1,7 +1,7 @@
 /**
  * Distributed locks with a time to live, a fair queue and fencing tokens. {@link
  * io.pekkoraft.lock.Locks} is the entry point, and {@link io.pekkoraft.lock.RaftLease} provides the
- * same locks to Cluster Singleton and Cluster Sharding.
+ * same locks to Cluster Sharding.
  *
  * <p>The package uses only the public API of Pekko Raft, so it is also an example of an application
  * with timers and notifications. Read {@code LockMachine} first, and then {@code Claimant}.

@@ -20,27 +20,30 @@ import org.junit.jupiter.api.Test;
 
 /** The examples of locks.md. */
 class LockExamplesTest {
-  private static final class Job {
-    private final CompletableFuture<Long> result = new CompletableFuture<>();
+  private static final class Invoices {
+    private volatile boolean shouldStop;
 
-    CompletionStage<Long> run(long token) {
-      result.complete(token);
-      return result;
+    CompletionStage<Long> send(long token) {
+      return CompletableFuture.completedFuture(shouldStop ? 0 : token);
     }
 
-    void abort() {
-      result.cancel(false);
+    void requestStop() {
+      shouldStop = true;
     }
   }
 
-  private static CompletionStage<Long> runUnderLock(Locks locks, Job job) {
-    return locks
-        .acquire("invoices", Duration.ofSeconds(30))
-        .thenCompose(
-            lock -> {
-              lock.lost().thenAccept(reason -> job.abort());
-              return job.run(lock.token()).whenComplete((result, failure) -> lock.release());
-            });
+  private static CompletionStage<Long> send(Locks locks, Invoices invoices) {
+    return locks.withLock("invoices", lock -> invoices.send(lock.token()));
+  }
+
+  private static CompletionStage<Long> sendUntilLost(Locks locks, Invoices invoices) {
+    return locks.withLock(
+        "invoices",
+        Duration.ofSeconds(30),
+        lock -> {
+          lock.lost().thenAccept(reason -> invoices.requestStop());
+          return invoices.send(lock.token());
+        });
   }
 
   @Test
@@ -58,10 +61,10 @@ class LockExamplesTest {
       var impatient = locks.withTimeToLive(Duration.ofSeconds(5));
       RaftLease.init(system, locks);
 
-      var first = await(runUnderLock(locks, new Job()));
+      var first = await(send(locks, new Invoices()));
 
-      assertThat(await(runUnderLock(impatient, new Job()))).isGreaterThan(first);
-      var section = kit.system().settings().config().getString("pekko.cluster.singleton.use-lease");
+      assertThat(await(sendUntilLost(impatient, new Invoices()))).isGreaterThan(first);
+      var section = kit.system().settings().config().getString("pekko.cluster.sharding.use-lease");
       var lease = LeaseProvider.get(Adapter.toClassic(system)).getLease("job", section, "me");
       assertThat(await(lease.acquire())).isTrue();
     } finally {

@@ -111,7 +111,9 @@ class GroupDeletionTest {
     }
 
     assertThat(bytesOnDisk()).isLessThan(2 * SEGMENT_BYTES);
-    assertThat(directory.resolve("snapshots").toFile().list()).isSubsetOf("g");
+    assertThat(directory.resolve("snapshots").toFile().list())
+        .filteredOn(name -> !name.endsWith("@deleted"))
+        .isSubsetOf("g");
     assertThat(await(spawn("g0", Set.of(P1)).propose(new Add(7)))).isEqualTo(7);
 
     start();
@@ -132,6 +134,30 @@ class GroupDeletionTest {
 
     assertThat(WalExtension.stored(kit.system())).isEmpty();
     assertThat(await(spawn("g", PEERS).read(new Get()))).isZero();
+  }
+
+  @Test
+  @DisplayName(
+      "a group that replaces a deleted one has higher terms and indexes, after restarts too")
+  void risingTokens() throws Exception {
+    var highest = 0L;
+    for (var generation = 0; generation < 3; generation++) {
+      start();
+      var group = spawn("g", PEERS);
+      addOnes(group, 3);
+      var status = await(group.admin().status(P2)).orElseThrow();
+      var index = await(group.readWithIndex(new Get())).index().value();
+
+      assertThat(status.term().value()).isGreaterThanOrEqualTo(highest);
+      assertThat(index).isGreaterThan(highest);
+      assertThat(index < 100).as("only the first group begins at 1").isEqualTo(generation == 0);
+
+      start();
+      var restarted = spawn("g", PEERS);
+      assertThat(await(restarted.read(new Get()))).isEqualTo(3);
+      await(restarted.delete());
+      highest = index;
+    }
   }
 
   @Test
@@ -230,6 +256,7 @@ class GroupDeletionTest {
 
       assertThat(await(first.propose(new Add(7)))).isEqualTo(7);
       assertThat(await(third.read(new Get()))).isEqualTo(7);
+      assertThat(await(third.readWithIndex(new Get())).index().value()).isGreaterThan(1_000_000);
     }
   }
 

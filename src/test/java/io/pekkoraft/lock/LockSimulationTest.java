@@ -84,6 +84,18 @@ class LockSimulationTest {
   }
 
   @Test
+  @DisplayName("a closing client hands a lock over only when its job has stopped")
+  void closingHolders() {
+    LockStories.closingHolders(1);
+  }
+
+  @Test
+  @DisplayName("behind 100 000 requests, holders keep their locks, and hear of a loss in time")
+  void flood() {
+    LockStories.flood(1, 100_000);
+  }
+
+  @Test
   @DisplayName("under random faults, tokens rise and no two clients believe that they hold a lock")
   void randomFaults() {
     var seeds = Seeds.count(6);

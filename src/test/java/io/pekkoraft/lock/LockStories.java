@@ -5,6 +5,7 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.pekkoraft.PeerId;
+import io.pekkoraft.RaftException;
 import io.pekkoraft.lock.LockException.Reason;
 import io.pekkoraft.lock.LockProtocol.Expire;
 import io.pekkoraft.lock.LockProtocol.Release;
@@ -308,6 +309,75 @@ public final class LockStories {
     }
   }
 
+  /** Two clients close while their jobs run. The first job stops in time, the second does not. */
+  public static void closingHolders(long seed) {
+    run(seed, LockStories::closingHolders);
+  }
+
+  private void closingHolders() {
+    var work = new CompletableFuture<String>();
+    var stopping = startJob(a, work);
+    var next = enqueue(b);
+    var last = enqueue(c);
+
+    var closed = a.call(it -> it.close().toCompletableFuture());
+    assertThat(lossOf(stopping.lock())).isEqualTo(Reason.CLOSED);
+    cluster.runFor(Duration.ofSeconds(1));
+    assertThat(next).as("the grant while the job still runs").isNotDone();
+    a.process.run(() -> work.complete("stopped"));
+    cluster.await("the lock is handed over", MOMENT, () -> next.isDone() && closed.isDone());
+
+    locks.await(b.call(it -> it.close().toCompletableFuture()));
+    locks.await(last);
+    assertThat(cluster.applied(leader)).filteredOn(Release.class::isInstance).hasSize(1);
+  }
+
+  /**
+   * A client requests far more locks than its slow connection can carry. It holds one lock already,
+   * and is granted a second one from the queue. Later it is cut off.
+   */
+  public static void flood(long seed, int requests) {
+    run(seed, story -> story.flood(requests));
+  }
+
+  private void flood(int requests) {
+    var peer = a.process.peer();
+    var held = hold(a);
+    var next = enqueue(b);
+    var blocker = locks.await(c.acquire("scanner"));
+    var queued = a.acquire("scanner");
+    cluster.runFor(MOMENT);
+    // With a constant latency, messages keep their order, as they do on a TCP connection.
+    cluster.network().varyLatency(Duration.ofNanos(2));
+    cluster.network().slow(peer, leader, Duration.ofMillis(250));
+
+    var flood = new ArrayList<CompletableFuture<HeldLock>>();
+    while (flood.size() < requests) {
+      flood.add(a.call(it -> it.acquire("lock-" + flood.size())));
+      if (flood.size() % 500 == 0) {
+        cluster.runFor(Duration.ofNanos(1000)); // The simulator allows no long mailboxes.
+      }
+    }
+    var tried = a.call(it -> it.tryAcquire("plotter"));
+    c.release(blocker);
+    var granted = locks.await(queued);
+    cluster.runFor(TTL.multipliedBy(2));
+
+    assertThat(flood.get(requests - 1)).as("the last request").isNotDone();
+    assertThat(held.isHeld() && granted.isHeld()).as("the earlier locks are held").isTrue();
+    assertThat(flood.stream().filter(CompletableFuture::isDone).map(CompletableFuture::join))
+        .isNotEmpty()
+        .allMatch(HeldLock::isHeld);
+    Throwable rejection = locks.await(tried.handle((lock, failure) -> failure));
+    assertThat(rejection).isInstanceOf(RaftException.Overloaded.class);
+
+    cluster.isolate(peer);
+    assertThat(lossOf(held)).isEqualTo(Reason.NOT_RENEWED);
+    assertThat(next).as("the grant before the holder is told").isNotDone();
+    locks.await(next);
+    cluster.crash(peer);
+  }
+
   private record RunningJob(HeldLock lock, CompletableFuture<String> result) {}
 
   private RunningJob startJob(Client client, CompletionStage<String> work) {
@@ -352,12 +422,15 @@ public final class LockStories {
 
     var held = hold(b);
     var waiting = enqueue(b);
-    locks.await(b.call(it -> it.close().toCompletableFuture()));
+    var closed = b.call(it -> it.close().toCompletableFuture());
+    cluster.runFor(MOMENT);
     assertThat(reasonOf(waiting)).isEqualTo(Reason.CLOSED);
     assertThat(reasonOf(b.acquire(LOCK))).isEqualTo(Reason.CLOSED);
     assertThat(held.isHeld()).isFalse();
     assertThat(locks.await(held.lost().toCompletableFuture()).reason()).isEqualTo(Reason.CLOSED);
     assertThat(contenders()).as("the lock that still has to expire").hasSize(1);
+    locks.await(closed);
+    assertThat(reasonOf(b.acquire(LOCK))).isEqualTo(Reason.CLOSED);
     assertThat(cluster.applied(leader)).filteredOn(Release.class::isInstance).hasSize(4);
   }
 }

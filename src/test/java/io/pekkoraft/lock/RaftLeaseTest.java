@@ -161,6 +161,8 @@ class RaftLeaseTest {
     locks.close();
     assertThat(await(loss)).containsInstanceOf(LockException.class);
     assertThat(theirs.checkLease()).isFalse();
+    await(theirs.release());
+    assertThat(await(locks.contenders("contract"))).as("a lost lease must expire").hasSize(1);
   }
 
   @Test

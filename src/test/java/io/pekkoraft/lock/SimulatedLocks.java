@@ -10,7 +10,9 @@ import io.pekkoraft.StateMachine;
 import io.pekkoraft.javadsl.RaftGroup;
 import io.pekkoraft.javadsl.RaftSettings;
 import io.pekkoraft.lock.LockProtocol.Acquire;
+import io.pekkoraft.lock.LockProtocol.Expire;
 import io.pekkoraft.lock.LockProtocol.Release;
+import io.pekkoraft.lock.LockProtocol.Renew;
 import io.pekkoraft.testkit.Cluster;
 import io.pekkoraft.testkit.PeerProcess;
 import io.pekkoraft.testkit.Simulation;
@@ -20,6 +22,7 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
@@ -152,15 +155,28 @@ final class SimulatedLocks {
   }
 
   /** The earliest instant at which a client could learn of a grant is when a peer applies it. */
-  private void applied(LockTable table) {
-    table
-        .locks()
-        .foreachEntry(
-            (name, lock) -> {
-              highestTokens.merge(name, lock.token(), Math::max);
-              requireNoEarlierHolder(name, lock.token());
-              return null;
+  private void applied(LockTable table, Command<?> command) {
+    lockOf(command)
+        .ifPresent(
+            name -> {
+              var token = table.lock(name).token();
+              highestTokens.merge(name, token, Math::max);
+              requireNoEarlierHolder(name, token);
             });
+  }
+
+  /** The only lock that a command can grant. */
+  private static Optional<String> lockOf(Command<?> command) {
+    if (command instanceof Acquire acquire) {
+      return Optional.of(acquire.lock());
+    }
+    if (command instanceof Renew renew) {
+      return Optional.of(renew.lock());
+    }
+    if (command instanceof Release release) {
+      return Optional.of(release.lock());
+    }
+    return command instanceof Expire expire ? Optional.of(expire.lock()) : Optional.empty();
   }
 
   private void requireNoEarlierHolder(String name, long token) {
@@ -221,7 +237,7 @@ final class SimulatedLocks {
       var handler = machine.commandHandler();
       return (context, table, command) -> {
         var effect = handler.handle(context, table, command);
-        effect.newState().ifPresent(observer.get()::applied);
+        effect.newState().ifPresent(next -> observer.get().applied(next, command));
         return effect;
       };
     }

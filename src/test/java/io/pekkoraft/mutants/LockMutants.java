@@ -10,6 +10,8 @@ final class LockMutants {
   private static final String TOKENS = "own: each holder has a higher token than all before it";
   private static final String EXCLUSION = "own: a holder gives up before the next grant";
   private static final String HAND_OVER = "own: the oldest live waiter gets the lock at once";
+  private static final String RUNNING_JOB = "own: a lock is not handed over while its job runs";
+  private static final String JOB = "lock/LockedJob.java";
   private static final String MACHINE = "lock/LockMachine.java";
   private static final String CLAIMANT = "lock/Claimant.java";
   private static final String KNOWN_CLAIM = "lock/KnownClaim.java";
@@ -73,6 +75,50 @@ final class LockMutants {
             "a cancelled waiter stays in the queue",
             HAND_OVER,
             Story.WITHDRAWALS,
-            edit(CLAIMANT, "if (cancelled != null)", "if (false)")));
+            edit(CLAIMANT, "if (cancelled != null)", "if (false)")),
+        mutant(
+            "withLock keeps the lock of a job that has failed",
+            HAND_OVER,
+            Story.FINISHED_JOBS,
+            edit(JOB, "mayStillRun(failure) ? lock", "failure != null ? lock")),
+        mutant(
+            "withLock releases the lock of a running job when its caller gives up",
+            RUNNING_JOB,
+            Story.IMPATIENT_CALLERS,
+            edit(
+                JOB,
+                "acquired.cancel(false)",
+                "{ if (!acquired.cancel(false)) acquired.thenAccept(HeldLock::release); }")),
+        mutant(
+            "withLock takes a timeout for the end of its job",
+            RUNNING_JOB,
+            Story.ABANDONED_JOBS,
+            edit(JOB, "lock.abandon()", "lock.release()")),
+        mutant(
+            "a closing client releases the lock of a running job",
+            RUNNING_JOB,
+            Story.CLOSING_HOLDERS,
+            edit(
+                CLAIMANT,
+                "() -> awaitingEndOfJob(lock)",
+                "() -> { reportLoss(lock, Reason.CLOSED); return releasing(); }")),
+        mutant(
+            "a closing client lets the lock of a stopped job expire",
+            HAND_OVER,
+            Story.CLOSING_HOLDERS,
+            edit(CLAIMANT, "() -> awaitingEndOfJob(lock)", "() -> lose(lock, Reason.CLOSED)")),
+        mutant(
+            "a lock's renewal waits behind new requests",
+            "own: a healthy holder keeps its lock",
+            Story.FLOOD_OF_LOCKS,
+            edit(CLAIMANT, "Urgency.HOLDER", "Urgency.NEW_CLAIM")),
+        mutant(
+            "a founder of a recreated group begins at term 1",
+            TOKENS,
+            Story.GROUP_AFTER_DELETION,
+            edit(
+                "internal/core/raft/role/Recovering.java",
+                "with(identity, newStart)",
+                "with(identity, Optional.empty())")));
   }
 }

@@ -17,6 +17,8 @@ import org.slf4j.LoggerFactory;
 public final class DowningConfigCheck {
   private static final Logger LOG = LoggerFactory.getLogger(Downing.class);
   private static final String CLUSTER = "pekko.cluster.";
+  private static final String SHARD_LEASE = "sharding.use-lease";
+  private static final String OWN_LEASE = "pekko-raft.lease";
   private static final String JOIN_DECIDER =
       "pekko.management.cluster.bootstrap.join-decider.class";
 
@@ -50,7 +52,7 @@ public final class DowningConfigCheck {
               + " {}downing-provider-class.",
           provider,
           CLUSTER);
-      return List.of();
+      return singletonLeaseWarnings(cluster);
     }
     DowningSettings.of(config);
     require(
@@ -97,12 +99,10 @@ public final class DowningConfigCheck {
         .filter(
             key -> cluster.hasPath(key) && cluster.getDuration(key).compareTo(SLOW_INTERVAL) >= 0)
         .forEach(key -> warnings.add(warning(cluster, key, "delays each failover")));
-    Stream.of("sharding.use-lease", "singleton.use-lease")
-        .filter(key -> cluster.hasPath(key) && !cluster.getString(key).isEmpty())
-        .forEach(
-            key ->
-                warnings.add(
-                    warning(cluster, key, "delays each failover until that lease expires")));
+    warnings.addAll(singletonLeaseWarnings(cluster));
+    if (hasLease(cluster, SHARD_LEASE) && !cluster.getString(SHARD_LEASE).equals(OWN_LEASE)) {
+      warnings.add(warning(cluster, SHARD_LEASE, "delays each failover until that lease expires"));
+    }
     if (cluster.getStringList("seed-nodes").isEmpty()
         && config.hasPath(JOIN_DECIDER)
         && !config.getString(JOIN_DECIDER).startsWith("io.pekkoraft.")) {
@@ -122,6 +122,29 @@ public final class DowningConfigCheck {
               + " stops. Use at least 3 replicas.");
     }
     return warnings;
+  }
+
+  /** The shard coordinator is a singleton, and by default inherits the setting of all others. */
+  private static List<String> singletonLeaseWarnings(Config cluster) {
+    return Stream.of("singleton.use-lease", "sharding.coordinator-singleton.use-lease")
+        .filter(key -> hasLease(cluster, key))
+        .limit(1)
+        .map(
+            key ->
+                warning(
+                        cluster,
+                        key,
+                        "can make singleton proxies and shard regions hang after a singleton or a"
+                            + " shard coordinator has lost that lease")
+                    + " A singleton can use Locks.withLock instead, and shards can use "
+                    + CLUSTER
+                    + SHARD_LEASE
+                    + ".")
+        .toList();
+  }
+
+  private static boolean hasLease(Config cluster, String key) {
+    return cluster.hasPath(key) && !cluster.getString(key).isEmpty();
   }
 
   private static String warning(Config cluster, String key, String effect) {

@@ -11,8 +11,8 @@ import java.nio.file.Path;
 import java.util.Optional;
 
 /**
- * The file in which a {@link GroupDeletion} records its progress, and afterwards the id of the
- * deleted group. The methods block, and throw an {@link UncheckedIOException} if the disk fails.
+ * The file in which a {@link GroupDeletion} records its progress, and afterwards the {@link
+ * DeletedGroup}. The methods block, and throw an {@link UncheckedIOException} if the disk fails.
  */
 record DeletionMarker(String group, ChecksummedFile file) {
   private static final String BEGUN = "begun ";
@@ -24,9 +24,18 @@ record DeletionMarker(String group, ChecksummedFile file) {
     return new DeletionMarker(group, new ChecksummedFile(path));
   }
 
-  /** The deleted group, which other nodes may still run; {@link GroupId#NONE} if there is none. */
-  GroupId deletedGroup() {
-    return read().map(DeletionMarker::idIn).orElse(GroupId.NONE);
+  /**
+   * What the next group of the same name must know.
+   *
+   * @param id the group that other nodes may still run; {@link GroupId#NONE} if none can
+   * @param highestNumber the highest term or index that this node had of the group. It is 0 in a
+   *     file of version 0.3.0
+   */
+  record DeletedGroup(GroupId id, long highestNumber) {}
+
+  /** Empty if no group of this name was deleted on this node. */
+  Optional<DeletedGroup> deletedGroup() {
+    return read().map(DeletionMarker::parse);
   }
 
   /**
@@ -42,36 +51,28 @@ record DeletionMarker(String group, ChecksummedFile file) {
     }
   }
 
-  void begin(GroupId deleted) {
+  void begin(DeletedGroup deleted) {
     write(BEGUN, deleted);
   }
 
-  /** Leaves no file if there is no id to remember. */
   void finish() {
-    var deleted = deletedGroup();
-    if (!deleted.equals(GroupId.NONE)) {
-      write(FINISHED, deleted);
-      return;
-    }
-    try {
-      Files.deleteIfExists(file.path());
-      DataDirectory.sync(file.path().getParent());
-    } catch (IOException e) {
-      throw unusable(e);
-    }
+    write(FINISHED, deletedGroup().orElseThrow());
   }
 
-  private void write(String progress, GroupId deleted) {
+  private void write(String progress, DeletedGroup deleted) {
     try {
       DataDirectory.create(file.path().getParent());
-      file.write(progress + Long.toHexString(deleted.value()));
+      file.write(progress + Long.toHexString(deleted.id().value()) + " " + deleted.highestNumber());
     } catch (IOException e) {
       throw unusable(e);
     }
   }
 
-  private static GroupId idIn(String text) {
-    return GroupId.of(Long.parseUnsignedLong(text.substring(text.indexOf(' ') + 1), 16));
+  private static DeletedGroup parse(String text) {
+    var words = text.split(" ");
+    return new DeletedGroup(
+        GroupId.of(Long.parseUnsignedLong(words[1], 16)),
+        words.length > 2 ? Long.parseLong(words[2]) : 0);
   }
 
   private Optional<String> read() {

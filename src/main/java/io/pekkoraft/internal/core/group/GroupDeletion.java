@@ -8,6 +8,8 @@ import io.pekkoraft.internal.core.common.settings.PeerSettings;
 import io.pekkoraft.internal.core.common.util.Causes;
 import io.pekkoraft.internal.core.common.util.RaftDispatchers;
 import io.pekkoraft.internal.core.common.util.Stages;
+import io.pekkoraft.internal.core.group.DeletionMarker.DeletedGroup;
+import io.pekkoraft.internal.core.raft.protocol.SelfMessage.Recovered;
 import io.pekkoraft.internal.core.raft.rules.membership.PeerIdentity;
 import io.pekkoraft.internal.core.raft.wal.WalExtension;
 import io.pekkoraft.internal.core.transport.node.RaftNode;
@@ -27,7 +29,8 @@ import org.apache.pekko.actor.typed.ActorSystem;
  * <p>Erasing the peers one by one is not enough. After a crash, two of three would continue the old
  * group. And a new founder would take a node that still runs the old group as proof that it has
  * lost its own disk, and would never found a group again. So a {@link DeletionMarker} keeps peers
- * from starting until all is erased, and then tells new founders which group to disregard.
+ * from starting until all is erased, and then tells new founders which group to disregard, and
+ * above which term and index the next group must begin.
  */
 public final class GroupDeletion {
   private final ActorSystem<?> system;
@@ -86,21 +89,31 @@ public final class GroupDeletion {
   }
 
   private CompletionStage<Done> delete(Set<PeerId> peers) {
-    return Stages.all(peers.stream().map(this::identityOf).toList())
-        .thenAcceptAsync(identities -> marker.begin(idToRemember(identities)), blocking)
+    return Stages.all(peers.stream().map(this::journalOf).toList())
+        .thenAcceptAsync(journals -> marker.begin(toRemember(journals)), blocking)
         .thenCompose(begun -> Stages.all(peers.stream().map(this::erase).toList()))
         .thenApplyAsync(erased -> finish(), blocking);
   }
 
   /** Empty also if the journal can't be replayed, which must not prevent its deletion. */
-  private CompletionStage<Optional<PeerIdentity>> identityOf(PeerId peer) {
+  private CompletionStage<Optional<Recovered>> journalOf(PeerId peer) {
     return PeerStorage.edit(system, group, peer, settings, recovered -> List.of())
-        .handle((recovered, failure) -> failure == null ? recovered.identity() : Optional.empty());
+        .handle((recovered, failure) -> Optional.ofNullable(recovered));
   }
 
-  /** A repeated deletion keeps the id that the first one has found. */
-  private GroupId idToRemember(List<Optional<PeerIdentity>> identities) {
-    var known = identities.stream().flatMap(Optional::stream).toList();
+  /** A repeated deletion keeps what the first one has found. */
+  private DeletedGroup toRemember(List<Optional<Recovered>> journals) {
+    var earlier = marker.deletedGroup().orElse(new DeletedGroup(GroupId.NONE, 0));
+    var readable = journals.stream().flatMap(Optional::stream).toList();
+    var identities = readable.stream().flatMap(journal -> journal.identity().stream()).toList();
+    return new DeletedGroup(
+        idToRemember(identities, earlier.id()),
+        readable.stream()
+            .mapToLong(Recovered::highestNumber)
+            .reduce(earlier.highestNumber(), Math::max));
+  }
+
+  private GroupId idToRemember(List<PeerIdentity> known, GroupId earlier) {
     if (known.stream().anyMatch(identity -> isOfOneJvm(identity, known))) {
       return GroupId.NONE;
     }
@@ -108,7 +121,7 @@ public final class GroupDeletion {
         .map(identity -> identity.hasGroup() ? identity.group() : identity.formerGroup())
         .filter(id -> !id.equals(GroupId.NONE))
         .findFirst()
-        .orElseGet(marker::deletedGroup);
+        .orElse(earlier);
   }
 
   /** Whether all founders have their data here, and this actor system has no connections. */

@@ -35,16 +35,37 @@ import org.jspecify.annotations.Nullable;
  * @param named the peers that the application has named; the group may have other peers too
  * @param whyClosed why the group must get no requests now, as sentences. It then seems to have no
  *     peers, so requests wait as they do for an election
+ * @param repliesDirectly whether a reply is passed on by the thread that receives it, instead of by
+ *     the dispatcher of the application's callbacks
  */
 public record GroupPeers(
     ActorSystem<?> system,
     String group,
     SortedSet<PeerId> named,
-    Supplier<Optional<String>> whyClosed)
+    Supplier<Optional<String>> whyClosed,
+    boolean repliesDirectly)
     implements PeerTransport {
+
+  /** The peers for a caller whose callbacks may block. */
+  public GroupPeers(
+      ActorSystem<?> system,
+      String group,
+      SortedSet<PeerId> named,
+      Supplier<Optional<String>> whyClosed) {
+    this(system, group, named, whyClosed, false);
+  }
+
   /** The peers of a group that is never closed. */
   public GroupPeers(ActorSystem<?> system, String group, SortedSet<PeerId> named) {
     this(system, group, named, Optional::empty);
+  }
+
+  /**
+   * The same peers for an actor, which only puts each reply into its mailbox. Its replies then
+   * arrive even while the application blocks all threads of its callbacks.
+   */
+  public PeerTransport forActor() {
+    return new GroupPeers(system, group, named, whyClosed, true);
   }
 
   /** The named peers, and all other peers of the group that this actor system knows of. */
@@ -112,7 +133,7 @@ public record GroupPeers(
         to,
         request,
         registry.deadlineAfter(timeout),
-        RaftDispatchers.clients(system),
+        repliesDirectly ? Runnable::run : RaftDispatchers.clients(system),
         (reply, failure) -> onReply.accept(replyOrError(to, reply, failure)));
   }
 

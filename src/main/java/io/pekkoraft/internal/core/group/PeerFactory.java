@@ -3,7 +3,6 @@ package io.pekkoraft.internal.core.group;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.StateMachine;
 import io.pekkoraft.admin.Configuration;
-import io.pekkoraft.admin.GroupId;
 import io.pekkoraft.internal.core.common.pekko.JournalTimeouts;
 import io.pekkoraft.internal.core.common.settings.PeerSettings;
 import io.pekkoraft.internal.core.common.util.ApplicationCode;
@@ -12,6 +11,7 @@ import io.pekkoraft.internal.core.common.util.GroupLayout;
 import io.pekkoraft.internal.core.common.util.NameRule;
 import io.pekkoraft.internal.core.common.util.RaftDispatchers;
 import io.pekkoraft.internal.core.common.util.SystemClock;
+import io.pekkoraft.internal.core.group.DeletionMarker.DeletedGroup;
 import io.pekkoraft.internal.core.raft.peer.PeerSetup;
 import io.pekkoraft.internal.core.raft.peer.PeerSetup.PeerEnvironment;
 import io.pekkoraft.internal.core.raft.persistence.MemoryBudget;
@@ -106,7 +106,9 @@ public final class PeerFactory {
     }
     var simulated = SimulatedRuntime.of(system);
     var deletedGroup =
-        simulated.isPresent() ? GroupId.NONE : deletedGroup(group, founders, settings);
+        simulated.isPresent()
+            ? Optional.<DeletedGroup>empty()
+            : deletedGroup(group, founders, settings);
     var isMachineGroup = GroupNames.get(system).isOfMachineGroup(group);
     var isArchived = isMachineGroup || machine instanceof MovableStateMachine;
     var gate = isArchived ? PeerRegistry.get(system).gate() : new WriteGate();
@@ -154,11 +156,12 @@ public final class PeerFactory {
   }
 
   /** A peer that is no founder may join the deleted group again, if other nodes continue it. */
-  private static GroupId deletedGroup(String group, Configuration founders, PeerSettings settings) {
+  private static Optional<DeletedGroup> deletedGroup(
+      String group, Configuration founders, PeerSettings settings) {
     GROUP_NAME.require(group);
     var marker = DeletionMarker.of(group, settings);
     marker.requireNoUnfinishedDeletion();
-    return founders.equals(Configuration.NONE) ? GroupId.NONE : marker.deletedGroup();
+    return founders.equals(Configuration.NONE) ? Optional.empty() : marker.deletedGroup();
   }
 
   /**

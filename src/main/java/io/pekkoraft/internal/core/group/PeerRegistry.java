@@ -17,6 +17,7 @@ import io.pekkoraft.internal.core.common.util.MessageBatcher;
 import io.pekkoraft.internal.core.common.util.RaftDispatchers;
 import io.pekkoraft.internal.core.common.util.Stages;
 import io.pekkoraft.internal.core.common.util.SystemClock;
+import io.pekkoraft.internal.core.group.DeletionMarker.DeletedGroup;
 import io.pekkoraft.internal.core.raft.protocol.Envelope;
 import io.pekkoraft.internal.core.raft.protocol.PeerNetwork;
 import io.pekkoraft.internal.core.raft.protocol.ReadBatch;
@@ -440,13 +441,13 @@ public final class PeerRegistry implements Extension, LocalPeers {
 
   /** The network between {@code self} and the other peers of its group. */
   public PeerNetwork networkOf(String group, PeerId self) {
-    return networkOf(group, self, GroupId.NONE);
+    return networkOf(group, self, Optional.empty());
   }
 
   /**
-   * @param deletedGroup see {@link PeerNetwork#deletedGroup}
+   * @param deletedGroup the former group of this name, if one was deleted on this founder's node
    */
-  PeerNetwork networkOf(String group, PeerId self, GroupId deletedGroup) {
+  PeerNetwork networkOf(String group, PeerId self, Optional<DeletedGroup> deletedGroup) {
     return new RegistryNetwork(group, new PeerKey(group, self), deletedGroup);
   }
 
@@ -480,10 +481,10 @@ public final class PeerRegistry implements Extension, LocalPeers {
   private final class RegistryNetwork implements PeerNetwork {
     private final String group;
     private final PeerKey peerKey;
-    private final GroupId deletedGroup;
+    private final Optional<DeletedGroup> deletedGroup;
     private LocalPeer registered;
 
-    private RegistryNetwork(String group, PeerKey peerKey, GroupId deletedGroup) {
+    private RegistryNetwork(String group, PeerKey peerKey, Optional<DeletedGroup> deletedGroup) {
       this.deletedGroup = deletedGroup;
       this.group = group;
       this.peerKey = peerKey;
@@ -502,13 +503,18 @@ public final class PeerRegistry implements Extension, LocalPeers {
         unregister();
         throw e;
       }
-      deletedIds.put(group, deletedGroup);
+      deletedIds.put(group, deletedGroup());
       peerDeathWatch.checkWatchesOf(peerKey);
     }
 
     @Override
     public GroupId deletedGroup() {
-      return deletedGroup;
+      return deletedGroup.map(DeletedGroup::id).orElse(GroupId.NONE);
+    }
+
+    @Override
+    public OptionalLong highestNumberOfDeletedGroup() {
+      return deletedGroup.stream().mapToLong(DeletedGroup::highestNumber).findAny();
     }
 
     @Override

@@ -4,6 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.typesafe.config.ConfigFactory;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
@@ -24,6 +27,16 @@ class DowningConfigCheckTest {
     assertThat(warnings("pekko.cluster.downing-provider-class = other")).isEmpty();
   }
 
+  @Test
+  @DisplayName("the lease that the guide on locks recommends causes no warning")
+  void recommendedLease() throws IOException {
+    var guide = Files.readString(Path.of("docs", "guide", "locks.md"));
+    var settings = guide.split("```hocon")[1].split("```")[0];
+
+    assertThat(settings).contains("use-lease");
+    assertThat(warnings(settings)).isEmpty();
+  }
+
   @ParameterizedTest
   @DisplayName("a setting that delays or prevents a failover is named in a warning")
   @CsvSource({
@@ -32,6 +45,8 @@ class DowningConfigCheckTest {
     "pekko.cluster.down-removal-margin, 20s",
     "pekko.cluster.gossip-interval, 1s",
     "pekko.cluster.sharding.use-lease, other",
+    "pekko.cluster.singleton.use-lease, pekko-raft.lease",
+    "pekko.cluster.sharding.coordinator-singleton.use-lease, pekko-raft.lease",
     "pekko.management.cluster.bootstrap.join-decider.class, other",
     "pekko-raft.placement.replicas, 2"
   })

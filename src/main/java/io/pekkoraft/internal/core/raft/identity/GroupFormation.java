@@ -1,5 +1,6 @@
 package io.pekkoraft.internal.core.raft.identity;
 
+import io.pekkoraft.LogIndex;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.admin.Configuration;
 import io.pekkoraft.admin.GroupId;
@@ -19,6 +20,7 @@ import io.pekkoraft.internal.core.raft.protocol.PeerMessage.IncarnationMismatch;
 import io.pekkoraft.internal.core.raft.protocol.PeerNetwork;
 import io.pekkoraft.internal.core.raft.protocol.SelfMessage;
 import io.pekkoraft.internal.core.raft.protocol.SelfMessage.Stored;
+import io.pekkoraft.internal.core.raft.rules.log.NewStart;
 import io.pekkoraft.internal.core.raft.rules.membership.PeerIdentity;
 import io.pekkoraft.protocol.RaftMessage;
 import java.time.Duration;
@@ -123,7 +125,7 @@ public final class GroupFormation {
       events.add(new PeerCreated(incarnation));
     }
     if (isFirstFounder() && founders.peers().size() == 1) {
-      events.add(foundGroup());
+      events.addAll(foundGroup());
     }
     if (events.isEmpty()) {
       startDiscovery();
@@ -231,7 +233,7 @@ public final class GroupFormation {
             .map(discoveryRequests::get)
             .allMatch(
                 request -> request != null && request.founders().equals(discoveredFounders))) {
-      write(List.of(foundGroup()));
+      write(foundGroup());
     }
   }
 
@@ -239,11 +241,35 @@ public final class GroupFormation {
    * Creates a group whose configuration names the known incarnations of the founders, so that no
    * peer with another disk can take the place of one of them.
    */
-  private GroupJoined foundGroup() {
-    var newGroup = GroupId.of(setup.environment().random().nextLong() | 1); // Never NONE.
-    var joined = new GroupJoined(newGroup, discoveredFounders());
+  private List<PeerEvent> foundGroup() {
+    var newGroup = newGroupId();
+    return join(new GroupJoined(newGroup, discoveredFounders()));
+  }
+
+  /** A group that replaces a deleted one must not repeat its terms and indexes. */
+  private GroupId newGroupId() {
+    var deleted = network().highestNumberOfDeletedGroup();
+    return deleted.isPresent()
+        ? NewStart.idAfter(deleted.getAsLong(), setup.environment().wallMillis().getAsLong())
+        : GroupId.of(setup.environment().random().nextLong() | 1); // Odd, and never NONE.
+  }
+
+  /** Returns the events that make this peer a member. They must be stored in one write. */
+  private List<PeerEvent> join(GroupJoined joined) {
     joining = Optional.of(joined);
-    return joined;
+    return newStart()
+        .map(start -> List.<PeerEvent>of(new PeerEvent.NewStartDue(start), joined))
+        .orElse(List.of(joined));
+  }
+
+  /**
+   * The index at which this founder begins if its group replaces a deleted one. A peer that is
+   * added later begins with an empty log, and gets a snapshot from the leader.
+   */
+  public Optional<LogIndex> newStart() {
+    return joining
+        .filter(joined -> !joined.initialConfiguration().equals(Configuration.NONE))
+        .flatMap(joined -> NewStart.of(joined.group()));
   }
 
   // Messages from other peers.
@@ -258,9 +284,7 @@ public final class GroupFormation {
     } else if (message instanceof GroupDiscovered groupDiscovered) {
       if (groupDiscovered.incarnation().equals(incarnation)
           && !hasSenderLostItsDisk(groupDiscovered)) {
-        joining =
-            Optional.of(new GroupJoined(envelope.group(), groupDiscovered.initialConfiguration()));
-        write(List.of(joining.get()));
+        write(join(new GroupJoined(envelope.group(), groupDiscovered.initialConfiguration())));
       }
     } else {
       onMemberMessage(envelope);

@@ -3,6 +3,7 @@ package io.pekkoraft.internal.core.raft.protocol;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.admin.GroupId;
 import io.pekkoraft.protocol.RaftMessage;
+import java.util.OptionalLong;
 import java.util.function.BiPredicate;
 import org.apache.pekko.actor.typed.ActorRef;
 
@@ -28,6 +29,14 @@ public interface PeerNetwork {
    */
   default GroupId deletedGroup() {
     return GroupId.NONE;
+  }
+
+  /**
+   * The highest term or index that this founder's node had of a deleted group of this name; empty
+   * if no such group was deleted here.
+   */
+  default OptionalLong highestNumberOfDeletedGroup() {
+    return OptionalLong.empty();
   }
 
   /** Removes the receiver that {@link #register} has set. */
@@ -72,6 +81,11 @@ public interface PeerNetwork {
       @Override
       public GroupId deletedGroup() {
         return network.deletedGroup();
+      }
+
+      @Override
+      public OptionalLong highestNumberOfDeletedGroup() {
+        return network.highestNumberOfDeletedGroup();
       }
 
       @Override

@@ -150,7 +150,7 @@ public sealed interface SelfMessage extends RaftMessage
     }
 
     /** The same state after the peer has joined a group. */
-    public Recovered with(PeerIdentity joined) {
+    public Recovered with(PeerIdentity joined, Optional<LogIndex> newStart) {
       return new Recovered(
           term,
           votedFor,
@@ -160,7 +160,8 @@ public sealed interface SelfMessage extends RaftMessage
           entries,
           Optional.of(joined),
           isComplete,
-          journalLoss);
+          journalLoss,
+          newStart);
     }
   }
 

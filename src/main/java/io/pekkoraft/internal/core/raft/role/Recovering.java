@@ -197,11 +197,14 @@ public final class Recovering extends AbstractBehavior<RaftMessage> {
       renewal = Optional.empty();
       return onRecovered(recovered.orElseThrow());
     }
-    return formation
-        .orElseThrow()
-        .stored(stored)
-        .map(identity -> becomeFollower(recovered.orElseThrow().with(identity), Optional.empty()))
-        .orElse(this);
+    return formation.orElseThrow().stored(stored).map(this::onJoined).orElse(this);
+  }
+
+  private Behavior<RaftMessage> onJoined(PeerIdentity identity) {
+    var newStart = formation.orElseThrow().newStart();
+    formation = Optional.empty();
+    recovered = Optional.of(recovered.orElseThrow().with(identity, newStart));
+    return startWith(Optional.empty());
   }
 
   private Behavior<RaftMessage> becomeFollower(Recovered journal, Optional<State> state) {

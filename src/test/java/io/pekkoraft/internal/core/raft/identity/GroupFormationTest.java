@@ -26,6 +26,7 @@ import io.pekkoraft.admin.RaftStatus.Role;
 import io.pekkoraft.internal.core.raft.persistence.PeerEvent;
 import io.pekkoraft.internal.core.raft.persistence.PeerEvent.GroupJoined;
 import io.pekkoraft.internal.core.raft.persistence.PeerEvent.PeerCreated;
+import io.pekkoraft.internal.core.raft.persistence.SnapshotWriter;
 import io.pekkoraft.internal.core.raft.protocol.Envelope;
 import io.pekkoraft.internal.core.raft.protocol.PeerMessage;
 import io.pekkoraft.internal.core.raft.protocol.PeerMessage.AppendAccepted;
@@ -35,6 +36,7 @@ import io.pekkoraft.internal.core.raft.protocol.PeerMessage.IncarnationMismatch;
 import io.pekkoraft.internal.core.raft.protocol.PeerMessage.OtherGroup;
 import io.pekkoraft.internal.core.raft.protocol.SelfMessage.RetryDiscovery;
 import io.pekkoraft.internal.core.raft.role.PeerUnderTest;
+import io.pekkoraft.internal.core.raft.rules.log.NewStart;
 import io.pekkoraft.internal.core.raft.rules.membership.PeerIdentity;
 import java.time.Duration;
 import java.util.List;
@@ -123,6 +125,25 @@ class GroupFormationTest {
         .isEqualTo(Map.of(P1, P1_INCARNATION, P2, incarnationOf(P2), P3, incarnationOf(P3)));
     assertThat(peer.sentTo(P3, GroupDiscovered.class))
         .containsExactly(new GroupDiscovered(P1, incarnationOf(P3), initialConfiguration));
+  }
+
+  @Test
+  @DisplayName("each founder of a group that replaces a deleted one begins at the same high term")
+  void afterDeletion() {
+    var id = NewStart.idAfter(6003, 0);
+    var peer = newPeer(THREE_FOUNDERS);
+    var founders =
+        THREE_FOUNDERS.withIncarnations(
+            Map.of(P1, P1_INCARNATION, P2, incarnationOf(P2), P3, incarnationOf(P3)));
+
+    peer.receives(envelope(id, new GroupDiscovered(P2, P1_INCARNATION, founders)));
+
+    assertThat(id.value()).isGreaterThan(6003);
+    assertThat(peer.written()).contains(new PeerEvent.NewStartDue(LogIndex.of(id.value())));
+    assertThat(peer.role()).as("until its first snapshot is durable").isEqualTo(Role.RECOVERING);
+    assertThat(peer.drainSnapshotWrites(SnapshotWriter.Take.class))
+        .extracting(take -> take.state().position())
+        .containsExactly(NewStart.positionAt(LogIndex.of(id.value())));
   }
 
   @Nested

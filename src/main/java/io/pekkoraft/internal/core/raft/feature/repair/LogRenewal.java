@@ -28,6 +28,8 @@ import java.util.Optional;
  *
  * <p>The entries after the commit index are included, because a lost leader may have committed
  * them.
+ *
+ * <p>Each founder of a group that replaces a deleted one does the same with its empty log.
  */
 public final class LogRenewal {
   /** Between so many entries, the peer lets other actors use its thread. */

@@ -2,12 +2,15 @@ package io.pekkoraft.internal.core.raft.rules.log;
 
 import io.pekkoraft.LogIndex;
 import io.pekkoraft.Term;
+import io.pekkoraft.admin.GroupId;
 import io.pekkoraft.admin.LogPosition;
+import java.util.Optional;
 
 /**
  * Chooses the term and the index at which a group begins anew: after a restore, after the recovery
- * of a lost quorum, and when the placement founds it. Terms and indexes serve as fencing tokens, so
- * both must exceed all that a former group of this name has given out.
+ * of a lost quorum, when the placement founds it, and after a plain group was deleted. Terms and
+ * indexes serve as fencing tokens, so both must exceed all that a former group of this name has
+ * given out.
  *
  * <p>Adding a gap to the last known index fails in two cases. A group that was created after the
  * backup has no known index, and a second restore of one backup would repeat the tokens of the
@@ -48,6 +51,27 @@ public final class NewStart {
   public static LogIndex afterBackup(long highestSaved, long savedMillis, long nowMillis) {
     var lead = Math.max(0, highestSaved + 1 - numberAt(savedMillis));
     return LogIndex.of(numberAt(nowMillis) + lead);
+  }
+
+  /**
+   * The id for a plain group that replaces a deleted one. The id is also the group's first index.
+   *
+   * <p>All founders must begin at the same index, or two of them could elect a leader at term 1.
+   * That includes a founder that learns of the group much later, from any member. The id is the one
+   * value that each such message carries and each member stores. All other ids are odd.
+   *
+   * @param highestKnown see {@link #after}
+   */
+  public static GroupId idAfter(long highestKnown, long nowMillis) {
+    var start = after(highestKnown, nowMillis).value();
+    return GroupId.of(start + start % 2);
+  }
+
+  /** The first index of a group whose id is from {@link #idAfter}; empty for any other id. */
+  public static Optional<LogIndex> of(GroupId id) {
+    return id.value() > 0 && id.value() % 2 == 0
+        ? Optional.of(LogIndex.of(id.value()))
+        : Optional.empty();
   }
 
   private static long numberAt(long millis) {

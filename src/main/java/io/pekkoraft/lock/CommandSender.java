@@ -1,0 +1,209 @@
+package io.pekkoraft.lock;
+
+import io.pekkoraft.Command;
+import io.pekkoraft.RaftException;
+import io.pekkoraft.protocol.RaftClientRequest;
+import java.time.Duration;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.NavigableSet;
+import java.util.TreeSet;
+import java.util.function.LongSupplier;
+import org.apache.pekko.Done;
+import org.apache.pekko.actor.DeadLetterSuppression;
+import org.apache.pekko.actor.typed.ActorRef;
+import org.apache.pekko.actor.typed.Behavior;
+import org.apache.pekko.actor.typed.PostStop;
+import org.apache.pekko.actor.typed.javadsl.AbstractBehavior;
+import org.apache.pekko.actor.typed.javadsl.ActorContext;
+import org.apache.pekko.actor.typed.javadsl.Behaviors;
+import org.apache.pekko.actor.typed.javadsl.Receive;
+import org.apache.pekko.pattern.StatusReply;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Sends the commands of all claims of one client to the group, the most urgent first.
+ *
+ * <p>A {@code RaftClient} sends commands in the order of their arrival. If an application requested
+ * 100 000 locks at once, a renewal would wait behind all these requests, and a healthy holder would
+ * lose its lock. So this actor passes only a few commands to the client at a time, and orders the
+ * others by {@link Urgency}. Because a new request is sent only when no renewal is waiting, a
+ * client also stops taking on claims when the group can't renew any more.
+ *
+ * <p>The actor talks to the client's actor instead of using its futures. Those are completed on a
+ * dispatcher that the application's callbacks can block.
+ */
+final class CommandSender extends AbstractBehavior<CommandSender.Message> {
+  /** The most commands that a renewal can have ahead of it, apart from other renewals. */
+  static final int MAX_IN_FLIGHT = 128;
+
+  /** Only a safeguard: the client answers each request after its own timeout at the latest. */
+  private static final Duration ASK_TIMEOUT = Duration.ofHours(1);
+
+  /** The kinds of commands, in the order in which they are sent. */
+  enum Urgency {
+    /** The renewal of a lock that is held. */
+    HOLDER,
+    RELEASE,
+    /** The renewal of a place in a queue, or the repetition of a request that has failed. */
+    WAITER,
+    /** The first command of a claim. The group does not know the claim yet. */
+    NEW_CLAIM
+  }
+
+  /** Receives the outcome of a command on the sender's thread, and must not block. */
+  interface ReplyHandler {
+    /**
+     * @param sentAt when the command was passed to the client, by the monotonic clock
+     */
+    void handle(@Nullable Object reply, @Nullable Throwable failure, long sentAt);
+  }
+
+  sealed interface Message extends DeadLetterSuppression {}
+
+  /**
+   * Queues a command. It replaces any queued command of the same claim, so a claim's commands never
+   * overtake each other.
+   *
+   * @param deadline orders the commands of one urgency, by the monotonic clock
+   */
+  record Send(
+      String claim, Command<?> command, Urgency urgency, long deadline, ReplyHandler handler)
+      implements Message {}
+
+  /** A waiter has become a holder, so its queued renewal now has the urgency of a holder. */
+  record Promote(String claim) implements Message {}
+
+  /** Rejects the claim's command if it is still queued. */
+  record Drop(String claim) implements Message {}
+
+  private record Answered(
+      Send send, @Nullable Object reply, @Nullable Throwable failure, long sentAt)
+      implements Message {}
+
+  private record Queued(Send send, long arrival) {}
+
+  private static final Comparator<Queued> MOST_URGENT_FIRST =
+      Comparator.<Queued, Urgency>comparing(queued -> queued.send().urgency())
+          .thenComparing((a, b) -> Long.signum(a.send().deadline() - b.send().deadline()))
+          .thenComparingLong(Queued::arrival);
+
+  private final ActorRef<RaftClientRequest> client;
+  private final LongSupplier clock;
+  private final NavigableSet<Queued> queue = new TreeSet<>(MOST_URGENT_FIRST);
+  private final Map<String, Queued> queuedByClaim = new HashMap<>();
+  private long arrivals;
+  private int inFlight;
+
+  private CommandSender(
+      ActorContext<Message> context, ActorRef<RaftClientRequest> client, LongSupplier clock) {
+    super(context);
+    this.client = client;
+    this.clock = clock;
+  }
+
+  /**
+   * @param client is closed when this actor stops
+   */
+  static Behavior<Message> create(ActorRef<RaftClientRequest> client, LongSupplier clock) {
+    return Behaviors.setup(context -> new CommandSender(context, client, clock));
+  }
+
+  @Override
+  public Receive<Message> createReceive() {
+    return newReceiveBuilder()
+        .onMessage(Send.class, this::onSend)
+        .onMessage(Answered.class, this::onAnswered)
+        .onMessage(Promote.class, this::onPromote)
+        .onMessage(Drop.class, this::onDrop)
+        .onSignal(PostStop.class, signal -> closeClient())
+        .build();
+  }
+
+  private Behavior<Message> onSend(Send send) {
+    var replaced = remove(send.claim());
+    if (send.urgency() == Urgency.RELEASE
+        && replaced != null
+        && replaced.urgency() == Urgency.NEW_CLAIM) {
+      // The group has never heard of the claim, so there is nothing to release.
+      send.handler().handle(Done.done(), null, clock.getAsLong());
+    } else {
+      add(send);
+    }
+    return sendMostUrgent();
+  }
+
+  private Behavior<Message> onAnswered(Answered answered) {
+    inFlight--;
+    answered.send().handler().handle(answered.reply(), answered.failure(), answered.sentAt());
+    return sendMostUrgent();
+  }
+
+  private Behavior<Message> onPromote(Promote promote) {
+    var send = remove(promote.claim());
+    if (send != null) {
+      add(new Send(send.claim(), send.command(), Urgency.HOLDER, send.deadline(), send.handler()));
+    }
+    return this;
+  }
+
+  private Behavior<Message> onDrop(Drop drop) {
+    var send = remove(drop.claim());
+    if (send != null) {
+      var error =
+          new RaftException.Overloaded(
+              "The request for a lock was not sent in time (pekko-raft.client.timeout), and had no"
+                  + " effect. "
+                  + (queue.size() + inFlight)
+                  + " other requests of this client are pending: the group has no leader, or is"
+                  + " too slow for so many locks.");
+      send.handler().handle(null, error, clock.getAsLong());
+    }
+    return this;
+  }
+
+  private void add(Send send) {
+    var queued = new Queued(send, ++arrivals);
+    queue.add(queued);
+    queuedByClaim.put(send.claim(), queued);
+  }
+
+  private @Nullable Send remove(String claim) {
+    var queued = queuedByClaim.remove(claim);
+    if (queued == null) {
+      return null;
+    }
+    queue.remove(queued);
+    return queued.send();
+  }
+
+  private Behavior<Message> sendMostUrgent() {
+    while (inFlight < MAX_IN_FLIGHT && !queue.isEmpty()) {
+      var send = queue.first().send();
+      remove(send.claim());
+      propose(send);
+    }
+    return this;
+  }
+
+  @SuppressWarnings("unchecked") // The handler knows the type of its command's reply.
+  private void propose(Send send) {
+    inFlight++;
+    var sentAt = clock.getAsLong();
+    var command = (Command<Object>) send.command();
+    getContext()
+        .askWithStatus(
+            Object.class,
+            client,
+            ASK_TIMEOUT,
+            (ActorRef<StatusReply<Object>> replyTo) ->
+                new RaftClientRequest.Propose<>(command, replyTo),
+            (reply, failure) -> new Answered(send, reply, failure, sentAt));
+  }
+
+  private Behavior<Message> closeClient() {
+    client.tell(new RaftClientRequest.Close(getContext().getSystem().ignoreRef()));
+    return this;
+  }
+}
