@@ -3,6 +3,7 @@ package io.pekkoraft;
 import static java.util.Objects.requireNonNull;
 
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -114,6 +115,22 @@ public final class Effect<Result, State> {
      */
     public Builder<State> thenStartTimer(String name, Duration delay, Command<?> command) {
       var start = new TimerChange.Start(name, delay, command);
+      return new Builder<>(state, new Link<>(timers, start), published);
+    }
+
+    /**
+     * Starts a timer that applies {@code command} once, when the leader's wall clock has reached
+     * {@code time}. The {@linkplain CommandContext#timestamp() timestamp} of that command is never
+     * before {@code time}. If the instant is in the past, or passes while the group is down, the
+     * timer fires as soon as possible. It replaces a pending timer of the same name.
+     *
+     * <p>Use this method for calendar dates, such as the end of an auction. A leader whose clock is
+     * ahead fires the timer early, so use {@link #thenStartTimer} for leases and timeouts.
+     *
+     * @throws IllegalArgumentException see {@link TimerChange.StartAt}
+     */
+    public Builder<State> thenStartTimerAt(String name, Instant time, Command<?> command) {
+      var start = new TimerChange.StartAt(name, time, command);
       return new Builder<>(state, new Link<>(timers, start), published);
     }
 

@@ -4,6 +4,7 @@ import static java.util.Objects.requireNonNull;
 
 import io.pekkoraft.internal.core.common.util.LegacyRules;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.Locale;
 import org.apache.pekko.annotation.ApiMayChange;
 
@@ -30,14 +31,7 @@ public sealed interface TimerChange {
       requireNonNull(name, "name must not be null");
       requireNonNull(delay, "delay must not be null");
       requireNonNull(command, "command must not be null");
-      if (name.isEmpty() || name.length() > MAX_NAME_LENGTH) {
-        throw new IllegalArgumentException(
-            String.format(
-                Locale.ROOT,
-                "The name of a timer must have from 1 to %d characters, but has %d.",
-                MAX_NAME_LENGTH,
-                name.length()));
-      }
+      requireValidName(name);
       if (delay.isNegative() && LegacyRules.areInEffect() || delay.compareTo(MAX_DELAY) > 0) {
         throw new IllegalArgumentException(
             String.format(
@@ -49,11 +43,40 @@ public sealed interface TimerChange {
     }
   }
 
+  /**
+   * Starts a timer that follows the leader's wall clock, in place of a pending timer of the same
+   * name.
+   *
+   * @param name from 1 to 1024 characters
+   * @param time any instant, also one in the past. It is rounded up to whole milliseconds
+   * @param command the command that the timer applies. Pekko Serialization must support it
+   */
+  @ApiMayChange
+  record StartAt(String name, Instant time, Command<?> command) implements TimerChange {
+    public StartAt {
+      requireNonNull(name, "name must not be null");
+      requireNonNull(time, "time must not be null");
+      requireNonNull(command, "command must not be null");
+      requireValidName(name);
+    }
+  }
+
   /** Cancels a timer, if it is pending. */
   @ApiMayChange
   record Cancel(String name) implements TimerChange {
     public Cancel {
       requireNonNull(name, "name must not be null");
+    }
+  }
+
+  private static void requireValidName(String name) {
+    if (name.isEmpty() || name.length() > Start.MAX_NAME_LENGTH) {
+      throw new IllegalArgumentException(
+          String.format(
+              Locale.ROOT,
+              "The name of a timer must have from 1 to %d characters, but has %d.",
+              Start.MAX_NAME_LENGTH,
+              name.length()));
     }
   }
 }

@@ -115,6 +115,11 @@ public record Problem(
     NOTIFICATION_LOST(Severity.WARNING),
     /** The peer receives messages of another group, and ignores them. */
     OTHER_GROUP_DETECTED(Severity.WARNING),
+    /**
+     * An actor of {@code RaftGroup.spawnWhileLeader} has failed five times in a row on the peer's
+     * node, so the peer avoids leadership. The text names the actor.
+     */
+    LEADER_ACTOR_FAILING(Severity.WARNING),
     PREPARING_TO_STOP(Severity.NOTICE),
 
     // Of a leader.
@@ -131,6 +136,11 @@ public record Problem(
     STATE_DIVERGED(Severity.ERROR),
     /** The leader accepts no commands while it transfers leadership. */
     TRANSFERRING_LEADERSHIP(Severity.ERROR),
+    /**
+     * The command of a timer has failed within the last day, and no timer of that name has fired
+     * successfully since. The text names the timer.
+     */
+    TIMER_FAILED(Severity.WARNING),
     /** Commits need a majority of the old and of the new voters (§6). */
     CHANGING_MEMBERSHIP(Severity.NOTICE),
 

@@ -157,7 +157,9 @@ public sealed interface RaftEvent {
       /** The leader's disk is nearly full, and a quorum of other voters has room. */
       DISK_FULL,
       /** The leader cannot apply a committed entry that another peer may be able to apply. */
-      APPLY_FAILED
+      APPLY_FAILED,
+      /** An actor of {@code RaftGroup.spawnWhileLeader} keeps failing on the leader's node. */
+      LEADER_ACTOR_FAILING
     }
 
     @Override
@@ -170,6 +172,7 @@ public sealed interface RaftEvent {
             case DISK_STALLED -> "the disk of " + peer + " is stalled";
             case DISK_FULL -> "the disk of " + peer + " is nearly full";
             case APPLY_FAILED -> peer + " can't apply a committed entry";
+            case LEADER_ACTOR_FAILING -> "a leader's actor keeps failing on the node of " + peer;
           };
       return "starts to transfer leadership to " + to + " in term " + term + ", because " + why;
     }

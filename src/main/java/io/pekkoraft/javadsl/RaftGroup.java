@@ -528,12 +528,13 @@ public final class RaftGroup {
    * earlier leaders have committed. It is stopped when the peer steps down, fails, stops or can't
    * apply an entry. It runs on Pekko's default dispatcher.
    *
-   * <p>An actor that fails is restarted after a backoff of 0.2 to 2 s. One that stops itself is
-   * started again when the peer is next elected. On one node, an actor starts only after the
-   * previous one has terminated. <b>On different nodes, two can overlap</b>: a leader that is cut
-   * off takes an election timeout to notice that, and a paused process takes as long as its pause.
-   * So pass the term along with each write to another system, which must refuse a lower term than
-   * it has seen.
+   * <p>An actor that fails is restarted after a backoff of 0.2 to 2 s. After five failures in a
+   * row, the status has a problem that names the actor, and leadership moves to another node. An
+   * actor that stops itself is started again when the peer is next elected. On one node, an actor
+   * starts only after the previous one has terminated. <b>On different nodes, two can overlap</b>:
+   * a leader that is cut off takes an election timeout to notice that, and a paused process takes
+   * as long as its pause. So pass the term along with each write to another system, which must
+   * refuse a lower term than it has seen.
    *
    * @param name the actor's name: 1 to 128 ASCII letters, digits, {@code .}, {@code -} or {@code _}
    * @param behavior creates the actor's behavior for a term, which is its fencing token: a later

@@ -10,15 +10,18 @@ import io.pekkoraft.ReadConsistency;
 import io.pekkoraft.StateMachine;
 import io.pekkoraft.Term;
 import io.pekkoraft.admin.Configuration;
+import io.pekkoraft.admin.Explanation;
 import io.pekkoraft.admin.GroupId;
 import io.pekkoraft.admin.RaftStatus;
 import io.pekkoraft.admin.VersionedConfiguration;
 import io.pekkoraft.internal.core.common.settings.InternalLimits;
 import io.pekkoraft.internal.core.common.settings.PeerSettings;
+import io.pekkoraft.protocol.ClientMessage.Explain;
 import io.pekkoraft.protocol.ClientMessage.GetStatus;
 import io.pekkoraft.protocol.RaftMessage;
 import io.pekkoraft.testkit.linearizability.History;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -489,6 +492,15 @@ public final class Cluster {
     return replies.stream().findFirst();
   }
 
+  /** The problems of a peer; empty if the peer does not answer at once. */
+  Optional<Explanation> explain(PeerId id) {
+    var replies = new ArrayList<Explanation>();
+    if (this.<Explanation>ask(id, Explain::new, replies::add).isPresent()) {
+      world.runUntil(() -> !replies.isEmpty(), world.now());
+    }
+    return replies.stream().findFirst();
+  }
+
   /** The status of the connected leader with the newest term. */
   Optional<RaftStatus> leaderStatus() {
     return connected().stream()
@@ -609,6 +621,11 @@ public final class Cluster {
                 ? haveMembersApplied(last)
                 : runningMembers().stream().map(this::applied).map(List::copyOf).distinct().count()
                     == 1);
+  }
+
+  /** The time on the wall clock that is furthest behind. */
+  Instant earliestWallClock() {
+    return processes.earliestWallClock();
   }
 
   private boolean haveMembersApplied(LogIndex index) {

@@ -50,10 +50,9 @@ final class FinalCheck {
 
   private void awaitTimers() {
     var timers = cluster.oracles().timers();
+    var now = cluster.earliestWallClock();
     var awaited =
-        unskippedTimers().stream()
-            .filter(timer -> timer.start().delay().compareTo(AWAITED_DELAY) <= 0)
-            .toList();
+        unskippedTimers().stream().filter(timer -> timer.isDueWithin(AWAITED_DELAY, now)).toList();
     var deadline = cluster.time().plus(timers.onSlowestClock(AWAITED_DELAY.multipliedBy(2)));
     for (var timer : awaited) {
       cluster.await(

@@ -154,10 +154,13 @@ final class ObservedStateMachine<S> extends StateMachine<ObservedStateMachine.Ob
   private Effect<?, ObservedState<S>> withState(Effect<?, S> effect, ObservedState<S> state) {
     var builder = Effect().persist(state);
     for (var change : effect.timers()) {
-      builder =
-          change instanceof TimerChange.Start start
-              ? builder.thenStartTimer(start.name(), start.delay(), start.command())
-              : builder.thenCancelTimer(change.name());
+      if (change instanceof TimerChange.Start start) {
+        builder = builder.thenStartTimer(start.name(), start.delay(), start.command());
+      } else if (change instanceof TimerChange.StartAt start) {
+        builder = builder.thenStartTimerAt(start.name(), start.time(), start.command());
+      } else {
+        builder = builder.thenCancelTimer(change.name());
+      }
     }
     for (var value : effect.published()) {
       builder = builder.thenPublish(value);

@@ -19,6 +19,8 @@ import io.pekkoraft.internal.core.raft.persistence.PeerEvent;
 import io.pekkoraft.internal.core.raft.rules.membership.PeerIdentity;
 import io.pekkoraft.protocol.RaftMessage;
 import java.time.Duration;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -324,6 +326,11 @@ final class Processes {
       oracles.timers().clockRateChanged(rate);
       record(nodes.get(id), "has a clock that runs " + rate + " times as fast as virtual time");
     }
+  }
+
+  Instant earliestWallClock() {
+    var micros = nodes.values().stream().filter(Node::isAlive).mapToLong(Node::wallMicros).min();
+    return Instant.EPOCH.plus(micros.orElse(0), ChronoUnit.MICROS);
   }
 
   void setWallClockError(PeerId id, Duration error) {

@@ -21,10 +21,13 @@ record RecordedEffects(CommandCodec codec) {
     var lines = new ArrayList<String>();
     for (var change : effect.timers()) {
       var name = URLEncoder.encode(change.name(), StandardCharsets.UTF_8);
-      lines.add(
-          change instanceof TimerChange.Start start
-              ? "start " + name + " " + start.delay() + " " + encode(start.command())
-              : CANCEL + name);
+      if (change instanceof TimerChange.Start start) {
+        lines.add("start " + name + " " + start.delay() + " " + encode(start.command()));
+      } else if (change instanceof TimerChange.StartAt start) {
+        lines.add("start-at " + name + " " + start.time() + " " + encode(start.command()));
+      } else {
+        lines.add(CANCEL + name);
+      }
     }
     effect.published().forEach(value -> lines.add("publish " + encode(value)));
     return lines;

@@ -23,6 +23,7 @@ import io.pekkoraft.internal.core.raft.rules.log.EntryList;
 import io.pekkoraft.internal.core.raft.rules.log.LogEntry;
 import io.pekkoraft.internal.core.raft.rules.log.RaftLog;
 import io.pekkoraft.internal.core.raft.rules.log.Stamp;
+import io.pekkoraft.internal.core.raft.rules.time.Timer;
 import io.pekkoraft.internal.core.raft.rules.time.TimerTable;
 import io.pekkoraft.internal.core.raft.serialization.PekkoCommandCodec;
 import java.io.ByteArrayInputStream;
@@ -30,9 +31,12 @@ import java.io.ByteArrayOutputStream;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
+import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.stream.Stream;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.serialization.Serialization;
 import org.apache.pekko.serialization.SerializationExtension;
@@ -143,9 +147,11 @@ public final class StateMachineTestKit<State> {
     }
     var end = elapsed.plus(duration);
     var effects = new ArrayList<Effect<?, State>>();
-    while (!timerTable().isEmpty() && timerTable().first().deadlineMillis() <= end.toMillis()) {
-      var timer = timerTable().first();
-      elapsed = Duration.ofMillis(timer.deadlineMillis());
+    for (var next = nextTimerUntil(end); next.isPresent(); next = nextTimerUntil(end)) {
+      var timer = next.get();
+      if (deadlineOf(timer).compareTo(elapsed) > 0) {
+        elapsed = deadlineOf(timer);
+      }
       apply(timer.toLogEntry(TERM));
       effects.add(lastEffect);
     }
@@ -153,7 +159,28 @@ public final class StateMachineTestKit<State> {
     return effects;
   }
 
-  /** Lets the wall clock jump to {@code now}. This changes the timestamps, but fires no timer. */
+  private Optional<Timer> nextTimerUntil(Duration end) {
+    return Stream.of(Timer.Clock.values())
+        .flatMap(clock -> timerTable().first(clock).stream())
+        .filter(timer -> deadlineOf(timer).compareTo(end) <= 0)
+        .min(Comparator.comparing(this::deadlineOf));
+  }
+
+  /** The elapsed time at which a timer fires, unless the wall clock jumps before then. */
+  private Duration deadlineOf(Timer timer) {
+    var deadline = Duration.ofMillis(timer.deadlineMillis());
+    return timer.clock() == Timer.Clock.WALL
+        ? deadline
+            .minusSeconds(wallClockAtStart.getEpochSecond())
+            .minusNanos(wallClockAtStart.getNano())
+        : deadline;
+  }
+
+  /**
+   * Lets the wall clock jump to {@code now}. This changes the timestamps and moves the timers that
+   * are set to an instant, but no timer with a delay. Timers whose instant has passed fire in the
+   * next call of {@link #advance}, even if its duration is zero.
+   */
   public void setWallClock(Instant now) {
     wallClockAtStart = now.minus(elapsed);
   }
@@ -209,15 +236,19 @@ public final class StateMachineTestKit<State> {
     return (State) applier.machineState();
   }
 
-  /** The pending timers by name, each with the time until it fires. */
+  /** The pending timers by name, each with the time until it fires; zero if it is overdue. */
   public SortedMap<String, Duration> timers() {
     var timers = new TreeMap<String, Duration>();
     timerTable()
         .forEach(
             timer ->
                 timers.put(
-                    timer.name(), Duration.ofMillis(timer.deadlineMillis() - elapsed.toMillis())));
+                    timer.name(), Duration.ofMillis(Math.max(0, timer.remainingMillis(now())))));
     return timers;
+  }
+
+  private Stamp now() {
+    return new Stamp(elapsed.toMillis(), wallClockAtStart.plus(elapsed).toEpochMilli());
   }
 
   private TimerTable timerTable() {
@@ -225,8 +256,7 @@ public final class StateMachineTestKit<State> {
   }
 
   private void apply(LogEntry entry) {
-    var stamp = new Stamp(elapsed.toMillis(), wallClockAtStart.plus(elapsed).toEpochMilli());
-    log.commitThrough(log.append(entry.withStamp(stamp)));
+    log.commitThrough(log.append(entry.withStamp(now())));
     lastEffect = null;
     var outcomes = new ArrayList<Outcome>();
     applier.applyCommitted(

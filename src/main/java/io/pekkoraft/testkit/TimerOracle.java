@@ -15,7 +15,8 @@ import java.util.TreeMap;
 
 /**
  * Checks that each timer that is not cancelled fires exactly once, and never early. It follows the
- * effects of the handler, and measures virtual time, so it trusts no clock of a peer.
+ * effects of the handler, and measures virtual time, so it trusts no clock of a peer. A timer that
+ * is set to an instant is early if no leader's wall clock has reached that instant.
  */
 final class TimerOracle {
   private final Oracles.Violations violations;
@@ -31,7 +32,14 @@ final class TimerOracle {
   /**
    * @param startNanos the virtual time at which the leader had received the starting command
    */
-  record Pending(TimerEntry id, TimerChange.Start start, long startNanos) {}
+  record Pending(TimerEntry id, TimerChange start, long startNanos) {
+    /** Whether the timer is due at most {@code limit} after the wall clocks show {@code now}. */
+    boolean isDueWithin(Duration limit, Instant now) {
+      return start instanceof TimerChange.StartAt at
+          ? !at.time().isAfter(now.plus(limit))
+          : ((TimerChange.Start) start).delay().compareTo(limit) <= 0;
+    }
+  }
 
   TimerOracle(Oracles.Violations violations) {
     this.violations = violations;
@@ -56,9 +64,9 @@ final class TimerOracle {
         applied.context());
     for (var change : applied.effect().map(Effect::timers).orElse(List.of())) {
       pending.remove(change.name());
-      if (change instanceof TimerChange.Start start && receivedAt != null) {
-        var id = new TimerEntry(start.name(), applied.context().index());
-        pending.put(start.name(), new Pending(id, start, receivedAt));
+      if (!(change instanceof TimerChange.Cancel) && receivedAt != null) {
+        var id = new TimerEntry(change.name(), applied.context().index());
+        pending.put(change.name(), new Pending(id, change, receivedAt));
       }
     }
   }
@@ -76,9 +84,19 @@ final class TimerOracle {
           timer);
       return;
     }
+    if (timer.start() instanceof TimerChange.StartAt start) {
+      // The caller checks that a leader has read this timestamp from its wall clock.
+      violations.require(
+          !applied.context().timestamp().isBefore(start.time()),
+          "a timer never fires before its instant: %s, which began at index %s, has fired at %s",
+          start,
+          id.startedAt(),
+          applied.context().timestamp());
+      return;
+    }
     var waited = Duration.ofNanos((long) Math.ceil((nowNanos - timer.startNanos()) * fastestRate));
     violations.require(
-        waited.compareTo(timer.start().delay()) >= 0,
+        waited.compareTo(((TimerChange.Start) timer.start()).delay()) >= 0,
         "a timer is never early: %s, which began at index %s, has fired after %s",
         timer.start(),
         id.startedAt(),

@@ -7,6 +7,7 @@ import io.pekkoraft.Slow;
 import io.pekkoraft.testkit.Simulation;
 import io.pekkoraft.testkit.StateMachineTestKit;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.Map;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
 import org.junit.jupiter.api.AfterAll;
@@ -55,5 +56,22 @@ class SeatsTest {
               cluster.await(
                   "the seat is free", () -> cluster.appliedBy(new Seats.Expire("1A")) == 2);
             });
+  }
+
+  @Test
+  @DisplayName("a schedule of instants catches up after an outage, and survives a snapshot")
+  void schedule() {
+    var billing = StateMachineTestKit.create(testKit.system(), new Billing());
+    billing.setWallClock(Instant.parse("2027-03-01T00:00:00Z"));
+    billing.run(new Billing.Charge(Instant.parse("2027-03-01T00:00:00Z")));
+
+    billing.setWallClock(Instant.parse("2027-03-03T18:00:00Z")); // as after an outage
+    billing.advance(Duration.ZERO);
+    assertThat(billing.state().chargedDays()).isEqualTo(3);
+    assertThat(billing.timers()).isEqualTo(Map.of("billing", Duration.ofHours(6)));
+
+    billing.restart();
+    assertThat(billing.advance(Duration.ofHours(6).minusMillis(1))).isEmpty();
+    assertThat(billing.advance(Duration.ofMillis(1))).hasSize(1);
   }
 }

@@ -15,7 +15,7 @@ final class TimerMutants {
   private TimerMutants() {}
 
   static Stream<Mutant> all() {
-    return Stream.concat(timers(), versions());
+    return Stream.of(timers(), instants(), failures(), versions()).flatMap(mutants -> mutants);
   }
 
   private static Stream<Mutant> timers() {
@@ -82,8 +82,8 @@ final class TimerMutants {
             NEVER_EARLY,
             Story.TIMERS,
             edit(
-                "internal/core/raft/feature/timer/LeaderTimers.java",
-                "now < timer.dueAtMillis() || ",
+                "internal/core/raft/rules/time/TimerTable.java",
+                ".takeWhile(timer -> timer.isDue(now))",
                 "")),
         mutant(
             "a timer ignores that its stamp was rounded down",
@@ -123,7 +123,69 @@ final class TimerMutants {
             "all timers that are due fire in one batch",
             "own: timers do not hold clients up",
             Story.MANY_TIMERS,
-            edit("internal/core/raft/feature/timer/LeaderTimers.java", " || left-- == 0", "")));
+            edit(
+                "internal/core/raft/feature/timer/LeaderTimers.java",
+                "Math.max(MIN_BATCH, commands.pendingCount())",
+                "Integer.MAX_VALUE")));
+  }
+
+  private static Stream<Mutant> instants() {
+    var rule = "own: a timer with an instant follows the leader's wall clock";
+    return Stream.of(
+        mutant(
+            "an instant is converted to a delay when its timer starts",
+            rule,
+            Story.INSTANT_AND_JUMPS,
+            edit(
+                "internal/core/raft/rules/apply/TimerChanges.java",
+                "Timer.Clock.WALL, deadline",
+                "Timer.Clock.ELAPSED, deadline - before.stamp().wallMillis() +"
+                    + " before.stamp().elapsedMillis()")),
+        mutant(
+            "a leader does not notice that its wall clock has jumped past an instant",
+            rule,
+            Story.INSTANT_AND_JUMPS,
+            edit(
+                "internal/core/raft/feature/timer/LeaderTimers.java",
+                "Math.min(millis, WALL_CLOCK_CHECK_MILLIS)",
+                "millis")),
+        mutant(
+            "a snapshot forgets that the deadline of a timer is an instant",
+            rule,
+            Story.INSTANT_AND_DOWNTIME,
+            edit("internal/core/raft/persistence/RuntimeStateFormat.java", " | clockBit", "")),
+        mutant(
+            "a timer with an instant gets the timestamp of an earlier entry",
+            rule,
+            Story.TIMERS,
+            edit(
+                "internal/core/raft/feature/timer/LeaderTimers.java",
+                "entry.withStamp(now)",
+                "entry")));
+  }
+
+  private static Stream<Mutant> failures() {
+    var moves = "own: leadership moves away from a failing leader's actor, and stays away";
+    var transfer = "internal/core/raft/feature/leaderactor/FailingActorTransfer.java";
+    return Stream.of(
+        mutant(
+            "a failed timer is reported although it has succeeded since",
+            "own: the status names failed timers",
+            Story.FAILING_TIMER,
+            edit(
+                "internal/core/raft/feature/timer/FailedTimers.java",
+                "failures.remove(TimerEntry.of(entry).name());",
+                "")),
+        mutant(
+            "leadership returns to a preferred leader whose actor has failed",
+            moves,
+            Story.ACTOR_FAILS_ON_PREFERRED,
+            edit("internal/core/raft/leader/Successors.java", ".filter(this::isWelcome)", "")),
+        mutant(
+            "leadership rotates if its actor fails on every node",
+            moves,
+            Story.ACTOR_FAILS_EVERYWHERE,
+            edit(transfer, "!avoidsAsLeader(follower)", "true")));
   }
 
   private static Stream<Mutant> versions() {

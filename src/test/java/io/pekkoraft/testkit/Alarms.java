@@ -43,6 +43,14 @@ public final class Alarms extends StateMachine<Alarms.State> {
   public record Ring(String name, long delayMillis, int times)
       implements Command<Receipt>, CborSerializable {}
 
+  /**
+   * Starts a timer with an instant.
+   *
+   * @param afterMillis the time from the command's timestamp to the instant; may be negative
+   */
+  public record StartAt(String name, long afterMillis, int number)
+      implements Command<Receipt>, CborSerializable {}
+
   public record Get() implements Query<State>, CborSerializable {}
 
   public Alarms() {
@@ -77,6 +85,9 @@ public final class Alarms extends StateMachine<Alarms.State> {
           Effect().persist(new State(digest, state.rings() + (command instanceof Ring ? 1 : 0)));
       if (command instanceof Start start) {
         effect = ring(effect, new Ring(start.name(), start.delayMillis(), start.times()));
+      } else if (command instanceof StartAt start) {
+        var time = context.timestamp().plusMillis(start.afterMillis());
+        effect = effect.thenStartTimerAt(start.name(), time, new Ring(start.name(), 0, 1));
       } else if (command instanceof Cancel cancel) {
         effect = effect.thenCancelTimer(cancel.name());
       } else if (command instanceof Ring ring && ring.times() < 0) {

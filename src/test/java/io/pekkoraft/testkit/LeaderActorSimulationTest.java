@@ -37,4 +37,22 @@ class LeaderActorSimulationTest {
   void cannotApply() {
     overSeeds(LeaderActorStories::cannotApply);
   }
+
+  @Test
+  @DisplayName("leadership leaves a node on which the actor keeps failing, even the preferred one")
+  void failsOnPreferredLeader() {
+    overSeeds(LeaderActorStories::failsOnPreferredLeader);
+  }
+
+  @Test
+  @DisplayName("if the actor fails on every node, leadership visits each node once and then stays")
+  void failsEverywhere() {
+    overSeeds(LeaderActorStories::failsEverywhere);
+  }
+
+  @Test
+  @DisplayName("a node is tried again after an hour, and then after two more hours")
+  void failuresExpire() {
+    overSeeds(LeaderActorStories::failuresExpire);
+  }
 }

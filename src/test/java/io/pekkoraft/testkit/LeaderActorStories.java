@@ -5,14 +5,25 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.pekkoraft.CborSerializable;
 import io.pekkoraft.Command;
 import io.pekkoraft.CommandHandler;
+import io.pekkoraft.PeerId;
 import io.pekkoraft.PublishingMachine;
 import io.pekkoraft.PublishingMachine.Post;
 import io.pekkoraft.QueryHandler;
 import io.pekkoraft.StateMachine;
+import io.pekkoraft.Term;
+import io.pekkoraft.admin.Problem;
+import io.pekkoraft.internal.cluster.placement.plan.LeaderPlanner;
+import io.pekkoraft.javadsl.RaftGroup;
 import java.time.Duration;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
 import java.util.concurrent.atomic.AtomicBoolean;
+import org.apache.pekko.actor.typed.Behavior;
+import org.apache.pekko.actor.typed.javadsl.Behaviors;
 
 /** Stories of the actor that runs while its peer leads. {@link LeaderJobs} checks each start. */
 public final class LeaderActorStories {
@@ -114,5 +125,127 @@ public final class LeaderActorStories {
     public QueryHandler<Long> queryHandler() {
       return (state, query) -> state;
     }
+  }
+
+  /** The descriptions of a peer's problems of one kind. */
+  static List<String> problems(Cluster cluster, PeerId peer, Problem.Kind kind) {
+    return cluster.explain(peer).orElseThrow().problems().stream()
+        .filter(problem -> problem.kind() == kind)
+        .map(Problem::description)
+        .toList();
+  }
+
+  private static List<String> actorProblems(Cluster cluster, PeerId peer) {
+    return problems(cluster, peer, Problem.Kind.LEADER_ACTOR_FAILING);
+  }
+
+  /**
+   * Registers an actor that fails on the broken peers.
+   *
+   * @return the peer of each term in which the actor was started
+   */
+  private static SortedMap<Term, PeerId> registerExport(
+      Cluster cluster, Set<PeerId> broken, Duration failsAfter) {
+    var starts = new TreeMap<Term, PeerId>();
+    cluster.runInEachProcess(
+        process ->
+            RaftGroup.of(process.system(), process.group(), Set.of(process.peer()))
+                .spawnWhileLeader(
+                    "export",
+                    term -> {
+                      starts.put(term, process.peer());
+                      return broken.contains(process.peer())
+                          ? failing(failsAfter)
+                          : Behaviors.ignore();
+                    }));
+    return starts;
+  }
+
+  private static Behavior<String> failing(Duration after) {
+    if (after.isZero()) {
+      throw new IllegalStateException("no database");
+    }
+    return Behaviors.withTimers(
+        timers -> {
+          timers.startSingleTimer("timeout", after);
+          return Behaviors.receiveMessage(timeout -> failing(Duration.ZERO));
+        });
+  }
+
+  /**
+   * With every other seed, the actor fails only after a timeout that is longer than the backoff.
+   */
+  public static void failsOnPreferredLeader(long seed) {
+    var preferred = PeerId.of("p1");
+    Simulation.of(Alarms::new)
+        .seed(seed)
+        .settings("leadership { priorities.p1 = 1, return-leadership-after = 1s }")
+        .run(
+            cluster -> {
+              var broken = new HashSet<>(Set.of(preferred));
+              var starts =
+                  registerExport(cluster, broken, Duration.ofSeconds(seed % 2 == 0 ? 3 : 0));
+              cluster.await(
+                  "the actor has moved on from the preferred leader",
+                  Duration.ofSeconds(30),
+                  () ->
+                      starts.containsValue(preferred)
+                          && !starts.get(starts.lastKey()).equals(preferred));
+              var term = cluster.newestTerm();
+              cluster.runFor(Duration.ofSeconds(10));
+              assertThat(cluster.newestTerm()).isEqualTo(term);
+              assertThat(actorProblems(cluster, preferred))
+                  .singleElement()
+                  .asString()
+                  .contains("\"export\"", "5 times", "no database");
+              assertThat(cluster.peers())
+                  .filteredOn(
+                      peer -> !LeaderPlanner.canTakeOver(cluster.explain(peer).orElseThrow()))
+                  .containsExactly(preferred);
+
+              cluster.admin().transfer(cluster.awaitLeader(), Optional.empty());
+              cluster.runFor(Duration.ofSeconds(3));
+              assertThat(starts.tailMap(term)).hasSize(2).doesNotContainValue(preferred);
+
+              broken.clear();
+              cluster.admin().transfer(cluster.awaitLeader(), Optional.of(preferred));
+              cluster.runFor(Duration.ofSeconds(61));
+              assertThat(cluster.leader()).contains(preferred);
+              assertThat(actorProblems(cluster, preferred)).isEmpty();
+            });
+  }
+
+  public static void failsEverywhere(long seed) {
+    Simulation.of(Alarms::new)
+        .seed(seed)
+        .run(
+            cluster -> {
+              var starts = registerExport(cluster, cluster.peers(), Duration.ZERO);
+              cluster.runFor(Duration.ofSeconds(40));
+              assertThat(starts.values()).containsExactlyInAnyOrderElementsOf(cluster.peers());
+              assertThat(cluster.peers())
+                  .allMatch(peer -> actorProblems(cluster, peer).size() == 1);
+              cluster.replicate(new Alarms.Cancel("none", 0), 3);
+            });
+  }
+
+  public static void failuresExpire(long seed) {
+    var preferred = PeerId.of("p1");
+    Simulation.of(Alarms::new)
+        .seed(seed)
+        .settings(
+            "heartbeat-interval = 10s, election-timeout { min = 30s, max = 60s }\n"
+                + "leadership { priorities.p1 = 1, return-leadership-after = 1m }")
+        .beforeGroupFormation()
+        .run(
+            cluster -> {
+              var starts = registerExport(cluster, Set.of(preferred), Duration.ZERO);
+              cluster.runFor(Duration.ofMinutes(55));
+              assertThat(starts.values()).filteredOn(preferred::equals).hasSize(1);
+              cluster.runFor(Duration.ofMinutes(120));
+              assertThat(starts.values()).filteredOn(preferred::equals).hasSize(2);
+              cluster.runFor(Duration.ofMinutes(30));
+              assertThat(starts.values()).filteredOn(preferred::equals).hasSize(3);
+            });
   }
 }

@@ -61,6 +61,9 @@ public final class TimerChaos implements Chaos.Workload {
       return new Cancel(name, number);
     }
     var delay = random.nextInt(RandomSettings.oneOf(random, 1, 30, 500, 5000));
+    if (number % 4 == 0) {
+      return new Alarms.StartAt(name, delay - 10, number);
+    }
     return new Start(name, delay, RandomSettings.oneOf(random, 0, 1, 1, 1, 4), number);
   }
 

@@ -95,4 +95,34 @@ class TimerSimulationTest {
   void skippedCommand() {
     overSeeds(TimerStories::skippedCommand);
   }
+
+  @Test
+  @DisplayName("a timer with an instant follows the leader's wall clock through jumps")
+  void instantFollowsWallClock() {
+    overSeeds(TimerStories::instantFollowsWallClock);
+  }
+
+  @Test
+  @DisplayName("a timer with an instant follows the wall clock of a new leader")
+  void instantAfterElection() {
+    overSeeds(TimerStories::instantAfterElection);
+  }
+
+  @Test
+  @DisplayName("downtime does not delay a timer with an instant")
+  void instantAfterDowntime() {
+    overSeeds(TimerStories::instantAfterDowntime);
+  }
+
+  @Test
+  @DisplayName("a timer whose command fails is a problem with its name, also after an election")
+  void failingCommand() {
+    overSeeds(TimerStories::failingCommand);
+  }
+
+  @Test
+  @DisplayName("a schedule whose delay is negative after an outage catches up and continues")
+  void scheduleAfterOutage() {
+    overSeeds(TimerStories::scheduleAfterOutage);
+  }
 }

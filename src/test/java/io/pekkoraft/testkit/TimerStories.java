@@ -2,6 +2,11 @@ package io.pekkoraft.testkit;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.pekkoraft.CborSerializable;
+import io.pekkoraft.Command;
+import io.pekkoraft.CommandHandler;
+import io.pekkoraft.StateMachine;
+import io.pekkoraft.admin.Problem;
 import io.pekkoraft.testkit.Alarms.Cancel;
 import io.pekkoraft.testkit.Alarms.Ring;
 import io.pekkoraft.testkit.Alarms.Start;
@@ -9,6 +14,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.Optional;
 import java.util.function.Consumer;
+import java.util.stream.LongStream;
 
 /** Stories about timers. The oracles check in each of them that no timer is early or repeated. */
 public final class TimerStories {
@@ -229,5 +235,149 @@ public final class TimerStories {
           cluster.runFor(Duration.ofSeconds(1));
           assertThat(rings(cluster)).isBetween(100L, 250L);
         });
+  }
+
+  /** Sets a timer to an instant, and returns the virtual time at which the wall clocks show it. */
+  private static Duration startAt(Cluster cluster, Duration after) {
+    var leader = cluster.awaitLeader();
+    var due = cluster.time().plus(after);
+    var command = new Alarms.StartAt("t", after.toMillis(), 0);
+    cluster.propose(leader, command);
+    cluster.await("all peers have the timer", () -> cluster.appliedBy(command) == 3);
+    return due;
+  }
+
+  /** The timer waits while the clocks are set back, and fires when they jump past its instant. */
+  public static void instantFollowsWallClock(long seed) {
+    run(
+        seed,
+        "",
+        cluster -> {
+          startAt(cluster, Duration.ofSeconds(2));
+          var leader = cluster.awaitLeader();
+          var lastIndex = cluster.status(leader).orElseThrow().lastIndex();
+          cluster.peers().forEach(id -> cluster.skewWallClock(id, Duration.ofHours(-1)));
+          cluster.runFor(Duration.ofSeconds(4));
+          assertThat(cluster.status(leader).orElseThrow().lastIndex())
+              .as("neither the timer's entry nor a stamp")
+              .isEqualTo(lastIndex);
+          cluster.skewWallClock(leader, Duration.ZERO);
+          awaitRing(cluster, cluster.time().plusSeconds(1).plus(SLACK));
+        });
+  }
+
+  /**
+   * Only the leader's clock counts, so the timer fires when a peer with a later time is elected.
+   */
+  public static void instantAfterElection(long seed) {
+    run(
+        seed,
+        "",
+        cluster -> {
+          startAt(cluster, Duration.ofMinutes(30));
+          var ahead = cluster.others(cluster.awaitLeader()).get(0);
+          cluster.skewWallClock(ahead, Duration.ofHours(1));
+          cluster.runFor(Duration.ofSeconds(2));
+          assertThat(rings(cluster)).isZero();
+          cluster.admin().transfer(cluster.awaitLeader(), Optional.of(ahead));
+          awaitRing(cluster, cluster.time().plus(SLACK));
+        });
+  }
+
+  /** The time in which all peers are down counts. They start from snapshots. */
+  public static void instantAfterDowntime(long seed) {
+    run(
+        seed,
+        "snapshots { min-entries = 1, max-entries = 1, keep-size = 0 }",
+        cluster -> {
+          var due = startAt(cluster, Duration.ofSeconds(10));
+          cluster.runFor(Duration.ofSeconds(1));
+          cluster.peers().forEach(cluster::losePower);
+          cluster.runFor(Duration.ofSeconds(5));
+          cluster.peers().forEach(cluster::start);
+          awaitRing(cluster, due.plus(SLACK));
+
+          cluster.replicate(new Alarms.StartAt("missed", 10_000, 0), 3);
+          cluster.peers().forEach(cluster::losePower);
+          cluster.runFor(Duration.ofSeconds(11));
+          cluster.peers().forEach(cluster::start);
+          cluster.awaitLeader();
+          cluster.await("the missed timer fires at once", SLACK, () -> rings(cluster) == 2);
+        });
+  }
+
+  public static void failingCommand(long seed) {
+    run(
+        seed,
+        "",
+        cluster -> {
+          cluster.replicate(new Start("billing-run", 10, 0, 0), 3);
+          cluster.runFor(Duration.ofSeconds(1));
+          var first = cluster.awaitLeader();
+          assertThat(LeaderActorStories.problems(cluster, first, Problem.Kind.TIMER_FAILED))
+              .singleElement()
+              .asString()
+              .contains("\"billing-run\"", "on purpose");
+          assertThat(
+                  LeaderActorStories.problems(
+                      cluster, cluster.others(first).get(0), Problem.Kind.TIMER_FAILED))
+              .isEmpty();
+
+          cluster.crash(first);
+          var second = cluster.awaitLeader();
+          assertThat(LeaderActorStories.problems(cluster, second, Problem.Kind.TIMER_FAILED))
+              .hasSize(1);
+          cluster.skewWallClock(second, Duration.ofHours(25));
+          assertThat(LeaderActorStories.problems(cluster, second, Problem.Kind.TIMER_FAILED))
+              .as("after a day")
+              .isEmpty();
+          cluster.skewWallClock(second, Duration.ZERO);
+
+          cluster.replicate(new Start("billing-run", 10, 1, 0), 2);
+          cluster.runFor(Duration.ofSeconds(1));
+          assertThat(LeaderActorStories.problems(cluster, second, Problem.Kind.TIMER_FAILED))
+              .as("after a success")
+              .isEmpty();
+        });
+  }
+
+  /** A schedule that computes its delay from the timestamp gets negative delays after an outage. */
+  public static void scheduleAfterOutage(long seed) {
+    Simulation.of(Grid::new)
+        .seed(seed)
+        .run(
+            cluster -> {
+              var start = cluster.earliestWallClock().toEpochMilli();
+              cluster.replicate(new Grid.Tick(start), 3);
+              cluster.peers().forEach(cluster::losePower);
+              cluster.runFor(Duration.ofSeconds(7));
+              cluster.peers().forEach(cluster::start);
+              cluster.runFor(Duration.ofSeconds(6));
+              assertThat(cluster.applied(cluster.awaitLeader()))
+                  .containsExactlyElementsOf(
+                      LongStream.rangeClosed(0, 6)
+                          .mapToObj(i -> new Grid.Tick(start + i * 2000))
+                          .toList());
+            });
+  }
+
+  /** Ticks every two seconds. */
+  private static final class Grid extends StateMachine<Grid.Tick> {
+    record Tick(long dueMillis) implements Command<Boolean>, CborSerializable {}
+
+    @Override
+    public Tick emptyState() {
+      return new Tick(0);
+    }
+
+    @Override
+    public CommandHandler<Tick> commandHandler() {
+      return (context, last, command) -> {
+        var tick = (Tick) command;
+        var next = new Tick(tick.dueMillis() + 2000);
+        var delay = Duration.between(context.timestamp(), Instant.ofEpochMilli(next.dueMillis()));
+        return Effect().persist(tick).thenStartTimer("grid", delay, next).thenReply(true);
+      };
+    }
   }
 }

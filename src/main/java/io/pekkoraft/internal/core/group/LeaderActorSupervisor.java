@@ -6,11 +6,18 @@ import io.pekkoraft.internal.core.common.settings.InternalLimits.Backoff;
 import io.pekkoraft.internal.core.common.util.SystemClock;
 import io.pekkoraft.internal.core.raft.protocol.Leadership;
 import io.pekkoraft.internal.core.raft.protocol.SelfMessage.GetLeadership;
+import io.pekkoraft.internal.core.raft.protocol.SelfMessage.LeaderActorFailed;
+import io.pekkoraft.internal.core.raft.protocol.SelfMessage.LeaderActorRecovered;
+import io.pekkoraft.protocol.RaftMessage;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.Function;
+import org.apache.pekko.actor.ActorInitializationException;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.Behavior;
 import org.apache.pekko.actor.typed.ChildFailed;
@@ -26,9 +33,16 @@ import org.apache.pekko.actor.typed.javadsl.TimerScheduler;
 /**
  * The parent of a leader's actor. It runs that actor during each {@link Leadership} of a peer of
  * one group in this actor system, whoever has spawned the peer. It starts an actor only when the
- * previous one has terminated, and restarts a failed one after a backoff.
+ * previous one has terminated, and restarts a failed one after a backoff. It reports the failures
+ * to the peer, which gives up its leadership if they continue.
  */
 public final class LeaderActorSupervisor extends AbstractBehavior<Object> {
+  /**
+   * The time for which an actor must run until its earlier failures no longer count. An actor that
+   * cannot reach its database often fails only after a timeout of 10 or 30 seconds.
+   */
+  private static final Duration RECOVERY_TIME = Duration.ofMinutes(1);
+
   private final TimerScheduler<Object> timers;
   private final Spec spec;
 
@@ -43,6 +57,9 @@ public final class LeaderActorSupervisor extends AbstractBehavior<Object> {
 
   /** Whether the actor has yet to be started, or restarted, for the {@link #current} leadership. */
   private boolean isStartDue;
+
+  /** The peers that have been told of a failure, and not yet of a recovery. */
+  private final Set<ActorRef<RaftMessage>> peersWithFailures = new LinkedHashSet<>();
 
   private int consecutiveFailures;
   private long startedAtNanos;
@@ -64,7 +81,9 @@ public final class LeaderActorSupervisor extends AbstractBehavior<Object> {
     /** Stops the actor for good. */
     STOP,
     /** The backoff has ended. */
-    RESTART
+    RESTART,
+    /** The actor has run for the recovery time. */
+    RECOVERED
   }
 
   private record LeadershipEnded(Leadership leadership) {}
@@ -95,6 +114,7 @@ public final class LeaderActorSupervisor extends AbstractBehavior<Object> {
         .onMessage(Leadership.class, this::onLeadership)
         .onMessage(LeadershipEnded.class, this::onLeadershipEnded)
         .onMessageEquals(Message.RESTART, this::onRestart)
+        .onMessageEquals(Message.RECOVERED, this::onRecovered)
         .onMessageEquals(Message.STOP, Behaviors::stopped)
         .onSignal(Terminated.class, this::onChildTerminated)
         .onSignal(PostStop.class, stopped -> onPostStop())
@@ -138,6 +158,7 @@ public final class LeaderActorSupervisor extends AbstractBehavior<Object> {
     current = newest;
     consecutiveFailures = 0;
     timers.cancel(Message.RESTART);
+    timers.cancel(Message.RECOVERED);
     child.ifPresent(getContext()::stop);
     isStartDue = true;
     return startIfDue();
@@ -157,6 +178,9 @@ public final class LeaderActorSupervisor extends AbstractBehavior<Object> {
       child = Optional.of(spawned);
       isStartDue = false;
       startedAtNanos = nanoTime();
+      if (!peersWithFailures.isEmpty()) {
+        timers.startSingleTimer(Message.RECOVERED, RECOVERY_TIME);
+      }
     }
     return this;
   }
@@ -169,10 +193,30 @@ public final class LeaderActorSupervisor extends AbstractBehavior<Object> {
   /** An actor that has stopped itself without a failure is done for this leadership. */
   private Behavior<Object> onChildTerminated(Terminated terminated) {
     child = Optional.empty();
+    timers.cancel(Message.RECOVERED);
     if (terminated instanceof ChildFailed failed && !isStartDue) {
+      reportFailure(current.orElseThrow(), failed.cause());
       restartAfterBackoff(failed.cause());
+    } else if (!isStartDue) {
+      onRecovered();
     }
     return startIfDue();
+  }
+
+  private void reportFailure(Leadership leadership, Throwable failure) {
+    // Pekko wraps an exception that is thrown while an actor starts.
+    var cause =
+        failure instanceof ActorInitializationException && failure.getCause() != null
+            ? failure.getCause()
+            : failure;
+    peersWithFailures.add(leadership.peer());
+    leadership.peer().tell(new LeaderActorFailed(spec.name(), leadership.term(), cause.toString()));
+  }
+
+  private Behavior<Object> onRecovered() {
+    peersWithFailures.forEach(peer -> peer.tell(new LeaderActorRecovered(spec.name())));
+    peersWithFailures.clear();
+    return this;
   }
 
   private void restartAfterBackoff(Throwable cause) {
@@ -196,6 +240,7 @@ public final class LeaderActorSupervisor extends AbstractBehavior<Object> {
   }
 
   private Behavior<Object> onPostStop() {
+    onRecovered();
     spec.whenStopped().run();
     return this;
   }

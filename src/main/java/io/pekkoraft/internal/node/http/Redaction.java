@@ -30,27 +30,21 @@ record Redaction(boolean isActive) {
 
   /** The kinds of problems whose texts may quote something, and the texts that replace them. */
   private static final Map<Kind, String> QUOTING =
-      Map.of(
-          Kind.PEER_FAILED,
-          "has failed",
-          Kind.DATA_LOST,
-          "has lost data",
-          Kind.APPLY_FAILING,
-          "can't apply an entry",
-          Kind.SNAPSHOT_FAILED,
-          "could not take or install a snapshot",
-          Kind.NOTIFICATION_LOST,
-          "has lost a notification",
-          Kind.STATE_NOT_SERIALIZABLE,
-          "can't take snapshots, because its state does not survive serialization",
-          Kind.DATA_DAMAGED,
-          "A node has damaged data.",
-          Kind.FILES_OUTVOTED,
-          "A node keeps outvoted files.",
-          Kind.ARCHIVE,
-          "The archive has a problem.",
-          Kind.UNKNOWN,
-          "A newer node reports a problem.");
+      Map.ofEntries(
+          Map.entry(Kind.PEER_FAILED, "has failed"),
+          Map.entry(Kind.DATA_LOST, "has lost data"),
+          Map.entry(Kind.APPLY_FAILING, "can't apply an entry"),
+          Map.entry(Kind.SNAPSHOT_FAILED, "could not take or install a snapshot"),
+          Map.entry(Kind.NOTIFICATION_LOST, "has lost a notification"),
+          Map.entry(
+              Kind.STATE_NOT_SERIALIZABLE,
+              "can't take snapshots, because its state does not survive serialization"),
+          Map.entry(Kind.TIMER_FAILED, "reports that the command of a timer has failed"),
+          Map.entry(Kind.LEADER_ACTOR_FAILING, "cannot run a leader's actor"),
+          Map.entry(Kind.DATA_DAMAGED, "A node has damaged data."),
+          Map.entry(Kind.FILES_OUTVOTED, "A node keeps outvoted files."),
+          Map.entry(Kind.ARCHIVE, "The archive has a problem."),
+          Map.entry(Kind.UNKNOWN, "A newer node reports a problem."));
 
   /** The texts of these kinds are written for the health checks, and say what a node waits for. */
   private static final Set<Kind> QUOTING_IN_ADVICE = Set.of(Kind.NOT_STARTED, Kind.NOT_READY);

@@ -11,6 +11,7 @@ import io.pekkoraft.internal.core.common.util.Ask;
 import io.pekkoraft.internal.core.common.util.Causes;
 import io.pekkoraft.internal.core.common.util.LogLevels;
 import io.pekkoraft.internal.core.common.util.Stopwatches;
+import io.pekkoraft.internal.core.group.Explanations;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -48,6 +49,9 @@ public final class PlacementDriver extends AbstractBehavior<PlacementDriver.Mess
 
   /** How long a leadership transfer overrides the leader that the reports name. */
   private static final Duration REPORT_DELAY = Duration.ofSeconds(2);
+
+  /** How long the driver waits for a planned successor to say whether it can lead. */
+  private static final Duration SUCCESSOR_TIMEOUT = Duration.ofSeconds(5);
 
   private final Setup setup;
   private final PlacementGroup placement;
@@ -374,18 +378,14 @@ public final class PlacementDriver extends AbstractBehavior<PlacementDriver.Mess
       var admin = setup.groups().of(transfer.group()).admin();
       getContext()
           .pipeToSelf(
-              admin
-                  .status(successor)
+              Explanations.of(
+                      getContext().getSystem(),
+                      transfer.group(),
+                      Set.of(successor),
+                      SUCCESSOR_TIMEOUT)
                   .thenCompose(
-                      status ->
-                          status
-                                  .filter(
-                                      known ->
-                                          known.isVoter()
-                                              && known.hasCaughtUp()
-                                              && !known.diskFull()
-                                              && known.dataLoss().isEmpty())
-                                  .isPresent()
+                      answers ->
+                          answers.stream().anyMatch(LeaderPlanner::canTakeOver)
                               ? admin.transferLeadership(successor).thenApply(leader -> true)
                               : CompletableFuture.completedStage(false)),
               (hasTransferred, failure) ->

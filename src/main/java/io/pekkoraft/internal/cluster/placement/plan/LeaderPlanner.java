@@ -1,5 +1,7 @@
 package io.pekkoraft.internal.cluster.placement.plan;
 
+import io.pekkoraft.admin.Explanation;
+import io.pekkoraft.admin.Problem;
 import io.pekkoraft.internal.cluster.placement.plan.PlacementTable.DataDirState;
 import io.pekkoraft.internal.cluster.placement.plan.PlacementTable.Move;
 import java.util.ArrayList;
@@ -76,6 +78,18 @@ public final class LeaderPlanner {
         .filter(dataDir -> dataDir != move.from() && leaderCounts.containsKey(dataDir))
         .sorted(Comparator.comparing(this::load))
         .toList();
+  }
+
+  /**
+   * Whether a planned transfer to this peer should take place. An even distribution is no reason to
+   * move leadership to a peer that lags, or on whose node a leader's actor keeps failing.
+   */
+  public static boolean canTakeOver(Explanation peer) {
+    return peer.status()
+            .filter(
+                it -> it.isVoter() && it.hasCaughtUp() && !it.diskFull() && it.dataLoss().isEmpty())
+            .isPresent()
+        && peer.problems().stream().noneMatch(it -> it.kind() == Problem.Kind.LEADER_ACTOR_FAILING);
   }
 
   private boolean canLead(int dataDir) {

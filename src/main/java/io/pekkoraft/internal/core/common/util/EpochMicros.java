@@ -18,6 +18,14 @@ public final class EpochMicros {
     return Instant.ofEpochMilli(epochMillis);
   }
 
+  /**
+   * Converts a deadline to milliseconds since 1970, for deterministic code. Extreme values such as
+   * {@link Instant#MAX} saturate, so the difference of two results cannot overflow.
+   */
+  public static long millisRoundedUp(Instant time) {
+    return Math.floorDiv(of(time), 1000) + (time.getNano() % 1_000_000 == 0 ? 0 : 1);
+  }
+
   /** Rounds down, and saturates. */
   public static long of(Instant time) {
     var seconds = Math.max(-MAX_SECONDS, Math.min(time.getEpochSecond(), MAX_SECONDS));

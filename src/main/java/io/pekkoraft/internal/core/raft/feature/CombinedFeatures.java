@@ -40,6 +40,11 @@ final class CombinedFeatures implements PeerFeature {
   }
 
   @Override
+  public boolean avoidsAsLeader(PeerId follower) {
+    return Stream.of(features).anyMatch(feature -> feature.avoidsAsLeader(follower));
+  }
+
+  @Override
   public void onRoleChanged(Optional<PeerId> leader) {
     for (var feature : features) {
       feature.onRoleChanged(leader);

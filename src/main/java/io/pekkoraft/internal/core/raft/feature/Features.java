@@ -8,12 +8,15 @@ import io.pekkoraft.internal.core.raft.feature.disk.FullDisks;
 import io.pekkoraft.internal.core.raft.feature.disk.StalledLeaderTransfer;
 import io.pekkoraft.internal.core.raft.feature.failover.LeaderWatch;
 import io.pekkoraft.internal.core.raft.feature.failover.StaggeredElection;
+import io.pekkoraft.internal.core.raft.feature.leaderactor.FailingActorTransfer;
+import io.pekkoraft.internal.core.raft.feature.leaderactor.LeaderActorFailures;
 import io.pekkoraft.internal.core.raft.feature.leaderactor.LeaderReadiness;
 import io.pekkoraft.internal.core.raft.feature.notification.NotificationPolls;
 import io.pekkoraft.internal.core.raft.feature.repair.DataLoss;
 import io.pekkoraft.internal.core.raft.feature.repair.FollowerRepair;
 import io.pekkoraft.internal.core.raft.feature.repair.LeaderRepairs;
 import io.pekkoraft.internal.core.raft.feature.roundtrip.StateRoundTrips;
+import io.pekkoraft.internal.core.raft.feature.timer.FailedTimers;
 import io.pekkoraft.internal.core.raft.feature.timer.LeaderTimers;
 import io.pekkoraft.internal.core.raft.feature.version.LeaderVersion;
 import io.pekkoraft.internal.core.raft.feature.version.VersionMismatch;
@@ -41,6 +44,8 @@ public final class Features {
   private final StateRoundTrips roundTrips;
   private final NotificationPolls polls;
   private final VersionMismatch versionMismatch;
+  private final FailedTimers failedTimers;
+  private final LeaderActorFailures actorFailures;
 
   /**
    * @param recovered the state that the peer has read from its journal
@@ -60,6 +65,8 @@ public final class Features {
     this.polls =
         new NotificationPolls(
             context, state, peer.applier(), dataLoss, versionMismatch::whyNotServing);
+    this.failedTimers = new FailedTimers(context, peer.applier());
+    this.actorFailures = new LeaderActorFailures(context, state, peer.outbox());
     peer.readReplies().serve(OpenSubscription.class, () -> polls.open().value());
   }
 
@@ -105,6 +112,7 @@ public final class Features {
             new LeaderRepairs(
                 state, peer.outbox(), peer.snapshots(), replicator, leader.successors(), transfer),
             new LeaderReadiness(context, state, applier, replicator.firstOwnIndex()),
+            new FailingActorTransfer(actorFailures, leader),
             new LeaderTimers(context, state, applier, replicator, leader.commands(), transfer),
             new StalledLeaderTransfer(diskStall, leader.successors(), transfer),
             fullDisks,
@@ -115,7 +123,15 @@ public final class Features {
   /** The features of the role come first, so their message handlers take precedence. */
   private PeerFeature withCommonFeatures(PeerFeature... ofRole) {
     var common =
-        Stream.of(dataLoss, diskStall, consistencyCheck, roundTrips, polls, versionMismatch);
+        Stream.of(
+            dataLoss,
+            diskStall,
+            consistencyCheck,
+            roundTrips,
+            polls,
+            versionMismatch,
+            failedTimers,
+            actorFailures);
     return new CombinedFeatures(Stream.concat(Stream.of(ofRole), common));
   }
 
@@ -137,6 +153,14 @@ public final class Features {
   }
 
   // The state of the features that the peer's status reports.
+
+  public FailedTimers failedTimers() {
+    return failedTimers;
+  }
+
+  public LeaderActorFailures leaderActorFailures() {
+    return actorFailures;
+  }
 
   public DataLoss dataLoss() {
     return dataLoss;

@@ -99,7 +99,7 @@ public final class Followers {
     progress.forEach((follower, its) -> its.pause(paused.contains(follower)));
   }
 
-  boolean isPaused(PeerId follower) {
+  public boolean isPaused(PeerId follower) {
     return contains(follower) && progress.get(follower).isPaused();
   }
 

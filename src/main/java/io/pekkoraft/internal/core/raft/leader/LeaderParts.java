@@ -1,10 +1,8 @@
 package io.pekkoraft.internal.core.raft.leader;
 
-import io.pekkoraft.PeerId;
 import io.pekkoraft.internal.core.raft.peer.Peer;
 import io.pekkoraft.internal.core.raft.peer.PeerFeature;
-import java.util.Optional;
-import java.util.function.Function;
+import java.util.function.Supplier;
 
 /** The parts of a leader, which exist for one term. This class only creates and holds them. */
 public record LeaderParts(
@@ -20,9 +18,9 @@ public record LeaderParts(
   /**
    * Creates the parts for a peer that has just won an election.
    *
-   * @param whyUnfit see {@link PeerFeature#whyUnfit}
+   * @param features returns the leader's features, which are created after its parts
    */
-  public static LeaderParts of(Peer peer, Function<PeerId, Optional<String>> whyUnfit) {
+  public static LeaderParts of(Peer peer, Supplier<PeerFeature> features) {
     var context = peer.context();
     var state = peer.state();
     var outbox = peer.outbox();
@@ -40,7 +38,7 @@ public record LeaderParts(
             peer.snapshots(),
             peer.stateFault());
     var commands = new LeaderCommands(context, state, admission, applier.decoded(), replicator);
-    var successors = new Successors(context, state, contact, replicator, heartbeats, whyUnfit);
+    var successors = new Successors(context, state, contact, replicator, heartbeats, features);
     var transfer =
         new LeadershipTransfer(
             context,

@@ -151,14 +151,18 @@ public final class Replicator {
     return index;
   }
 
-  /** A busy leader appends hundreds of entries in a millisecond, and stamps only the first. */
+  /**
+   * A busy leader appends hundreds of entries in a millisecond, and stamps only the first. An entry
+   * that has a stamp already keeps its wall-clock time.
+   */
   private LogEntry stamped(LogEntry entry) {
     var nowMillis = state.clock().nowMillis();
-    if (nowMillis == lastStampMillis) {
+    if (nowMillis == lastStampMillis && entry.stamp() == null) {
       return entry;
     }
     lastStampMillis = nowMillis;
-    return entry.withStamp(new Stamp(nowMillis, context.wallMillis()));
+    var wallMillis = entry.stamp() == null ? context.wallMillis() : entry.stamp().wallMillis();
+    return entry.withStamp(new Stamp(nowMillis, wallMillis));
   }
 
   public long lastStampMillis() {

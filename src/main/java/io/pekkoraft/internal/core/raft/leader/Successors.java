@@ -9,8 +9,8 @@ import io.pekkoraft.internal.core.raft.peer.PeerState;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
-import java.util.function.Function;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 
 /** Chooses the peer to which a leader {@linkplain LeadershipTransfer transfers} leadership. */
 public final class Successors {
@@ -20,7 +20,7 @@ public final class Successors {
   private final Followers followers;
   private final LeaderSnapshots snapshots;
   private final Heartbeats heartbeats;
-  private final Function<PeerId, Optional<String>> whyUnfit;
+  private final Supplier<PeerFeature> features;
   private final PreferredLeaderPolicy policy = new PreferredLeaderPolicy();
 
   public Successors(
@@ -29,14 +29,14 @@ public final class Successors {
       LeaderContact leaderContact,
       Replicator replicator,
       Heartbeats heartbeats,
-      Function<PeerId, Optional<String>> whyUnfit) {
+      Supplier<PeerFeature> features) {
     this.state = state;
     this.leaderContact = leaderContact;
     this.settings = context.settings().leadership();
     this.followers = replicator.followers();
     this.snapshots = replicator.catchUp().snapshots();
     this.heartbeats = heartbeats;
-    this.whyUnfit = whyUnfit;
+    this.features = features;
   }
 
   /**
@@ -52,17 +52,23 @@ public final class Successors {
             Comparator.<PeerId, Boolean>comparing(followers.recentlyHeard()::contains)
                 .thenComparing(follower -> !followers.isPaused(follower))
                 .thenComparing(follower -> !snapshots.isSendingTo(follower))
+                .thenComparing(this::isWelcome)
                 .thenComparing(followers::match)
                 .thenComparingLong(followers.rounds()::answeredBy));
   }
 
   /** See {@link PeerFeature#whyUnfit}. */
   public Optional<String> whyUnfit(PeerId follower) {
-    return whyUnfit.apply(follower);
+    return features.get().whyUnfit(follower);
   }
 
   private boolean isFit(PeerId voter) {
     return whyUnfit(voter).isEmpty();
+  }
+
+  /** See {@link PeerFeature#avoidsAsLeader}. */
+  private boolean isWelcome(PeerId voter) {
+    return !features.get().avoidsAsLeader(voter);
   }
 
   /** Each other voter in turn, for a leader that can't tell which of them is able to lead. */
@@ -78,7 +84,10 @@ public final class Successors {
         .flatMap(
             firstWait ->
                 policy.onHeartbeat(
-                    preferred().filter(heartbeats::keepsUp).filter(this::isFit),
+                    preferred()
+                        .filter(heartbeats::keepsUp)
+                        .filter(this::isFit)
+                        .filter(this::isWelcome),
                     firstWait,
                     leaderContact.clock().now()));
   }

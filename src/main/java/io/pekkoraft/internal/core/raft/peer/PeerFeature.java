@@ -70,6 +70,11 @@ public interface PeerFeature {
     return Optional.empty();
   }
 
+  /** Tells a leader that this follower should become the next leader only if no other one can. */
+  default boolean avoidsAsLeader(PeerId follower) {
+    return false;
+  }
+
   /** Called after a role has started, and when a follower learns which peer leads. */
   default void onRoleChanged(Optional<PeerId> leader) {}
 

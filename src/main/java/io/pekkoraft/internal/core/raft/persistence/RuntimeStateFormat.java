@@ -21,8 +21,13 @@ import java.util.function.BiFunction;
  * </pre>
  *
  * <p>The snapshots of release 0.3.0 lack the first field. The log after them has its rules.
+ *
+ * <p>The highest bit of {@code started-at} is set if the deadline is an instant on the wall clock.
+ * Release 0.3.0 had no such timers, and never set that bit.
  */
 final class RuntimeStateFormat {
+  private static final long WALL_CLOCK_BIT = 1L << 63;
+
   private RuntimeStateFormat() {}
 
   static void write(RuntimeState state, DataOutputStream out) throws IOException {
@@ -36,7 +41,8 @@ final class RuntimeStateFormat {
     out.writeInt(state.timers().size());
     for (var timer : state.timers()) {
       out.writeUTF(timer.name());
-      out.writeLong(timer.startedAt().value());
+      var clockBit = timer.clock() == Timer.Clock.WALL ? WALL_CLOCK_BIT : 0;
+      out.writeLong(timer.startedAt().value() | clockBit);
       out.writeLong(timer.deadlineMillis());
       SnapshotContent.writeSized(timer.command(), out);
     }
@@ -62,15 +68,21 @@ final class RuntimeStateFormat {
     var sessionMillis = in.readLong();
     var timers = TimerTable.EMPTY;
     for (var left = in.readInt(); left > 0; left--) {
-      var timer =
-          new Timer(
-              in.readUTF(),
-              LogIndex.of(in.readLong()),
-              in.readLong(),
-              SnapshotContent.readSized(in, "timer"));
-      timers = add.apply(timers, timer);
+      timers = add.apply(timers, readTimer(in));
     }
     return new RuntimeState(
         stamp, sessionMillis, timers, version, restoredAt, lastPublished, hasLegacyRules);
+  }
+
+  private static Timer readTimer(DataInputStream in) throws IOException {
+    var name = in.readUTF();
+    var startedAt = in.readLong();
+    var clock = (startedAt & WALL_CLOCK_BIT) == 0 ? Timer.Clock.ELAPSED : Timer.Clock.WALL;
+    return new Timer(
+        name,
+        LogIndex.of(startedAt & ~WALL_CLOCK_BIT),
+        clock,
+        in.readLong(),
+        SnapshotContent.readSized(in, "timer"));
   }
 }

@@ -231,6 +231,12 @@ public sealed interface PeerMessage extends RaftMessage {
   record DiskNearlyFull(PeerId from, Term term) implements FromMember {}
 
   /**
+   * Asks the leader to prefer other successors, because a leader's actor has kept failing on the
+   * sender's node. The follower repeats the message while that is so.
+   */
+  record AvoidAsLeader(PeerId from, Term term) implements FromMember {}
+
+  /**
    * Sends a chunk of a snapshot to a follower that needs entries which the leader has discarded
    * (§7).
    */

@@ -24,6 +24,8 @@ public sealed interface SelfMessage extends RaftMessage
         SelfMessage.DiscardLog,
         SelfMessage.Inspect,
         SelfMessage.GetLeadership,
+        SelfMessage.LeaderActorFailed,
+        SelfMessage.LeaderActorRecovered,
         SelfMessage.ExpirePolls,
         SelfMessage.RetryDiscovery,
         SelfMessage.PeerDown,
@@ -44,6 +46,15 @@ public sealed interface SelfMessage extends RaftMessage
 
   /** Asks for the peer's leadership. Only a leader that is ready replies. */
   record GetLeadership(ActorRef<Leadership> replyTo) implements SelfMessage {}
+
+  /** The leader's actor with this name has failed while it ran for the peer in this term. */
+  record LeaderActorFailed(String name, Term term, String reason) implements SelfMessage {}
+
+  /**
+   * The earlier failures of the leader's actor with this name no longer count: the actor has run
+   * for long enough, has completed its work, or is no longer registered.
+   */
+  record LeaderActorRecovered(String name) implements SelfMessage {}
 
   /** Tells the peer to answer the subscribers that have waited for values in vain. */
   record ExpirePolls() implements SelfMessage {}

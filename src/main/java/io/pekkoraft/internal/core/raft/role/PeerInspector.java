@@ -130,6 +130,11 @@ record PeerInspector(
     peer.stateFault().problem().ifPresent(failures::add);
     peer.snapshots().failure().ifPresent(failures::add);
     features.polls().problem().ifPresent(failures::add);
+    failures.addAll(features.leaderActorFailures().problems());
+    // All peers know the same failed timers, so only the leader reports them.
+    if (currentRole.get().name() == RaftStatus.Role.LEADER) {
+      failures.addAll(features.failedTimers().problems());
+    }
     return failures;
   }
 }

@@ -84,7 +84,7 @@ final class RoleTransitions {
     if (current.features.forbids(Action.LEAD)) {
       return enter(new InterimLeader(peer, this), features.ofAnyRole());
     }
-    var parts = LeaderParts.of(peer, follower -> current.features.whyUnfit(follower));
+    var parts = LeaderParts.of(peer, () -> current.features);
     var leaderFeatures = features.ofLeader(parts);
     return enter(
         new Leader(peer, this, parts, () -> PeerInspector.leaderFacts(parts, leaderFeatures)),

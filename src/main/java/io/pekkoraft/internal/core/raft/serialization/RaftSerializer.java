@@ -60,6 +60,7 @@ public final class RaftSerializer extends ManifestSerializer {
           Map.entry("snapshot-request/1", PeerMessage.SnapshotRequest.class),
           Map.entry("release-log/1", PeerMessage.ReleaseLog.class),
           Map.entry("state-digest-reply/1", PeerMessage.StateDigestReply.class),
+          Map.entry("avoid-as-leader/1", PeerMessage.AvoidAsLeader.class),
           Map.entry("disk-nearly-full/1", PeerMessage.DiskNearlyFull.class),
           Map.entry("install-snapshot/1", PeerMessage.InstallSnapshot.class),
           Map.entry("install-snapshot-reply/1", PeerMessage.InstallSnapshotReply.class),

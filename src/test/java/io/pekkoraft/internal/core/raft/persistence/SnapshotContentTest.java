@@ -33,9 +33,11 @@ class SnapshotContentTest {
   private static final Bytes SESSIONS = Bytes.wrap(new byte[] {7, 8, 9});
   private static final Timer TIMER =
       new Timer("t", LogIndex.of(4), 300, Bytes.wrap(new byte[] {1}));
+  private static final Timer AT_INSTANT =
+      new Timer("u", LogIndex.of(5), Timer.Clock.WALL, -7, Bytes.wrap(new byte[] {2}));
   private static final RuntimeState RUNTIME =
       RuntimeState.INITIAL
-          .withTimers(TimerTable.EMPTY.with(TIMER))
+          .withTimers(TimerTable.EMPTY.with(TIMER).with(AT_INSTANT))
           .withVersion(2)
           .withLegacyRules(true);
 
@@ -69,7 +71,7 @@ class SnapshotContentTest {
     assertThat(state.machineState()).isEqualTo("the state");
     assertThat(state.sessions()).isEqualTo(SESSIONS);
     assertThat(state.runtime().hasLegacyRules()).isTrue();
-    assertThat(state.runtime().timers()).containsExactly(TIMER);
+    assertThat(state.runtime().timers()).containsExactly(TIMER, AT_INSTANT);
     assertThat(state.runtime().version()).isEqualTo(2);
   }
 
@@ -122,7 +124,7 @@ class SnapshotContentTest {
 
     var state = SnapshotContent.read(FORMAT, 2, new ByteArrayInputStream(copy.toByteArray()));
     assertThat(state.machineState()).isEqualTo("the state");
-    assertThat(state.runtime().timers()).containsExactly(TIMER);
+    assertThat(state.runtime().timers()).containsExactly(TIMER, AT_INSTANT);
     assertThat(state.runtime().version()).isEqualTo(2);
     assertThat(state.runtime().restoredAt()).isEqualTo(LogIndex.of(99));
     assertThat(SessionTable.decode(state.sessions()).size()).isZero();

@@ -60,7 +60,9 @@ public final class LeaderReadiness implements PeerFeature {
   private void onRequest(GetLeadership request) {
     if (isReady) {
       sentinel = sentinel.or(() -> Optional.of(spawnSentinel()));
-      request.replyTo().tell(new Leadership(state.term(), sentinel.orElseThrow()));
+      request
+          .replyTo()
+          .tell(new Leadership(state.term(), context.actor().getSelf(), sentinel.orElseThrow()));
     }
   }
 

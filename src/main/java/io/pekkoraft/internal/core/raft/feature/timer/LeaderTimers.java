@@ -1,6 +1,7 @@
 package io.pekkoraft.internal.core.raft.feature.timer;
 
 import io.pekkoraft.LogIndex;
+import io.pekkoraft.internal.core.common.util.PrintableText;
 import io.pekkoraft.internal.core.raft.leader.LeaderCommands;
 import io.pekkoraft.internal.core.raft.leader.LeadershipTransfer;
 import io.pekkoraft.internal.core.raft.leader.Replicator;
@@ -11,6 +12,8 @@ import io.pekkoraft.internal.core.raft.protocol.SelfMessage;
 import io.pekkoraft.internal.core.raft.rules.apply.Applier;
 import io.pekkoraft.internal.core.raft.rules.apply.Applier.Outcome;
 import io.pekkoraft.internal.core.raft.rules.log.LogEntry;
+import io.pekkoraft.internal.core.raft.rules.log.Stamp;
+import io.pekkoraft.internal.core.raft.rules.time.Timer;
 import io.pekkoraft.internal.core.raft.rules.time.TimerEntry;
 import io.pekkoraft.internal.core.raft.rules.time.TimerTable;
 import java.time.Duration;
@@ -20,9 +23,10 @@ import org.slf4j.event.Level;
  * Appends an entry for each timer of the state machine that is due. One actor timer expires when
  * the earliest of them is due.
  *
- * <p>A peer that restarts knows only the time up to the last stamp in its log. So while a timer is
- * pending, an idle leader appends a stamp after a tenth of the time that this timer still had to
- * wait, but at most once a second and at least once a minute.
+ * <p>A peer that restarts knows only the time up to the last stamp in its log. So while a timer
+ * with a delay is pending, an idle leader appends a stamp after a tenth of the time that this timer
+ * still had to wait, but at most once a second and at least once a minute. Timers with an instant
+ * need no such stamps.
  */
 public final class LeaderTimers implements PeerFeature {
   private static final SelfMessage CHECK = new SelfMessage.CheckTimers();
@@ -30,6 +34,10 @@ public final class LeaderTimers implements PeerFeature {
   private static final long MIN_STAMP_INTERVAL_MILLIS = 1000;
   private static final long MAX_STAMP_INTERVAL_MILLIS = 60_000;
   private static final int STAMPS_PER_WAIT = 10;
+
+  /** The wall clock can jump past an instant without notice, so the leader reads it this often. */
+  private static final long WALL_CLOCK_CHECK_MILLIS = 1000;
+
   private static final long NEVER = Long.MAX_VALUE;
 
   private final PeerContext context;
@@ -88,21 +96,31 @@ public final class LeaderTimers implements PeerFeature {
       return;
     }
     var now = state.clock().nowMillis();
-    var dueAt = timers.first().dueAtMillis();
+    var firstAtInstant = timers.first(Timer.Clock.WALL);
+    // Only timers with an instant depend on the wall clock.
+    var time = new Stamp(now, firstAtInstant.isPresent() ? context.wallMillis() : 0);
+    var untilInstant = firstAtInstant.map(timer -> timer.remainingMillis(time));
+    var dueAt = timers.first(Timer.Clock.ELAPSED).map(Timer::dueAtMillis).orElse(NEVER);
+    var isDue = now >= dueAt || untilInstant.filter(millis -> millis <= 0).isPresent();
+    var wallCheckAt =
+        untilInstant.map(millis -> now + Math.min(millis, WALL_CLOCK_CHECK_MILLIS)).orElse(NEVER);
     var nextEntryAt = Math.min(dueAt, nextStampAt(dueAt));
-    if (now < nextEntryAt) {
-      checkAt(nextEntryAt, now);
+    if (!isDue && now < nextEntryAt) {
+      checkAt(Math.min(nextEntryAt, wallCheckAt), now);
     } else if (transfer.isUnderWay() || !commands.admission().hasCapacityInLog()) {
       checkAt(now + context.settings().heartbeatInterval().toMillis(), now);
-    } else if (now < dueAt) {
+    } else if (!isDue) {
       replicator.append(LogEntry.clock(state.term()));
-      checkAt(Math.min(dueAt, nextStampAt(dueAt)), now);
+      checkAt(Math.min(Math.min(dueAt, nextStampAt(dueAt)), wallCheckAt), now);
     } else {
-      awaited = fire(timers, now);
+      awaited = fire(timers, time);
     }
   }
 
   private long nextStampAt(long dueAt) {
+    if (dueAt == NEVER) {
+      return NEVER;
+    }
     var last = replicator.lastStampMillis();
     var interval = Math.min((dueAt - last) / STAMPS_PER_WAIT, MAX_STAMP_INTERVAL_MILLIS);
     return last + Math.max(interval, MIN_STAMP_INTERVAL_MILLIS);
@@ -113,13 +131,12 @@ public final class LeaderTimers implements PeerFeature {
    * the next batch. A batch may be as large as all of them, so that timers fire as fast as clients
    * can start them.
    */
-  private LogIndex fire(TimerTable timers, long now) {
-    var left = Math.max(MIN_BATCH, commands.pendingCount());
-    for (var timer : timers) {
-      if (now < timer.dueAtMillis() || left-- == 0) {
-        break;
-      }
-      replicator.append(timer.toLogEntry(state.term()));
+  private LogIndex fire(TimerTable timers, Stamp now) {
+    for (var timer : timers.due(now, Math.max(MIN_BATCH, commands.pendingCount()))) {
+      var entry = timer.toLogEntry(state.term());
+      // The wall clock may have jumped since the last stamp, or may jump back now. The command must
+      // still get a timestamp at which its timer was due.
+      replicator.append(timer.clock() == Timer.Clock.WALL ? entry.withStamp(now) : entry);
     }
     return state.log().lastIndex();
   }
@@ -143,8 +160,9 @@ public final class LeaderTimers implements PeerFeature {
           .peerEventLog()
           .log(
               Level.WARN,
-              "fired a timer at index {}, but its command failed, and is not repeated. The command"
-                  + " at index {} had started the timer. {}",
+              "fired the timer \"{}\" at index {}, but its command failed, and is not repeated. The"
+                  + " command at index {} had started the timer. {}",
+              PrintableText.line(TimerEntry.of(entry).name()),
               index,
               TimerEntry.of(entry).startedAt(),
               outcome.failure().getMessage());

@@ -6,6 +6,7 @@ import io.pekkoraft.RaftException.CommandFailed;
 import io.pekkoraft.TimerChange;
 import io.pekkoraft.internal.core.common.util.ApplicationCode.ApplicationFailure;
 import io.pekkoraft.internal.core.common.util.Bytes;
+import io.pekkoraft.internal.core.common.util.EpochMicros;
 import io.pekkoraft.internal.core.raft.rules.apply.Applier.CannotApplyException;
 import io.pekkoraft.internal.core.raft.rules.time.Timer;
 import io.pekkoraft.internal.core.raft.rules.time.TimerTable;
@@ -53,12 +54,22 @@ public final class TimerChanges {
         var deadline = before.stamp().elapsedMillis() + delayMillis;
         timers =
             timers.with(new Timer(start.name(), index, deadline, encode(start.command(), before)));
+      } else if (change instanceof TimerChange.StartAt start) {
+        var deadline = EpochMicros.millisRoundedUp(start.time());
+        timers =
+            timers.with(
+                new Timer(
+                    start.name(),
+                    index,
+                    Timer.Clock.WALL,
+                    deadline,
+                    encode(start.command(), before)));
       } else {
         timers = timers.without(change.name());
       }
     }
     // Changes in place may have exceeded the limits, and cancellations must still be possible.
-    if (changes.stream().anyMatch(TimerChange.Start.class::isInstance)) {
+    if (!changes.stream().allMatch(TimerChange.Cancel.class::isInstance)) {
       requireWithinLimits(timers, before);
     }
     return timers;

@@ -24,7 +24,8 @@ import java.util.SortedSet;
  *     candidate nor a pre-candidate
  * @param incomingSnapshot the position of the snapshot that the leader is sending to this peer
  * @param leader the facts that only a leader knows; empty for other roles
- * @param failures the problems of an entry that cannot be applied and of a failed snapshot
+ * @param failures the problems of an entry that cannot be applied, and of failed snapshots, timers
+ *     and leader's actors
  * @param otherGroups the peers of other groups that have recently sent messages to this peer, each
  *     with the id of its group
  */

@@ -1,23 +1,36 @@
 package io.pekkoraft.internal.core.raft.rules.time;
 
+import io.pekkoraft.LogIndex;
+import io.pekkoraft.internal.core.common.util.Bytes;
+import io.pekkoraft.internal.core.raft.rules.log.Stamp;
 import java.util.Comparator;
 import java.util.Iterator;
+import java.util.List;
 import java.util.Optional;
+import java.util.stream.Stream;
+import java.util.stream.StreamSupport;
 import scala.collection.immutable.TreeMap;
 import scala.jdk.javaapi.CollectionConverters;
 import scala.math.Ordering;
 import scala.math.Ordering$;
 
 /**
- * The pending timers of a group, in the order of their deadlines. Immutable: a change takes
- * logarithmic time, and shares the rest with the former table. So a snapshot captures any number of
- * timers at once, and a refused effect leaves no trace.
+ * The pending timers of a group, ordered by their clock and then by their deadline. Immutable: a
+ * change takes logarithmic time, and shares the rest with the former table. So a snapshot captures
+ * any number of timers at once, and a refused effect leaves no trace.
  */
 public final class TimerTable implements Iterable<Timer> {
   private static final Comparator<Timer> FIRING_ORDER =
-      Comparator.comparingLong(Timer::deadlineMillis)
+      Comparator.comparing(Timer::clock)
+          .thenComparingLong(Timer::deadlineMillis)
           .thenComparing(Timer::startedAt)
           .thenComparing(Timer::name);
+
+  /**
+   * A search key that lies after all timers with a delay, and before all timers with an instant.
+   */
+  private static final Timer BETWEEN_CLOCKS =
+      new Timer("", LogIndex.ZERO, Timer.Clock.WALL, Long.MIN_VALUE, Bytes.EMPTY);
 
   public static final TimerTable EMPTY =
       new TimerTable(
@@ -76,9 +89,39 @@ public final class TimerTable implements Iterable<Timer> {
     return named(entry.name()).filter(timer -> timer.startedAt().equals(entry.startedAt()));
   }
 
-  /** The timer that fires next. The table must not be empty. */
-  public Timer first() {
-    return byDeadline.firstKey();
+  /** The timer with the earliest deadline on this clock; empty if no timer uses the clock. */
+  public Optional<Timer> first(Timer.Clock clock) {
+    var timers = iteratorFromFirst(clock);
+    return timers.hasNext()
+        ? Optional.of(timers.next()).filter(timer -> timer.clock() == clock)
+        : Optional.empty();
+  }
+
+  /**
+   * Returns the timers that are due. The timer whose deadline has passed longest ago comes first,
+   * so the timers of one clock cannot hold back those of the other.
+   *
+   * @param max the maximum number of timers to return
+   */
+  public List<Timer> due(Stamp now, int max) {
+    return Stream.of(Timer.Clock.values())
+        .flatMap(clock -> on(clock).limit(max).takeWhile(timer -> timer.isDue(now)))
+        .sorted(Comparator.comparingLong(timer -> timer.remainingMillis(now)))
+        .limit(max)
+        .toList();
+  }
+
+  /** The timers of one clock, in the order of their deadlines. */
+  private Stream<Timer> on(Timer.Clock clock) {
+    Iterable<Timer> iterable = () -> iteratorFromFirst(clock);
+    return StreamSupport.stream(iterable.spliterator(), false)
+        .takeWhile(timer -> timer.clock() == clock);
+  }
+
+  private Iterator<Timer> iteratorFromFirst(Timer.Clock clock) {
+    return clock == Timer.Clock.WALL
+        ? CollectionConverters.asJava(byDeadline.keysIteratorFrom(BETWEEN_CLOCKS))
+        : iterator();
   }
 
   public boolean isEmpty() {

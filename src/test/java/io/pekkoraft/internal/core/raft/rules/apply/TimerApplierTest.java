@@ -128,7 +128,7 @@ class TimerApplierTest {
   @DisplayName("an entry fires its timer once, with an index of its own, whatever the timer's name")
   void firesOnce() {
     start("half of a pair: \ud800", "ring");
-    var entry = timers().first().toLogEntry(TERM);
+    var entry = timers().first(Timer.Clock.ELAPSED).orElseThrow().toLogEntry(TERM);
     apply(entry);
     apply(entry);
 
@@ -164,9 +164,11 @@ class TimerApplierTest {
     run(effect -> effect.thenStartTimer("a", delay, new Text("ring")));
 
     nanos.addAndGet(delay.toNanos() - 1);
-    assertThat(clock.nowMillis()).isLessThan(timers().first().dueAtMillis());
+    assertThat(clock.nowMillis())
+        .isLessThan(timers().first(Timer.Clock.ELAPSED).orElseThrow().dueAtMillis());
     nanos.addAndGet(2_000_000);
-    assertThat(clock.nowMillis()).isGreaterThanOrEqualTo(timers().first().dueAtMillis());
+    assertThat(clock.nowMillis())
+        .isGreaterThanOrEqualTo(timers().first(Timer.Clock.ELAPSED).orElseThrow().dueAtMillis());
   }
 
   @Test
@@ -174,7 +176,7 @@ class TimerApplierTest {
   void failingCommand() {
     start("a", "throw");
 
-    assertThat(apply(timers().first().toLogEntry(TERM)).failure())
+    assertThat(apply(timers().first(Timer.Clock.ELAPSED).orElseThrow().toLogEntry(TERM)).failure())
         .isInstanceOf(CommandFailed.class);
     assertThat(timers()).isEmpty();
     assertThat(applier.machineState()).isEqualTo("c");
@@ -186,7 +188,7 @@ class TimerApplierTest {
     var command = new TextCodec().encode(new Text("unreadable"));
     givenTimers(TimerTable.EMPTY.with(new Timer("a", LogIndex.ZERO, 0, command)));
 
-    apply(timers().first().toLogEntry(TERM));
+    apply(timers().first(Timer.Clock.ELAPSED).orElseThrow().toLogEntry(TERM));
     assertThat(applier.failedEntry().orElseThrow().reason()).contains("can't be deserialized");
     assertThat(timers()).hasSize(1);
 
@@ -210,7 +212,7 @@ class TimerApplierTest {
 
     apply(LogEntry.noOp(TERM).withStamp(new Stamp(5, 0)));
     assertThat(run(late).failure()).isNull();
-    assertThat(timers().first().deadlineMillis()).isEqualTo(5);
+    assertThat(timers().first(Timer.Clock.ELAPSED).orElseThrow().deadlineMillis()).isEqualTo(5);
     assertThat(applier.rulesChangedAt()).isEqualTo(LogIndex.of(3));
   }
 
@@ -295,6 +297,8 @@ class TimerApplierTest {
   void tooManyTimers() {
     givenTimers(table(TimerChanges.MAX_TIMERS, Bytes.EMPTY));
     assertRefused("ring", "pending timers; the limit is " + TimerChanges.MAX_TIMERS);
+    startAt("at an instant", Instant.EPOCH);
+    assertThat(timers().size()).isEqualTo(TimerChanges.MAX_TIMERS);
     assertThat(start("0", "ring").failure()).isNull();
   }
 
@@ -320,5 +324,45 @@ class TimerApplierTest {
         .isEqualTo(table.with(later).with(timer).digest())
         .isNotEqualTo(table.with(later).digest());
     assertThat(table.without("a").digest()).isZero();
+  }
+
+  private void startAt(String name, Instant time) {
+    run(effect -> effect.thenStartTimerAt(name, time, new Text("ring")));
+  }
+
+  @Test
+  @DisplayName("a timer with an instant is due by the wall clock, and one with a delay is not")
+  void twoClocks() {
+    start("delay", "ring");
+    startAt("instant", Instant.ofEpochMilli(5000).minusNanos(1));
+    startAt("never", Instant.MAX);
+
+    assertThat(timers().due(new Stamp(0, 4999), 9)).isEmpty();
+    assertThat(timers().due(new Stamp(0, 5000), 9))
+        .extracting(Timer::name)
+        .containsExactly("instant");
+    assertThat(timers().due(new Stamp(1 << 30, 0), 9))
+        .extracting(Timer::name)
+        .containsExactly("delay");
+  }
+
+  @Test
+  @DisplayName("the timer that is overdue for longest fires first, whatever its clock")
+  void orderAcrossClocks() {
+    start("delay", "ring");
+    startAt("recent", Instant.ofEpochMilli(8999));
+    startAt("ancient", Instant.MIN);
+
+    assertThat(timers().due(new Stamp(2000, 9000), 2))
+        .extracting(Timer::name)
+        .containsExactly("ancient", "delay");
+  }
+
+  @Test
+  @DisplayName("a timer with an instant replaces one with a delay")
+  void instantReplacesDelay() {
+    start("a", "ring");
+    startAt("a", Instant.EPOCH);
+    assertThat(timers()).extracting(Timer::clock).containsExactly(Timer.Clock.WALL);
   }
 }

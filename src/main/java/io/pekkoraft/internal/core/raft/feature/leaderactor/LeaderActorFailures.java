@@ -1,0 +1,131 @@
+package io.pekkoraft.internal.core.raft.feature.leaderactor;
+
+import io.pekkoraft.Term;
+import io.pekkoraft.admin.Problem;
+import io.pekkoraft.internal.core.raft.peer.Outbox;
+import io.pekkoraft.internal.core.raft.peer.PeerContext;
+import io.pekkoraft.internal.core.raft.peer.PeerFeature;
+import io.pekkoraft.internal.core.raft.peer.PeerState;
+import io.pekkoraft.internal.core.raft.protocol.PeerMessage;
+import io.pekkoraft.internal.core.raft.protocol.PeerMessage.AvoidAsLeader;
+import io.pekkoraft.internal.core.raft.protocol.PeerMessage.FromLeader;
+import io.pekkoraft.internal.core.raft.protocol.SelfMessage.LeaderActorFailed;
+import io.pekkoraft.internal.core.raft.protocol.SelfMessage.LeaderActorRecovered;
+import java.time.Duration;
+import java.util.List;
+import java.util.SortedMap;
+import java.util.TreeMap;
+
+/**
+ * Remembers which leader's actors keep failing on this peer's node, for example because the node
+ * cannot reach a database. Their work is done nowhere while this peer leads. So a leader with such
+ * an actor transfers its leadership ({@link FailingActorTransfer}), and afterwards asks the new
+ * leader not to give it back.
+ *
+ * <p>A follower does not run the actor, so it cannot learn that the cause has gone. Its failures
+ * therefore expire after an hour. That time doubles whenever the actor fails again after an expiry,
+ * so a permanent cause leads to fewer and fewer attempts.
+ */
+public final class LeaderActorFailures implements PeerFeature {
+  /** With the backoff between restarts, five failures take at least 3 seconds. */
+  private static final int MAX_FAILURES = 5;
+
+  private static final Duration FIRST_EXPIRY = Duration.ofHours(1);
+
+  private final PeerContext context;
+  private final PeerState state;
+  private final Outbox outbox;
+  private final SortedMap<String, Failures> byActor = new TreeMap<>();
+
+  /** The term in which this peer has last sent {@link AvoidAsLeader}. */
+  private Term reportedIn = Term.ZERO;
+
+  private long reportedAtNanos;
+
+  /**
+   * The consecutive failures of one actor.
+   *
+   * @param expiry the time after the last failure at which the failures expire
+   */
+  private record Failures(long count, LeaderActorFailed last, long lastAtNanos, Duration expiry) {}
+
+  public LeaderActorFailures(PeerContext context, PeerState state, Outbox outbox) {
+    this.context = context;
+    this.state = state;
+    this.outbox = outbox;
+  }
+
+  @Override
+  public void addHandlers(Handlers handlers) {
+    handlers.add(LeaderActorFailed.class, this::onFailed);
+    handlers.add(LeaderActorRecovered.class, recovered -> byActor.remove(recovered.name()));
+  }
+
+  private void onFailed(LeaderActorFailed failed) {
+    var now = context.nanoTime();
+    var earlier = byActor.getOrDefault(failed.name(), new Failures(0, failed, now, FIRST_EXPIRY));
+    var hasExpired = earlier.count() >= MAX_FAILURES && !keepsFailing(earlier);
+    var expiry = hasExpired ? earlier.expiry().multipliedBy(2) : earlier.expiry();
+    byActor.put(failed.name(), new Failures(earlier.count() + 1, failed, now, expiry));
+  }
+
+  private boolean keepsFailing(Failures failures) {
+    return failures.count() >= MAX_FAILURES && age(failures).compareTo(failures.expiry()) < 0;
+  }
+
+  private Duration age(Failures failures) {
+    return Duration.ofNanos(context.nanoTime() - failures.lastAtNanos());
+  }
+
+  /**
+   * Whether an actor keeps failing, and has also failed in the current term. Failures of earlier
+   * terms are not enough, because an operator may have corrected their cause.
+   */
+  boolean isFailingInThisTerm() {
+    return !byActor.isEmpty()
+        && byActor.values().stream()
+            .anyMatch(it -> keepsFailing(it) && it.last().term().equals(state.term()));
+  }
+
+  /**
+   * Sends the request before the reply to a new leader's first message, and repeats it once in each
+   * heartbeat interval, because it may be lost.
+   */
+  @Override
+  public void onPeerMessage(PeerMessage message) {
+    if (byActor.isEmpty() || !(message instanceof FromLeader)) {
+      return;
+    }
+    var now = context.nanoTime();
+    var isDue =
+        !reportedIn.equals(state.term())
+            || now - reportedAtNanos >= context.settings().heartbeatInterval().toNanos();
+    if (isDue && byActor.values().stream().anyMatch(this::keepsFailing)) {
+      reportedIn = state.term();
+      reportedAtNanos = now;
+      outbox.sendNow(message.from(), new AvoidAsLeader(state.id(), state.term()));
+    }
+  }
+
+  public List<Problem> problems() {
+    return byActor.values().stream().filter(this::keepsFailing).map(this::problemOf).toList();
+  }
+
+  private Problem problemOf(Failures failures) {
+    var text =
+        "avoids leadership, because the leader's actor \""
+            + failures.last().name()
+            + "\" has failed "
+            + failures.count()
+            + " times in a row on its node, most recently "
+            + age(failures).toSeconds()
+            + " s ago: "
+            + failures.last().reason();
+    return Problem.of(Problem.Kind.LEADER_ACTOR_FAILING, text)
+        .withAdvice(
+            "Correct the cause on that node. This problem ends when the actor has run there for a"
+                + " minute, when the node restarts, or after "
+                + failures.expiry().toHours()
+                + " h without a failure.");
+  }
+}
