@@ -80,7 +80,8 @@
               <scalaVersion>${scala-compiler}</scalaVersion>
               <excludes><exclude>${other-scala}</exclude><exclude>${other-idioms}</exclude></excludes>
               <recompileMode>all</recompileMode>
-              <sendJavaToScalac>false</sendJavaToScalac>
+              <sendJavaToScalac>true</sendJavaToScalac>
+              <includes><include>**/*.scala</include><include>**/StateIdioms.java</include></includes>
             </configuration>
             <executions>
               <execution><goals><goal>compile</goal></goals></execution>

@@ -31,8 +31,8 @@ fun main() {
         idioms.survives(Waiting(emptySet()))
         idioms.survives(Waiting(setOf("zoe", "max") + "ann"))
         idioms.survives(Waiting(buildSet { add("zoe"); add("ann") }))
-        idioms.survivesOrIsRejected(Sale(Sold("ann")), "outcome")
-        idioms.survivesOrIsRejected(Sale(Pending), "outcome")
+        idioms.survives(Sale(Sold("ann")))
+        idioms.survives(Sale(Pending))
         idioms.survivesOrIsRejected(Sale(Rejected), "outcome")
         idioms.survivesOrIsRejected(Cached("ann"), "length")
     }

@@ -1,7 +1,5 @@
 package stacks.check;
 
-import static stacks.check.Scenario.expect;
-
 import com.typesafe.config.ConfigFactory;
 import io.pekkoraft.CommandHandler;
 import io.pekkoraft.PeerId;
@@ -30,7 +28,9 @@ public final class StateIdioms implements AutoCloseable {
     var config = ConfigFactory.parseString(settings + "\npekko-raft.temporary-data-dir = on");
     this.system =
         ActorSystem.create(
-            Behaviors.empty(), "idioms", config.withFallback(ConfigFactory.defaultReference()));
+            Behaviors.empty(),
+            "idioms",
+            config.withFallback(ConfigFactory.defaultReference()).resolve());
   }
 
   public void survives(Object state) {
@@ -40,8 +40,8 @@ public final class StateIdioms implements AutoCloseable {
       var written = new ByteArrayOutputStream();
       format.write(state, written);
       var read = format.read(new ByteArrayInputStream(written.toByteArray()));
-      expect("the state that was read", state, read);
-      expect("the order in the state", state.toString(), read.toString());
+      Scenario.expect("the state that was read", state, read);
+      Scenario.expect("the order in the state", state.toString(), read.toString());
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
@@ -56,8 +56,8 @@ public final class StateIdioms implements AutoCloseable {
       var message = rejection.getMessage();
       System.out.println("rejected: " + message);
       var path = state.getClass().getSimpleName() + "." + property;
-      expect("the property in the error", true, message.contains(path));
-      expect("advice for " + language, true, message.contains("In " + language));
+      Scenario.expect("the property in the error", true, message.contains(path));
+      Scenario.expect("advice for " + language, true, message.contains("In " + language));
     }
   }
 

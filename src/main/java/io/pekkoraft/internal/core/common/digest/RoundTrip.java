@@ -33,6 +33,9 @@ public final class RoundTrip {
   /** Exceptions of serializers may quote large parts of the data. */
   private static final int MAX_CAUSE_LENGTH = 600;
 
+  /** The path to a cycle has as many steps as fitted on the stack. */
+  private static final int MAX_PATH_STEPS = 12;
+
   private RoundTrip() {}
 
   /**
@@ -115,7 +118,7 @@ public final class RoundTrip {
   /** A path such as {@code .jobs[].phase}. It omits the keys of maps, which are user data. */
   private static String pathOf(Object value, JsonMappingException failure) {
     var path = new StringBuilder();
-    for (var step : failure.getPath()) {
+    for (var step : failure.getPath().stream().limit(MAX_PATH_STEPS).toList()) {
       var isElement =
           step.getFieldName() == null
               || step.getFrom() instanceof Map
