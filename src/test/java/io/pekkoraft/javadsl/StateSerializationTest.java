@@ -15,11 +15,13 @@ import io.pekkoraft.QueryHandler;
 import io.pekkoraft.StateMachine;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Comparator;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeSet;
 import org.apache.pekko.Done;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
 import org.apache.pekko.actor.typed.ActorRef;
@@ -44,6 +46,8 @@ class StateSerializationTest {
   record Replace(List<String> names, Optional<ActorRef<String>> subscriber)
       implements Command<Done>, CborSerializable {}
 
+  record SortDescending(List<String> names) implements Command<Done>, CborSerializable {}
+
   record Get() implements Query<Queue>, CborSerializable {}
 
   private static final class QueueMachine extends StateMachine<Queue> {
@@ -61,6 +65,13 @@ class StateSerializationTest {
                   Effect()
                       .persist(new Queue(new LinkedHashSet<>(next.names()), next.subscriber()))
                       .thenReply(Done.done()))
+          .onCommand(
+              SortDescending.class,
+              (queue, next) -> {
+                var names = new TreeSet<String>(Comparator.reverseOrder());
+                names.addAll(next.names());
+                return Effect().persist(new Queue(names, Optional.empty())).thenReply(Done.done());
+              })
           .build();
     }
 
@@ -83,12 +94,12 @@ class StateSerializationTest {
   @DisplayName(
       "a snapshot that reads back as a different state is refused, so a restart changes nothing")
   void lossySnapshotIsRefused() throws Exception {
-    var names = List.of("zoe", "max", "ann", "bob");
-    await(group.propose(new Replace(names, Optional.empty())));
+    var names = List.of("zoe", "max", "bob", "ann");
+    await(group.propose(new SortDescending(names)));
 
     assertThatThrownBy(() -> await(group.admin().takeSnapshot(PEER, TIMEOUT)))
         .hasMessageContaining("different value")
-        .hasMessageContaining("Queue.names changes its order");
+        .hasMessageContaining("Queue.names loses its comparator");
 
     await(group.admin().restartPeer(PEER));
     assertThat(await(group.read(new Get())).names()).containsExactlyElementsOf(names);
