@@ -171,9 +171,9 @@ class SharedBudgetTest {
                       failing
                           .propose(new AddLength(LARGE_TEXT.repeat(3)))
                           .handle((sum, failure) -> String.valueOf(failure))),
-              it -> it.contains("snapshots fail"));
+              it -> it.contains("can't take a snapshot"));
 
-      assertThat(error).contains("group failing", "unknown phase").doesNotContain("again");
+      assertThat(error).contains("Group failing", "unknown phase").doesNotContain("again");
       for (var bytes = 0L; bytes < 2 * BUDGET_BYTES; bytes += LARGE_TEXT.length()) {
         await(healthy.propose(new AddLength(LARGE_TEXT)));
       }
