@@ -278,8 +278,8 @@ public final class HistoryStories {
         story -> {
           var cluster = story.cluster;
           story.charge(10);
-          story.apply(new ChargeLater(1, 1000));
-          cluster.runFor(Duration.ofMillis(990));
+          story.apply(new ChargeLater(1, 200));
+          cluster.runFor(Duration.ofMillis(150));
           var down = cluster.peers().first();
           cluster.peers().forEach(id -> story.deploy(id, 2, 2));
           cluster.crash(down);

@@ -2,7 +2,6 @@ package io.pekkoraft.testkit;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.pekkoraft.LogIndex;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.RaftException.ChangeRefused;
 import io.pekkoraft.admin.Explanation;
@@ -165,17 +164,22 @@ public final class VersionStories {
         });
   }
 
+  /** A new peer can't load the leader's snapshot. A learner that was rolled back has the log. */
   public static void outdatedNewVoter(long seed) {
-    for (var settings : List.of("", SNAPSHOTS)) {
+    for (var isLearner : List.of(false, true)) {
       run(
           seed,
           2,
-          "membership.catch-up-timeout = 2s\n" + settings,
+          "membership.catch-up-timeout = 2s",
           story -> {
             var cluster = story.cluster;
             cluster.replicate(new Cancel("first", 0), 3);
             var fresh = PeerId.of("p4");
             cluster.join(fresh);
+            if (isLearner) {
+              cluster.admin().addLearners(Set.of(fresh));
+              cluster.runFor(Duration.ofSeconds(2));
+            }
             story.deploy(fresh, 1);
             var none = PeerId.setOf();
             var reply =
@@ -183,10 +187,16 @@ public final class VersionStories {
                     .admin()
                     .change(
                         cluster.awaitLeader(),
-                        new MembershipChange(none, none, none, LogIndex.ZERO).add(fresh));
+                        new MembershipChange(
+                                none, none, none, cluster.members().orElseThrow().version())
+                            .add(fresh));
             cluster.await(
                 "the leader answers", Duration.ofMinutes(1), () -> reply.get().isPresent());
             assertThat(reply.get().orElseThrow().getError()).isInstanceOf(ChangeRefused.class);
+            if (isLearner) {
+              assertThat(reply.get().orElseThrow().getError())
+                  .hasMessageContaining("older state machine");
+            }
             assertThat(story.explanationOf(fresh)).contains("has only version 1");
             story.deploy(fresh, 2);
             cluster.admin().addVoters(Set.of(fresh));

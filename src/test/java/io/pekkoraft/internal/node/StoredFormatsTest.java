@@ -21,6 +21,7 @@ import io.pekkoraft.admin.ProjectionStatus;
 import io.pekkoraft.admin.backup.RestoreDrill;
 import io.pekkoraft.admin.backup.RestoreTarget;
 import io.pekkoraft.internal.core.common.files.FormatMarker;
+import io.pekkoraft.internal.core.common.util.FormatVersions;
 import io.pekkoraft.internal.core.common.util.Sha256;
 import io.pekkoraft.internal.node.operator.EntityReader;
 import io.pekkoraft.internal.store.client.StoredEvent;
@@ -497,7 +498,11 @@ class StoredFormatsTest {
   @DisplayName("a node starts on the data directory of each release")
   void dataDirectory(Path release) throws Exception {
     unzip(release);
+    var marker = FormatMarker.check(directory.resolve("data"));
     Shell.run("journal", "verify", directory.resolve("data").toString()).exits(0);
+    assertThat(FormatMarker.check(directory.resolve("data")))
+        .as("a check leaves the format version unchanged")
+        .isEqualTo(marker);
     assertContent("data", 142, StoredMachines::assertContinued);
   }
 
@@ -535,6 +540,9 @@ class StoredFormatsTest {
       assertSharedContent(app, sum);
       new StoredViews(app.system).assertContent();
     }
+    assertThat(FormatMarker.check(directory.resolve(name)).orElseThrow().version())
+        .as("an earlier release must refuse what this build has written")
+        .isEqualTo(FormatVersions.SUPPORTED.newest());
   }
 
   /** The kinds of data that 0.2.0 has had, too. */
