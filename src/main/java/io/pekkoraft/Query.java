@@ -8,7 +8,10 @@ package io.pekkoraft;
  * record Get() implements Query<Long>, CborSerializable {}
  * }</pre>
  *
- * <p>Pekko Serialization must support the query and its result if they are sent between nodes.
+ * <p>The query must implement {@link CborSerializable} or have another serializer binding. Its
+ * result needs neither, if {@code Result} is its exact type, such as {@code List<Job>} or a sealed
+ * interface. Both are serialized even if the peer runs in the same JVM, so a mistake shows in the
+ * first test.
  *
  * @param <Result> the type of the result
  */

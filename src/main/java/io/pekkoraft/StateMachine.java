@@ -98,9 +98,11 @@ public abstract class StateMachine<State> {
 
   /**
    * How a state is written to a snapshot and read again (§7). By default Pekko Serialization is
-   * used, which must support the type of the state.
+   * used, so a state class of the application must implement {@link CborSerializable} or have
+   * another serializer binding. A state that is a collection, a map or an enum needs neither, if
+   * the machine declares its exact type, as in {@code StateMachine<Map<String, Long>>}.
    */
   public SnapshotFormat<State> snapshotFormat(Serialization serialization) {
-    return SnapshotFormat.serialized(serialization);
+    return DeclaredStateFormat.of(serialization, this);
   }
 }

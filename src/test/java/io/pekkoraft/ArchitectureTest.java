@@ -706,8 +706,9 @@ class ArchitectureTest {
           .areNotAssignableTo(IVersionProvider.class)
           .and()
           .areDeclaredInClassesThat()
-          // Pekko prescribes these names.
+          // Pekko and Jackson prescribe these names.
           .resideOutsideOfPackages(
+              "io.pekkoraft.internal.core.common.jackson",
               "io.pekkoraft.internal.store.plugin..",
               "io.pekkoraft.internal.projection.runtime",
               "io.pekkoraft.internal.projection.view")

@@ -144,7 +144,7 @@ final class ObservedStateMachine<S> extends StateMachine<ObservedStateMachine.Ob
         oracles.states().changed(context.index(), current.state(), format);
       }
       reportApplied(context, command, Optional.of(effect), current);
-      requireSerializable(command, effect.result());
+      requireSerializableResult(command, effect.result());
       reportPublished(context.index(), command, effect.published());
       return withState(effect, current);
     };
@@ -208,12 +208,20 @@ final class ObservedStateMachine<S> extends StateMachine<ObservedStateMachine.Ob
     return (observed, query) -> {
       var result = handler.answer(observed.state(), query);
       requireSerializable(query, query);
-      requireSerializable(query, result);
+      requireSerializableResult(query, result);
       return result;
     };
   }
 
-  /** Checks that a query, a result or a published value can be sent to another node. */
+  private void requireSerializableResult(Object request, Object result) {
+    try {
+      codec.decode(codec.encodeResult(result, request.getClass()));
+    } catch (ApplicationFailure e) {
+      oracles.notSerializable(request, result, e);
+    }
+  }
+
+  /** Checks that a query or a published value can be sent to another node. */
   private void requireSerializable(Object request, Object sent) {
     try {
       codec.decode(codec.encode(sent));

@@ -358,7 +358,7 @@ final class Oracles {
         .accept(
             new AssertionError(
                 """
-                %s can't be sent to another node (%s), so %s works only in one JVM. Use a record \
+                %s can't be sent to another node (%s), so %s would fail. Use a record \
                 that implements CborSerializable, or bind a serializer to its class.\
                 """
                     .formatted(

@@ -36,6 +36,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.function.Function;
 import java.util.stream.Stream;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.serialization.Serialization;
@@ -70,6 +71,7 @@ public final class StateMachineTestKit<State> {
   /** What the wall clock showed at an elapsed time of 0. */
   private Instant wallClockAtStart = Instant.EPOCH;
 
+  private Command<?> lastCommand;
   private Effect<?, State> lastEffect;
 
   @SuppressWarnings("unchecked") // The format gets only states of its own machine.
@@ -129,7 +131,7 @@ public final class StateMachineTestKit<State> {
   public <Result> Result query(Query<Result> query) {
     encodeChecked(query);
     var result = applier.answer(query);
-    encodeChecked(result);
+    checkResult(result, query);
     return (Result) result;
   }
 
@@ -278,7 +280,7 @@ public final class StateMachineTestKit<State> {
   }
 
   private void check(Effect<?, State> effect) {
-    encodeChecked(effect.result());
+    checkResult(effect.result(), lastCommand);
     effect.published().forEach(this::encodeChecked);
     for (var change : effect.timers()) {
       if (change instanceof TimerChange.Start start) {
@@ -288,11 +290,19 @@ public final class StateMachineTestKit<State> {
     effect.newState().ifPresent(state -> states.changed(state, format));
   }
 
-  /** Serializes a value, and fails the test unless another node would read the same value. */
+  private void checkResult(Object result, Object request) {
+    encodeChecked(result, it -> codec.encodeResult(it, request.getClass()));
+  }
+
   private Bytes encodeChecked(Object value) {
+    return encodeChecked(value, codec::encode);
+  }
+
+  /** Serializes a value, and fails the test unless another node would read the same value. */
+  private Bytes encodeChecked(Object value, Function<Object, Bytes> encoder) {
     Bytes bytes = null;
     try {
-      bytes = codec.encode(value);
+      bytes = encoder.apply(value);
       var read = codec.decode(bytes);
       if (bytes.size() > 0) {
         var id = PekkoCommandCodec.Parts.of(bytes).serializerId();
@@ -335,6 +345,7 @@ public final class StateMachineTestKit<State> {
     public CommandHandler<State> commandHandler() {
       var handler = machine.commandHandler();
       return (context, state, command) -> {
+        lastCommand = command;
         lastEffect = handler.handle(context, state, command);
         return lastEffect;
       };

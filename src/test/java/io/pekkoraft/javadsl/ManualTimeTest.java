@@ -62,7 +62,7 @@ class ManualTimeTest {
 
   record IncrementAfter(long minutes) implements Command<Instant>, CborSerializable {}
 
-  record Get() implements Query<Long> {}
+  record Get() implements Query<Long>, CborSerializable {}
 
   record Count(long value) implements CborSerializable {}
 

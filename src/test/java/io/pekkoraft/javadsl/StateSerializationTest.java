@@ -106,6 +106,17 @@ class StateSerializationTest {
   }
 
   @Test
+  @DisplayName("a peer that restarts from a snapshot has the sets of its state in the same order")
+  void orderIsKept() throws Exception {
+    var names = List.of("zoe", "max", "ann", "bob");
+    await(group.propose(new Replace(names, Optional.empty())));
+    await(group.admin().takeSnapshot(PEER, TIMEOUT));
+
+    await(group.admin().restartPeer(PEER));
+    assertThat(await(group.read(new Get())).names()).containsExactlyElementsOf(names);
+  }
+
+  @Test
   @DisplayName("commands and snapshots may contain an ActorRef")
   void actorRefs() throws Exception {
     var subscriber = Optional.of(kit.<String>createTestProbe().getRef());

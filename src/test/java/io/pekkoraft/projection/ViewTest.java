@@ -443,6 +443,24 @@ class ViewTest extends ProjectionFixture {
     }
   }
 
+  /** Scala's {@code Map[Long, Int]} has these type arguments at run time. */
+  record Orders(
+      @JsonFormat(pattern = "yyyy-MM-dd HH:mm", timezone = "UTC") Instant time,
+      Map<Object, Object> byProduct)
+      implements CborSerializable {}
+
+  @Test
+  @DisplayName("a row that is read back as a different row is refused, with the name of the field")
+  void changedRow() throws Exception {
+    var row = new Orders(Instant.ofEpochSecond(1), Map.of(7L, 1));
+
+    spawn(
+        RaftProjection.exactlyOnce(
+            id, new Numbers(1), View.of(name, Orders.class), (rows, number) -> rows.put("a", row)));
+
+    assertThat(awaitFailure()).contains(Orders.class.getName(), "Orders.byProduct.keySet()");
+  }
+
   record Draft(long number, @JsonIgnore String author) implements CborSerializable {}
 
   @Test

@@ -174,7 +174,7 @@ class ExportCommandTest {
   }
 
   @ParameterizedTest
-  @ValueSource(ints = {31, 33, 9001, 9002})
+  @ValueSource(ints = {31, 33, 47005, 9001, 9002})
   @DisplayName("JSON, CBOR, gzip and LZ4 are readable with all digits, under any serializer id")
   void readable(int id) {
     var value =

@@ -22,9 +22,11 @@ import io.pekkoraft.internal.core.raft.protocol.Envelope;
 import io.pekkoraft.internal.core.raft.protocol.PeerNetwork;
 import io.pekkoraft.internal.core.raft.protocol.ReadBatch;
 import io.pekkoraft.internal.core.transport.LocalPeers;
+import io.pekkoraft.internal.core.transport.NodeTransport;
 import io.pekkoraft.internal.core.transport.PeerKey;
 import io.pekkoraft.internal.core.transport.PeerLocator;
 import io.pekkoraft.internal.core.transport.node.RaftNode;
+import io.pekkoraft.internal.core.transport.request.LocalExchange;
 import io.pekkoraft.protocol.ClientMessage;
 import io.pekkoraft.protocol.ClientMessage.PrepareToStop;
 import io.pekkoraft.protocol.ClientMessage.ReadRequest;
@@ -50,6 +52,7 @@ import org.apache.pekko.actor.CoordinatedShutdown;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.actor.typed.Extension;
+import org.apache.pekko.serialization.SerializationExtension;
 import org.jspecify.annotations.Nullable;
 
 /** Registers the peers that run in this actor system, and sends messages to peers on any node. */
@@ -58,6 +61,10 @@ public final class PeerRegistry implements Extension, LocalPeers {
 
   private final ActorSystem<?> system;
   private final Ask ask;
+
+  /** The size of the largest query or result that can be sent between nodes. */
+  private final long maxValueBytes;
+
   private final WriteGate gate = new WriteGate();
   private final ConcurrentMap<PeerKey, LocalPeer> peers = new ConcurrentHashMap<>();
 
@@ -105,6 +112,9 @@ public final class PeerRegistry implements Extension, LocalPeers {
   private PeerRegistry(ActorSystem<?> system) {
     this.system = system;
     this.ask = Ask.in(system);
+    this.maxValueBytes =
+        system.settings().config().getBytes(NodeTransport.MAX_FRAME_SIZE)
+            - NodeTransport.MAX_OVERHEAD_BYTES;
     this.peerDeathWatch = new PeerDeathWatch(this);
 
     system.getWhenTerminated().thenRun(this::onTermination);
@@ -260,7 +270,14 @@ public final class PeerRegistry implements Extension, LocalPeers {
       BiConsumer<@Nullable R, @Nullable Throwable> callback) {
     var local = peers.get(new PeerKey(group, peer));
     if (local != null && local.acceptsRequests()) {
-      ask.<ClientMessage, R>ask(local.actor, local::send, message, deadline, executor, callback);
+      var exchange = new LocalExchange(SerializationExtension.get(system), maxValueBytes);
+      ask.<ClientMessage, R>ask(
+          local.actor,
+          request -> exchange.send(request, local::send),
+          message,
+          deadline,
+          executor,
+          (reply, failure) -> callback.accept(exchange.copyOfReply(reply), failure));
       return true;
     }
     var timeout = deadline.timeout();

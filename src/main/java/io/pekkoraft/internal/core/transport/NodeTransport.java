@@ -115,16 +115,19 @@ public interface NodeTransport {
   default Optional<RaftException> errorIfTooLarge(int bytes) {
     return bytes <= maxContentBytes()
         ? Optional.empty()
-        : Optional.of(
-            new CommandRefused(
-                CommandRefused.Reason.TOO_LARGE,
-                "The message has "
-                    + bytes
-                    + " bytes, but at most "
-                    + maxContentBytes()
-                    + " bytes can be sent between nodes. Send less at once, or raise "
-                    + MAX_FRAME_SIZE
-                    + " on all nodes."));
+        : Optional.of(tooLarge(bytes, maxContentBytes()));
+  }
+
+  static RaftException tooLarge(int bytes, long maxBytes) {
+    return new CommandRefused(
+        CommandRefused.Reason.TOO_LARGE,
+        "The message has "
+            + bytes
+            + " bytes, but at most "
+            + maxBytes
+            + " bytes can be sent between nodes. Send less at once, or raise "
+            + MAX_FRAME_SIZE
+            + " on all nodes.");
   }
 
   static RaftException notSerializable(RuntimeException cause) {

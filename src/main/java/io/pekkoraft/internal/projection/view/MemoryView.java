@@ -69,6 +69,11 @@ public final class MemoryView<R> {
     }
 
     @Override
+    public Optional<String> differenceOfRow(Object row, Object readBack) {
+      return codec.differenceOfRow(row, readBack);
+    }
+
+    @Override
     public boolean hasAsyncSerializerFor(Object value) {
       return codec.hasAsyncSerializerFor(value);
     }

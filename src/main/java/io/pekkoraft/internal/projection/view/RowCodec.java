@@ -1,5 +1,6 @@
 package io.pekkoraft.internal.projection.view;
 
+import io.pekkoraft.internal.core.common.digest.RoundTrip;
 import io.pekkoraft.internal.core.common.util.Bytes;
 import io.pekkoraft.internal.core.common.util.Causes;
 import io.pekkoraft.internal.core.common.util.PrintableText;
@@ -125,6 +126,9 @@ final class RowCodec<R> {
           ? new RowFault.SerializerFailed(message, e)
           : new RowFault.Unstorable(message, e);
     }
+    if (checked.get() != null) {
+      requireUnchanged(key, row, checked.get());
+    }
     requireFit(
         key,
         "a value",
@@ -146,6 +150,20 @@ final class RowCodec<R> {
     var indexBytes = indexKeys.stream().mapToInt(Bytes::size).sum();
     requireFit(key, "indexed values", indexBytes, maxBytes / 4, " Index fewer or shorter ones.");
     return new RowChange(key, Optional.of(payload), indexKeys);
+  }
+
+  /**
+   * Rejects a row that its serializer changes. For example, Scala's {@code Map[Long, Int]} comes
+   * back with keys of the type {@code String}, so the next event would not find its counter.
+   */
+  private void requireUnchanged(String key, R row, Object readBack) {
+    var difference = serializer.differenceOfRow(row, readBack);
+    if (difference.isPresent()) {
+      throw new RowFault.Unstorable(
+          nameOf(key)
+              + " can't be stored. "
+              + RoundTrip.changed(row, difference.get()).getMessage());
+    }
   }
 
   /**

@@ -3,6 +3,7 @@ package io.pekkoraft.internal.store.client;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.pekkoraft.RaftException.CommandRefused;
+import io.pekkoraft.internal.core.common.digest.ReadBackComparison;
 import io.pekkoraft.internal.core.common.pekko.JacksonSerializers;
 import io.pekkoraft.internal.core.common.util.ApplicationCode;
 import io.pekkoraft.internal.core.common.util.ApplicationCode.ApplicationFailure;
@@ -80,6 +81,15 @@ public final class PayloadCodec {
         .ifPresent(onReadBack);
     return CompletableFuture.completedFuture(
         new Payload(serializer.identifier(), manifest, Bytes.wrap(bytes)));
+  }
+
+  /**
+   * Describes how a row of a view differs from the copy that its serializer has read back; empty if
+   * it does not. A row may have rounded times, because all readers get the same stored copy.
+   */
+  public Optional<String> differenceOfRow(Object row, Object readBack) {
+    return ReadBackComparison.differenceExceptInTimes(
+        serialization.findSerializerFor(row), row, readBack);
   }
 
   /** Deserializes a value, or throws the exception of its serializer. */

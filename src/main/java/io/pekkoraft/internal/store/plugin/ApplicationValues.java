@@ -2,6 +2,7 @@ package io.pekkoraft.internal.store.plugin;
 
 import io.pekkoraft.internal.store.Payload;
 import io.pekkoraft.internal.store.client.PayloadCodec;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
@@ -13,6 +14,9 @@ public interface ApplicationValues {
 
   /** See {@link PayloadCodec#decodeAsync}. */
   CompletionStage<Object> decode(Payload payload);
+
+  /** See {@link PayloadCodec#differenceOfRow}. */
+  Optional<String> differenceOfRow(Object row, Object readBack);
 
   boolean hasAsyncSerializerFor(Object value);
 

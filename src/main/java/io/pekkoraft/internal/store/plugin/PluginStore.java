@@ -144,6 +144,11 @@ public final class PluginStore implements ApplicationValues {
     return bounded(shared.codec.decodeAsync(payload));
   }
 
+  @Override
+  public Optional<String> differenceOfRow(Object row, Object readBack) {
+    return shared.codec.differenceOfRow(row, readBack);
+  }
+
   /** An {@code AsyncSerializer} that never answers would hold up all later calls for its id. */
   private <R> CompletableFuture<R> bounded(CompletableFuture<R> result) {
     return result.isDone()

@@ -10,6 +10,7 @@ import java.lang.reflect.Modifier;
 import java.net.URL;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.Date;
 import java.util.IdentityHashMap;
 import java.util.LinkedHashMap;
 import java.util.LinkedList;
@@ -70,8 +71,11 @@ public final class ReadBackComparison {
   /** The objects that may be part of a cycle, and whose comparison has begun. */
   private final Set<Object> visited = Collections.newSetFromMap(new IdentityHashMap<>());
 
-  private ReadBackComparison(SerializerProvider serializers) {
+  private final boolean comparesTimes;
+
+  private ReadBackComparison(SerializerProvider serializers, boolean comparesTimes) {
     this.serializers = serializers;
+    this.comparesTimes = comparesTimes;
   }
 
   /**
@@ -82,17 +86,37 @@ public final class ReadBackComparison {
    */
   public static Optional<String> difference(
       Serializer serializer, Object written, @Nullable Object read) {
+    return difference(serializer, written, read, true);
+  }
+
+  /**
+   * Like {@link #difference(Serializer, Object, Object)}, but accepts a time that the serializer
+   * has rounded or moved to another zone, as {@code @JsonFormat} does on request.
+   */
+  public static Optional<String> differenceExceptInTimes(
+      Serializer serializer, Object written, @Nullable Object read) {
+    return difference(serializer, written, read, false);
+  }
+
+  private static Optional<String> difference(
+      Serializer serializer, Object written, @Nullable Object read, boolean comparesTimes) {
     var jackson = JacksonSerializers.mapperOf(serializer);
     if (jackson.isEmpty()) {
       return Optional.empty();
     }
-    var comparison = new ReadBackComparison(jackson.get().getSerializerProviderInstance());
+    var comparison =
+        new ReadBackComparison(jackson.get().getSerializerProviderInstance(), comparesTimes);
     return at(typeOf(written), comparison.compare(written, read));
   }
 
   private Optional<String> compare(@Nullable Object written, @Nullable Object read) {
     if (written == null || read == null) {
       return written == read ? Optional.empty() : otherType(written, read);
+    }
+    if (!comparesTimes
+        && (written.getClass().getPackageName().equals("java.time") || written instanceof Date)
+        && written.getClass() == read.getClass()) {
+      return Optional.empty();
     }
     var shape = Shape.of(written, serializers);
     if (shape instanceof Scalar) {

@@ -48,8 +48,13 @@ public final class RoundTrip {
       throws RoundTripException {
     var difference = ReadBackComparison.difference(serializer, written, read);
     if (difference.isPresent()) {
-      throw failure(written, "is read back as a different value: " + difference.get(), null);
+      throw changed(written, difference.get());
     }
+  }
+
+  /** Explains a difference that {@link ReadBackComparison} has found in {@code value}. */
+  public static RoundTripException changed(Object value, String difference) {
+    return failure(value, "is read back as a different value: " + difference, null);
   }
 
   /** Explains the exception with which a serializer or a format failed to write {@code value}. */

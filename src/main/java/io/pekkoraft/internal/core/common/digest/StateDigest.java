@@ -1,15 +1,13 @@
 package io.pekkoraft.internal.core.common.digest;
 
-import com.fasterxml.jackson.core.JsonGenerator;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import io.pekkoraft.internal.core.common.jackson.DeclaredType;
 import io.pekkoraft.internal.core.common.pekko.JacksonSerializers;
 import java.io.IOException;
 import java.io.OutputStream;
-import java.io.UncheckedIOException;
 import java.util.OptionalLong;
 import java.util.Set;
 import org.apache.pekko.serialization.Serialization;
-import org.apache.pekko.serialization.Serialization$;
 
 /**
  * Computes a 64-bit digest of a state, so that peers can compare their states. Equal states have
@@ -47,7 +45,12 @@ public final class StateDigest {
         if (mapper.isEmpty()) {
           return OptionalLong.empty();
         }
-        writeWithActorRefs(serialization, mapper.get(), generator, state);
+        JacksonSerializers.withActorRefs(
+            serialization.system(),
+            () -> {
+              mapper.get().writeValue(generator, state);
+              return null;
+            });
       }
     } catch (DigestGenerator.TooLargeException e) {
       return OptionalLong.empty();
@@ -55,23 +58,20 @@ public final class StateDigest {
     return OptionalLong.of(generator.digest());
   }
 
-  /** Pekko's Jackson module finds the actor system of an ActorRef in a thread-local variable. */
-  private static void writeWithActorRefs(
-      Serialization serialization, ObjectMapper mapper, JsonGenerator generator, Object state)
+  /** Like {@link #of(Serialization, Object, long)}, for a state that has no serializer binding. */
+  public static OptionalLong of(
+      Serialization serialization, DeclaredType type, Object state, long maxSize)
       throws IOException {
+    var generator = new DigestGenerator(maxSize);
     try {
-      Serialization$.MODULE$.withTransportInformation(
+      return JacksonSerializers.withActorRefs(
           serialization.system(),
           () -> {
-            try {
-              mapper.writeValue(generator, state);
-              return null;
-            } catch (IOException e) {
-              throw new UncheckedIOException(e);
-            }
+            type.write(state, generator);
+            return OptionalLong.of(generator.digest());
           });
-    } catch (UncheckedIOException e) {
-      throw e.getCause();
+    } catch (DigestGenerator.TooLargeException e) {
+      return OptionalLong.empty();
     }
   }
 

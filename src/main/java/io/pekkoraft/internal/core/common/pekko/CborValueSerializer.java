@@ -4,13 +4,18 @@ import com.fasterxml.jackson.databind.DeserializationFeature;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.SerializationFeature;
 import com.fasterxml.jackson.dataformat.cbor.CBORFactory;
+import io.pekkoraft.internal.core.common.jackson.DeclaredType;
 import io.pekkoraft.internal.core.common.jackson.PlainValuesModule;
+import java.io.IOException;
+import java.io.NotSerializableException;
 import java.util.Collections;
 import java.util.Map;
 import java.util.Optional;
 import java.util.WeakHashMap;
 import org.apache.pekko.actor.ExtendedActorSystem;
+import org.apache.pekko.serialization.DisabledJavaSerializer;
 import org.apache.pekko.serialization.Serialization;
+import org.apache.pekko.serialization.SerializationExtension;
 import org.apache.pekko.serialization.Serializer;
 import org.apache.pekko.serialization.jackson.JacksonObjectMapperProvider;
 import org.apache.pekko.serialization.jackson.JacksonSerializer;
@@ -40,8 +45,20 @@ public final class CborValueSerializer extends JacksonSerializer {
   private static final Map<ObjectMapper, ObjectMapper> COPIES =
       Collections.synchronizedMap(new WeakHashMap<>());
 
+  private final ClassValue<Boolean> bindings =
+      new ClassValue<>() {
+        @Override
+        protected Boolean computeValue(Class<?> type) {
+          return isBound(type);
+        }
+      };
+
   public CborValueSerializer(ExtendedActorSystem system) {
     super(system, JACKSON_CBOR, mapperOf(system));
+  }
+
+  public static CborValueSerializer of(Serialization serialization) {
+    return (CborValueSerializer) serialization.serializerByIdentity().apply(IDENTIFIER);
   }
 
   private static ObjectMapper mapperOf(ExtendedActorSystem system) {
@@ -86,5 +103,39 @@ public final class CborValueSerializer extends JacksonSerializer {
             && manifest.equals(value.getClass().getName())
         ? constant.getDeclaringClass().getName()
         : manifest;
+  }
+
+  /**
+   * Whether Pekko has a usable serializer for a value. Pekko's serializer for an {@code Optional}
+   * needs one for the content as well.
+   */
+  public boolean hasBinding(Object value) {
+    if (value instanceof Optional<?> optional && !optional.map(this::hasBinding).orElse(true)
+        || value instanceof scala.Some<?> some && !hasBinding(some.value())) {
+      return false;
+    }
+    return bindings.get(value.getClass());
+  }
+
+  private boolean isBound(Class<?> type) {
+    try {
+      var serializer = SerializationExtension.get(system()).serializerFor(type);
+      return !(serializer instanceof DisabledJavaSerializer);
+    } catch (NotSerializableException e) {
+      return false;
+    }
+  }
+
+  /** See {@link DeclaredType#DeclaredType}. */
+  public DeclaredType declaredType(Class<?> owner, Class<?> generic) {
+    return new DeclaredType(objectMapper(), owner, generic);
+  }
+
+  public byte[] write(Object value, DeclaredType type) throws IOException {
+    return JacksonSerializers.withActorRefs(system(), () -> compress(type.write(value)));
+  }
+
+  public Object read(byte[] bytes, DeclaredType type) throws IOException {
+    return JacksonSerializers.withActorRefs(system(), () -> type.read(decompress(bytes)));
   }
 }

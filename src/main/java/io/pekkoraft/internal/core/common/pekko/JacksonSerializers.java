@@ -1,7 +1,11 @@
 package io.pekkoraft.internal.core.common.pekko;
 
 import com.fasterxml.jackson.databind.ObjectMapper;
+import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.util.Optional;
+import org.apache.pekko.actor.ExtendedActorSystem;
+import org.apache.pekko.serialization.Serialization$;
 import org.apache.pekko.serialization.Serializer;
 import org.apache.pekko.serialization.jackson.JacksonSerializer;
 
@@ -19,5 +23,32 @@ public final class JacksonSerializers {
   /** Whether a Jackson serializer has compressed these bytes. */
   public static boolean isCompressed(byte[] bytes) {
     return JacksonSerializer.isGZipped(bytes) || JacksonSerializer.isLZ4(bytes);
+  }
+
+  /** A call that reads or writes with a mapper. */
+  @FunctionalInterface
+  public interface JacksonCall<T> {
+    T call() throws IOException;
+  }
+
+  /**
+   * Runs a call with the thread-local variable in which Pekko's Jackson module looks for the actor
+   * system of an ActorRef.
+   */
+  public static <T> T withActorRefs(ExtendedActorSystem system, JacksonCall<T> call)
+      throws IOException {
+    try {
+      return Serialization$.MODULE$.withTransportInformation(
+          system,
+          () -> {
+            try {
+              return call.call();
+            } catch (IOException e) {
+              throw new UncheckedIOException(e);
+            }
+          });
+    } catch (UncheckedIOException e) {
+      throw e.getCause();
+    }
   }
 }

@@ -32,6 +32,7 @@ public final class Deserializer implements Extension {
   private static final ExtensionKey<Deserializer> KEY = new ExtensionKey<>(Deserializer::new);
 
   private final Serialization serialization;
+  private final DeclaredResults declaredResults;
   private final ChangedValueWarning changedValues = new ChangedValueWarning();
 
   /** At most one for each serializer and class, whatever manifests arrive. Copied on write. */
@@ -41,6 +42,11 @@ public final class Deserializer implements Extension {
 
   private Deserializer(ActorSystem<?> system) {
     this.serialization = SerializationExtension.get(system);
+    this.declaredResults = new DeclaredResults(serialization);
+  }
+
+  DeclaredResults declaredResults() {
+    return declaredResults;
   }
 
   public static Deserializer of(Serialization serialization) {
@@ -49,6 +55,9 @@ public final class Deserializer implements Extension {
 
   /** Returns the value, or throws the exception of its serializer, even a checked one. */
   public Object read(byte[] bytes, int serializerId, String manifest) {
+    if (DeclaredResults.hasWritten(serializerId, manifest)) {
+      return declaredResults.read(bytes, manifest);
+    }
     var format = new Format(serializerId, manifest);
     var reader = readers.get(format);
     if (reader == null || JacksonSerializers.isCompressed(bytes)) {

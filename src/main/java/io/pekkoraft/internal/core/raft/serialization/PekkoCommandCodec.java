@@ -13,6 +13,7 @@ import java.util.function.Function;
 import org.apache.pekko.Done;
 import org.apache.pekko.serialization.Serialization;
 import org.apache.pekko.serialization.Serialization$;
+import org.apache.pekko.serialization.Serializer;
 import org.apache.pekko.serialization.Serializers;
 
 /**
@@ -79,6 +80,25 @@ public final class PekkoCommandCodec implements CommandCodec {
     return encode(value, true);
   }
 
+  @Override
+  public Bytes encodeResult(Object result, Class<?> request) {
+    if (isRelease030 || result instanceof Done) {
+      return encode(result);
+    }
+    var results = deserializer.declaredResults();
+    if (!ApplicationCode.call(() -> results.isNeededFor(result, request))) {
+      return encode(result);
+    }
+    return ApplicationCode.call(
+        () -> {
+          var serializer = results.serializer();
+          var manifest = DeclaredResults.manifestOf(request);
+          var bytes = results.write(result, request);
+          deserializer.warnIfChanged(result, bytes, serializer, manifest);
+          return payloadOf(serializer, manifest.getBytes(StandardCharsets.UTF_8), bytes);
+        });
+  }
+
   /** Serializers need the transport information to write and read an ActorRef. */
   private Encoded encode(Object value, boolean mustReadBack) {
     return ApplicationCode.call(
@@ -108,16 +128,20 @@ public final class PekkoCommandCodec implements CommandCodec {
               + ".");
     }
     var bytes = serializer.toBinary(value);
-    var payload =
+    var readBack =
+        mustReadBack ? deserializer.requireReadable(bytes, serializer, manifestText) : null;
+    deserializer.warnIfChanged(value, bytes, serializer, manifestText);
+    return new Encoded(payloadOf(serializer, manifest, bytes), readBack);
+  }
+
+  private static Bytes payloadOf(Serializer serializer, byte[] manifest, byte[] bytes) {
+    return Bytes.wrap(
         ByteBuffer.allocate(Integer.BYTES + Short.BYTES + manifest.length + bytes.length)
             .putInt(serializer.identifier())
             .putShort((short) manifest.length)
             .put(manifest)
-            .put(bytes);
-    var readBack =
-        mustReadBack ? deserializer.requireReadable(bytes, serializer, manifestText) : null;
-    deserializer.warnIfChanged(value, bytes, serializer, manifestText);
-    return new Encoded(Bytes.wrap(payload.array()), readBack);
+            .put(bytes)
+            .array());
   }
 
   @Override

@@ -19,6 +19,7 @@ import io.pekkoraft.IndexedResult;
 import io.pekkoraft.LogIndex;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.Query;
+import io.pekkoraft.RaftException.ResultLost;
 import io.pekkoraft.ReadConsistency;
 import io.pekkoraft.admin.Explanation;
 import io.pekkoraft.admin.LogPosition;
@@ -48,6 +49,7 @@ import java.util.Set;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.pattern.StatusReply;
 import org.apache.pekko.serialization.Serialization;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Serializes client requests and replies as a type name followed by CBOR. The type name does not
@@ -143,12 +145,40 @@ public final class ClientMessageFormat {
 
   // Replies.
 
+  /** The class of the command or query in a request; null for any other request. */
+  static @Nullable Class<?> applicationTypeOf(ClientMessage request) {
+    if (request instanceof Propose<?> propose) {
+      return propose.command().getClass();
+    } else if (request instanceof ProposeOnce<?> once) {
+      return once.command().getClass();
+    }
+    return request instanceof ClientMessage.ReadRequest<?> read ? read.query().getClass() : null;
+  }
+
+  /** The error that replaces a reply whose result can't be serialized, or is too large. */
+  static ResultLost resultLost(Object reply, RuntimeException cause) {
+    var value =
+        reply instanceof StatusReply<?> status && status.isSuccess() ? status.getValue() : reply;
+    var result = value instanceof IndexedResult<?> indexed ? indexed.result() : value;
+    return new ResultLost(
+        "The request was executed, but its result of the class "
+            + result.getClass().getName()
+            + " can't be sent between nodes: "
+            + cause.getMessage());
+  }
+
+  /** Like {@link #writeReply(Object, Class)}, for a reply that needs no declared type. */
+  public byte[] writeReply(Object reply) {
+    return writeReply(reply, null);
+  }
+
   /**
+   * @param requestType see {@link #applicationTypeOf}; it declares the type of a result
    * @param reply a {@link StatusReply}, an {@link Explanation} or a {@link RaftStatus}. A result of
    *     {@link Bytes} is bulk data, which is not encoded, and is read as an array
    * @throws IllegalArgumentException when the result can't be serialized
    */
-  public byte[] writeReply(Object reply) {
+  byte[] writeReply(Object reply, @Nullable Class<?> requestType) {
     if (!(reply instanceof StatusReply<?> status)) {
       return writeWithTypeName(typeNameOf(REPLY_TYPES, reply), reply);
     }
@@ -163,11 +193,13 @@ public final class ClientMessageFormat {
     }
     if (value instanceof IndexedResult<?> indexedResult) {
       return writeWithTypeName(
-          "result-with-index", new ResultWithIndex(indexedResult.result(), indexedResult.index()));
+          "result-with-index",
+          new ResultWithIndex(indexedResult.result(), indexedResult.index()),
+          requestType);
     }
     return hasOwnFormat(value)
         ? writeWithTypeName(typeNameOf(REPLY_TYPES, value), value)
-        : writeWithTypeName("result", new Result(value));
+        : writeWithTypeName("result", new Result(value), requestType);
   }
 
   private static boolean hasOwnFormat(Object value) {
@@ -241,10 +273,17 @@ public final class ClientMessageFormat {
   }
 
   private byte[] writeWithTypeName(String name, Object object) {
+    return writeWithTypeName(name, object, null);
+  }
+
+  private byte[] writeWithTypeName(String name, Object object, @Nullable Class<?> requestType) {
     var codec = new PekkoCommandCodec(serialization);
     try {
       var content =
-          CBOR.writer().withAttribute(ClientMessageCbor.CODEC, codec).writeValueAsBytes(object);
+          CBOR.writer()
+              .withAttribute(ClientMessageCbor.CODEC, codec)
+              .withAttribute(ClientMessageCbor.REQUEST_TYPE, requestType)
+              .writeValueAsBytes(object);
       return ByteBuffer.allocate(1 + name.length() + content.length)
           .put((byte) name.length())
           .put(name.getBytes(StandardCharsets.US_ASCII))
@@ -302,6 +341,9 @@ public final class ClientMessageFormat {
     /** The Jackson attribute with the codec for the application's objects. */
     static final String CODEC = "codec";
 
+    /** The Jackson attribute with the class that declares the type of a result, if there is one. */
+    static final String REQUEST_TYPE = "requestType";
+
     private ClientMessageCbor() {}
 
     static ObjectMapper mapper() {
@@ -357,7 +399,11 @@ public final class ClientMessageFormat {
       @Override
       public void serialize(Object value, JsonGenerator out, SerializerProvider provider)
           throws IOException {
-        var bytes = ((PekkoCommandCodec) provider.getAttribute(CODEC)).encode(value);
+        var codec = (PekkoCommandCodec) provider.getAttribute(CODEC);
+        var bytes =
+            provider.getAttribute(REQUEST_TYPE) instanceof Class<?> request
+                ? codec.encodeResult(value, request)
+                : codec.encode(value);
         out.writeBinary(bytes.array(), bytes.offset(), bytes.size());
       }
     }

@@ -5,7 +5,6 @@ import io.pekkoraft.RaftException.CommandRefused;
 import io.pekkoraft.RaftException.NotLeader;
 import io.pekkoraft.RaftException.OutcomeUnknown;
 import io.pekkoraft.RaftException.Overloaded;
-import io.pekkoraft.RaftException.ResultLost;
 import io.pekkoraft.admin.GroupId;
 import io.pekkoraft.internal.core.common.util.Ask;
 import io.pekkoraft.internal.core.common.util.Bytes;
@@ -36,10 +35,12 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
 import org.apache.pekko.actor.Address;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.pattern.StatusReply;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Passes requests of other nodes to this node's peers and services, and returns the replies.
@@ -141,11 +142,12 @@ public final class InboundRequests {
 
   private void execute(Address from, NodeRequest nodeRequest) {
     Optional<? extends CompletionStage<?>> reply;
+    var requestType = new AtomicReference<@Nullable Class<?>>();
     try {
       reply =
           nodeRequest instanceof ServiceRequest serviceRequest
               ? callService(from, serviceRequest)
-              : askPeer((ClientRequest) nodeRequest);
+              : askPeer((ClientRequest) nodeRequest, requestType::set);
     } catch (Exception | LinkageError | StackOverflowError e) {
       if (e instanceof UnreadableRequestException) {
         dropCounters.recordMalformed(nodeRequest.from(), e);
@@ -156,7 +158,7 @@ public final class InboundRequests {
       return;
     }
     reply.ifPresentOrElse(
-        pendingReply -> replyWhenDone(from, nodeRequest, pendingReply),
+        pendingReply -> replyWhenDone(from, nodeRequest, pendingReply, requestType.get()),
         () -> {
           dropCounters.recordUnknownReceiver();
           // An empty reply means that the peer or service does not run here.
@@ -164,14 +166,18 @@ public final class InboundRequests {
         });
   }
 
-  private void replyWhenDone(Address from, NodeRequest nodeRequest, CompletionStage<?> reply) {
+  private void replyWhenDone(
+      Address from,
+      NodeRequest nodeRequest,
+      CompletionStage<?> reply,
+      @Nullable Class<?> requestType) {
     var counter = counterOf(nodeRequest);
     counter.incrementAndGet();
     reply.whenComplete(
         (result, failure) -> {
           counter.decrementAndGet();
           if (failure == null) {
-            sendReply(from, nodeRequest, serializeReply(result));
+            sendReply(from, nodeRequest, serializeReply(result, requestType));
           } else if (!(failure instanceof TimeoutException)) {
             sendReply(from, nodeRequest, errorReply(exceptionFor(failure)));
           } // A timeout needs no reply, because the requester times out as well.
@@ -189,7 +195,11 @@ public final class InboundRequests {
             nodeTransport.self() + " failed to handle the request: " + Causes.unwrapped(cause));
   }
 
-  private Optional<? extends CompletionStage<?>> askPeer(ClientRequest clientRequest) {
+  /**
+   * @param onRequestType receives the class of the command or query before this method returns
+   */
+  private Optional<? extends CompletionStage<?>> askPeer(
+      ClientRequest clientRequest, Consumer<@Nullable Class<?>> onRequestType) {
     var ownId = peers.groupIdOf(clientRequest.group());
     if (isOtherGroup(clientRequest.groupId(), ownId)) {
       return Optional.of(CompletableFuture.completedStage(otherGroupError(clientRequest, ownId)));
@@ -200,7 +210,11 @@ public final class InboundRequests {
     return peers.askHere(
         clientRequest.group(),
         clientRequest.to(),
-        replyTo -> read(clientRequest, replyTo),
+        replyTo -> {
+          var request = read(clientRequest, replyTo);
+          onRequestType.accept(ClientMessageFormat.applicationTypeOf(request));
+          return request;
+        },
         clientRequest.timeout());
   }
 
@@ -307,17 +321,16 @@ public final class InboundRequests {
     }
   }
 
-  private byte[] serializeReply(Object reply) {
+  private byte[] serializeReply(Object reply, @Nullable Class<?> requestType) {
     byte[] content;
     try {
-      content = format.writeReply(reply);
+      content = format.writeReply(reply, requestType);
     } catch (RuntimeException e) {
-      return errorReply(
-          new ResultLost("The result can't be sent to another node: " + e.getMessage()));
+      return errorReply(ClientMessageFormat.resultLost(reply, e));
     }
     return nodeTransport
         .errorIfTooLarge(content.length)
-        .map(cause -> errorReply(new ResultLost("The result can't be sent: " + cause.getMessage())))
+        .map(cause -> errorReply(ClientMessageFormat.resultLost(reply, cause)))
         .orElse(content);
   }
 

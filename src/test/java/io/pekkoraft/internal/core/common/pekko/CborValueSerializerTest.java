@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import com.fasterxml.jackson.annotation.JsonSubTypes;
 import com.fasterxml.jackson.annotation.JsonTypeInfo;
 import com.fasterxml.jackson.annotation.JsonTypeName;
+import com.fasterxml.jackson.annotation.JsonValue;
 import com.fasterxml.jackson.core.JsonGenerator;
 import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.databind.DeserializationContext;
@@ -29,6 +30,7 @@ import java.util.Collections;
 import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
@@ -38,9 +40,11 @@ import org.apache.pekko.serialization.jackson.JacksonMigration;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
+import org.pcollections.AmortizedPQueue;
 import org.pcollections.HashTreePMap;
 import org.pcollections.OrderedPSet;
 import org.pcollections.PMap;
+import org.pcollections.PQueue;
 import org.pcollections.PSet;
 import org.pcollections.TreePMap;
 
@@ -216,6 +220,20 @@ class CborValueSerializerTest {
     var stored = "{'names':[],'more':[],'persistent':{'q':['ada']}}";
 
     assertThat(json(read(Queues.class, stored))).isEqualTo(stored);
+  }
+
+  record Sku(@JsonValue String value) {}
+
+  record Stock(Map<Sku, Long> counts, PQueue<String> orders) implements CborSerializable {}
+
+  @Test
+  @DisplayName("a record with @JsonValue is a key, as the guide says, and a PQueue keeps its order")
+  void keysAndQueues() {
+    var orders = AmortizedPQueue.<String>empty().plus("a").plus("b").plus("c").minus().plus("d");
+    var read = copy(new Stock(Map.of(new Sku("tea"), 1L), orders));
+
+    assertThat(read.counts()).isEqualTo(Map.of(new Sku("tea"), 1L));
+    assertThat(read.orders()).containsExactly("b", "c", "d");
   }
 
   record Times(ZonedDateTime zoned, OffsetDateTime offset) implements CborSerializable {}

@@ -31,6 +31,7 @@ import io.pekkoraft.internal.core.common.values.RaftStatusValue.FollowerValue;
 import io.pekkoraft.internal.core.raft.protocol.NotificationPage;
 import io.pekkoraft.internal.core.raft.protocol.OpenSubscription;
 import io.pekkoraft.internal.core.raft.rules.apply.Published;
+import io.pekkoraft.internal.core.raft.serialization.Deserializer;
 import io.pekkoraft.protocol.ClientMessage;
 import io.pekkoraft.protocol.ClientMessage.Request;
 import io.pekkoraft.protocol.SerialNumber;
@@ -103,6 +104,19 @@ class ClientMessageFormatTest {
         new ClientMessage.GetMembers(ignoreRef()),
         new ClientMessage.Explain(ignoreRef()),
         new ClientMessage.GetStatus(ignoreRef()));
+  }
+
+  @Test
+  @DisplayName("the manifest of a result can name only a command or a query")
+  void manifestOfResult() {
+    var serialization = SerializationExtension.get(kit.system());
+    var emptyArray = new byte[] {(byte) 0x80};
+
+    for (var name : List.of("java.lang.ProcessBuilder", "no.such.Class")) {
+      assertThatThrownBy(
+              () -> Deserializer.of(serialization).read(emptyArray, 47005, "result of " + name))
+          .hasMessageContaining(name + ", which is not a command or a query");
+    }
   }
 
   @Test

@@ -101,9 +101,15 @@ public final class Applier<State> {
    *
    * @param result the result for the client; null if there is none
    * @param failure the exception for the client; null if there is none
+   * @param commandType the class of the command, which declares the type of {@code result}; {@code
+   *     Command} itself if the result does not come from the state machine
    */
-  public record Outcome(Object result, RuntimeException failure) {
+  public record Outcome(Object result, RuntimeException failure, Class<?> commandType) {
     static final Outcome NOTHING = new Outcome(null, null);
+
+    public Outcome(Object result, RuntimeException failure) {
+      this(result, failure, Command.class);
+    }
   }
 
   public LogIndex lastApplied() {
@@ -359,7 +365,7 @@ public final class Applier<State> {
       return new Outcome(null, refusal);
     }
     state = effect.newState().orElse(state);
-    return new Outcome(effect.result(), null);
+    return new Outcome(effect.result(), null, command.getClass());
   }
 
   /**

@@ -40,7 +40,7 @@ final class CachedReply {
       return encodeText(FAILED, outcome.failure().getMessage());
     }
     try {
-      var result = codec.encode(outcome.result());
+      var result = codec.encodeResult(outcome.result(), outcome.commandType());
       return Bytes.wrap(
           ByteBuffer.allocate(1 + result.size()).put(RESULT).put(result.buffer()).array());
     } catch (ApplicationFailure e) {
@@ -48,12 +48,31 @@ final class CachedReply {
         throw new CannotApplyException(
             "The command's result can't be serialized: " + e.getMessage(), e);
       }
-      return encodeText(
-          LOST,
-          "The command took effect, but its result can't be serialized. Let the result implement"
-              + " CborSerializable or bind a serializer: "
-              + e.getMessage());
+      return encodeText(LOST, lostResult(outcome));
     }
+  }
+
+  /** The cause is left out, because it does not fit into the text of a cached reply. */
+  private static String lostResult(Outcome outcome) {
+    return "The command took effect, but its result of the class "
+        + outcome.result().getClass().getName()
+        + " can't be serialized.";
+  }
+
+  /**
+   * The outcome for the first reply to a command whose cached reply is {@code reply}. A failure has
+   * its cached form, so that a repeated command gets the same reply. A lost result also names the
+   * cause.
+   */
+  static Outcome firstOutcome(Outcome outcome, Bytes reply, CommandCodec codec) {
+    if (code(reply) == LOST) {
+      try {
+        codec.encodeResult(outcome.result(), outcome.commandType());
+      } catch (ApplicationFailure e) {
+        return new Outcome(null, new ResultLost(lostResult(outcome) + " Cause: " + e.getMessage()));
+      }
+    }
+    return code(reply) == RESULT ? outcome : outcome(reply, codec);
   }
 
   private static Bytes encodeText(byte code, String text) {
@@ -67,10 +86,6 @@ final class CachedReply {
 
   private static boolean isUtf8Continuation(byte next) {
     return (next & 0xC0) == 0x80;
-  }
-
-  static boolean isResult(Bytes reply) {
-    return code(reply) == RESULT;
   }
 
   private static byte code(Bytes reply) {

@@ -12,6 +12,17 @@ public interface CommandCodec {
   Bytes encode(Object value);
 
   /**
+   * Serializes the result of a command or query. Unlike other values, a result needs no serializer
+   * binding, because the class of its request declares its type.
+   *
+   * @param request the class of the command or query
+   * @throws ApplicationFailure when the result can't be serialized
+   */
+  default Bytes encodeResult(Object result, Class<?> request) {
+    return encode(result);
+  }
+
+  /**
    * @throws ApplicationFailure when the bytes cannot be deserialized
    */
   Object decode(Bytes payload);

@@ -87,11 +87,7 @@ final class SessionApplier {
           throw e;
         }
         sessions.applied(number, reply);
-        // A failure or a lost result is returned in its cached form, so that the first reply is the
-        // same as the reply to a repeated command.
-        yield outcome.failure() == null && CachedReply.isResult(reply)
-            ? outcome
-            : CachedReply.outcome(reply, codec.get());
+        yield CachedReply.firstOutcome(outcome, reply, codec.get());
       }
       case ALREADY_APPLIED -> CachedReply.outcome(decision.reply(), codec.get());
       case REPLY_DISCARDED ->

@@ -1,0 +1,92 @@
+package io.pekkoraft;
+
+import io.pekkoraft.internal.core.common.digest.RoundTrip;
+import io.pekkoraft.internal.core.common.digest.StateDigest;
+import io.pekkoraft.internal.core.common.jackson.DeclaredType;
+import io.pekkoraft.internal.core.common.pekko.CborValueSerializer;
+import java.io.ByteArrayInputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
+import java.io.SequenceInputStream;
+import java.nio.ByteBuffer;
+import java.util.Arrays;
+import java.util.OptionalLong;
+import org.apache.pekko.serialization.Serialization;
+
+/**
+ * The default snapshot format for a state that cannot implement a marker interface, as in {@code
+ * StateMachine<Map<String, Phase>>}. It writes the state with the type that the machine declares.
+ * If the application has bound a serializer to the state's class, that serializer is used instead.
+ */
+final class DeclaredStateFormat<State> implements SnapshotFormat<State> {
+  /**
+   * What {@link SnapshotFormat#serialized} would write for the manifest "*", which no class has.
+   * The snapshot does not name the machine's class, so that class can be renamed.
+   */
+  private static final byte[] HEADER =
+      ByteBuffer.allocate(Integer.BYTES + Short.BYTES + 1)
+          .putInt(CborValueSerializer.IDENTIFIER)
+          .putShort((short) 1)
+          .put((byte) '*')
+          .array();
+
+  private final Serialization serialization;
+  private final CborValueSerializer serializer;
+  private final DeclaredType type;
+  private final SnapshotFormat<State> withBinding;
+
+  private DeclaredStateFormat(Serialization serialization, DeclaredType type) {
+    this.serialization = serialization;
+    this.serializer = CborValueSerializer.of(serialization);
+    this.type = type;
+    this.withBinding = SnapshotFormat.serialized(serialization);
+  }
+
+  /**
+   * The default format of a machine. A state class of the application needs a binding, because
+   * Pekko applies migrations only to classes that have one.
+   */
+  static <S> SnapshotFormat<S> of(Serialization serialization, StateMachine<S> machine) {
+    var type =
+        CborValueSerializer.of(serialization).declaredType(machine.getClass(), StateMachine.class);
+    return type.isBuiltIn()
+        ? new DeclaredStateFormat<>(serialization, type)
+        : SnapshotFormat.serialized(serialization);
+  }
+
+  @Override
+  public void write(State state, OutputStream out) throws IOException {
+    if (serializer.hasBinding(state)) {
+      withBinding.write(state, out);
+    } else {
+      out.write(HEADER);
+      out.write(serializer.write(state, type));
+    }
+  }
+
+  @Override
+  @SuppressWarnings("unchecked") // The declared type is that of the state.
+  public State read(InputStream in) throws IOException {
+    var header = in.readNBytes(HEADER.length);
+    return Arrays.equals(header, HEADER)
+        ? (State) serializer.read(in.readAllBytes(), type)
+        : withBinding.read(new SequenceInputStream(new ByteArrayInputStream(header), in));
+  }
+
+  @Override
+  public void verify(State written, InputStream in) throws IOException {
+    if (serializer.hasBinding(written)) {
+      withBinding.verify(written, in);
+    } else {
+      RoundTrip.requireSame(serializer, written, read(in));
+    }
+  }
+
+  @Override
+  public OptionalLong digest(State state, long maxSize) throws IOException {
+    return serializer.hasBinding(state)
+        ? withBinding.digest(state, maxSize)
+        : StateDigest.of(serialization, type, state, maxSize);
+  }
+}
