@@ -33,7 +33,7 @@
       <version>${pekko-raft.version}</version>
     </dependency>
     <dependency>
-      <!-- The journal's storage engine. The package counter does not need it. -->
+      <!-- The journal's storage engine. The package scheduler does not need it. -->
       <groupId>org.rocksdb</groupId>
       <artifactId>rocksdbjni</artifactId>
       <version>11.8.1</version>
@@ -55,6 +55,13 @@
       <groupId>org.bouncycastle</groupId>
       <artifactId>bcpkix-jdk18on</artifactId>
       <version>1.87</version>
+    </dependency>
+
+    <dependency>
+      <!-- Immutable collections that the scheduler's state machine updates without copying them. -->
+      <groupId>org.pcollections</groupId>
+      <artifactId>pcollections</artifactId>
+      <version>4.0.2</version>
     </dependency>
 
     <!-- Cluster Bootstrap, with the shop's version of Pekko HTTP instead of its older one. -->
@@ -99,6 +106,13 @@
     </dependency>
 
     <!-- Tests. -->
+    <dependency>
+      <groupId>io.pekkoraft</groupId>
+      <artifactId>pekko-raft_2.13</artifactId>
+      <version>${pekko-raft.version}</version>
+      <classifier>testkit</classifier>
+      <scope>test</scope>
+    </dependency>
     <dependency>
       <groupId>org.junit.jupiter</groupId>
       <artifactId>junit-jupiter</artifactId>

@@ -3,8 +3,8 @@ package io.pekkoraft.process;
 import static io.pekkoraft.Futures.awaitValue;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.pekkoraft.process.CounterProcess.Report;
-import io.pekkoraft.process.CounterProcess.Step;
+import io.pekkoraft.process.SchedulerProcess.Report;
+import io.pekkoraft.process.SchedulerProcess.Step;
 import io.pekkoraft.tool.cli.Shell;
 import java.io.IOException;
 import java.net.URI;
@@ -29,8 +29,8 @@ import org.junit.jupiter.api.Test;
 
 /**
  * Operates the machine sample as the guide says, on three processes that have neither the journal
- * nor RocksDB. The workers increment the counter all the time, so a lost increment would show as a
- * value that is written twice.
+ * nor RocksDB. The workers run jobs all the time, so a lost command would show as a job that is
+ * finished twice.
  */
 @Processes
 class WithoutJournalTest {
@@ -39,13 +39,13 @@ class WithoutJournalTest {
   private static final HttpClient HTTP =
       HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
 
-  private final List<CounterProcess> nodes =
-      Stream.of(1, 2, 3).map(number -> new CounterProcess(DIRECTORY, number)).toList();
-  private final Thread killAtExit = new Thread(() -> nodes.forEach(CounterProcess::kill));
+  private final List<SchedulerProcess> nodes =
+      Stream.of(1, 2, 3).map(number -> new SchedulerProcess(DIRECTORY, number)).toList();
+  private final Thread killAtExit = new Thread(() -> nodes.forEach(SchedulerProcess::kill));
 
   @AfterAll
   void stop() {
-    nodes.forEach(CounterProcess::kill);
+    nodes.forEach(SchedulerProcess::kill);
     Runtime.getRuntime().removeShutdownHook(killAtExit);
     Host.run("rm", "-rf", DIRECTORY.resolve("data").toString());
   }
@@ -64,7 +64,7 @@ class WithoutJournalTest {
     var replaced = loseDiskOfFollower();
     killLeaderOtherThan(replaced);
     var acknowledged = backUp();
-    nodes.forEach(CounterProcess::kill);
+    nodes.forEach(SchedulerProcess::kill);
     checkHistory();
 
     restoreAndCheck(acknowledged);
@@ -75,11 +75,11 @@ class WithoutJournalTest {
     var node = nodes.get(0);
     assertThat(get(node, "/health/alive")).isPresent();
     assertThat(get(node, "/console").orElseThrow()).contains("<title>");
-    assertThat(ctl(node, "groups")).contains("counter", "locks");
+    assertThat(ctl(node, "groups")).contains("jobs", "locks");
   }
 
   /** Follows "Replace a lost disk" in docs/operations/nodes.md. */
-  private CounterProcess loseDiskOfFollower() throws Exception {
+  private SchedulerProcess loseDiskOfFollower() throws Exception {
     var victim = othersThan(latestReport().node()).get(0);
     victim.kill();
     Host.run("rm", "-rf", victim.dataDirectory().toString());
@@ -91,7 +91,7 @@ class WithoutJournalTest {
   }
 
   /** Afterwards, the groups have a quorum only if the replaced node has got its replicas. */
-  private void killLeaderOtherThan(CounterProcess replaced) throws Exception {
+  private void killLeaderOtherThan(SchedulerProcess replaced) throws Exception {
     var old = latestReport();
     var victim = old.node() == replaced ? othersThan(replaced).get(0) : old.node();
     if (victim != old.node()) {
@@ -101,20 +101,20 @@ class WithoutJournalTest {
     assertThat(latestReport().term()).isGreaterThan(old.term());
   }
 
-  private void killAndRestart(CounterProcess victim) throws Exception {
+  private void killAndRestart(SchedulerProcess victim) throws Exception {
     victim.kill();
     report("%s is killed", victim);
-    awaitWritesOf(othersThan(victim));
+    awaitJobsOf(othersThan(victim));
     start(List.of(victim));
   }
 
   /**
    * Follows "Make a backup" in docs/operations/backup.md.
    *
-   * @return the highest value that was acknowledged before the backup began
+   * @return the number of jobs whose end was acknowledged before the backup began
    */
   private long backUp() throws Exception {
-    var acknowledged = steps("Wrote").mapToLong(Step::value).max().orElseThrow();
+    var acknowledged = steps("Finished").count();
     assertThat(ctl(nodes.get(0), "backup", BACKUP.toString())).contains("is complete");
     assertThat(run("backup", "verify", BACKUP.toString())).contains("is intact");
     return acknowledged;
@@ -122,7 +122,7 @@ class WithoutJournalTest {
 
   /** Follows docs/operations/restore.md, after the loss of all disks. */
   private void restoreAndCheck(long acknowledged) throws Exception {
-    var formerToken = steps("Read").mapToLong(Step::token).max().orElseThrow();
+    var formerToken = steps("Started").mapToLong(Step::token).max().orElseThrow();
     var formerTerm = reports().stream().mapToLong(Report::term).max().orElseThrow();
     var command = new ArrayList<>(List.of("backup", "restore", BACKUP.toString()));
     for (var node : nodes) {
@@ -135,19 +135,21 @@ class WithoutJournalTest {
     startUntilReady(nodes);
 
     assertThat(latestReport().term()).isGreaterThan(formerTerm);
-    assertThat(reports()).allMatch(it -> it.value() >= acknowledged, "has the backup's increments");
+    assertThat(reports()).allMatch(it -> it.finished() >= acknowledged, "has the backup's jobs");
+    // The timer of the schedule is restored too.
+    await(() -> nodes.stream().anyMatch(node -> !node.periods().isEmpty()));
     // After a restore, no lock is granted for 2 minutes. The short form does not wait for that.
     if (!Boolean.getBoolean("tests.short")) {
-      awaitWritesOf(nodes);
-      assertThat(steps("Read")).allMatch(step -> step.token() > formerToken, "has a new token");
+      awaitJobsOf(nodes);
+      assertThat(steps("Started")).allMatch(step -> step.token() > formerToken, "has a new token");
     }
   }
 
   private void checkHistory() {
-    var written = steps("Wrote").sorted(Comparator.comparingLong(Step::value)).toList();
-    assertThat(written).extracting(Step::value).doesNotHaveDuplicates();
-    assertThat(written).extracting(Step::token).isSorted();
-    assertThat(reports()).allMatch(it -> it.value() == it.writes(), "has lost no increment");
+    var finished = steps("Finished").sorted(Comparator.comparingLong(Step::job)).toList();
+    assertThat(finished).extracting(Step::job).doesNotHaveDuplicates();
+    assertThat(finished).extracting(Step::token).isSorted();
+    assertThat(nodes).flatMap(SchedulerProcess::periods).doesNotHaveDuplicates();
     for (var node : nodes) {
       assertThat(node.logged(Pattern.compile(".*(NoClassDefFound|ClassNotFound).*")))
           .map(line -> line.group())
@@ -155,13 +157,13 @@ class WithoutJournalTest {
     }
   }
 
-  private void start(List<CounterProcess> starting) throws Exception {
+  private void start(List<SchedulerProcess> starting) throws Exception {
     startUntilReady(starting);
-    awaitWritesOf(starting);
+    awaitJobsOf(starting);
   }
 
   /** Starts nodes, and waits until they are ready and all groups have their replicas. */
-  private void startUntilReady(List<CounterProcess> starting) throws Exception {
+  private void startUntilReady(List<SchedulerProcess> starting) throws Exception {
     for (var node : starting) {
       node.start(nodes, Map.of());
     }
@@ -180,10 +182,10 @@ class WithoutJournalTest {
                 .contains("All groups are available and fully replicated."));
   }
 
-  private void awaitWritesOf(List<CounterProcess> writers) throws Exception {
-    var before = writers.stream().map(node -> node.count("Wrote")).toList();
-    for (var node : writers) {
-      await(() -> node.count("Wrote") > before.get(writers.indexOf(node)));
+  private void awaitJobsOf(List<SchedulerProcess> workers) throws Exception {
+    var before = workers.stream().map(node -> node.count("Finished")).toList();
+    for (var node : workers) {
+      await(() -> node.count("Finished") > before.get(workers.indexOf(node)));
     }
   }
 
@@ -193,7 +195,7 @@ class WithoutJournalTest {
         () -> {
           assertThat(nodes)
               .as("the processes, whose logs are in %s", DIRECTORY)
-              .noneMatch(CounterProcess::hasFailed);
+              .noneMatch(SchedulerProcess::hasFailed);
           return condition.call();
         },
         Boolean::booleanValue);
@@ -209,19 +211,19 @@ class WithoutJournalTest {
     return nodes.stream().flatMap(node -> node.reports().stream()).toList();
   }
 
-  /** Waits for a new report, so that the result names the current leader of the locks. */
+  /** Waits for a new report, so that the result names the current leader of the jobs. */
   private Report latestReport() throws Exception {
     var before = reports().size();
     await(() -> reports().size() > before);
     return reports().stream().max(Comparator.comparingLong(Report::term)).orElseThrow();
   }
 
-  private List<CounterProcess> othersThan(CounterProcess one) {
+  private List<SchedulerProcess> othersThan(SchedulerProcess one) {
     return nodes.stream().filter(node -> node != one).toList();
   }
 
   /** The body of the response; empty unless the node answers with status 200. */
-  private static Optional<String> get(CounterProcess node, String path)
+  private static Optional<String> get(SchedulerProcess node, String path)
       throws InterruptedException {
     var request =
         HttpRequest.newBuilder(URI.create(node.endpoint() + path)).timeout(Duration.ofMinutes(1));
@@ -233,7 +235,7 @@ class WithoutJournalTest {
     }
   }
 
-  private static String ctl(CounterProcess node, String... arguments) {
+  private static String ctl(SchedulerProcess node, String... arguments) {
     var command = new ArrayList<>(List.of("ctl", "-e", node.endpoint()));
     command.addAll(List.of(arguments));
     return run(command.toArray(String[]::new));
@@ -247,6 +249,6 @@ class WithoutJournalTest {
   }
 
   private static void report(String format, Object... arguments) {
-    System.out.printf("%tT counter: %s%n", LocalTime.now(), format.formatted(arguments));
+    System.out.printf("%tT scheduler: %s%n", LocalTime.now(), format.formatted(arguments));
   }
 }

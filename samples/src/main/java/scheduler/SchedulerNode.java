@@ -1,4 +1,4 @@
-package counter;
+package scheduler;
 
 import com.typesafe.config.ConfigFactory;
 import io.pekkoraft.cluster.javadsl.ClusterRaft;
@@ -9,21 +9,22 @@ import org.apache.pekko.actor.typed.javadsl.Behaviors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** A node that increments a shared counter under a lock. All three nodes run this program. */
-public final class CounterNode {
-  private static final Logger LOG = LoggerFactory.getLogger(CounterNode.class);
+/** A node of the job scheduler. All three nodes run this program. */
+public final class SchedulerNode {
+  private static final Logger LOG = LoggerFactory.getLogger(SchedulerNode.class);
 
-  private CounterNode() {}
+  private SchedulerNode() {}
 
   public static void main(String[] args) {
-    var system = ActorSystem.create(Behaviors.empty(), "counter", ConfigFactory.load("counter"));
+    var system =
+        ActorSystem.create(Behaviors.empty(), "scheduler", ConfigFactory.load("scheduler"));
 
     var lockGroup = ClusterRaft.get(system).init("locks", Locks::stateMachine);
     var locks = Locks.start(system, lockGroup);
 
-    var counter = ClusterRaft.get(system).init("counter", FencedCounter::new);
-    lockGroup.spawnWhileLeader("reporter", term -> Reporter.create(term, counter));
-    new Worker(system, locks, RaftClient.start(counter)).run();
+    var jobs = ClusterRaft.get(system).init("jobs", Jobs::new);
+    jobs.spawnWhileLeader("reporter", term -> Reporter.create(term, jobs));
+    new Worker(system, locks, RaftClient.start(jobs)).run();
     announce(system, locks);
   }
 

@@ -3,10 +3,9 @@ package io.pekkoraft.process;
 import static io.pekkoraft.Futures.awaitValue;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import counter.CounterNode;
 import io.pekkoraft.Programs;
-import io.pekkoraft.process.CounterProcess.Report;
-import io.pekkoraft.process.CounterProcess.Step;
+import io.pekkoraft.process.SchedulerProcess.Report;
+import io.pekkoraft.process.SchedulerProcess.Step;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -24,27 +23,29 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.DisplayName;
 import org.junit.jupiter.api.Test;
+import scheduler.SchedulerNode;
 
 /**
- * Runs the sample {@link CounterNode} in three processes, and reads their logs. {@code
+ * Runs the sample {@link SchedulerNode} in three processes, and reads their logs. {@code
  * -Dprocess.rounds=10} repeats the faults.
  */
 @Processes
-class FencedCounterTest {
-  private static final Path DIRECTORY = Jvm.DIRECTORY.resolve("counter");
+class SchedulerFaultsTest {
+  private static final Path DIRECTORY = Jvm.DIRECTORY.resolve("scheduler");
   private static final int ROUNDS = Integer.getInteger("process.rounds", 1);
 
   private static final Pattern OWN_LOCK =
       Pattern.compile("Holding node-\\d|The lock \"node-\\d\" is lost");
   private static final Pattern REPLICA =
-      Pattern.compile("move of a replica of (locks|counter) .* is complete");
+      Pattern.compile("move of a replica of (locks|jobs) .* is complete");
   private static final Pattern TIME = Pattern.compile("(?m)^\\d\\d:\\d\\d:\\d\\d");
 
   private final List<Node> nodes = List.of(new Node(1), new Node(2), new Node(3));
   private final Thread killAtExit = new Thread(() -> nodes.forEach(Node::kill));
 
-  private final class Node extends CounterProcess {
+  private final class Node extends SchedulerProcess {
     private Duration clockAhead;
+    private boolean hasJumped;
 
     Node(int number) {
       super(DIRECTORY, number);
@@ -62,6 +63,7 @@ class FencedCounterTest {
 
     void setWallClock(Duration ahead) throws IOException {
       clockAhead = ahead;
+      hasJumped |= !ahead.isZero();
       var next = Files.writeString(file(".next"), "%+d%n".formatted(ahead.toSeconds()));
       Files.move(next, file(".clock"), StandardCopyOption.ATOMIC_MOVE);
     }
@@ -80,8 +82,8 @@ class FencedCounterTest {
 
   @Test
   @DisplayName(
-      "with kills, pauses and a clock that jumps, no increment is lost or accepted from a former"
-          + " holder, and an election ends no lock")
+      "with kills, pauses and a clock that jumps, no job is finished twice or by a former"
+          + " holder, no period is reported twice, and an election ends no lock")
   void faults() throws Exception {
     Runtime.getRuntime().addShutdownHook(killAtExit);
     Host.run("rm", "-rf", DIRECTORY.toString());
@@ -90,12 +92,13 @@ class FencedCounterTest {
       node.setWallClock(Duration.ZERO);
       node.start();
     }
-    awaitWritesOf(nodes);
+    awaitJobsOf(nodes);
     await(() -> nodes.stream().allMatch(Node::holdsOwnLock));
     // Each of the two groups begins with one replica.
     await(() -> nodes.stream().mapToInt(node -> node.logged(REPLICA).size()).sum() >= 4);
 
     for (var round = 1; round <= ROUNDS; round++) {
+      killReporter();
       letLeadersClockJump();
       pauseLeader();
       pauseHolder();
@@ -105,91 +108,110 @@ class FencedCounterTest {
     checkHistory();
   }
 
+  /**
+   * The schedule goes on, which is checked only while no clock has jumped. After a jump, the next
+   * period may end in an hour.
+   */
+  private void killReporter() throws Exception {
+    var isOnSchedule = nodes.stream().noneMatch(node -> node.hasJumped);
+    await(() -> !periods().isEmpty());
+    var old = latestReport();
+    var victim = (Node) old.node();
+    var announcements = victim.logged(OWN_LOCK).size();
+    victim.kill();
+    var periods = periods().size();
+    report("the reporter's node %s is killed", victim);
+    await(() -> latestReport().term() > old.term());
+    await(() -> !isOnSchedule || periods().size() > periods);
+    victim.start();
+    await(() -> victim.logged(OWN_LOCK).size() > announcements);
+    awaitJobsOf(nodes);
+  }
+
   private void letLeadersClockJump() throws Exception {
-    var leader = (Node) latestReport().node();
+    var leader = leaderOfLocks();
     var losses = lossesOfOwnLocks(nodes);
     var before = loggedTime(leader);
     leader.setWallClock(leader.clockAhead.isZero() ? Duration.ofHours(1) : Duration.ZERO);
     report("the wall clock of the leader %s is %d h ahead", leader, leader.clockAhead.toHours());
     await(() -> Math.abs(Duration.between(before, loggedTime(leader)).toMinutes()) >= 55);
-    awaitWritesOf(nodes);
+    awaitJobsOf(nodes);
     assertThat(lossesOfOwnLocks(nodes)).as("locks lost by a jump").isEqualTo(losses);
   }
 
   private void pauseLeader() throws Exception {
-    var old = latestReport();
-    var others = othersThan(old.node());
+    var old = leaderOfLocks();
+    var others = othersThan(old);
     var losses = lossesOfOwnLocks(others);
-    report("the leader %s is paused", old.node());
-    old.node().pause();
-    await(() -> latestReport().term() > old.term());
-    awaitWritesOf(others);
-    old.node().resume();
-    awaitWritesOf(nodes);
+    report("the leader %s is paused", old);
+    old.pause();
+    await(() -> leaderOfLocks() != old);
+    awaitJobsOf(others);
+    old.resume();
+    awaitJobsOf(nodes);
     assertThat(lossesOfOwnLocks(others)).as("locks lost by an election").isEqualTo(losses);
   }
 
-  /** Repeats the pause until it has come between the holder's read and its write. */
+  /** Repeats the pause until it has come between the start and the end of the holder's job. */
   private void pauseHolder() throws Exception {
     var refused = count("Refused");
     while (count("Refused") == refused) {
-      var holder = nodes.get((int) (count("Wrote") % 3));
-      awaitRead(holder);
+      var holder = nodes.get((int) (count("Finished") % 3));
+      awaitStart(holder);
       holder.pause();
       report("the holder %s is paused", holder);
-      awaitWritesOf(othersThan(holder));
+      awaitJobsOf(othersThan(holder));
       holder.resume();
-      awaitWritesOf(List.of(holder));
+      awaitJobsOf(List.of(holder));
     }
   }
 
   private void killLeaderAndHolder() throws Exception {
     await(() -> nodes.stream().allMatch(Node::holdsOwnLock));
-    var old = latestReport();
-    var victim = (Node) old.node();
+    var victim = leaderOfLocks();
     var others = othersThan(victim);
     var losses = lossesOfOwnLocks(others);
     var announcements = victim.logged(OWN_LOCK).size();
-    awaitRead(victim);
+    awaitStart(victim);
     victim.kill();
     report("the leader and holder %s is killed", victim);
-    await(() -> latestReport().term() > old.term());
-    awaitWritesOf(others);
+    await(() -> leaderOfLocks() != victim);
+    awaitJobsOf(others);
     victim.start();
     // The former process's lock must expire first, so the others' locks have had to be renewed.
     await(() -> victim.logged(OWN_LOCK).size() > announcements);
-    awaitWritesOf(nodes);
+    awaitJobsOf(nodes);
     assertThat(lossesOfOwnLocks(others)).as("locks lost by an election").isEqualTo(losses);
   }
 
   private void checkHistory() throws Exception {
-    var written =
+    var finished =
         steps()
-            .filter(step -> step.action().equals("Wrote"))
-            .sorted(Comparator.comparingLong(Step::value))
+            .filter(step -> step.action().equals("Finished"))
+            .sorted(Comparator.comparingLong(Step::job))
             .toList();
-    await(() -> latestReport().value() >= last(written).orElseThrow().value());
+    await(() -> latestReport().finished() >= finished.size());
 
-    assertThat(reports()).allMatch(it -> it.value() == it.writes(), "has lost no increment");
-    assertThat(written).extracting(Step::value).doesNotHaveDuplicates();
-    assertThat(written).extracting(Step::token).isSorted();
-    assertThat(steps().filter(step -> step.action().equals("Read")))
+    assertThat(periods()).doesNotHaveDuplicates();
+    assertThat(finished).extracting(Step::job).doesNotHaveDuplicates();
+    assertThat(finished).extracting(Step::token).isSorted();
+    assertThat(steps().filter(step -> step.action().equals("Started")))
         .extracting(Step::token)
         .doesNotHaveDuplicates();
     report(
-        "%d increments acknowledged, %d late writes refused; the last report is %s",
-        written.size(), count("Refused"), latestReport());
+        "%d jobs finished, %d late results refused; the last report is %s",
+        finished.size(), count("Refused"), latestReport());
   }
 
-  private void awaitRead(Node node) throws Exception {
-    var reads = node.count("Read");
-    await(() -> node.count("Read") > reads);
+  private void awaitStart(Node node) throws Exception {
+    var starts = node.count("Started");
+    await(() -> node.count("Started") > starts);
   }
 
-  private void awaitWritesOf(List<Node> writers) throws Exception {
-    var before = writers.stream().map(node -> node.count("Wrote")).toList();
-    for (var node : writers) {
-      await(() -> node.count("Wrote") > before.get(writers.indexOf(node)));
+  private void awaitJobsOf(List<Node> workers) throws Exception {
+    var before = workers.stream().map(node -> node.count("Finished")).toList();
+    for (var node : workers) {
+      await(() -> node.count("Finished") > before.get(workers.indexOf(node)));
     }
   }
 
@@ -223,8 +245,17 @@ class FencedCounterTest {
   private List<Report> reports() {
     var reports = new ArrayList<Report>();
     nodes.forEach(node -> reports.addAll(node.reports()));
-    reports.sort(Comparator.comparingLong(Report::term).thenComparingLong(Report::writes));
+    reports.sort(Comparator.comparingLong(Report::term).thenComparingLong(Report::finished));
     return reports;
+  }
+
+  private List<String> periods() {
+    return nodes.stream().flatMap(node -> node.periods().stream()).toList();
+  }
+
+  private Node leaderOfLocks() {
+    var leader = nodes.stream().max(Comparator.comparingLong(Node::lastTermAsLeaderOfLocks));
+    return leader.filter(node -> node.lastTermAsLeaderOfLocks() > 0).orElseThrow();
   }
 
   private Report latestReport() throws Exception {
@@ -232,7 +263,7 @@ class FencedCounterTest {
     return last(reports()).orElseThrow();
   }
 
-  private List<Node> othersThan(CounterProcess one) {
+  private List<Node> othersThan(SchedulerProcess one) {
     return nodes.stream().filter(node -> node != one).toList();
   }
 
@@ -252,6 +283,6 @@ class FencedCounterTest {
   }
 
   private static void report(String format, Object... arguments) {
-    System.out.printf("%tT counter: %s%n", LocalTime.now(), format.formatted(arguments));
+    System.out.printf("%tT scheduler: %s%n", LocalTime.now(), format.formatted(arguments));
   }
 }

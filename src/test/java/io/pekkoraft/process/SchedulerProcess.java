@@ -1,6 +1,5 @@
 package io.pekkoraft.process;
 
-import counter.CounterNode;
 import io.pekkoraft.ChildJvm;
 import io.pekkoraft.FreePorts;
 import java.io.File;
@@ -15,17 +14,21 @@ import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import scheduler.SchedulerNode;
 
 /**
- * One process of the sample {@link CounterNode}, and what it has logged. Its class path has only
- * the dependencies that docs/guide/dependencies.md names for a cluster with the console. In
- * particular, it has no RocksDB.
+ * One process of the sample {@link SchedulerNode}, and what it has logged. Its class path has only
+ * the dependencies that docs/guide/dependencies.md names for a cluster with the console and
+ * PCollections. In particular, it has no RocksDB.
  */
-class CounterProcess {
+class SchedulerProcess {
   private static final Pattern STEP =
-      Pattern.compile("(Read|Wrote|Refused) (\\d+) with token (\\d+)\\.");
+      Pattern.compile("(Started|Finished|Refused) job (\\d+) with token (\\d+)\\.");
   private static final Pattern REPORT =
-      Pattern.compile("Leading in term (\\d+): the counter is (\\d+) after (\\d+) writes");
+      Pattern.compile("Leading in term (\\d+): (\\d+) jobs have finished");
+  private static final Pattern PERIOD = Pattern.compile("The report for (\\S+) is complete");
+  private static final Pattern LOCKS_LEADER =
+      Pattern.compile("locks/\\S+ is LEADER in term (\\d+)");
 
   /** The documented dependencies, and the jars that they bring, apart from those for LMDB. */
   private static final Pattern JARS =
@@ -35,13 +38,13 @@ class CounterProcess {
               + "|persistence-typed|pki|protobuf-v3|remote|serialization-jackson|slf4j|stream"
               + "|stream-typed)_|netty-(buffer|codec|common|handler|resolver|transport"
               + "|transport-native-unix-common)-4|scala-library|config-|ssl-config|reactive-streams"
-              + "|jackson-|paranamer|lz4-|agrona|asn-one|parboiled|jspecify|slf4j-api|logback-).*");
+              + "|pcollections-|jackson-|paranamer|lz4-|agrona|asn-one|parboiled|jspecify|slf4j-api|logback-).*");
 
   /** What a worker has logged. */
-  record Step(String action, long value, long token) {}
+  record Step(String action, long job, long token) {}
 
   /** What the leader's job has logged. */
-  record Report(CounterProcess node, long term, long value, long writes) {}
+  record Report(SchedulerProcess node, long term, long finished) {}
 
   private final Path directory;
   private final int number;
@@ -53,13 +56,13 @@ class CounterProcess {
    * @param directory for the logs and the data of all nodes
    * @param number from 1 to 3
    */
-  CounterProcess(Path directory, int number) {
+  SchedulerProcess(Path directory, int number) {
     this.directory = directory;
     this.number = number;
   }
 
   /** Starts the process, which appends to the log of the node's earlier processes. */
-  void start(List<? extends CounterProcess> seedNodes, Map<String, String> environment)
+  void start(List<? extends SchedulerProcess> seedNodes, Map<String, String> environment)
       throws IOException {
     var command =
         ChildJvm.command(
@@ -74,11 +77,11 @@ class CounterProcess {
             "-Dlogback.configurationFile=" + ShopNode.RESOURCES.resolve("logback.xml"),
             "-Djava.io.tmpdir=" + Files.createDirectories(directory.resolve("data/tmp")));
     for (var i = 0; i < seedNodes.size(); i++) {
-      CounterProcess seed = seedNodes.get(i);
+      SchedulerProcess seed = seedNodes.get(i);
       command.add(
-          "-Dpekko.cluster.seed-nodes.%d=pekko://counter@127.0.0.1:%d".formatted(i, seed.port));
+          "-Dpekko.cluster.seed-nodes.%d=pekko://scheduler@127.0.0.1:%d".formatted(i, seed.port));
     }
-    command.addAll(List.of("-cp", classPath(), CounterNode.class.getName()));
+    command.addAll(List.of("-cp", classPath(), SchedulerNode.class.getName()));
     var builder = new ProcessBuilder(command);
     builder.environment().putAll(environment);
     process =
@@ -146,8 +149,18 @@ class CounterProcess {
 
   List<Report> reports() {
     return logged(REPORT).stream()
-        .map(it -> new Report(this, number(it, 1), number(it, 2), number(it, 3)))
+        .map(it -> new Report(this, number(it, 1), number(it, 2)))
         .toList();
+  }
+
+  /** The ends of the periods whose reports this node has completed. */
+  List<String> periods() {
+    return logged(PERIOD).stream().map(it -> it.group(1)).toList();
+  }
+
+  /** The last term in which this node has led the group of the locks; 0 if it never has. */
+  long lastTermAsLeaderOfLocks() {
+    return logged(LOCKS_LEADER).stream().mapToLong(it -> number(it, 1)).max().orElse(0);
   }
 
   private static long number(MatchResult match, int group) {
