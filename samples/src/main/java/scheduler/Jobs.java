@@ -121,12 +121,15 @@ public final class Jobs extends StateMachine<Jobs.State> {
 
   /** A job that is still running belongs to a worker that has lost the lock, so it runs again. */
   private Effect<Optional<Long>, State> startNext(State state, StartNext start) {
+    if (start.token() < state.highestToken()) {
+      return Effect().reply(Optional.empty());
+    }
     var next =
         state.jobs().entrySet().stream()
             .filter(job -> job.getValue() instanceof Waiting || job.getValue() instanceof Running)
             .map(Map.Entry::getKey)
             .findFirst();
-    if (next.isEmpty() || start.token() < state.highestToken()) {
+    if (next.isEmpty()) {
       return Effect().reply(Optional.empty());
     }
     return Effect()
