@@ -49,7 +49,7 @@ class RaftLayerTest {
       Pattern.compile(
           "(pekko-(actor|actor-typed|cluster|cluster-sharding|coordination|persistence|remote|serialization-jackson"
               + "|slf4j|stream|management-cluster-bootstrap)_|scala-library|config-|jackson-|lz4-"
-              + "|netty-|bc[a-z]+-jdk18on|slf4j-api|jspecify|reactive-streams).*[.]jar");
+              + "|netty-|bc[a-z]+-jdk18on|slf4j-api|jspecify|pcollections|reactive-streams).*[.]jar");
 
   @Test
   @DisplayName("the Raft library compiles without the store, projections, recovery and operations")
