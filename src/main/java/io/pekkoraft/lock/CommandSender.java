@@ -19,8 +19,9 @@ import org.apache.pekko.actor.typed.javadsl.AbstractBehavior;
 import org.apache.pekko.actor.typed.javadsl.ActorContext;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
 import org.apache.pekko.actor.typed.javadsl.Receive;
-import org.apache.pekko.pattern.StatusReply;
+import org.apache.pekko.util.Timeout;
 import org.jspecify.annotations.Nullable;
+import scala.reflect.ClassTag;
 
 /**
  * Sends the commands of all claims of one client to the group, the most urgent first.
@@ -192,14 +193,18 @@ final class CommandSender extends AbstractBehavior<CommandSender.Message> {
     inFlight++;
     var sentAt = clock.getAsLong();
     var command = (Command<Object>) send.command();
+    // The Java variant passes the reply through the common pool, which the application can block.
     getContext()
-        .askWithStatus(
-            Object.class,
+        .asScala()
+        .<RaftClientRequest, Object>askWithStatus(
             client,
-            ASK_TIMEOUT,
-            (ActorRef<StatusReply<Object>> replyTo) ->
-                new RaftClientRequest.Propose<>(command, replyTo),
-            (reply, failure) -> new Answered(send, reply, failure, sentAt));
+            replyTo -> new RaftClientRequest.Propose<>(command, replyTo),
+            reply ->
+                reply.isSuccess()
+                    ? new Answered(send, reply.get(), null, sentAt)
+                    : new Answered(send, null, reply.failed().get(), sentAt),
+            Timeout.create(ASK_TIMEOUT),
+            ClassTag.Object());
   }
 
   private Behavior<Message> closeClient() {

@@ -117,8 +117,8 @@ final class LockMutants {
             TOKENS,
             Story.GROUP_AFTER_DELETION,
             edit(
-                "internal/core/raft/role/Recovering.java",
-                "with(identity, newStart)",
-                "with(identity, Optional.empty())")));
+                "internal/core/raft/identity/GroupFormation.java",
+                "NewStart.of(joined.group())",
+                "Optional.<LogIndex>empty()")));
   }
 }
