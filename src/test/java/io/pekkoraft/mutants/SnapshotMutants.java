@@ -171,7 +171,7 @@ final class SnapshotMutants {
             Story.CRASHED_FOLLOWER,
             edit(
                 "internal/core/common/settings/SnapshotPolicy.java",
-                "(mustFreeMemory ? 1 : minEntries)",
+                "(mustFreeMemory ? 1 : minEntriesFor(applied, intervalFactor))",
                 "minEntries"),
             edit(
                 "internal/core/common/settings/SnapshotPolicy.java",

@@ -18,7 +18,8 @@ import java.util.function.DoubleSupplier;
  *     1. If the last snapshot is larger than 1 MiB, the entries must also have ten times its size,
  *     or fill half of the room for the log
  * @param minEntries the minimum number of applied entries between two snapshots: 1000, or {@code
- *     maxEntries} if that is lower. This minimum does not apply when the peer has to free memory,
+ *     maxEntries} if that is lower. If the entries have at least 16 MiB, the peer's {@link
+ *     #intervalFactor} lowers it. This minimum does not apply when the peer has to free memory,
  *     because its log or the memory budget of its node is full
  * @param keepBytes the maximum size in bytes of the entries before the snapshot that stay in the
  *     journal while another peer lacks them, so that this peer does not need the snapshot; at least
@@ -30,6 +31,9 @@ public record SnapshotPolicy(long maxEntries, long maxBytes, long minEntries, lo
 
   /** No {@link #intervalFactor} is smaller than this. */
   private static final double MIN_INTERVAL_FACTOR = 0.5;
+
+  /** Half of the default for {@code maxBytes}, so the least at which that default takes effect. */
+  private static final long LARGE_LOG_BYTES = 16 << 20;
 
   private static final long FEW_TIMER_BYTES = 1 << 20;
   private static final int LOG_BYTES_PER_TIMER_BYTE = 8;
@@ -69,12 +73,24 @@ public record SnapshotPolicy(long maxEntries, long maxBytes, long minEntries, lo
    */
   public boolean isDue(
       AppliedEntries applied, Sizes sizes, DoubleSupplier intervalFactor, boolean mustFreeMemory) {
-    if (applied.count() < (mustFreeMemory ? 1 : minEntries)) {
+    if (applied.count() < (mustFreeMemory ? 1 : minEntriesFor(applied, intervalFactor))) {
       return false;
     }
     var elapsed = elapsedPartOfInterval(applied, sizes);
     return mustFreeMemory
         || elapsed >= MIN_INTERVAL_FACTOR && elapsed >= intervalFactor.getAsDouble();
+  }
+
+  /**
+   * With large commands, the minimum is the limit that the peers reach last, so it must differ
+   * between them as well.
+   */
+  private double minEntriesFor(AppliedEntries applied, DoubleSupplier intervalFactor) {
+    var isNearlyReached =
+        applied.count() < minEntries && applied.count() >= minEntries * MIN_INTERVAL_FACTOR;
+    return isNearlyReached && applied.bytes() >= LARGE_LOG_BYTES
+        ? minEntries * intervalFactor.getAsDouble()
+        : minEntries;
   }
 
   private double elapsedPartOfInterval(AppliedEntries applied, Sizes sizes) {
@@ -117,8 +133,14 @@ public record SnapshotPolicy(long maxEntries, long maxBytes, long minEntries, lo
    * which a busy group would otherwise spend twice a second on each peer.
    *
    * @param timerBytes the size of the pending timers
+   * @param intervalFactor as in {@link #isDue}
    */
-  public static boolean waitsForTimers(AppliedEntries applied, long timerBytes) {
-    return timerBytes > FEW_TIMER_BYTES && applied.bytes() < LOG_BYTES_PER_TIMER_BYTE * timerBytes;
+  public static boolean waitsForTimers(
+      AppliedEntries applied, long timerBytes, DoubleSupplier intervalFactor) {
+    if (timerBytes <= FEW_TIMER_BYTES) {
+      return false;
+    }
+    var elapsed = (double) applied.bytes() / (LOG_BYTES_PER_TIMER_BYTE * timerBytes);
+    return elapsed < MIN_INTERVAL_FACTOR || elapsed < intervalFactor.getAsDouble();
   }
 }

@@ -153,7 +153,8 @@ public final class PeerSnapshots {
     var policy = context.settings().snapshots().policy();
     var mustFreeMemory = mustFreeMemory();
     var waits =
-        SnapshotPolicy.waitsForTimers(sinceSnapshot, applier.runtime().timers().bytes())
+        SnapshotPolicy.waitsForTimers(
+                sinceSnapshot, applier.runtime().timers().bytes(), this::intervalFactor)
             && !mustFreeMemory;
     if (mayTry && needsFormerRules()) {
       take();

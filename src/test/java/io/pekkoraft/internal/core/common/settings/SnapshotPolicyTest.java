@@ -50,9 +50,9 @@ class SnapshotPolicyTest {
   @DisplayName("with many timers, a snapshot waits until the entries have eight times their size")
   void manyTimers() {
     var entries = new AppliedEntries(100_000, 16 << 20);
-    assertThat(SnapshotPolicy.waitsForTimers(entries, 3 << 20)).isTrue();
-    assertThat(SnapshotPolicy.waitsForTimers(entries, 2 << 20)).isFalse();
-    assertThat(SnapshotPolicy.waitsForTimers(new AppliedEntries(1, 1), 1 << 20)).isFalse();
+    assertThat(SnapshotPolicy.waitsForTimers(entries, 3 << 20, () -> 1)).isTrue();
+    assertThat(SnapshotPolicy.waitsForTimers(entries, 2 << 20, () -> 1)).isFalse();
+    assertThat(SnapshotPolicy.waitsForTimers(new AppliedEntries(1, 1), 1 << 20, () -> 1)).isFalse();
   }
 
   @ParameterizedTest(name = "{0} entries with {1} MiB, room for {2} MiB: {3}")
@@ -108,5 +108,35 @@ class SnapshotPolicyTest {
     }
 
     assertThat(indexes).hasSizeGreaterThan(60).doesNotHaveDuplicates();
+  }
+
+  @Test
+  @DisplayName("with many timers, each voter waits for a different number of bytes")
+  void staggeredWithManyTimers() {
+    var entries = new AppliedEntries(100_000, 16 << 20);
+
+    assertThat(SnapshotPolicy.waitsForTimers(entries, 3 << 20, () -> 0.79)).isTrue();
+    assertThat(SnapshotPolicy.waitsForTimers(entries, 3 << 20, () -> 0.63)).isFalse();
+  }
+
+  @ParameterizedTest(name = "factor {0}: after {1} entries")
+  @DisplayName("with large commands, each voter waits for a different number of entries")
+  @CsvSource({"1, 1000", "0.75, 750", "0.625, 625"})
+  void staggeredWithLargeCommands(double factor, long entries) {
+    var defaults = new SnapshotPolicy(100_000, 32 << 20, 1000, 0);
+    var sizes = new Sizes(0, 1 << 30);
+    var due = new AppliedEntries(entries, entries * 100_000);
+    var oneLess = new AppliedEntries(entries - 1, (entries - 1) * 100_000);
+
+    assertThat(defaults.isDue(due, sizes, () -> factor, false)).isTrue();
+    assertThat(defaults.isDue(oneLess, sizes, () -> factor, false)).isFalse();
+  }
+
+  @Test
+  @DisplayName("a small log needs the whole minimum number of entries on each voter")
+  void minimumOfSmallLog() {
+    var applied = new AppliedEntries(9, 9999);
+
+    assertThat(POLICY.isDue(applied, new Sizes(0, 1 << 30), () -> 0.63, false)).isFalse();
   }
 }
