@@ -194,7 +194,7 @@ public final class ArchiveNode {
             archive,
             archiver,
             data.machines(),
-            settings.machineInterval(),
+            settings,
             environment,
             snapshots.schedule(),
             threads,

@@ -4,6 +4,8 @@ import com.fasterxml.jackson.annotation.JsonProperty;
 import io.pekkoraft.internal.core.common.util.Job;
 import io.pekkoraft.internal.core.common.util.Throttle;
 import java.time.Duration;
+import java.util.Collections;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
@@ -103,6 +105,11 @@ final class ArchiveScrub {
     this.damageCheck = damageCheck;
     this.settings = settings;
     this.throttle = throttle;
+  }
+
+  /** How often those objects are read that no older object can replace. */
+  static Duration shortPassInterval(ArchiveSettings settings) {
+    return Collections.min(List.of(SHORT_PASS_INTERVAL, settings.scrubInterval()));
   }
 
   /** Whether a pass takes longer than its interval. */

@@ -123,6 +123,16 @@ record ArchivedMachines(Archive archive) {
     return found.stream().findFirst();
   }
 
+  /** Whether a set is complete, and has an intact manifest. This does not read its snapshots. */
+  boolean isReadable(String folder) {
+    return open(folder).isPresent();
+  }
+
+  /** Whether a restore can take the snapshot of a group from this set. It reads that snapshot. */
+  boolean hasIntactSnapshot(String folder, String group) {
+    return open(folder).filter(set -> set.files().hasIntactSnapshotOf(group)).isPresent();
+  }
+
   /** Compares the files of all complete sets of a generation with their checksums. */
   void verify(Generation generation) {
     var referenced = new HashSet<String>();

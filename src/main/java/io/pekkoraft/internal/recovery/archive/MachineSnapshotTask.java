@@ -5,6 +5,7 @@ import io.pekkoraft.admin.backup.BackupException;
 import io.pekkoraft.internal.core.common.util.Job;
 import io.pekkoraft.internal.recovery.backup.BackupSource;
 import io.pekkoraft.internal.recovery.backup.MachineSnapshots;
+import io.pekkoraft.internal.recovery.backup.MachineSnapshots.LogEnd;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -19,6 +20,7 @@ import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.function.IntConsumer;
+import java.util.function.Predicate;
 
 /**
  * Adds a set to the {@link ArchivedMachines} when a machine group has changed, at most once per
@@ -26,15 +28,19 @@ import java.util.function.IntConsumer;
  * group. A failed upload is repeated in the next run. It is a job of its own, because a base backup
  * may take hours. A run fails as long as the archive lacks a current snapshot of a group.
  *
- * <p>A set has the snapshots of only those groups whose log has grown since their last upload. For
+ * <p>A set has the snapshots of only those groups that have changed since their last upload. For
  * each other group, it names the earlier set that has the snapshot. Otherwise the renewals of one
  * lock would make the archiver upload an idle machine of 300 MB every 5 minutes.
+ *
+ * <p>All later sets depend on that one file. So the job reads the snapshots of the unchanged groups
+ * once a day and for {@link #storeNow}, and uploads a group again if its file is damaged or lost.
  */
 final class MachineSnapshotTask implements Job {
   private final ArchivedMachines archived;
   private final Archiver archiver;
   private final MachineSnapshots snapshots;
   private final Duration interval;
+  private final Duration verificationInterval;
   private final Archiver.Environment environment;
   private final Schedule schedule;
   private final Executor threads;
@@ -49,6 +55,12 @@ final class MachineSnapshotTask implements Job {
   /** When the groups were last compared with that set. */
   private long checkedAtNanos;
 
+  /** When the snapshots of that set were last compared with their checksums. */
+  private long verifiedAtNanos;
+
+  /** Whether the current run does that. */
+  private boolean isVerifying;
+
   /** Present while the job compares the groups with that set, or stores the next one. */
   private Optional<CompletableFuture<StoredSet>> storing = Optional.empty();
 
@@ -59,6 +71,7 @@ final class MachineSnapshotTask implements Job {
   private final List<CompletableFuture<Optional<String>>> awaitingThisRun = new ArrayList<>();
 
   /**
+   * @param lastIndexes the last index in the snapshot of each group; empty if it is missing
    * @param snapshotFolders for each group that is not missing, the set that has its snapshot
    * @param problem why the set lacks a group
    */
@@ -69,6 +82,14 @@ final class MachineSnapshotTask implements Job {
       Optional<String> problem) {
     static final StoredSet NONE =
         new StoredSet(Optional.empty(), Collections.emptySortedMap(), Map.of(), Optional.empty());
+
+    /** Whether this set has a snapshot with the current state of a group. */
+    boolean covers(String group, Optional<LogEnd> current) {
+      var snapshot = lastIndexes.getOrDefault(group, Optional.empty());
+      return snapshot.isPresent()
+          && current.isPresent()
+          && current.get().isCoveredBy(snapshot.get());
+    }
   }
 
   /**
@@ -79,7 +100,7 @@ final class MachineSnapshotTask implements Job {
       Archive archive,
       Archiver archiver,
       MachineSnapshots snapshots,
-      Duration interval,
+      ArchiveSettings settings,
       Archiver.Environment environment,
       Schedule schedule,
       Executor threads,
@@ -87,7 +108,8 @@ final class MachineSnapshotTask implements Job {
     this.archived = new ArchivedMachines(archive);
     this.archiver = archiver;
     this.snapshots = snapshots;
-    this.interval = interval;
+    this.interval = settings.machineInterval();
+    this.verificationInterval = ArchiveScrub.shortPassInterval(settings);
     this.environment = environment;
     this.schedule = schedule;
     this.threads = threads;
@@ -123,27 +145,38 @@ final class MachineSnapshotTask implements Job {
       return endRunWithNewest();
     }
     var before = newest;
+    var sinceVerified = environment.nanoTime().getAsLong() - verifiedAtNanos;
+    var verifies =
+        before.folder().isEmpty()
+            || sinceVerified >= verificationInterval.toNanos()
+            || !awaitingThisRun.isEmpty();
+    isVerifying = verifies;
     storing =
-        Optional.of(CompletableFuture.supplyAsync(() -> storeIfChanged(own, before), threads));
+        Optional.of(
+            CompletableFuture.supplyAsync(() -> storeIfChanged(own, before, verifies), threads));
     return Next.when(storing.get());
   }
 
   /** Runs on another thread, and changes no field. */
-  private StoredSet storeIfChanged(Generation own, StoredSet before) {
-    var current = snapshots.lastIndexes();
-    if (current.equals(before.lastIndexes())) {
+  private StoredSet storeIfChanged(Generation own, StoredSet before, boolean verifies) {
+    var current = snapshots.logEnds();
+    var unchanged = new TreeMap<>(before.snapshotFolders());
+    unchanged
+        .keySet()
+        .removeIf(group -> !before.covers(group, current.getOrDefault(group, Optional.empty())));
+    if (verifies) {
+      unchanged.entrySet().removeIf(it -> !archived.hasIntactSnapshot(it.getValue(), it.getKey()));
+    }
+    Predicate<String> isStillMissing =
+        group -> current.get(group).isEmpty() && before.lastIndexes().get(group).isEmpty();
+    if (current.keySet().equals(before.lastIndexes().keySet())
+        && current.keySet().stream().allMatch(isStillMissing.or(unchanged::containsKey))
+        && (!verifies || before.folder().stream().allMatch(archived::isReadable))) {
       return before;
     }
-    var unchanged = new TreeMap<String, String>();
-    var changed = new ArrayList<String>();
-    for (var group : snapshots.groupsNow()) {
-      var folder = before.snapshotFolders().get(group);
-      if (folder != null && before.lastIndexes().get(group).equals(current.get(group))) {
-        unchanged.put(group, folder);
-      } else {
-        changed.add(group);
-      }
-    }
+    var groups = snapshots.groupsNow();
+    unchanged.keySet().retainAll(groups);
+    var changed = groups.stream().filter(group -> !unchanged.containsKey(group)).toList();
     try (var copies =
         snapshots.copy(
             changed, BackupSource.ARCHIVE_PATIENCE, () -> archiver.catalogIfWriting().isEmpty())) {
@@ -153,7 +186,7 @@ final class MachineSnapshotTask implements Job {
       var lastIndexes = copies.lastIndexes();
       var folders = new TreeMap<>(unchanged);
       lastIndexes.forEach((group, index) -> index.ifPresent(copied -> folders.put(group, folder)));
-      unchanged.keySet().forEach(group -> lastIndexes.put(group, current.get(group)));
+      unchanged.keySet().forEach(group -> lastIndexes.put(group, before.lastIndexes().get(group)));
       return new StoredSet(Optional.of(folder), lastIndexes, folders, copies.problem());
     }
   }
@@ -161,6 +194,9 @@ final class MachineSnapshotTask implements Job {
   private Next onStored(StoredSet set) {
     newest = set;
     checkedAtNanos = environment.nanoTime().getAsLong();
+    if (isVerifying) {
+      verifiedAtNanos = checkedAtNanos;
+    }
     return endRunWithNewest();
   }
 
@@ -181,8 +217,8 @@ final class MachineSnapshotTask implements Job {
   }
 
   /**
-   * Makes sure that the newest set has all commands that were committed before this call. Call it
-   * between two steps.
+   * Makes sure that the newest set is intact, and has all commands that were committed before this
+   * call. Call it between two steps.
    *
    * @return the folder of that set; empty if none was needed, because there is no machine group. It
    *     fails if the set lacks a group, or if this node is not the archiver

@@ -296,6 +296,12 @@ public final class BackupDirectory {
     read(file, BackupDirectory::nextChunk, chunks);
   }
 
+  /** Whether this backup itself has a snapshot of a machine group that matches its checksum. */
+  public boolean hasIntactSnapshotOf(String group) {
+    return manifest.machineGroups().stream()
+        .anyMatch(saved -> saved.name().equals(group) && isIntact(saved.file()));
+  }
+
   /** Whether a file matches its checksum. */
   boolean isIntact(String file) {
     try {

@@ -3,11 +3,13 @@ package io.pekkoraft.internal.recovery.backup;
 import io.pekkoraft.LogIndex;
 import io.pekkoraft.PeerId;
 import io.pekkoraft.admin.Problem;
+import io.pekkoraft.admin.RaftStatus;
 import io.pekkoraft.internal.cluster.placement.Placement;
 import io.pekkoraft.internal.core.common.files.DataDirectory;
 import io.pekkoraft.internal.core.common.util.Bytes;
 import io.pekkoraft.internal.core.common.util.Causes;
 import io.pekkoraft.internal.core.common.util.RaftDispatchers;
+import io.pekkoraft.internal.core.common.values.RaftStatusValue;
 import io.pekkoraft.internal.core.group.ConfirmedLeader;
 import io.pekkoraft.internal.core.group.LocalSnapshots;
 import io.pekkoraft.internal.core.raft.rules.snapshot.SnapshotException;
@@ -125,17 +127,37 @@ public final class MachineSnapshots {
     return placement.machines().serving();
   }
 
-  /** The last index of each of the {@link #groups}; empty for one without a leader. Blocks. */
-  public SortedMap<String, Optional<LogIndex>> lastIndexes() {
-    var indexes = new TreeMap<String, Optional<LogIndex>>();
+  /**
+   * How far the log of a group reaches.
+   *
+   * @param lastChanged no later entry changes what a restore takes from a snapshot
+   */
+  public record LogEnd(LogIndex lastChanged, LogIndex lastIndex) {
+    /** An entry that the leader has not applied yet may be a command. */
+    static LogEnd of(RaftStatus leader) {
+      var last = leader.lastIndex();
+      return leader instanceof RaftStatusValue status && status.lastApplied().equals(last)
+          ? new LogEnd(status.lastChanged(), last)
+          : new LogEnd(last, last);
+    }
+
+    /** Whether the snapshot that ends at this index restores the same state as a new one would. */
+    public boolean isCoveredBy(LogIndex snapshot) {
+      return snapshot.isAtLeast(lastChanged) && lastIndex.isAtLeast(snapshot);
+    }
+  }
+
+  /** The end of the log of each of the {@link #groups}; empty for one without a leader. Blocks. */
+  public SortedMap<String, Optional<LogEnd>> logEnds() {
+    var ends = new TreeMap<String, Optional<LogEnd>>();
     for (var group : groups()) {
       try {
-        indexes.put(group, Optional.of(ConfirmedLeader.of(system, group).lastIndex()));
+        ends.put(group, Optional.of(LogEnd.of(ConfirmedLeader.of(system, group))));
       } catch (SnapshotException noLeader) {
-        indexes.put(group, Optional.empty());
+        ends.put(group, Optional.empty());
       }
     }
-    return indexes;
+    return ends;
   }
 
   /** Like {@link #groups}, but asks the placement group if it has a quorum. Blocks. */

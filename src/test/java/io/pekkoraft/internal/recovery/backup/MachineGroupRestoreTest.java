@@ -23,12 +23,14 @@ import io.pekkoraft.admin.backup.RestoreTarget;
 import io.pekkoraft.cluster.javadsl.ClusterRaft;
 import io.pekkoraft.internal.core.common.util.FormatVersions;
 import io.pekkoraft.internal.core.common.util.Stages;
+import io.pekkoraft.internal.node.Node;
 import io.pekkoraft.internal.ops.adminapi.AdminJson;
 import io.pekkoraft.internal.recovery.objectstore.DirectoryStore;
 import io.pekkoraft.javadsl.RaftGroup;
 import io.pekkoraft.store.javadsl.Backups;
 import io.pekkoraft.store.javadsl.RaftStore;
 import io.pekkoraft.tool.cli.Shell;
+import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
@@ -315,5 +317,76 @@ class MachineGroupRestoreTest {
     start("restored", "");
     assertThat(await(init("idle").read(new Count()))).isEqualTo(2);
     assertThat(await(init("busy").read(new Count()))).isEqualTo(6);
+  }
+
+  /**
+   * Lets the archiver store a set that refers to the snapshot of an idle group, and damages all
+   * snapshots of that group.
+   *
+   * @return the number of the damaged files
+   */
+  private int damageIdleGroup(String scrubInterval) throws Exception {
+    var archive = directory.resolve("archive");
+    start(
+        "former",
+        """
+        pekko-raft.archive { location = "%s", interval = 100ms, machine-interval = 100ms }
+        pekko-raft.limits-for-tests.archive.scrub-interval = %s
+        """
+            .formatted(archive, scrubInterval));
+    var busy = init("busy");
+    awaitSetWith("idle", await(init("idle").propose(new Draw())));
+    awaitSetWith("busy", await(busy.propose(new Draw())));
+    awaitRestorable();
+    var snapshots = awaitValue(this::snapshotsOfIdleGroup, files -> !files.isEmpty());
+    for (var file : snapshots) {
+      var content = Files.readAllBytes(file);
+      content[content.length - 1] ^= 1;
+      Files.write(file, content);
+    }
+    return snapshots.size();
+  }
+
+  /** The snapshots in complete sets; none if a file was renamed during the search. */
+  private List<Path> snapshotsOfIdleGroup() {
+    try (var files = Files.walk(directory.resolve("archive"))) {
+      return files
+          .filter(it -> it.endsWith("idle.snapshot") && it.toString().contains("machines-"))
+          .filter(it -> Files.exists(it.resolveSibling(BackupDirectory.CHECKSUMS)))
+          .toList();
+    } catch (IOException | UncheckedIOException renamed) {
+      return List.of();
+    }
+  }
+
+  private void assertRestoresIdleGroup() throws Exception {
+    stop();
+    var archive = directory.resolve("archive").toString();
+    Backups.restoreArchive(archive, Optional.empty(), target("restored"), progress -> {});
+    start("restored", "");
+    assertThat(await(init("idle").read(new Count()))).isEqualTo(1);
+  }
+
+  @Test
+  @DisplayName("the archiver finds a damaged snapshot of an idle group, and uploads it again")
+  void damagedIdleGroup() throws Exception {
+    var damaged = damageIdleGroup("1s");
+
+    awaitUntil(() -> snapshotsOfIdleGroup().size() > damaged);
+
+    assertRestoresIdleGroup();
+  }
+
+  @Test
+  @DisplayName("the final set of a closed cluster does not refer to a damaged snapshot")
+  void damagedIdleGroupAtClose() throws Exception {
+    damageIdleGroup("7d");
+
+    await(Node.get(kit.system()).archive().orElseThrow().orderlyStop().close());
+
+    stop();
+    assertThat(snapshotsOfIdleGroup())
+        .anyMatch(file -> BackupDirectory.open(file.getParent()).hasIntactSnapshotOf("idle"));
+    assertRestoresIdleGroup();
   }
 }

@@ -39,7 +39,8 @@ public record RaftStatusValue(
     long snapshotBytes,
     int pendingTimers,
     int machineVersion,
-    int supportedMachineVersion)
+    int supportedMachineVersion,
+    LogIndex lastChanged)
     implements RaftStatus {
 
   public record FollowerValue(LogIndex matchIndex, LogIndex nextIndex, FollowerStatus.State state)
@@ -73,7 +74,8 @@ public record RaftStatusValue(
         0,
         0,
         1,
-        1);
+        1,
+        LogIndex.ZERO);
   }
 
   public RaftStatusValue withRole(Role role) {
@@ -154,5 +156,9 @@ public record RaftStatusValue(
 
   public RaftStatusValue withSnapshotProgress(double snapshotProgress) {
     return with(this, "snapshotProgress", snapshotProgress);
+  }
+
+  public RaftStatusValue withLastChanged(LogIndex lastChanged) {
+    return with(this, "lastChanged", lastChanged);
   }
 }

@@ -63,7 +63,8 @@ record PeerInspector(
         peer.snapshots().sizeInEffect(),
         peer.applier().runtime().timers().size(),
         peer.applier().runtime().version(),
-        peer.applier().supportedVersion());
+        peer.applier().supportedVersion(),
+        peer.applier().lastChanged());
   }
 
   /** A peer that waits for a snapshot can't help a quorum, however few entries it lacks. */

@@ -51,6 +51,7 @@ class RaftStatusValueTest {
                 .withIncomplete(true)
                 .withDiskFull(true)
                 .withSnapshotProgress(0.5)
+                .withLastChanged(LogIndex.of(9))
                 .withDataLoss(Optional.of("a snapshot")))
         .isEqualTo(
             new RaftStatusValue(
@@ -79,6 +80,7 @@ class RaftStatusValueTest {
                 0,
                 0,
                 1,
-                1));
+                1,
+                LogIndex.of(9)));
   }
 }

@@ -18,6 +18,7 @@ import io.pekkoraft.internal.core.common.util.LegacyRules;
 import io.pekkoraft.internal.core.raft.rules.log.LogEntry;
 import io.pekkoraft.internal.core.raft.rules.log.RaftLog;
 import io.pekkoraft.internal.core.raft.rules.session.SessionTable;
+import io.pekkoraft.internal.core.raft.rules.time.Timer;
 import io.pekkoraft.internal.core.raft.rules.time.TimerEntry;
 import java.util.List;
 import java.util.Objects;
@@ -43,6 +44,7 @@ public final class Applier<State> {
   private boolean isOutdated;
   private boolean needsDroppedVersion;
   private LogIndex rulesChangedAt = LogIndex.ZERO;
+  private LogIndex lastChanged = LogIndex.ZERO;
   private LogIndex lastApplied = LogIndex.ZERO;
   private Term lastAppliedTerm = Term.ZERO;
   private Optional<FailedEntry> failedEntry = Optional.empty();
@@ -154,6 +156,18 @@ public final class Applier<State> {
     return rulesChangedAt;
   }
 
+  /**
+   * An index after which no applied entry has changed what a restore takes from a snapshot: the
+   * state, the timers and the version. Sessions do not count, because a restore discards them.
+   *
+   * <p>While a timer with a delay is pending, each entry counts, because it shortens the rest of
+   * that delay. Otherwise a restore on day 29 would let a timer of 30 days wait another 30 days.
+   */
+  public LogIndex lastChanged() {
+    var isCountingDown = runtime.timers().first(Timer.Clock.ELAPSED).isPresent();
+    return isCountingDown ? lastApplied : lastChanged.max(rulesChangedAt);
+  }
+
   public SessionTable sessions() {
     return sessions.sessions();
   }
@@ -204,6 +218,7 @@ public final class Applier<State> {
     sessions.restore(SessionTable.decode(snapshot.sessions()));
     runtime = snapshot.runtime();
     lastApplied = snapshot.position().index();
+    lastChanged = lastApplied;
     lastAppliedTerm = snapshot.position().term();
     notifications.restore(runtime.lastPublished());
     failedEntry = Optional.empty();
@@ -313,6 +328,7 @@ public final class Applier<State> {
     if (timer == null) {
       return Outcome.NOTHING;
     }
+    lastChanged = index;
     runtime = runtime.withTimers(runtime.timers().without(timer.name()));
     return skipped ? skippedOutcome(index) : applyCommand(index, entry.term(), timer.command());
   }
@@ -331,6 +347,7 @@ public final class Applier<State> {
       throw new CannotApplyException(
           MachineVersion.droppedReason(runtime.version(), oldestVersion), null);
     }
+    lastChanged = index;
     var known = decoded.take(index);
     var command = known == null ? decode(payload) : known;
     ApplicationCode.Call<Effect<?, State>> handler =

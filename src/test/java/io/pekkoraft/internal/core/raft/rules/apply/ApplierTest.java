@@ -17,6 +17,7 @@ import io.pekkoraft.internal.core.raft.rules.log.LogEntry;
 import io.pekkoraft.internal.core.raft.rules.log.RaftLog;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.DisplayName;
@@ -228,5 +229,52 @@ class ApplierTest {
     assertThat(applied).containsExactly("1:a1@1 ");
     assertThat(applier.failedEntry().orElseThrow().reason()).contains("bad sector");
     assertThat(applier.failedEntry().orElseThrow().mayHaveChanged()).isTrue();
+  }
+
+  @Test
+  @DisplayName(
+      "commands and a loaded snapshot count as a change, but entries without an effect do not")
+  void lastChanged() {
+    var term = Term.of(1);
+    applyAll(log(4, command("a"), command("b"), LogEntry.noOp(term), LogEntry.clock(term)));
+
+    assertThat(applier.lastChanged()).isEqualTo(LogIndex.of(2));
+
+    applier.restore(applier.captureState(state -> state));
+
+    assertThat(applier.lastChanged()).isEqualTo(LogIndex.of(4));
+  }
+
+  @Test
+  @DisplayName("while a timer with a delay is pending, each entry counts as a change")
+  void lastChangedWithTimer() {
+    var withTimer =
+        new Applier<>(
+            new StateMachine<String>() {
+              @Override
+              public String emptyState() {
+                return "";
+              }
+
+              @Override
+              public CommandHandler<String> commandHandler() {
+                return (context, state, command) ->
+                    Effect().none().thenStartTimer("t", Duration.ofDays(30), command).thenReply("");
+              }
+
+              @Override
+              public QueryHandler<String> queryHandler() {
+                return (state, query) -> state;
+              }
+            },
+            new TextCodec());
+
+    withTimer.applyCommitted(
+        log(2, command("a"), LogEntry.clock(Term.of(1))),
+        done -> true,
+        (index, entry, outcome) -> {});
+
+    assertThat(withTimer.runtime().timers().size()).isEqualTo(1);
+    assertThat(withTimer.lastChanged()).isEqualTo(LogIndex.of(2));
   }
 }
