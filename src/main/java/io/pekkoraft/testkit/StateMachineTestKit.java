@@ -9,7 +9,6 @@ import io.pekkoraft.RaftException.CommandFailed;
 import io.pekkoraft.SnapshotFormat;
 import io.pekkoraft.StateMachine;
 import io.pekkoraft.Term;
-import io.pekkoraft.TimerChange;
 import io.pekkoraft.admin.LogPosition;
 import io.pekkoraft.internal.core.common.digest.RoundTrip;
 import io.pekkoraft.internal.core.common.digest.RoundTripException;
@@ -282,9 +281,11 @@ public final class StateMachineTestKit<State> {
   private void check(Effect<?, State> effect) {
     checkResult(effect.result(), lastCommand);
     effect.published().forEach(this::encodeChecked);
-    for (var change : effect.timers()) {
-      if (change instanceof TimerChange.Start start) {
-        encodeChecked(start.command());
+    for (var command : TimerCommands.of(effect)) {
+      encodeChecked(command);
+      var problem = TimerCommands.whyCopiesDiffer(command, serialization);
+      if (problem.isPresent()) {
+        throw new AssertionError(problem.get());
       }
     }
     effect.newState().ifPresent(state -> states.changed(state, format));

@@ -18,9 +18,11 @@ import io.pekkoraft.internal.core.raft.peer.PeerState;
 import io.pekkoraft.internal.core.raft.peer.StateFault;
 import io.pekkoraft.internal.core.raft.persistence.DiskState;
 import io.pekkoraft.internal.core.raft.persistence.PeerEventWriter;
+import io.pekkoraft.internal.core.raft.rules.apply.Applier;
 import io.pekkoraft.internal.core.raft.rules.apply.Applier.FailedEntry;
 import io.pekkoraft.internal.core.raft.rules.apply.CommandCodec.Encoded;
 import io.pekkoraft.internal.core.raft.rules.apply.MachineVersion;
+import io.pekkoraft.internal.core.raft.rules.apply.TimerChanges;
 import io.pekkoraft.internal.core.raft.rules.log.LogEntry;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
@@ -35,6 +37,7 @@ public final class CommandAdmission {
   private final PeerContext context;
   private final PeerState state;
   private final PeerEventWriter persistence;
+  private final Applier<?> applier;
   private final ApplyRetry applyRetry;
   private final PeerSnapshots snapshots;
   private final StateFault stateFault;
@@ -43,12 +46,14 @@ public final class CommandAdmission {
       PeerContext context,
       PeerState state,
       PeerEventWriter persistence,
+      Applier<?> applier,
       ApplyRetry applyRetry,
       PeerSnapshots snapshots,
       StateFault stateFault) {
     this.context = context;
     this.state = state;
     this.persistence = persistence;
+    this.applier = applier;
     this.applyRetry = applyRetry;
     this.snapshots = snapshots;
     this.stateFault = stateFault;
@@ -123,6 +128,27 @@ public final class CommandAdmission {
     }
   }
 
+  /**
+   * Limits the size of the pending timers, which every peer keeps in memory. The size depends on
+   * the serializers, so it must not decide the outcome of a command that is already in the log.
+   */
+  private void requireCapacityForTimers() {
+    var timers = applier.runtime().timers();
+    if (timers.bytes() > TimerChanges.MAX_TOTAL_BYTES) {
+      throw new Overloaded(
+          "The "
+              + timers.size()
+              + " pending timers of the group "
+              + state.group()
+              + " have "
+              + timers.bytes()
+              + " bytes; the limit is "
+              + TimerChanges.MAX_TOTAL_BYTES
+              + ". The group rejects all commands until enough timers have fired. Keep large data"
+              + " in the state instead of the commands of timers.");
+    }
+  }
+
   private void requireOpen() {
     var refusal = context.whyClosed();
     if (refusal.isPresent()) {
@@ -185,11 +211,13 @@ public final class CommandAdmission {
    *
    * @param command null for a session request without a command
    * @throws CommandRefused when the command cannot be serialized or is too large
+   * @throws Overloaded when the pending timers are too large for any further command
    */
   Encoded encode(@Nullable Command<?> command) {
     if (command == null) {
       return NO_COMMAND;
     }
+    requireCapacityForTimers();
     Encoded encoded;
     try {
       // A committed command that no peer can deserialize would stop all of them.

@@ -34,6 +34,7 @@ public record LeaderParts(
             context,
             state,
             peer.persistence(),
+            applier,
             peer.applyRetry(),
             peer.snapshots(),
             peer.stateFault());

@@ -17,12 +17,13 @@ import java.util.function.BooleanSupplier;
 /**
  * Carries out the starts and cancellations of an effect. All peers must refuse the same effects, so
  * the limits are constants instead of settings. The limits on bytes depend on the serializers, so
- * they apply only to the commands of release 0.3.0; see {@link EffectRefusal}.
+ * they apply only to the commands of release 0.3.0; see {@link EffectRefusal}. Since then, the
+ * leader rejects commands before it logs them while the timers exceed {@link #MAX_TOTAL_BYTES}.
  */
 public final class TimerChanges {
   static final int MAX_TIMERS = 1_000_000;
   static final int MAX_COMMAND_BYTES = 64 << 10;
-  static final long MAX_TOTAL_BYTES = 256 << 20;
+  public static final long MAX_TOTAL_BYTES = 256 << 20;
 
   private static final long NANOS_PER_MILLI = 1_000_000;
 
