@@ -33,10 +33,13 @@ public sealed interface TimerChange {
       requireNonNull(command, "command must not be null");
       requireValidName(name);
       if (delay.isNegative() && LegacyRules.areInEffect() || delay.compareTo(MAX_DELAY) > 0) {
+        // A handler may have stored the message of release 0.3.0 in its state.
+        var range = LegacyRules.areInEffect() ? "from 0 to" : "at most";
         throw new IllegalArgumentException(
             String.format(
                 Locale.ROOT,
-                "The delay of a timer must be at most %d days, but was %s.",
+                "The delay of a timer must be %s %d days, but was %s.",
+                range,
                 MAX_DELAY.toDays(),
                 delay));
       }

@@ -365,4 +365,17 @@ class TimerApplierTest {
     startAt("a", Instant.EPOCH);
     assertThat(timers()).extracting(Timer::clock).containsExactly(Timer.Clock.WALL);
   }
+
+  @Test
+  @DisplayName("in the entries of release 0.3.0, an invalid delay has the message of that release")
+  void legacyMessage() {
+    givenLegacyRules();
+
+    for (var delay : List.of(Duration.ofSeconds(-1), Duration.ofDays(36_501))) {
+      var outcome = run(effect -> effect.thenStartTimer("a", delay, new Text("ring")));
+
+      assertThat(outcome.failure().getCause())
+          .hasMessage("The delay of a timer must be from 0 to 36500 days, but was " + delay + ".");
+    }
+  }
 }
