@@ -222,7 +222,7 @@ final class ObservedStateMachine<S> extends StateMachine<ObservedStateMachine.Ob
 
   private void requireSerializableResult(Object request, Object result) {
     try {
-      codec.decode(codec.encodeResult(result, request.getClass()));
+      codec.decodeResult(codec.encodeResult(result, request.getClass()));
     } catch (ApplicationFailure e) {
       oracles.notSerializable(request, result, e);
     }

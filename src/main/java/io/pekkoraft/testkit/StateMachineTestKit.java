@@ -304,7 +304,7 @@ public final class StateMachineTestKit<State> {
     Bytes bytes = null;
     try {
       bytes = encoder.apply(value);
-      var read = codec.decode(bytes);
+      var read = codec.decodeResult(bytes); // It also reads all other values.
       if (bytes.size() > 0) {
         var id = PekkoCommandCodec.Parts.of(bytes).serializerId();
         RoundTrip.requireSame(serialization.serializerByIdentity().apply(id), value, read);

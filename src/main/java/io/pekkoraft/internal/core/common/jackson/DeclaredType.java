@@ -48,6 +48,10 @@ public final class DeclaredType {
         || ClassUtil.isJDKClass(type.getRawClass()) && !type.isJavaLangObject();
   }
 
+  public boolean hasRawClass(Class<?> rawClass) {
+    return type.hasRawClass(rawClass);
+  }
+
   /** Whether the type supplies the type arguments that the class of {@code value} lacks. */
   public boolean hasTypeArgumentsOf(Object value) {
     return type.hasGenericTypes()

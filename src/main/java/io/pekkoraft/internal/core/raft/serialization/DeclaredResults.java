@@ -47,6 +47,11 @@ final class DeclaredResults {
             && typeOf(request).hasTypeArgumentsOf(result);
   }
 
+  /** Whether a command or query declares exactly this class as its result. */
+  boolean declares(Class<?> request, Class<?> result) {
+    return typeOf(request).hasRawClass(result);
+  }
+
   static String manifestOf(Class<?> request) {
     return MANIFEST_PREFIX + request.getName();
   }

@@ -53,11 +53,18 @@ public final class Deserializer implements Extension {
     return KEY.apply(Adapter.toTyped(serialization.system()));
   }
 
+  /**
+   * Like {@link #read}, but also accepts a value of the type that a command or query declares as
+   * its result. Such a type needs no serializer binding, so no other payload may use it.
+   */
+  Object readResult(byte[] bytes, int serializerId, String manifest) {
+    return DeclaredResults.hasWritten(serializerId, manifest)
+        ? declaredResults.read(bytes, manifest)
+        : read(bytes, serializerId, manifest);
+  }
+
   /** Returns the value, or throws the exception of its serializer, even a checked one. */
   public Object read(byte[] bytes, int serializerId, String manifest) {
-    if (DeclaredResults.hasWritten(serializerId, manifest)) {
-      return declaredResults.read(bytes, manifest);
-    }
     var format = new Format(serializerId, manifest);
     var reader = readers.get(format);
     if (reader == null || JacksonSerializers.isCompressed(bytes)) {
@@ -91,7 +98,7 @@ public final class Deserializer implements Extension {
   void warnIfChanged(Object written, byte[] bytes, Serializer serializer, String manifest) {
     if (JacksonSerializers.mapperOf(serializer).isPresent()) {
       changedValues.sample(
-          serializer, written, () -> read(bytes, serializer.identifier(), manifest));
+          serializer, written, () -> readResult(bytes, serializer.identifier(), manifest));
     }
   }
 

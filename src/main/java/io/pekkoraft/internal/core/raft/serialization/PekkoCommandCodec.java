@@ -1,5 +1,6 @@
 package io.pekkoraft.internal.core.raft.serialization;
 
+import com.fasterxml.jackson.databind.util.ClassUtil;
 import io.pekkoraft.internal.core.common.pekko.CborValueSerializer;
 import io.pekkoraft.internal.core.common.util.ApplicationCode;
 import io.pekkoraft.internal.core.common.util.Bytes;
@@ -99,6 +100,23 @@ public final class PekkoCommandCodec implements CommandCodec {
         });
   }
 
+  /** Whether the value has one of the library's own types, whose serializers tests cover. */
+  public boolean isOwnType(Object value) {
+    return deserializer.declaredResults().serializer().hasBinding(value)
+        && serialization.findSerializerFor(value) instanceof ManifestSerializer;
+  }
+
+  /** Whether a result is an enum constant or a boxed primitive that can be serialized. */
+  public boolean isSerializableConstant(Object result, Class<?> request) {
+    var type = result instanceof Enum<?> it ? it.getDeclaringClass() : result.getClass();
+    if (!type.isEnum() && ClassUtil.primitiveType(type) == null) {
+      return false;
+    }
+    var results = deserializer.declaredResults();
+    return ApplicationCode.call(
+        () -> results.serializer().hasBinding(result) || results.declares(request, type));
+  }
+
   /** Serializers need the transport information to write and read an ActorRef. */
   private Encoded encode(Object value, boolean mustReadBack) {
     return ApplicationCode.call(
@@ -146,15 +164,22 @@ public final class PekkoCommandCodec implements CommandCodec {
 
   @Override
   public Object decode(Bytes payload) {
-    return ApplicationCode.call(() -> read(payload));
+    return ApplicationCode.call(() -> read(payload, /* isResult= */ false));
   }
 
-  private Object read(Bytes payload) {
+  @Override
+  public Object decodeResult(Bytes payload) {
+    return ApplicationCode.call(() -> read(payload, /* isResult= */ true));
+  }
+
+  private Object read(Bytes payload, boolean isResult) {
     if (payload.size() == 0) {
       return Done.done();
     }
     var parts = Parts.of(payload, manifests::decode);
-    return deserializer.read(parts.bytes(), parts.serializerId(), parts.manifest());
+    return isResult
+        ? deserializer.readResult(parts.bytes(), parts.serializerId(), parts.manifest())
+        : deserializer.read(parts.bytes(), parts.serializerId(), parts.manifest());
   }
 
   /**

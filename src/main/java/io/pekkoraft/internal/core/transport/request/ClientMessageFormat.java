@@ -105,13 +105,13 @@ public final class ClientMessageFormat {
   /** The result of a state machine. */
   record Result(
       @JsonSerialize(using = ClientMessageCbor.ApplicationObjectSerializer.class)
-          @JsonDeserialize(using = ClientMessageCbor.ApplicationObjectDeserializer.class)
+          @JsonDeserialize(using = ClientMessageCbor.ResultDeserializer.class)
           Object value) {}
 
   /** The result of a state machine, with its log index. */
   record ResultWithIndex(
       @JsonSerialize(using = ClientMessageCbor.ApplicationObjectSerializer.class)
-          @JsonDeserialize(using = ClientMessageCbor.ApplicationObjectDeserializer.class)
+          @JsonDeserialize(using = ClientMessageCbor.ResultDeserializer.class)
           Object value,
       LogIndex index) {}
 
@@ -415,6 +415,14 @@ public final class ClientMessageFormat {
         return (T)
             ((PekkoCommandCodec) context.getAttribute(CODEC))
                 .decode(Bytes.wrap(in.getBinaryValue()));
+      }
+    }
+
+    static final class ResultDeserializer extends JsonDeserializer<Object> {
+      @Override
+      public Object deserialize(JsonParser in, DeserializationContext context) throws IOException {
+        return ((PekkoCommandCodec) context.getAttribute(CODEC))
+            .decodeResult(Bytes.wrap(in.getBinaryValue()));
       }
     }
 

@@ -24,9 +24,13 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Otherwise a result without a serializer would pass all tests in one JVM, and would work in
  * production until another node becomes the leader. The caller's threads do this work, not the
- * peer's. A command needs no copy here, because the leader serializes it for the log.
+ * peer's. A command needs no copy here, because the leader serializes it for the log. Values that
+ * are known to arrive unchanged are not copied either, such as the results of the journal.
  */
 public final class LocalExchange {
+  /** A string up to this length is far below the smallest limit on messages between nodes. */
+  private static final int MAX_UNCHECKED_STRING_LENGTH = 1024;
+
   private final Serialization serialization;
   private final long maxBytes;
 
@@ -69,6 +73,9 @@ public final class LocalExchange {
   @SuppressWarnings("unchecked") // The copy has the class of the query.
   private <R> Query<R> copyOf(Query<R> query) {
     var codec = new PekkoCommandCodec(serialization);
+    if (codec.isOwnType(query)) {
+      return query;
+    }
     try {
       var bytes = codec.encode(query);
       if (bytes.size() > maxBytes) {
@@ -112,15 +119,19 @@ public final class LocalExchange {
     return result instanceof Done
         || result instanceof Long
         || result instanceof Integer
-        || result instanceof Boolean;
+        || result instanceof Boolean
+        || result instanceof String text && text.length() <= MAX_UNCHECKED_STRING_LENGTH;
   }
 
   private Object copyOfResult(Object result) {
     var codec = new PekkoCommandCodec(serialization);
+    if (codec.isOwnType(result) || codec.isSerializableConstant(result, requestType)) {
+      return result;
+    }
     var bytes = codec.encodeResult(result, requestType);
     if (bytes.size() > maxBytes) {
       throw NodeTransport.tooLarge(bytes.size(), maxBytes);
     }
-    return codec.decode(bytes);
+    return codec.decodeResult(bytes);
   }
 }

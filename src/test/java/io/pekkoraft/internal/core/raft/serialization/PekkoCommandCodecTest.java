@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.typesafe.config.ConfigFactory;
 import io.pekkoraft.CborSerializable;
+import io.pekkoraft.Command;
 import io.pekkoraft.internal.core.common.util.Bytes;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
@@ -141,5 +142,17 @@ class PekkoCommandCodecTest {
               LongStream.range(0, 100).forEach(number -> codec.encode(new Untyped(number)));
               return null;
             });
+  }
+
+  record GetUnbound() implements Command<UnboundCommand> {}
+
+  @Test
+  @DisplayName("a payload with the declared type of a result is accepted only as a result")
+  void declaredResult() {
+    var result = new UnboundCommand("a");
+    var payload = codec.encodeResult(result, GetUnbound.class);
+
+    assertThat(codec.decodeResult(payload)).isEqualTo(result);
+    assertThatThrownBy(() -> codec.decode(payload)).hasMessageContaining("result of");
   }
 }

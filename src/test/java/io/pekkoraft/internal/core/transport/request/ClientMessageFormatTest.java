@@ -31,12 +31,13 @@ import io.pekkoraft.internal.core.common.values.RaftStatusValue.FollowerValue;
 import io.pekkoraft.internal.core.raft.protocol.NotificationPage;
 import io.pekkoraft.internal.core.raft.protocol.OpenSubscription;
 import io.pekkoraft.internal.core.raft.rules.apply.Published;
-import io.pekkoraft.internal.core.raft.serialization.Deserializer;
+import io.pekkoraft.internal.core.raft.serialization.PekkoCommandCodec;
 import io.pekkoraft.protocol.ClientMessage;
 import io.pekkoraft.protocol.ClientMessage.Request;
 import io.pekkoraft.protocol.SerialNumber;
 import io.pekkoraft.protocol.SessionId;
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.Arrays;
@@ -109,12 +110,15 @@ class ClientMessageFormatTest {
   @Test
   @DisplayName("the manifest of a result can name only a command or a query")
   void manifestOfResult() {
-    var serialization = SerializationExtension.get(kit.system());
-    var emptyArray = new byte[] {(byte) 0x80};
+    var codec = new PekkoCommandCodec(SerializationExtension.get(kit.system()));
+    var emptyArray = (byte) 0x80;
 
     for (var name : List.of("java.lang.ProcessBuilder", "no.such.Class")) {
-      assertThatThrownBy(
-              () -> Deserializer.of(serialization).read(emptyArray, 47005, "result of " + name))
+      var manifest = ("result of " + name).getBytes(StandardCharsets.UTF_8);
+      var payload = ByteBuffer.allocate(Integer.BYTES + Short.BYTES + manifest.length + 1);
+      payload.putInt(47005).putShort((short) manifest.length).put(manifest).put(emptyArray);
+
+      assertThatThrownBy(() -> codec.decodeResult(Bytes.wrap(payload.array())))
           .hasMessageContaining(name + ", which is not a command or a query");
     }
   }

@@ -115,7 +115,7 @@ class GeneratedValuesTest {
     try {
       var codec = new PekkoCommandCodec(serialization);
       assertSame(command, codec.decode(codec.encode(command)));
-      assertSame(value, codec.decode(codec.encodeResult(value, command.getClass())));
+      assertSame(value, codec.decodeResult(codec.encodeResult(value, command.getClass())));
       checkNetwork(command, value);
       checkSnapshot((StateMachine<?>) parts.get(3), command);
       // A state class of the application needs the marker.

@@ -120,7 +120,7 @@ final class CachedReply {
    */
   private static Outcome decodeResult(Bytes result, CommandCodec codec) {
     try {
-      return new Outcome(codec.decode(result), null);
+      return new Outcome(codec.decodeResult(result), null);
     } catch (Exception e) {
       return new Outcome(
           null,

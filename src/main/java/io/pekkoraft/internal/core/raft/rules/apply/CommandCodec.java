@@ -28,6 +28,15 @@ public interface CommandCodec {
   Object decode(Bytes payload);
 
   /**
+   * Deserializes the output of {@link #encodeResult}, which {@link #decode} may reject.
+   *
+   * @throws ApplicationFailure when the bytes cannot be deserialized
+   */
+  default Object decodeResult(Bytes payload) {
+    return decode(payload);
+  }
+
+  /**
    * Serializes a value and checks that it can be deserialized. Use this method if the bytes may
    * become the only copy of the value.
    *
