@@ -260,6 +260,31 @@ class GroupDeletionTest {
     }
   }
 
+  @Test
+  @DisplayName("indexes keep rising if the first founder has a new disk after the deletion")
+  void firstFounderWithNewDisk() throws Exception {
+    var settings =
+        """
+        include "long-timeouts"
+        pekko-raft.data-dir = "%s"
+        """
+            .formatted(directory);
+    try (var nodes = new ConnectedNodes(settings, "p1", "p2", "p3")) {
+      var old = List.of(spawn(nodes, P1), spawn(nodes, P2), spawn(nodes, P3));
+      addOnes(old.get(0), 10);
+      var highest = await(old.get(0).readWithIndex(new Get())).index().value();
+      for (var group : old) {
+        await(group.delete());
+      }
+      Files.delete(directory.resolve("p1").resolve("g@deleted"));
+
+      var next = List.of(spawn(nodes, P1), spawn(nodes, P2), spawn(nodes, P3));
+
+      assertThat(await(next.get(0).readWithIndex(new Get())).index().value())
+          .isGreaterThan(highest);
+    }
+  }
+
   private RaftGroup spawn(ConnectedNodes nodes, PeerId id) {
     return RaftGroup.spawn(
         nodes.system(id.value()),

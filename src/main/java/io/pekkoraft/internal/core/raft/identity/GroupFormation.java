@@ -31,6 +31,7 @@ import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.stream.Stream;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.javadsl.TimerScheduler;
 
@@ -246,12 +247,24 @@ public final class GroupFormation {
     return join(new GroupJoined(newGroup, discoveredFounders()));
   }
 
-  /** A group that replaces a deleted one must not repeat its terms and indexes. */
+  /**
+   * A group that replaces a deleted one must not repeat its terms and indexes. This peer may have a
+   * new node or a new disk, so it also considers the deletions that the other founders report.
+   */
   private GroupId newGroupId() {
-    var deleted = network().highestNumberOfDeletedGroup();
+    var reported =
+        discoveryRequests.values().stream().map(DiscoverGroup::highestNumberOfDeletedGroup);
+    var deleted =
+        Stream.concat(Stream.of(highestNumberOfDeletedGroup()), reported)
+            .flatMap(Optional::stream)
+            .max(Long::compare);
     return deleted.isPresent()
-        ? NewStart.idAfter(deleted.getAsLong(), setup.environment().wallMillis().getAsLong())
+        ? NewStart.idAfter(deleted.get(), setup.environment().wallMillis().getAsLong())
         : GroupId.of(setup.environment().random().nextLong() | 1); // Odd, and never NONE.
+  }
+
+  private Optional<Long> highestNumberOfDeletedGroup() {
+    return network().highestNumberOfDeletedGroup().stream().boxed().findAny();
   }
 
   /** Returns the events that make this peer a member. They must be stored in one write. */
@@ -372,7 +385,12 @@ public final class GroupFormation {
     var receiverIncarnation =
         Optional.ofNullable(discoveryRequests.get(to)).map(DiscoverGroup::incarnation);
     var discoverGroup =
-        new DiscoverGroup(setup.id(), incarnation, discoveredFounders(), receiverIncarnation);
+        new DiscoverGroup(
+            setup.id(),
+            incarnation,
+            discoveredFounders(),
+            receiverIncarnation,
+            highestNumberOfDeletedGroup());
     network().send(to, new Envelope(GroupId.NONE, discoverGroup));
   }
 

@@ -65,12 +65,15 @@ public sealed interface PeerMessage extends RaftMessage {
    *     if the sender waits to be added to a group
    * @param receiverIncarnation the receiver's incarnation, if the sender has received a {@code
    *     DiscoverGroup} from it
+   * @param highestNumberOfDeletedGroup the highest term or index that the sender's node had of a
+   *     deleted group of this name; empty if no such group was deleted there
    */
   record DiscoverGroup(
       PeerId from,
       Incarnation incarnation,
       Configuration founders,
-      Optional<Incarnation> receiverIncarnation)
+      Optional<Incarnation> receiverIncarnation,
+      Optional<Long> highestNumberOfDeletedGroup)
       implements Formation {}
 
   /**

@@ -42,7 +42,7 @@ public final class RaftSerializer extends ManifestSerializer {
           Map.entry("event/log-truncated/1", PeerEvent.LogTruncated.class),
           Map.entry("event/compacted/1", PeerEvent.Compacted.class),
           Map.entry("event/completeness/1", PeerEvent.Completeness.class),
-          Map.entry("discover-group/1", PeerMessage.DiscoverGroup.class),
+          Map.entry("discover-group/2", PeerMessage.DiscoverGroup.class),
           Map.entry("group-discovered/1", PeerMessage.GroupDiscovered.class),
           Map.entry("other-group/1", PeerMessage.OtherGroup.class),
           Map.entry("incarnation-mismatch/1", PeerMessage.IncarnationMismatch.class),

@@ -79,7 +79,8 @@ class GroupFormationTest {
             from,
             incarnationOf(from),
             founders.withIncarnations(incarnations),
-            Optional.of(p1Incarnation)));
+            Optional.of(p1Incarnation),
+            Optional.empty()));
   }
 
   private static Envelope envelope(GroupId group, PeerMessage message) {
@@ -146,6 +147,33 @@ class GroupFormationTest {
         .containsExactly(NewStart.positionAt(LogIndex.of(id.value())));
   }
 
+  @Test
+  @DisplayName("a first founder with a new disk begins above the highest deletion of the others")
+  void deletionOnOtherFounders() {
+    var aheadOfTheClock = 8_000_000_000_000_000L;
+    var peer = newPeer(THREE_FOUNDERS);
+
+    peer.receives(reportAfterDeletion(P2, 6003), reportAfterDeletion(P3, aheadOfTheClock));
+
+    assertThat(peer.written())
+        .filteredOn(PeerEvent.NewStartDue.class::isInstance)
+        .extracting(event -> ((PeerEvent.NewStartDue) event).index().value())
+        .singleElement()
+        .matches(start -> start > aheadOfTheClock);
+  }
+
+  private static Envelope reportAfterDeletion(PeerId from, long highestNumber) {
+    var report = (DiscoverGroup) emptyDiskReport(from, THREE_FOUNDERS, P1_INCARNATION).message();
+    return envelope(
+        GroupId.NONE,
+        new DiscoverGroup(
+            from,
+            report.incarnation(),
+            report.founders(),
+            report.receiverIncarnation(),
+            Optional.of(highestNumber)));
+  }
+
   @Nested
   @DisplayName("if the founder with the lowest id does not found the group")
   class WithoutFirstFounder {
@@ -156,7 +184,12 @@ class GroupFormationTest {
     private final Envelope reportOfP2 =
         new Envelope(
             GroupId.NONE,
-            new DiscoverGroup(P2, incarnationOf(P2), knownFounders, Optional.of(P1_INCARNATION)));
+            new DiscoverGroup(
+                P2,
+                incarnationOf(P2),
+                knownFounders,
+                Optional.of(P1_INCARNATION),
+                Optional.empty()));
     private final PeerUnderTest peer = newPeer(founders);
 
     @Test
@@ -360,7 +393,8 @@ class GroupFormationTest {
     peer.receives(
         new Envelope(
             GroupId.NONE,
-            new DiscoverGroup(P2, incarnationOf(P2), before, Optional.of(P1_INCARNATION))),
+            new DiscoverGroup(
+                P2, incarnationOf(P2), before, Optional.of(P1_INCARNATION), Optional.empty())),
         emptyDiskReport(P3, THREE_FOUNDERS, P1_INCARNATION));
     assertThat(peer.role()).isEqualTo(Role.JOINING);
     peer.receives(emptyDiskReport(P2, THREE_FOUNDERS, P1_INCARNATION));
@@ -417,7 +451,10 @@ class GroupFormationTest {
     var peer = newPeer(Configuration.NONE);
     peer.sendsNothing();
     peer.receives(append(1, P2, at(term(0), index(0))));
-    peer.sends(P2, new DiscoverGroup(P1, P1_INCARNATION, Configuration.NONE, Optional.empty()));
+    peer.sends(
+        P2,
+        new DiscoverGroup(
+            P1, P1_INCARNATION, Configuration.NONE, Optional.empty(), Optional.empty()));
     peer.receives(new GroupDiscovered(P2, P1_INCARNATION, Configuration.NONE));
     assertThat(peer.status().groupId()).isEqualTo(GROUP);
     assertThat(peer.status().isMember()).isFalse();
@@ -442,7 +479,8 @@ class GroupFormationTest {
     peer.receives(
         envelope(
             GroupId.NONE,
-            new DiscoverGroup(P3, OTHER_INCARNATION, THREE_FOUNDERS, Optional.empty())));
+            new DiscoverGroup(
+                P3, OTHER_INCARNATION, THREE_FOUNDERS, Optional.empty(), Optional.empty())));
     peer.sends(P3, new IncarnationMismatch(P1, Term.ZERO, LogIndex.ZERO, OTHER_INCARNATION));
   }
 
@@ -454,7 +492,8 @@ class GroupFormationTest {
     peer.receives(
         envelope(
             GroupId.NONE,
-            new DiscoverGroup(P3, OTHER_INCARNATION, THREE_FOUNDERS, Optional.empty())));
+            new DiscoverGroup(
+                P3, OTHER_INCARNATION, THREE_FOUNDERS, Optional.empty(), Optional.empty())));
     peer.sends(P3, new IncarnationMismatch(P1, Term.of(1), LogIndex.ZERO, OTHER_INCARNATION));
   }
 
@@ -465,7 +504,8 @@ class GroupFormationTest {
     peer.receives(
         envelope(
             GroupId.NONE,
-            new DiscoverGroup(P3, OTHER_INCARNATION, Configuration.NONE, Optional.empty())));
+            new DiscoverGroup(
+                P3, OTHER_INCARNATION, Configuration.NONE, Optional.empty(), Optional.empty())));
     peer.sends(P3, new OtherGroup(P1));
   }
 

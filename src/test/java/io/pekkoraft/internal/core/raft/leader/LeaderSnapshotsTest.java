@@ -355,7 +355,11 @@ class LeaderSnapshotsTest {
 
       leader.receives(
           new DiscoverGroup(
-              P4, Incarnation.of(7), Configuration.NONE, Optional.of(incarnationOf(P1))));
+              P4,
+              Incarnation.of(7),
+              Configuration.NONE,
+              Optional.of(incarnationOf(P1)),
+              Optional.empty()));
       assertThat(leader.sentTo(P4, GroupDiscovered.class)).hasSize(1);
       assertThat(leader.status().followers().get(P4).matchIndex()).isEqualTo(LogIndex.ZERO);
     }

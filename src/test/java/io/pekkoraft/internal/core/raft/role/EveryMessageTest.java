@@ -74,7 +74,8 @@ class EveryMessageTest {
   private static List<RaftMessage> messages() {
     return List.of(
         new Envelope(GroupId.of(7), new PeerMessage.OtherGroup(P2)),
-        new PeerMessage.DiscoverGroup(P2, incarnationOf(P2), Configuration.NONE, Optional.empty()),
+        new PeerMessage.DiscoverGroup(
+            P2, incarnationOf(P2), Configuration.NONE, Optional.empty(), Optional.empty()),
         new PeerMessage.GroupDiscovered(P2, incarnationOf(P1), Configuration.NONE),
         new PeerMessage.OtherGroup(P2),
         new PeerMessage.IncarnationMismatch(P2, TERM, LogIndex.of(9), incarnationOf(P1)),

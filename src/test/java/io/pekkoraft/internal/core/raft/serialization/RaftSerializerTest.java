@@ -106,7 +106,11 @@ class RaftSerializerTest {
                 new SnapshotTransfer(TERM, 2), 3, 70_005, 70_000, SnapshotAck.Decision.ACCEPTED),
             INCARNATION),
         new PeerMessage.DiscoverGroup(
-            P1, INCARNATION, IDENTITY.initialConfiguration(), Optional.of(Incarnation.of(4))),
+            P1,
+            INCARNATION,
+            IDENTITY.initialConfiguration(),
+            Optional.of(Incarnation.of(4)),
+            Optional.of(70_002L)),
         new PeerMessage.GroupDiscovered(P1, INCARNATION, IDENTITY.initialConfiguration()),
         new PeerMessage.OtherGroup(P1),
         new PeerMessage.IncarnationMismatch(P1, TERM, LogIndex.of(70_002), INCARNATION),
