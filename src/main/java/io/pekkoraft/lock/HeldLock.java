@@ -65,7 +65,7 @@ public final class HeldLock {
    * should then stop its work. Unless its process was paused, it has about a tenth of the time to
    * live before the lock is granted again.
    *
-   * <p>Callbacks run on {@code pekko-raft.lock-loss-dispatcher}. They may block: that delays only
+   * <p>Callbacks run on {@code pekko-raft.lock-holder-dispatcher}. They may block: that delays only
    * the other callbacks of this lock.
    */
   public CompletionStage<LockException> lost() {

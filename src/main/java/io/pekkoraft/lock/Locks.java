@@ -115,7 +115,7 @@ public final class Locks {
     var uuid = new UUID(random.nextLong(), random.nextLong());
     var config = system.settings().config();
     var callbacks = dispatcher(system, "pekko-raft.client-dispatcher");
-    var losses = dispatcher(system, "pekko-raft.lock-loss-dispatcher");
+    var holders = dispatcher(system, "pekko-raft.lock-holder-dispatcher");
     var clientTimeout = config.getDuration("pekko-raft.client.timeout");
     var open = new OpenRequests(ConcurrentHashMap.newKeySet(), new CompletableFuture<>());
     var actorStopped = new CompletableFuture<Done>();
@@ -128,14 +128,13 @@ public final class Locks {
                 system.systemActorOf(RaftClient.create(group), "raft-locks-client-" + uuid, ACTORS),
                 sender ->
                     new Claimant.Environment(
-                        sender, group::nanoTime, callbacks, losses, clientTimeout),
+                        sender, group::nanoTime, callbacks, holders, clientTimeout),
                 () -> actorStopped.complete(Done.done())),
             "raft-locks-" + uuid,
             ACTORS);
     joinShutdown(system, actor, actorStopped);
     var drift = config.getDouble("pekko-raft.reads.max-clock-drift");
-    var jobs = system.dispatchers().lookup(DispatcherSelector.blocking());
-    return new Locks(group, actor, open, jobs, new TimeToLive(TimeToLive.DEFAULT, drift));
+    return new Locks(group, actor, open, holders, new TimeToLive(TimeToLive.DEFAULT, drift));
   }
 
   private static Executor dispatcher(ActorSystem<?> system, String id) {
@@ -193,8 +192,8 @@ public final class Locks {
 
   /**
    * Waits for a lock, runs a job while holding it, and releases it when the job has finished or
-   * failed. The job is called on Pekko's dispatcher for blocking work. It should pass {@link
-   * HeldLock#token} on, and stop when {@link HeldLock#lost} completes.
+   * failed. The job is called on {@code pekko-raft.lock-holder-dispatcher}, and may block. It
+   * should pass {@link HeldLock#token} on, and stop when {@link HeldLock#lost} completes.
    *
    * <p>A timeout or a cancellation does not stop a running job, so it does not release the lock:
    *

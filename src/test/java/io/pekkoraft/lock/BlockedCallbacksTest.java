@@ -21,6 +21,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Semaphore;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
 import org.apache.pekko.actor.testkit.typed.javadsl.ManualTime;
@@ -32,7 +33,7 @@ import org.junit.jupiter.api.Test;
 /** Real threads, which the application blocks, and a clock that only the test advances. */
 @Slow
 class BlockedCallbacksTest {
-  /** More than the threads of any dispatcher that runs the application's callbacks or jobs. */
+  /** More than the threads of the client dispatcher, and of Pekko's blocking dispatcher. */
   private static final int MANY = 100;
 
   private final ActorTestKit kit =
@@ -87,6 +88,35 @@ class BlockedCallbacksTest {
     passTimeUntil(() -> losses.size() == MANY);
 
     assertThat(losses).containsOnly(Reason.NOT_RENEWED);
+  }
+
+  @Test
+  @DisplayName("many jobs can block at once, and their nested jobs still run")
+  void nestedJobs() throws Exception {
+    var group = RaftGroup.spawn(kit.system(), "locks", PeerId.setOf("p1"), Locks::stateMachine);
+    var locks = Locks.start(kit.system(), group).withTimeToLive(TimeToLive.MAX);
+    var first = locks.acquire("first");
+    while (!first.isDone()) {
+      time.timePasses(Duration.ofMillis(100));
+    }
+    var started = new AtomicInteger();
+    var nested = new AtomicInteger();
+
+    for (var i = 0; i < MANY; i++) {
+      locks.withLock(
+          "outer-" + i,
+          outer -> {
+            started.incrementAndGet();
+            locks.withLock(
+                "inner-" + outer.token(),
+                inner -> CompletableFuture.completedFuture(nested.incrementAndGet()));
+            endOfTest.acquireUninterruptibly();
+            return CompletableFuture.completedFuture("done");
+          });
+    }
+
+    passTimeUntil(() -> nested.get() == MANY);
+    assertThat(started).hasValue(MANY);
   }
 
   private void recordAndBlock(List<Reason> losses, LockException loss) {
