@@ -3,6 +3,7 @@ package scheduler;
 import com.typesafe.config.ConfigFactory;
 import io.pekkoraft.cluster.javadsl.ClusterRaft;
 import io.pekkoraft.javadsl.RaftClient;
+import io.pekkoraft.lock.LockException;
 import io.pekkoraft.lock.Locks;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
@@ -23,25 +24,30 @@ public final class SchedulerNode {
     var locks = Locks.start(system, lockGroup);
 
     var jobs = ClusterRaft.get(system).init("jobs", Jobs::new);
-    jobs.spawnWhileLeader("reporter", term -> Reporter.create(term, jobs));
+    jobs.spawnWhileLeader("reporter", term -> Reporter.create(term, jobs, Reporter::log));
     new Worker(system, locks, RaftClient.start(jobs)).run();
-    announce(system, locks);
+    announce(locks, "node-" + system.settings().config().getString("NODE"));
   }
 
-  /** Holds a lock for as long as the node lives, so that the others can see whether it does. */
-  private static void announce(ActorSystem<?> system, Locks locks) {
-    var name = "node-" + system.settings().config().getString("NODE");
+  /**
+   * Holds a lock for as long as the node lives, so that the others can see whether it does. A
+   * shutdown reports the lock as lost. The job then ends, and withLock releases the lock.
+   */
+  static void announce(Locks locks, String name) {
     locks
-        .acquire(name)
-        .thenCompose(
+        .withLock(
+            name,
             lock -> {
               LOG.info("Holding {} with token {}.", name, lock.token());
               return lock.lost();
             })
-        .thenAccept(
-            loss -> {
-              LOG.warn(loss.getMessage());
-              announce(system, locks);
+        .whenComplete(
+            (loss, failure) -> {
+              var cause = failure == null ? loss : failure;
+              LOG.warn(cause.getMessage());
+              if (cause instanceof LockException e && e.reason() != LockException.Reason.CLOSED) {
+                announce(locks, name);
+              }
             });
   }
 }

@@ -3,17 +3,21 @@ package scheduler;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
+import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.typesafe.config.ConfigFactory;
 import io.pekkoraft.javadsl.RaftGroup;
+import io.pekkoraft.testkit.PeerProcess;
 import io.pekkoraft.testkit.Simulation;
 import io.pekkoraft.testkit.StateMachineTestKit;
+import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.stream.LongStream;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
 import org.junit.jupiter.api.AfterAll;
@@ -82,12 +86,7 @@ class JobsTest {
         .overSeeds(
             2,
             cluster -> {
-              cluster.runInEachProcess(
-                  process -> {
-                    var group =
-                        RaftGroup.of(process.system(), process.group(), Set.of(process.peer()));
-                    group.spawnWhileLeader("reporter", term -> Reporter.create(term, group));
-                  });
+              cluster.runInEachProcess(process -> startReporter(process, Reporter::log));
               cluster.replicate(SUBMIT, 3);
               while (cluster.time().toSeconds() < 60) {
                 var leader = cluster.awaitLeader();
@@ -110,5 +109,35 @@ class JobsTest {
               assertEquals(expected, ends);
               ends.forEach(end -> assertTrue(applied.contains(new Jobs.ConfirmReport(end))));
             });
+  }
+
+  @Test
+  void anotherNodeTakesOverIfTheLeaderCannotSendItsReports() {
+    Simulation.of(Jobs::new)
+        .overSeeds(
+            2,
+            cluster -> {
+              var broken = cluster.awaitLeader();
+              Reporter.Receiver unreachable =
+                  report -> CompletableFuture.failedStage(new IOException("no mail server"));
+              cluster.runInEachProcess(
+                  process ->
+                      startReporter(
+                          process, process.peer().equals(broken) ? unreachable : Reporter::log));
+              cluster.replicate(SUBMIT, 3);
+
+              cluster.await(
+                  "a report is confirmed",
+                  Duration.ofSeconds(30),
+                  () ->
+                      cluster.applied(broken).stream()
+                          .anyMatch(Jobs.ConfirmReport.class::isInstance));
+              assertNotEquals(broken, cluster.awaitLeader());
+            });
+  }
+
+  private static void startReporter(PeerProcess process, Reporter.Receiver receiver) {
+    var group = RaftGroup.of(process.system(), process.group(), Set.of(process.peer()));
+    group.spawnWhileLeader("reporter", term -> Reporter.create(term, group, receiver));
   }
 }
