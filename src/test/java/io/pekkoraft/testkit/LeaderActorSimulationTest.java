@@ -55,4 +55,10 @@ class LeaderActorSimulationTest {
   void failuresExpire() {
     overSeeds(LeaderActorStories::failuresExpire);
   }
+
+  @Test
+  @DisplayName("a node that has failed is tried again if the actor has worked elsewhere since")
+  void failsAfterSharedOutage() {
+    overSeeds(LeaderActorStories::failsAfterSharedOutage);
+  }
 }

@@ -15,6 +15,7 @@ import io.pekkoraft.admin.Problem;
 import io.pekkoraft.internal.cluster.placement.plan.LeaderPlanner;
 import io.pekkoraft.javadsl.RaftGroup;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
@@ -22,6 +23,7 @@ import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.atomic.AtomicBoolean;
+import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.Behavior;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
 
@@ -146,6 +148,14 @@ public final class LeaderActorStories {
    */
   private static SortedMap<Term, PeerId> registerExport(
       Cluster cluster, Set<PeerId> broken, Duration failsAfter) {
+    return registerExport(cluster, broken, failsAfter, new ArrayList<>());
+  }
+
+  /**
+   * @param working gets each actor that starts on another peer. It fails when it gets a message
+   */
+  private static SortedMap<Term, PeerId> registerExport(
+      Cluster cluster, Set<PeerId> broken, Duration failsAfter, List<ActorRef<String>> working) {
     var starts = new TreeMap<Term, PeerId>();
     cluster.runInEachProcess(
         process ->
@@ -156,9 +166,17 @@ public final class LeaderActorStories {
                       starts.put(term, process.peer());
                       return broken.contains(process.peer())
                           ? failing(failsAfter)
-                          : Behaviors.ignore();
+                          : working(working);
                     }));
     return starts;
+  }
+
+  private static Behavior<String> working(List<ActorRef<String>> actors) {
+    return Behaviors.setup(
+        context -> {
+          actors.add(context.getSelf());
+          return Behaviors.receiveMessage(message -> failing(Duration.ZERO));
+        });
   }
 
   private static Behavior<String> failing(Duration after) {
@@ -226,6 +244,48 @@ public final class LeaderActorStories {
               assertThat(cluster.peers())
                   .allMatch(peer -> actorProblems(cluster, peer).size() == 1);
               cluster.replicate(new Alarms.Cancel("none", 0), 3);
+            });
+  }
+
+  /**
+   * An outage marks two peers, and with every other seed also the third. The actor then works on
+   * the third for a while, until it fails everywhere again.
+   */
+  public static void failsAfterSharedOutage(long seed) {
+    Simulation.of(Alarms::new)
+        .seed(seed)
+        .run(
+            cluster -> {
+              var broken = new HashSet<>(cluster.peers());
+              var actors = new ArrayList<ActorRef<String>>();
+              var starts = registerExport(cluster, broken, Duration.ZERO, actors);
+              cluster.await(
+                  "two peers are marked",
+                  Duration.ofSeconds(30),
+                  () ->
+                      cluster.peers().stream()
+                              .filter(it -> !actorProblems(cluster, it).isEmpty())
+                              .count()
+                          == 2);
+              var third =
+                  cluster.peers().stream()
+                      .filter(it -> !starts.containsValue(it))
+                      .findAny()
+                      .orElseThrow();
+              cluster.runFor(Duration.ofSeconds(seed % 2 == 0 ? 10 : 0));
+              broken.remove(third);
+              cluster.runFor(Duration.ofSeconds(65));
+              var term = cluster.newestTerm();
+              assertThat(starts.get(term)).isEqualTo(third);
+
+              broken.add(third);
+              actors.get(actors.size() - 1).tell("fail");
+              cluster.runFor(Duration.ofSeconds(40));
+
+              assertThat(starts.tailMap(term).values())
+                  .as("leadership moves once, and then does not rotate")
+                  .hasSize(2)
+                  .doesNotHaveDuplicates();
             });
   }
 

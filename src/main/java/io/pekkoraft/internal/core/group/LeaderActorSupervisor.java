@@ -63,6 +63,10 @@ public final class LeaderActorSupervisor extends AbstractBehavior<Object> {
 
   private int consecutiveFailures;
   private long startedAtNanos;
+  private Term startedIn = Term.ZERO;
+
+  /** See {@link LeaderActorFailed#lastSuccess}. */
+  private Term lastSuccess = Term.ZERO;
 
   /**
    * What to run.
@@ -178,6 +182,7 @@ public final class LeaderActorSupervisor extends AbstractBehavior<Object> {
       child = Optional.of(spawned);
       isStartDue = false;
       startedAtNanos = nanoTime();
+      startedIn = term;
       if (!peersWithFailures.isEmpty()) {
         timers.startSingleTimer(Message.RECOVERED, RECOVERY_TIME);
       }
@@ -194,10 +199,14 @@ public final class LeaderActorSupervisor extends AbstractBehavior<Object> {
   private Behavior<Object> onChildTerminated(Terminated terminated) {
     child = Optional.empty();
     timers.cancel(Message.RECOVERED);
+    var hasCompleted = !(terminated instanceof ChildFailed) && !isStartDue;
+    if (hasCompleted || nanoTime() - startedAtNanos >= RECOVERY_TIME.toNanos()) {
+      lastSuccess = startedIn;
+    }
     if (terminated instanceof ChildFailed failed && !isStartDue) {
       reportFailure(current.orElseThrow(), failed.cause());
       restartAfterBackoff(failed.cause());
-    } else if (!isStartDue) {
+    } else if (hasCompleted) {
       onRecovered();
     }
     return startIfDue();
@@ -210,7 +219,9 @@ public final class LeaderActorSupervisor extends AbstractBehavior<Object> {
             ? failure.getCause()
             : failure;
     peersWithFailures.add(leadership.peer());
-    leadership.peer().tell(new LeaderActorFailed(spec.name(), leadership.term(), cause.toString()));
+    leadership
+        .peer()
+        .tell(new LeaderActorFailed(spec.name(), leadership.term(), cause.toString(), lastSuccess));
   }
 
   private Behavior<Object> onRecovered() {

@@ -236,8 +236,10 @@ public sealed interface PeerMessage extends RaftMessage {
   /**
    * Asks the leader to prefer other successors, because a leader's actor has kept failing on the
    * sender's node. The follower repeats the message while that is so.
+   *
+   * @param lastFailure the latest term in which such an actor has failed there
    */
-  record AvoidAsLeader(PeerId from, Term term) implements FromMember {}
+  record AvoidAsLeader(PeerId from, Term term, Term lastFailure) implements FromMember {}
 
   /**
    * Sends a chunk of a snapshot to a follower that needs entries which the leader has discarded

@@ -47,8 +47,14 @@ public sealed interface SelfMessage extends RaftMessage
   /** Asks for the peer's leadership. Only a leader that is ready replies. */
   record GetLeadership(ActorRef<Leadership> replyTo) implements SelfMessage {}
 
-  /** The leader's actor with this name has failed while it ran for the peer in this term. */
-  record LeaderActorFailed(String name, Term term, String reason) implements SelfMessage {}
+  /**
+   * The leader's actor with this name has failed while it ran for the peer in this term.
+   *
+   * @param lastSuccess the latest term in which the actor has run on this node for long enough, or
+   *     has completed its work; {@link Term#ZERO} if it never has
+   */
+  record LeaderActorFailed(String name, Term term, String reason, Term lastSuccess)
+      implements SelfMessage {}
 
   /**
    * The earlier failures of the leader's actor with this name no longer count: the actor has run

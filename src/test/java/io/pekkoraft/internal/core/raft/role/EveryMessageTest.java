@@ -119,7 +119,7 @@ class EveryMessageTest {
         new ClientMessage.CloseSession(
             SessionId.of(1), TestInbox.<StatusReply<SessionId>>create().getRef()),
         new ClientMessage.PrepareToStop(PeerId.setOf(), TestInbox.<Done>create().getRef()),
-        new PeerMessage.AvoidAsLeader(P2, TERM),
+        new PeerMessage.AvoidAsLeader(P2, TERM, TERM),
         new PeerMessage.DiskNearlyFull(P2, TERM),
         new PeerMessage.ReleaseLog(P2, TERM, LogIndex.of(1)),
         new SelfMessage.EntriesRead(1, LogPosition.ORIGIN, new EntryList()),
@@ -153,7 +153,7 @@ class EveryMessageTest {
         new SelfMessage.ContinueApplying(),
         new SelfMessage.RetryApply(),
         new SelfMessage.ExpirePolls(),
-        new SelfMessage.LeaderActorFailed("job", TERM, "on purpose"),
+        new SelfMessage.LeaderActorFailed("job", TERM, "on purpose", TERM),
         new SelfMessage.LeaderActorRecovered("job"),
         new SelfMessage.GetLeadership(TestInbox.<Leadership>create().getRef()),
         new ClientMessage.PollNotifications(

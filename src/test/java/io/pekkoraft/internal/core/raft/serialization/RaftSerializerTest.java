@@ -119,7 +119,7 @@ class RaftSerializerTest {
         new PeerMessage.RequestVote(P1, TERM, LAST, false),
         new PeerMessage.VoteReply(P1, TERM, false, INCARNATION),
         new PeerMessage.TimeoutNow(P1, TERM),
-        new PeerMessage.AvoidAsLeader(P1, TERM),
+        new PeerMessage.AvoidAsLeader(P1, TERM, Term.of(299)),
         new PeerMessage.DiskNearlyFull(P1, TERM),
         new PeerMessage.EntryMissing(P1, TERM, LAST.index(), INCARNATION),
         new PeerMessage.RepairRequest(P1, TERM, 300, INCARNATION),

@@ -1,6 +1,7 @@
 package io.pekkoraft.internal.core.raft.feature.leaderactor;
 
 import io.pekkoraft.PeerId;
+import io.pekkoraft.Term;
 import io.pekkoraft.admin.RaftEvent.LeadershipTransferStarted.Cause;
 import io.pekkoraft.internal.core.raft.leader.LeaderParts;
 import io.pekkoraft.internal.core.raft.peer.PeerFeature;
@@ -12,6 +13,10 @@ import java.util.TreeMap;
  * Transfers leadership if a leader's actor {@linkplain LeaderActorFailures keeps failing} on this
  * node. A follower that has reported such failures itself is not chosen. So if the actor fails on
  * every node, leadership stays with the last one, which goes on restarting the actor.
+ *
+ * <p>The exception is a follower whose failures are older than a successful run on this node. Their
+ * cause may have been an outage that affected all nodes and has ended. If the actor fails on that
+ * follower again, its failures are the newer ones, so leadership does not rotate.
  */
 public final class FailingActorTransfer implements PeerFeature {
   /** The request of a follower expires if it is not repeated for this many heartbeats. */
@@ -23,10 +28,16 @@ public final class FailingActorTransfer implements PeerFeature {
   private final LeaderActorFailures failures;
   private final LeaderParts leader;
 
-  /** The followers to avoid, each with the heartbeats until its request expires. */
-  private final SortedMap<PeerId, Integer> avoided = new TreeMap<>();
+  /** The request of each follower to avoid. */
+  private final SortedMap<PeerId, Request> avoided = new TreeMap<>();
 
   private int heartbeatsUntilTransfer;
+
+  private record Request(Term lastFailure, int heartbeatsLeft) {
+    Request afterHeartbeat() {
+      return new Request(lastFailure, heartbeatsLeft - 1);
+    }
+  }
 
   public FailingActorTransfer(LeaderActorFailures failures, LeaderParts leader) {
     this.failures = failures;
@@ -35,7 +46,10 @@ public final class FailingActorTransfer implements PeerFeature {
 
   @Override
   public void addHandlers(Handlers handlers) {
-    handlers.add(AvoidAsLeader.class, request -> avoided.put(request.from(), VALID_HEARTBEATS));
+    handlers.add(
+        AvoidAsLeader.class,
+        request ->
+            avoided.put(request.from(), new Request(request.lastFailure(), VALID_HEARTBEATS)));
   }
 
   @Override
@@ -45,8 +59,8 @@ public final class FailingActorTransfer implements PeerFeature {
 
   @Override
   public void onHeartbeat() {
-    avoided.replaceAll((follower, heartbeats) -> heartbeats - 1);
-    avoided.values().removeIf(heartbeats -> heartbeats == 0);
+    avoided.replaceAll((follower, request) -> request.afterHeartbeat());
+    avoided.values().removeIf(request -> request.heartbeatsLeft() == 0);
     heartbeatsUntilTransfer = Math.max(0, heartbeatsUntilTransfer - 1);
     if (heartbeatsUntilTransfer == 0 && failures.isFailingInThisTerm()) {
       var successor = leader.successors().best(this::canTakeOver);
@@ -59,7 +73,8 @@ public final class FailingActorTransfer implements PeerFeature {
   private boolean canTakeOver(PeerId follower) {
     var replicator = leader.replicator();
     var followers = replicator.followers();
-    return !avoidsAsLeader(follower)
+    return (!avoidsAsLeader(follower)
+            || failures.hasSucceededAfter(avoided.get(follower).lastFailure()))
         && followers.match(follower).isAtLeast(replicator.firstOwnIndex())
         && followers.recentlyHeard().contains(follower)
         && !followers.isPaused(follower)

@@ -12,9 +12,11 @@ import io.pekkoraft.internal.core.raft.protocol.PeerMessage.FromLeader;
 import io.pekkoraft.internal.core.raft.protocol.SelfMessage.LeaderActorFailed;
 import io.pekkoraft.internal.core.raft.protocol.SelfMessage.LeaderActorRecovered;
 import java.time.Duration;
+import java.util.Comparator;
 import java.util.List;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.stream.Stream;
 
 /**
  * Remembers which leader's actors keep failing on this peer's node, for example because the node
@@ -82,9 +84,21 @@ public final class LeaderActorFailures implements PeerFeature {
    * terms are not enough, because an operator may have corrected their cause.
    */
   boolean isFailingInThisTerm() {
-    return !byActor.isEmpty()
-        && byActor.values().stream()
-            .anyMatch(it -> keepsFailing(it) && it.last().term().equals(state.term()));
+    return !byActor.isEmpty() && failingInThisTerm().findAny().isPresent();
+  }
+
+  /** Whether each actor that is failing in this term has run successfully after the given term. */
+  boolean hasSucceededAfter(Term term) {
+    return failingInThisTerm().allMatch(failed -> failed.lastSuccess().isNewerThan(term));
+  }
+
+  private Stream<LeaderActorFailed> failingInThisTerm() {
+    return failing().filter(failed -> failed.term().equals(state.term()));
+  }
+
+  /** The last failure of each actor that keeps failing. */
+  private Stream<LeaderActorFailed> failing() {
+    return byActor.values().stream().filter(this::keepsFailing).map(Failures::last);
   }
 
   /**
@@ -100,10 +114,15 @@ public final class LeaderActorFailures implements PeerFeature {
     var isDue =
         !reportedIn.equals(state.term())
             || now - reportedAtNanos >= context.settings().heartbeatInterval().toNanos();
-    if (isDue && byActor.values().stream().anyMatch(this::keepsFailing)) {
+    if (!isDue) {
+      return;
+    }
+    var lastFailure = failing().map(LeaderActorFailed::term).max(Comparator.naturalOrder());
+    if (lastFailure.isPresent()) {
       reportedIn = state.term();
       reportedAtNanos = now;
-      outbox.sendNow(message.from(), new AvoidAsLeader(state.id(), state.term()));
+      outbox.sendNow(
+          message.from(), new AvoidAsLeader(state.id(), state.term(), lastFailure.get()));
     }
   }
 
