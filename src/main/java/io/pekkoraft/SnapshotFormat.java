@@ -2,6 +2,7 @@ package io.pekkoraft;
 
 import io.pekkoraft.internal.core.common.digest.RoundTrip;
 import io.pekkoraft.internal.core.common.digest.StateDigest;
+import io.pekkoraft.internal.core.common.pekko.CborValueSerializer;
 import io.pekkoraft.internal.core.common.util.PrintableText;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
@@ -104,7 +105,7 @@ public interface SnapshotFormat<State> {
 
       @Override
       public void verify(State written, InputStream in) throws IOException {
-        RoundTrip.requireSame(serialization.findSerializerFor(written), written, read(in));
+        RoundTrip.requireSameState(serialization.findSerializerFor(written), written, read(in));
       }
 
       @Override
@@ -118,7 +119,9 @@ public interface SnapshotFormat<State> {
         var data = new DataInputStream(in);
         var serializerId = data.readInt();
         var manifest = data.readUTF();
-        var result = serialization.deserialize(data.readAllBytes(), serializerId, manifest);
+        var result =
+            CborValueSerializer.of(serialization)
+                .deserialize(data.readAllBytes(), serializerId, manifest);
         if (result.isFailure()) {
           var reason = result.failed().get();
           throw new IOException(

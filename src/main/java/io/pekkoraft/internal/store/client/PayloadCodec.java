@@ -88,8 +88,7 @@ public final class PayloadCodec {
    * it does not. A row may have rounded times, because all readers get the same stored copy.
    */
   public Optional<String> differenceOfRow(Object row, Object readBack) {
-    return ReadBackComparison.differenceExceptInTimes(
-        serialization.findSerializerFor(row), row, readBack);
+    return ReadBackComparison.differenceOfRow(serialization.findSerializerFor(row), row, readBack);
   }
 
   /** Deserializes a value, or throws the exception of its serializer. */

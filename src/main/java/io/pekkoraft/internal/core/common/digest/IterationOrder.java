@@ -1,7 +1,11 @@
 package io.pekkoraft.internal.core.common.digest;
 
 import java.util.Collection;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
 import java.util.Map;
+import java.util.Queue;
 import java.util.Spliterator;
 import java.util.regex.Pattern;
 
@@ -50,6 +54,24 @@ final class IterationOrder {
    */
   static boolean isSpecified(Object container) {
     return !IS_UNSPECIFIED.get(container.getClass()) || declaresOrder(container);
+  }
+
+  /** Whether the container is an array, a list or a queue. */
+  static boolean isSequence(Object container) {
+    return container instanceof Object[]
+        || container instanceof List
+        || container instanceof Queue
+        || container instanceof scala.collection.Seq;
+  }
+
+  /** Whether the container is one of the sets and maps whose order version 0.3.0 checked. */
+  static boolean isLinkedOrSorted(Object container) {
+    return Shape.isSorted(container)
+        || container instanceof LinkedHashSet
+        || container instanceof LinkedHashMap
+        || container instanceof scala.collection.SeqMap
+        || container instanceof scala.collection.immutable.ListSet
+        || container instanceof scala.collection.mutable.LinkedHashSet;
   }
 
   private static boolean declaresOrder(Object container) {

@@ -5,12 +5,15 @@ import io.pekkoraft.internal.core.common.digest.Shape.Composite;
 import io.pekkoraft.internal.core.common.digest.Shape.Container;
 import io.pekkoraft.internal.core.common.digest.Shape.Opaque;
 import io.pekkoraft.internal.core.common.digest.Shape.Scalar;
+import io.pekkoraft.internal.core.common.pekko.CborValueSerializer;
 import io.pekkoraft.internal.core.common.pekko.JacksonSerializers;
 import java.lang.reflect.Modifier;
 import java.net.URL;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Date;
+import java.util.EnumMap;
+import java.util.EnumSet;
 import java.util.IdentityHashMap;
 import java.util.LinkedHashMap;
 import java.util.LinkedList;
@@ -71,11 +74,25 @@ public final class ReadBackComparison {
   /** The objects that may be part of a cycle, and whose comparison has begun. */
   private final Set<Object> visited = Collections.newSetFromMap(new IdentityHashMap<>());
 
-  private final boolean comparesTimes;
+  private final Purpose purpose;
 
-  private ReadBackComparison(SerializerProvider serializers, boolean comparesTimes) {
+  /** Whether the serializer is that of {@code CborSerializable}, and not one of the application. */
+  private final boolean isOfMarker;
+
+  /**
+   * What the copy is used for. A state or a row with the application's own binding is not rejected
+   * for a collection that version 0.3.0 accepted, because that would stop a working application.
+   */
+  private enum Purpose {
+    REPORT,
+    STATE,
+    ROW
+  }
+
+  private ReadBackComparison(SerializerProvider serializers, Purpose purpose, boolean isOfMarker) {
     this.serializers = serializers;
-    this.comparesTimes = comparesTimes;
+    this.purpose = purpose;
+    this.isOfMarker = isOfMarker;
   }
 
   /**
@@ -86,26 +103,39 @@ public final class ReadBackComparison {
    */
   public static Optional<String> difference(
       Serializer serializer, Object written, @Nullable Object read) {
-    return difference(serializer, written, read, true);
+    return difference(serializer, written, read, Purpose.REPORT);
+  }
+
+  /**
+   * Like {@link #difference(Serializer, Object, Object)}, but with the application's own binding,
+   * it compares the order only of the collections for which version 0.3.0 did.
+   */
+  static Optional<String> differenceOfState(
+      Serializer serializer, Object written, @Nullable Object read) {
+    return difference(serializer, written, read, Purpose.STATE);
   }
 
   /**
    * Like {@link #difference(Serializer, Object, Object)}, but accepts a time that the serializer
-   * has rounded or moved to another zone, as {@code @JsonFormat} does on request.
+   * has rounded or moved to another zone, as {@code @JsonFormat} does on request. With the
+   * application's own binding, it compares only the elements of sets and maps.
    */
-  public static Optional<String> differenceExceptInTimes(
+  public static Optional<String> differenceOfRow(
       Serializer serializer, Object written, @Nullable Object read) {
-    return difference(serializer, written, read, false);
+    return difference(serializer, written, read, Purpose.ROW);
   }
 
   private static Optional<String> difference(
-      Serializer serializer, Object written, @Nullable Object read, boolean comparesTimes) {
+      Serializer serializer, Object written, @Nullable Object read, Purpose purpose) {
     var jackson = JacksonSerializers.mapperOf(serializer);
     if (jackson.isEmpty()) {
       return Optional.empty();
     }
     var comparison =
-        new ReadBackComparison(jackson.get().getSerializerProviderInstance(), comparesTimes);
+        new ReadBackComparison(
+            jackson.get().getSerializerProviderInstance(),
+            purpose,
+            serializer instanceof CborValueSerializer);
     return at(typeOf(written), comparison.compare(written, read));
   }
 
@@ -113,9 +143,7 @@ public final class ReadBackComparison {
     if (written == null || read == null) {
       return written == read ? Optional.empty() : otherType(written, read);
     }
-    if (!comparesTimes
-        && (written.getClass().getPackageName().equals("java.time") || written instanceof Date)
-        && written.getClass() == read.getClass()) {
+    if (isIgnoredTime(written) && written.getClass() == read.getClass()) {
       return Optional.empty();
     }
     var shape = Shape.of(written, serializers);
@@ -127,9 +155,7 @@ public final class ReadBackComparison {
     var copy = Shape.of(read, serializers);
     if (shape instanceof Container container) {
       return copy instanceof Container other && container.family() == other.family()
-          ? lostBehavior(written, read)
-              .or(() -> compareElements(container, other))
-              .or(() -> lostOrder(written, container, read, other))
+          ? compareContainers(written, container, read, other)
           : otherType(written, read);
     }
     if (IS_SINGLETON.get(written.getClass()) && !written.equals(read)) {
@@ -150,6 +176,46 @@ public final class ReadBackComparison {
     return copy instanceof Scalar || copy instanceof Container
         ? otherType(written, read)
         : Optional.empty();
+  }
+
+  private boolean isIgnoredTime(Object value) {
+    return purpose == Purpose.ROW
+        && (value.getClass().getPackageName().equals("java.time") || value instanceof Date);
+  }
+
+  private Optional<String> compareContainers(
+      Object written, Container original, Object read, Container copy) {
+    if (isOfMarker || purpose == Purpose.REPORT) {
+      return lostBehavior(written, read)
+          .or(() -> compareElements(original, copy, original.isOrdered()))
+          .or(() -> lostOrder(written, original, read, copy))
+          .or(() -> lostEnumCollection(written, read));
+    }
+    var comparesOrder = original.isOrdered() && IterationOrder.isSequence(written);
+    if (purpose == Purpose.ROW) {
+      return compareElements(original, copy, comparesOrder);
+    }
+    return lostBehavior(written, read)
+        .or(
+            () ->
+                compareElements(
+                    original, copy, comparesOrder || IterationOrder.isLinkedOrSorted(written)));
+  }
+
+  /**
+   * A handler can tell these collections from others. For example, {@code EnumSet.copyOf} accepts
+   * an empty {@code EnumSet}, but throws for any other empty set, and so only on a restarted peer.
+   * A row may change in this way, because all its readers get the same stored copy.
+   */
+  private Optional<String> lostEnumCollection(Object written, Object read) {
+    if (!isOfMarker || purpose == Purpose.ROW) {
+      return Optional.empty();
+    }
+    return Stream.<Class<?>>of(EnumSet.class, EnumMap.class)
+        .filter(type -> type.isInstance(written) && !type.isInstance(read))
+        .map(Class::getSimpleName)
+        .map(name -> " changes from " + name + " to " + typeOf(read) + ", so declare it as " + name)
+        .findFirst();
   }
 
   private static Optional<String> compareWithEquals(Object written, Object read) {
@@ -212,14 +278,14 @@ public final class ReadBackComparison {
     return Optional.empty();
   }
 
-  private Optional<String> compareElements(Container written, Container read) {
+  private Optional<String> compareElements(Container written, Container read, boolean inOrder) {
     int size = written.elements().size();
     if (size != read.elements().size()) {
       return at(
           keysOf(written),
           Optional.of(" changes its size from " + size + " to " + read.elements().size()));
     }
-    return written.isOrdered() ? compareInOrder(written, read) : compareInAnyOrder(written, read);
+    return inOrder ? compareInOrder(written, read) : compareInAnyOrder(written, read);
   }
 
   private Optional<String> compareInOrder(Container written, Container read) {
@@ -296,6 +362,9 @@ public final class ReadBackComparison {
 
   /** Equal for values without a difference. It ignores the order of all containers. */
   private long hashOf(@Nullable Object value) {
+    if (value != null && isIgnoredTime(value)) {
+      return 0;
+    }
     var shape = value == null ? new Scalar() : Shape.of(value, serializers);
     var hash = 0L;
     if (shape instanceof Container container) {

@@ -8,13 +8,17 @@ import java.lang.reflect.Modifier;
 import java.lang.reflect.ParameterizedType;
 import java.lang.reflect.Type;
 import java.util.Collection;
+import java.util.Collections;
 import java.util.LinkedHashSet;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.WeakHashMap;
 import java.util.stream.Stream;
 import org.apache.pekko.serialization.Serializer;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Checks that a state or a value is the same after it has been serialized and deserialized.
@@ -36,6 +40,11 @@ public final class RoundTrip {
   /** The path to a cycle has as many steps as fitted on the stack. */
   private static final int MAX_PATH_STEPS = 12;
 
+  private static final Logger LOG = LoggerFactory.getLogger(RoundTrip.class);
+
+  private static final Set<Class<?>> WARNED_CLASSES =
+      Collections.synchronizedSet(Collections.newSetFromMap(new WeakHashMap<>()));
+
   private RoundTrip() {}
 
   /**
@@ -49,6 +58,28 @@ public final class RoundTrip {
     var difference = ReadBackComparison.difference(serializer, written, read);
     if (difference.isPresent()) {
       throw changed(written, difference.get());
+    }
+  }
+
+  /**
+   * Like {@link #requireSame}, for a state. If the application has bound it to Jackson itself, a
+   * collection that version 0.3.0 accepted causes only a warning, once for each class of states.
+   */
+  public static void requireSameState(Serializer serializer, Object written, @Nullable Object read)
+      throws RoundTripException {
+    var difference = ReadBackComparison.difference(serializer, written, read);
+    if (difference.isEmpty()) {
+      return;
+    }
+    var rejected = ReadBackComparison.differenceOfState(serializer, written, read);
+    if (rejected.isPresent()) {
+      throw changed(written, rejected.get());
+    }
+    if (WARNED_CLASSES.add(written.getClass())) {
+      LOG.warn(
+          "Replicas can differ after a restart if a handler depends on the order of a collection."
+              + " {}",
+          changed(written, difference.get()).getMessage());
     }
   }
 

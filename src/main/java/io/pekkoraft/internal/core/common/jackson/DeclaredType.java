@@ -52,10 +52,28 @@ public final class DeclaredType {
     return type.hasRawClass(rawClass);
   }
 
-  /** Whether the type supplies the type arguments that the class of {@code value} lacks. */
-  public boolean hasTypeArgumentsOf(Object value) {
-    return type.hasGenericTypes()
-        && (type.hasRawClass(value.getClass()) || SealedTypeNames.isSealed(type.getRawClass()));
+  /** The value inside any number of {@code Optional}s and {@code Some}s, or the value itself. */
+  public static Object contentOf(Object value) {
+    if (value instanceof Optional<?> optional && optional.isPresent()) {
+      return contentOf(optional.get());
+    }
+    return value instanceof scala.Some<?> some && some.value() != null
+        ? contentOf(some.value())
+        : value;
+  }
+
+  /**
+   * Whether the type supplies the type arguments that the class of {@code content} lacks.
+   *
+   * @param content the result of {@link #contentOf}
+   */
+  public boolean hasTypeArgumentsOf(Object content) {
+    var inner = type;
+    while (inner.hasRawClass(Optional.class) || inner.isTypeOrSubTypeOf(scala.Option.class)) {
+      inner = inner.containedTypeOrUnknown(0);
+    }
+    return inner.hasGenericTypes()
+        && (inner.hasRawClass(content.getClass()) || SealedTypeNames.isSealed(inner.getRawClass()));
   }
 
   /**

@@ -69,6 +69,25 @@ public final class PlainValuesModule extends SimpleModule {
     return mapper.copy().registerModule(new PlainValuesModule(new ApplicationMapper(mapper)));
   }
 
+  /**
+   * Returns a copy of the application's mapper that also reads PCollections. It has none of the
+   * other rules, so it reads all other data exactly as the original does.
+   */
+  public static ObjectMapper onlyPCollectionsAddedToCopyOf(ObjectMapper mapper) {
+    var application = new ApplicationMapper(mapper);
+    return mapper
+        .copy()
+        .registerModule(
+            new SimpleModule(PlainValuesModule.class.getName()) {
+              @Override
+              public void setupModule(SetupContext context) {
+                if (HAS_PCOLLECTIONS) {
+                  PersistentCollections.addTo(context, application);
+                }
+              }
+            });
+  }
+
   private static boolean isPresent(String className) {
     try {
       Class.forName(className, false, PlainValuesModule.class.getClassLoader());

@@ -15,10 +15,13 @@ import java.util.WeakHashMap;
 import org.apache.pekko.actor.ExtendedActorSystem;
 import org.apache.pekko.serialization.DisabledJavaSerializer;
 import org.apache.pekko.serialization.Serialization;
+import org.apache.pekko.serialization.Serialization$;
 import org.apache.pekko.serialization.SerializationExtension;
 import org.apache.pekko.serialization.Serializer;
 import org.apache.pekko.serialization.jackson.JacksonObjectMapperProvider;
 import org.apache.pekko.serialization.jackson.JacksonSerializer;
+import org.jspecify.annotations.Nullable;
+import scala.util.Try;
 
 /**
  * The serializer of {@code CborSerializable}: Pekko's {@code jackson-cbor} with {@link
@@ -53,6 +56,9 @@ public final class CborValueSerializer extends JacksonSerializer {
         }
       };
 
+  /** Created when it is first needed; see {@link #readerOfOldData}. */
+  private volatile @Nullable JacksonSerializer readerOfOldData;
+
   public CborValueSerializer(ExtendedActorSystem system) {
     super(system, JACKSON_CBOR, mapperOf(system));
   }
@@ -62,11 +68,14 @@ public final class CborValueSerializer extends JacksonSerializer {
   }
 
   private static ObjectMapper mapperOf(ExtendedActorSystem system) {
-    var original =
-        JacksonObjectMapperProvider.get(system)
-            .getOrCreate(JACKSON_CBOR, Optional.of(new CBORFactory()));
     return COPIES.computeIfAbsent(
-        original, it -> keepingTimeZones(PlainValuesModule.addedToCopyOf(it), system));
+        originalMapperOf(system),
+        it -> keepingTimeZones(PlainValuesModule.addedToCopyOf(it), system));
+  }
+
+  private static ObjectMapper originalMapperOf(ExtendedActorSystem system) {
+    return JacksonObjectMapperProvider.get(system)
+        .getOrCreate(JACKSON_CBOR, Optional.of(new CBORFactory()));
   }
 
   /** By default, Jackson reads a {@code ZonedDateTime} or {@code OffsetDateTime} back in UTC. */
@@ -92,6 +101,57 @@ public final class CborValueSerializer extends JacksonSerializer {
   /** Pekko's {@code jackson-cbor}, to which version 0.3.0 bound the marker. */
   public Serializer predecessor(Serialization serialization) {
     return serialization.serializerByIdentity().apply(super.identifier());
+  }
+
+  /**
+   * Like {@code Serialization.deserialize}, but also reads what version 0.3.0 wrote for a class
+   * with the marker after a field of that class has changed to one of PCollections.
+   *
+   * <p>The class is known only after the data is read, because a migration may rename it.
+   */
+  public Try<Object> deserialize(byte[] bytes, int serializerId, String manifest) {
+    var result = extension().deserialize(bytes, serializerId, manifest);
+    if (result.isSuccess() || serializerId != super.identifier()) {
+      return result;
+    }
+    Try<Object> second =
+        Try.apply(
+            () ->
+                Serialization$.MODULE$.withTransportInformation(
+                    system(), () -> readerOfOldData().fromBinary(bytes, manifest)));
+    if (second.isFailure()) {
+      result.failed().get().addSuppressed(second.failed().get());
+      return result;
+    }
+    return hasMarker(second.get()) ? second : result;
+  }
+
+  /** The serializer whose mapper reads other data of the class that {@link #deserialize} read. */
+  public Serializer readerOf(int serializerId, Object value) {
+    return serializerId == super.identifier() && hasMarker(value)
+        ? readerOfOldData()
+        : extension().serializerByIdentity().apply(serializerId);
+  }
+
+  private boolean hasMarker(@Nullable Object value) {
+    return value != null
+        && bindings.get(value.getClass())
+        && extension().findSerializerFor(value) == this;
+  }
+
+  private Serialization extension() {
+    return SerializationExtension.get(system());
+  }
+
+  /** {@code jackson-cbor} with readers for PCollections. Two threads may each create one. */
+  private JacksonSerializer readerOfOldData() {
+    var reader = readerOfOldData;
+    if (reader == null) {
+      var mapper = PlainValuesModule.onlyPCollectionsAddedToCopyOf(originalMapperOf(system()));
+      reader = new JacksonSerializer(system(), JACKSON_CBOR, mapper) {};
+      readerOfOldData = reader;
+    }
+    return reader;
   }
 
   /** An enum constant with a body has an anonymous class, which Jackson can't read. */

@@ -36,15 +36,17 @@ final class DeclaredResults {
 
   /**
    * Whether a result must be written by this class. That is the case if the result has no
-   * serializer, or if it is generic, like a {@code Page<Job>} with the marker.
+   * serializer, or if it is generic, like a {@code Page<Job>} with the marker, also inside an
+   * {@code Optional}.
    *
    * @param request the class of the command or query
    */
   boolean isNeededFor(Object result, Class<?> request) {
+    var content = DeclaredType.contentOf(result);
     return !serializer.hasBinding(result)
-        || result.getClass().getTypeParameters().length > 0
-            && serialization.findSerializerFor(result) == serializer
-            && typeOf(request).hasTypeArgumentsOf(result);
+        || content.getClass().getTypeParameters().length > 0
+            && serialization.findSerializerFor(content) == serializer
+            && typeOf(request).hasTypeArgumentsOf(content);
   }
 
   /** Whether a command or query declares exactly this class as its result. */

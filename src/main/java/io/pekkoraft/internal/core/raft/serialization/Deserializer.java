@@ -2,6 +2,7 @@ package io.pekkoraft.internal.core.raft.serialization;
 
 import com.fasterxml.jackson.databind.ObjectReader;
 import io.pekkoraft.internal.core.common.digest.RoundTripException;
+import io.pekkoraft.internal.core.common.pekko.CborValueSerializer;
 import io.pekkoraft.internal.core.common.pekko.JacksonSerializers;
 import io.pekkoraft.internal.core.common.util.ExtensionKey;
 import java.io.IOException;
@@ -32,6 +33,7 @@ public final class Deserializer implements Extension {
   private static final ExtensionKey<Deserializer> KEY = new ExtensionKey<>(Deserializer::new);
 
   private final Serialization serialization;
+  private final CborValueSerializer valueSerializer;
   private final DeclaredResults declaredResults;
   private final ChangedValueWarning changedValues = new ChangedValueWarning();
 
@@ -42,6 +44,7 @@ public final class Deserializer implements Extension {
 
   private Deserializer(ActorSystem<?> system) {
     this.serialization = SerializationExtension.get(system);
+    this.valueSerializer = CborValueSerializer.of(serialization);
     this.declaredResults = new DeclaredResults(serialization);
   }
 
@@ -86,6 +89,14 @@ public final class Deserializer implements Extension {
         : read(bytes, serializer.identifier(), manifest);
   }
 
+  /** Like {@link #requireReadable}, but fails for all that version 0.3.0 could not read. */
+  @Nullable Object requireReadableInRelease030(
+      byte[] bytes, Serializer serializer, String manifest) {
+    return serializer instanceof ManifestSerializer
+        ? null
+        : serialization.deserialize(bytes, serializer.identifier(), manifest).get();
+  }
+
   /**
    * Compares every value that this actor system encodes with its copy, and passes each change to
    * {@code listener}. The simulator uses this to fail a run, where a real node logs a warning.
@@ -111,9 +122,9 @@ public final class Deserializer implements Extension {
   }
 
   private Object readWithPekko(byte[] bytes, Format format) {
-    var value = serialization.deserialize(bytes, format.serializerId(), format.manifest()).get();
+    var value = valueSerializer.deserialize(bytes, format.serializerId(), format.manifest()).get();
     if (value != null && namesClassOf(value, format.manifest()) && !readers.containsKey(format)) {
-      var serializer = serialization.serializerByIdentity().apply(format.serializerId());
+      var serializer = valueSerializer.readerOf(format.serializerId(), value);
       JacksonSerializers.mapperOf(serializer)
           // A manifest of another version than the current one needs a migration.
           .filter(mapper -> Serializers.manifestFor(serializer, value).equals(format.manifest()))

@@ -146,8 +146,13 @@ public final class PekkoCommandCodec implements CommandCodec {
               + ".");
     }
     var bytes = serializer.toBinary(value);
-    var readBack =
-        mustReadBack ? deserializer.requireReadable(bytes, serializer, manifestText) : null;
+    Object readBack = null;
+    if (mustReadBack) {
+      readBack =
+          isRelease030
+              ? deserializer.requireReadableInRelease030(bytes, serializer, manifestText)
+              : deserializer.requireReadable(bytes, serializer, manifestText);
+    }
     deserializer.warnIfChanged(value, bytes, serializer, manifestText);
     return new Encoded(payloadOf(serializer, manifest, bytes), readBack);
   }

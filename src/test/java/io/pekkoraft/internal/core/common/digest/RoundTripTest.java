@@ -3,12 +3,14 @@ package io.pekkoraft.internal.core.common.digest;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import com.typesafe.config.ConfigFactory;
 import io.pekkoraft.CborSerializable;
 import io.pekkoraft.SnapshotFormat;
 import io.pekkoraft.internal.core.raft.persistence.TrialSnapshot;
 import java.time.DayOfWeek;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.EnumMap;
 import java.util.EnumSet;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -45,7 +47,12 @@ class RoundTripTest {
       NAMES.stream().collect(Collectors.toMap(Function.identity(), Function.identity()));
 
   @AutoClose("shutdownTestKit")
-  private final ActorTestKit kit = ActorTestKit.create();
+  private final ActorTestKit kit =
+      ActorTestKit.create(
+          ConfigFactory.parseString(
+              "pekko.actor.serialization-bindings.\""
+                  + OwnHolder.class.getName()
+                  + "\" = jackson-cbor"));
 
   private final Serialization serialization = SerializationExtension.get(kit.system());
 
@@ -180,6 +187,56 @@ class RoundTripTest {
     var sorted = new TreeMap<>(BY_NAME);
     assertThat(difference(sorted, new LinkedHashMap<>(sorted))).isEmpty();
     assertThat(difference(Collections.singleton("a"), new HashSet<>(Set.of("a")))).isEmpty();
+  }
+
+  record Shifts(Set<DayOfWeek> days, Map<DayOfWeek, String> names) implements CborSerializable {}
+
+  record ExactShifts(EnumSet<DayOfWeek> days, EnumMap<DayOfWeek, String> names)
+      implements CborSerializable {}
+
+  @Test
+  @DisplayName("an EnumSet or an EnumMap in a state must be declared as such, even if it is empty")
+  void enumCollections() throws Exception {
+    var days = EnumSet.noneOf(DayOfWeek.class);
+    var names = new EnumMap<DayOfWeek, String>(DayOfWeek.class);
+    assertThatThrownBy(() -> roundTrip(new Shifts(days, Map.of())))
+        .hasMessageContaining(
+            "Shifts.days changes from EnumSet to LinkedHashSet, so declare it as EnumSet");
+    assertThatThrownBy(() -> roundTrip(new Shifts(Set.of(), names)))
+        .hasMessageContaining(
+            "Shifts.names changes from EnumMap to LinkedHashMap, so declare it as EnumMap");
+    assertThat(differenceOfRow(new Shifts(days, names))).isEmpty();
+
+    assertThat(roundTrip(new ExactShifts(days, names))).isPresent();
+    names.put(DayOfWeek.FRIDAY, "zoe");
+    assertThat(roundTrip(new ExactShifts(EnumSet.allOf(DayOfWeek.class), names))).isPresent();
+  }
+
+  record OwnHolder(Set<DayOfWeek> days, Set<String> names, Object content) {}
+
+  @Test
+  @DisplayName("with the application's own binding, the collections that 0.3.0 accepted still pass")
+  void ownBinding() throws Exception {
+    var days = EnumSet.allOf(DayOfWeek.class);
+    var linked = new LinkedHashSet<>(NAMES);
+    var accepted = new OwnHolder(days, Collections.unmodifiableSet(linked), null);
+    assertThat(roundTrip(accepted)).isPresent();
+    assertThat(differenceOfRow(accepted)).isEmpty();
+    assertThat(roundTrip(new OwnHolder(days, new LinkedHashSet<>(List.of("a", "b")), null)))
+        .isPresent();
+
+    // Version 0.3.0 rejected this order in a state, but did not compare rows.
+    var reordered = new OwnHolder(days, linked, null);
+    assertThatThrownBy(() -> roundTrip(reordered))
+        .hasMessageContaining("OwnHolder.names changes its order");
+    assertThat(differenceOfRow(reordered)).isEmpty();
+    assertThat(differenceOfRow(new OwnHolder(days, linked, 5L)))
+        .contains("OwnHolder.content changes from Long to Integer");
+  }
+
+  private Optional<String> differenceOfRow(Object row) {
+    var copy = serialization.deserialize(serialization.serialize(row).get(), row.getClass()).get();
+    return ReadBackComparison.differenceOfRow(serialization.findSerializerFor(row), row, copy);
   }
 
   private static <T> Set<T> reversed(Set<T> set) {

@@ -22,7 +22,13 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.fasterxml.jackson.dataformat.cbor.CBORFactory;
 import com.typesafe.config.ConfigFactory;
 import io.pekkoraft.CborSerializable;
+import io.pekkoraft.Query;
+import io.pekkoraft.SnapshotFormat;
+import io.pekkoraft.internal.core.raft.serialization.Deserializer;
 import io.pekkoraft.internal.core.raft.serialization.PekkoCommandCodec;
+import java.io.ByteArrayInputStream;
+import java.io.ByteArrayOutputStream;
+import java.io.DataOutputStream;
 import java.io.IOException;
 import java.time.OffsetDateTime;
 import java.time.ZonedDateTime;
@@ -354,6 +360,50 @@ class CborValueSerializerTest {
     assertThat(parts.serializerId()).isEqualTo(JACKSON_CBOR);
     assertThat(CBOR.readTree(parts.bytes())).hasToString("{\"phases\":[{}]}");
     assertThat(codec.decode(old.encode(invoice))).isEqualTo(invoice);
+  }
+
+  record Accounts(PMap<String, Long> cents, Set<String> names) implements CborSerializable {}
+
+  record OwnAccounts(PMap<String, Long> cents) implements OwnMarker {}
+
+  @Test
+  @DisplayName("data of 0.3.0 is readable after a field has changed from Map to PMap")
+  void persistentCollectionsInOldData() throws IOException {
+    var accounts = new Accounts(HashTreePMap.singleton("ada", 5L), Set.of("ada"));
+    var bytes = CBOR.writeValueAsBytes(Map.of("cents", Map.of("ada", 5), "names", List.of("ada")));
+    var manifest = Accounts.class.getName();
+    var snapshot = new ByteArrayOutputStream();
+    var out = new DataOutputStream(snapshot);
+    out.writeInt(JACKSON_CBOR);
+    out.writeUTF(manifest);
+    out.write(bytes);
+    var format = SnapshotFormat.serialized(serialization);
+    var payloads = Deserializer.of(serialization);
+
+    assertThat(format.read(new ByteArrayInputStream(snapshot.toByteArray()))).isEqualTo(accounts);
+    // The second value is read by the cached reader.
+    for (var i = 0; i < 2; i++) {
+      var read = (Accounts) payloads.read(bytes, JACKSON_CBOR, manifest);
+      assertThat(read).isEqualTo(accounts);
+      assertThat(read.names()).isExactlyInstanceOf(HashSet.class);
+    }
+    assertThatThrownBy(() -> codec.asInRelease030().encodeAndReadBack(accounts))
+        .hasMessageContaining("PMap");
+    assertThatThrownBy(() -> payloads.read(bytes, JACKSON_CBOR, OwnAccounts.class.getName()))
+        .hasMessageContaining("PMap");
+  }
+
+  record Page<T>(List<T> items) implements CborSerializable {}
+
+  record FindPage() implements Query<Optional<Page<Running>>> {}
+
+  @Test
+  @DisplayName("a generic result keeps its type arguments inside an Optional")
+  void genericResultInOptional() {
+    for (var result :
+        List.of(Optional.of(new Page<>(List.of(new Running("w")))), Optional.empty())) {
+      assertThat(codec.decodeResult(codec.encodeResult(result, FindPage.class))).isEqualTo(result);
+    }
   }
 
   @SuppressWarnings("unchecked")
